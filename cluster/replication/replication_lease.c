@@ -29,7 +29,8 @@
 #define ACTIVE_LONG_MS 60000
 
 /* While a peer's events reach our disk this fast, the HAVE that follows is
- * confirmation enough, and NOTED would only cost both nodes a wakeup. */
+ * confirmation enough, and NOTED would only cost both nodes a wakeup. That is
+ * for short leases only: a long one is renewed even while the disk stalls. */
 #define PROMPT_MS 2
 
 /* A peer that sends nothing for so long after a request counts as cut off. */
@@ -221,11 +222,12 @@ void replication_lease_note(struct replication *r,
             vector_get(&r->have, frame.vector.entries[0].origin)) {
         l->timed = frame.vector.entries[0];
         l->timed_ms = r->now_ms;
-        if (l->prompt) {
+        if (l->prompt && !holds_long(l)) {
             return;
         }
     }
-    /* Without room on the link, the promise ends by its expiry. */
+    /* Without room on the link, the promise expires, or the next request for a
+     * long lease repeats this. */
     (void)link_send(peer->link, &frame);
 }
 
@@ -326,6 +328,9 @@ void replication_lease_ask(struct replication *r,
     if (!l->supported || !(urgent || renews) ||
         (l->asking && !overlaps(r, peer))) {
         return;
+    }
+    if (holds_long(l) && !vector_covers_nodes(&r->have, &peer->have)) {
+        replication_lease_note(r, peer, &peer->have);
     }
     frame.kind = PEER_ASK;
     frame.message = NULL;

@@ -483,6 +483,54 @@ TAP_CASE(a_long_lease_is_renewed_for_a_minute_after_an_own_event)
     end(&w);
 }
 
+/* Node 2 has stored an event of node 0 at once, renews a long lease, and then
+ * stores no more. */
+static void stall_a_long_lease_holder(struct world *w)
+{
+    begin_distant(w, MEMBERS, FAR_MS);
+    tap_equal(lease_from_round_ms(w, 2), LONG_MS);
+    publish(w, 2, 10);
+    w->nodes[2].refused = origin_of(0);
+    publish(w, 0, 10);
+    run(w);
+    w->nodes[2].refused = 0;
+    append(&w->nodes[2], origin_of(0), 10, 0);
+    commit_all(w);
+    run(w);
+    w->nodes[2].refused = origin_of(0);
+}
+
+TAP_CASE(a_long_lease_holder_confirms_an_event_although_its_disk_was_fast)
+{
+    struct world w;
+
+    stall_a_long_lease_holder(&w);
+    publish(&w, 0, 20);
+    run(&w);
+    tap_equal(releasable(&w, 0), 20);
+    end(&w);
+}
+
+TAP_CASE(a_long_renewal_repeats_a_confirmation_that_was_not_sent)
+{
+    struct world w;
+    struct replication_peer *peer;
+
+    stall_a_long_lease_holder(&w);
+    peer = replication_peer_of(w.nodes[2].replication->peers.next);
+    tap_equal(peer->node, event_origin_node(origin_of(0)));
+    peer->lease.noting_until_ms = 0; /* as if the link were full */
+    publish(&w, 0, 20);
+    run(&w);
+    tap_equal(releasable(&w, 0), 10);
+    for (int i = 0; i < 2; i++) {
+        later(&w, FAR_MS);
+        run(&w);
+    }
+    tap_equal(releasable(&w, 0), 20);
+    end(&w);
+}
+
 TAP_CASE(one_peer_of_an_earlier_release_makes_all_leases_short)
 {
     struct world w;
