@@ -534,6 +534,7 @@ TAP_CASE(a_cursor_at_the_start_of_an_epoch_checks_the_common_record)
     struct scope_check_cache *cache = NULL;
     struct vector at = have;
 
+    scope_check_note(&cache, at.entries[0], 0); /* a shard passes the start */
     scope_check_add(&cache, &options, &scope, &at);
     free(cache);
     tap_equal(vector_get(&at, CURSOR_CHECKS), EVENT_ENGINE_BIT | 5);

@@ -183,22 +183,29 @@ static struct scope_check_row *row_of(struct scope_check_cache **cache,
     return &c->rows[i];
 }
 
+static void remember(struct scope_check_row *row,
+                     uint64_t sequence,
+                     uint64_t time_ms)
+{
+    row->sequences[row->next] = sequence;
+    row->checks[row->next] = (uint32_t)(time_ms & CHECK_MASK);
+    row->next = (row->next + 1) % CACHE_WAYS;
+}
+
 void scope_check_note(struct scope_check_cache **cache,
                       struct vector_entry name,
                       uint64_t time_ms)
 {
-    struct scope_check_row *row = row_of(cache, name.origin);
-
-    row->sequences[row->next] = name.sequence;
-    row->checks[row->next] = (uint32_t)(time_ms & CHECK_MASK);
-    row->next = (row->next + 1) % CACHE_WAYS;
+    if (time_ms != 0) {
+        remember(row_of(cache, name.origin), name.sequence, time_ms);
+    }
 }
 
 static uint64_t check_of(struct scope_check_cache **cache,
                          const struct shard_options *options,
                          struct vector_entry name)
 {
-    const struct scope_check_row *row = row_of(cache, name.origin);
+    struct scope_check_row *row = row_of(cache, name.origin);
     const struct shard_lookup *lookup = &options->lookup;
     struct vector have;
     uint64_t time_ms;
@@ -215,7 +222,7 @@ static uint64_t check_of(struct scope_check_cache **cache,
             return 0; /* the event can still come */
         }
     }
-    scope_check_note(cache, name, time_ms);
+    remember(row, name.sequence, time_ms);
     return time_ms & CHECK_MASK;
 }
 

@@ -24,7 +24,8 @@ struct shard_options;
 /* The checks of recent positions, so that few need a read of the log. */
 struct scope_check_cache;
 
-/* Remembers an event's time. `*cache` is allocated if it is NULL; free() it. */
+/* Remembers an event's time. With 0, as for a stand-in, the log is still asked.
+ * `*cache` is allocated if it is NULL; free() it. */
 void scope_check_note(struct scope_check_cache **cache,
                       struct vector_entry name,
                       uint64_t time_ms);
