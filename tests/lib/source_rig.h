@@ -347,4 +347,33 @@ static inline void start_trimmed(struct rig *g)
     pass(g, 100);
 }
 
+/* Runs the engine for a while. Its history has a character for each record: a
+ * digit is an event of that value and time, '-' is a hole, and a leading space
+ * is trimmed. */
+static inline void serve(struct rig *g, const char *history)
+{
+    struct partition *p = &g->parts[0];
+
+    p->first = strspn(history, " ") + 1;
+    p->last = strlen(history);
+    for (int ticks = 0; ticks < 50; ticks++) {
+        pass(g, 100);
+        while (p->from != 0 && p->from <= p->last) {
+            uint64_t number = p->from++;
+            const char *digit = &history[number - 1];
+
+            if (*digit == '-') {
+                passed(g, number, ENGINE_FRAME_HOLES);
+                continue;
+            }
+            give_record(
+                g,
+                number,
+                &(struct engine_record){.time_ms = WALL_MS + (uint64_t)*digit,
+                                        .key = bytes_text("a"),
+                                        .value = bytes_of(digit, 1)});
+        }
+    }
+}
+
 #endif

@@ -251,36 +251,11 @@ static void strike_clock(struct faults *f, size_t node)
     tell(f, node, "its clock jumps by %" PRId64 " ms", ms);
 }
 
-/* Whether only nodes that are still catching up would keep an engine's records.
- * They compare none with the engine, so if it has failed over, new nodes can
- * continue the lost history unnoticed. doc/engines.md states that limit. */
-static bool leaves_records_unchecked(const struct world *w, size_t node)
-{
-    bool unchecked = false;
-
-    for (size_t i = 0; w->fails_over && i < w->count; i++) {
-        const struct vector *have = &w->nodes[i].disk.have;
-
-        for (size_t k = 0; i != node && k < have->count; k++) {
-            if (event_is_engine(have->entries[k].sequence)) {
-                if (w->nodes[i].reader != NULL || !world_runs(w, i)) {
-                    return false;
-                }
-                unchecked = true;
-            }
-        }
-    }
-    return unchecked;
-}
-
 /* Its machine is gone, with its disk, at any time. */
 static void strike_replace(struct faults *f, size_t node)
 {
     struct world *w = f->world;
 
-    if (leaves_records_unchecked(w, node)) {
-        return;
-    }
     tell(f, node, "is replaced by a new machine");
     if (world_runs(w, node)) {
         world_crash(w, node, true);

@@ -3,35 +3,6 @@
 #include "src/node/source/source_due.h"
 #include "tests/lib/source_rig.h"
 
-/* Runs the engine for a while. Its history has a character for each record: a
- * digit is an event of that value and time, '-' is a hole, and a leading space
- * is trimmed. */
-static void serve(struct rig *g, const char *history)
-{
-    struct partition *p = &g->parts[0];
-
-    p->first = strspn(history, " ") + 1;
-    p->last = strlen(history);
-    for (int ticks = 0; ticks < 50; ticks++) {
-        pass(g, 100);
-        while (p->from != 0 && p->from <= p->last) {
-            uint64_t number = p->from++;
-            const char *digit = &history[number - 1];
-
-            if (*digit == '-') {
-                passed(g, number, ENGINE_FRAME_HOLES);
-                continue;
-            }
-            give_record(
-                g,
-                number,
-                &(struct engine_record){.time_ms = WALL_MS + (uint64_t)*digit,
-                                        .key = bytes_text("a"),
-                                        .value = bytes_of(digit, 1)});
-        }
-    }
-}
-
 /* What has happened, without the frames to the program. */
 static struct bytes stored_since(struct rig *g)
 {
@@ -224,6 +195,136 @@ TAP_CASE(a_starting_node_compares_what_it_had_before_its_peers_added_to_it)
         tap_equal(source_due_get(g.registry, g.source->partitions[0].origin),
                   0);
     }
+}
+
+/* The same for a history as serve() takes it. */
+static void copy(struct rig *g, const char *history)
+{
+    struct partition *p = &g->parts[0];
+
+    g->rules.source_age_ms = UINT64_MAX;
+    p->stored |= EVENT_ENGINE_BIT;
+    for (uint64_t holes = 0; *history != '\0'; history++) {
+        if (*history == '-') {
+            holes++;
+            continue;
+        }
+        append(g, *history);
+        p->event->sequence = p->stored += holes;
+        holes = 0;
+    }
+}
+
+/* The peer that had read the lost records is gone. Another, which never had
+ * them, has appended the new history before this node's reader runs. */
+TAP_CASE(a_new_node_compares_all_that_it_has_copied)
+{
+    static const char *const cases[][3] = {
+        {"12349", "12349", ""},
+        {"12349", "1-3-9", ""}, /* compacted */
+        {"1--49", "12-49", ""}, /* an earlier release could not read it */
+        {"12349", "12789", "epoch 5<5;diverged 6;"},
+        {"12349", "56789", "epoch 5<5;diverged 6;"},
+        {"1--49", "1-7-9", "epoch 5<5;diverged 6;"},
+        {"1234", "1278", "epoch 2<4;diverged 3;3<2;4<3;"},
+    };
+
+    for (size_t i = 0; i < 2 * sizeof(cases) / sizeof(cases[0]); i++) {
+        RIG(g, 0);
+
+        copy(&g, cases[i / 2][0]);
+        if (i % 2 == 1) { /* it restarts while it catches up */
+            open_log(&g);
+            start(&g);
+        }
+        serve(&g, cases[i / 2][1]);
+        tap_equal_text(stored_since(&g), cases[i / 2][2]);
+        tap_equal(source_due_get(g.registry, g.source->partitions[0].origin),
+                  0);
+    }
+}
+
+TAP_CASE(a_starting_node_compares_what_it_has_copied_behind_its_own_records)
+{
+    /* With 1, its READ already waits for record 2 when the copies come. */
+    for (int reads = 0; reads < 2; reads++) {
+        RIG(g, 0);
+
+        (void)fail_over(&g, "12", "12");
+        open_log(&g);
+        start(&g);
+        if (reads > 0) {
+            pass(&g, 100);
+        }
+        copy(&g, "349");
+        g.parts[0].last = 5;
+        pass(&g, 100);
+        serve(&g, "12789");
+        tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+    }
+}
+
+TAP_CASE(the_records_of_an_epoch_that_was_copied_are_compared)
+{
+    /* With 1, the reader runs, but the engine does not respond to it. */
+    for (int runs = 0; runs < 2; runs++) {
+        RIG(g, 0);
+        struct partition *p = &g.parts[0];
+
+        (void)fail_over(&g, "12", "12");
+        g.silent = true;
+        if (runs > 0) {
+            pass(&g, 6000);
+        } else {
+            open_log(&g);
+            start(&g);
+        }
+        p->stored = event_engine_sequence(1, 1);
+        copy(&g, "349");
+        g.silent = false;
+        serve(&g, "1789");
+        tap_equal(p->stored, event_engine_sequence(2, 4));
+    }
+}
+
+TAP_CASE(only_the_last_100000_copies_are_compared)
+{
+    RIG(g, 0);
+
+    copy(&g, "123");
+    g.parts[0].event->sequence = g.parts[0].stored += 199997;
+    g.parts[0].first = 2;
+    g.parts[0].last = 200000;
+    pass(&g, 100);
+    tap_equal_text(said(&g), "read 0@100000;");
+}
+
+TAP_CASE(copies_are_not_compared_again_after_a_restart)
+{
+    RIG(g, 0);
+
+    copy(&g, "123");
+    serve(&g, "123");
+    tap_equal_text(said(&g), "read 0@1;end;read 0@2;end;read 0@3;");
+    open_log(&g);
+    start(&g);
+    serve(&g, "123");
+    tap_equal_text(said(&g), "read 0@3;");
+}
+
+TAP_CASE(a_comparison_of_copies_gets_ahead_of_an_engine_that_trims)
+{
+    RIG(g, 0);
+
+    copy(&g, "123456789");
+    g.parts[0].first = 2;
+    g.parts[0].last = 9;
+    pass(&g, 100);
+    tap_equal_text(said(&g), "read 0@2;");
+    g.parts[0].first = 4;
+    end_read(&g);
+    pass(&g, 1000);
+    tap_equal_text(said(&g), "read 0@6;");
 }
 
 TAP_CASE(a_record_in_a_hole_of_the_log_shows_a_loss_after_a_peer_has_appended)

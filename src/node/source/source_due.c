@@ -1,14 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The value in the registry is a stored format: pairs of an origin and a
- * sequence, as u64. */
+ * sequence, as u64. Before 0.17.0, it had no pair instead of NONE_DUE. */
 #include "src/node/source/source_due.h"
 
 #include "base/cleanup.h"
 #include "base/event/event.h"
+#include "base/larger.h"
 #include "cluster/shared/registry.h"
 
 #define KEY ".source-due"
 #define VALUE_BYTES_MAX (VECTOR_ORIGINS_MAX * sizeof(struct vector_entry))
+#define NONE_DUE UINT64_MAX
+
+/* Without an entry, the node has never compared the partition. */
+static uint64_t position_in(const struct vector *due, uint64_t origin)
+{
+    return larger(vector_get(due, origin), event_engine_sequence(0, 1));
+}
 
 static void load(struct registry *registry, struct vector *ret)
 {
@@ -48,14 +56,11 @@ void source_due_open(struct registry *registry,
     due.count = 0;
     for (size_t i = 0; i < log->count; i++) {
         struct vector_entry e = log->entries[i];
-        uint64_t earlier = vector_get(&was, e.origin);
 
-        if (earlier != 0 && earlier < e.sequence &&
-            event_epoch(earlier) == event_epoch(e.sequence)) {
-            e.sequence = earlier;
-        }
         if (event_is_engine(e.sequence)) {
-            (void)vector_set(&due, e.origin, e.sequence);
+            (void)vector_set(&due,
+                             e.origin,
+                             smaller(position_in(&was, e.origin), e.sequence));
         }
     }
     if (was.count > 0 || due.count > 0) {
@@ -66,9 +71,11 @@ void source_due_open(struct registry *registry,
 uint64_t source_due_get(struct registry *registry, uint64_t origin)
 {
     struct vector due;
+    uint64_t position;
 
     load(registry, &due);
-    return vector_get(&due, origin);
+    position = position_in(&due, origin);
+    return position != NONE_DUE ? position : 0;
 }
 
 void source_due_set(struct registry *registry,
@@ -78,10 +85,8 @@ void source_due_set(struct registry *registry,
     struct vector due;
 
     load(registry, &due);
-    if (position.sequence != 0) {
-        (void)vector_set(&due, position.origin, position.sequence);
-    } else {
-        vector_remove(&due, position.origin);
-    }
+    (void)vector_set(&due,
+                     position.origin,
+                     position.sequence != 0 ? position.sequence : NONE_DUE);
     save(registry, wall_ms, &due);
 }

@@ -15,7 +15,8 @@ void source_due_open(struct registry *registry,
                      uint64_t wall_ms,
                      const struct vector *log);
 
-/* The position is a sequence; 0: none is due. */
+/* The position is a sequence; 0: none is due. Until it is first set, the first
+ * record is due, because the log has only what peers have given it. */
 uint64_t source_due_get(struct registry *registry, uint64_t origin);
 void source_due_set(struct registry *registry,
                     uint64_t wall_ms,

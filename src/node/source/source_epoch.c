@@ -16,6 +16,9 @@
 #define SPAN_FACTOR 16
 #define SPAN_ROUTINE_MAX 256 /* while nothing shows a divergence */
 
+/* For all partitions of a source together: each costs a read of the log. */
+#define COPIES_MAX 100000
+
 /* Only once the log has it: a node whose log drops its stand-in would replace
  * the start of a peer's epoch. */
 static void save_start(const struct source_reader *r,
@@ -37,6 +40,8 @@ void source_epoch_enter(struct source_reader *r,
                         struct source_part *p,
                         uint64_t sequence)
 {
+    bool was_due = p->search.top != 0;
+
     save_start(r, p);
     source_read_end(r, p);
     p->epoch = event_epoch(sequence);
@@ -48,6 +53,9 @@ void source_epoch_enter(struct source_reader *r,
     p->stopped = false;
     p->stored_ms = p->moved_ms = r->clock_ms;
     source_digest_find(r, p);
+    if (was_due) { /* the engine may have failed over again */
+        source_state_suspect(r, p, smaller(p->stored, 1));
+    }
 }
 
 void source_epoch_follow(struct source_reader *r, struct source_part *p)
@@ -124,6 +132,56 @@ static void begin(struct source_reader *r,
                     : "another cell has found that records were lost")});
 }
 
+static uint64_t search_end(const struct source_part *p)
+{
+    return smaller(p->search.top, p->last);
+}
+
+/* Compares every event from number `from` on. Lost records can be anywhere
+ * among those that peers have appended, with the new history behind them. */
+static void read_copies(struct source_reader *r,
+                        struct source_part *p,
+                        uint64_t from)
+{
+    const struct source_host *host = &r->options.host;
+    struct source_search *s = &p->search;
+    uint64_t end = smaller(p->stored, p->last);
+    struct event *next;
+
+    from = larger(from, end - smaller(end, COPIES_MAX / r->count));
+    from = larger(from, p->first);
+    next = host->record(
+        host->context,
+        (struct vector_entry){p->origin, source_state_sequence(p, from)});
+    if (next == NULL) {
+        from = end + 1;
+    } else { /* the engine can have much that has left the log */
+        uint64_t before = next->gone ? next->sequence : next->predecessor;
+
+        from = larger(from, event_number(before) + 1);
+    }
+    event_unref(next);
+    if (from > end) {
+        *s = (struct source_search){0};
+        return;
+    }
+    *s = (struct source_search){.top = p->stored,
+                                .since_ms = s->since_ms,
+                                .span = end - from,
+                                .from = from,
+                                .copies = from};
+    source_read_from(r, p, from);
+}
+
+/* An engine that trims all the time would overtake each READ of its first
+ * record, so this aims ahead by as much as it has trimmed. */
+static void resume_copies(struct source_reader *r, struct source_part *p)
+{
+    uint64_t from = larger(p->search.copies, p->search.common);
+
+    read_copies(r, p, from < p->first ? 2 * p->first - from : from);
+}
+
 static void conclude(struct source_reader *r,
                      struct source_part *p,
                      uint64_t common)
@@ -133,14 +191,11 @@ static void conclude(struct source_reader *r,
     }
     if (p->search.diverged || p->announced > p->epoch) {
         begin(r, p, common);
+    } else if (p->search.copies == 0) {
+        read_copies(r, p, p->search.top + 1);
     } else {
-        p->search.top = 0;
+        p->search = (struct source_search){0};
     }
-}
-
-static uint64_t search_end(const struct source_part *p)
-{
-    return smaller(p->search.top, p->last);
 }
 
 static void read_back(struct source_reader *r, struct source_part *p)
@@ -164,6 +219,9 @@ void source_epoch_search(struct source_reader *r, struct source_part *p)
     source_digest_find(r, p);
     if (s->diverged || p->announced > p->epoch) {
         s->top = larger(p->stored, s->diverged ? larger(s->top, 1) : 1);
+    } else if (s->copies != 0) {
+        resume_copies(r, p);
+        return;
     } else {
         s->top = smaller(s->top, p->stored); /* the log may drop a batch */
     }
@@ -187,15 +245,17 @@ static bool is_old(const struct source_reader *r,
     return event->time_ms <= larger(p->digest_ms, source_state_window_ms(r));
 }
 
-/* The time of the last record to compare. Peers may have added newer ones. */
+/* The time of the event that a record in a hole is judged by: the last one to
+ * compare, or among copies the next. Peers may have added newer ones. */
 static uint64_t top_ms(const struct source_reader *r,
-                       const struct source_part *p)
+                       const struct source_part *p,
+                       uint64_t hole)
 {
     const struct source_host *host = &r->options.host;
-    struct event *top =
-        host->record(host->context,
-                     (struct vector_entry){
-                         p->origin, source_state_sequence(p, p->search.top)});
+    uint64_t number = p->search.copies != 0 ? hole : p->search.top;
+    struct event *top = host->record(
+        host->context,
+        (struct vector_entry){p->origin, source_state_sequence(p, number)});
     uint64_t ms = top != NULL && !top->gone ? top->time_ms : p->digest_ms;
 
     event_unref(top);
@@ -218,7 +278,9 @@ static enum source_digest_match compare(const struct source_reader *r,
     if (p->search.diverged &&
         (match == SOURCE_DIGEST_UNKNOWN || match == SOURCE_DIGEST_NONE)) {
         match = is_old(r, p, event) ? SOURCE_DIGEST_SAME : SOURCE_DIGEST_OTHER;
-    } else if ((match == SOURCE_DIGEST_NONE && event->time_ms > top_ms(r, p)) ||
+    } else if ((match == SOURCE_DIGEST_NONE &&
+                event->time_ms > top_ms(r, p, frame->number) &&
+                !source_record_misplaced(r->source, event, p->index)) ||
                (match != SOURCE_DIGEST_SAME && frame->number <= p->start &&
                 event->time_ms > p->start_ms)) {
         /* In a hole, an old record may be one that an earlier release could not
@@ -250,10 +312,10 @@ void source_epoch_frame(struct source_reader *r,
         return;
     }
     s->diverged |= differs;
-    if (differs && s->top < p->stored) {
+    if (differs && (s->top < p->stored || s->copies != 0)) {
         /* What a peer has appended since need not be delivered again. */
         s->top = p->stored;
-        s->span = 0;
+        s->span = s->copies = 0;
         read_back(r, p);
     } else if (s->common == 0 && s->from > p->first &&
                (s->diverged || s->span < SPAN_ROUTINE_MAX)) {

@@ -36,9 +36,10 @@ static void follow_peer(struct source_reader *r, struct source_part *p)
         return;
     }
     source_state_suspect(r, p, own);
-    if (source_rank(r->options.members, p->origin) > 0) {
+    if (source_rank(r->options.members, p->origin) > 0 ||
+        (!p->supplied && p->search.top != 0)) {
         source_read_end(r, p);
-    } else if ((p->supplied || p->search.top == 0) && !source_state_stops(r)) {
+    } else if (!source_state_stops(r)) {
         uint64_t check = p->check;
 
         p->check = 0;
@@ -117,9 +118,10 @@ static bool needs_search(const struct source_reader *r,
 {
     const struct source_search *s = &p->search;
 
-    return s->top != 0 && (s->diverged || p->announced > p->epoch ||
-                           s->top != p->stored || s->top == p->absent ||
-                           source_rank(r->options.members, p->origin) > 0);
+    return s->top != 0 &&
+           (s->diverged || p->announced > p->epoch || s->top != p->stored ||
+            s->top == p->absent || s->copies != 0 ||
+            source_rank(r->options.members, p->origin) > 0);
 }
 
 /* False: none is needed. */

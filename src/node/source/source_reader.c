@@ -219,8 +219,9 @@ static void add_part(struct source_reader *r, uint32_t index)
     source_part_sample(r, p);
     due = source_due_get(r->options.registry, p->origin);
     p->due_saved = due != 0;
-    if (event_epoch(due) == p->epoch) {
-        source_state_suspect(r, p, event_number(due));
+    if (due != 0) {
+        due = event_epoch(due) == p->epoch ? event_number(due) : 1;
+        source_state_suspect(r, p, smaller(larger(due, 1), p->stored));
     }
     (*r->options.taken)++;
 }

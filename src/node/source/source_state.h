@@ -23,7 +23,8 @@ struct source_search {
     uint64_t common;   /* the last record of that READ that the log has */
     uint64_t digest;   /* of that record */
     uint64_t digest_ms;
-    uint64_t start; /* the sequence of the stand-in that it has led to; or 0 */
+    uint64_t start;  /* the sequence of the stand-in that it has led to; or 0 */
+    uint64_t copies; /* where it compares what peers appended; 0: not yet */
 };
 
 /* One partition that the node takes. */
