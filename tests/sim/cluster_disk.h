@@ -49,6 +49,7 @@ struct disk_base {
     struct vector forgotten; /* up to there, a removal may be missing */
     struct vector evicted;   /* and any event, as stand-ins of peers say */
     uint64_t removals_from;  /* those before this place may be forgotten */
+    struct vector members;   /* the disk's `expected` when that place was set */
 };
 
 enum disk_fault {

@@ -158,7 +158,7 @@ void latest_forgot(struct check *c, size_t node, const struct disk_record *r)
     for (size_t i = 0; i < c->world->count; i++) {
         const struct vector *have = &nodes[i].disk.have;
         bool unowed = c->unowed[i] || c->unowed[node];
-        bool stranger = !vector_knows(&d->expected, nodes[i].identity);
+        bool stranger = !vector_knows(&d->base.members, nodes[i].identity);
 
         if ((unowed && vector_get(have, e->origin) < e->sequence) ||
             ((unowed || stranger) && !vector_covers(&d->have, have))) {

@@ -12,7 +12,7 @@
  *
  * If a disk damages an event, or the last disk that has it is lost, its channel
  * is excused until a later write wins. So it is if a removal is forgotten that
- * a node lacks which was set back, or was no member at the time. */
+ * a node lacks which was set back, or was no member when that was decided. */
 #ifndef TESTS_SIM_CLUSTER_LATEST_H
 #define TESTS_SIM_CLUSTER_LATEST_H
 

@@ -226,6 +226,7 @@ void scrub_values(struct world_node *n)
     }
     hub_values_settled(n->hub, &settled);
     d->base.removals_from = disk_seek(d, &settled);
+    vector_copy(&d->base.members, &d->expected);
     drops = world_below(n->world, 2) == 0;
     until = first_lacked(n, drops);
     until -= world_below(n->world, smaller(until, d->window_max));
