@@ -149,4 +149,23 @@ TAP_CASE(the_cursor_stays_before_copies_that_the_log_has_trimmed)
     tap_equal(vector_get(sink_queue_cursor(&q), 16), 9);
 }
 
+/* A copy that arrives blank has no key, so only the log links it. */
+TAP_CASE(the_cursor_stays_before_a_later_copy_that_only_the_log_knows)
+{
+    CLEANUP(sink_queue_done) struct sink_queue q;
+    struct shard_lookup log = {0};
+    struct event *e = event_new(bytes_text("a"), bytes_text("1"));
+    const struct vector at = {2, {{8, 9}, {16, 9}}};
+
+    fill(&q, "");
+    q.log = &log;
+    e->origin = 8;
+    e->sequence = 7;
+    e->key_digest = 1;
+    sink_queue_add(&q, 0, e, NULL);
+    sink_queue_add(&q, 0, NULL, &at);
+    log.copies = second_copy;
+    tap_equal(vector_get(sink_queue_cursor(&q), 16), 4);
+}
+
 TAP_MAIN()

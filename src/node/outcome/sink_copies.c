@@ -112,11 +112,19 @@ static void exclude_name(struct vector *cursor, struct vector_entry name)
     }
 }
 
-void sink_copies_exclude(const struct sink_copies_held *held,
+void sink_copies_exclude(const struct shard_lookup *log,
+                         const struct sink_copies_held *held,
                          const struct event *event,
                          struct vector *cursor)
 {
-    exclude_name(cursor, (struct vector_entry){event->origin, event->sequence});
+    struct vector_entry name = {event->origin, event->sequence};
+    struct sink_copies c;
+
+    /* A copy that arrived blank has no key, so only the log links it. */
+    sink_copies_find(log, event->key_digest, name, &c);
+    for (size_t i = 0; i < c.count; i++) {
+        exclude_name(cursor, c.names[i]);
+    }
     for (size_t i = 0; held != NULL && i < held->count; i++) {
         exclude_name(cursor, held->names[i]);
     }

@@ -40,8 +40,10 @@ void sink_copies_release(struct map *all, struct sink_copies_held *held);
 void sink_copies_add(const struct map *all, const struct event *copy);
 
 /* Lower a cursor so that it covers no copy of an undelivered event. A reader
- * skips an event if its cursor covers any copy. `held` may be NULL. */
-void sink_copies_exclude(const struct sink_copies_held *held,
+ * skips an event if its cursor covers any copy. `log` and `held` may be NULL.
+ */
+void sink_copies_exclude(const struct shard_lookup *log,
+                         const struct sink_copies_held *held,
                          const struct event *event,
                          struct vector *cursor);
 

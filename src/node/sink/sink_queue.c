@@ -364,12 +364,14 @@ void sink_queue_pass_gap(struct sink_queue *q)
     }
 }
 
-static void exclude(struct vector *v, const struct sink_item *item)
+static void exclude(const struct sink_queue *q,
+                    struct vector *v,
+                    const struct sink_item *item)
 {
     if (is_gap(item)) {
         vector_limit(v, item->before);
     } else {
-        sink_copies_exclude(item->copies, item->event, v);
+        sink_copies_exclude(q->log, item->copies, item->event, v);
     }
 }
 
@@ -380,7 +382,7 @@ const struct vector *sink_queue_cursor(struct sink_queue *q)
     vector_copy(&at, &q->read);
     list_each(node, &q->open)
     {
-        exclude(&at, list_entry(node, struct sink_item, in_order));
+        exclude(q, &at, list_entry(node, struct sink_item, in_order));
     }
     list_each(node, &q->shed)
     {
@@ -438,7 +440,7 @@ void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane)
 
         if (position++ >= lane->taken_count + first && item->number > 0 &&
             !is_gap(item)) {
-            exclude(&had, item);
+            exclude(q, &had, item);
             end_wait(q, item);
             free_item(q, item);
             freed = true;
