@@ -347,6 +347,17 @@ static inline void start_trimmed(struct rig *g)
     pass(g, 100);
 }
 
+static inline void serve_digit(struct rig *g,
+                               uint64_t number,
+                               const char *digit)
+{
+    give_record(g,
+                number,
+                &(struct engine_record){.time_ms = WALL_MS + (uint64_t)*digit,
+                                        .key = bytes_text("a"),
+                                        .value = bytes_of(digit, 1)});
+}
+
 /* Runs the engine for a while. Its history has a character for each record: a
  * digit is an event of that value and time, '-' is a hole, and a leading space
  * is trimmed. */
@@ -366,12 +377,7 @@ static inline void serve(struct rig *g, const char *history)
                 passed(g, number, ENGINE_FRAME_HOLES);
                 continue;
             }
-            give_record(
-                g,
-                number,
-                &(struct engine_record){.time_ms = WALL_MS + (uint64_t)*digit,
-                                        .key = bytes_text("a"),
-                                        .value = bytes_of(digit, 1)});
+            serve_digit(g, number, digit);
         }
     }
 }

@@ -223,6 +223,7 @@ TAP_CASE(a_new_node_compares_all_that_it_has_copied)
         {"12349", "12349", ""},
         {"12349", "1-3-9", ""}, /* compacted */
         {"1--49", "12-49", ""}, /* an earlier release could not read it */
+        {"1--45", "19-45", ""}, /* and its producer's clock was ahead */
         {"12349", "12789", "epoch 5<5;diverged 6;"},
         {"12349", "56789", "epoch 5<5;diverged 6;"},
         {"1--49", "1-7-9", "epoch 5<5;diverged 6;"},
@@ -305,7 +306,7 @@ TAP_CASE(copies_are_not_compared_again_after_a_restart)
 
     copy(&g, "123");
     serve(&g, "123");
-    tap_equal_text(said(&g), "read 0@1;end;read 0@2;end;read 0@3;");
+    tap_equal_text(said(&g), "read 0@1;end;read 0@3;");
     open_log(&g);
     start(&g);
     serve(&g, "123");
@@ -325,6 +326,77 @@ TAP_CASE(a_comparison_of_copies_gets_ahead_of_an_engine_that_trims)
     end_read(&g);
     pass(&g, 1000);
     tap_equal_text(said(&g), "read 0@6;");
+}
+
+TAP_CASE(a_comparison_of_copies_passes_records_that_the_engine_cannot_serve)
+{
+    RIG(g, 0);
+    struct partition *p = &g.parts[0];
+
+    copy(&g, "12345678");
+    p->last = 9;
+    pass(&g, 100);
+    for (int i = 0; i < 10 && p->from <= 3; i++) {
+        end_read(&g);
+        pass(&g, 1000);
+    }
+    tap_equal_text(said(&g), "read 0@1;read 0@1;read 0@1;failed;read 0@5;");
+    serve(&g, "123456789");
+    tap_equal_text(stored_since(&g), "9<8;recovered;");
+}
+
+TAP_CASE(a_starting_node_waits_while_a_comparison_of_copies_advances)
+{
+    RIG(g, 0);
+
+    copy(&g, "12345678");
+    g.parts[0].last = 9;
+    pass(&g, 100);
+    for (char digit = '1'; digit < '8'; digit++) {
+        serve_digit(&g, (uint64_t)(digit - '0'), &digit);
+        pass(&g, 1000);
+    }
+    tap_check(!source_reader_ready(g.reader));
+}
+
+TAP_CASE(an_epoch_that_is_announced_during_a_comparison_begins_at_the_end)
+{
+    CLEANUP(buffer_done) struct buffer epoch = {.cap = sizeof(uint64_t)};
+    char key[REGISTRY_KEY_BYTES_MAX];
+    RIG(g, 0);
+
+    copy(&g, "123");
+    g.parts[0].first = 2;
+    g.parts[0].last = 5;
+    pass(&g, 100);
+    copy(&g, "45");
+    (void)snprintf(key,
+                   sizeof(key),
+                   "source-loss/%016" PRIx64,
+                   g.source->partitions[0].origin);
+    buffer_u64(&epoch, 1);
+    registry_put(g.registry, g.now.wall_ms, key, buffer_view(&epoch));
+    pass(&g, 1000);
+    serve(&g, " 2345");
+    tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+}
+
+/* An upgraded node's log ends with the stand-in. A second failover loses record
+ * 3, and a peer that never had it appends the new history. */
+TAP_CASE(a_node_that_has_never_compared_begins_with_the_start_of_its_epoch)
+{
+    RIG(g, 0);
+    uint64_t origin = g.source->partitions[0].origin;
+
+    tap_equal_text(fail_over(&g, "1234", "123"), "epoch 3<4;diverged 4;");
+    source_due_set(g.registry,
+                   g.now.wall_ms,
+                   (struct vector_entry){origin, event_engine_sequence(0, 1)});
+    open_log(&g);
+    append(&g, '8');
+    start(&g);
+    serve(&g, "1278");
+    tap_equal(event_epoch(g.parts[0].stored), 2);
 }
 
 TAP_CASE(a_record_in_a_hole_of_the_log_shows_a_loss_after_a_peer_has_appended)

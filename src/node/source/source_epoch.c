@@ -174,12 +174,20 @@ static void read_copies(struct source_reader *r,
 }
 
 /* An engine that trims all the time would overtake each READ of its first
- * record, so this aims ahead by as much as it has trimmed. */
+ * record, so this aims ahead by as much as it has trimmed. Old records that it
+ * cannot serve must not hold up new ones, so after that failure is reported,
+ * each attempt skips half of the rest. */
 static void resume_copies(struct source_reader *r, struct source_part *p)
 {
-    uint64_t from = larger(p->search.copies, p->search.common);
+    const struct source_search *s = &p->search;
+    uint64_t from = larger(s->copies, s->common);
 
-    read_copies(r, p, from < p->first ? 2 * p->first - from : from);
+    if (from < p->first) {
+        from = 2 * p->first - from;
+    } else if (p->failures >= SOURCE_STATE_FAILURES_MAX) {
+        from += (s->top - smaller(from, s->top)) / 2 + 1;
+    }
+    read_copies(r, p, from);
 }
 
 static void conclude(struct source_reader *r,
@@ -189,13 +197,20 @@ static void conclude(struct source_reader *r,
     if (p->serial != 0) {
         source_read_end(r, p);
     }
-    if (p->search.diverged || p->announced > p->epoch) {
-        begin(r, p, common);
-    } else if (p->search.copies == 0) {
-        read_copies(r, p, p->search.top + 1);
-    } else {
+    if (p->search.copies != 0) {
+        /* An announced epoch gets a search of its own, from the log's end. */
         p->search = (struct source_search){0};
+    } else if (p->search.diverged || p->announced > p->epoch) {
+        begin(r, p, common);
+    } else {
+        read_copies(r, p, p->search.top + 1);
     }
+}
+
+/* From here on, the search goes back from the log's end. */
+static void leave_copies(struct source_search *s)
+{
+    s->span = s->copies = s->next = 0;
 }
 
 static void read_back(struct source_reader *r, struct source_part *p)
@@ -212,6 +227,25 @@ static void read_back(struct source_reader *r, struct source_part *p)
     source_read_from(r, p, s->from);
 }
 
+/* Whether the log still has the record from which the epoch continues. */
+static bool has_start(const struct source_reader *r,
+                      const struct source_part *p)
+{
+    const struct source_host *host = &r->options.host;
+    struct vector_entry name = {p->origin, 0};
+    struct event *had;
+    bool has;
+
+    if (p->start == 0) {
+        return false;
+    }
+    name.sequence = event_engine_sequence(p->epoch - 1, p->start);
+    had = host->record(host->context, name);
+    has = had != NULL && had->sequence == name.sequence && !had->gone;
+    event_unref(had);
+    return has;
+}
+
 void source_epoch_search(struct source_reader *r, struct source_part *p)
 {
     struct source_search *s = &p->search;
@@ -219,8 +253,16 @@ void source_epoch_search(struct source_reader *r, struct source_part *p)
     source_digest_find(r, p);
     if (s->diverged || p->announced > p->epoch) {
         s->top = larger(p->stored, s->diverged ? larger(s->top, 1) : 1);
+        if (s->copies != 0) {
+            leave_copies(s);
+        }
     } else if (s->copies != 0) {
         resume_copies(r, p);
+        return;
+    } else if (s->top == 1 && has_start(r, p)) {
+        s->top = smaller(p->start, p->stored);
+    } else if (s->top == 1 && p->stored > 1 && p->start != 1) {
+        read_copies(r, p, 1); /* the node has never compared the partition */
         return;
     } else {
         s->top = smaller(s->top, p->stored); /* the log may drop a batch */
@@ -245,21 +287,32 @@ static bool is_old(const struct source_reader *r,
     return event->time_ms <= larger(p->digest_ms, source_state_window_ms(r));
 }
 
-/* The time of the event that a record in a hole is judged by: the last one to
- * compare, or among copies the next. Peers may have added newer ones. */
-static uint64_t top_ms(const struct source_reader *r,
-                       const struct source_part *p,
-                       uint64_t hole)
+/* Whether a record in a hole of the log shows a loss. An old one may be one
+ * that an earlier release could not read, so it must be newer than the last
+ * event to compare; peers may have added newer ones. Among copies it must be
+ * newer than the next event, and since producers' clocks differ, that event
+ * decides. */
+static bool hole_shows_loss(const struct source_reader *r,
+                            struct source_part *p,
+                            uint64_t hole,
+                            const struct event *event)
 {
     const struct source_host *host = &r->options.host;
-    uint64_t number = p->search.copies != 0 ? hole : p->search.top;
+    struct source_search *s = &p->search;
+    uint64_t number = s->copies != 0 ? hole : s->top;
     struct event *top = host->record(
         host->context,
         (struct vector_entry){p->origin, source_state_sequence(p, number)});
-    uint64_t ms = top != NULL && !top->gone ? top->time_ms : p->digest_ms;
+    bool has_time = top != NULL && !top->gone;
+    bool newer = event->time_ms > (has_time ? top->time_ms : p->digest_ms) &&
+                 !source_record_misplaced(r->source, event, p->index);
 
+    if (newer && has_time && s->copies != 0) {
+        s->next = event_number(top->sequence);
+        newer = false;
+    }
     event_unref(top);
-    return ms;
+    return newer;
 }
 
 /* Notes a common record in the search. */
@@ -279,12 +332,10 @@ static enum source_digest_match compare(const struct source_reader *r,
         (match == SOURCE_DIGEST_UNKNOWN || match == SOURCE_DIGEST_NONE)) {
         match = is_old(r, p, event) ? SOURCE_DIGEST_SAME : SOURCE_DIGEST_OTHER;
     } else if ((match == SOURCE_DIGEST_NONE &&
-                event->time_ms > top_ms(r, p, frame->number) &&
-                !source_record_misplaced(r->source, event, p->index)) ||
+                hole_shows_loss(r, p, frame->number, event)) ||
                (match != SOURCE_DIGEST_SAME && frame->number <= p->start &&
                 event->time_ms > p->start_ms)) {
-        /* In a hole, an old record may be one that an earlier release could not
-         * read. Up to the epoch's start, the log's events may be lost ones. */
+        /* Up to the epoch's start, the log's events may be lost ones. */
         match = SOURCE_DIGEST_OTHER;
     }
     if (match == SOURCE_DIGEST_SAME) {
@@ -308,6 +359,15 @@ void source_epoch_frame(struct source_reader *r,
     bool differs = match == SOURCE_DIGEST_OTHER;
 
     p->heard_ms = r->clock_ms;
+    if (s->next != 0 && frame->number >= s->next) {
+        differs |= frame->number > s->next || match != SOURCE_DIGEST_SAME;
+        s->next = 0;
+    }
+    if (match == SOURCE_DIGEST_SAME && s->copies != 0 &&
+        frame->number > s->copies) {
+        p->failures = 0;
+        r->progress_ms = p->passed < p->target ? r->clock_ms : r->progress_ms;
+    }
     if (!differs && frame->number < search_end(p)) {
         return;
     }
@@ -315,7 +375,7 @@ void source_epoch_frame(struct source_reader *r,
     if (differs && (s->top < p->stored || s->copies != 0)) {
         /* What a peer has appended since need not be delivered again. */
         s->top = p->stored;
-        s->span = s->copies = 0;
+        leave_copies(s);
         read_back(r, p);
     } else if (s->common == 0 && s->from > p->first &&
                (s->diverged || s->span < SPAN_ROUTINE_MAX)) {

@@ -20,7 +20,6 @@
 #define HUNG_MS 15000
 #define CALM_MS 2000        /* without a failure, before a recovery */
 #define TELL_AGAIN_MS 10000 /* before a failure with another reason */
-#define FAILURES_MAX 3      /* READs that may end before that is a failure */
 
 /* A pause of the process counts against nobody. */
 #define TICK_MS_MAX 500
@@ -289,7 +288,7 @@ static void note_answers(struct source_reader *r)
         if (!r->parts[i].answered) {
             return;
         }
-        calm &= r->parts[i].failures < FAILURES_MAX;
+        calm &= r->parts[i].failures < SOURCE_STATE_FAILURES_MAX;
     }
     r->asking = false;
     if (r->failing && calm) {
@@ -331,7 +330,7 @@ static void take_ended(struct source_reader *r,
     p->serial = 0;
     source_read_end(r, p);
     suspect(r, p);
-    if (!p->stopped && ++p->failures >= FAILURES_MAX) {
+    if (!p->stopped && ++p->failures >= SOURCE_STATE_FAILURES_MAX) {
         fail(r, p->index, reason);
     }
 }
@@ -412,7 +411,7 @@ void source_reader_tick(struct source_reader *r, struct moment now, bool held)
     r->now = now;
     for (size_t i = 0; i < r->count; i++) {
         if (!source_part_tick(r, &r->parts[i])) {
-            r->parts[i].failures = FAILURES_MAX;
+            r->parts[i].failures = SOURCE_STATE_FAILURES_MAX;
             fail(r,
                  r->parts[i].index,
                  bytes_text("the engine has more records but sends none"));

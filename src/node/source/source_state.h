@@ -7,6 +7,9 @@
 
 #include "src/node/source/source_reader.h"
 
+/* READs that may end before that is a failure. */
+#define SOURCE_STATE_FAILURES_MAX 3
+
 struct source_lag {
     uint64_t number;   /* the engine's last record, when it was first ahead */
     uint64_t since_ms; /* that moment, on the monotonic clock */
@@ -25,6 +28,7 @@ struct source_search {
     uint64_t digest_ms;
     uint64_t start;  /* the sequence of the stand-in that it has led to; or 0 */
     uint64_t copies; /* where it compares what peers appended; 0: not yet */
+    uint64_t next;   /* the event after a hole with a newer record; or 0 */
 };
 
 /* One partition that the node takes. */
