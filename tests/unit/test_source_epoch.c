@@ -124,6 +124,28 @@ TAP_CASE(an_epoch_that_the_log_drops_leaves_no_start_in_the_registry)
     tap_check(registry_next(g.registry, "source-start/", name));
 }
 
+/* A leader that was frozen and replaced responds with the end that it knows. */
+TAP_CASE(an_earlier_end_for_a_moment_is_a_loss_only_if_the_records_differ)
+{
+    static const char *const cases[][2] = {
+        {"12345", "5<4;"},
+        {"12789", "epoch 2<4;diverged 3;3<2;4<3;5<4;"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        RIG(g, 0);
+
+        (void)fail_over(&g, "1234", "1234");
+        for (int times = 0; times < 2; times++) {
+            serve(&g, "1234");
+            g.parts[0].last = 2;
+            pass(&g, 2500);
+        }
+        serve(&g, cases[i][0]);
+        tap_equal_text(stored_since(&g), cases[i][1]);
+    }
+}
+
 TAP_CASE(a_history_that_comes_back_is_not_delivered_again)
 {
     RIG(g, 0);

@@ -12,6 +12,7 @@
 #define DROPPED_MS 2000      /* a batch that is not stored by then is lost */
 #define READ_SILENT_MS 10000 /* a READ that is behind and yields nothing */
 #define FIND_AGAIN_MS 2000
+#define STALE_MS 3000 /* for which a former leader may report its own end */
 #define RANK_MS 1000
 #define RANKS_MAX 3
 #define SUBSTITUTE_MS 180000
@@ -194,6 +195,23 @@ static void consider_end(struct source_reader *r, struct source_part *p)
     }
 }
 
+/* A leader that was paused and replaced responds for a moment with the end that
+ * it knows. If the end recovers in time, the log's last record is compared
+ * instead. Without that record, an earlier end is the only sign of a loss. */
+static bool may_be_stale(struct source_reader *r, struct source_part *p)
+{
+    if (source_state_stops(r) || p->announced > p->epoch) {
+        return false;
+    }
+    source_read_end(r, p);
+    source_digest_find(r, p);
+    source_state_suspect(r, p, p->stored);
+    if (p->stale_until_ms == 0) {
+        p->stale_until_ms = r->clock_ms + STALE_MS;
+    }
+    return p->digest_of == p->stored && r->clock_ms < p->stale_until_ms;
+}
+
 void source_part_bounds(struct source_reader *r,
                         struct source_part *p,
                         uint64_t first,
@@ -214,13 +232,14 @@ void source_part_bounds(struct source_reader *r,
     }
     source_epoch_follow(r, p);
     if (last < p->asked) {
-        if (!p->search.diverged) {
+        if (!p->search.diverged && !may_be_stale(r, p)) {
             source_read_lost(r, p);
         }
         p->fresh = p->search.diverged;
         consider_start(r, p);
         return;
     }
+    p->stale_until_ms = 0;
     if (p->serial == 0) {
         p->passed = larger(p->sent, smaller(p->passed, last));
     }
