@@ -337,6 +337,7 @@ CELL_CASE(a_partition_that_the_source_has_stopped_acknowledges_nothing)
 {
     struct call *call;
 
+    c->chat->options.on_divergence = SOURCE_DIVERGENCE_STOP;
     shard_peer_publish(c->p, "1", CHANNEL, "1");
     call = next_write(c);
     c->w->shard->options.cluster.stopped = all_stopped;
@@ -345,6 +346,11 @@ CELL_CASE(a_partition_that_the_source_has_stopped_acknowledges_nothing)
     shard_peer_publish(c->p, "2", CHANNEL, "2");
     end_write(c, next_write(c), NULL, 0);
     heard_of(c->p, "must be raised: nothing was published");
+
+    c->chat->options.on_divergence = SOURCE_DIVERGENCE_CONTINUE;
+    shard_peer_publish(c->p, "3", CHANNEL, "3");
+    end_write(c, next_write(c), NULL, 0);
+    heard_of(c->p, "which weir is checking: nothing was published");
 }
 
 CELL_CASE(a_repeat_is_acknowledged_with_the_first_identifier)

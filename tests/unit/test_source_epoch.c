@@ -124,12 +124,22 @@ TAP_CASE(an_epoch_that_the_log_drops_leaves_no_start_in_the_registry)
     tap_check(registry_next(g.registry, "source-start/", name));
 }
 
+static struct source_end end_of(const struct rig *g)
+{
+    struct source_end end;
+
+    source_reader_ends(g->reader, &end);
+    return end;
+}
+
 /* A leader that was frozen and replaced responds with the end that it knows. */
-TAP_CASE(an_earlier_end_for_a_moment_is_a_loss_only_if_the_records_differ)
+TAP_CASE(an_earlier_end_for_a_moment_is_no_loss_if_the_last_record_is_back)
 {
     static const char *const cases[][2] = {
         {"12345", "5<4;"},
         {"12789", "epoch 2<4;diverged 3;3<2;4<3;5<4;"},
+        {"123-9", "epoch 3<4;diverged 4;5<3;"},
+        {"    9", "epoch 4<4;diverged 5;5<4;"},
     };
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -139,10 +149,13 @@ TAP_CASE(an_earlier_end_for_a_moment_is_a_loss_only_if_the_records_differ)
         for (int times = 0; times < 2; times++) {
             serve(&g, "1234");
             g.parts[0].last = 2;
-            pass(&g, 2500);
+            pass(&g, 1500);
+            tap_check(end_of(&g).stopped);
+            tap_equal(end_of(&g).asked_ms, 0);
         }
         serve(&g, cases[i][0]);
         tap_equal_text(stored_since(&g), cases[i][1]);
+        tap_check(!end_of(&g).stopped);
     }
 }
 
@@ -365,6 +378,36 @@ TAP_CASE(a_comparison_of_copies_passes_records_that_the_engine_cannot_serve)
     tap_equal_text(said(&g), "read 0@1;read 0@1;read 0@1;failed;read 0@5;");
     serve(&g, "123456789");
     tap_equal_text(stored_since(&g), "9<8;recovered;");
+}
+
+TAP_CASE(events_from_a_peer_do_not_hide_that_a_comparison_of_copies_fails)
+{
+    RIG(g, 0);
+    struct partition *p = &g.parts[0];
+
+    copy(&g, "12345678");
+    p->last = 20;
+    pass(&g, 100);
+    for (int i = 0; i < 4 && p->from == 1; i++) {
+        end_read(&g);
+        append(&g, '9');
+        pass(&g, 1000);
+    }
+    tap_check(p->from > 1);
+}
+
+TAP_CASE(an_earlier_end_for_a_moment_is_no_loss_after_a_peer_has_appended)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "1234", "1234");
+    g.parts[0].last = 2;
+    pass(&g, 600);
+    g.parts[0].last = 6;
+    copy(&g, "56");
+    serve(&g, "123456");
+    tap_equal_text(stored_since(&g), "");
+    tap_check(!end_of(&g).stopped);
 }
 
 TAP_CASE(a_starting_node_waits_while_a_comparison_of_copies_advances)

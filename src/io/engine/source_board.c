@@ -30,7 +30,9 @@ void source_board_write(struct source_board *b,
 
     for (size_t i = 0; i < row_count; i++) {
         count += rows[i].stat.partitions;
-        stopped += rows[i].stat.stopped;
+    }
+    for (size_t i = 0; i < count; i++) {
+        stopped += ends[i].stopped;
     }
     pthread_mutex_lock(&b->lock);
     free(b->rows);

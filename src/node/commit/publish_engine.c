@@ -24,6 +24,7 @@
 #define REASON_NAMELESS "it gave the event no position"
 #define REASON_REUSED \
     "it has lost or replaced records, so source.generation must be raised"
+#define REASON_UNCONFIRMED "it may have lost records, which weir is checking"
 
 struct engine_lane {
     struct map_node node;
@@ -269,7 +270,7 @@ static const char *name_record(const struct engine_lane *lane,
         return REASON_NAMELESS;
     }
     if (is_stopped(lane)) {
-        return REASON_REUSED;
+        return lane->stops ? REASON_REUSED : REASON_UNCONFIRMED;
     }
     if (reused && lane->stops) {
         shard_options_tell(
@@ -479,7 +480,7 @@ static void begin_write(struct engine_lane *lane,
     lane->had = vector_get(had, lane->origin);
     lane->stops = source->options.on_divergence == SOURCE_DIVERGENCE_STOP;
     if (is_stopped(lane)) {
-        refuse_all(lane, REASON_REUSED);
+        refuse_all(lane, lane->stops ? REASON_REUSED : REASON_UNCONFIRMED);
     } else {
         fill(&w);
     }

@@ -157,7 +157,7 @@ struct shard_cluster {
     enum shard_readiness (*readiness)(void *context);
 
     /* Whether this node has stopped reading the partition with this origin,
-     * because the engine has replaced its records. May be NULL. */
+     * because the engine has or may have replaced its records. May be NULL. */
     bool (*stopped)(void *context, uint64_t origin);
 
     /* Whether the engine, asked at `mono_ms` or later, said that the partition

@@ -47,7 +47,7 @@ void source_epoch_enter(struct source_reader *r,
     p->epoch = event_epoch(sequence);
     p->stored = p->sent = p->passed = p->counted = event_number(sequence);
     p->begin = 1;
-    p->asked = p->missed = p->absent = p->epoch_ms = 0;
+    p->asked = p->missed = p->absent = p->epoch_ms = p->unconfirmed = 0;
     p->digest_of = p->digest_tried = p->saved = p->saved_passed = p->start = 0;
     p->search = (struct source_search){0};
     p->stopped = false;
@@ -339,6 +339,7 @@ static enum source_digest_match compare(const struct source_reader *r,
         match = SOURCE_DIGEST_OTHER;
     }
     if (match == SOURCE_DIGEST_SAME) {
+        p->unconfirmed = frame->number == p->unconfirmed ? 0 : p->unconfirmed;
         p->search.common = frame->number;
         p->search.digest = source_record_digest(event);
         p->search.digest_ms = event->time_ms;

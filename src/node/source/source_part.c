@@ -12,7 +12,7 @@
 #define DROPPED_MS 2000      /* a batch that is not stored by then is lost */
 #define READ_SILENT_MS 10000 /* a READ that is behind and yields nothing */
 #define FIND_AGAIN_MS 2000
-#define STALE_MS 3000 /* for which a former leader may report its own end */
+#define STALE_MS 2000 /* for which a former leader may report its own end */
 #define RANK_MS 1000
 #define RANKS_MAX 3
 #define SUBSTITUTE_MS 180000
@@ -31,7 +31,7 @@ static void follow_peer(struct source_reader *r, struct source_part *p)
     uint64_t own = p->supplied ? p->sent : 0;
 
     p->sent = p->stored;
-    p->failures = 0;
+    p->failures = p->search.copies != 0 ? p->failures : 0;
     p->passed = larger(passed, p->stored);
     if (p->serial == 0 || p->stopped || p->search.from != 0) {
         return;
@@ -196,20 +196,24 @@ static void consider_end(struct source_reader *r, struct source_part *p)
 }
 
 /* A leader that was paused and replaced responds for a moment with the end that
- * it knows. If the end recovers in time, the log's last record is compared
- * instead. Without that record, an earlier end is the only sign of a loss. */
+ * it knows. So an earlier end is no loss if the log's last record is back in
+ * time and compares equal. Without that record, it is the only sign of one. */
 static bool may_be_stale(struct source_reader *r, struct source_part *p)
 {
     if (source_state_stops(r) || p->announced > p->epoch) {
         return false;
     }
     source_read_end(r, p);
-    source_digest_find(r, p);
-    source_state_suspect(r, p, p->stored);
-    if (p->stale_until_ms == 0) {
+    if (p->unconfirmed == 0) {
+        source_digest_find(r, p);
+        if (p->digest_of != p->stored) {
+            return false;
+        }
+        source_state_suspect(r, p, p->sent);
+        p->unconfirmed = p->sent;
         p->stale_until_ms = r->clock_ms + STALE_MS;
     }
-    return p->digest_of == p->stored && r->clock_ms < p->stale_until_ms;
+    return r->clock_ms < p->stale_until_ms;
 }
 
 void source_part_bounds(struct source_reader *r,
@@ -239,7 +243,6 @@ void source_part_bounds(struct source_reader *r,
         consider_start(r, p);
         return;
     }
-    p->stale_until_ms = 0;
     if (p->serial == 0) {
         p->passed = larger(p->sent, smaller(p->passed, last));
     }
@@ -296,6 +299,9 @@ bool source_part_tick(struct source_reader *r, struct source_part *p)
 
     source_part_sample(r, p);
     source_digest_tick(r, p, p->stored == before);
+    if (p->unconfirmed != 0 && p->search.top == 0 && p->check == 0) {
+        source_read_lost(r, p); /* the comparison has not found that record */
+    }
     save_due(r, p);
     if (p->stored >= p->sent) {
         p->stored_ms = r->clock_ms;

@@ -44,6 +44,7 @@ static void diverge(struct source_reader *r,
                     const char *reason)
 {
     source_read_end(r, p);
+    p->unconfirmed = 0;
     if (!source_state_stops(r) && p->epoch < EVENT_EPOCH_MAX) {
         p->search = (struct source_search){
             .top = p->stored, .since_ms = r->clock_ms, .diverged = true};
@@ -183,6 +184,7 @@ static void compare(struct source_reader *r,
     bool same = event != NULL && source_record_digest(event) == p->digest;
 
     event_unref(event);
+    p->unconfirmed = p->check == p->unconfirmed ? 0 : p->unconfirmed;
     p->check = p->search.top = 0;
     if (!same) {
         diverge(r,

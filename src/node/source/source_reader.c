@@ -463,10 +463,11 @@ void source_reader_ends(const struct source_reader *r, struct source_end *ret)
 {
     for (size_t i = 0; i < r->count; i++) {
         const struct source_part *p = &r->parts[i];
+        bool unconfirmed = p->unconfirmed != 0;
 
         ret[i] = (struct source_end){.origin = p->origin,
                                      .last = p->last,
-                                     .asked_ms = p->last_ms,
-                                     .stopped = p->stopped};
+                                     .asked_ms = unconfirmed ? 0 : p->last_ms,
+                                     .stopped = p->stopped || unconfirmed};
     }
 }

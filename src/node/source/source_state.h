@@ -77,7 +77,11 @@ struct source_part {
     bool due_saved;     /* source_due.h has a position */
     uint64_t absent;    /* a `check` that the engine lacks, and was searched */
     uint64_t epoch_ms;  /* until then, a new epoch is on its way to the log */
-    uint64_t stale_until_ms; /* an earlier end is no loss yet; 0: none came */
+
+    /* The log's last record when the engine reported an earlier end, until it
+     * compares equal or counts as lost; otherwise 0. */
+    uint64_t unconfirmed;
+    uint64_t stale_until_ms; /* before then, that end is no loss */
 
     uint64_t stored_ms; /* the log last advanced, or had nothing to store */
     uint64_t moved_ms;  /* the position last advanced, or was not behind */
