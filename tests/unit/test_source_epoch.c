@@ -159,6 +159,19 @@ TAP_CASE(an_earlier_end_for_a_moment_is_no_loss_if_the_last_record_is_back)
     }
 }
 
+/* It compares nothing, so the check could last as long as the pause. */
+TAP_CASE(a_paused_source_takes_publishes_after_an_earlier_end)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "1234", "1234");
+    source_reader_pause(g.reader, "over its quota");
+    g.parts[0].last = 2;
+    pass(&g, 600);
+    serve(&g, "1234");
+    tap_check(!end_of(&g).stopped);
+}
+
 TAP_CASE(a_history_that_comes_back_is_not_delivered_again)
 {
     RIG(g, 0);

@@ -463,7 +463,7 @@ void source_reader_ends(const struct source_reader *r, struct source_end *ret)
 {
     for (size_t i = 0; i < r->count; i++) {
         const struct source_part *p = &r->parts[i];
-        bool unconfirmed = p->unconfirmed != 0;
+        bool unconfirmed = p->unconfirmed != 0 && !r->paused;
 
         ret[i] = (struct source_end){.origin = p->origin,
                                      .last = p->last,
