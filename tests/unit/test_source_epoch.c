@@ -430,8 +430,8 @@ TAP_CASE(a_starting_node_waits_while_a_comparison_of_copies_advances)
     copy(&g, "12345678");
     g.parts[0].last = 9;
     pass(&g, 100);
-    for (char digit = '1'; digit < '8'; digit++) {
-        serve_digit(&g, (uint64_t)(digit - '0'), &digit);
+    for (uint64_t number = 1; number < 8; number++) {
+        serve_digit(&g, number, &"1234567"[number - 1]);
         pass(&g, 1000);
     }
     tap_check(!source_reader_ready(g.reader));
