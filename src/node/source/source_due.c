@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The value in the registry is a stored format: pairs of an origin and a
- * sequence, as u64. Before 0.17.0, it had no pair instead of NONE_DUE. */
+ * sequence, as u64. The sequence NONE_DUE means that nothing is due. */
 #include "src/node/source/source_due.h"
 
 #include "base/cleanup.h"

@@ -16,7 +16,7 @@ void source_due_open(struct registry *registry,
                      const struct vector *log);
 
 /* The position is a sequence; 0: none is due. Until it is first set, the first
- * record is due, because the log has only what peers have given it. */
+ * record is due, because the node has compared none of the log's records. */
 uint64_t source_due_get(struct registry *registry, uint64_t origin);
 void source_due_set(struct registry *registry,
                     uint64_t wall_ms,

@@ -10,9 +10,9 @@
  *
  * Every node also searches once after its start and after a failure of the
  * engine. Otherwise a peer that never had the lost records could append the new
- * history to them unnoticed. If that position is in order, the search goes on
- * through what peers have appended since, because the node that read those
- * records may be gone before it has compared them.
+ * history to them unnoticed. If the log's record compares equal, the search
+ * continues through the *copies*: the events that peers have appended since.
+ * The node that read them may be gone before it has compared them.
  *
  * The registry has the highest epoch of each partition. A cell that learns of a
  * higher one adopts it, so that its readers get the gap too, and all cells name

@@ -12,7 +12,7 @@
 #define DROPPED_MS 2000      /* a batch that is not stored by then is lost */
 #define READ_SILENT_MS 10000 /* a READ that is behind and yields nothing */
 #define FIND_AGAIN_MS 2000
-#define STALE_MS 2000 /* for which a former leader may report its own end */
+#define STALE_MS 2000 /* how long a former leader may report its old end */
 #define RANK_MS 1000
 #define RANKS_MAX 3
 #define SUBSTITUTE_MS 180000
@@ -195,9 +195,9 @@ static void consider_end(struct source_reader *r, struct source_part *p)
     }
 }
 
-/* A leader that was paused and replaced responds for a moment with the end that
- * it knows. So an earlier end is no loss if the log's last record is back in
- * time and compares equal. Without that record, it is the only sign of one. */
+/* A leader that was paused and replaced briefly reports its old end. So an
+ * earlier end is no loss if the engine soon has the log's last record again.
+ * A node that cannot compare that record takes the end for a loss at once. */
 static bool may_be_stale(struct source_reader *r, struct source_part *p)
 {
     if (source_state_stops(r) || p->announced > p->epoch) {

@@ -88,7 +88,7 @@ struct source_end {
     uint64_t origin;
     uint64_t last;     /* a record's number */
     uint64_t asked_ms; /* on the monotonic clock; 0: `last` is not known */
-    bool stopped;      /* also while a possible loss is checked */
+    bool stopped;      /* it takes no publishes: a loss is known or possible */
 };
 
 struct source_reader *source_reader_new(
