@@ -38,6 +38,8 @@
 #define HUB_LINKS_MAX 256
 
 struct hub_settings {
+    uint64_t features; /* for HELLO, of those that the caller implements */
+
     struct membership_settings membership;
     struct link_settings link;
     uint32_t version;            /* the newest peer protocol that is offered */
@@ -265,6 +267,7 @@ const struct seal_counters *hub_seal_counters(const struct hub *h);
 struct hub_link_stat {
     bool open;       /* else the rest is zero */
     bool latest;     /* the member has PEER_FEATURE_LATEST */
+    bool release;    /* it has PEER_FEATURE_RELEASE */
     uint64_t lag_ms; /* the round trip of the last ping */
     size_t inflight_bytes;
     struct vector have; /* on the member's disk, as it said */

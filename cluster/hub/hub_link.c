@@ -113,6 +113,7 @@ struct hub_link *hub_link_begin(struct hub *h,
         return NULL;
     }
     hello.features |= h->options.on_survey != NULL ? PEER_FEATURE_SURVEYS : 0;
+    hello.features |= settings->features;
     split_urls(h->urls, &hello);
     log->have(log->context, &hello.have);
     log->low_water(log->context, &hello.low_water);
@@ -239,6 +240,7 @@ static int take_hello(struct feed *f, const struct peer_hello *hello)
     l->sync.supported = (hello->features & PEER_FEATURE_SYNC) != 0;
     l->surveys = (hello->features & PEER_FEATURE_SURVEYS) != 0;
     l->drops_values = (hello->features & PEER_FEATURE_LATEST) == 0;
+    l->release = (hello->features & PEER_FEATURE_RELEASE) != 0;
     l->floor = hello->floor;
     l->opened_ms = f->now.mono_ms;
     l->peer = replication_open(
@@ -413,12 +415,14 @@ void hub_link_stat(const struct hub *h,
 
     ret->open = false;
     ret->latest = false;
+    ret->release = false;
     ret->lag_ms = 0;
     ret->inflight_bytes = 0;
     ret->have.count = 0;
     if (l != NULL && l->peer != NULL) {
         ret->open = true;
         ret->latest = !l->drops_values;
+        ret->release = l->release;
         ret->lag_ms = link_lag_ms(l->link);
         ret->inflight_bytes = link_inflight_bytes(l->link);
         vector_copy(&ret->have, replication_peer_have(l->peer));

@@ -34,6 +34,7 @@ struct hub_link {
     uint64_t opened_ms;          /* its HELLO came */
     uint64_t floor;              /* see struct peer_hello */
     bool drops_values;           /* it lacks PEER_FEATURE_LATEST */
+    bool release;                /* it has PEER_FEATURE_RELEASE */
     struct vector told;          /* our vector, as our HELLO has it */
     uint64_t issuers_told;       /* the edition that the peer has had */
     uint64_t registry_told;      /* likewise */

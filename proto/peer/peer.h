@@ -91,6 +91,9 @@ enum peer_kind {
 /* It honors `keep = latest`, and reads records that have a version. */
 #define PEER_FEATURE_LATEST UINT64_C(64)
 
+/* It runs 0.18.0 or later, and announces its release in the registry. */
+#define PEER_FEATURE_RELEASE UINT64_C(128)
+
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
 struct peer_hello {
