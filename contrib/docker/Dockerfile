@@ -20,17 +20,17 @@ WORKDIR /source
 RUN contrib/setup ${JS:+--js} ${ENGINES:+--engines} && ./autogen.sh
 RUN mkdir /build && cd /build && /source/configure -q && \
     make -s -j "$(nproc)" && strip weir*
+# The packages that hold the libraries which these programs load.
+RUN ldd /build/weir* >/build/libraries && \
+    sed -n 's|.* => \(/[^ ]*\) .*|\1|p' /build/libraries | xargs realpath | \
+        sort -u | xargs dpkg-query --search >/build/owners && \
+    cut -d: -f1 /build/owners | sort -u >/build/packages
 
 FROM debian:trixie-slim
-ARG JS
-ARG ENGINES
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends \
-        ca-certificates libcurl4t64 ${JS:+libjavascriptcoregtk-4.1-0} \
-        ${ENGINES:+libnats3.10 libpq5 librdkafka1} \
-        libpcre2-8-0 libseccomp2 libyaml-0-2 \
-        liblmdb0 libprotobuf-c1 libsodium23 libssl3t64 libuv1t64 libwslay1 \
-        zlib1g && \
-    rm -rf /var/lib/apt/lists/*
+COPY --from=build /build/packages /tmp/packages
+RUN apt-get update -qq && xargs apt-get install -y -qq \
+        --no-install-recommends ca-certificates </tmp/packages && \
+    rm -rf /tmp/packages /var/lib/apt/lists/*
 RUN useradd --system --uid 990 --home-dir /var/lib/weir weir && \
     install -d -o weir -g weir -m 700 /var/lib/weir /etc/weir
 COPY --from=build /build/weir* /usr/bin/
