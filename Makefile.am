@@ -146,13 +146,9 @@ release:
 	npm pack --silent --pack-destination release $(abs_srcdir)/contrib/js
 	cd release && sha256sum * >SHA256SUMS && cat SHA256SUMS
 
-LICENSE_TEXT = /usr/share/common-licenses/Apache-2.0
-
 # The script `check` has the name of a target, so EXTRA_DIST cannot hold it.
 dist-hook:
 	cp -p $(srcdir)/check $(distdir)/check
 	find $(distdir) -name node_modules -prune -exec rm -rf {} +
 	find $(distdir) -name __pycache__ -prune -exec rm -rf {} +
 	rm -rf $(distdir)/contrib/python/build $(distdir)/contrib/python/*.egg-info
-	cp $(LICENSE_TEXT) $(distdir)/LICENSE.txt || \
-	  echo 'dist: without LICENSE.txt, as $(LICENSE_TEXT) is missing' >&2
