@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import os
 import ssl
+import weakref
 from typing import (TYPE_CHECKING, Any, AsyncGenerator, AsyncIterator,
                     Awaitable, Callable, Coroutine, Iterable, Iterator, Literal,
                     TypeVar, overload)
@@ -17,8 +19,8 @@ except ModuleNotFoundError as missing:
                       "weir-client with the extra [asyncio]") from missing
 
 from weir import (_CONNECTIONS_MAX, _SILENCE_S, Event, Gap, Refused, Update,
-                  _Call, _Calls, _checked, _Item, _Nodes, _Request,
-                  _Subscription, _Tries, _Values, _wrap)
+                  _Call, _Calls, _checked, _hang_up, _Item, _Nodes, _Reopen,
+                  _Request, _Subscription, _Tries, _Values, _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -26,6 +28,17 @@ if TYPE_CHECKING:
 
 _T = TypeVar("_T")
 _CLOSED = "the client is closed"
+
+# A child must neither close nor finalize the sessions that it inherits. That
+# would end the parent's TLS sessions, and remove the parent's sockets from the
+# epoll set that both share. The extra reference outlasts the interpreter.
+_sessions: weakref.WeakSet[_Session] = weakref.WeakSet()
+_inherited: set[_Session] = set()
+with contextlib.suppress(ImportError, AttributeError):  # only CPython has it
+    import ctypes
+    ctypes.pythonapi.Py_IncRef(ctypes.py_object(_inherited))
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=lambda: _inherited.update(_sessions))
 
 
 def _awaitable(
@@ -43,7 +56,8 @@ class AsyncClient:
 
     The tasks of one event loop may share a client. It runs 100 calls at once,
     not counting subscriptions and history(wait=N). A further call waits for
-    `timeout_s`, and then raises TimeoutError without having sent anything."""
+    `timeout_s`, and then raises TimeoutError without having sent anything.
+    After fork(), the child opens its own connections, in its own event loop."""
 
     def __init__(self, urls: str | Iterable[str],
                  key: str | Callable[[], str | Awaitable[str]], *,
@@ -65,7 +79,7 @@ class AsyncClient:
         """Closes every connection. Running and later calls and subscriptions
         raise RuntimeError."""
         self._closed = True
-        if self._session:
+        if self._session and self._session.is_own():
             await self._session.close()
 
     publish = _awaitable(_Calls.publish)
@@ -97,18 +111,20 @@ class AsyncClient:
         Abandoned. `live` adds a Live item when the replay is over, and when the
         snapshot after a reset is. `batch` yields Batch items instead of Event
         items."""
-        session = self._open()
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch)
         timeout = aiohttp.ClientTimeout(connect=_SILENCE_S,
                                         sock_read=_SILENCE_S)
         while True:
+            session = self._open()
             try:
                 request = subscription.open(
                     await self._current_key(subscription))
                 response = await session.send(request, timeout)
                 with session.reading(response):
                     while not subscription.finished:
+                        if not session.is_own():
+                            raise _Reopen
                         chunk = await response.content.readany()
                         for item in subscription.feed(chunk):
                             yield item
@@ -116,7 +132,7 @@ class AsyncClient:
             except Exception as error:
                 session.check_open()
                 pause_s = subscription.failed(error)
-            await session.sleep(pause_s)
+            await self._open().sleep(pause_s)
 
     async def latest(self, *channels: str) -> AsyncGenerator[Update, None]:
         """Follows the values of a namespace with keep = latest. Yields an
@@ -161,7 +177,8 @@ class AsyncClient:
         """The session starts with the first call, which has an event loop."""
         if self._closed:
             raise RuntimeError(_CLOSED)
-        self._session = self._session or _Session(self._ssl_context)
+        if not self._session or not self._session.is_own():
+            self._session = _Session(self._ssl_context)
         if self._session.loop is not asyncio.get_running_loop():
             raise RuntimeError("the client belongs to another event loop")
         return self._session
@@ -206,6 +223,15 @@ def _standard_errors() -> Iterator[None]:
         raise ConnectionError(str(error)) from error
 
 
+def _abandon(response: aiohttp.ClientResponse) -> None:
+    """Ends the connection of an unfinished response, even if a child has its
+    socket. With TLS, closing the response sends an alert that does so."""
+    transport = response.connection and response.connection.transport
+    if transport and response.url.scheme == "http":
+        if sock := transport.get_extra_info("socket"):
+            _hang_up(sock.fileno())
+
+
 class _Session:
     """The part of a client that belongs to an event loop."""
 
@@ -221,10 +247,19 @@ class _Session:
         self._turns = asyncio.Semaphore(_CONNECTIONS_MAX)
         self._responses: set[aiohttp.ClientResponse] = set()
         self._closed: asyncio.Future[None] = self.loop.create_future()
+        self._owner = os.getpid()
+        _sessions.add(self)
+
+    def is_own(self) -> bool:
+        if self._owner == os.getpid():
+            return True
+        _inherited.add(self)  # a fork in C may have skipped the hook
+        return False
 
     async def close(self) -> None:
         self._closed.cancel()
         for response in self._responses:  # aiohttp would not wake its reader
+            _abandon(response)
             response.close()
         await self._http.close()
 
@@ -269,5 +304,7 @@ class _Session:
             with _standard_errors():
                 yield
         finally:
-            self._responses.remove(response)
-            response.release()  # closes the connection if anything is unread
+            if self.is_own():
+                self._responses.remove(response)
+                _abandon(response)
+                response.release()  # keeps the connection if all was read

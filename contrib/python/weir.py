@@ -20,8 +20,10 @@ import http.client
 import inspect
 import json
 import logging
+import os
 import random
 import selectors
+import socket
 import time
 import types
 import urllib.parse
@@ -229,7 +231,8 @@ class _Calls:
               *, tries: int = 8) -> _Call[dict[str, Any]]:
         """Erases 1 to 100 events, or without `identifiers` all events so far of
         a channel or a wildcard. None and an empty list are errors. The result's
-        "pending" lists the nodes that have not confirmed."""
+        "pending" lists the nodes that have not confirmed, and "not_found" the
+        identifiers that no node found."""
         if not isinstance(channel, str):
             raise TypeError("the channel must be a string")
         if identifiers is None or isinstance(identifiers, (str, bytes)):
@@ -564,6 +567,7 @@ def _blocking(build: "Callable[Concatenate[Any, _P], _Call[_T]]"
 class Client:
     """`urls` is one URL, or the URLs of several nodes, which the client tries
     in turn. Threads may share a client: each call has a connection to itself.
+    After fork(), the child opens its own connections.
 
     `key` is an API key, a JWT, "Bearer " followed by the token of an
     authorizer, or a function that returns one of these. The function is called
@@ -628,8 +632,7 @@ class Client:
                 connection = self._connect(request)
                 with contextlib.closing(connection), \
                         _send(connection, request, _SILENCE_S) as response:
-                    while not subscription.finished:
-                        yield from subscription.feed(response.read1(65536))
+                    yield from _read(subscription, response)
                 return
             except Exception as error:
                 pause_s = subscription.failed(error)
@@ -689,13 +692,37 @@ def _send(connection: http.client.HTTPConnection, request: _Request,
     return response
 
 
+def _read(subscription: _Subscription,
+          response: http.client.HTTPResponse) -> Iterator[_Item]:
+    owner = os.getpid()
+    try:
+        while not subscription.finished:
+            if os.getpid() != owner:  # it would take the parent's events
+                raise _Reopen
+            yield from subscription.feed(response.read1(65536))
+    finally:
+        if os.getpid() == owner and not response.isclosed():
+            _hang_up(response.fileno())
+
+
+def _hang_up(descriptor: int) -> None:
+    """close() leaves a connection open while a forked child has its socket."""
+    with contextlib.suppress(OSError), \
+            socket.socket(fileno=socket.dup(descriptor)) as duplicate:
+        duplicate.shutdown(socket.SHUT_RDWR)
+
+
 class _Idle:
     """The connections that no call is using. The operations of a deque are
-    atomic, so threads need no lock."""
+    atomic, so threads need no lock, which a fork could leave held.
+
+    Each connection has its process's ID, because servers that fork in C skip
+    os.register_at_fork(). A child closes its parent's connections, which sends
+    nothing, even with TLS."""
 
     def __init__(self) -> None:
         self._stack: collections.deque[
-            tuple[str, http.client.HTTPConnection]] = collections.deque()
+            tuple[int, str, http.client.HTTPConnection]] = collections.deque()
         self._closed = False
 
     @contextlib.contextmanager
@@ -715,7 +742,7 @@ class _Idle:
                 self._take(None)
             raise
         if connection.sock and len(self._stack) < _CONNECTIONS_MAX:
-            self._stack.append((request.origin, connection))
+            self._stack.append((os.getpid(), request.origin, connection))
         else:
             connection.close()
         if self._closed:
@@ -730,10 +757,10 @@ class _Idle:
         """Closes connections until it finds a usable one to that origin."""
         while True:
             try:
-                origin, connection = self._stack.pop()
+                owner, origin, connection = self._stack.pop()
             except IndexError:
                 return None
-            if origin == wanted:
+            if origin == wanted and owner == os.getpid():
                 with selectors.DefaultSelector() as selector:
                     selector.register(connection.sock, selectors.EVENT_READ)
                     if not selector.select(0):  # or the server has closed it
