@@ -333,13 +333,17 @@ class FeedStore extends Store {
                 ...handlers,
             });
 
-            this.#subscribed = true;
-            subscription.ready.then(() => {
+            // While the apiKey function fails, each try has a new `ready`.
+            /** @returns {Promise<unknown>} */
+            const awaitReady = () => subscription.ready.then(() => {
                 if (!subscription.closed) {
                     catchUp.begin();
                     this.update({loading: false, live: true, error: null});
                 }
-            }, () => {});
+            }, () => subscription.closed || void awaitReady());
+
+            this.#subscribed = true;
+            awaitReady();
             return subscription;
         };
 

@@ -20,15 +20,22 @@ export type StateListener = (state: State, detail: StateDetail) => void;
 
 export interface Options {
     url?: string;
-    /** Nodes of one cluster. The client starts at a random one, and tries the
-     * next when one fails. */
+    /** Nodes of one cluster. The client tries the next when one fails. */
     urls?: string | string[];
+    /** "random", the default, starts at any of `urls`, which spreads clients.
+     * "listed" starts at the first. */
+    urlOrder?: 'random' | 'listed';
     /** An API key or a token. The client calls a function for each connection
      * and HTTP request, and again if a subscribe or publish is unauthorized.
      * It retries a function that fails, except with ApiKeyRefusedError. */
     apiKey: string | (() => string | Promise<string>);
-    /** How long the client waits for the apiKey function. Default: 10000. */
+    /** How long the client waits for the apiKey function before it calls it
+     * again. Default: 10000, and 60000 in renew(), which then rejects. */
     apiKeyTimeoutMs?: number;
+    /** After this many failures of the apiKey function before the first
+     * connection, whatever waits for the connection rejects. With Infinity, it
+     * keeps waiting. Default: 5. */
+    apiKeyTries?: number;
     /** The WebSocket class. Before Node 22, pass the one from "ws", unless the
      * client uses only HTTP. */
     WebSocket?: unknown;
@@ -148,7 +155,9 @@ export type Item<T = any, M = Meta> = (M & {event: T; gap?: undefined}) |
 export class Subscription<T = any, M = Meta>
 implements AsyncIterable<Item<T, M>> {
     readonly channel: string;
-    /** Resolves when the server has accepted the subscription. */
+    /** Resolves when the server has accepted the subscription. Rejects if it
+     * ends first, or after `apiKeyTries`. If it is not `closed` then, `ready`
+     * is a new promise for the next try. */
     readonly ready: Promise<void>;
     /** The position after the last event. */
     readonly cursor: string | null;
@@ -237,6 +246,8 @@ export interface Erasure {
     channel: string;
     /** Empty if the whole channel was erased. */
     identifiers: string[];
+    /** The identifiers that no node found. Absent before 0.18.0. */
+    not_found?: string[];
     /** RFC 3339, with milliseconds. */
     time: string;
     /** The nodes that have not confirmed that they hide the events. With the
@@ -290,8 +301,9 @@ export class Weir {
     /** Calls the listener like `onState`, until you call the result. */
     watchState(listener: StateListener): () => void;
     /** Rejects if the server refuses a fixed `apiKey`, which closes the client.
-     * Also rejects after `timeoutMs`, or if an apiKey function has failed five
-     * times before the first connection; the client then keeps trying. */
+     * Also rejects after `timeoutMs`, or if an apiKey function has failed
+     * `apiKeyTries` times before the first connection; the client then keeps
+     * trying. */
     connect(options?: {timeoutMs?: number}): Promise<void>;
     /** With `batch`, events that are ready together arrive as one array, in
      * far fewer bytes. */

@@ -10,8 +10,9 @@ const RETRY_MS_MAX = 30000;
 const STEADY_MS = 5000; // open for so long, a connection counts as good
 const OPEN_TIMEOUT_MS = 10000; // until connection_ack
 const KEY_TIMEOUT_MS = 10000; // for the apiKey function
+const RENEW_TIMEOUT_MS = 60000; // the same in renew(), which has one try
 const KEY_LENGTH_MAX = 32768; // more than any server accepts
-const KEY_FAILURES_REPORTED = 5; // before the first connection
+const KEY_TRIES = 5; // before the first connection
 const PROBE_TIMEOUT_MS = 5000; // until a sign of life, once asked for
 const TICK_MS = 2000;
 const SLEPT_MS = 10000; // a tick so late says that the machine slept
@@ -505,16 +506,43 @@ class Flow {
     client = null; // that has it: the application's, or one for another cell
     route = null; // after a referral
     timer = null; // while it waits to follow its route
+    awaited = false; // the application has asked for `ready`
+    warned = false; // of an apiKey function that keeps failing
+    #ready;
 
     constructor(channel, options) {
         this.channel = channel;
         this.options = options;
-        this.ready = new Promise((resolve, reject) => {
+        this.#resetReady();
+    }
+
+    #resetReady() {
+        this.#ready = new Promise((resolve, reject) => {
             this.resolve = resolve;
             this.reject = reject;
         });
         // Who does not wait for it is told by onError.
-        this.ready.catch(() => {});
+        this.#ready.catch(() => {});
+    }
+
+    get ready() {
+        this.awaited = true;
+        return this.#ready;
+    }
+
+    // An application that learns of errors only from a rejection takes the
+    // subscription for ended, and may exit or subscribe again.
+    get endsOnRejection() {
+        return this.queue !== null || this.awaited && !this.options.onError;
+    }
+
+    /**
+     * Rejects `ready`, which then stands for the next try.
+     * @param {WeirError} error
+     */
+    postpone(error) {
+        this.reject(error);
+        this.#resetReady();
     }
 
     // What to ask for: where it stopped, or where it is to begin.
@@ -833,6 +861,7 @@ export class Weir {
     #failures = 0;
     #keyFailures = 0; // before the first connection
     #keyError = null; // the last of those
+    #keyReported = false; // and the application has made no call since
     #timer = null;
     #connecting = []; // who waits in connect()
     #flows = new Set();
@@ -861,14 +890,21 @@ export class Weir {
             publishesMax: PUBLISHES_WAITING_MAX,
             publishBytesMax: PUBLISHES_WAITING_BYTES_MAX,
             ...options,
-            apiKeyTimeoutMs: options.apiKeyTimeoutMs ?? KEY_TIMEOUT_MS,
+            apiKeyTries: options.apiKeyTries ?? KEY_TRIES,
             fetch: options.fetch ?? globalThis.fetch?.bind(globalThis),
         };
         if (this.#urls.length === 0) {
             throw new TypeError('weir: no url');
         }
-        this.#url = Math.min(this.#urls.length - 1,
-            Math.floor(this.#random() * this.#urls.length));
+        if (!(this.#options.apiKeyTries >= 1)) {
+            throw new TypeError('weir: apiKeyTries must be 1 or more');
+        }
+        if (!['random', 'listed'].includes(options.urlOrder ?? 'random')) {
+            throw new TypeError("weir: urlOrder must be 'random' or 'listed'");
+        }
+        this.#url = options.urlOrder === 'listed' ? 0
+            : Math.min(this.#urls.length - 1,
+                Math.floor(this.#random() * this.#urls.length));
     }
 
     get state() {
@@ -939,7 +975,9 @@ export class Weir {
         this.#addFlow(flow);
         return {
             values: flow.values,
-            ready: flow.ready,
+            get ready() {
+                return flow.ready;
+            },
             get closed() {
                 return flow.ended;
             },
@@ -1056,7 +1094,7 @@ export class Weir {
         const closes = this.#closes;
 
         try {
-            const key = await this.#key();
+            const key = await this.#key({defaultMs: RENEW_TIMEOUT_MS});
 
             connections.forEach((old, client) => client.#useKey(old, key));
         } catch (error) {
@@ -1150,8 +1188,13 @@ export class Weir {
     }
 
     #start() {
+        // The user may have logged in, so a new call cuts the backoff short.
+        if (this.#keyReported && this.#state === 'waiting') {
+            this.#keyReported = false;
+            clearTimeout(this.#timer);
+            this.#timer = setTimeout(() => this.#open(), RETRY_MS);
+        }
         if (this.#state !== 'closed') {
-            this.#timer?.ref?.(); // see #keyFailed()
             return;
         }
         this.#failures = this.#keyFailures = 0;
@@ -1169,11 +1212,14 @@ export class Weir {
 
     /**
      * Gets a credential in bounded time. A final refusal closes the client.
-     * @param {(result: Promise<string>) => void} [late] Gets a call that has
-     * timed out.
+     * `late` gets a call that has timed out, and `earlier` is such a call,
+     * which counts if it returns first.
+     * @param {{late?: (result: Promise<string>) => void,
+     *     earlier?: Promise<string>, defaultMs?: number}} [options]
      */
-    async #key(late) {
-        const {apiKey, apiKeyTimeoutMs} = this.#options;
+    async #key({late, earlier, defaultMs = KEY_TIMEOUT_MS} = {}) {
+        const {apiKey} = this.#options;
+        const apiKeyTimeoutMs = this.#options.apiKeyTimeoutMs ?? defaultMs;
 
         if (typeof apiKey !== 'function') {
             return apiKey;
@@ -1186,7 +1232,8 @@ export class Weir {
         Math.min(apiKeyTimeoutMs, 2 ** 31 - 1));
 
         this.#requests.add(abort);
-        const result = (async () => credential(await apiKey()))();
+        const call = (async () => credential(await apiKey()))();
+        const result = earlier ? Promise.race([call, earlier]) : call;
 
         try {
             return await abortable(result, abort.signal);
@@ -1210,12 +1257,13 @@ export class Weir {
     async #open(key) {
         const attempt = ++this.#attempt;
 
+        this.#keyReported = false;
         this.#tell('connecting', {attempt: this.#failures});
         if (attempt !== this.#attempt) {
             return;
         }
         try {
-            key ??= await this.#key((late) => this.#openLate(late));
+            key ??= await this.#key({late: (call) => this.#openLate(call)});
         } catch (error) {
             if (attempt === this.#attempt) {
                 this.#ended(wrap('ApiKeyError', error,
@@ -1333,19 +1381,30 @@ export class Weir {
 
         this.#keyError = error;
         this.#wait(error, false);
-        if (failures < KEY_FAILURES_REPORTED || attempt !== this.#attempt) {
+        if (failures < this.#options.apiKeyTries || attempt !== this.#attempt) {
             return;
         }
+        this.#keyReported = true;
         for (const {reject} of this.#connecting.splice(0)) {
             reject(error);
         }
-        if (this.#flows.size === 0) {
-            this.#timer.unref?.(); // Node may exit after a failed connect()
+        for (const publish of [...this.#publishes.values()]) {
+            publish.settle(error);
         }
         for (const flow of [...this.#flows]) {
-            if (failures === KEY_FAILURES_REPORTED && !flow.ended) {
+            // In another cell's client, the function has worked before.
+            if (this.#home === this && flow.endsOnRejection) {
+                this.#endFlow(flow, error);
+            } else if (this.#home === this && !flow.ended) {
+                flow.postpone(error);
+            }
+            if (!flow.warned && !flow.ended) {
+                flow.warned = true;
                 flow.fail(error);
             }
+        }
+        if (this.#flows.size === 0 && this.#keyReported) {
+            this.#timer.unref?.(); // nothing waits, so Node may exit
         }
     }
 
@@ -1585,7 +1644,7 @@ export class Weir {
         }
         flow.refusals = 0;
         flow.began = flow.active = true;
-        flow.retried = false;
+        flow.retried = flow.warned = false;
         flow.cursor = cursor;
         this.#renewFlow(flow);
         flow.accepted();
@@ -1877,7 +1936,7 @@ export class Weir {
         channel) {
         const end = Date.now() + (allMs ?? timeoutMs * 2);
         const closes = this.#closes;
-        const request = {retried: false};
+        const request = {method, body, signal, retried: false, lateKey: null};
         const route = new Route();
         let node = this.#url;
 
@@ -1886,8 +1945,8 @@ export class Weir {
             let error;
 
             try {
-                return await this.#ask(url + path, method, body, Math.max(1,
-                    Math.min(timeoutMs, end - Date.now())), signal);
+                return await this.#ask(url + path, request,
+                    Math.max(1, Math.min(timeoutMs, end - Date.now())));
             } catch (thrown) {
                 error = thrown;
             }
@@ -1904,12 +1963,13 @@ export class Weir {
                 }
                 continue;
             }
-            if (route.left.length === 0) {
-                node++;
+            if (!request.lateKey) {
+                node += route.left.length === 0 ? 1 : 0;
+                route.failed(url);
             }
-            route.failed(url);
             // Without a socket, nothing else moves the client off a dead node.
-            if (error.again && this.#state === 'closed' && url === this.url) {
+            if (error.again && !request.lateKey && this.#state === 'closed' &&
+                url === this.url) {
                 this.#url = (this.#url + 1) % this.#urls.length;
             }
             if (error.status === 401 && closes === this.#closes &&
@@ -1919,8 +1979,9 @@ export class Weir {
             const bound = Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** i++);
             const delay = this.#random() * bound;
 
-            if (!retry || !error.again || closes !== this.#closes ||
-                Date.now() + delay > end) {
+            // A try that got no key in time has sent nothing.
+            if (!(retry || request.lateKey) || !error.again ||
+                closes !== this.#closes || Date.now() + delay > end) {
                 throw explain(error, channel);
             }
             await pause(delay);
@@ -1930,18 +1991,26 @@ export class Weir {
         }
     }
 
-    async #ask(url, method, body, timeoutMs, signal) {
+    async #ask(url, request, timeoutMs) {
+        const {method, body, signal, lateKey: earlier} = request;
         const abort = new AbortController();
         const timer = setTimeout(() => abort.abort(new WeirError(
             'ConnectionTimeout', `${url} did not respond`, {again: true})),
         timeoutMs);
         const cancel = () => abort.abort(signal.reason);
+        const late = (call) => {
+            if (!abort.signal.aborted) {
+                request.lateKey = call;
+            }
+        };
 
+        request.lateKey = null;
         signal?.throwIfAborted();
         signal?.addEventListener('abort', cancel);
         this.#requests.add(abort);
         try {
-            const key = await abortable(this.#key(), abort.signal);
+            const key =
+                await abortable(this.#key({late, earlier}), abort.signal);
             const response = this.#options.fetch(url, {
                 method: method ?? 'GET',
                 headers: {...shown(key),

@@ -19,6 +19,8 @@ const options: Options = {
     apiKey: async () => process.env['WEIR_API_KEY'] ??
         Promise.reject(new ApiKeyRefusedError('no key')),
     apiKeyTimeoutMs: 5000,
+    apiKeyTries: Infinity,
+    urlOrder: 'listed',
     rejectFailed: true,
     WebSocket,
     onState: (state, {attempt = 0}) => states.push(state) + attempt,

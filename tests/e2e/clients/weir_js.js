@@ -441,6 +441,9 @@ async function severalUrls(node) {
     assert.deepStrictEqual([0, 0.49, 0.5, 1].map((value) =>
         make(node, {urls, random: () => value}).url),
     [urls[0], urls[0], urls[1], urls[1]]);
+    assert.strictEqual(
+        make(node, {urls, urlOrder: 'listed', random: () => 1}).url, urls[0]);
+    assert.throws(() => make(node, {urls, urlOrder: 'first'}), /urlOrder/);
     await using(node, {urls}, (weir) => weir.connect());
     await using(node, {urls}, async (weir) => {
         await weir.publish(CHANNEL, [1], {transport: 'http'});
@@ -752,7 +755,7 @@ async function erases(node) {
         const {identifier} = successful[1];
 
         for (const bad of [undefined, null, '', identifier, [],
-            Array(101).fill(identifier)]) {
+            {}, {identifier}, new Set(), Array(101).fill(identifier)]) {
             await assert.rejects(weir.erase(channel, bad), TypeError);
         }
         for (const bad of [[''], [undefined]]) {

@@ -178,7 +178,74 @@ function reports({library, using, listen}) {
     };
 }
 
+/** @type {typeof recoveries} */
+function waits({using, listen, arrived}) {
+    return {
+        async 'whatever waits rejects when connect() does'(node) {
+            for (const fault of [down, () => 'wrong']) {
+                let current = fault;
+
+                await using(node, {...FAST, apiKey: () => current()},
+                    async (weir) => {
+                        const got = listen(weir, CHANNEL);
+                        const subs = [got.sub, weir.subscribe(CHANNEL),
+                            weir.subscribe(CHANNEL), weir.latest(CHANNEL),
+                            listen(weir, CHANNEL).sub];
+                        const errors = await Promise.all([weir.connect(),
+                            got.sub.ready, subs[2].ready, subs[3].ready,
+                            subs[4][Symbol.asyncIterator]().next(),
+                            weir.publish(CHANNEL, 'rejected'),
+                        ].map((it) => it.then(assert.fail, (error) => error)));
+
+                        assert.strictEqual(new Set(errors).size, 1);
+                        assert.deepStrictEqual(subs.map((it) => it.closed),
+                            [false, false, true, true, true]);
+                        current = () => node.key;
+                        await got.sub.ready;
+                        await weir.publish(CHANNEL, 1);
+                        await arrived(got, 1);
+                        assert.deepStrictEqual(got.events, [1]);
+                    });
+            }
+        },
+        async 'apiKeyTries sets how many failures a wait outlasts'(node) {
+            for (const [apiKeyTries, wanted] of [[1, 1], [Infinity, 9]]) {
+                let calls = 0;
+
+                await using(node, {...FAST, apiKeyTries,
+                    apiKey: () => ++calls < 9 ? down() : node.key},
+                (weir) => listen(weir, CHANNEL).sub.ready.catch(() => {}));
+                assert.strictEqual(calls, wanted);
+            }
+            await assert.rejects(using(node, {apiKeyTries: 0}), /apiKeyTries/);
+        },
+        async 'an HTTP request uses a late key'(node) {
+            for (const request of [(weir) => weir.history(CHANNEL),
+                (weir) => weir.publish(CHANNEL, 1,
+                    {transport: 'http', idempotencyKeys: false})]) {
+                const calls = [];
+
+                await using(node, {...FAST, apiKey: () => new Promise((end) =>
+                    calls.push(end) === 3 && calls[0](node.key))}, request);
+            }
+        },
+    };
+}
+
 const processes = {
+    async 'Node exits after a subscription has rejected'(node) {
+        const {stdout} = await program(node, `
+            const weir = new Weir({url, WebSocket, random: () => 0,
+                apiKey: () => Promise.reject('down')});
+
+            for (const wait of [(sub) => sub.ready,
+                async (sub) => { for await (const item of sub); }]) {
+                await wait(weir.subscribe('${CHANNEL}'))
+                    .catch((error) => console.log(error.message));
+            }`);
+
+        assert.strictEqual(stdout, 'down\ndown\n');
+    },
     async 'listeners that fail end neither the client nor Node'(node) {
         const {stdout, stderr} = await program(node, `
             for (const fault of [() => { throw new Error('thrown'); },
@@ -227,4 +294,4 @@ const processes = {
 
 /** @type {typeof recoveries} */
 module.exports = (tools) =>
-    ({...recoveries(tools), ...reports(tools), ...processes});
+    ({...recoveries(tools), ...reports(tools), ...waits(tools), ...processes});
