@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The nodes that make_state_fixture writes and old_state.test opens. Each has
+a directory of its own, and each source has a PostgreSQL topic of its own."""
+import json
+from pathlib import Path
+from typing import Any
+
+import fixture
+from lib import control, tap
+from lib.auth import everywhere
+from lib.backend import get, until
+from lib.cluster import Member
+from lib.engine_postgres import Postgres
+from lib.engine_program import Record
+from lib.node import Node
+from lib.ports import closed_port
+
+DEFAULT = 'namespace "default" {}\n'
+VALUES = DEFAULT + 'namespace "v" { keep = latest }\n'
+MEMBER_PORTS = [15272, 15274]
+
+
+class Receiver(fixture.Receiver):
+    fixed_port = 15270
+
+
+ISSUER = f"https://127.0.0.1:{Receiver.fixed_port}"  # never called
+SINK = DEFAULT + f"""sink "s" {{ channels = ["/default/a"]
+    url = "http://127.0.0.1:{Receiver.fixed_port}"
+    retry_min = 5ms; retry_max = 50ms }}
+"""
+
+
+def source(topic: str, settings: str = "") -> str:
+    return DEFAULT + f"""namespace "feed" {{
+        source {{ engine = main; topic = {topic}; {settings} }} }}\n"""
+
+
+def by_user(root: Path) -> str:
+    return f"""namespace "default" {{ resume = 1h; resume_by = user }}
+        auth {{ {everywhere("API_KEY", "OPENID_CONNECT")}
+            oidc "p" {{ issuer = "{ISSUER}"; jwks = "{root}/jwks" }} }}\n"""
+
+
+def unreachable(pg: Postgres) -> str:
+    """An engine section with which a node has only its own data."""
+    return pg.section().replace(f":{pg.port}", f":{closed_port()}")
+
+
+def cell(root: Path, name: str, topic: str) -> str:
+    return f"""cell {{ name = {name}; engine = main; topic = {topic}
+        catalog = true; secret_file = "{root}/secret" }}\n"""
+
+
+def node(root: Path, name: str, config: str) -> Node:
+    return control.administered(share_keys(Node(config, path=root / name)))
+
+
+def member(root: Path, name: str, index: int, config: str) -> Member:
+    """One of two, which takes publishes without the other."""
+    one = Member(root / "secret", config="copies = 1", namespaces=config,
+                 path=root / f"{name}{index}")
+    one.fixed[2] = [fixture.own(port) for port in MEMBER_PORTS][index]
+    return share_keys(one)
+
+
+def share_keys(one: Node) -> Node:
+    one.path.mkdir(exist_ok=True)
+    (one.path / "dev").symlink_to("../dev")
+    return one
+
+
+def write(pg: Postgres, topic: str, *events: str, time_ms: int = 0) -> None:
+    pg.write(topic, [Record(json.dumps(event).encode(), time_ms=time_ms,
+                            headers=[(b"weir-channel", b"/feed/a")])
+                     for event in events])
+
+
+def lose(pg: Postgres, topic: str, kept: int) -> None:
+    """As after a failover, the engine uses the later numbers again."""
+    pg.sql(f"DELETE FROM {topic}_log WHERE number > {kept};"
+           f"UPDATE {topic}_head SET last = {kept}")
+
+
+def items(one: Node, after: str = "",
+          channel: str = "/feed/a") -> list[dict[str, Any]]:
+    """All pages of history. A gap appears as the event "gap"."""
+    found = []
+    while True:
+        response = get(one, f"/event?channel={channel}" +
+                       (after and f"&after={after}"))
+        tap.equal(response.status, 200, f"history, with {response.body}")
+        page = response.json()
+        if "gap" in page:
+            found.append({"event": "gap", "identifier": None})
+        found += page["events"]
+        if not page.get("more"):
+            return found
+        after = page["next"]
+
+
+def events(one: Node, after: str = "", channel: str = "/feed/a") -> list[Any]:
+    return [item["event"] for item in items(one, after, channel)]
+
+
+def await_event(one: Node, event: str) -> dict[str, Any]:
+    return until(lambda: [i for i in items(one) if i["event"] == event],
+                 f"the event {event}")[-1]
