@@ -174,6 +174,8 @@ libnode_a_SOURCES = \
 	%D%/config/source_channel.h \
 	%D%/config/source_rules.c \
 	%D%/config/source_rules.h \
+	%D%/config/upgrade.c \
+	%D%/config/upgrade.h \
 	%D%/config/sink_options.c \
 	%D%/config/sink_options.h \
 	%D%/fanout/delivery.c \

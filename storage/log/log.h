@@ -159,6 +159,9 @@ int log_append(struct log *log,
                size_t count,
                struct why *why);
 
+/* Whether the log has LOG_FORMAT_BLANK or a later format. */
+bool log_is_raised(const struct log *log);
+
 /* Whether events wait in the journal, so that a change other than an append
  * would cost an additional transaction. */
 bool log_append_waits(const struct log *log);

@@ -438,6 +438,8 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
         .sinks = alloc_raw(
             ((size_t)(sinks->end - sinks->at) + catalog->added_sinks.count) *
             sizeof(void *)),
+        .compatibility = node->compatibility,
+        .upgrade_hold = node->upgrade_hold,
         .resource_count = catalog->all.count,
         .unusable_count = catalog->unread};
     result->groups =

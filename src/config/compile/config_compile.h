@@ -16,13 +16,16 @@
 
 /* The node's own settings, as far as the compiler needs them. */
 struct config_node {
-    /* All APIs inherit the first two. `revision` must change with all six. */
+    /* All APIs inherit the first two. `revision` must change with any of these.
+     */
     struct shard_limits limits;
     struct auth_rules *auth;
     const struct engine_settings *engines;
     size_t engine_count;
     const char *cell_name;
     struct aws_options aws;
+    enum compatibility compatibility;
+    bool upgrade_hold;
     uint64_t revision;
 
     /* These must be as they were for the previous snapshot. */

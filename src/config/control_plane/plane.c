@@ -188,9 +188,15 @@ static int check_format(const struct catalog *c, struct why *why)
 static void refresh(struct plane *p)
 {
     struct config_snapshot *before = p->config;
+    enum compatibility level =
+        upgrade_compatibility(p->registry, p->file.settings->compatibility);
     uint64_t inputs[3];
     uint64_t hash;
 
+    if (level != p->node.compatibility) {
+        settings_load_compatibility(p->file.settings, level, &p->node);
+        p->node.revision++;
+    }
     catalog_follow(&p->catalog, p->registry);
     inputs[0] = p->catalog.sum;
     inputs[1] = p->catalog.added_sinks_revision;
@@ -285,6 +291,7 @@ static int take_file(struct plane *p,
     catalog_draft(&said, next.declared);
     begin_work(&w, p, next.settings);
     w.node = settings_load_node(next.settings);
+    settings_load_compatibility(next.settings, p->node.compatibility, &w.node);
     w.node.shard_count = p->node.shard_count;
     w.node.revision = p->node.revision + 1;
     w.from_file = true;

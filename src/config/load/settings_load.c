@@ -265,6 +265,20 @@ static int load_resources(struct settings *s, struct why *why)
     return rc != 0 ? rc : load_auth_providers(s->api.rules, why);
 }
 
+void settings_load_compatibility(const struct settings *s,
+                                 enum compatibility level,
+                                 struct config_node *node)
+{
+    bool old = level == COMPATIBILITY_0_9;
+
+    node->compatibility = level;
+    node->limits.late_errors =
+        s->late_errors == SETTINGS_BOOL_UNSET ? old : s->late_errors != 0;
+    node->limits.resume_uuids_only = s->resume_long_ids == SETTINGS_BOOL_UNSET
+                                         ? old
+                                         : s->resume_long_ids == 0;
+}
+
 struct config_node settings_load_node(const struct settings *s)
 {
     struct config_node node = {
@@ -277,6 +291,7 @@ struct config_node settings_load_node(const struct settings *s)
         .engines = s->engines,
         .engine_count = s->engine_count,
         .cell_name = s->server.cell.name,
+        .upgrade_hold = s->upgrade_hold,
         .any_namespace = s->any_namespace,
         .check_identity = tls_identity_check};
     size_t descriptors;

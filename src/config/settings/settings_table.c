@@ -37,6 +37,10 @@ static const struct settings_entry node_entries[] = {
          "Reload automatically when this file, or a file it refers to, has "
          "changed and then stayed the same for a few seconds. Such a reload "
          "never deletes a namespace or sink."),
+    CHOICE("compatibility", compatibility, "auto", "auto 0.9 0.17",
+           "Release whose defaults apply where they have changed. With auto, "
+           "that is 0.9 for a cluster that was upgraded from 0.9.0 or earlier, "
+           "and 0.17 for any other.", AGAIN),
 
     LIST("hosts", hosts, "", SETTINGS_LIST_MAX,
          "Host names that clients may use besides IP addresses, such as "
@@ -277,16 +281,25 @@ static const struct settings_entry node_entries[] = {
              "25s", 100, 1 * HOUR,
              "Interval between keep-alive messages to a client.",
              AGAIN),
-    BOOL("websocket.late_errors", api.limits.late_errors, "false",
+    BOOL("websocket.late_errors", late_errors, "false",
          "Send connection_error and subscribe_error for what was open also to "
          "clients that use none of weir's extensions. AWS never does, so by "
-         "default their connection closes instead.",
-         AGAIN),
+         "default their connection closes instead. At compatibility level 0.9, "
+         "the default is true.", AGAIN, OPTIONAL),
+    BOOL("websocket.resume_long_ids", resume_long_ids, "true",
+         "Resume a subscription whose id is long and looks random, like one "
+         "whose id is a UUID. At compatibility level 0.9, the default is "
+         "false.", AGAIN, OPTIONAL),
     DURATION("websocket.timeout", api.limits.connection_timeout_ms,
              "300s", 200, 1 * DAY,
              "Timeout announced to clients: they treat the connection as dead "
              "after this long without a keep-alive.",
              AGAIN),
+
+    BOOL("upgrade.hold", upgrade_hold, "false",
+         "Keep an upgrade from becoming final, so that all nodes keep to the "
+         "formats of the previous release and can roll back. One node with "
+         "this setting holds the cluster.", AGAIN),
 
     SIZE("log.bytes_max", server.log.bytes_max, "1G", 16 * M, 16 * 1024 * G,
          "Maximum size of the events on disk. Above it, the oldest events are "

@@ -363,9 +363,14 @@ void settings_value_begin(const struct settings_table *table, void *target)
         const struct settings_entry *entry = &table->entries[i];
         struct bytes initial = bytes_text(entry->initial);
 
+        if (!settings_table_has(table, entry)) {
+            continue;
+        }
         if (entry->optional && entry->type == SETTINGS_DURATION) {
             number_store(entry, target, SETTINGS_UNSET);
-        } else if (initial.len > 0 && settings_table_has(table, entry)) {
+        } else if (entry->optional && entry->type == SETTINGS_BOOL) {
+            ((uint8_t *)target)[entry->offset] = SETTINGS_BOOL_UNSET;
+        } else if (initial.len > 0) {
             check(settings_value_assign(entry, target, &initial, 1, NULL) == 0);
         }
     }

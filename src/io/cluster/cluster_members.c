@@ -14,11 +14,15 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "src/node/config/upgrade.h"
 #include "storage/index/index_latest.h"
 
 #include <stdlib.h>
 
 #define PRUNE_INTERVAL_MS 60000
+
+/* A joining node gets the registry before it knows all members. */
+#define AGREEMENT_MS 2000
 
 /* Who has left has handed all on. */
 static void prune(const struct cluster_members *m,
@@ -64,16 +68,59 @@ static void tell_settled(const struct cluster_members *m, const struct hub *hub)
     m->inbox->complete = hub_values_complete(hub);
 }
 
-static void note_releases(const struct hub *hub, struct registry *registry)
+/* Returns whether all members agree that the upgrade is final. A member that is
+ * down may return with another release. */
+static bool note_releases(const struct hub *hub, struct registry *registry)
 {
     const struct membership *members = hub_membership(hub);
     const struct gossip_member *at;
     struct hub_link_stat stat;
+    bool agreed = true;
 
     for (size_t i = 0; (at = membership_at(members, i)) != NULL; i++) {
         hub_link_stat(hub, at->id, &stat);
         if (stat.open) {
             cluster_table_note_latest(registry, at->id, stat.latest);
+        }
+        if (stat.open && !stat.release) {
+            upgrade_note_silent(registry,
+                                clock_now().wall_ms,
+                                at->id,
+                                stat.latest ? RELEASE_0_17 : RELEASE_0_9);
+        }
+        agreed &= at->state == GOSSIP_FORGOTTEN ||
+                  ((stat.release || at->id == hub_identity(hub)) &&
+                   upgrade_agrees(registry, at->id));
+    }
+    return agreed;
+}
+
+/* A new node that has met no other may yet join an older cluster. */
+static void follow_upgrade(struct cluster_members *m,
+                           const struct hub *hub,
+                           struct registry *registry)
+{
+    struct moment now = clock_now();
+
+    if (!note_releases(hub, registry) ||
+        (!hub_met(hub) && upgrade_formats(registry) == RELEASE_CURRENT)) {
+        m->final_ms = 0;
+    } else if (m->final_ms == 0) {
+        m->final_ms = now.mono_ms + AGREEMENT_MS;
+    } else if (now.mono_ms >= m->final_ms) {
+        upgrade_finalize(registry, now.wall_ms);
+    }
+}
+
+static void prune_releases(const struct membership *members,
+                           struct registry *registry)
+{
+    cluster_table_prune_latest(registry, members);
+    for (uint64_t node = 0; upgrade_next_member(registry, &node);) {
+        const struct gossip_member *m = membership_find(members, node);
+
+        if (m == NULL || m->state == GOSSIP_FORGOTTEN) {
+            upgrade_forget(registry, node);
         }
     }
 }
@@ -98,7 +145,7 @@ void cluster_members_look(struct cluster_members *m,
     }
     pthread_mutex_unlock(&m->lock);
     if (registry != NULL) {
-        note_releases(hub, registry);
+        follow_upgrade(m, hub, registry);
     }
     tell_settled(m, hub);
     if (now_ms >= m->prune_due_ms) {
@@ -107,7 +154,7 @@ void cluster_members_look(struct cluster_members *m,
             prune(m, members);
         }
         if (registry != NULL) {
-            cluster_table_prune_latest(registry, members);
+            prune_releases(members, registry);
         }
         tell_origins(m);
     }

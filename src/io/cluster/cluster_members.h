@@ -31,6 +31,7 @@ struct cluster_members {
     struct log_inbox *inbox;
     struct metrics *metrics;
     uint64_t prune_due_ms;
+    uint64_t final_ms; /* when the upgrade becomes final; 0: it must not */
     struct vector at_start;
     struct vector due;        /* what the log had at the last measurement */
     struct cluster_lag *lags; /* in the order of membership_at() */

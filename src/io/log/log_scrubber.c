@@ -42,6 +42,7 @@ struct log_scrubber {
     uint64_t floors_edition;
     struct log_sinks sinks;
     struct log_owed owed;
+    bool for_0_9; /* that release must be able to open the log */
 
     enum stage stage;
     struct log_scrub scrub;
@@ -138,6 +139,36 @@ static int apply_floors(struct log_scrubber *s, bool changed, struct why *why)
                            why);
 }
 
+/* 0.9.0 knows no blank records, so expired events keep their content. */
+static bool keeps_format(const struct log_scrubber *s)
+{
+    return s->for_0_9 && !log_is_raised(s->options.log);
+}
+
+static void owe(struct log_scrubber *s)
+{
+    struct log_owed owed = s->owed;
+
+    if (keeps_format(s)) {
+        owed.linked_from = owed.any_from = 1;
+    }
+    log_window_owe(s->options.log, &owed);
+}
+
+static void report_format(const struct log_scrubber *s)
+{
+    if (s->for_0_9 && log_is_raised(s->options.log) &&
+        upgrade_end_rollback(s->options.registry,
+                             clock_now().wall_ms,
+                             s->options.node,
+                             RELEASE_0_9)) {
+        logger_line(LOGGER_UPGRADE_NO_ROLLBACK,
+                    "release=0.9 reason=\"an erasure, the end of a stream, "
+                    "keep = latest or a gap in a source needed a newer log "
+                    "format\"");
+    }
+}
+
 int log_scrubber_follow(struct log_scrubber *s, struct why *why)
 {
     struct registry *registry = s->options.registry;
@@ -151,6 +182,8 @@ int log_scrubber_follow(struct log_scrubber *s, struct why *why)
             return RC_IO;
         }
     }
+    s->for_0_9 = upgrade_formats(registry) < RELEASE_0_17;
+    owe(s);
     erasure_table_follow(s->erasures, registry);
     tell_progress(s);
     return 0;
@@ -166,7 +199,7 @@ int log_scrubber_configure(struct log_scrubber *s,
     int rc = log_scrubber_follow(s, why);
 
     log_sinks_configure(&s->sinks, config, s->options.registry);
-    log_window_owe(s->options.log, &s->owed);
+    owe(s);
     if (rc == 0) {
         rc = log_window_change(
             s->options.log, windows, count, clock_now().wall_ms, why);
@@ -186,7 +219,7 @@ enum event_blank log_scrubber_judge(void *context,
     if (is_erased(s->erasures, record)) {
         return EVENT_BLANK_ERASED;
     }
-    return log_scrub_is_dead(s->options.log, place, record)
+    return !keeps_format(s) && log_scrub_is_dead(s->options.log, place, record)
                ? EVENT_BLANK_EXPIRED
                : EVENT_NOT_BLANK;
 }
@@ -201,7 +234,8 @@ int log_scrubber_review(struct log_scrubber *s,
     s->owed.linked_from = linked_from;
     s->owed.any_from = any_from;
     s->owed.removals_from = removals_from;
-    log_window_owe(s->options.log, &s->owed);
+    owe(s);
+    report_format(s);
     return apply_floors(s, false, why);
 }
 

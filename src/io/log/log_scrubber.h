@@ -2,7 +2,8 @@
 /* Takes erased and expired events off the disk, and keeps the log's floors. A
  * pass scrubs the log (storage/upkeep/log_scrub.h) and then wipes its files
  * (log_wipe.h), in steps between commits. An erasure starts a pass at once.
- * Otherwise a pass runs three times in each `log.scrub_after`.
+ * Otherwise a pass runs three times in each `log.scrub_after`. While an
+ * upgrade from 0.9.0 is not final, only erasures make records blank.
  *
  * It belongs to the log thread once that runs. Functions that return an error
  * return only RC_IO, after which the process must end. */
@@ -23,6 +24,7 @@ struct log_scrubber_options {
     struct erasure_progress *progress; /* may be NULL */
     struct metrics *metrics;
     uint64_t scrub_after_ms; /* 0: only erasures start a pass */
+    uint64_t node;
     uint64_t seed;
 };
 

@@ -427,6 +427,21 @@
       "tokens.not_kept",                                                       \
       "The token secret could not be read or written, so stream tokens "       \
       "become invalid when the node restarts. Fix the file or directory "      \
-      "named in reason.")
+      "named in reason.")                                                      \
+    X(UPGRADE_FINAL,                                                           \
+      INFO,                                                                    \
+      "upgrade.final",                                                         \
+      "All members run this release, and may now write its formats.")          \
+    X(UPGRADE_NO_ROLLBACK,                                                     \
+      WARN,                                                                    \
+      "upgrade.no_rollback",                                                   \
+      "A feature needed a newer format before the upgrade was final. This "    \
+      "node can roll back only with an empty data directory or an earlier "    \
+      "backup.")                                                               \
+    X(UPGRADE_PENDING,                                                         \
+      INFO,                                                                    \
+      "upgrade.pending",                                                       \
+      "The nodes keep to the formats of an older release until all members "   \
+      "run this one and none has upgrade.hold.")
 
 #endif

@@ -145,6 +145,30 @@ void server_common_check_javascript(struct server_common *c)
     metrics_set(c->server_metrics, javascript_missing, missing);
 }
 
+/* In a cluster, cluster_members.c makes the upgrade final. */
+static void follow_upgrade(struct server_common *c,
+                           const struct config_snapshot *config)
+{
+    struct registry *registry = c->shared.registry;
+    uint64_t wall_ms = clock_now().wall_ms;
+    enum release formats;
+
+    upgrade_announce(registry, wall_ms, c->node, config->upgrade_hold);
+    if (c->options->cluster == NULL && upgrade_agrees(registry, c->node)) {
+        upgrade_finalize(registry, wall_ms);
+    }
+    formats = upgrade_formats(registry);
+    if (formats != c->formats ||
+        (c->config == NULL && formats < RELEASE_CURRENT)) {
+        logger_line(formats < RELEASE_CURRENT ? LOGGER_UPGRADE_PENDING
+                                              : LOGGER_UPGRADE_FINAL,
+                    "formats=0.%u compatibility=%s",
+                    formats,
+                    upgrade_compatibility_name(config->compatibility));
+    }
+    c->formats = formats;
+}
+
 bool server_common_follow(struct server_common *c)
 {
     const struct server_plane *plane = &c->options->plane;
@@ -152,6 +176,7 @@ bool server_common_follow(struct server_common *c)
     const struct server_options *next = c->in_force;
     uint64_t copies = 1;
 
+    follow_upgrade(c, config);
     if (config == c->config) {
         return false;
     }
@@ -200,9 +225,32 @@ static int open_catalog(struct server_common *c, struct why *why)
         .progress = &c->progress,
         .metrics = c->log_metrics,
         .scrub_after_ms = c->options->log_thread.scrub_after_ms,
+        .node = c->node,
         .seed = server_common_random()});
     rc = log_scrubber_configure(c->scrubber, c->config, why);
     return rc != 0 ? rc : log_window_expire(c->log, now.wall_ms, why);
+}
+
+static int open_shared(struct server_common *c, struct why *why)
+{
+    struct log_stat stat;
+    int rc;
+
+    log_stat(c->log, &stat);
+    c->node = stat.origin;
+    rc = server_shared_open(
+        &c->shared, c->node, c->options->log.dir, &c->progress, why);
+    if (rc == 0) {
+        upgrade_open(c->shared.registry,
+                     clock_now().wall_ms,
+                     &(struct upgrade_directory){
+                         .node = c->node,
+                         .resumes = c->shared.resumes,
+                         .had_events = stat.last_place > 0,
+                         .log_is_raised = log_is_raised(c->log)});
+        c->formats = upgrade_formats(c->shared.registry);
+    }
+    return rc;
 }
 
 int server_common_open(struct server_common *c,
@@ -233,12 +281,7 @@ int server_common_open(struct server_common *c,
         rc = make_authorities(c, why);
     }
     if (rc == 0) {
-        struct log_stat stat;
-
-        log_stat(c->log, &stat);
-        c->node = stat.origin;
-        rc = server_shared_open(
-            &c->shared, c->node, options->log.dir, &c->progress, why);
+        rc = open_shared(c, why);
     }
     if (rc == 0 && options->cluster != NULL) {
         cluster_table_note_latest(c->shared.registry, c->node, true);

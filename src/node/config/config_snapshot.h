@@ -9,6 +9,7 @@
 #include "src/node/config/api.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/namespace.h"
+#include "src/node/config/upgrade.h"
 
 #include <stdatomic.h>
 
@@ -32,6 +33,7 @@ struct shard_limits {
     uint64_t keepalive_ms;          /* between two ka */
     uint64_t connection_timeout_ms; /* told in connection_ack */
     bool late_errors;               /* for every client: ws_end.h */
+    bool resume_uuids_only;         /* and no other random id: resume_id.h */
 
     /* For the loop around the shard. */
     size_t connections_max; /* of all shards together */
@@ -71,8 +73,10 @@ struct config_snapshot {
     size_t sink_count;
     const struct namespace_rules **sources; /* of all APIs, with a source */
     size_t source_count;
-    struct texts engines; /* the names in this node's file */
-    char *cell_name;      /* NULL: there is no control topic */
+    struct texts engines;             /* the names in this node's file */
+    char *cell_name;                  /* NULL: there is no control topic */
+    enum compatibility compatibility; /* in effect, so never AUTO */
+    bool upgrade_hold;
 
     /* Of namespaces that keep values and are not served because of an error.
      * Without a window, the log would delete their values. */

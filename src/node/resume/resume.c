@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "proto/appsync/client_msg.h"
 #include "src/node/auth/grant_user.h"
 #include "src/node/client/authorize.h"
@@ -136,9 +137,12 @@ bool resume_find(const struct client *c,
     if (!rules->history || rules->resume_ms == 0) {
         return false;
     }
-    random = value.len > 0 || resume_id_is_random(msg->id,
-                                                  channel_name_view(pattern),
-                                                  shard->now.wall_ms);
+    random =
+        value.len > 0 ||
+        (shard->options.rules.limits->resume_uuids_only
+             ? text_is_uuid(msg->id)
+             : resume_id_is_random(
+                   msg->id, channel_name_view(pattern), shard->now.wall_ms));
     by_user = value.len == 0 && rules->resume_by == NAMESPACE_RESUME_BY_USER &&
               names_user(auth->grant);
     ret->resumable = random || by_user;

@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Releases before 0.18.0 stored no version of their own, so upgrade_open()
+ * recognizes 0.17.0 by keys and formats that 0.9.0 never wrote. */
+#include "src/node/config/upgrade.h"
+
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "base/text.h"
+#include "proto/json/json_edit.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define ORIGIN_KEY "upgrade/origin"
+#define FORMATS_KEY "upgrade/formats"
+#define MEMBER_PREFIX "upgrade/member/"
+#define ENDED_PREFIX "upgrade/ended/"
+
+struct upgrade_key {
+    char text[REGISTRY_KEY_BYTES_MAX];
+};
+
+struct upgrade_value {
+    uint16_t release; /* 0: the key has no value */
+    uint8_t hold;
+};
+
+static struct upgrade_key key_of(const char *prefix, uint64_t node)
+{
+    struct upgrade_key key;
+
+    (void)snprintf(key.text, sizeof(key.text), "%s%016" PRIx64, prefix, node);
+    return key;
+}
+
+static struct upgrade_value get(struct registry *r, const char *key)
+{
+    CLEANUP(buffer_done) struct buffer copy = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    struct upgrade_value v = {0};
+    struct bytes rest;
+
+    (void)registry_get(r, key, &copy);
+    rest = buffer_view(&copy);
+    (void)(bytes_take_u16(&rest, &v.release) && bytes_take_u8(&rest, &v.hold));
+    return v;
+}
+
+/* A release of 0 removes the key. False: it had that value. */
+static bool put(struct registry *r,
+                uint64_t wall_ms,
+                const char *key,
+                struct upgrade_value v)
+{
+    CLEANUP(buffer_done) struct buffer change = {.cap = SIZE_MAX / 4};
+    const uint8_t value[] = {
+        (uint8_t)v.release, (uint8_t)(v.release >> 8), v.hold};
+    struct upgrade_value old = get(r, key);
+
+    if (old.release == v.release && old.hold == v.hold) {
+        return false;
+    }
+    buffer_blob(&change, bytes_text(key));
+    buffer_blob(&change, bytes_of(value, v.release > 0 ? sizeof(value) : 0));
+    registry_put_all(
+        r, wall_ms, buffer_view(&change), strcmp(key, ORIGIN_KEY) == 0);
+    return true;
+}
+
+static bool put_release(struct registry *r,
+                        uint64_t wall_ms,
+                        const char *key,
+                        unsigned release)
+{
+    return put(
+        r, wall_ms, key, (struct upgrade_value){.release = (uint16_t)release});
+}
+
+enum compatibility upgrade_compatibility(struct registry *r,
+                                         enum compatibility setting)
+{
+    if (setting != COMPATIBILITY_AUTO) {
+        return setting;
+    }
+    return get(r, ORIGIN_KEY).release == RELEASE_0_9 ? COMPATIBILITY_0_9
+                                                     : COMPATIBILITY_0_17;
+}
+
+const char *upgrade_compatibility_name(enum compatibility level)
+{
+    return level == COMPATIBILITY_0_9 ? "0.9" : "0.17";
+}
+
+enum release upgrade_formats(struct registry *r)
+{
+    uint16_t release = get(r, FORMATS_KEY).release;
+
+    return release == 0 ? RELEASE_CURRENT
+                        : (enum release)smaller(release, RELEASE_CURRENT);
+}
+
+/* The cluster has a member or data of that release. */
+static void note(struct registry *r, uint64_t wall_ms, enum release release)
+{
+    if (get(r, ORIGIN_KEY).release == 0) {
+        (void)put_release(r, wall_ms, ORIGIN_KEY, release);
+    }
+    if (release < upgrade_formats(r)) {
+        (void)put_release(r, wall_ms, FORMATS_KEY, release);
+    }
+}
+
+static bool has_traces_of_0_17(struct registry *r,
+                               const struct upgrade_directory *d)
+{
+    static const char *const prefixes[] = {"latest/",
+                                           "floor/",
+                                           "erased/",
+                                           "sent/",
+                                           "own/",
+                                           "source-begun/",
+                                           ".source-due"};
+    bool any =
+        d->log_is_raised ||
+        (d->resumes != NULL && registry_reaches(d->resumes, "=format/", 1));
+
+    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+        any |= registry_reaches(r, prefixes[i], 1);
+    }
+    return any;
+}
+
+void upgrade_open(struct registry *r,
+                  uint64_t wall_ms,
+                  const struct upgrade_directory *d)
+{
+    uint16_t own = get(r, key_of(MEMBER_PREFIX, d->node).text).release;
+
+    if (own > 0 && own < RELEASE_CURRENT) {
+        note(r, wall_ms, own);
+    } else if (!registry_reaches(r, "upgrade/", 1) &&
+               (d->had_events || registry_edition(r) > 0)) {
+        note(r, wall_ms, has_traces_of_0_17(r, d) ? RELEASE_0_17 : RELEASE_0_9);
+    }
+}
+
+void upgrade_announce(struct registry *r,
+                      uint64_t wall_ms,
+                      uint64_t node,
+                      bool hold)
+{
+    (void)put(r,
+              wall_ms,
+              key_of(MEMBER_PREFIX, node).text,
+              (struct upgrade_value){RELEASE_CURRENT, hold});
+}
+
+void upgrade_note_silent(struct registry *r,
+                         uint64_t wall_ms,
+                         uint64_t node,
+                         enum release release)
+{
+    note(r, wall_ms, release);
+    (void)put_release(r, wall_ms, key_of(MEMBER_PREFIX, node).text, 0);
+}
+
+void upgrade_finalize(struct registry *r, uint64_t wall_ms)
+{
+    note(r, wall_ms, RELEASE_CURRENT);
+    if (upgrade_formats(r) < RELEASE_CURRENT) {
+        (void)put_release(r, wall_ms, FORMATS_KEY, RELEASE_CURRENT);
+    }
+}
+
+bool upgrade_end_rollback(struct registry *r,
+                          uint64_t wall_ms,
+                          uint64_t node,
+                          enum release release)
+{
+    return put_release(r, wall_ms, key_of(ENDED_PREFIX, node).text, release);
+}
+
+static bool holds(struct registry *r, uint64_t node)
+{
+    return get(r, key_of(MEMBER_PREFIX, node).text).hold != 0;
+}
+
+static bool has_ended(struct registry *r, uint64_t node)
+{
+    return get(r, key_of(ENDED_PREFIX, node).text).release >=
+           upgrade_formats(r);
+}
+
+/* A hold means nothing while there is no upgrade. */
+bool upgrade_agrees(struct registry *r, uint64_t node)
+{
+    struct upgrade_value v = get(r, key_of(MEMBER_PREFIX, node).text);
+
+    return v.release >= RELEASE_CURRENT &&
+           (v.hold == 0 || upgrade_formats(r) == RELEASE_CURRENT);
+}
+
+void upgrade_forget(struct registry *r, uint64_t node)
+{
+    registry_forget(r, key_of(MEMBER_PREFIX, node).text);
+    registry_forget(r, key_of(ENDED_PREFIX, node).text);
+}
+
+bool upgrade_next_member(struct registry *r, uint64_t *node)
+{
+    struct upgrade_key name = key_of("", *node);
+
+    return registry_next(r, MEMBER_PREFIX, name.text) &&
+           text_hex_u64(bytes_text(name.text), node);
+}
+
+static const char *state_name(struct registry *r)
+{
+    bool held = false;
+
+    if (upgrade_formats(r) == RELEASE_CURRENT) {
+        return "final";
+    }
+    for (uint64_t node = 0; upgrade_next_member(r, &node);) {
+        held |= holds(r, node);
+    }
+    return held ? "held" : "pending";
+}
+
+static void write_nodes(struct registry *r,
+                        const char *name,
+                        bool (*is_listed)(struct registry *r, uint64_t node),
+                        struct buffer *out)
+{
+    json_edit_open(out, name, '[');
+    for (uint64_t node = 0; upgrade_next_member(r, &node);) {
+        if (is_listed(r, node)) {
+            json_edit_next(out);
+            buffer_printf(out, "\"%016" PRIx64 "\"", node);
+        }
+    }
+    buffer_u8(out, ']');
+}
+
+void upgrade_write_json(struct registry *r, struct buffer *out)
+{
+    json_edit_open(out, "upgrade", '{');
+    json_edit_text(out, "state", state_name(r));
+    buffer_printf(out, ",\"formats\":\"0.%u\"", upgrade_formats(r));
+    write_nodes(r, "held_by", holds, out);
+    write_nodes(r, "no_rollback", has_ended, out);
+    buffer_u8(out, '}');
+}
+
+/* A cluster that was never upgraded gets no line. */
+void upgrade_write_text(struct registry *r, struct buffer *out)
+{
+    unsigned formats = get(r, FORMATS_KEY).release;
+
+    if (formats == 0 || formats >= RELEASE_CURRENT) {
+        buffer_text(out, formats > 0 ? "upgrade  final\n" : "");
+        return;
+    }
+    buffer_printf(out,
+                  "upgrade  %s: the nodes keep the formats of 0.%u until all "
+                  "run this release\n",
+                  state_name(r),
+                  formats);
+    for (uint64_t node = 0; upgrade_next_member(r, &node);) {
+        if (holds(r, node)) {
+            buffer_printf(
+                out, "upgrade  %016" PRIx64 " has upgrade.hold = true\n", node);
+        }
+        if (has_ended(r, node)) {
+            buffer_printf(out,
+                          "upgrade  %016" PRIx64 " needed a newer format, and "
+                          "cannot roll back with its data\n",
+                          node);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state of a cluster's upgrade, and its compatibility level. Both are in
+ * the registry, where earlier releases carry them along unread:
+ *
+ *     "upgrade/origin"      the release that the cluster came from; the first
+ *                           value stays
+ *     "upgrade/formats"     the oldest release that must be able to open what
+ *                           the nodes write; absent if none ever had to
+ *     "upgrade/member/ID"   a member's release, and u8 upgrade.hold
+ *     "upgrade/ended/ID"    a release that cannot open that member's data
+ *
+ * A release is a u16. An older member or older data lowers `formats`. The
+ * upgrade becomes final, which raises it, when every member is linked, runs
+ * this release and does not hold the upgrade.
+ *
+ * Code that writes a new format waits until upgrade_formats() has reached its
+ * release. If a request cannot wait, it calls upgrade_end_rollback(). */
+#ifndef NODE_CONFIG_UPGRADE_H
+#define NODE_CONFIG_UPGRADE_H
+
+#include "cluster/shared/registry.h"
+
+/* The numbers are stored. */
+enum release {
+    RELEASE_0_9 = 9, /* or earlier */
+    RELEASE_0_17 = 17,
+    RELEASE_0_18 = 18,
+    RELEASE_CURRENT = RELEASE_0_18,
+};
+
+/* The setting `compatibility`. Only the setting can be AUTO. */
+enum compatibility {
+    COMPATIBILITY_AUTO,
+    COMPATIBILITY_0_9,
+    COMPATIBILITY_0_17,
+};
+
+enum compatibility upgrade_compatibility(struct registry *r,
+                                         enum compatibility setting);
+const char *upgrade_compatibility_name(enum compatibility level);
+
+enum release upgrade_formats(struct registry *r);
+
+/* A data directory, as it was found. */
+struct upgrade_directory {
+    uint64_t node;
+    struct registry *resumes; /* may be NULL */
+    bool had_events;
+    bool log_is_raised; /* to a format that 0.9.0 cannot open */
+};
+
+/* Record which release has used the directory. Call it before anything else
+ * writes to `r`. */
+void upgrade_open(struct registry *r,
+                  uint64_t wall_ms,
+                  const struct upgrade_directory *d);
+
+/* These four write only what has changed. */
+
+/* Announce this node's own release. */
+void upgrade_announce(struct registry *r,
+                      uint64_t wall_ms,
+                      uint64_t node,
+                      bool hold);
+
+/* A linked member runs a release that announces nothing. */
+void upgrade_note_silent(struct registry *r,
+                         uint64_t wall_ms,
+                         uint64_t node,
+                         enum release release);
+
+/* Every member agrees (upgrade_agrees()). */
+void upgrade_finalize(struct registry *r, uint64_t wall_ms);
+
+/* The node has stored a format that `release` cannot open. False: that was
+ * known. */
+bool upgrade_end_rollback(struct registry *r,
+                          uint64_t wall_ms,
+                          uint64_t node,
+                          enum release release);
+
+bool upgrade_agrees(struct registry *r, uint64_t node);
+
+/* Delete this copy's keys of a node that is no member any more. */
+void upgrade_forget(struct registry *r, uint64_t node);
+
+/* Iterate over the nodes that have announced themselves, from `*node` 0. */
+bool upgrade_next_member(struct registry *r, uint64_t *node);
+
+/* For `weir status`: the member "upgrade" of an object, or lines of text. */
+void upgrade_write_json(struct registry *r, struct buffer *out);
+void upgrade_write_text(struct registry *r, struct buffer *out);
+
+#endif
