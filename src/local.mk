@@ -206,6 +206,8 @@ libprogram_a_SOURCES = \
 	%D%/config/control_plane/plane.h \
 	%D%/config/control_plane/plane_catalog.c \
 	%D%/config/control_plane/plane_catalog.h \
+	%D%/config/control_plane/plane_check.c \
+	%D%/config/control_plane/plane_check.h \
 	%D%/config/control_plane/plane_file.c \
 	%D%/config/control_plane/plane_file.h \
 	%D%/config/control_plane/plane_floors.c \
@@ -216,6 +218,8 @@ libprogram_a_SOURCES = \
 	%D%/config/control_plane/plane_keys.h \
 	%D%/config/control_plane/plane_sinks.c \
 	%D%/config/control_plane/plane_sinks.h \
+	%D%/config/control_plane/plane_validate.c \
+	%D%/config/control_plane/plane_validate.h \
 	%D%/config/load/access_keys.c \
 	%D%/config/load/access_keys.h \
 	%D%/config/load/config_variable.c \

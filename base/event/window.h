@@ -37,6 +37,22 @@ struct log_window {
     uint64_t age_max_ms; /* INDEX_UNLIMITED: no limit */
 };
 
+/* The setting by which `next` loses events that `now` retains; NULL: none. */
+static inline const char *window_shortened_by(const struct log_window *now,
+                                              const struct log_window *next)
+{
+    const struct index_window *a = &now->channel;
+    const struct index_window *b = &next->channel;
+
+    return a->events_max == 0                   ? NULL
+           : b->events_max == 0                 ? "history"
+           : a->latest != b->latest             ? "keep"
+           : next->age_max_ms < now->age_max_ms ? "age_max"
+           : b->events_max < a->events_max      ? "events_max"
+           : b->bytes_max < a->bytes_max        ? "bytes_max"
+                                                : NULL;
+}
+
 /* A window that a namespace had until it was lengthened or the namespace was
  * deleted. What had left that window by then stays expired. */
 struct log_floor {

@@ -174,6 +174,8 @@ libnode_a_SOURCES = \
 	%D%/config/source_channel.h \
 	%D%/config/source_rules.c \
 	%D%/config/source_rules.h \
+	%D%/config/undeclared.c \
+	%D%/config/undeclared.h \
 	%D%/config/upgrade.c \
 	%D%/config/upgrade.h \
 	%D%/config/sink_options.c \
@@ -221,6 +223,8 @@ libnode_a_SOURCES = \
 	%D%/handler/handler_state.h \
 	%D%/http/console.c \
 	%D%/http/console.h \
+	%D%/http/destructive.c \
+	%D%/http/destructive.h \
 	%D%/http/event_stream.c \
 	%D%/http/event_stream.h \
 	%D%/http/history.c \

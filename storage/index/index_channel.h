@@ -29,6 +29,7 @@ struct index_space {
     uint64_t count;          /* of those records */
     uint64_t memory;         /* of its channels here */
     uint64_t channel_count;
+    uint64_t retained;           /* as of index_usage_retained() */
     struct index_prefix *prefix; /* its own, "/name/"; NULL: it has none */
     uint64_t from;               /* no event of it has a lower place */
     uint64_t unknown_before; /* it may have lower places that no ring lists */

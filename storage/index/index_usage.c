@@ -99,3 +99,46 @@ void index_usage_namespaces(struct index *i, usage_visit *visit, void *context)
 
     map_each(&i->spaces, visit_space, &(struct space_visit){visit, context});
 }
+
+bool index_usage_retains(struct index *i, struct bytes name_space)
+{
+    INDEX_HOLD(i);
+    const struct index_space *s = (void *)map_find(&i->spaces, name_space);
+
+    if (s != NULL && s->values != NULL) {
+        return s->values->usage.count > 0;
+    }
+    return s != NULL && s->channel_count > 0 && !index_channel_keeps_none(s) &&
+           s->last_place >= s->expired_before;
+}
+
+static void count_retained(struct map_node *node, void *context)
+{
+    struct index_channel *c = map_entry(node, struct index_channel, node);
+    struct usage_channel u = {0};
+
+    (void)context;
+    if (is_listed(c) &&
+        (c->winner == NULL || c->winner->place >= c->space->expired_before)) {
+        find_retained(c, &u);
+    }
+    c->space->retained += u.events;
+}
+
+void index_usage_retained(struct index *i,
+                          const struct bytes *names,
+                          size_t count,
+                          uint64_t *ret)
+{
+    INDEX_HOLD(i);
+
+    for (size_t n = 0; n < count; n++) {
+        index_channel_space(i, names[n])->retained = 0;
+    }
+    if (count > 0) {
+        map_each(&i->channels, count_retained, NULL);
+    }
+    for (size_t n = 0; n < count; n++) {
+        ret[n] = index_channel_space(i, names[n])->retained;
+    }
+}

@@ -29,4 +29,14 @@ struct usage_channel index_usage_channel(struct index *i,
  * and does not call the index. */
 void index_usage_namespaces(struct index *i, usage_visit *visit, void *context);
 
+/* Whether a namespace has values, or events within its age_max. */
+bool index_usage_retains(struct index *i, struct bytes name_space);
+
+/* Count the retained events of `count` namespaces. This call alone visits all
+ * channels under the lock, so it is only for the log thread. */
+void index_usage_retained(struct index *i,
+                          const struct bytes *names,
+                          size_t count,
+                          uint64_t *ret);
+
 #endif

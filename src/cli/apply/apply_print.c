@@ -162,6 +162,11 @@ void apply_print(struct bytes request, struct bytes answer, bool all_notes)
                 all_notes);
     drift_count = print_changes("drift    ", json_value_find(answer, "drift"));
     count = print_changes("", json_value_find(answer, "changes"));
+    for (json_value_items(&j, json_value_find(answer, "warnings"));
+         json_value_item(&j, &value);) {
+        print_word("warning  ", value, 0);
+        printf("\n");
+    }
     print_stacks(answer);
     if (count == 0) {
         printf(": no changes");

@@ -73,7 +73,7 @@ static const struct options_entry entries[] = {
     {"check",
      NULL,
      "With --config: validate the configuration and the files it refers to, "
-     "then exit.",
+     "warn of events that it would expire, then exit.",
      false},
     {"list-settings",
      NULL,

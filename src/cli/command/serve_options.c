@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "src/cli/args/say.h"
 #include "src/cli/command/serve_cluster.h"
+#include "src/config/control_plane/plane_check.h"
 #include "src/config/load/load_engines.h"
 #include "src/config/load/settings_doubts.h"
 #include "src/config/load/settings_file.h"
@@ -361,6 +362,7 @@ static void say_verdict(const char *config, const struct settings *s)
 static int read_config(const struct options *o, struct settings *s)
 {
     CLEANUP(catalog_done) struct catalog said = {0};
+    CLEANUP(texts_done) struct texts warnings = {0};
     int status = read_settings(o, options_value(o, "config"), s);
     struct why why;
 
@@ -375,6 +377,10 @@ static int read_config(const struct options *o, struct settings *s)
         return options_fail(o, &why);
     }
     settings_doubts_tell(s, false, say_doubt);
+    plane_check((struct plane_source){s, &said}, &warnings);
+    for (size_t i = 0; i < warnings.count; i++) {
+        say_line("weir serve", "warning: %s", warnings.items[i]);
+    }
     return 0;
 }
 

@@ -11,6 +11,7 @@
 #include "src/config/catalog/member.h"
 #include "src/node/config/config_sink.h"
 #include "src/node/config/namespace.h"
+#include "src/node/config/undeclared.h"
 
 #include <stdio.h>
 
@@ -61,6 +62,19 @@ const struct resource *catalog_find(const struct catalog *c,
 {
     return catalog_same(
         c, &(struct resource){.kind = kind, .api = api, .name = name});
+}
+
+const struct resource *catalog_namespace(const struct catalog *c,
+                                         struct bytes scoped)
+{
+    AUTO_FREE char *text = texts_string(scoped);
+    char *dot = strrchr(text, '.');
+
+    if (dot == NULL) {
+        return catalog_find(c, RESOURCE_NAMESPACE, API_ID_DEFAULT, text);
+    }
+    *dot = '\0';
+    return catalog_find(c, RESOURCE_NAMESPACE, text, dot + 1);
 }
 
 const struct resource *catalog_first(const struct catalog *c,
@@ -129,7 +143,14 @@ void catalog_imply(struct catalog *c)
         show(c, own_copy(c, &implied[0]));
     }
     if (bare && lone == NULL) {
-        show(c, own_copy(c, &implied[1]));
+        struct resource *r = own_copy(c, &implied[1]);
+        struct undeclared u;
+
+        /* compile_namespace.c reads this record too. */
+        if (undeclared_find(c->undeclared, bytes_text(r->name), &u)) {
+            r->hash += u.since_ms;
+        }
+        show(c, r);
     } else if (!bare && lone != NULL && lone->implied) {
         retire(c, lone);
     }
@@ -221,6 +242,11 @@ static void load(struct catalog *c,
     }
     if (strcmp(prefix, CATALOG_FORMAT_PREFIX) == 0) {
         c->format = highest_format(buffer_view(&entries));
+    } else if (strcmp(prefix, UNDECLARED_PREFIX) == 0) {
+        buffer_done(&c->own_undeclared);
+        buffer_init(&c->own_undeclared, entries.cap);
+        buffer_append(&c->own_undeclared, buffer_view(&entries));
+        c->undeclared = buffer_view(&c->own_undeclared);
     }
     if (entries.len > 0) {
         record = map_add(&c->records, sizeof(*record), bytes_text(prefix));
@@ -386,6 +412,7 @@ void catalog_draft(struct catalog *c, const struct catalog *base)
     *c = (struct catalog){.all = base->all,
                           .shared = base->all.items != NULL,
                           .added_sinks = base->added_sinks,
+                          .undeclared = base->undeclared,
                           .bytes = base->bytes,
                           .unread = base->unread,
                           .format = base->format,
@@ -401,6 +428,7 @@ void catalog_done(struct catalog *c)
     map_done(&c->records);
     catalog_list_free(&c->owned);
     free(c->shared ? NULL : c->all.items);
+    buffer_done(&c->own_undeclared);
     free(c->changed.items);
     free(c->former.items);
     free(c->orphans.items);

@@ -43,7 +43,10 @@ struct catalog {
     struct catalog_list added_sinks;
     uint64_t added_sinks_revision; /* changes with them */
 
+    struct bytes undeclared; /* records of src/node/config/undeclared.h */
+
     /* Private. */
+    struct buffer own_undeclared; /* empty in a draft */
     struct map records;           /* the decoded registry */
     uint64_t edition;             /* of the registry */
     uint64_t added_sinks_edition; /* 0 in a draft, which borrows them */
@@ -72,6 +75,10 @@ const struct resource *catalog_find(const struct catalog *c,
                                     const char *name);
 const struct resource *catalog_same(const struct catalog *c,
                                     const struct resource *r);
+
+/* The namespace with that scoped name; NULL: there is none. */
+const struct resource *catalog_namespace(const struct catalog *c,
+                                         struct bytes scoped);
 
 /* The first of that kind and API; `api` NULL: of any. NULL: there is none. */
 const struct resource *catalog_first(const struct catalog *c,

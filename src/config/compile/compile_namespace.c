@@ -13,6 +13,7 @@
 #include "src/config/settings/settings_json.h"
 #include "src/config/settings/settings_source.h"
 #include "src/config/settings/settings_value.h"
+#include "src/node/config/undeclared.h"
 
 static const struct {
     const char *name;
@@ -166,6 +167,25 @@ static void settle_retention(struct namespace_rules *rules,
                                : node->log_age_max_ms;
     if (!rules->history || w->age_max_ms >= node->log_age_max_ms) {
         w->age_max_ms = INDEX_UNLIMITED;
+    }
+}
+
+/* An implicit namespace that replaces a declared one must not expire its
+ * events: the file may only be cut short. */
+static void inherit_window(const struct compile_context *c,
+                           struct namespace_rules *rules)
+{
+    struct log_window *w = &rules->window;
+    struct undeclared u;
+
+    if (c->resource->implied &&
+        undeclared_find(c->catalog->undeclared, w->name_space, &u) &&
+        window_shortened_by(&u.window, w) != NULL) {
+        w->age_max_ms = u.window.age_max_ms;
+        w->channel = u.window.channel;
+        w->channel.source = 0;
+        rules->keep =
+            w->channel.latest ? NAMESPACE_KEEP_LATEST : NAMESPACE_KEEP_ALL;
     }
 }
 
@@ -343,6 +363,7 @@ static int compile_namespace(struct compile_context *c, void *value)
     }
     if (rules->keep == NAMESPACE_KEEP_ALL) {
         settle_retention(rules, c->node);
+        inherit_window(c, rules);
     } else if (settle_latest(c, rules) != 0) {
         return RC_MALFORMED;
     }

@@ -12,18 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct resource *resource_of(const struct catalog *catalog,
-                                          const char *scoped)
-{
-    const char *dot = strrchr(scoped, '.');
-    AUTO_FREE char *api =
-        texts_string(dot != NULL ? bytes_of(scoped, (size_t)(dot - scoped))
-                                 : bytes_text(API_ID_DEFAULT));
-
-    return catalog_find(
-        catalog, RESOURCE_NAMESPACE, api, dot != NULL ? dot + 1 : scoped);
-}
-
 static void add_error(struct config_snapshot *s,
                       struct compile_sources_errors *errors,
                       const struct resource *r,
@@ -77,7 +65,10 @@ void compile_sources_list(struct config_snapshot *s,
             }
             if (settings_source_add(&all, source, &why) != 0) {
                 add_error(
-                    s, errors, resource_of(catalog, source->name_space), &why);
+                    s,
+                    errors,
+                    catalog_namespace(catalog, bytes_text(source->name_space)),
+                    &why);
                 continue;
             }
             s->sources = alloc_resize(s->sources, all.count * sizeof(void *));
@@ -131,7 +122,7 @@ const struct resource *compile_sources_find_moved(
                               "new source.topic or raise source.generation, in "
                               "every cluster",
                               setting);
-                return resource_of(catalog, now->name_space);
+                return catalog_namespace(catalog, bytes_text(now->name_space));
             }
         }
     }
@@ -151,10 +142,9 @@ static const struct resource *find_changed_keep(
     sink_options_patterns(o, patterns);
     for (size_t i = 0; r == NULL && i < o->channels.count; i++) {
         struct bytes name = channel_name_namespace(&patterns[i]);
-        AUTO_FREE char *scoped = texts_string(name);
 
         if (apis_keeps_values(next, name) != apis_keeps_values(before, name)) {
-            r = resource_of(catalog, scoped);
+            r = catalog_namespace(catalog, name);
         }
     }
     return r;

@@ -5,24 +5,25 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
 #include "proto/proxy/ip.h"
 #include "src/config/catalog/operation.h"
-#include "src/config/compile/compile_sources.h"
 #include "src/config/control_plane/plane_catalog.h"
+#include "src/config/control_plane/plane_check.h"
 #include "src/config/control_plane/plane_file.h"
 #include "src/config/control_plane/plane_floors.h"
 #include "src/config/control_plane/plane_keys.h"
 #include "src/config/control_plane/plane_report.h"
 #include "src/config/control_plane/plane_sinks.h"
+#include "src/config/control_plane/plane_validate.h"
 #include "src/config/load/settings_load.h"
 #include "src/config/template/stack.h"
 #include "src/io/backend/worker.h"
-#include "src/io/cluster/cluster_table.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/api/control_api.h"
 #include "src/node/auth/token.h"
-#include "src/node/config/apis.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -43,6 +44,7 @@ struct plane_work {
     char dns[ADDRESS_URL_BYTES_MAX];
     uint64_t now_ms;
     bool from_file; /* a file that an earlier release accepted must load */
+    bool deletes;   /* the request is an explicit deletion */
 };
 
 static int try_code(void *context,
@@ -65,71 +67,15 @@ static int try_code(void *context,
     return rc != 0 ? rc : worker_try(&w->worker, use, ret, why);
 }
 
-/* The first namespace that keeps values in `next`, and not in `before`. */
-static const struct resource *find_new_latest(
-    const struct config_snapshot *next,
-    const struct config_snapshot *before,
-    const struct catalog *c)
-{
-    for (size_t i = 0; i < next->api_count; i++) {
-        const struct shard_rules *api = apis_at(next, i);
-
-        for (size_t k = 0; k < api->namespaces->count; k++) {
-            const struct log_window *w = &api->namespaces->items[k]->window;
-
-            if (w->channel.latest &&
-                !apis_keeps_values(before, w->name_space)) {
-                AUTO_FREE char *name =
-                    texts_string(channel_name_without_api(w->name_space));
-
-                return catalog_find(
-                    c, RESOURCE_NAMESPACE, api_shown_id(&api->api), name);
-            }
-        }
-    }
-    return NULL;
-}
-
-/* The namespace that a member could not serve; NULL: there is none. */
-static const struct resource *check_members(const struct plane_work *w,
-                                            const struct catalog *c,
-                                            struct why *why)
-{
-    const struct plane *p = w->plane;
-    const struct resource *r = p->members_file != NULL
-                                   ? find_new_latest(w->validated, p->config, c)
-                                   : NULL;
-
-    if (r == NULL ||
-        cluster_table_check_latest(p->registry, p->members_file, why) == 0) {
-        return NULL;
-    }
-    (void)why_wrap(why, RC_UNSUPPORTED, "keep = latest");
-    return r;
-}
-
 static const struct resource *validate(void *context,
                                        const struct catalog *c,
                                        struct why *why)
 {
     struct plane_work *w = context;
-    const struct config_snapshot *before = w->plane->config;
-    const struct config_error *error;
 
     config_snapshot_unref(w->validated);
-    w->validated = config_compile(c, &w->node, before);
-    error = config_compile_new_error(w->validated, before, !w->from_file);
-    if (error == NULL) {
-        const struct resource *r =
-            compile_sources_find_moved(w->validated, before, c, why);
-
-        if (r == NULL) {
-            r = compile_sources_find_mixed(w->validated, before, c, why);
-        }
-        return r != NULL ? r : check_members(w, c, why);
-    }
-    *why = error->why;
-    return catalog_same(c, error->resource);
+    w->validated = config_compile(c, &w->node, w->plane->config);
+    return plane_validate(w->plane, c, w->validated, !w->from_file, why);
 }
 
 /* Who listens everywhere is reached by the name that the admin has used.
@@ -246,12 +192,26 @@ static void end_work(struct plane_work *w)
     catalog_done(&w->change.added);
 }
 
+static struct plane_floors floors_of(const struct plane_work *w)
+{
+    return (struct plane_floors){
+        .registry = w->plane->registry,
+        .draft = &w->change.catalog,
+        .before = w->plane->config,
+        .after = w->validated,
+        .log_age_max_ms = w->node.log_age_max_ms,
+        .deletes = w->deletes,
+        .regains = w->node.compatibility == COMPATIBILITY_0_9 &&
+                   w->settings->server.log_thread.scrub_after_ms == 0};
+}
+
 /* `remembered` is the value of FILE_KEY from now on; len 0: as it is. */
 static void keep(const struct plane_work *w,
                  struct bytes remembered,
                  bool first)
 {
     CLEANUP(buffer_wipe) struct buffer changes = {.cap = SIZE_MAX / 4};
+    struct plane_floors floors = floors_of(w);
 
     if (remembered.len > 0) {
         buffer_blob(&changes, bytes_text(FILE_KEY));
@@ -260,11 +220,7 @@ static void keep(const struct plane_work *w,
     /* A first configuration replaces only the implied namespace, which has no
      * events here. Its floor would expire those of the cluster. */
     if (!first) {
-        plane_floors_put(w->plane->registry,
-                         &w->change.catalog,
-                         w->plane->config,
-                         w->validated,
-                         w->node.log_age_max_ms);
+        plane_floors_put(&floors, &changes);
     }
     catalog_changes(&w->change.catalog, &changes);
     registry_put_all(
@@ -312,6 +268,14 @@ static int take_file(struct plane *p,
                        RC_MALFORMED,
                        "the section names in the configuration are too long");
     }
+    if (p->warnings != NULL) {
+        struct plane_floors floors = floors_of(&w);
+
+        if (!first) {
+            plane_floors_warn(&floors, p->warnings);
+        }
+        return 0;
+    }
     if (next.settings->server.cell.catalog) {
         plane_file_mark(p->registry, w.now_ms, members);
         plane_file_mark(
@@ -335,7 +299,7 @@ int plane_take_file(struct plane *p,
 {
     int rc = take_file(p, next, cause, why);
 
-    if (rc == 0) {
+    if (rc == 0 && p->warnings == NULL) {
         plane_report_overruled(p);
     }
     return rc;
@@ -370,6 +334,7 @@ static int open_plane(void *context,
                        TOKEN_SECRET_BYTES);
     crypto_sign_seed_keypair(public_key, p->issuer, seed);
     sodium_memzero(seed, sizeof(seed));
+    plane_check_remember(registry, p->file.settings);
     return take_file(p, p->file, SERVER_RELOAD_ASKED, why);
 }
 
@@ -395,18 +360,44 @@ static struct config_snapshot *current_config(void *context)
     return p->config;
 }
 
-static bool run(struct change *c,
-                struct registry *registry,
+/* `weir apply` and `weir diff`. */
+static bool apply(struct plane_work *w, struct call *call, bool *ret_keep)
+{
+    CLEANUP(texts_done) struct texts warnings = {0};
+    struct bytes body = buffer_view(&call->body);
+    struct buffer *out = &call->answer;
+    struct plane_floors floors;
+
+    plane_sinks_read(&w->change);
+    if (!stack_run(&w->change, body, ret_keep, out)) {
+        return false;
+    }
+    w->deletes = json_value_true(json_value_find(body, "delete"));
+    floors = floors_of(w);
+    plane_floors_warn(&floors, &warnings);
+    if (warnings.count > 0 && !out->overflowed) {
+        out->len--;
+        json_edit_name(out, bytes_text("warnings"));
+        json_edit_texts(out, &warnings);
+        buffer_u8(out, '}');
+    }
+    return true;
+}
+
+static bool run(struct plane_work *w,
                 struct call *call,
                 struct bytes query,
                 bool *ret_keep)
 {
     const struct operation_request request = {
         call->method, bytes_text(call->path), query, buffer_view(&call->body)};
+    struct registry *registry = w->plane->registry;
+    struct change *c = &w->change;
     bool post = strcmp(call->method, "POST") == 0;
     bool get = strcmp(call->method, "GET") == 0;
 
     *ret_keep = !get;
+    w->deletes = strcmp(call->method, "DELETE") == 0;
     if (check_format(&c->catalog, &c->why) != 0) {
         c->error = CHANGE_INTERNAL;
         return false;
@@ -418,8 +409,7 @@ static bool run(struct change *c,
         return true;
     }
     if (post && strcmp(call->path, "/control/apply") == 0) {
-        plane_sinks_read(c);
-        return stack_run(c, request.body, ret_keep, &call->answer);
+        return apply(w, call, ret_keep);
     }
     if (post && strcmp(call->path, "/control/keys") == 0) {
         return plane_keys_import(c, registry, request.body, &call->answer);
@@ -445,7 +435,7 @@ static void answer(void *context, struct call *call)
             &(struct plane_catalog){&w.change, p->config, tls}, query, call);
         return;
     }
-    if (run(&w.change, p->registry, call, query, &kept) &&
+    if (run(&w, call, query, &kept) &&
         ((!call->answer.overflowed && !call->fields.overflowed) ||
          change_refuse(&w.change,
                        CHANGE_BAD,
@@ -481,5 +471,8 @@ void plane_done(struct plane *p)
 
 struct server_plane plane_view(struct plane *p)
 {
-    return (struct server_plane){p, open_plane, current_config, answer};
+    return (struct server_plane){.context = p,
+                                 .open = open_plane,
+                                 .config = current_config,
+                                 .answer = answer};
 }

@@ -28,7 +28,8 @@ struct plane {
     /* The snapshot that validated the latest change, until the next compile
      * reuses its parts; else NULL. */
     struct config_snapshot *validated;
-    uint64_t logged_sum; /* of the catalog */
+    uint64_t logged_sum;    /* of the catalog */
+    struct texts *warnings; /* if set, a file only adds to these */
 };
 
 void plane_init(struct plane *p, struct plane_source file);

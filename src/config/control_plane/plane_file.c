@@ -7,6 +7,7 @@
 #include "src/config/catalog/member.h"
 #include "src/node/cell/cell_entry.h"
 #include "src/node/config/namespace.h"
+#include "src/node/config/undeclared.h"
 #include "src/node/erasure/floor.h"
 
 #include <stdio.h>
@@ -118,13 +119,14 @@ static void mark(struct registry *registry,
 
     catalog_changes_prefix(r, prefix);
     cell_entry_mark(registry, wall_ms, prefix, own);
-    if (r->kind == RESOURCE_NAMESPACE) {
+    for (size_t i = 0; r->kind == RESOURCE_NAMESPACE && i < 2; i++) {
         char room[RESOURCE_SCOPED_NAME_BYTES_MAX];
         struct bytes name = resource_scoped_name(r, room);
 
         (void)snprintf(prefix,
                        sizeof(prefix),
-                       FLOOR_PREFIX "%.*s/",
+                       "%s%.*s/",
+                       i == 0 ? FLOOR_PREFIX : UNDECLARED_PREFIX,
                        (int)name.len,
                        (const char *)name.data);
         cell_entry_mark(registry, wall_ms, prefix, own);

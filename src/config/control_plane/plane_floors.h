@@ -1,19 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stores the floors (src/node/erasure/floor.h) that a change of the catalog
- * needs, so that no expired event returns with it. */
+/* What a change of the catalog does to stored events. Floors
+ * (src/node/erasure/floor.h) keep expired events from returning. A namespace
+ * that goes without an explicit deletion keeps its window
+ * (src/node/config/undeclared.h), unless its API goes too. */
 #ifndef CONFIG_CONTROL_PLANE_PLANE_FLOORS_H
 #define CONFIG_CONTROL_PLANE_PLANE_FLOORS_H
 
 #include "src/config/catalog/catalog.h"
 #include "src/node/config/config_snapshot.h"
 
-/* Call it just before the registry gets the changes of `draft`. `before` is the
- * snapshot without them, and `after` the one with them, or NULL. */
-void plane_floors_put(struct registry *registry,
-                      const struct catalog *draft,
-                      const struct config_snapshot *before,
-                      const struct config_snapshot *after,
-                      uint64_t log_age_max_ms);
+struct plane_floors {
+    struct registry *registry; /* does not have the change yet */
+    const struct catalog *draft;
+    const struct config_snapshot *before;
+    const struct config_snapshot *after; /* may be NULL */
+    uint64_t log_age_max_ms;
+    bool deletes; /* the request is an explicit deletion */
+    bool regains; /* a longer window regains events, as in 0.9.0 */
+};
+
+/* Store the floors, and append the records of undeclared namespaces to the
+ * `changes` that the registry gets next. */
+void plane_floors_put(const struct plane_floors *f, struct buffer *changes);
+
+/* Add a sentence for each namespace that loses events or becomes undeclared. */
+void plane_floors_warn(const struct plane_floors *f, struct texts *ret);
 
 /* floor_note_latest() for each namespace that keeps values. */
 void plane_floors_note(struct registry *registry,

@@ -10,7 +10,9 @@
 #include "src/io/log/log_sinks.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
+#include "src/node/config/apis.h"
 #include "src/node/erasure/floor.h"
+#include "storage/index/index_usage.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_readers.h"
 #include "storage/upkeep/log_floor.h"
@@ -189,22 +191,47 @@ int log_scrubber_follow(struct log_scrubber *s, struct why *why)
     return 0;
 }
 
-int log_scrubber_configure(struct log_scrubber *s,
-                           struct config_snapshot *config,
-                           struct why *why)
+static int change_windows(struct log_scrubber *s,
+                          struct config_snapshot *config,
+                          struct why *why)
 {
     size_t count;
     AUTO_FREE struct log_window *windows =
         config_snapshot_windows(config, &count);
-    int rc = log_scrubber_follow(s, why);
+    int rc;
 
     log_sinks_configure(&s->sinks, config, s->options.registry);
     owe(s);
-    if (rc == 0) {
-        rc = log_window_change(
-            s->options.log, windows, count, clock_now().wall_ms, why);
-    }
+    rc = log_window_change(
+        s->options.log, windows, count, clock_now().wall_ms, why);
     return rc != 0 ? rc : log_latest_elect(s->options.log, why);
+}
+
+int log_scrubber_configure(struct log_scrubber *s,
+                           struct config_snapshot *config,
+                           struct why *why)
+{
+    struct index *index = log_index(s->options.log);
+    size_t count;
+    AUTO_FREE struct bytes *names =
+        apis_shortened(s->sinks.config, config, &count);
+    AUTO_FREE uint64_t *before = alloc_raw((2 * count + 1) * sizeof(*before));
+    uint64_t *after = before + count;
+    int rc = log_scrubber_follow(s, why);
+
+    index_usage_retained(index, names, count, before);
+    rc = rc != 0 ? rc : change_windows(s, config, why);
+    index_usage_retained(index, names, count, after);
+    for (size_t n = 0; rc == 0 && n < count; n++) {
+        if (after[n] < before[n]) {
+            logger_line(LOGGER_LOG_SHORTENED,
+                        "namespace=%.*s events=%llu",
+                        (int)names[n].len,
+                        (const char *)names[n].data,
+                        (unsigned long long)(before[n] - after[n]));
+        }
+    }
+    return rc;
 }
 
 enum event_blank log_scrubber_judge(void *context,

@@ -41,7 +41,7 @@ struct registry *log_scrubber_registry(const struct log_scrubber *s);
 int log_scrubber_follow(struct log_scrubber *s, struct why *why);
 
 /* The windows and sinks are this snapshot's from now on; it takes a reference.
- */
+ * It logs how many events each shorter window has expired. */
 int log_scrubber_configure(struct log_scrubber *s,
                            struct config_snapshot *config,
                            struct why *why);

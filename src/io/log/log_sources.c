@@ -15,7 +15,9 @@ void log_sources_configure(struct log *log,
                            const struct config_snapshot *config)
 {
     AUTO_FREE uint64_t *origins = NULL;
+    struct bytes undeclared = buffer_view(&config->undeclared_partitions);
     size_t count = 0;
+    uint64_t origin;
 
     for (size_t i = 0; i < config->source_count; i++) {
         const struct source_rules *source = config->sources[i]->source;
@@ -27,6 +29,12 @@ void log_sources_configure(struct log *log,
                 origins[count++] = source->partitions[p].origin;
             }
         }
+    }
+    /* A retired partition gives no values. Served sources come first. */
+    while (count < SOURCE_RULES_TAKEN_MAX &&
+           bytes_take_u64(&undeclared, &origin)) {
+        origins = alloc_resize(origins, (count + 1) * sizeof(origins[0]));
+        origins[count++] = origin;
     }
     log_partition_set(log, origins, count);
 }

@@ -46,7 +46,8 @@
       WARN,                                                                    \
       "catalog.deleted",                                                       \
       "This node has deleted a namespace or sink for the whole cluster. The "  \
-      "other nodes log only catalog.changed.")                                 \
+      "other nodes log only catalog.changed. A namespace that has only "       \
+      "disappeared from a file keeps its events for their window.")            \
     X(CATALOG_NO_HOST_NAME,                                                    \
       WARN,                                                                    \
       "catalog.no_host_name",                                                  \

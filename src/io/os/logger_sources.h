@@ -159,6 +159,11 @@
       "log.unrepaired",                                                        \
       "Intact records from another node could not be written; reason says "    \
       "why.")                                                                  \
+    X(LOG_SHORTENED,                                                           \
+      WARN,                                                                    \
+      "log.shortened",                                                         \
+      "A namespace's window was shortened, which has expired this many "       \
+      "events on this node. A longer window does not bring them back.")        \
     X(LOG_UNREPAIRED,                                                          \
       WARN,                                                                    \
       "log.unrepaired",                                                        \

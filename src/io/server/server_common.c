@@ -174,14 +174,17 @@ bool server_common_follow(struct server_common *c)
     const struct server_plane *plane = &c->options->plane;
     struct config_snapshot *config = plane->config(plane->context);
     const struct server_options *next = c->in_force;
+    struct config_snapshot *old = c->config;
     uint64_t copies = 1;
 
     follow_upgrade(c, config);
     if (config == c->config) {
         return false;
     }
-    config_snapshot_unref(c->config);
+    pthread_mutex_lock(&c->status.lock);
     c->config = config_snapshot_ref(config);
+    pthread_mutex_unlock(&c->status.lock);
+    config_snapshot_unref(old);
     server_common_check_javascript(c);
     for (size_t i = 0; i < config->api_count; i++) {
         copies = larger(copies, config->apis[i].namespaces->copies);

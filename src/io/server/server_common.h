@@ -27,7 +27,7 @@ struct server_common {
     struct log_scrubber *scrubber;
     struct erasure_progress progress;
     struct vector inherited;        /* what it had then */
-    struct config_snapshot *config; /* in effect; for the main thread */
+    struct config_snapshot *config; /* in effect; set under status.lock */
     struct cluster_status status;
     struct cluster_issuers issuers;
     struct server_shared shared;

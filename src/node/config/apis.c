@@ -2,6 +2,8 @@
 /* The others stand in the order of their ids. */
 #include "src/node/config/apis.h"
 
+#include "base/alloc.h"
+#include "base/cleanup.h"
 #include "proto/appsync/api_id.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/proxy/ip.h"
@@ -119,6 +121,43 @@ bool apis_keeps_values(const struct config_snapshot *config, struct bytes name)
     const struct namespace_rules *rules = apis_namespace(config, name);
 
     return rules != NULL && rules->window.channel.latest;
+}
+
+const struct log_window *apis_window(const struct config_snapshot *config,
+                                     struct bytes name)
+{
+    const struct namespace_rules *rules =
+        config != NULL ? apis_namespace(config, name) : NULL;
+
+    if (rules != NULL && bytes_equal(rules->window.name_space, name)) {
+        return &rules->window;
+    }
+    for (size_t i = 0; config != NULL && i < config->unserved_count; i++) {
+        if (bytes_equal(config->unserved[i].name_space, name)) {
+            return &config->unserved[i];
+        }
+    }
+    return NULL;
+}
+
+struct bytes *apis_shortened(const struct config_snapshot *now,
+                             const struct config_snapshot *next,
+                             size_t *ret_count)
+{
+    size_t count;
+    AUTO_FREE struct log_window *windows =
+        config_snapshot_windows(next, &count);
+    struct bytes *names = alloc_raw((count + 1) * sizeof(*names));
+
+    *ret_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct log_window *old = apis_window(now, windows[i].name_space);
+
+        if (old != NULL && window_shortened_by(old, &windows[i]) != NULL) {
+            names[(*ret_count)++] = windows[i].name_space;
+        }
+    }
+    return names;
 }
 
 size_t apis_count_latest(const struct config_snapshot *config,

@@ -42,6 +42,17 @@ const struct auth_rules *apis_authorizer(const struct config_snapshot *all,
 /* Whether the namespace has `keep = latest`; `name` may be scoped. */
 bool apis_keeps_values(const struct config_snapshot *config, struct bytes name);
 
+/* The namespaces with a shorter window in `next`, for free(). It borrows their
+ * names from `next`. `now` may be NULL. */
+struct bytes *apis_shortened(const struct config_snapshot *now,
+                             const struct config_snapshot *next,
+                             size_t *ret_count);
+
+/* The window that the log applies to a namespace, served or not. NULL: it has
+ * none of its own, or `config` is NULL. */
+const struct log_window *apis_window(const struct config_snapshot *config,
+                                     struct bytes name);
+
 /* How many of the patterns are in namespaces with `keep = latest`. */
 size_t apis_count_latest(const struct config_snapshot *config,
                          const struct channel_name *patterns,

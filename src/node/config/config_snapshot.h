@@ -78,10 +78,13 @@ struct config_snapshot {
     enum compatibility compatibility; /* in effect, so never AUTO */
     bool upgrade_hold;
 
-    /* Of namespaces that keep values and are not served because of an error.
-     * Without a window, the log would delete their values. */
+    /* Of namespaces that are not served: first the undeclared ones, then those
+     * that keep values and have an error. Without a window, the log would
+     * delete their values. */
     struct log_window *unserved;
     size_t unserved_count;
+    size_t undeclared_count;
+    struct buffer undeclared_partitions; /* see undeclared.h */
 
     const struct config_error **errors; /* see config_compile.h */
     size_t error_count;

@@ -429,6 +429,32 @@ static void check_shared(struct health *h)
     }
 }
 
+static void check_config(struct health *h, struct bytes stats)
+{
+    struct bytes name;
+    struct json j;
+
+    for (json_value_items(&j, json_value_find(stats, "undeclared"));
+         json_value_item(&j, &name);) {
+        health_list_add(
+            &h->list,
+            HEALTH_WARNING,
+            "namespace_undeclared",
+            (struct health_about){0},
+            "Namespace %.*s has events, but is no longer declared. "
+            "Declare it again before they expire, if you need them.",
+            HEALTH_NAME(name));
+    }
+    if (json_value_is(json_value_at(stats, "upgrade.state"), "held")) {
+        health_list_add(&h->list,
+                        HEALTH_WARNING,
+                        "upgrade_held",
+                        (struct health_about){0},
+                        "The upgrade is not final. Remove upgrade.hold once "
+                        "you no longer need to roll back.");
+    }
+}
+
 void health_write(struct bytes stats,
                   uint64_t behind_ms_max,
                   struct buffer *out)
@@ -461,6 +487,7 @@ void health_write(struct bytes stats,
         check_links(h, i);
     }
     check_shared(h);
+    check_config(h, stats);
     health_flows_sources(&h->list, sources, responded, behind_ms_max);
     health_flows_sinks(&h->list, is[3], behind_ms_max);
     health_list_end(&h->list, out);

@@ -383,6 +383,7 @@ void stats_write(const struct stats_inputs *in, struct buffer *out)
 {
     static const unsigned bounds_ms[] = {METRICS_TIMES_MS};
     static const char *const tally[] = {"responded", "missing", NULL};
+    static const char *const shared[] = {"upgrade", "undeclared", NULL};
     CLEANUP(buffer_done) struct buffer health = {.cap = JSON_BYTES_MAX};
 
     buffer_u8(out, '{');
@@ -396,6 +397,7 @@ void stats_write(const struct stats_inputs *in, struct buffer *out)
     buffer_u8(out, ']');
     write_nodes(in, out);
     write_sinks(in->sinks, out);
+    copy_members(in->cluster, shared, out);
     copy_members(in->result, tally, out);
     buffer_u8(out, '}');
     if (out->overflowed) {
