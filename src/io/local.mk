@@ -189,6 +189,8 @@ libio_a_SOURCES = \
 	%D%/server/server_shards.h \
 	%D%/server/server_shared.c \
 	%D%/server/server_shared.h \
+	%D%/server/server_status.c \
+	%D%/server/server_status.h \
 	%D%/server/server_supervisor.c \
 	%D%/server/server_supervisor.h \
 	%D%/server/shard_listen.c \

@@ -11,6 +11,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/server/server.h"
+#include "src/io/server/server_status.h"
 #include "src/node/common/disk_stall.h"
 
 #include <stdio.h>
@@ -143,6 +144,7 @@ static void show(void *context,
     const struct server_threads *threads = context;
 
     cluster_status_copy(&threads->common->status, form, out);
+    server_status_show(threads->common, form, out);
     source_board_show(source_loop_board(threads->sources), form, out);
     source_loop_show_cells(threads->sources, form, out);
 }
