@@ -215,8 +215,9 @@ static void pass_on(const struct handler_held *held)
 
 static void release(struct handler_lane *lane, bool shard_ends)
 {
-    list_each_safe(node, &lane->held)
-    {
+    /* A response can make an NDJSON request add its last line to the lane. */
+    for (struct list *node = lane->held.next, *next; node != &lane->held;
+         node = next) {
         struct handler_held *held = list_entry(node, struct handler_held, node);
 
         if (!held->decided) {
@@ -231,6 +232,7 @@ static void release(struct handler_lane *lane, bool shard_ends)
             intake_release(&held->handler->waiting, held->charged);
         }
         handler_unref(held->handler);
+        next = node->next;
         list_remove(node);
         free(held);
     }
