@@ -29,6 +29,8 @@ enum member {
 };
 
 #define MEMBERS_OF_FRAME (~0U)
+#define MEMBERS_OF_STREAMS \
+    (MEMBER_END | MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH)
 #define MEMBERS_OF_BODY \
     (MEMBER_CHANNEL | MEMBER_EVENTS | MEMBER_KEYS | MEMBER_END)
 
@@ -204,19 +206,28 @@ static void take_string(struct msg_reading *r,
         r->msg->type = type_of(text);
     } else if (member == MEMBER_CHANNEL) {
         r->msg->channel = text;
-    } else if (member == MEMBER_UNTIL) {
-        r->msg->stream.until_end = bytes_equal_text(text, "end");
-        r->mistyped |= r->msg->stream.until_end ? 0 : MEMBER_UNTIL;
     } else if (is_id(text)) {
         r->msg->id = text;
     }
+}
+
+/* Applications had members of their own with these names before weir gave them
+ * a meaning, so a value that weir does not define is skipped. */
+static bool is_foreign(enum member member, const struct json_token *value)
+{
+    if ((member & MEMBERS_OF_STREAMS) == 0) {
+        return false;
+    }
+    return member == MEMBER_UNTIL
+               ? value->type != JSON_STRING || !json_equal_text(*value, "end")
+               : value->type != JSON_TRUE && value->type != JSON_FALSE;
 }
 
 static void take_member(struct msg_reading *r, const struct json_pair *m)
 {
     enum member member = member_of(json_text(m->name, r->scratch));
 
-    if ((member & r->wanted) == 0) {
+    if ((member & r->wanted) == 0 || is_foreign(member, &m->value)) {
         (void)json_skip(r->json, m->value);
         return;
     }
@@ -256,6 +267,9 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
     case MEMBER_BATCH:
         r->msg->stream.batch = take_flag(r, member, m->value);
         break;
+    case MEMBER_UNTIL:
+        r->msg->stream.until_end = true;
+        break;
     case MEMBER_KEYS:
         (void)idempotency_read(
             r->json, m->value, r->scratch, &r->msg->idempotency);
@@ -263,7 +277,6 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
     case MEMBER_TYPE:
     case MEMBER_ID:
     case MEMBER_CHANNEL:
-    case MEMBER_UNTIL:
         take_string(r, member, m->value);
         break;
     case MEMBER_UNKNOWN:
@@ -315,9 +328,6 @@ static enum problem judge_events(const struct msg_reading *r)
     if ((r->mistyped & MEMBER_EVENTS) != 0) {
         return PROBLEM_MESSAGE_MALFORMED;
     }
-    if ((r->mistyped & MEMBER_END) != 0) {
-        return PROBLEM_END_MALFORMED;
-    }
     if (r->msg->event_count == 0) {
         return PROBLEM_EVENTS_NONE;
     }
@@ -364,9 +374,6 @@ static enum problem judge_replay(const struct msg_reading *r)
     if ((r->mistyped & MEMBER_CURSOR) != 0 ||
         (r->msg->cursors && (r->seen & MEMBER_REPLAY) != 0)) {
         return PROBLEM_REPLAY_MALFORMED;
-    }
-    if ((r->mistyped & (MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH)) != 0) {
-        return PROBLEM_STREAM_MALFORMED;
     }
     r->msg->cursors |= r->msg->stream.until_end || r->msg->stream.batch;
     return r->replay;

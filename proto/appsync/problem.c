@@ -168,11 +168,11 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "before does not apply to a namespace with keep = latest, which "
               "has no earlier events: read its values forwards"),
     [PROBLEM_END_MALFORMED] =
-        ALIKE(400, "BadRequestException", "end must be true or false"),
+        ALIKE(400, "BadRequestException", "The stream has not ended"),
     [PROBLEM_STREAM_MALFORMED] =
         ALIKE(400,
               "BadRequestException",
-              "live and batch must be true or false, and until must be end"),
+              "batch must be true or false, and until must be end"),
     [PROBLEM_UNTIL_WILDCARD] =
         ALIKE(400,
               "BadRequestException",

@@ -116,10 +116,13 @@ bool replay_request_take_stream(struct bytes name,
     bool good;
 
     if (flag != NULL) {
-        *flag = bytes_equal_nocase(value, "true");
-        good = *flag || bytes_equal_nocase(value, "false");
+        bool set = bytes_equal_nocase(value, "true");
+
+        good = set || bytes_equal_nocase(value, "false");
+        *flag = good ? set : *flag;
     } else if (bytes_equal_text(name, "until")) {
-        good = ret->until_end = bytes_equal_text(value, "end");
+        good = bytes_equal_text(value, "end");
+        ret->until_end |= good;
     } else {
         return false;
     }

@@ -100,11 +100,12 @@ enum problem http_query_end(struct client *client, bool allowed, bool *ret)
     while (problem == PROBLEM_NONE && bytes_split(&rest, '&', &value)) {
         struct bytes name;
 
-        if (bytes_split(&value, '=', &name) && bytes_equal_text(name, "end")) {
+        /* Any other value is the application's own. */
+        if (bytes_split(&value, '=', &name) && bytes_equal_text(name, "end") &&
+            (bytes_equal_nocase(value, "true") ||
+             bytes_equal_nocase(value, "false"))) {
             *ret = bytes_equal_nocase(value, "true");
-            if (!*ret && !bytes_equal_nocase(value, "false")) {
-                problem = PROBLEM_END_MALFORMED;
-            } else if (seen || (*ret && !allowed)) {
+            if (seen || (*ret && !allowed)) {
                 problem = PROBLEM_END_MISPLACED;
             }
             seen = true;

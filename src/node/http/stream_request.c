@@ -54,7 +54,7 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     enum problem problem;
 
     if (replay_request_take_stream(name, value, &request->options, &problem)) {
-        return problem;
+        return PROBLEM_NONE; /* another value is the application's own */
     }
     if (bytes_equal_text(name, "channel")) {
         return add_channel(request, value);
