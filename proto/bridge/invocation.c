@@ -105,6 +105,9 @@ void invocation_headers(const struct invocation_caller *caller,
         buffer_text(out, "\",\"x-weir-connection-id\":\"");
         buffer_uuid(out, caller->connection_id);
     }
+    if (caller->ends) {
+        buffer_text(out, "\",\"x-weir-end\":\"true");
+    }
     buffer_u8(out, '"');
 }
 

@@ -19,6 +19,7 @@ struct invocation_caller {
     const char *key_id;    /* NULL: it is not known yet, nor are the next */
     struct bytes identity; /* the members of that object; len 0: null */
     bool source_ip;        /* is one more of them */
+    bool ends;             /* the request ends a stream or removes a value */
     uint8_t connection_id[16];
 };
 

@@ -143,7 +143,7 @@ static enum problem offer(struct client *c,
 static enum problem offer_held(struct client *c)
 {
     struct line_end *end = &((struct lines_errand *)errand_of(c))->end;
-    enum problem problem = offer(c, buffer_view(&end->line), LINE_UNMARKED);
+    enum problem problem = offer(c, buffer_view(&end->line), LINE_EARLIER);
 
     if (!must_wait(problem)) {
         line_end_release(end);
@@ -362,7 +362,10 @@ static void answer(struct client *c,
         memcpy(&number, publish->id, sizeof(number));
         shard_count(
             c->shard, publishes_refused, publish->problem != PROBLEM_NONE);
-        line_end_result(&e->end, publish, line_slots_result(&e->slots, number));
+        line_end_result(&e->end,
+                        publish,
+                        number + 1 == e->slots.added_count,
+                        line_slots_result(&e->slots, number));
         flush(c, now);
     }
 }

@@ -123,7 +123,8 @@ enum problem http_publish_line(struct client *c,
     if (name->len > 0) {
         client_msg_clear(&msg);
         msg.events[msg.event_count++] = line;
-        msg.end = mark != LINE_UNMARKED;
+        msg.end = mark == LINE_MARKED || mark == LINE_CLOSING;
+        msg.ends_later = mark == LINE_EARLIER;
     } else {
         problem = client_msg_parse_publish(
             line,

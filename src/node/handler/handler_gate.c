@@ -122,12 +122,8 @@ bool handler_gate(struct client *client,
             continue;
         }
         waits = handler->hooks[HANDLER_SUBSCRIBE].invoke != HANDLER_EVENT;
-        run = handler_run_new(client,
-                              grants[i],
-                              handler,
-                              HANDLER_SUBSCRIBE,
-                              &patterns[i],
-                              msg != NULL ? msg->authorization.text : none);
+        run = handler_run_new(
+            client, grants[i], handler, HANDLER_SUBSCRIBE, &patterns[i], msg);
         if (!handler_run_admit(run, message.len)) {
             busy = waits;
         } else if (!waits) {

@@ -66,17 +66,34 @@ static bool same_value(struct bytes a, struct bytes b)
     return same;
 }
 
+/* Readers wait for the end, so a null takes the mark of a dropped event if the
+ * handler passed another one. With keep = latest, it would remove the value. */
+static bool keeps_end(const struct publish *p,
+                      const struct invocation_entry *entries)
+{
+    size_t count = entries != NULL && !p->latest ? publish_event_count(p) : 0;
+
+    for (size_t i = 0; i < count; i++) {
+        if (entries[i].payload.len > 0 &&
+            entries[i].payload.len <= CLIENT_MSG_EVENT_BYTES_MAX) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void take_entry(struct shard *shard,
                        struct publish *p,
                        size_t index,
-                       const struct invocation_entry *entry)
+                       const struct invocation_entry *entry,
+                       bool end_kept)
 {
     struct publish_item *item = &p->items[index];
     struct answer_outcome *outcome = &item->outcome;
     bool dropped = entry->error.len == 0 && entry->payload.len == 0;
-    /* Readers wait for the end, so a null takes the mark of a dropped event. */
-    struct bytes payload =
-        dropped && item->event->end ? bytes_text("null") : entry->payload;
+    struct bytes payload = dropped && end_kept && item->event->end
+                               ? bytes_text("null")
+                               : entry->payload;
 
     if (entry->error.len > 0) {
         outcome->problem = PROBLEM_HANDLER_REFUSED;
@@ -116,6 +133,7 @@ static void take_verdict(struct shard *shard,
                          const struct handler_verdict *verdict)
 {
     const struct invocation_entry *entry = verdict->entries;
+    bool end_kept = keeps_end(p, entry);
 
     p->problem = verdict->problem;
     p->words = verdict->words;
@@ -126,7 +144,7 @@ static void take_verdict(struct shard *shard,
             continue;
         }
         if (entry != NULL) {
-            take_entry(shard, p, i, entry++);
+            take_entry(shard, p, i, entry++, end_kept);
         } else if (p->problem == PROBLEM_NONE) {
             item->handled = PUBLISH_FAILED_OPEN;
         } else {
@@ -316,14 +334,14 @@ static enum problem pass_by(struct client *client,
 static enum problem invoke(struct client *client,
                            const struct authorization *auth,
                            const struct channel_name *name,
-                           struct bytes authorization,
+                           const struct client_msg *msg,
                            struct publish *p)
 {
     struct handler *handler = auth->rules->handler;
     const struct handler_hook *hook = &handler->hooks[HANDLER_PUBLISH];
     bool waits = hook->invoke == HANDLER_REQUEST_RESPONSE;
     struct handler_run *run = handler_run_new(
-        client, auth->grant, handler, HANDLER_PUBLISH, name, authorization);
+        client, auth->grant, handler, HANDLER_PUBLISH, name, msg);
     enum problem problem;
 
     for (size_t i = 0; i < p->count; i++) {
@@ -376,7 +394,7 @@ static inline enum problem submit(struct client *client,
     p->client_id = client->id;
     stored = publish_event_count(p);
     problem = handler_has(handler, HANDLER_PUBLISH) && stored > 0
-                  ? invoke(client, auth, name, msg->authorization.text, p)
+                  ? invoke(client, auth, name, msg, p)
                   : pass_by(client, auth->grant, name, p);
     if (problem != PROBLEM_NONE) {
         publish_free(p);

@@ -20,8 +20,8 @@ enum problem handler_publish(struct client *client,
                              const struct client_msg *msg);
 
 /* The same without the handler, for the null that ends a stream after the
- * handler has accepted its events. The publisher did not write that event, and
- * only timing decides whether there is one. */
+ * handler has passed an event of the request. The publisher did not write that
+ * event, and only timing decides whether there is one. */
 enum problem handler_publish_closing(struct client *client,
                                      const struct authorization *auth,
                                      const struct channel_name *name,

@@ -90,14 +90,17 @@ struct handler_run *handler_run_new(struct client *client,
                                     struct handler *handler,
                                     enum handler_operation operation,
                                     const struct channel_name *channel,
-                                    struct bytes authorization)
+                                    const struct client_msg *msg)
 {
     struct handler_run *run = alloc_zero(sizeof(*run));
     char address[IP_TEXT_BYTES_MAX];
     struct channel_name room;
     struct invocation_caller caller = {
         .request = client->request,
-        .authorization = authorization,
+        .authorization =
+            msg != NULL ? msg->authorization.text : bytes_of(NULL, 0),
+        .ends = msg != NULL && operation == HANDLER_PUBLISH &&
+                (msg->end || msg->ends_later),
         .address = address,
         .key_id = grant->id,
         .identity = buffer_view(&grant->identity),

@@ -14,18 +14,19 @@
 #include "src/node/handler/handler_state.h"
 
 struct client;
+struct client_msg;
 
 struct handlers *handler_run_table_new(uint64_t seed);
 void handler_run_table_free(struct handlers *all); /* ends all runs */
 
-/* Begin one for the client, who is what `grant` says. `authorization` is
- * that of its message, on a WebSocket. */
+/* Begin one for the client, who is what `grant` says. `msg` is NULL for a
+ * reader over HTTP. */
 struct handler_run *handler_run_new(struct client *client,
                                     const struct grant *grant,
                                     struct handler *handler,
                                     enum handler_operation operation,
                                     const struct channel_name *channel,
-                                    struct bytes authorization);
+                                    const struct client_msg *msg);
 
 /* Give it an event of the publish, which gets an id. */
 void handler_run_add(struct handler_run *run,

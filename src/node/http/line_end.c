@@ -36,13 +36,23 @@ void line_end_release(struct line_end *end)
     end->due_ms = MOMENT_NEVER;
 }
 
+/* The rule of handler_publish.c, applied to all lines of the request. */
+static bool handler_permits(const struct line_end *end)
+{
+    return end->passed && !end->value_dropped;
+}
+
 struct bytes line_end_last(const struct line_end *end,
                            bool first,
                            enum line_mark *ret_mark)
 {
     if (end->failed || end->line.len > 0) {
-        *ret_mark = end->failed ? LINE_UNMARKED : LINE_MARKED;
+        *ret_mark = end->failed ? LINE_EARLIER : LINE_MARKED;
         return buffer_view(&end->line);
+    }
+    if (!first && !handler_permits(end)) {
+        *ret_mark = LINE_EARLIER;
+        return bytes_of(NULL, 0);
     }
     /* A handler must be able to refuse a request that only ends a stream. */
     *ret_mark = first ? LINE_MARKED : LINE_CLOSING;
@@ -51,15 +61,26 @@ struct bytes line_end_last(const struct line_end *end,
 
 void line_end_sent(struct line_end *end, enum line_mark mark)
 {
-    end->state = mark != LINE_UNMARKED && end->line.len == 0 ? LINE_END_NULL
-                                                             : LINE_END_LINE;
+    end->state = mark != LINE_EARLIER && end->line.len == 0 ? LINE_END_NULL
+                                                            : LINE_END_LINE;
     line_end_release(end);
 }
 
 void line_end_result(struct line_end *end,
                      const struct publish *publish,
+                     bool newest,
                      struct buffer *out)
 {
+    bool dropped =
+        publish->handled && publish->items[0].handled == PUBLISH_DROPPED;
+
+    end->passed |= !dropped;
+    if (newest) {
+        end->value_dropped = dropped && publish->latest;
+    }
+    if (dropped && end->state == LINE_END_LINE) {
+        end->state = LINE_END_WAITING; /* a closing null may carry the mark */
+    }
     end->failed |= publish->problem != PROBLEM_NONE ||
                    publish->items[0].outcome.problem != PROBLEM_NONE;
     if (end->state == LINE_END_NULL && !end->failed) {
@@ -75,9 +96,13 @@ void line_end_report(struct line_end *end, struct buffer *out)
     static const struct problem_words failed = {
         .message = "The end of the stream is not confirmed, because a line "
                    "failed"};
+    static const struct problem_words dropped = {
+        .message = "The stream has not ended, because the onPublish handler "
+                   "dropped the events that would end it"};
 
-    if (end->failed) {
-        answer_http_error(out, PROBLEM_END_MALFORMED, &failed);
+    if (end->failed || !handler_permits(end)) {
+        answer_http_error(
+            out, PROBLEM_END_MALFORMED, end->failed ? &failed : &dropped);
     } else {
         buffer_text(out, "{\"failed\":[],\"successful\":[],\"end\":true}");
     }

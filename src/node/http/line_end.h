@@ -19,6 +19,7 @@ struct publish;
 
 enum line_mark {
     LINE_UNMARKED,
+    LINE_EARLIER, /* unmarked, but its request asks for the end */
     LINE_MARKED,  /* the event ends its stream */
     LINE_CLOSING, /* the same, but see handler_publish_closing() */
 };
@@ -34,6 +35,8 @@ enum line_end_state {
 struct line_end {
     enum line_end_state state;
     bool failed;        /* a line has */
+    bool passed;        /* a line was not dropped by the handler */
+    bool value_dropped; /* the newest line was, with keep = latest */
     struct buffer line; /* the held line; len 0: none */
     uint64_t due_ms;    /* when it is published without the mark */
 };
@@ -54,9 +57,11 @@ struct bytes line_end_last(const struct line_end *end,
                            enum line_mark *ret_mark);
 void line_end_sent(struct line_end *end, enum line_mark mark);
 
-/* Print the result of one of the request's publishes, and note a failure. */
+/* Print the result of one of the request's publishes, and note a failure or a
+ * drop. `newest`: no later line has been published. */
 void line_end_result(struct line_end *end,
                      const struct publish *publish,
+                     bool newest,
                      struct buffer *out);
 
 /* Print the last line of the response, once all results are known. */
