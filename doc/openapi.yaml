@@ -1355,6 +1355,11 @@ components:
         identifiers: {type: array, items: {type: string, format: uuid}}
         time: {type: string, format: date-time}
         pending: {type: array, items: {$ref: '#/components/schemas/AbsentNode'}}
+        not_found:
+          type: array
+          description: In the response to `DELETE /event`, the identifiers that
+            no node found in the channel.
+          items: {type: string, format: uuid}
         complete: {type: boolean}
         cell: {type: string, description: The one cell that `complete` covers.}
         keys: {type: array, items: {$ref: '#/components/schemas/HexId'}}

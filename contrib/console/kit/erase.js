@@ -18,6 +18,7 @@ import {PREFIX, isAdmin, remove} from './request.js';
 /**
  * @typedef {object} Erasure
  * @property {{node: string, reason: string, message: string}[]} pending
+ * @property {string[]} [not_found]
  * @property {string} [warning]
  */
 
@@ -40,9 +41,12 @@ export function whenErased(forget, signal) {
  * @param {Erasure} erasure
  * @returns {HTMLElement}
  */
-function outcome(what, {pending, warning}) {
-    return banner(pending.length > 0 || warning ? 'warn' : 'good',
-        'Erased ', what, '. ', pending.length > 0 && [
+function outcome(what, {pending, warning, not_found: notFound = []}) {
+    const found = notFound.length === 0;
+
+    return banner(pending.length > 0 || warning || !found ? 'warn' : 'good',
+        found ? 'Erased ' : 'No node found ', what, '. ',
+        pending.length > 0 && [
             el('strong', '', `Not confirmed by ${
                 plural(pending.length, 'node')}, which may still serve it: `),
             pending.map(({node, message}, i) =>

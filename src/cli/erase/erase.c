@@ -71,6 +71,25 @@ static struct bytes prepare_erase(void *context,
     return bytes_of(NULL, 0);
 }
 
+/* This is no failure, because the event may simply have left the log. */
+static void warn_not_found(struct erase_job *e, struct bytes response)
+{
+    struct bytes item;
+    struct json j;
+
+    (void)fflush(stdout);
+    json_value_items(&j, json_value_find(response, "not_found"));
+    for (; json_value_item(&j, &item); e->not_found++) {
+        item = json_value_inside(item);
+        say_line(e->options->command->name,
+                 "warning: no node found %.*s in %s; 'weir explain' shows "
+                 "an event's channel",
+                 (int)item.len,
+                 (const char *)item.data,
+                 e->options->operands[1]);
+    }
+}
+
 static bool finish_erase(void *context,
                          size_t index,
                          int status,
@@ -104,6 +123,7 @@ static bool finish_erase(void *context,
     printf(" in ");
     say_text(stdout, json_value_inside(json_value_find(text, "channel")));
     printf(".\n");
+    warn_not_found(e, text);
     return true;
 }
 

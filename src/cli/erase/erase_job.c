@@ -159,15 +159,22 @@ static size_t keep_incomplete(struct erase_job *e)
 
 static void print_complete(const struct erase_job *e)
 {
-    if (e->cell == NULL) {
-        printf("Every node has removed the events from its disk.\n");
-        return;
+    printf("Every node");
+    if (e->cell != NULL) {
+        printf(" of cell ");
+        say_text(stdout, bytes_text(e->cell));
     }
-    printf("Every node of cell ");
-    say_text(stdout, bytes_text(e->cell));
-    printf(" has removed the events from its disk.\n"
-           "The other cells get the erasure through the control topic, and "
-           "were not checked.\n");
+    if (e->not_found > 0) {
+        printf(" has applied the erasure, but %zu identifier%s not found.\n",
+               e->not_found,
+               e->not_found == 1 ? " was" : "s were");
+    } else {
+        printf(" has removed the events from its disk.\n");
+    }
+    if (e->cell != NULL) {
+        printf("The other cells get the erasure through the control topic, and "
+               "were not checked.\n");
+    }
 }
 
 void erase_job_wait(struct erase_job *e, uint64_t timeout_s)

@@ -22,6 +22,7 @@ struct erase_job {
     struct erase_item *items;
     size_t count;
     size_t stored;
+    size_t not_found;      /* identifiers */
     struct buffer pending; /* a line of JSON for each node */
     struct buffer outage;  /* why the last poll had no result */
     char *warning;         /* the first */

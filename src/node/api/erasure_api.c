@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "base/text.h"
+#include "base/texts.h"
 #include "proto/json/json_edit.h"
 #include "src/node/api/control_api.h"
 #include "src/node/client/audit.h"
@@ -146,6 +147,26 @@ static bool begin_response(const struct shard *shard,
     return e != NULL;
 }
 
+/* `out` has the erasure's identifiers already. */
+static void print_not_found(struct bytes result, struct buffer *out)
+{
+    AUTO_FREE char *identifiers =
+        texts_string(json_value_find(buffer_view(out), "identifiers"));
+    struct bytes found = json_value_find(result, "found");
+    struct bytes item;
+    struct json j;
+
+    json_edit_open(out, "not_found", '[');
+    json_value_items(&j, bytes_text(identifiers));
+    while (json_value_item(&j, &item)) {
+        if (memmem(found.data, found.len, item.data, item.len) == NULL) {
+            json_edit_next(out);
+            buffer_append(out, item);
+        }
+    }
+    buffer_u8(out, ']');
+}
+
 static enum problem on_hidden(struct client *client,
                               struct bytes question,
                               struct bytes result,
@@ -155,6 +176,9 @@ static enum problem on_hidden(struct client *client,
         return PROBLEM_ERASURE_UNKNOWN;
     }
     (void)print_pending(result, false, out);
+    if (json_value_true(json_value_find(question, "locate"))) {
+        print_not_found(result, out);
+    }
     buffer_u8(out, '}');
     control_api_acknowledge(client, buffer_view(out));
     return PROBLEM_NONE;
@@ -162,16 +186,17 @@ static enum problem on_hidden(struct client *client,
 
 static enum problem ask_status(struct client *client,
                                uint64_t id,
-                               bool await,
+                               bool locate,
                                survey_ask_done *done)
 {
     char question[64];
 
     (void)snprintf(question,
                    sizeof(question),
-                   "{\"id\":\"%016" PRIx64 "\",\"await\":%s}",
+                   "{\"id\":\"%016" PRIx64 "\",\"await\":%s,\"locate\":%s}",
                    id,
-                   await ? "true" : "false");
+                   done == on_hidden ? "true" : "false",
+                   locate ? "true" : "false");
     return survey_ask(
         client, &erasure_topic_status, bytes_text(question), done);
 }
@@ -307,7 +332,8 @@ static enum problem store(struct client *client,
         erasure_put(shard->options.registry, shard->now.wall_ms, &e);
         write_audit(client, grant, &e);
     }
-    return ask_status(client, e.id, true, on_hidden);
+    /* A saved list names many events that have left the log since. */
+    return ask_status(client, e.id, latest_ms == UINT64_MAX, on_hidden);
 }
 
 static enum problem on_scope(struct client *client,

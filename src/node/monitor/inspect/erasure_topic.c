@@ -54,6 +54,15 @@ static void print_keys(const struct shard_lookup *lookup,
     buffer_u8(out, ']');
 }
 
+static void read_stored(const struct shard_lookup *lookup, struct vector *ret)
+{
+    if (lookup->stored != NULL) {
+        lookup->stored(lookup->context, ret);
+    } else {
+        (void)lookup->vector(lookup->context, ret);
+    }
+}
+
 static bool step_scope(struct shard *shard, struct survey_part *part)
 {
     const struct shard_options *o = &shard->options;
@@ -62,11 +71,7 @@ static bool step_scope(struct shard *shard, struct survey_part *part)
     /* First, because the commit that follows takes it into the log. */
     uint64_t acknowledged = o->progress != NULL ? o->progress->acknowledged : 0;
 
-    if (o->lookup.stored != NULL) {
-        o->lookup.stored(o->lookup.context, &have);
-    } else {
-        (void)o->lookup.vector(o->lookup.context, &have);
-    }
+    read_stored(&o->lookup, &have);
     (void)vector_raise(&have, o->node, acknowledged);
     vector_merge(&have, &shard->publishes->engine.written);
     print_cursor(&have, &part->out);
@@ -131,11 +136,63 @@ const struct survey_topic erasure_topic_scope = {
     .merge = merge_scope,
 };
 
+/* Whether a named event is acknowledged, but has not reached this log yet. */
+static bool expects_event(const struct shard_lookup *lookup,
+                          const struct erasure *e)
+{
+    struct vector bounds = {0};
+    struct vector_entry pair;
+    struct vector have;
+
+    read_stored(lookup, &have);
+    for (struct bytes rest = e->bounds; erasure_take_pair(&rest, &pair);) {
+        (void)vector_set(&bounds, pair.origin, pair.sequence);
+    }
+    for (struct bytes rest = e->names; erasure_take_pair(&rest, &pair);) {
+        if (pair.origin != ERASURE_NAME_KEY &&
+            pair.sequence > vector_get(&have, pair.origin) &&
+            pair.sequence <= vector_get(&bounds, pair.origin)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An erased record keeps its channel, so a retry finds the same events. */
+static void print_found(const struct shard_lookup *lookup,
+                        const struct erasure *e,
+                        struct buffer *out)
+{
+    struct vector_entry name;
+
+    json_edit_open(out, "found", '[');
+    for (struct bytes rest = e->names; erasure_take_pair(&rest, &name);) {
+        struct event_location at = {0};
+        uint8_t id[16];
+
+        if (name.origin != ERASURE_NAME_KEY) {
+            lookup->locate(lookup->context, name, &at);
+        }
+        if (at.channel_len > 0 &&
+            channel_name_covers(e->pattern,
+                                bytes_of(at.channel, at.channel_len))) {
+            event_uuid(name.origin, name.sequence, id);
+            json_edit_next(out);
+            buffer_u8(out, '"');
+            buffer_uuid(out, id);
+            buffer_u8(out, '"');
+        }
+    }
+    buffer_u8(out, ']');
+}
+
 static bool step_status(struct shard *shard, struct survey_part *part)
 {
     const struct shard_options *o = &shard->options;
     const struct erasure_entry *entry = NULL;
     uint64_t *until_ms = part->state;
+    bool locates = o->lookup.locate != NULL &&
+                   json_value_true(json_value_find(part->question, "locate"));
     uint64_t id;
 
     erasure_table_follow(o->erasures, o->registry);
@@ -144,18 +201,25 @@ static bool step_status(struct shard *shard, struct survey_part *part)
         entry = erasure_table_find(o->erasures, id);
     }
     *until_ms = *until_ms != 0 ? *until_ms : shard->now.mono_ms + AWAIT_MS;
-    if (entry == NULL && shard->now.mono_ms < *until_ms &&
+    if ((entry == NULL ||
+         (locates && expects_event(&o->lookup, &entry->erasure))) &&
+        shard->now.mono_ms < *until_ms &&
         json_value_true(json_value_find(part->question, "await"))) {
         return false;
     }
+    buffer_u8(&part->out, '{');
     if (entry == NULL || o->progress == NULL ||
         o->progress->wiped < entry->edition ||
         o->progress->swept < entry->edition) {
         buffer_printf(&part->out,
-                      "{\"%s\":[\"%016" PRIx64 "\"]}",
+                      "\"%s\":[\"%016" PRIx64 "\"]",
                       entry == NULL ? "lacking" : "scrubbing",
                       o->node);
     }
+    if (entry != NULL && locates) {
+        print_found(&o->lookup, &entry->erasure, &part->out);
+    }
+    buffer_u8(&part->out, '}');
     return true;
 }
 
@@ -166,6 +230,7 @@ static void merge_status(struct bytes question,
 {
     (void)question;
     buffer_u8(out, '{');
+    merge_lists("found", parts, count, out);
     merge_lists("lacking", parts, count, out);
     merge_lists("scrubbing", parts, count, out);
     buffer_u8(out, '}');

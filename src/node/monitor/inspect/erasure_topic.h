@@ -13,7 +13,8 @@ extern const struct survey_topic erasure_topic_scope;
 /* Afterwards: how far the nodes are. The question has its "id", and with
  * "await": true a node gives it a moment to arrive. The result lists the nodes
  * that have not received it under "lacking", and those whose files may still
- * have its events under "scrubbing". */
+ * have its events under "scrubbing". With "locate": true, "found" has those of
+ * its identifiers that a node has in the erasure's channels. */
 extern const struct survey_topic erasure_topic_status;
 
 #endif
