@@ -3,6 +3,7 @@
 #include "src/node/erasure/erasure_text.h"
 
 #include "base/event/event.h"
+#include "base/input/timestamp.h"
 #include "base/text.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/cursor.h"
@@ -163,7 +164,7 @@ const char *erasure_text_read(struct bytes object,
     if (!text_hex_u64(text_at(object, "id"), &ret->id)) {
         return "id";
     }
-    if (!text_time_parse(text_at(object, "time"), &ret->time_ms)) {
+    if (!timestamp_parse_ms(text_at(object, "time"), &ret->time_ms)) {
         return "time";
     }
     if (!read_pattern(object, room)) {
