@@ -11,6 +11,11 @@ info:
     not know. A member that ends in `_ms` is a duration or a Unix time in
     milliseconds. HEAD, OPTIONS and conditional requests follow RFC 9110.
     Responses carry `Cache-Control: no-store`, and with CORS `Vary: origin`.
+
+    An operation that erases, revokes, closes, skips, deletes or forgets
+    responds with 400 if a member is misspelled, has two values or is in the
+    query instead of the body. It also refuses the common names of restrictions
+    that it lacks, such as `dryRun`, or `ttl` in a revocation.
 servers:
   - {url: /, description: The default API}
   - url: /apis/{api}
@@ -128,7 +133,8 @@ paths:
       operationId: erase
       tags: [events]
       summary: Erase events from every node, for good
-      description: Needs the permission `erase` or `admin`.
+      description: Needs the permission `erase` or `admin`. Only the query
+        selects events, and a body that might do so is refused.
       parameters:
         - $ref: '#/components/parameters/pattern'
         - name: identifier

@@ -389,7 +389,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_REVOCATION_MALFORMED] = ALIKE(
         400,
         "BadRequestException",
-        "A revocation needs either credential (the complete credential) or id, "
+        "A revocation needs either credential (the complete credential) or id "
+        "(all that have it), "
         "and may have until (a future time in Unix seconds) or undo (true or "
         "false)"),
     [PROBLEM_REVOCATION_UNKNOWN] =

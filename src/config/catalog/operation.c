@@ -459,7 +459,9 @@ static bool split_path(struct bytes path, struct texts *ret)
     buffer_init(&room, path.len + 1);
     (void)bytes_split(&path, '/', &segment);
     while (ret->count <= SEGMENTS_MAX && bytes_split(&path, '/', &segment)) {
-        if (query_next(&segment, &room, &name, &value) != 0) {
+        /* Cut at its & or =, a segment would name another resource. */
+        if (query_next(&segment, &room, &name, &value) != 0 ||
+            segment.len > 0 || value.len > 0) {
             return false;
         }
         texts_add(ret, name);

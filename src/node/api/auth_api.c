@@ -23,6 +23,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/common/metrics.h"
 #include "src/node/config/shard_options.h"
+#include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
 #include "src/node/mode/modes.h"
@@ -72,6 +73,11 @@ static bool read_request(struct bytes body,
         return false;
     }
     *ret_undo = bytes_equal_text(v[UNDO], "true");
+    /* A listed revocation of one credential must not return as one of all. */
+    if (v[ID].len > 0 && !*ret_undo &&
+        bytes_equal_text(json_value_find(body, "all"), "false")) {
+        return false;
+    }
     if (!json_value_given(v[UNTIL])) {
         return true;
     }
@@ -81,6 +87,20 @@ static bool read_request(struct bytes body,
     ret->end_ms = until_s * 1000;
     return ret->end_ms > now.wall_ms;
 }
+
+static const struct destructive_rules revoke_rules = {
+    .members = {"credential", "id", "until", "undo"},
+    .unsupported = {"api",
+                    "apiId",
+                    "channel",
+                    "namespace",
+                    "expires",
+                    "expiresAt",
+                    "ttl",
+                    "seconds",
+                    "duration",
+                    "until_ms"},
+};
 
 enum problem auth_api_revoke(struct client *client,
                              struct moment now,
@@ -92,6 +112,9 @@ enum problem auth_api_revoke(struct client *client,
     struct revocation r;
     bool undo;
 
+    if (destructive_refuse(client, &revoke_rules)) {
+        return PROBLEM_NONE;
+    }
     if (control_api_is_full(client)) {
         return PROBLEM_BUSY;
     }

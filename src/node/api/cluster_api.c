@@ -10,6 +10,7 @@
 #include "src/node/client/audit.h"
 #include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
 
 #include <inttypes.h>
@@ -105,6 +106,10 @@ static bool parse_node(struct bytes body, uint64_t *ret)
            text_hex_u64(bytes_of(node.data + 1, node.len - 2), ret);
 }
 
+static const struct destructive_rules forget_rules = {
+    .members = {"node"},
+};
+
 enum problem cluster_api_forget(struct client *client,
                                 struct moment now,
                                 const struct grant *grant)
@@ -115,6 +120,9 @@ enum problem cluster_api_forget(struct client *client,
 
     if (!parse_node(http_request_body(client->request), &node)) {
         return PROBLEM_MESSAGE_MALFORMED;
+    }
+    if (destructive_refuse(client, &forget_rules)) {
+        return PROBLEM_NONE;
     }
     problem = cluster->forget(cluster->context, node);
     if (problem == PROBLEM_NONE) {

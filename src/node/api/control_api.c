@@ -14,6 +14,7 @@
 #include "src/node/client/errand.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/call.h"
+#include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_parser.h"
 #include "src/node/monitor/survey/survey_query.h"
@@ -152,6 +153,32 @@ static void pass_fields(const struct http_request *request,
     buffer_append(&call->fields, http_request_field(request, "host"));
 }
 
+/* False: the request may go on. Otherwise it has its response. */
+static bool refuse_ignored(struct client *client)
+{
+    static const struct destructive_rules deletion = {
+        .unsupported = {"name",
+                        "namespace",
+                        "channelNamespace",
+                        "channel",
+                        "identifier",
+                        "id",
+                        "ids",
+                        "key",
+                        "before"},
+    };
+    static const struct destructive_rules stack = {
+        .members = {"stack", "plan", "delete"},
+    };
+
+    if (http_request_method(client->request) == HTTP_REQUEST_DELETE) {
+        return destructive_refuse(client, &deletion);
+    }
+    return bytes_equal_text(http_request_path(client->request),
+                            "/control/apply") &&
+           destructive_refuse(client, &stack);
+}
+
 enum problem control_api(struct client *client,
                          struct moment now,
                          const struct grant *grant)
@@ -164,6 +191,9 @@ enum problem control_api(struct client *client,
     (void)now;
     if (http_request_body(request).len > CALL_BODY_BYTES_MAX) {
         return PROBLEM_BODY_TOO_LARGE;
+    }
+    if (refuse_ignored(client)) {
+        return PROBLEM_NONE;
     }
     if (shard->control_calls >= CALLS_MAX || shard->draining) {
         return PROBLEM_BUSY;

@@ -16,6 +16,7 @@
 #include "src/node/config/apis.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/erasure/erasure_text.h"
+#include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
 #include "src/node/monitor/inspect/erasure_topic.h"
@@ -428,10 +429,18 @@ enum problem erasure_api_status(struct client *client, struct moment now)
                : PROBLEM_ERASURE_UNKNOWN;
 }
 
+static const struct destructive_rules apply_rules = {
+    .members = {"id", "api", "channel", "identifiers", "time", "cursor"},
+    .unsupported = {"apiId"},
+};
+
 enum problem erasure_api_apply(struct client *client,
                                struct moment now,
                                const struct grant *grant)
 {
+    if (destructive_refuse(client, &apply_rules)) {
+        return PROBLEM_NONE;
+    }
     /* A later time would cover events that are yet to be published. */
     return store(
         client, grant, http_request_body(client->request), now.wall_ms);

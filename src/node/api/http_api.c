@@ -120,7 +120,10 @@ static bool wants_body(struct client *c)
 
     c->route = post ? http_route_find(c) : NULL;
     if (c->route == NULL) {
-        return false;
+        /* destructive_refuse() must see the body of a DELETE. */
+        return http_request_method(c->request) == HTTP_REQUEST_DELETE &&
+               http_route_find(c) != NULL &&
+               http_body_limit(body, SMALL_BODY_BYTES_MAX);
     }
     c->refusal = admit(c, c->route, false);
     if (c->refusal == PROBLEM_FORBIDDEN &&

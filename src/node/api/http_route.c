@@ -20,6 +20,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/config/sink_options.h"
 #include "src/node/http/console.h"
+#include "src/node/http/destructive.h"
 #include "src/node/http/event_stream.h"
 #include "src/node/http/history.h"
 #include "src/node/http/http_answer.h"
@@ -165,9 +166,21 @@ static const struct http_route *find_route(const struct client *c, bool post)
     return NULL;
 }
 
+/* Without an identifier, any member of a body may be meant to select events. */
+static enum problem delete_events(struct client *c, struct moment now)
+{
+    const struct destructive_rules rules = {
+        .members = {"reason"},
+        .strict =
+            !bytes_contain_text(http_request_query(c->request), "identifier=")};
+
+    return destructive_refuse(c, &rules) ? PROBLEM_NONE
+                                         : erasure_api_erase(c, now);
+}
+
 /* The only route for DELETE. */
 static const struct http_route erase = {
-    "/event", RIGHT_ERASE, 0, .act = erasure_api_erase};
+    "/event", RIGHT_ERASE, 0, .act = delete_events};
 
 const struct http_route *http_route_find(const struct client *c)
 {

@@ -11,6 +11,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/sink/sink_admin.h"
 #include "src/node/sink/sink_status.h"
@@ -38,6 +39,40 @@ static enum problem refuse(struct client *client)
     return problem != PROBLEM_NONE ? problem : PROBLEM_ACCESS_DENIED;
 }
 
+/* False: the request may go on. Otherwise it has its response. */
+static bool refuse_ignored(struct client *client, struct bytes body)
+{
+    static const struct destructive_rules sink = {
+        .members = {"action", "name"},
+        .unsupported =
+            {"identifier", "id", "ids", "event", "channel", "parked"},
+    };
+    static const struct destructive_rules one_event = {
+        .members = {"action", "name", "identifier", "all"},
+    };
+    static const struct destructive_rules any_event = {
+        .members = {"action", "name", "identifier", "all"},
+        .unsupported = {"id",
+                        "ids",
+                        "event",
+                        "channel",
+                        "after",
+                        "before",
+                        "limit",
+                        "seconds",
+                        "time_ms"},
+    };
+    struct bytes action = json_value_find(body, "action");
+    bool named = json_value_find(body, "identifier").len > 0;
+
+    if (json_value_is(action, "remove")) {
+        return destructive_refuse(client, &sink);
+    }
+    return (json_value_is(action, "drop") || json_value_is(action, "skip") ||
+            json_value_is(action, "retry")) &&
+           destructive_refuse(client, named ? &one_event : &any_event);
+}
+
 enum problem sink_api_act(struct client *client,
                           struct moment now,
                           const struct grant *grant)
@@ -56,6 +91,9 @@ enum problem sink_api_act(struct client *client,
 
     if (!reads && !grant->admin) {
         return refuse(client);
+    }
+    if (refuse_ignored(client, body)) {
+        return PROBLEM_NONE;
     }
     if (!reads && control_api_is_full(client)) {
         return PROBLEM_BUSY;

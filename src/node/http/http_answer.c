@@ -230,7 +230,10 @@ void http_answer_problem(struct client *client,
 
     buffer_clear(text);
     if (client->controls) {
-        answer_control_error(text, problem_message_http(problem));
+        answer_control_error(text,
+                             words != NULL && words->message[0] != '\0'
+                                 ? words->message
+                                 : problem_message_http(problem));
         name = problem_name_ws(problem); /* AccessDeniedException */
     } else {
         answer_http_error(text, problem, words);

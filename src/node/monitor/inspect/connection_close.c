@@ -10,6 +10,7 @@
 #include "src/node/auth/grant_user.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/monitor/inspect/connection_walk.h"
 
@@ -214,6 +215,12 @@ static bool read_user(struct bytes body,
     return true;
 }
 
+static const struct destructive_rules close_rules = {
+    .members = {"id", "user", "api"},
+    .unsupported =
+        {"apiId", "channel", "node", "address", "transport", "limit"},
+};
+
 enum problem connection_close_post(struct client *client,
                                    struct moment now,
                                    const struct grant *grant)
@@ -233,6 +240,9 @@ enum problem connection_close_post(struct client *client,
         json_edit_string(&question, "id", buffer_view(&target));
     } else if (!read_user(body, &question, &target)) {
         return PROBLEM_CONNECTION_MALFORMED;
+    }
+    if (destructive_refuse(client, &close_rules)) {
+        return PROBLEM_NONE;
     }
     buffer_u8(&question, '}');
     buffer_u8(&target, 0);
