@@ -513,11 +513,13 @@ E2E_TESTS = \
 	%D%/e2e/failover.test \
 	%D%/e2e/kafka_truth.test \
 	%D%/compat/old_data.test \
+	%D%/compat/old_state.test \
 	%D%/e2e/console_cluster.test \
 	%D%/e2e/console_inspect.test \
 	%D%/e2e/keys.test \
 	%D%/e2e/share.test \
 	%D%/e2e/windows.test \
+	%D%/e2e/file_mistakes.test \
 	%D%/e2e/weir_py.test \
 	%D%/e2e/weir_py_asyncio.test \
 	%D%/e2e/weir_py_threads.test \
@@ -549,6 +551,7 @@ E2E_TESTS = \
 	%D%/compat/newer_data.test \
 	%D%/compat/old_defaults.test \
 	%D%/compat/old_output.test \
+	%D%/compat/old_tests.test \
 	%D%/compat/pacing.test \
 	%D%/e2e/api_hosts.test \
 	%D%/e2e/appsync_js.test \

@@ -338,6 +338,11 @@ static int open_plane(void *context,
     return take_file(p, p->file, SERVER_RELOAD_ASKED, why);
 }
 
+static struct config_snapshot *previous_config(void *context)
+{
+    return ((struct plane *)context)->config;
+}
+
 static struct config_snapshot *current_config(void *context)
 {
     struct plane *p = context;
@@ -474,5 +479,6 @@ struct server_plane plane_view(struct plane *p)
     return (struct server_plane){.context = p,
                                  .open = open_plane,
                                  .config = current_config,
-                                 .answer = answer};
+                                 .answer = answer,
+                                 .previous = previous_config};
 }

@@ -30,10 +30,8 @@ static void add_patterns(struct log_sinks *s, const struct config_sink *sink)
 
     sink_options_patterns(&sink->options, patterns);
     for (size_t n = 0; n < sink->options.channels.count; n++) {
-        const struct log_window *w =
-            apis_window(s->config, channel_name_namespace(&patterns[n]));
-
-        if (w != NULL && w->channel.events_max == 0) {
+        if (!apis_has_history(s->config,
+                              channel_name_namespace(&patterns[n]))) {
             s->items =
                 alloc_resize(s->items, (s->count + 1) * sizeof(*s->items));
             s->items[s->count++] = (struct log_sink){sink, patterns[n], NULL};

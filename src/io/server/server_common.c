@@ -14,6 +14,7 @@
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
 #include "src/io/program/program.h"
+#include "src/node/config/apis.h"
 #include "storage/log/log.h"
 
 #include <assert.h>
@@ -210,6 +211,8 @@ static int open_catalog(struct server_common *c, struct why *why)
 {
     const struct server_plane *plane = &c->options->plane;
     struct moment now = clock_now();
+    struct config_snapshot *previous;
+    size_t shortened;
     int rc = plane->open(plane->context,
                          c->shared.registry,
                          c->token_secret,
@@ -219,6 +222,7 @@ static int open_catalog(struct server_common *c, struct why *why)
     if (rc != 0) {
         return rc;
     }
+    previous = config_snapshot_ref(plane->previous(plane->context));
     check(server_common_follow(c));
     log_sources_configure(c->log, c->config);
     log_window_now(c->log, now);
@@ -230,7 +234,12 @@ static int open_catalog(struct server_common *c, struct why *why)
         .scrub_after_ms = c->options->log_thread.scrub_after_ms,
         .node = c->node,
         .seed = server_common_random()});
-    rc = log_scrubber_configure(c->scrubber, c->config, why);
+
+    /* Only against the previous windows can it count what the file expires. */
+    free(apis_shortened(previous, c->config, &shortened));
+    rc = shortened > 0 ? log_scrubber_configure(c->scrubber, previous, why) : 0;
+    config_snapshot_unref(previous);
+    rc = rc != 0 ? rc : log_scrubber_configure(c->scrubber, c->config, why);
     return rc != 0 ? rc : log_window_expire(c->log, now.wall_ms, why);
 }
 

@@ -140,6 +140,18 @@ const struct log_window *apis_window(const struct config_snapshot *config,
     return NULL;
 }
 
+bool apis_has_history(const struct config_snapshot *config, struct bytes name)
+{
+    const struct namespace_rules *rules = apis_namespace(config, name);
+    const struct log_window *w;
+
+    if (rules != NULL) {
+        return rules->history;
+    }
+    w = apis_window(config, name);
+    return w == NULL || w->channel.events_max > 0;
+}
+
 struct bytes *apis_shortened(const struct config_snapshot *now,
                              const struct config_snapshot *next,
                              size_t *ret_count)

@@ -42,6 +42,9 @@ const struct auth_rules *apis_authorizer(const struct config_snapshot *all,
 /* Whether the namespace has `keep = latest`; `name` may be scoped. */
 bool apis_keeps_values(const struct config_snapshot *config, struct bytes name);
 
+/* False: the namespace, served or not, keeps events only for delivery. */
+bool apis_has_history(const struct config_snapshot *config, struct bytes name);
+
 /* The namespaces with a shorter window in `next`, for free(). It borrows their
  * names from `next`. `now` may be NULL. */
 struct bytes *apis_shortened(const struct config_snapshot *now,

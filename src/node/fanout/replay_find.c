@@ -171,22 +171,13 @@ static enum problem place_now(const struct present *present,
     return PROBLEM_NONE;
 }
 
-/* Whether all events of that channel or pattern can be had later. */
-static bool has_history(const struct shard_options *options,
-                        struct bytes name_space)
-{
-    const struct namespace_rules *rules =
-        apis_namespace(options->config, name_space);
-
-    return rules == NULL || rules->history;
-}
-
 static bool all_have_history(const struct shard_options *options,
                              const struct channel_name *patterns,
                              size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if (!has_history(options, channel_name_namespace(&patterns[i]))) {
+        if (!apis_has_history(options->config,
+                              channel_name_namespace(&patterns[i]))) {
             return false;
         }
     }
@@ -443,7 +434,7 @@ bool replay_find_retained(const struct shard_options *options,
         struct bytes name_space;
 
         if (bytes_split(&rest, '/', &name_space) &&
-            !has_history(options, name_space)) {
+            !apis_has_history(options->config, name_space)) {
             return false;
         }
     }
