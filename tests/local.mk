@@ -549,6 +549,7 @@ E2E_TESTS = \
 	%D%/compat/dev_ca.test \
 	%D%/compat/metric_aliases.test \
 	%D%/compat/newer_data.test \
+	%D%/compat/levels.test \
 	%D%/compat/old_defaults.test \
 	%D%/compat/old_output.test \
 	%D%/compat/old_tests.test \
