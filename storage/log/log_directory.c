@@ -72,7 +72,7 @@ bool log_directory_is_detached(const struct log *log)
     struct stat opened;
     struct stat named;
 
-    if (log->readers.table_fd < 0) {
+    if (!log->read_only || log->readers.table_fd < 0) {
         return false;
     }
     path = log_directory_path(log, LOG_TABLE_NAME);

@@ -115,7 +115,7 @@ struct log_readers {
     void *context;
     bool failing;        /* the last attempt to detach them failed */
     uint64_t used_bytes; /* of the file, before the last append */
-    int table_fd;        /* of a read-only log: its lock.mdb; -1: none */
+    int table_fd; /* lock.mdb, if the log is read-only or reopened; or -1 */
 };
 
 /* A record that does not pass its checks. */

@@ -11,6 +11,7 @@
 #include "storage/log/log_txn.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -96,25 +97,68 @@ static int replace_table(struct log *log, const char *path, MDB_env **ret_env)
     return error == 0 && rename(path, table) != 0 ? errno : error;
 }
 
+static void set_table_fd(struct log *log, int fd)
+{
+    if (log->readers.table_fd >= 0) {
+        close(log->readers.table_fd);
+    }
+    log->readers.table_fd = fd;
+}
+
 static void switch_env(struct log *log, MDB_env *env)
 {
     pthread_rwlock_wrlock(&log->map_lock);
     log_read_close(log);
     mdb_env_close(log->env);
+    set_table_fd(log, -1);
     log->env = env;
     log_grow_remap(log, log->room.limit_bytes);
     pthread_rwlock_unlock(&log->map_lock);
 }
 
-void log_readers_reopen(struct log *log)
+/* LMDB locks two bytes of lock.mdb: the first, so that no process resets the
+ * table, and the one at its process ID, to show that its readers are alive.
+ * Closing any descriptor of the file releases both locks, and neither stops a
+ * second environment of the same process. A lock of an open file description
+ * has neither weakness, so one guards the first byte from here on.
+ *
+ * ENOTSUP: the system has no such locks, or lock.mdb is no longer the table of
+ * log->env. */
+static int open_second_env(struct log *log, MDB_env **ret)
+{
+    AUTO_FREE char *path = log_directory_path(log, LOG_TABLE_NAME);
+    struct flock in_use = {.l_type = F_RDLCK, .l_len = 1};
+    struct flock alive = {.l_type = F_WRLCK, .l_start = getpid(), .l_len = 1};
+    struct flock found = alive;
+    int fd = open(path, O_RDWR | O_CLOEXEC);
+    bool guarded;
+    int error;
+
+    if (fd < 0) {
+        return errno == ENOENT ? ENOTSUP : errno;
+    }
+    guarded = fcntl(fd, F_OFD_GETLK, &found) == 0 && found.l_type != F_UNLCK &&
+              fcntl(fd, F_OFD_SETLK, &in_use) == 0;
+    set_table_fd(log, fd);
+    error = guarded ? log_directory_open_env(log->dir, 0, ret) : ENOTSUP;
+    if (error != 0) {
+        mdb_env_close(*ret);
+        *ret = NULL;
+        (void)fcntl(fd, F_SETLK, &alive);
+    }
+    return error;
+}
+
+/* `env` NULL: open the new one after the old one is closed. Its first
+ * transaction locks the process ID again. */
+static void replace_env(struct log *log, MDB_env *env)
 {
     struct why why;
     int error;
 
-    pthread_rwlock_wrlock(&log->map_lock);
-    log_read_close(log);
     mdb_env_close(log->env);
-    error = log_directory_open_env(log->dir, 0, &log->env);
+    log->env = env;
+    error = env != NULL ? 0 : log_directory_open_env(log->dir, 0, &log->env);
     error = error != 0 ? error : open_databases(log, log->env);
     if (error != 0) {
         log_error_why(log, error, "cannot reopen the log", &why);
@@ -122,7 +166,27 @@ void log_readers_reopen(struct log *log)
         _exit(EXIT_FAILURE);
     }
     log_grow_remap(log, log->room.limit_bytes);
+}
+
+/* A client could take any descriptor that the old environment gives up. */
+int log_readers_reopen(struct log *log, struct why *why)
+{
+    MDB_env *env = NULL;
+    bool replaces;
+    int error;
+
+    pthread_rwlock_wrlock(&log->map_lock);
+    log_read_close(log);
+    error = open_second_env(log, &env);
+    replaces = error == 0 || error == ENOTSUP || error == ENOMEM;
+    if (replaces) {
+        replace_env(log, env);
+    }
     pthread_rwlock_unlock(&log->map_lock);
+    if (!replaces) {
+        log_error_why(log, error, "cannot reopen the log", why);
+    }
+    return replaces ? 0 : RC_AGAIN;
 }
 
 /* A failure is reported once, until a detachment succeeds. */

@@ -25,10 +25,13 @@ uint64_t log_readers_oldest(struct log *log);
  * still attached and the log works as before. */
 int log_readers_detach(struct log *log, const char *reason, struct why *why);
 
-/* Close LMDB's environment and open it again, which frees its page buffers. The
- * readers stay attached. After a failure there is no environment, so the
- * process reports the cause and exits. */
-void log_readers_reopen(struct log *log);
+/* Replace LMDB's environment, which frees its page buffers. The readers stay
+ * attached. RC_AGAIN: the new one cannot be opened, as when no descriptor is
+ * free, and the log works as before.
+ *
+ * The old one is closed first only if two cannot exist together. A failure
+ * after that leaves no environment, so the process reports it and exits. */
+int log_readers_reopen(struct log *log, struct why *why);
 
 /* The log is short of space: detach the readers if one of them keeps freed
  * pages from being reused. True: they are detached, so try again. */

@@ -57,18 +57,21 @@ static int drop_damaged(struct log *log)
     return error == MDB_NOTFOUND ? 0 : error;
 }
 
-static int wipe_buffers(struct log *log, struct log_wipe *w)
+static int wipe_buffers(struct log *log, struct log_wipe *w, struct why *why)
 {
     int error = drop_damaged(log);
 
     error = error != 0 ? error : log_flush_journal(log);
     error = error != 0 ? error : log_journal_wipe(log);
-    if (error == 0) {
-        log_readers_reopen(log);
-        w->last_place = log->last_place;
-        w->phase = LOG_WIPE_EVENTS;
+    if (error != 0) {
+        return log_error_end(log, error, "cannot wipe the log", why);
     }
-    return error;
+    if (log_readers_reopen(log, why) != 0) {
+        return RC_AGAIN;
+    }
+    w->last_place = log->last_place;
+    w->phase = LOG_WIPE_EVENTS;
+    return 0;
 }
 
 /* The place NEIGHBOR_RECORDS after or before the first record from `place` on;
@@ -219,8 +222,9 @@ int log_wipe_step(struct log *log, struct log_wipe *w, struct why *why)
     int error = log->failed ? EIO : mdb_env_get_fd(log->env, &s.file.fd);
 
     if (error == 0 && w->phase == LOG_WIPE_BUFFERS) {
-        error = wipe_buffers(log, w);
-    } else if (error == 0 && w->phase == LOG_WIPE_READERS) {
+        return wipe_buffers(log, w, why);
+    }
+    if (error == 0 && w->phase == LOG_WIPE_READERS) {
         error = await_readers(log, w);
     } else if (error == 0 && w->phase == LOG_WIPE_EVENTS) {
         error = log_read_events(log, wipe_events, &s);

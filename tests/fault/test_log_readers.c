@@ -9,6 +9,7 @@
 #include <lmdb.h>
 #include <sched.h>
 #include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 
@@ -117,6 +118,81 @@ TAP_CASE(the_oldest_reader_is_a_living_one_of_another_process)
     tap_equal(log_readers_oldest(n.log), first.txn_id);
     end_reader(first);
     end_reader(second);
+    fixture_close(n.log);
+}
+
+/* Whether another process sees that this one uses the table and is alive. */
+static bool holds_its_locks(const char *dir)
+{
+    struct flock in_use = {.l_type = F_WRLCK, .l_len = 1};
+    struct flock alive = {.l_type = F_WRLCK, .l_start = getpid(), .l_len = 1};
+    pid_t child = fork();
+    int status;
+
+    if (child == 0) {
+        int fd = chdir(dir) == 0 ? open("lock.mdb", O_RDWR) : -1;
+
+        _exit(fcntl(fd, F_GETLK, &in_use) != 0 || in_use.l_type == F_UNLCK ||
+              fcntl(fd, F_GETLK, &alive) != 0 || alive.l_type == F_UNLCK);
+    }
+    return waitpid(child, &status, 0) == child && status == 0;
+}
+
+/* The limit rises by one, so each open() of a reopening fails in turn. */
+static void reopen_at_each_limit(struct node *n, const char *dir)
+{
+    uint64_t oldest = log_readers_oldest(n->log);
+    struct rlimit before;
+    int rc = RC_AGAIN;
+
+    require(getrlimit(RLIMIT_NOFILE, &before) == 0);
+    for (struct rlimit few = {0, before.rlim_max}; rc != 0; few.rlim_cur++) {
+        struct why why;
+
+        require(setrlimit(RLIMIT_NOFILE, &few) == 0);
+        rc = log_readers_reopen(n->log, &why);
+        require(setrlimit(RLIMIT_NOFILE, &before) == 0);
+        require(rc == 0 || strstr(why.text, "Too many open files") != NULL);
+        tap_check(holds_its_locks(dir));
+        tap_equal(log_readers_oldest(n->log), oldest);
+        fixture_append(n->log, n->next, 1, 100);
+        tap_equal(fixture_read_all(n->log).count, n->next++);
+    }
+}
+
+TAP_CASE(reopening_without_descriptors_keeps_the_log_its_locks_and_its_readers)
+{
+    const char *dir = fixture_dir();
+    struct reader reader;
+    struct node n;
+
+    open_node(&n, dir);
+    reopen_at_each_limit(&n, dir);
+    reader = start_reader(dir);
+    reopen_at_each_limit(&n, dir);
+    tap_equal(log_readers_detach(n.log, "a test", NULL), 0);
+    reopen_at_each_limit(&n, dir);
+    end_reader(reader);
+    fixture_close(n.log);
+}
+
+TAP_CASE(reopening_does_not_trust_a_table_that_another_process_created)
+{
+    const char *dir = fixture_dir();
+    char path[300];
+    struct node n;
+
+    open_node(&n, dir);
+    tap_equal(log_readers_reopen(n.log, NULL), 0);
+    (void)snprintf(path, sizeof(path), "%s/lock.mdb", dir);
+    for (int i = 0; i < 2; i++) {
+        require(unlink(path) == 0);
+        end_reader(start_reader(dir));
+        publish(&n, 1);
+        tap_equal(log_readers_reopen(n.log, NULL), 0);
+        tap_check(holds_its_locks(dir));
+        tap_equal(fixture_read_all(n.log).count, n.next - 1);
+    }
     fixture_close(n.log);
 }
 
