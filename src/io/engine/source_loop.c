@@ -42,6 +42,7 @@ struct source_loop {
     bool started;
     bool running;
     pthread_t thread;
+    uv_timer_t retry; /* its `data` is NULL until a thread is refused */
 
     /* The thread's. */
     struct source_feed_shared shared;
@@ -274,12 +275,41 @@ static void *run(void *argument)
     return NULL;
 }
 
+/* Returns 0 or an errno. */
+static int try_thread(struct source_loop *loop)
+{
+    int error = 0;
+
+    if (loop->started && !loop->running && !loop->stopping) {
+        error = machine_try_thread(&loop->thread, "weir sources", run, loop);
+        loop->running = error == 0;
+    }
+    return error;
+}
+
+static void on_retry(uv_timer_t *timer)
+{
+    if (try_thread(timer->data) == 0) {
+        (void)uv_timer_stop(timer);
+    }
+}
+
+/* Handlers and name lookups may have used up the node's tasks. */
 static void run_if_needed(struct source_loop *loop)
 {
-    if (loop->started && loop->wanted && !loop->running && !loop->stopping) {
-        loop->running = true;
-        machine_start_thread(&loop->thread, "weir sources", run, loop);
+    int error = loop->wanted ? try_thread(loop) : 0;
+
+    if (error == 0 || loop->retry.data != NULL) {
+        return;
     }
+    logger_line(LOGGER_SOURCE_FAILED,
+                "reason=\"cannot start a thread for the sources (%s); the "
+                "node keeps trying\"",
+                strerror(error));
+    check(uv_timer_init(loop->options.server->poll.loop, &loop->retry) == 0);
+    loop->retry.data = loop;
+    check(uv_timer_start(&loop->retry, on_retry, 0, SOURCE_READER_TICK_MS) ==
+          0);
 }
 
 struct source_loop *source_loop_new(const struct source_loop_options *options)
@@ -341,12 +371,16 @@ bool source_loop_start(struct source_loop *loop)
     loop->started = true;
     loop->awaited = loop->wanted;
     run_if_needed(loop);
-    return loop->running;
+    return loop->running || loop->retry.data != NULL;
 }
 
 void source_loop_stop(struct source_loop *loop)
 {
     loop->stopping = true;
+    if (loop->retry.data != NULL) {
+        uv_close((uv_handle_t *)&loop->retry, NULL);
+        loop->retry.data = NULL;
+    }
     if (loop->running) {
         check(pthread_join(loop->thread, NULL) == 0);
         loop->running = false;

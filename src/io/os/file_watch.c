@@ -5,7 +5,9 @@
 #include "base/check.h"
 #include "base/hash.h"
 
+#include <sys/eventfd.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define LOOK_MS 2000
 #define NAMES_BYTES_MAX ((size_t)1 << 20)
@@ -34,6 +36,14 @@ static uint64_t look(const struct file_watch *w)
     return ret;
 }
 
+/* A change is reported only once, so it waits while no file can be opened. */
+static bool has_free_descriptor(void)
+{
+    int fd = eventfd(0, EFD_CLOEXEC);
+
+    return fd >= 0 && close(fd) == 0;
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct file_watch *w = timer->data;
@@ -41,7 +51,7 @@ static void on_timer(uv_timer_t *timer)
     bool quiet = now == w->seen;
 
     w->seen = now;
-    if (quiet && now != w->read) {
+    if (quiet && now != w->read && has_free_descriptor()) {
         w->on_change(w->context);
     }
 }

@@ -78,16 +78,29 @@ static void *run_named(void *argument)
     return start.run(start.argument);
 }
 
-void machine_start_thread(pthread_t *ret,
-                          const char *name,
-                          void *(*run)(void *),
-                          void *argument)
+int machine_try_thread(pthread_t *ret,
+                       const char *name,
+                       void *(*run)(void *),
+                       void *argument)
 {
     struct start *start = alloc_raw(sizeof(*start));
     int error;
 
     *start = (struct start){name, run, argument};
     error = pthread_create(ret, NULL, run_named, start);
+    if (error != 0) {
+        free(start);
+    }
+    return error;
+}
+
+void machine_start_thread(pthread_t *ret,
+                          const char *name,
+                          void *(*run)(void *),
+                          void *argument)
+{
+    int error = machine_try_thread(ret, name, run, argument);
+
     if (error != 0) {
         if (logger_writes_json()) {
             logger_line(LOGGER_NODE_FAILED,

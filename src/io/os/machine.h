@@ -28,4 +28,10 @@ void machine_start_thread(pthread_t *ret,
                           void *(*run)(void *),
                           void *argument);
 
+/* The same for a node that is running. It returns 0 or an errno. */
+int machine_try_thread(pthread_t *ret,
+                       const char *name,
+                       void *(*run)(void *),
+                       void *argument);
+
 #endif
