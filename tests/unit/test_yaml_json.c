@@ -160,27 +160,20 @@ TAP_CASE(aliases_cannot_nest_deeper_than_json)
     tap_check(is_refused(yaml, "nested too deeply"));
 }
 
-TAP_CASE(a_key_can_be_an_anchor_or_an_alias_but_not_a_function)
+TAP_CASE(a_key_can_be_an_anchor_or_an_alias)
 {
     tap_equal_text(read_yaml("[{&a b: &c 1}, {*a : *a, *c : 2}]"),
                    "[{'b':1},{'b':'b','1':2}]");
-    tap_check(is_refused("!Ref A: b", "1: a mapping key must be a string"));
     tap_check(is_refused("[&a [], {*a : b}]", "a mapping key must be"));
     tap_check(is_refused("\"a\\0b\": c", "a mapping key must be"));
 }
 
-TAP_CASE(standard_tags_set_the_type_and_others_are_refused)
+TAP_CASE(standard_tags_set_the_type)
 {
     tap_equal_text(read_yaml("!!seq [!!str 1, ! 1, !!int '1', !!float 1.5, "
                              "!!bool Yes, !!null '', !!map {}]"),
                    "['1','1',1,1.5,true,null,{}]");
     tap_equal_text(read_yaml("!!timestamp 2010-09-09"), "'2010-09-09'");
-    tap_check(is_refused("!!int '[1]'", "need a plain decimal number"));
-    tap_check(is_refused("!!bool maybe", "needs true or false"));
-    tap_check(is_refused("\n!!binary YQ==", "2: the tag !!binary is not"));
-    tap_check(is_refused("!!Ref A", "the tag !!Ref is not"));
-    tap_check(is_refused("!!set {a}", "the tag !!set is not"));
-    tap_check(is_refused("!!str [a]", "the tag !!str is not"));
 }
 
 TAP_CASE(a_syntax_error_names_its_line_and_cause)
@@ -209,6 +202,18 @@ static struct bytes warned_lines(const char *yaml)
         memcpy(lines + len, line.data, 2);
     }
     return bytes_of(lines, len);
+}
+
+TAP_CASE(a_tag_that_does_not_fit_is_ignored_with_a_warning)
+{
+    const char *yaml = "- !!int 0x1F\n- !!bool maybe\n- !!binary YQ==\n"
+                       "- !!set {a}\n- !!omap [a: 1]\n- !!str [a]\n"
+                       "- !<tag:example.com,2000:a> 1\n- !Ref A: b\n- !!int 1";
+
+    tap_equal_text(read_yaml(yaml),
+                   "['0x1F','maybe','YQ==',{'a':null},[{'a':1}],['a'],'1',"
+                   "{'A':'b'},1]");
+    tap_equal_text(warned_lines(yaml), "1:2:3:4:5:6:7:8:");
 }
 
 TAP_CASE(values_that_differ_in_yaml_1_1_stay_text_with_a_warning)

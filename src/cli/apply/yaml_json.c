@@ -158,36 +158,45 @@ static void warn_if_ambiguous(struct yaml_reading *r, const yaml_event_t *event)
     }
 }
 
-static int print_scalar(struct yaml_reading *r, const yaml_event_t *event)
+static void warn_of_tag(struct yaml_reading *r,
+                        const yaml_event_t *event,
+                        const char *tag)
+{
+    bool standard = strncmp(tag, STANDARD_TAG, strlen(STANDARD_TAG)) == 0;
+    const char *name = standard ? tag + strlen(STANDARD_TAG) : tag;
+
+    if (r->warnings != NULL) {
+        buffer_printf(r->warnings,
+                      "%zu: weir ignores the tag %s%.100s on this value\n",
+                      event->start_mark.line + 1,
+                      standard ? "!!" : "",
+                      name);
+    }
+}
+
+static void print_scalar(struct yaml_reading *r, const yaml_event_t *event)
 {
     const char *tag = (const char *)event->data.scalar.tag;
     struct bytes text = text_of(event);
     bool bare = is_bare(event);
+    bool numeric = is_tag(tag, YAML_INT_TAG) || is_tag(tag, YAML_FLOAT_TAG);
     bool value;
 
     if (is_tag(tag, YAML_NULL_TAG) ||
         (bare && (text.len == 0 || bytes_equal_text(text, "~")))) {
         buffer_text(r->out, "null");
-    } else if (is_tag(tag, YAML_BOOL_TAG)) {
-        if (!plain_text_boolean(text, &value)) {
-            return refuse(r, event, "!!bool needs true or false");
-        }
+    } else if (is_tag(tag, YAML_BOOL_TAG) && plain_text_boolean(text, &value)) {
         buffer_text(r->out, value ? "true" : "false");
-    } else if (is_tag(tag, YAML_INT_TAG) || is_tag(tag, YAML_FLOAT_TAG)) {
-        if (!is_number(text)) {
-            return refuse(
-                r, event, "!!int and !!float need a plain decimal number");
-        }
-        buffer_append(r->out, text);
-    } else if (bare && json_valid(text)) {
+    } else if ((numeric && is_number(text)) || (bare && json_valid(text))) {
         buffer_append(r->out, text);
     } else {
         if (bare) {
             warn_if_ambiguous(r, event);
+        } else if (numeric || is_tag(tag, YAML_BOOL_TAG)) {
+            warn_of_tag(r, event, tag);
         }
         json_value_quote(text, r->out);
     }
-    return 0;
 }
 
 static int print_alias(struct yaml_reading *r, const yaml_event_t *event)
@@ -268,9 +277,14 @@ static int print_key(struct yaml_reading *r,
     name = json_value_type(printed(r, offset)) == JSON_NULL
                ? texts_string(printed(r, offset))
                : json_value_word(printed(r, offset));
+    if (name == NULL && event->type == YAML_SCALAR_EVENT &&
+        event->data.scalar.tag != NULL &&
+        memchr(event->data.scalar.value, 0, text_of(event).len) == NULL) {
+        warn_of_tag(r, event, (const char *)event->data.scalar.tag);
+        name = texts_string(text_of(event));
+    }
     if (name == NULL) {
-        return refuse(
-            r, event, "a mapping key must be a string, without a tag or a NUL");
+        return refuse(r, event, "a mapping key must be a string without a NUL");
     }
     r->in_settings = r->in_settings || strcmp(name, "Settings") == 0 ||
                      strcmp(name, "Weir") == 0;
@@ -366,20 +380,6 @@ static bool tag_fits(const char *tag, yaml_event_type_t type)
            (is_tag(tag, YAML_MAP_TAG) && type == YAML_MAPPING_START_EVENT);
 }
 
-static int refuse_tag(const struct yaml_reading *r,
-                      const yaml_event_t *event,
-                      const char *tag)
-{
-    bool standard = strncmp(tag, STANDARD_TAG, strlen(STANDARD_TAG)) == 0;
-
-    return why_set(r->why,
-                   RC_MALFORMED,
-                   "%zu: the tag %s%.100s is not supported for this value",
-                   event->start_mark.line + 1,
-                   standard ? "!!" : "",
-                   standard ? tag + strlen(STANDARD_TAG) : tag);
-}
-
 static void find_names(const yaml_event_t *event,
                        const char **ret_anchor,
                        const char **ret_tag)
@@ -412,7 +412,7 @@ static int print_node(struct yaml_reading *r,
         return refuse(r, event, "the document is nested too deeply");
     }
     if (tag != NULL && !calls && !tag_fits(tag, event->type)) {
-        return refuse_tag(r, event, tag);
+        warn_of_tag(r, event, tag);
     }
     if (calls) {
         buffer_text(r->out,
@@ -423,7 +423,7 @@ static int print_node(struct yaml_reading *r,
         buffer_text(r->out, "\":");
     }
     if (event->type == YAML_SCALAR_EVENT) {
-        rc = print_scalar(r, event);
+        print_scalar(r, event);
     } else if (event->type == YAML_ALIAS_EVENT) {
         rc = print_alias(r, event);
     } else {
