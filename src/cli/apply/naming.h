@@ -7,8 +7,9 @@
 #include "base/buffer.h"
 #include "base/why.h"
 
-/* Add "origin" to an open request, and "project" unless the user has named the
- * stack. Warns on standard error of what it does not use in a samconfig file.
+/* Add "origin" to an open request. Unless the user has named the stack, add
+ * "project", and "formerProject" if an earlier release chose another name.
+ * Warns on standard error of what it does not use in a samconfig file.
  * Any error, with a sentence. */
 int naming_add_project(const char *path,
                        bool is_named,

@@ -15,4 +15,12 @@ const char *project_stack(const struct catalog *c,
                           struct bytes origin,
                           struct bytes template);
 
+/* Whether the project has its stack under `former`, the name that an earlier
+ * release read from the same files, and not under `project`. */
+bool project_keeps_name(const struct catalog *c,
+                        const char *former,
+                        const char *project,
+                        struct bytes origin,
+                        struct bytes template);
+
 #endif
