@@ -5,6 +5,7 @@
 
 #include "base/buffer.h"
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "base/text.h"
 
 #include <errno.h>
@@ -28,11 +29,17 @@ void kafka_token_install(rd_kafka_conf_t *conf)
 }
 
 /* Returns NULL, or what is wrong. A FIFO must not block the program. */
-static const char *read_token(const char *path, char *ret)
+static const char *read_text(const char *path,
+                             struct buffer *ret,
+                             struct why *cause)
 {
+    CLEANUP(buffer_wipe)
+    struct buffer saved = {.cap = PLAIN_TEXT_SAVED_BYTES_MAX(ret->cap) + 1};
+    uint8_t *room = buffer_reserve(&saved, saved.cap);
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    ssize_t len = fd >= 0 ? read(fd, ret, TOKEN_BYTES_MAX + 1) : -1;
+    ssize_t len = fd >= 0 ? read(fd, room, saved.cap) : -1;
     const char *problem = len < 0 ? strerrordesc_np(errno) : NULL;
+    int rc;
 
     if (fd >= 0) {
         close(fd);
@@ -40,17 +47,35 @@ static const char *read_token(const char *path, char *ret)
     if (len < 0) {
         return problem;
     }
-    if ((size_t)len > TOKEN_BYTES_MAX) {
+
+    /* A program may have written the token with its terminating NUL. */
+    saved.len = (size_t)len;
+    if (plain_text_encoding(buffer_view(&saved)) == NULL) {
+        while (saved.len > 0 && room[saved.len - 1] <= ' ') {
+            saved.len--;
+        }
+    }
+    rc = (size_t)len == saved.cap
+             ? RC_TOO_LARGE
+             : plain_text_decode(buffer_view(&saved), ret, cause);
+    if (rc == RC_TOO_LARGE) {
         return "it is larger than 64 KB";
     }
-    while (len > 0 && (unsigned char)ret[len - 1] <= ' ') {
-        len--;
+    return rc != 0 ? cause->text : NULL;
+}
+
+static const char *read_token(const char *path, char *ret, struct why *cause)
+{
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = TOKEN_BYTES_MAX};
+    const char *problem = read_text(path, &text, cause);
+    struct bytes token = plain_text_trim(buffer_view(&text));
+
+    if (problem != NULL || token.len == 0) {
+        return problem != NULL ? problem : "it is empty";
     }
-    ret[len] = '\0';
-    if (len == 0) {
-        return "it is empty";
-    }
-    return text_is_word(bytes_of(ret, (size_t)len), "-._~+/=")
+    memcpy(ret, token.data, token.len);
+    ret[token.len] = '\0';
+    return text_is_word(token, "-._~+/=")
                ? NULL
                : "it must hold one bearer token, and nothing else";
 }
@@ -60,11 +85,12 @@ int kafka_token_renew(rd_kafka_t *handle, const char *path, struct why *why)
     CLEANUP(buffer_wipe) struct buffer room;
     char ignored[WHY_BYTES_MAX];
     const char *problem;
+    struct why cause;
     char *token;
 
     buffer_init(&room, TOKEN_BYTES_MAX + 1);
     token = (char *)buffer_reserve(&room, TOKEN_BYTES_MAX + 1);
-    problem = read_token(path, token);
+    problem = read_token(path, token, &cause);
     if (problem == NULL && rd_kafka_oauthbearer_set_token(
                                handle,
                                token,

@@ -6,8 +6,11 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/input/plain_text.h"
+#include "base/text.h"
+#include "base/texts.h"
 
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define SEED_LEN 58
@@ -15,9 +18,11 @@
 #define PUBLIC_LEN 56
 #define PUBLIC_BYTES (1 + crypto_sign_PUBLICKEYBYTES + 2)
 #define USER_PREFIX (('U' - 'A') << 3)
+#define JWT_START "eyJ" /* {" in base64 */
 
 static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 static uint8_t *secret_key;
+static char *user_jwt;
 
 /* The XMODEM variant. */
 static uint16_t crc_of(const uint8_t *data, size_t len)
@@ -133,4 +138,43 @@ const char *nats_nkey_apply(struct bytes text, natsOptions *to)
     return seed.len > 0 ? apply_seed((const char *)seed.data, to)
                         : "has no line with a user's seed, which has 58 "
                           "characters and begins with SU";
+}
+
+static natsStatus copy_jwt(char **ret, char **error, void *context)
+{
+    (void)error;
+    (void)context;
+    *ret = alloc_text(user_jwt);
+    return NATS_OK;
+}
+
+const char *nats_nkey_apply_jwt(struct bytes text, natsOptions *to)
+{
+    struct bytes jwt = {0};
+    struct bytes seed = {0};
+    struct bytes line;
+    const char *fault;
+
+    while (bytes_split(&text, '\n', &line)) {
+        line = plain_text_trim(line);
+        if (jwt.len == 0 && bytes_starts_with(line, bytes_text(JWT_START)) &&
+            text_is_word(line, "-_.=")) {
+            jwt = line;
+        } else if (seed.len == 0 && is_user_seed(line)) {
+            seed = line;
+        }
+    }
+    if (jwt.len == 0) {
+        return "has no JWT; for a bare seed, use the option nkey_file";
+    }
+    fault = nats_nkey_apply(seed, to);
+    if (fault == NULL) {
+        free(user_jwt);
+        user_jwt = texts_string(jwt);
+
+        /* This replaces the bare key in the options. */
+        check(natsOptions_SetUserCredentialsCallbacks(
+                  to, copy_jwt, NULL, sign, NULL) == NATS_OK);
+    }
+    return fault;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The login with a bare NKey: an Ed25519 key that the server lists, without a
- * JWT. Only the thread that connects may call this. */
+/* The login with an NKey: an Ed25519 key that the server lists, or that a JWT
+ * names. Only the thread that connects may call this. */
 #ifndef ENGINE_NATS_NATS_NKEY_H
 #define ENGINE_NATS_NATS_NKEY_H
 
@@ -11,5 +11,8 @@
 /* Makes the next connection log in with the user's seed that is a line of
  * `text`. Returns NULL, or the end of a sentence that says why it cannot. */
 const char *nats_nkey_apply(struct bytes text, natsOptions *to);
+
+/* The same with the first JWT and the first seed of a credentials file. */
+const char *nats_nkey_apply_jwt(struct bytes text, natsOptions *to);
 
 #endif

@@ -2,6 +2,7 @@
 /* A sentence never quotes an option's value, unless that is a path. */
 #include "src/engine/nats/nats_options.h"
 
+#include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
@@ -16,8 +17,7 @@
 #define REPLICAS_MAX 5
 #define STREAM_BYTES_MIN ((uint64_t)1 << 20) /* holds the largest event */
 #define DOMAIN_BYTES_MAX 128
-#define FILE_START_BYTES ((size_t)16384)
-#define JWT_START "eyJ" /* {" in base64 */
+#define FILE_START_BYTES ((size_t)1 << 20) /* a JWT can list many subjects */
 
 static int parse_one(struct nats_options *o, const char *text, struct why *why)
 {
@@ -106,15 +106,15 @@ const char *nats_options_error(natsStatus status)
 /* libnats does not say which file it cannot open. `ret` is empty. */
 static int read_start(const char *path, struct buffer *ret, struct why *why)
 {
-    char start[FILE_START_BYTES];
+    AUTO_FREE char *start = alloc_raw(FILE_START_BYTES);
     FILE *file = fopen(path, "re");
-    size_t len = file != NULL ? fread(start, 1, sizeof(start), file) : 0;
+    size_t len = file != NULL ? fread(start, 1, FILE_START_BYTES, file) : 0;
     int error = file == NULL || ferror(file) ? errno : 0;
 
     if (file != NULL) {
         (void)fclose(file);
     }
-    buffer_init(ret, sizeof(start));
+    buffer_init(ret, FILE_START_BYTES);
     buffer_append(ret, bytes_of(start, len));
     explicit_bzero(start, len);
     return error == 0 ? 0
@@ -138,40 +138,33 @@ static int check_pem(const char *path, struct why *why)
     return rc;
 }
 
-/* libnats would send a lone seed to the server as if it were the JWT. */
-static int check_credentials(const char *path, struct why *why)
+/* libnats could read these files itself, but only as plain ASCII. */
+static int apply_nkey(const struct nats_options *o,
+                      natsOptions *to,
+                      struct why *why)
 {
-    CLEANUP(buffer_wipe) struct buffer text = {0};
-    int rc = path != NULL ? read_start(path, &text, why) : 0;
-
-    if (path != NULL && rc == 0 &&
-        !bytes_contain_text(buffer_view(&text), JWT_START)) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "the credentials_file '%s' has no JWT; for a bare seed, "
-                       "use the option nkey_file",
-                       path);
-    }
-    return rc;
-}
-
-static int apply_nkey(const char *path, natsOptions *to, struct why *why)
-{
+    bool bare = o->nkey_file != NULL;
+    const char *name = bare ? "nkey_file" : "credentials_file";
+    const char *path = bare ? o->nkey_file : o->credentials_file;
     CLEANUP(buffer_wipe) struct buffer saved = {0};
     CLEANUP(buffer_wipe) struct buffer text = {.cap = 2 * FILE_START_BYTES};
     const char *fault;
 
+    if (path == NULL) {
+        return 0;
+    }
     if (read_start(path, &saved, why) < 0) {
         return RC_MALFORMED;
     }
     if (plain_text_decode(buffer_view(&saved), &text, why) < 0) {
-        return why_wrap(why, RC_MALFORMED, "the nkey_file '%s'", path);
+        return why_wrap(why, RC_MALFORMED, "the %s '%s'", name, path);
     }
-    fault = nats_nkey_apply(buffer_view(&text), to);
+    fault = bare ? nats_nkey_apply(buffer_view(&text), to)
+                 : nats_nkey_apply_jwt(buffer_view(&text), to);
     return fault == NULL
                ? 0
                : why_set(
-                     why, RC_MALFORMED, "the nkey_file '%s' %s", path, fault);
+                     why, RC_MALFORMED, "the %s '%s' %s", name, path, fault);
 }
 
 /* libnats copies credentials into its CONNECT message without escaping them. */
@@ -195,9 +188,6 @@ static void apply_login(const struct nats_options *o, natsOptions *to)
 
     check(natsOptions_SetUserInfo(to, user, password) == NATS_OK &&
           natsOptions_SetToken(to, token) == NATS_OK);
-    check(o->credentials_file == NULL ||
-          natsOptions_SetUserCredentialsFromFiles(
-              to, o->credentials_file, NULL) == NATS_OK);
 }
 
 int nats_options_apply(const struct nats_options *options,
@@ -210,9 +200,7 @@ int nats_options_apply(const struct nats_options *options,
 
     if (check_pem(ca_file, why) < 0 || check_pem(options->cert_file, why) < 0 ||
         check_pem(options->key_file, why) < 0 ||
-        check_credentials(options->credentials_file, why) < 0 ||
-        (options->nkey_file != NULL &&
-         apply_nkey(options->nkey_file, to, why) < 0)) {
+        apply_nkey(options, to, why) < 0) {
         return RC_MALFORMED;
     }
     apply_login(options, to);
