@@ -95,7 +95,8 @@ int engine_outbox_check(const struct texts *columns, struct why *why)
 
 bool engine_outbox_moves_alike(struct engine_outbox a, struct engine_outbox b)
 {
-    bool alike = a.segments == b.segments && a.columns.count == b.columns.count;
+    bool alike = a.segments == b.segments && a.latest == b.latest &&
+                 a.columns.count == b.columns.count;
 
     for (size_t i = 0; alike && i < a.columns.count; i++) {
         alike = strcmp(a.columns.items[i], b.columns.items[i]) == 0;

@@ -41,7 +41,7 @@ bool engine_outbox_parse(const char *item, struct engine_outbox_column *ret);
 /* RC_MALFORMED: an item is invalid, or repeats a field. */
 int engine_outbox_check(const struct texts *columns, struct why *why);
 
-/* Whether a reader moves rows in the same way for both. */
+/* Whether a reader treats the table in the same way for both. */
 bool engine_outbox_moves_alike(struct engine_outbox a, struct engine_outbox b);
 
 #endif

@@ -93,7 +93,8 @@ bool engine_settings_equal(const struct engine_settings *a,
     buffer_init(&second, UINT32_MAX);
     put_settings(&first, a);
     put_settings(&second, b);
-    return bytes_equal(buffer_view(&first), buffer_view(&second));
+    return a->constraints == b->constraints &&
+           bytes_equal(buffer_view(&first), buffer_view(&second));
 }
 
 void engine_settings_put_open(struct buffer *out,
@@ -111,6 +112,9 @@ void engine_settings_put_open(struct buffer *out,
     buffer_u8(out, open->outbox.segments);
     buffer_u8(out, open->outbox.latest);
     put_texts(out, &open->outbox.columns);
+    if (open->settings.constraints != ENGINE_CONSTRAINTS_AUTO) {
+        buffer_u8(out, open->settings.constraints == ENGINE_CONSTRAINTS_TRUE);
+    }
 }
 
 static bool take_text(struct bytes *rest, const char **ret)
@@ -174,6 +178,15 @@ static bool take_outbox(struct bytes *rest, struct engine_outbox *ret)
            take_flag(rest, &ret->latest) && take_texts(rest, &ret->columns);
 }
 
+static bool take_constraints(struct bytes *rest, enum engine_constraints *ret)
+{
+    bool wanted;
+    bool whole = take_flag(rest, &wanted);
+
+    *ret = wanted ? ENGINE_CONSTRAINTS_TRUE : ENGINE_CONSTRAINTS_FALSE;
+    return whole;
+}
+
 bool engine_settings_parse_open(struct bytes body, struct engine_open *ret)
 {
     uint8_t version;
@@ -186,7 +199,9 @@ bool engine_settings_parse_open(struct bytes body, struct engine_open *ret)
            take_flag(&body, &ret->create) &&
            bytes_take_u64(&body, &ret->retention_ms) &&
            (body.len == 0 || take_flag(&body, &ret->was_read)) &&
-           (body.len == 0 || take_outbox(&body, &ret->outbox));
+           (body.len == 0 || take_outbox(&body, &ret->outbox)) &&
+           (body.len == 0 ||
+            take_constraints(&body, &ret->settings.constraints));
 }
 
 void engine_settings_open_done(struct engine_open *open)

@@ -18,6 +18,13 @@ enum engine_kind {
     ENGINE_KINDS,
 };
 
+/* Whether a new outbox gets constraints. A program takes AUTO as TRUE. */
+enum engine_constraints {
+    ENGINE_CONSTRAINTS_AUTO,
+    ENGINE_CONSTRAINTS_TRUE,
+    ENGINE_CONSTRAINTS_FALSE,
+};
+
 /* A text that is not set is NULL. */
 struct engine_settings {
     char name[ENGINE_SETTINGS_NAME_BYTES_MAX + 1];
@@ -31,6 +38,7 @@ struct engine_settings {
     const char *database;
     struct texts options; /* NAME=VALUE; a value may be secret */
     uint64_t timeout_ms;
+    enum engine_constraints constraints;
 };
 
 struct engine_open {

@@ -218,6 +218,10 @@ static const struct settings_entry engine_entries[] = {
          "File that contains the password. Unlike a variable, it can change "
          "while the node runs.", AGAIN),
     TEXT("database", database, "", "Name of the PostgreSQL database.", AGAIN),
+    CHOICE("outbox_constraints", constraints, "auto", "auto true false",
+           "Whether a PostgreSQL outbox that weir creates gets constraints, "
+           "with which a bad row fails the application's transaction. auto "
+           "means true, except at the compatibility level 0.9.", AGAIN),
     LIST("options", options, "", SETTINGS_LIST_MAX,
          "Options of the engine's client library, each as a quoted "
          "NAME=VALUE. Options that weir's guarantees depend on are refused.",

@@ -48,7 +48,7 @@ static int print_sql(int argc, char **argv)
     outbox.channel = argc > 5 ? argv[5] : NULL;
     topic.outbox = &outbox;
     script = postgres_topic_script(
-        &topic, &(struct postgres_shape){(uint32_t)count, RETENTION_MS});
+        &topic, &(struct postgres_shape){(uint32_t)count, RETENTION_MS, false});
     if (fputs(script, stdout) < 0 || fflush(stdout) != 0) {
         perror("weir-postgres: cannot write the statements");
         return 1;

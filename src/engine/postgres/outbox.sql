@@ -24,7 +24,7 @@ CREATE TABLE IF NOT EXISTS @outbox (
     payload text NOT NULL,
     key text,
     headers jsonb CHECK (jsonb_typeof(headers) = 'object'),
-    partition integer,
+    partition integer@constraints,
     CONSTRAINT channel_is_valid CHECK (@channel),
     CONSTRAINT key_and_headers_have_at_most_512_kb CHECK (
         octet_length(convert_to(concat(channel, key, headers), 'UTF8'))
@@ -39,7 +39,7 @@ CREATE TABLE IF NOT EXISTS @outbox (
             replace(replace(concat(payload), '[', ''), '{', '')) <= 128 THEN true
         ELSE NOT jsonb_path_exists(('[' || replace(translate(regexp_replace(
             concat(payload), E'"(?:[^"\\\\]|\\\\.)*"|[^][{}"]+', '', 'g'),
-            '{}', '[]'), '][', '],[') || ']')::jsonb, 'strict $.**{129}') END)
+            '{}', '[]'), '][', '],[') || ']')::jsonb, 'strict $.**{129}') END)@end
 ) WITH (autovacuum_vacuum_scale_factor = 0,
         autovacuum_vacuum_threshold = 1000,
         vacuum_truncate = false);

@@ -116,7 +116,9 @@ static enum postgres_outcome open_topic(struct postgres_queue *queue,
 
         if (create == NULL && write->create) {
             shape = (struct postgres_shape){write->partition_count,
-                                            write->retention_ms};
+                                            write->retention_ms,
+                                            link->settings->constraints ==
+                                                ENGINE_CONSTRAINTS_FALSE};
             create = &shape;
         }
     }

@@ -15,6 +15,8 @@
 /* The pause between polls doubles while nothing happens. */
 #define POLL_MS_MIN 2
 #define RETRY_MS 500
+#define RELAX_BUSY_MS 2000
+#define RELAX_FAILED_MS 60000
 #define STUCK_MOVES_MAX 4  /* more are reported */
 #define ASK_MOVING_MS 1000 /* a longer backlog is moved after the response */
 #define PARTITIONS_MAX POSTGRES_TOPIC_PARTITIONS_MAX
@@ -41,6 +43,8 @@ struct postgres_reader {
     uint64_t stuck_moves; /* that could not take the oldest row */
     uint64_t move_at_ms;
     uint64_t pause_ms;
+    uint64_t relax_at_ms;
+    uint64_t warn_at_ms;
 };
 
 static void report_missing(enum engine_frame_kind kind,
@@ -224,7 +228,9 @@ static enum postgres_outcome respond_to_finds(struct postgres_reader *r)
 static enum postgres_outcome open_topic(struct postgres_reader *r)
 {
     const struct postgres_shape shape = {r->open->partition_count,
-                                         r->open->retention_ms};
+                                         r->open->retention_ms,
+                                         r->open->settings.constraints ==
+                                             ENGINE_CONSTRAINTS_FALSE};
     enum postgres_outcome outcome;
 
     if (r->topic.partition_count > 0) {
@@ -237,6 +243,7 @@ static enum postgres_outcome open_topic(struct postgres_reader *r)
     }
     r->topic.outbox = &r->open->outbox;
     r->poll.pages = 0;
+    r->relax_at_ms = 0;
     outcome = postgres_link_connect(&r->link);
     if (outcome == POSTGRES_DONE) {
         outcome = postgres_topic_open(
@@ -248,6 +255,25 @@ static enum postgres_outcome open_topic(struct postgres_reader *r)
     return outcome;
 }
 
+/* Reading continues while the table is locked or belongs to another role. */
+static enum postgres_outcome relax(struct postgres_reader *r)
+{
+    enum postgres_outcome outcome = postgres_topic_relax(&r->topic, &r->link);
+    uint64_t now_ms = engine_program_now_ms();
+
+    if (outcome == POSTGRES_DONE || outcome == POSTGRES_LOST) {
+        r->relax_at_ms = UINT64_MAX;
+        return outcome;
+    }
+    if (now_ms >= r->warn_at_ms) {
+        engine_program_tell(ENGINE_FRAME_WARNING, "%s", r->link.why.text);
+        r->warn_at_ms = now_ms + RELAX_FAILED_MS;
+    }
+    r->relax_at_ms =
+        now_ms + (outcome == POSTGRES_BUSY ? RELAX_BUSY_MS : RELAX_FAILED_MS);
+    return POSTGRES_DONE;
+}
+
 /* Sets the pause before the next round. */
 static enum postgres_outcome run_round(struct postgres_reader *r)
 {
@@ -255,6 +281,9 @@ static enum postgres_outcome run_round(struct postgres_reader *r)
     bool moved = false;
     bool behind = false;
 
+    if (outcome == POSTGRES_DONE && engine_program_now_ms() >= r->relax_at_ms) {
+        outcome = relax(r);
+    }
     if (outcome != POSTGRES_DONE) {
         return outcome;
     }

@@ -18,6 +18,7 @@
 #define FORMAT 1 /* as in outbox.sql */
 #define OPEN_ATTEMPTS 3
 #define CREATE_LOCK_MS 1000
+#define ALTER_LOCK_MS 200 /* the application's inserts wait meanwhile */
 
 static const uint8_t script[] = {
 #include "src/engine/postgres/outbox.inc"
@@ -57,6 +58,28 @@ static const char inspect_sql[] =
 static const char count_sql[] =
     "SELECT count(*), min(partition) = 0 AND max(partition) = count(*) - 1"
     " FROM @head";
+
+/* Whether the table $1 has weir's constraint for another source than that of
+ * the condition $2, and whether it has the one that refuses removals.
+ * PostgreSQL rewrites a condition, but keeps its string constants in order. */
+static const char outdated_sql[] =
+    "SELECT bool_or(conname = 'channel_is_valid'"
+    "  AND def LIKE 'COALESCE(%[^/]{51}''::text)), false)'"
+    "  AND (SELECT count(DISTINCT ARRAY(SELECT m[1] FROM regexp_matches("
+    "   replace(sql, chr(92), ''), $q$'[^']*'$q$, 'g') m)) > 1"
+    "   FROM unnest(ARRAY[def, $2::text]) sql)),"
+    " bool_or(conname = 'payload_is_json' AND def ~"
+    "  '^.CASE concat.*THEN false[[:space:]]+ELSE [^ ]+ IS NOT NULL..END$')"
+    " FROM pg_constraint, pg_get_expr(conbin, conrelid) def"
+    " WHERE conrelid = $1::int8::oid";
+
+/* For the columns of outdated_sql. The constraint on channels is not replaced:
+ * other nodes, cells or namespaces may still use the earlier settings. */
+static const char *const relax_sql[] = {
+    "ALTER TABLE @outbox DROP CONSTRAINT IF EXISTS channel_is_valid",
+    "ALTER TABLE @outbox DROP CONSTRAINT payload_is_json, ADD CONSTRAINT"
+    " payload_is_json CHECK (concat(payload) = '' OR"
+    " nullif(concat(payload), '')::json IS NOT NULL) NOT VALID"};
 
 static bool is_identifier(struct bytes name, size_t bytes_max)
 {
@@ -141,6 +164,12 @@ static char *expand(const struct postgres_topic *topic,
             buffer_text(&out, topic->columns.bytes);
         } else if (take_mark(&rest, "@order")) {
             buffer_text(&out, topic->columns.order);
+        } else if (take_mark(&rest, "@constraints")) {
+            if (shape->unconstrained) {
+                rest = bytes_text(strstr((const char *)rest.data, "@end"));
+            }
+        } else if (take_mark(&rest, "@end")) {
+            continue;
         } else if (take_mark(&rest, "@channel")) {
             postgres_columns_put_check(&out, outbox);
         } else if (take_mark(&rest, "@removals")) {
@@ -297,6 +326,51 @@ enum postgres_outcome postgres_topic_find_columns(struct postgres_topic *topic,
                        RC_IO,
                        "weir leaves the table %s alone",
                        topic->names[POSTGRES_OUTBOX]);
+    }
+    return outcome;
+}
+
+static enum postgres_outcome alter(const struct postgres_topic *topic,
+                                   struct postgres_link *link,
+                                   const char *sql)
+{
+    CLEANUP(postgres_link_step_done)
+    struct postgres_step step = {.sql = postgres_topic_sql(topic, sql),
+                                 .lock_ms = ALTER_LOCK_MS};
+    enum postgres_outcome outcome = postgres_link_run(link, &step);
+
+    if (outcome == POSTGRES_DONE) {
+        engine_program_tell(ENGINE_FRAME_WARNING,
+                            "a constraint for other settings would refuse good "
+                            "rows, so weir ran %s",
+                            step.sql);
+    } else {
+        (void)why_wrap(&link->why,
+                       RC_IO,
+                       "a constraint for other settings refuses good rows, and "
+                       "weir cannot run %s",
+                       step.sql);
+    }
+    return outcome;
+}
+
+enum postgres_outcome postgres_topic_relax(const struct postgres_topic *topic,
+                                           struct postgres_link *link)
+{
+    CLEANUP(postgres_link_step_done)
+    struct postgres_step step = {.sql = alloc_text(outdated_sql)};
+    AUTO_FREE char *wanted = postgres_topic_sql(topic, "@channel");
+    const bool applies[] = {topic->outbox->name_space != NULL,
+                            topic->outbox->latest};
+    enum postgres_outcome outcome;
+
+    postgres_values_number(&step.values, topic->oids[POSTGRES_OUTBOX]);
+    postgres_values_text(&step.values, wanted);
+    outcome = postgres_link_run(link, &step);
+    for (int i = 0; outcome == POSTGRES_DONE && i < 2; i++) {
+        if (applies[i] && postgres_values_number_at(step.rows, 0, i) != 0) {
+            outcome = alter(topic, link, relax_sql[i]);
+        }
     }
     return outcome;
 }

@@ -38,6 +38,7 @@ struct postgres_topic {
 struct postgres_shape {
     uint32_t partition_count; /* 0: one */
     uint64_t retention_ms;    /* 0: for ever */
+    bool unconstrained;       /* the outbox accepts bad rows */
 };
 
 /* `name` is TABLE or SCHEMA.TABLE, exactly as spelled. RC_MALFORMED. */
@@ -65,5 +66,10 @@ enum postgres_outcome postgres_topic_open(struct postgres_topic *topic,
 /* Updates `columns` for a reader. */
 enum postgres_outcome postgres_topic_find_columns(struct postgres_topic *topic,
                                                   struct postgres_link *link);
+
+/* For a reader: removes what weir's constraints demand only because of an
+ * earlier namespace, pattern or `keep`. A failure leaves the topic usable. */
+enum postgres_outcome postgres_topic_relax(const struct postgres_topic *topic,
+                                           struct postgres_link *link);
 
 #endif
