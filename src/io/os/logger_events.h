@@ -254,7 +254,8 @@
       WARN,                                                                    \
       "engine.warning",                                                        \
       "An engine works, but a topic has too few replicas, an open "            \
-      "transaction delays its records, or a token cannot be read.")            \
+      "transaction delays its records, a token cannot be read, or an "         \
+      "outbox has a constraint for other settings.")                           \
     X(ENGINE_WRITE_FAILED,                                                     \
       WARN,                                                                    \
       "engine.write_failed",                                                   \

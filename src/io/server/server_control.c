@@ -19,12 +19,26 @@
 void server_control_tell_sources(const struct server_control *c)
 {
     const struct server_common *common = c->threads->common;
+    const size_t count = common->in_force->engine_count;
+    struct engine_settings engines[ENGINE_SETTINGS_COUNT_MAX];
 
+    for (size_t i = 0; i < count; i++) {
+        engines[i] = common->in_force->engines[i];
+        if (engines[i].constraints == ENGINE_CONSTRAINTS_AUTO &&
+            common->config->compatibility == COMPATIBILITY_0_9) {
+            engines[i].constraints = ENGINE_CONSTRAINTS_FALSE;
+        }
+    }
+
+    /* A writer creates an outbox too, if it comes before the reader. */
+    if (c->threads->backends != NULL) {
+        backend_loop_engines(c->threads->backends, engines, count);
+    }
     source_loop_configure(c->threads->sources,
                           common->config,
                           &common->in_force->cell,
-                          common->in_force->engines,
-                          common->in_force->engine_count);
+                          engines,
+                          count);
 }
 
 void server_control_follow(const struct server_control *c)
@@ -157,10 +171,6 @@ static bool reload(struct server_control *c,
         common->options->context, cause, restart, why);
     if (next != NULL) {
         common->in_force = next;
-        if (c->threads->backends != NULL) {
-            backend_loop_engines(
-                c->threads->backends, next->engines, next->engine_count);
-        }
         server_control_follow(c);
         server_control_tell_sources(c);
         server_cluster_name_issuers(c->threads, next->issuers);
