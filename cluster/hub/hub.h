@@ -287,6 +287,14 @@ bool hub_clock(const struct hub *h,
                uint64_t node,
                int64_t *ret_ahead_ms);
 
+/* Put how far each linked peer's clock is ahead of ours into `ret_ms`, in
+ * ascending order, and return their number. Readings from before the monotonic
+ * time `since_ms` do not count. */
+size_t hub_clock_readings(const struct hub *h,
+                          struct moment now,
+                          uint64_t since_ms,
+                          int64_t ret_ms[HUB_LINKS_MAX]);
+
 /* Whether ours is so far from it that it is wrong, see hub_clock.h. */
 bool hub_clock_is_wrong(const struct hub *h);
 

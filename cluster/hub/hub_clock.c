@@ -36,18 +36,30 @@ static bool peer_ahead(const struct hub_link *l,
            peer_clock_ahead(link_peer_clock(l->link), now, ret_ms);
 }
 
-static int64_t cluster_ahead(const struct hub *h, struct moment now)
+size_t hub_clock_readings(const struct hub *h,
+                          struct moment now,
+                          uint64_t since_ms,
+                          int64_t ret_ms[HUB_LINKS_MAX])
 {
-    int64_t ahead_ms[HUB_LINKS_MAX + 1] = {0}; /* the first is ours */
-    size_t count = 1;
+    size_t count = 0;
 
     list_each(node, &h->links)
     {
         const struct hub_link *l = list_entry(node, struct hub_link, node);
 
-        count += peer_ahead(l, now, &ahead_ms[count]);
+        count += link_peer_clock(l->link)->asked_ms >= since_ms &&
+                 peer_ahead(l, now, &ret_ms[count]);
     }
-    return hub_clock_median(ahead_ms, count);
+    qsort(ret_ms, count, sizeof(ret_ms[0]), by_time);
+    return count;
+}
+
+static int64_t cluster_ahead(const struct hub *h, struct moment now)
+{
+    int64_t ahead_ms[HUB_LINKS_MAX + 1] = {0}; /* the first is ours */
+
+    return hub_clock_median(ahead_ms,
+                            1 + hub_clock_readings(h, now, 0, ahead_ms + 1));
 }
 
 bool hub_clock(const struct hub *h,

@@ -32,6 +32,8 @@ libio_a_SOURCES = \
 	%D%/backend/worker_pool.h \
 	%D%/cluster/cluster_address.c \
 	%D%/cluster/cluster_address.h \
+	%D%/cluster/cluster_clock.c \
+	%D%/cluster/cluster_clock.h \
 	%D%/cluster/cluster_events.c \
 	%D%/cluster/cluster_events.h \
 	%D%/cluster/cluster_gossip.c \

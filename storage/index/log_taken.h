@@ -37,6 +37,7 @@ struct log_taken {
     uint64_t mono_ms;  /* when it was read */
     bool runs;         /* it was read since the start */
     bool saved;        /* the marks are on disk as they are here */
+    bool paused;       /* see log_window_pause() */
 };
 
 /* It is `now`, and the log ends at `last_place`: before events come, as they

@@ -146,10 +146,18 @@ int log_window_missed(struct log *log,
     return rc;
 }
 
+void log_window_pause(struct log *log, bool paused)
+{
+    log->taken.paused = paused;
+}
+
 void log_window_now(struct log *log, struct moment now)
 {
     HOLD(&log->known_lock);
 
+    if (log->taken.paused && now.wall_ms > log->taken.clock_ms) {
+        return;
+    }
     if (log_taken_now(&log->taken, now, log->last_place)) {
         list_each(node, &log->spaces.order)
         {
@@ -260,7 +268,8 @@ int log_window_expire(struct log *log, uint64_t now_ms, struct why *why)
         struct aging *a;
         uint64_t from;
 
-        if (now_ms <= age_max_ms || now_ms - age_max_ms <= s->next_ms) {
+        if (log->taken.paused || now_ms <= age_max_ms ||
+            now_ms - age_max_ms <= s->next_ms) {
             continue;
         }
         a = &known[age_max_ms % AGINGS_MAX];
@@ -300,7 +309,7 @@ static int change(struct log *log,
 {
     uint64_t place = 0;
     int rc =
-        now_ms > w->age_max_ms
+        !log->taken.paused && now_ms > w->age_max_ms
             ? log_window_first_since(log, now_ms - w->age_max_ms, &place, why)
             : 0;
 

@@ -24,6 +24,11 @@ struct record;
  * Only the log thread, or before it runs. */
 void log_window_now(struct log *log, struct moment now);
 
+/* While `paused`, the time that the functions here are given may be far ahead,
+ * so no event ages by it. Append nothing meanwhile. Only the log thread, or
+ * before it runs. */
+void log_window_pause(struct log *log, bool paused);
+
 /* A place up to which all was taken before `ms` (Unix time); 0: none is known.
  * Any thread. */
 uint64_t log_window_taken_before(struct log *log, uint64_t ms);

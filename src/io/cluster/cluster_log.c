@@ -19,7 +19,7 @@ static void store(void *context, const struct peer_events *events)
     struct cluster_log *l = context;
     struct batch *batch;
 
-    if (intake_over(l->intake, 2)) {
+    if (intake_over(l->intake, 2) || l->inbox->clock_unchecked) {
         return; /* they are asked for again */
     }
     batch = peer_batch_new(l->intake, l->shard_count, events);

@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "src/io/cluster/cluster_address.h"
+#include "src/io/cluster/cluster_clock.h"
 #include "src/io/cluster/cluster_events.h"
 #include "src/io/cluster/cluster_gossip.h"
 #include "src/io/cluster/cluster_log.h"
@@ -45,6 +46,7 @@ struct cluster_loop {
     struct mailbox mailbox;
     int listen_fd;
 
+    struct cluster_clock clock;
     struct cluster_gossip gossip;
     struct cluster_log log;
     struct cluster_members members;
@@ -57,7 +59,6 @@ struct cluster_loop {
     bool stepping;
     bool status_soon;
     bool enough; /* nodes in reach, for copies */
-    bool clock_is_wrong;
     bool says_goodbye;
     bool started;
     pthread_t thread;
@@ -81,16 +82,6 @@ static void end(struct cluster_loop *c)
     mailbox_close(&c->mailbox);
 }
 
-/* Of the cluster's; below 0: behind. */
-static int64_t clock_ahead_ms(const struct cluster_loop *c)
-{
-    const struct hub *hub = c->inlet.hub;
-    int64_t ahead_ms;
-
-    (void)hub_clock(hub, clock_now(), hub_identity(hub), &ahead_ms);
-    return ahead_ms;
-}
-
 /* What others may ask. */
 static void on_status_timer(uv_timer_t *timer)
 {
@@ -99,7 +90,7 @@ static void on_status_timer(uv_timer_t *timer)
     cluster_status_write(c->options.status, c->inlet.hub, &c->members);
     metrics_set(c->options.metrics,
                 cluster_clock_apart_ms,
-                (uint64_t)llabs(clock_ahead_ms(c)));
+                (uint64_t)llabs(cluster_clock_ahead_ms(c->inlet.hub)));
     cluster_members_look(&c->members, c->inlet.hub, c->options.registry);
     cluster_strangers_count(
         c->inlet.hub, c->options.metrics, &c->strangers_told);
@@ -164,11 +155,7 @@ static void tell_state(struct cluster_loop *c)
         c->enough =
             cluster_events_tell_reach(state.reach, o->copies, c->enough);
         metrics_set(o->metrics, cluster_clock_wrong, state.clock_is_wrong);
-        if (state.clock_is_wrong != c->clock_is_wrong) {
-            c->clock_is_wrong = state.clock_is_wrong;
-            cluster_events_tell_clock(c->clock_is_wrong,
-                                      clock_ahead_ms(c),
-                                      o->settings.clock_apart_ms_max);
+        if (cluster_clock_tell(&c->clock, c->inlet.hub)) {
             write_status_soon(c);
         }
         log_inbox_cluster(
@@ -203,13 +190,16 @@ static void set_hub_timer(struct cluster_loop *c)
 static void step(void *context, struct hub_input *in)
 {
     struct cluster_loop *c = context;
+    struct moment now = clock_system();
     struct hub_event event;
     unsigned copies;
     void *change;
 
     check(!c->stepping);
     c->stepping = true;
-    hub_step(c->inlet.hub, clock_now(), in);
+    hub_step(c->inlet.hub, now, in);
+    c->log.inbox->clock_unchecked =
+        cluster_clock_check(&c->clock, c->inlet.hub, now);
     cluster_log_tell_order(&c->log, c->inlet.hub);
     tell_state(c); /* before clients are told that we are ready */
     follow_issuers(c);
@@ -419,6 +409,8 @@ static void make_parts(struct cluster_loop *c)
         .shard_count = o->shard_count,
         .repair = {.log = o->log, .inbox = o->log_inbox, .metrics = o->metrics},
     };
+    c->clock.apart_ms_max = o->settings.clock_apart_ms_max;
+    o->log_inbox->clock_unchecked = true;
     c->members.log = o->log;
     c->members.inbox = o->log_inbox;
     c->members.metrics = o->metrics;

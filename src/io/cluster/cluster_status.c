@@ -289,7 +289,7 @@ void cluster_status_write(struct cluster_status *s,
                           const struct hub *hub,
                           struct cluster_members *lags)
 {
-    struct moment now = clock_now();
+    struct moment now = clock_system();
     const struct membership *members = hub_membership(hub);
     uint64_t self = hub_identity(hub);
     const struct gossip_member *m;

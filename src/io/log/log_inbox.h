@@ -65,6 +65,8 @@ struct log_inbox {
     atomic_bool complete; /* see hub_values_complete() */
     atomic_size_t mended; /* records, ever */
 
+    atomic_bool clock_unchecked; /* see src/io/cluster/cluster_clock.h */
+
     struct registry *registry; /* NULL: no catalog comes from peers */
     _Atomic uint64_t edition;  /* the last that the log thread has applied */
 

@@ -26,6 +26,10 @@ int log_trimmer_review(struct log_trimmer *t, struct why *why)
     if (log_trimmer_lacks_catalog(t)) {
         return log_scrubber_review(t->scrubber, 1, 1, 1, why);
     }
+    /* A starting node has expired nothing while its clock was unchecked. */
+    if (log_window_expire(t->log, clock_now().wall_ms, why) != 0) {
+        return RC_IO;
+    }
     return log_scrubber_review(
         t->scrubber, in->linked_from, in->any_from, in->removals_from, why);
 }
