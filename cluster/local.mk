@@ -10,6 +10,7 @@ libcluster_a_SOURCES = \
 	%D%/hub/hub_events.c \
 	%D%/hub/hub_link.c \
 	%D%/hub/hub_links.c \
+	%D%/hub/hub_quarantine.c \
 	%D%/hub/hub_share.c \
 	%D%/hub/hub_state.h \
 	%D%/hub/hub_values.c \

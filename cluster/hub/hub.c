@@ -67,6 +67,7 @@ struct hub *hub_new(const struct hub_options *options, struct moment now)
     list_init(&h->changes);
     list_init(&h->events);
     buffer_init(&h->plain, GOSSIP_DATAGRAM_BYTES_MAX);
+    buffer_init(&h->quarantine.datagram, GOSSIP_DATAGRAM_BYTES_MAX);
     buffer_init(&h->news, PEER_CONTROL_BYTES_MAX);
     h->issuers = *options->issuers;
     if (options->table.len > 0) {
@@ -97,6 +98,7 @@ void hub_free(struct hub *h)
     replication_free(h->replication);
     membership_free(h->membership);
     buffer_done(&h->plain);
+    buffer_done(&h->quarantine.datagram);
     buffer_done(&h->news);
     sodium_memzero(h->gossip_key, sizeof(h->gossip_key));
     sodium_memzero(h->link_key, sizeof(h->link_key));
@@ -111,7 +113,8 @@ static void take_datagram(struct hub *h,
     struct membership_input input = {.kind = MEMBERSHIP_INPUT_DATAGRAM};
 
     buffer_clear(&h->plain);
-    if (seal_open(h->gossip_key, in->bytes, &h->plain, &h->seal) != 0) {
+    if (seal_open(h->gossip_key, in->bytes, &h->plain, &h->seal) != 0 ||
+        !hub_quarantine_datagram(h, in->source)) {
         return;
     }
     input.datagram.bytes = buffer_view(&h->plain);
@@ -137,6 +140,7 @@ static void take_member_event(struct hub *h,
         if (!event->we_are_younger) {
             return;
         }
+        h->options.links_from_ms = MOMENT_NEVER;
         told.kind = HUB_DUPLICATE;
         break;
     case MEMBERSHIP_FORGOTTEN:
@@ -342,6 +346,7 @@ bool hub_next_datagram(struct hub *h,
     if (!membership_next_send(h->membership, ret_to, &h->plain)) {
         return false;
     }
+    hub_quarantine_strip(h);
     o->entropy(o->context, nonce, sizeof(nonce));
     seal_write(h->gossip_key, nonce, buffer_view(&h->plain), out);
     return true;

@@ -56,6 +56,13 @@ struct hub_settings {
 
 struct hub_settings hub_settings_default(void);
 
+/* Whose the data directory is, as far as the node can tell at its start. */
+enum hub_directory {
+    HUB_DIRECTORY_OWN,
+    HUB_DIRECTORY_CLUSTER, /* a cluster's, which may be another one */
+    HUB_DIRECTORY_SINGLE, /* a single node's: foreign if it replaces a member */
+};
+
 struct hub_options {
     uint64_t identity;             /* of the node */
     uint64_t run;                  /* random, new at each start */
@@ -70,6 +77,8 @@ struct hub_options {
     struct registry *registry;
     struct roster *roster;
     struct registry *resumes; /* NULL: resume state is not shared */
+    enum hub_directory directory;
+    uint64_t links_from_ms; /* no link opens before this monotonic time */
     uint64_t random_seed;
     struct hub_settings settings;
     struct replication_options replication; /* identity is filled in */
@@ -155,6 +164,7 @@ enum hub_event_kind {
     HUB_UNLINKED,     /* it has ended */
     HUB_STRANGER,     /* a connection ended before it was one */
     HUB_DUPLICATE,    /* another node has our identity and is older: stop */
+    HUB_FOREIGN,      /* our data is not of the cluster of `node`: stop */
     HUB_READY,        /* clients may be served, see hub_ready(); once */
     HUB_HANDED_ON,    /* see hub_handed_on(); once for each HAND_ON */
     HUB_GONE,         /* our goodbye is told */
@@ -221,6 +231,9 @@ void hub_survey_respond(struct hub *h,
  * start and since the last link that ended; and the others have room for us.
  * Once true, it stays; HUB_READY says so as well. */
 bool hub_ready(struct hub *h, struct moment now);
+
+/* Whether the data directory has yet to prove that it is this cluster's. */
+bool hub_quarantine_holds(const struct hub *h);
 
 /* Whether another node has ever been a member beside us, also before a start
  * from which we have its table. */

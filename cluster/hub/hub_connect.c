@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whom to connect to: every member that lives and has a higher identity. */
+#include "base/larger.h"
 #include "base/splitmix.h"
 #include "cluster/hub/hub_state.h"
 
@@ -18,6 +19,7 @@ static bool is_wanted(const struct hub *h, uint64_t node)
     const struct gossip_member *m = membership_find(h->membership, node);
 
     return m != NULL && node > h->options.identity &&
+           h->options.links_from_ms != MOMENT_NEVER &&
            !membership_is_refused(h->membership) &&
            (m->state == GOSSIP_ALIVE || m->state == GOSSIP_SUSPECT) &&
            !gossip_address_is_nowhere(&m->address) &&
@@ -45,7 +47,7 @@ static void add_wanted(struct hub *h, struct moment now)
             h->connect_count < MEMBERSHIP_MEMBERS_MAX) {
             h->connects[h->connect_count++] = (struct hub_connect){
                 .node = m->id,
-                .due_ms = now.mono_ms,
+                .due_ms = larger(now.mono_ms, h->options.links_from_ms),
                 .wait_ms = h->options.settings.connect_min_ms};
         }
     }
@@ -70,6 +72,12 @@ bool hub_connect_next(struct hub *h,
                       uint64_t *ret_node,
                       struct gossip_address *ret_address)
 {
+    if (h->quarantine.connect_due) {
+        h->quarantine.connect_due = false;
+        *ret_node = h->quarantine.node;
+        *ret_address = h->quarantine.address;
+        return true;
+    }
     for (size_t i = 0; i < h->connect_count; i++) {
         struct hub_connect *c = &h->connects[i];
         const struct gossip_member *m = membership_find(h->membership, c->node);
@@ -88,6 +96,10 @@ void hub_connect_failed(struct hub *h, struct moment now, uint64_t node)
 {
     struct hub_connect *c = find(h, node);
 
+    if (node == h->quarantine.node) {
+        h->quarantine.node = 0;
+        h->quarantine.connect_due = false;
+    }
     if (c == NULL) {
         return;
     }

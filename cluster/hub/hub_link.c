@@ -56,7 +56,9 @@ static void end_link(struct hub *h, struct moment now, struct hub_link *l)
         /* It may have what we lack, and be back at once. */
         h->waits_from_ms = now.mono_ms;
     }
-    hub_events_note(h, &event);
+    if (!l->trial) {
+        hub_events_note(h, &event);
+    }
     /* Whoever could be connected to but did not open is not tried at once. */
     if (event.kind == HUB_STRANGER && l->member != 0) {
         hub_connect_failed(h, now, l->member);
@@ -104,8 +106,12 @@ struct hub_link *hub_link_begin(struct hub *h,
                                    PEER_FEATURE_ENGINES | PEER_FEATURE_BLANKS |
                                    PEER_FEATURE_ENDS | PEER_FEATURE_LATEST};
     uint8_t ephemeral[HANDSHAKE_EPHEMERAL_BYTES];
+    bool trial = node != 0 && node == h->quarantine.node;
     struct hub_link *l;
 
+    if (node == 0 && now.mono_ms < h->options.links_from_ms) {
+        return NULL;
+    }
     if (h->link_count == HUB_LINKS_MAX) {
         crowd_out(h, now);
     }
@@ -115,8 +121,10 @@ struct hub_link *hub_link_begin(struct hub *h,
     hello.features |= h->options.on_survey != NULL ? PEER_FEATURE_SURVEYS : 0;
     hello.features |= settings->features;
     split_urls(h->urls, &hello);
-    log->have(log->context, &hello.have);
-    log->low_water(log->context, &hello.low_water);
+    if (!trial) {
+        log->have(log->context, &hello.have);
+        log->low_water(log->context, &hello.low_water);
+    }
     hello.floor = vector_get(&hello.have, VECTOR_FLOOR);
     vector_remove(&hello.have, VECTOR_FLOOR); /* it is each node's own */
     vector_remove(&hello.low_water, VECTOR_FLOOR);
@@ -124,6 +132,7 @@ struct hub_link *hub_link_begin(struct hub *h,
     l = alloc_zero(sizeof(*l));
     l->socket = socket;
     l->member = node;
+    l->trial = trial;
     l->told = hello.have;
     l->link = link_new(node != 0 ? HANDSHAKE_INITIATOR : HANDSHAKE_RESPONDER,
                        h->link_key,
@@ -229,6 +238,9 @@ static int take_hello(struct feed *f, const struct peer_hello *hello)
     }
     if (l->member != 0 && l->member != hello->node) {
         return RC_DENIED; /* somebody else at that address; gossip will say */
+    }
+    if (!hub_quarantine_hello(h, f->now.mono_ms, l, hello)) {
+        return RC_DENIED;
     }
     l->member = 0;
     while ((old = hub_links_find(h, hello->node)) != NULL) {

@@ -42,6 +42,7 @@ struct hub_link {
     uint64_t resumes_told;       /* the same two for the resume state */
     struct buffer resumes_held;
     struct hub_sync sync;
+    bool trial;        /* it ends after the HELLO, see hub_quarantine.c */
     bool surveys;      /* the peer responds to SURVEY */
     bool told_members; /* has said whom it knows */
     bool blocked;      /* until hub_link_writable() */
@@ -63,6 +64,15 @@ struct hub_values {
     struct vector common; /* what all members had when the round began */
     struct vector needed; /* what any of them had */
     uint64_t due_ms;
+};
+
+struct hub_quarantine {
+    uint64_t node; /* the peer of the trial link; 0: there is none */
+    struct gossip_address address;
+    struct buffer datagram; /* from that peer */
+    bool connect_due;
+    bool replaces; /* the peers know another member at our address */
+    bool foreign;
 };
 
 struct hub {
@@ -89,6 +99,7 @@ struct hub {
     struct buffer news;  /* of the registry or the roster, for one frame */
     struct issuer_set issuers;
     struct hub_values values;
+    struct hub_quarantine quarantine;
     struct seal_counters seal;
     uint64_t ends[HUB_LINK_ENDS_MAX];
     uint64_t random;
@@ -151,6 +162,15 @@ uint64_t hub_copies_deadline_ms(const struct hub *h);
  * a member that is not forgotten has no link. */
 void hub_values_look(struct hub *h, uint64_t now_ms);
 bool hub_values_member_absent(const struct hub *h);
+
+/* hub_quarantine.c. The first two work on `plain`: a datagram that is about to
+ * leave, and one that has arrived. False: ignore it, or end the link. */
+void hub_quarantine_strip(struct hub *h);
+bool hub_quarantine_datagram(struct hub *h, struct gossip_address source);
+bool hub_quarantine_hello(struct hub *h,
+                          uint64_t now_ms,
+                          const struct hub_link *l,
+                          const struct peer_hello *hello);
 
 /* hub_clock.c: compare our clock with the others'. */
 void hub_clock_look(struct hub *h, struct moment now);

@@ -30,6 +30,7 @@ int cluster_secret_parse(struct bytes text, uint8_t ret[CLUSTER_SECRET_BYTES]);
  *     "weir link 1"      cluster/link/handshake
  *     "weir gossip 1"    proto/peer/seal
  *     "weir cells 1"     src/node/cell/cell_record
+ *     "weir directory 1" src/io/cluster/cluster_directory
  *     "weir token 1"     src/node/auth/token
  */
 void cluster_secret_derive(const uint8_t secret[CLUSTER_SECRET_BYTES],

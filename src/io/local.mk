@@ -34,6 +34,8 @@ libio_a_SOURCES = \
 	%D%/cluster/cluster_address.h \
 	%D%/cluster/cluster_clock.c \
 	%D%/cluster/cluster_clock.h \
+	%D%/cluster/cluster_directory.c \
+	%D%/cluster/cluster_directory.h \
 	%D%/cluster/cluster_events.c \
 	%D%/cluster/cluster_events.h \
 	%D%/cluster/cluster_gossip.c \

@@ -524,7 +524,8 @@ static void take_events(struct world *w, struct world_node *n)
                      link_end_text(event.end));
             break;
         case HUB_DUPLICATE:
-            snprintf(text, sizeof(text), "another node has our identity");
+        case HUB_FOREIGN:
+            snprintf(text, sizeof(text), "the data directory was refused");
             w->watcher.wrong(w->watcher.context, n->index, text);
             break;
         case HUB_GONE:

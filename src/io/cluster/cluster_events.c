@@ -105,6 +105,7 @@ void cluster_events_tell(const struct hub *hub,
     case HUB_READY:
         tell_alone(hub, joins);
         break;
+    case HUB_FOREIGN: /* the node exits with the reason */
     case HUB_HANDED_ON:
     case HUB_GONE:
     case HUB_SEEDS_WANTED:

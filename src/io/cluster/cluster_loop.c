@@ -10,6 +10,7 @@
 #include "base/larger.h"
 #include "src/io/cluster/cluster_address.h"
 #include "src/io/cluster/cluster_clock.h"
+#include "src/io/cluster/cluster_directory.h"
 #include "src/io/cluster/cluster_events.h"
 #include "src/io/cluster/cluster_gossip.h"
 #include "src/io/cluster/cluster_log.h"
@@ -47,6 +48,7 @@ struct cluster_loop {
     int listen_fd;
 
     struct cluster_clock clock;
+    struct cluster_directory directory;
     struct cluster_gossip gossip;
     struct cluster_log log;
     struct cluster_members members;
@@ -121,7 +123,8 @@ static void take_event(struct cluster_loop *c, const struct hub_event *event)
         }
         break;
     case HUB_DUPLICATE:
-        post(c, MAIL_DUPLICATE);
+    case HUB_FOREIGN:
+        post(c, event->kind == HUB_FOREIGN ? MAIL_FOREIGN : MAIL_DUPLICATE);
         break;
     case HUB_READY: /* what it has caught up with may not be visible yet */
         /* The sources start now, and must know the peers. */
@@ -212,6 +215,7 @@ static void step(void *context, struct hub_input *in)
            NULL) {
         c->options.on_copies(c->options.context, change, copies);
     }
+    cluster_directory_follow(&c->directory, c->inlet.hub);
     cluster_table_save(&c->table, c->inlet.hub);
     set_hub_timer(c);
     c->stepping = false;
@@ -391,6 +395,7 @@ static void make_hub(struct cluster_loop *c, struct bytes table)
     randombytes_buf(&options.run, sizeof(options.run));
     options.run |= 1;
     randombytes_buf(&options.random_seed, sizeof(options.random_seed));
+    cluster_directory_open(&c->directory, &options, c->options.merge_data);
     c->inlet.hub = hub_new(&options, clock_now());
     c->table.digest = table.len > 0 ? hub_table_digest(c->inlet.hub) : 0;
 }

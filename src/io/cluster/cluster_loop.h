@@ -23,6 +23,7 @@ struct cluster_options {
     const uint8_t *secret;  /* CLUSTER_SECRET_BYTES */
     unsigned copies;        /* that events need, as a rule */
     bool may_be_alone;      /* and ready, although there are seeds */
+    bool merge_data;        /* even if the directory is another cluster's */
     const char *urls;       /* of this node for clients, by spaces */
     const char *table_file; /* what is known of the members */
     struct hub_settings settings;
@@ -36,7 +37,7 @@ struct cluster_options {
     uint32_t shard_count;
     struct metrics *metrics;
     struct cluster_status *status; /* written anew now and then */
-    struct mailbox *server; /* MAIL_READY, MAIL_DUPLICATE, MAIL_STOPPED */
+    struct mailbox *server; /* MAIL_READY, _DUPLICATE, _FOREIGN, _STOPPED */
 
     struct survey_mail_inbox *surveys;
     struct cluster_issuers *issuers; /* open; the thread's once it runs */

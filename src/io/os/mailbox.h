@@ -44,6 +44,7 @@ enum mail_kind {
     MAIL_READY,     /* the node has what the others have */
     MAIL_CAUGHT_UP, /* and what the engines of its sources have */
     MAIL_DUPLICATE, /* another node has our identity */
+    MAIL_FOREIGN,   /* the data directory is another cluster's */
     MAIL_STOPPED,   /* whose thread has ended: its struct shard_loop or
                        cluster_loop, still to be freed */
 };

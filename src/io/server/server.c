@@ -169,13 +169,19 @@ static void read_sources(struct server *server)
     }
 }
 
-static void stop_duplicate(struct server *server)
+static void refuse_directory(struct server *server, enum mail_kind kind)
 {
     server->rc = why_set(
         server->why,
         RC_EXISTS,
-        "another node with the same node ID has been running longer, so a data "
-        "directory was copied; give this node its own data directory");
+        "%s",
+        kind == MAIL_FOREIGN
+            ? "the data directory belongs to another cluster; start this node "
+              "with its own or an empty directory, or set cluster.merge_data "
+              "to apply this one's events, erasures and settings to all nodes"
+            : "another node with the same node ID has been running longer, so "
+              "a data directory was copied; give this node its own data "
+              "directory");
     begin_stop(server);
     begin_stop(server);
 }
@@ -253,8 +259,9 @@ static void on_mail(void *context)
             take_call(server, mail[i].content);
         } else if (mail[i].kind == MAIL_TASK || mail[i].kind == MAIL_SURVEY) {
             survey_runner_take(&server->surveys, &mail[i]);
-        } else if (mail[i].kind == MAIL_DUPLICATE) {
-            stop_duplicate(server);
+        } else if (mail[i].kind == MAIL_DUPLICATE ||
+                   mail[i].kind == MAIL_FOREIGN) {
+            refuse_directory(server, mail[i].kind);
         } else {
             check(mail[i].kind == MAIL_STOPPED);
             take_stopped(server, mail[i].content);

@@ -33,6 +33,7 @@ struct server_cluster {
     uint64_t clock_apart_ms_max; /* from the other nodes'; 0: no limit */
     unsigned copies;             /* of events whose namespace says no number */
     bool may_be_alone;           /* and ready, although it was told of others */
+    bool merge_data;             /* even if it is another cluster's */
     const char *urls;       /* for clients, by spaces; NULL: where we listen */
     const char *table_file; /* what is known of the members */
 };

@@ -233,6 +233,7 @@ int server_cluster_open(struct server_threads *threads, struct why *why)
         .secret = cluster->secret,
         .copies = cluster->copies,
         .may_be_alone = cluster->may_be_alone,
+        .merge_data = cluster->merge_data,
         .urls = cluster->urls,
         .table_file = cluster->table_file,
         .settings = hub_settings_default(),

@@ -402,6 +402,7 @@ static void take_mail(struct shard_loop *loop, const struct mail *mail)
     case MAIL_READY:
     case MAIL_CAUGHT_UP:
     case MAIL_DUPLICATE:
+    case MAIL_FOREIGN:
     case MAIL_COMMITTED:
     case MAIL_FORGET:
     case MAIL_NAMED:
