@@ -569,6 +569,7 @@ E2E_TESTS = \
 	%D%/e2e/cluster_amplify.test \
 	%D%/e2e/cluster_bad_input.test \
 	%D%/e2e/cluster_life.test \
+	%D%/e2e/node_mistakes.test \
 	%D%/e2e/config.test \
 	%D%/e2e/connections.test \
 	%D%/e2e/containers.test \

@@ -172,6 +172,9 @@ static void put_item(const struct plane_floors *f,
 
     if (item->outcome != FLOORS_UNDECLARED) {
         put_floor(f, item, u.version, w->now_ms);
+        if (now != NULL && !now->implied) {
+            floor_close(f->registry, w->now_ms, u.version, name);
+        }
         w->any = true;
 
         /* An implicit namespace inherits the record's window. */

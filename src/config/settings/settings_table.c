@@ -423,6 +423,9 @@ static const struct settings_entry node_entries[] = {
          "Report ready on /readyz before this node has reached any node in "
          "cluster.join. Use it when the other nodes wait for this one to "
          "start."),
+    BOOL("cluster.merge_data", cluster.merge_data, "false",
+         "Join even if data_dir is another cluster's. Its events, erasures "
+         "and settings then apply on all nodes. Set it for one start only."),
     DURATION("cluster.quorum_timeout", server.log_thread.quorum_timeout_ms,
              "5s", 10, 10 * MINUTE,
              "How long a publish waits for its copies before its outcome is "

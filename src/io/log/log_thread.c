@@ -45,9 +45,20 @@ struct log_thread {
     unsigned commits;       /* since the last trim */
     size_t appended;        /* events, since then */
     uint64_t round;         /* the last that replication was woken for */
-    bool refusing;          /* said so already */
-    bool journal_told;      /* that it cannot be created */
+    bool clock_is_wrong;
+    bool refusing;     /* said so already */
+    bool journal_told; /* that it cannot be created */
 };
+
+/* The cluster thread takes a moment to notice a jump of the clock. */
+static void follow_clock(struct log_thread *t)
+{
+    bool jumped = !t->clock_is_wrong && clock_has_jumped();
+
+    log_window_pause(t->options.log, t->inbox.clock_unchecked);
+    metrics_set(t->options.metrics, cluster_clock_wrong, jumped);
+    commit_clock(t->commit, t->clock_is_wrong || jumped);
+}
 
 /* Hand all that has come to the committer; with nothing there, and nothing left
  * there, wait a while. False: all is done, end. */
@@ -79,8 +90,9 @@ static bool take(struct log_thread *t)
     }
     if (t->work.cluster_changed) {
         commit_cluster(t->commit, &cluster.safe, cluster.reach);
-        commit_clock(t->commit, cluster.clock_is_wrong);
+        t->clock_is_wrong = cluster.clock_is_wrong;
     }
+    follow_clock(t);
     return goes_on || commit_waiting(t->commit);
 }
 

@@ -15,6 +15,7 @@
 #include "src/io/os/machine.h"
 #include "src/io/program/program.h"
 #include "src/node/config/apis.h"
+#include "src/node/erasure/floor.h"
 #include "storage/log/log.h"
 
 #include <assert.h>
@@ -205,6 +206,37 @@ bool server_common_follow(struct server_common *c)
     return true;
 }
 
+static uint64_t newest_event_ms(const struct server_common *c)
+{
+    uint64_t newest_ms = 0;
+
+    for (size_t i = 0; i < c->inherited.count; i++) {
+        uint64_t sequence = c->inherited.entries[i].sequence;
+
+        if (!event_is_engine(sequence)) {
+            newest_ms = larger(newest_ms, event_sequence_ms(sequence));
+        }
+    }
+    return newest_ms;
+}
+
+/* No peer has checked the clock yet, so the log waits, unless it has to count
+ * what a shorter window expires. A floor in the future would expire events on
+ * all nodes; if the clock is right, what expired in a week without events has
+ * long left the disk. An implicit namespace has no version that shows whether
+ * the cluster replaced it long ago, so its floor is always dated back. */
+static void distrust_clock(const struct server_common *c,
+                           uint64_t edition,
+                           bool shortens)
+{
+    const uint64_t week_ms = UINT64_C(7) * 24 * 3600 * 1000;
+    uint64_t newest_ms = newest_event_ms(c);
+    bool far = newest_ms > 0 && clock_now().wall_ms > newest_ms + week_ms;
+
+    floor_backdate(c->shared.registry, edition, newest_ms, far);
+    log_window_pause(c->log, far || !shortens);
+}
+
 /* The catalog is in the log's directory, whose lock is the log's: so that is
  * opened before its windows are known. */
 static int open_catalog(struct server_common *c, struct why *why)
@@ -213,6 +245,7 @@ static int open_catalog(struct server_common *c, struct why *why)
     struct moment now = clock_now();
     struct config_snapshot *previous;
     size_t shortened;
+    uint64_t edition = registry_edition(c->shared.registry);
     int rc = plane->open(plane->context,
                          c->shared.registry,
                          c->token_secret,
@@ -224,6 +257,10 @@ static int open_catalog(struct server_common *c, struct why *why)
     }
     previous = config_snapshot_ref(plane->previous(plane->context));
     check(server_common_follow(c));
+    free(apis_shortened(previous, c->config, &shortened));
+    if (c->options->cluster != NULL) {
+        distrust_clock(c, edition, shortened > 0);
+    }
     log_sources_configure(c->log, c->config);
     log_window_now(c->log, now);
     c->scrubber = log_scrubber_new(&(struct log_scrubber_options){
@@ -236,7 +273,6 @@ static int open_catalog(struct server_common *c, struct why *why)
         .seed = server_common_random()});
 
     /* Only against the previous windows can it count what the file expires. */
-    free(apis_shortened(previous, c->config, &shortened));
     rc = shortened > 0 ? log_scrubber_configure(c->scrubber, previous, why) : 0;
     config_snapshot_unref(previous);
     rc = rc != 0 ? rc : log_scrubber_configure(c->scrubber, c->config, why);

@@ -98,31 +98,48 @@ static void remove_outdone(struct registry *r,
     }
 }
 
-/* False: the key has a value already, or was removed. */
-static bool store(struct registry *r,
-                  uint64_t wall_ms,
-                  uint64_t version,
-                  const struct log_window *w)
+static int print_key(struct bytes name_space,
+                     uint64_t version,
+                     char ret[REGISTRY_KEY_BYTES_MAX])
+{
+    return snprintf(ret,
+                    REGISTRY_KEY_BYTES_MAX,
+                    FLOOR_PREFIX "%.*s/%016" PRIx64,
+                    (int)name_space.len,
+                    (const char *)name_space.data,
+                    version);
+}
+
+/* Of two floors with one key, the earlier wins. */
+static void write_floor(struct registry *r,
+                        uint64_t wall_ms,
+                        struct bytes key,
+                        const struct log_window *w)
 {
     CLEANUP(buffer_done) struct buffer change = {.cap = SIZE_MAX / 4};
-    char key[REGISTRY_KEY_BYTES_MAX];
-    int len = snprintf(key,
-                       sizeof(key),
-                       FLOOR_PREFIX "%.*s/%016" PRIx64,
-                       (int)w->name_space.len,
-                       (const char *)w->name_space.data,
-                       version);
 
-    if (registry_get(r, key, NULL) != 0) {
-        return false;
-    }
-    buffer_blob(&change, bytes_text(key));
+    buffer_blob(&change, key);
     buffer_u32(&change, 4 * sizeof(uint64_t));
     buffer_u64(&change, wall_ms + 1);
     buffer_u64(&change, w->age_max_ms);
     buffer_u64(&change, w->channel.events_max);
     buffer_u64(&change, w->channel.bytes_max);
     registry_put_all(r, wall_ms, buffer_view(&change), true);
+}
+
+/* False: the key has a value already, or was removed. */
+static bool store(struct registry *r,
+                  uint64_t wall_ms,
+                  uint64_t version,
+                  const struct log_window *w)
+{
+    char key[REGISTRY_KEY_BYTES_MAX];
+    int len = print_key(w->name_space, version, key);
+
+    if (registry_get(r, key, NULL) != 0) {
+        return false;
+    }
+    write_floor(r, wall_ms, bytes_text(key), w);
     if (registry_get(r, key, NULL) == 0) {
         return false;
     }
@@ -149,6 +166,43 @@ void floor_put(struct registry *r,
     w.channel.events_max = after != NULL ? w.channel.events_max : 0;
     if (!begins || !store(r, wall_ms, VERSION_LATEST, &w)) {
         (void)store(r, wall_ms, version, &w);
+    }
+}
+
+/* A removal wins over any floor, but only a value can be removed. */
+void floor_close(struct registry *r,
+                 uint64_t wall_ms,
+                 uint64_t version,
+                 struct bytes name_space)
+{
+    char key[REGISTRY_KEY_BYTES_MAX];
+
+    (void)print_key(name_space, version, key);
+    if (version != VERSION_LATEST && registry_get(r, key, NULL) == 0) {
+        registry_put(r, wall_ms, key, bytes_text("-"));
+        remove_floor(r, wall_ms, bytes_text(key));
+    }
+}
+
+void floor_backdate(struct registry *r,
+                    uint64_t edition,
+                    uint64_t wall_ms,
+                    bool all)
+{
+    CLEANUP(buffer_done) struct buffer copy = {.cap = SIZE_MAX / 4};
+    struct log_floor floor;
+    struct bytes key;
+
+    if (!registry_copy_since(r, FLOOR_PREFIX, &edition, &copy)) {
+        return;
+    }
+    for (struct bytes rest = buffer_view(&copy); take(&rest, &key, &floor);) {
+        char implicit[REGISTRY_KEY_BYTES_MAX];
+
+        (void)print_key(floor.window.name_space, floor.until_ms - 1, implicit);
+        if (all || bytes_equal_text(key, implicit)) {
+            write_floor(r, wall_ms, key, &floor.window);
+        }
     }
 }
 

@@ -41,6 +41,20 @@ void floor_put(struct registry *r,
                const struct log_window *before,
                const struct log_window *after);
 
+/* After floor_put(): if `version` got no floor, it can get none later. A node
+ * with an old copy of its data would replace that definition a second time. */
+void floor_close(struct registry *r,
+                 uint64_t wall_ms,
+                 uint64_t version,
+                 struct bytes name_space);
+
+/* Date the floors that were stored after `edition` back to `wall_ms`: `all`, or
+ * those of implicit namespaces, whose version is their time. */
+void floor_backdate(struct registry *r,
+                    uint64_t edition,
+                    uint64_t wall_ms,
+                    bool all);
+
 /* The namespace keeps values. If it has no floor of version 0, store one that
  * expires nothing. */
 void floor_note_latest(struct registry *r,
