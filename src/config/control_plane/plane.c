@@ -10,7 +10,6 @@
 #include "proto/proxy/ip.h"
 #include "src/config/catalog/operation.h"
 #include "src/config/control_plane/plane_catalog.h"
-#include "src/config/control_plane/plane_check.h"
 #include "src/config/control_plane/plane_file.h"
 #include "src/config/control_plane/plane_floors.h"
 #include "src/config/control_plane/plane_keys.h"
@@ -334,7 +333,7 @@ static int open_plane(void *context,
                        TOKEN_SECRET_BYTES);
     crypto_sign_seed_keypair(public_key, p->issuer, seed);
     sodium_memzero(seed, sizeof(seed));
-    plane_check_remember(registry, p->file.settings);
+    plane_file_limits(registry, p->file.settings, NULL);
     return take_file(p, p->file, SERVER_RELOAD_ASKED, why);
 }
 

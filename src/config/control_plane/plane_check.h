@@ -9,7 +9,4 @@
 /* Add a sentence for each loss, or for why it cannot be determined. */
 void plane_check(struct plane_source file, struct texts *ret_warnings);
 
-/* Store the limits of the log with which the node starts. */
-void plane_check_remember(struct registry *r, const struct settings *s);
-
 #endif

@@ -5,12 +5,17 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "src/config/catalog/member.h"
+#include "src/config/settings/settings_value.h"
+#include "src/io/os/clock.h"
 #include "src/node/cell/cell_entry.h"
 #include "src/node/config/namespace.h"
 #include "src/node/config/undeclared.h"
 #include "src/node/erasure/floor.h"
 
 #include <stdio.h>
+
+/* In the registry: a u64 for each limit of plane_file_limits(). */
+#define LIMITS_KEY ".log-limits"
 
 /* The resource of `now` that goes with the member `old`, or NULL. */
 static const struct resource *dropped(const struct catalog *now,
@@ -155,5 +160,40 @@ void plane_file_release(struct registry *registry,
         if (catalog_same(said, &m.resource) == NULL) {
             mark(registry, wall_ms, &m.resource, false);
         }
+    }
+}
+
+void plane_file_limits(struct registry *registry,
+                       const struct settings *s,
+                       struct texts *warnings)
+{
+    static const char *const names[] = {
+        "log.age_max", "log.bytes_max", "log.index_bytes_max", NULL};
+    CLEANUP(buffer_done) struct buffer old = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer now = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    struct bytes rest;
+
+    (void)registry_get(registry, LIMITS_KEY, &old);
+    rest = buffer_view(&old);
+    for (const char *const *name = names; *name != NULL; name++) {
+        uint64_t limit = settings_value_number(
+            settings_table_find(&settings_table_node, *name), s);
+        char text[WHY_BYTES_MAX];
+        uint64_t before;
+
+        buffer_u64(&now, limit);
+        if (warnings != NULL && bytes_take_u64(&rest, &before) &&
+            limit < before) {
+            (void)snprintf(text,
+                           sizeof(text),
+                           "%s is lower than at the last start, so this node "
+                           "loses the events beyond it in every namespace",
+                           *name);
+            texts_add(warnings, bytes_text(text));
+        }
+    }
+    if (!bytes_equal(buffer_view(&old), buffer_view(&now))) {
+        registry_put(
+            registry, clock_now().wall_ms, LIMITS_KEY, buffer_view(&now));
     }
 }

@@ -7,6 +7,8 @@
 
 #include "src/config/catalog/change.h"
 
+struct settings;
+
 /* Do to the change's catalog what has been done to the file between `before`,
  * the members that it had (member.h), and `said`; append those that it has now.
  * What others have changed or taken over does not go with its section. */
@@ -39,5 +41,11 @@ void plane_file_retain(const struct catalog *now,
                        struct bytes before,
                        struct catalog *said,
                        void (*tell)(const struct resource *r));
+
+/* Remember the limits of the log. Add a sentence to `warnings`, which may be
+ * NULL, for each that is lower than before. */
+void plane_file_limits(struct registry *registry,
+                       const struct settings *s,
+                       struct texts *warnings);
 
 #endif
