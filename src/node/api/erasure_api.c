@@ -214,8 +214,9 @@ static void find_oldest(struct map_node *node, void *context)
     const struct erasure *e =
         &map_entry(node, struct erasure_entry, node)->erasure;
     struct oldest *oldest = context;
-    bool values =
-        apis_keeps_values(oldest->config, event_namespace(e->pattern));
+    const struct log_window *w =
+        apis_window(oldest->config, event_namespace(e->pattern));
+    bool values = w != NULL && w->channel.latest;
     uint64_t since_ms = e->time_ms + (values ? 7 * DAY_MS : 0);
 
     if (oldest->erasure == NULL || since_ms < oldest->since_ms) {
