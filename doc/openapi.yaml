@@ -1460,6 +1460,12 @@ components:
         uptime_ms: {type: integer, format: int64}
         size: {type: integer, format: int64}
         reachable: {type: integer, format: int64}
+        compatibility: {type: string, description: The level in effect.}
+        upgrade: {$ref: '#/components/schemas/Upgrade'}
+        undeclared:
+          type: array
+          items: {type: string}
+          description: Namespaces that have events but are no longer declared.
         clock_is_wrong: {type: boolean}
         members:
           type: array
@@ -1491,6 +1497,24 @@ components:
         nodes: {type: array, items: {type: object}}
         sinks: {type: array, items: {type: object}}
         latency_bounds_ms: {type: array, items: {type: number}}
+        upgrade: {$ref: '#/components/schemas/Upgrade'}
+        undeclared:
+          type: array
+          items: {type: string}
+          description: Namespaces that have events but are no longer declared.
+    Upgrade:
+      type: object
+      required: [state, formats]
+      properties:
+        state: {type: string, description: 'pending, held or final.'}
+        formats:
+          type: string
+          description: The oldest release whose formats the nodes keep to.
+        held_by: {type: array, items: {type: string}}
+        no_rollback:
+          type: array
+          items: {type: string}
+          description: Nodes that have needed a newer format.
     Catalog:
       allOf:
         - $ref: '#/components/schemas/Page'
@@ -1778,6 +1802,10 @@ components:
         changes: {type: array, items: {$ref: '#/components/schemas/Change'}}
         drift: {type: array, items: {$ref: '#/components/schemas/Change'}}
         notes: {type: array, items: {$ref: '#/components/schemas/Note'}}
+        warnings:
+          type: array
+          items: {type: string}
+          description: Namespaces that lose events or become undeclared.
         outputs: {type: object, description: Empty for a plan with changes.}
     Change:
       type: object
