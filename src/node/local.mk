@@ -176,8 +176,8 @@ libnode_a_SOURCES = \
 	%D%/config/source_rules.h \
 	%D%/config/undeclared.c \
 	%D%/config/undeclared.h \
-	%D%/config/upgrade.c \
-	%D%/config/upgrade.h \
+	%D%/config/rollout.c \
+	%D%/config/rollout.h \
 	%D%/config/sink_options.c \
 	%D%/config/sink_options.h \
 	%D%/fanout/delivery.c \

@@ -23,7 +23,7 @@ int log_rules_read(struct log_rules *r,
         return rc;
     }
     /* The release that uses the directory must be able to open a copy. */
-    upgrade_open(r->registry, 1, &(struct upgrade_directory){0});
+    rollout_open(r->registry, 1, &(struct rollout_directory){0});
     return log_scrubber_follow(r->scrubber, why);
 }
 

@@ -134,7 +134,7 @@ static void refresh(struct plane *p)
 {
     struct config_snapshot *before = p->config;
     enum compatibility level =
-        upgrade_compatibility(p->registry, p->file.settings->compatibility);
+        rollout_compatibility(p->registry, p->file.settings->compatibility);
     uint64_t inputs[3];
     uint64_t hash;
 

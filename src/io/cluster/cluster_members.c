@@ -14,7 +14,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
-#include "src/node/config/upgrade.h"
+#include "src/node/config/rollout.h"
 #include "storage/index/index_latest.h"
 
 #include <stdlib.h>
@@ -83,14 +83,14 @@ static bool note_releases(const struct hub *hub, struct registry *registry)
             cluster_table_note_latest(registry, at->id, stat.latest);
         }
         if (stat.open && !stat.release) {
-            upgrade_note_silent(registry,
+            rollout_note_silent(registry,
                                 clock_now().wall_ms,
                                 at->id,
                                 stat.latest ? RELEASE_0_17 : RELEASE_0_9);
         }
         agreed &= at->state == GOSSIP_FORGOTTEN ||
                   ((stat.release || at->id == hub_identity(hub)) &&
-                   upgrade_agrees(registry, at->id));
+                   rollout_agrees(registry, at->id));
     }
     return agreed;
 }
@@ -103,12 +103,12 @@ static void follow_upgrade(struct cluster_members *m,
     struct moment now = clock_now();
 
     if (!note_releases(hub, registry) ||
-        (!hub_met(hub) && upgrade_formats(registry) == RELEASE_CURRENT)) {
+        (!hub_met(hub) && rollout_formats(registry) == RELEASE_CURRENT)) {
         m->final_ms = 0;
     } else if (m->final_ms == 0) {
         m->final_ms = now.mono_ms + AGREEMENT_MS;
     } else if (now.mono_ms >= m->final_ms) {
-        upgrade_finalize(registry, now.wall_ms);
+        rollout_finalize(registry, now.wall_ms);
     }
 }
 
@@ -116,11 +116,11 @@ static void prune_releases(const struct membership *members,
                            struct registry *registry)
 {
     cluster_table_prune_latest(registry, members);
-    for (uint64_t node = 0; upgrade_next_member(registry, &node);) {
+    for (uint64_t node = 0; rollout_next_member(registry, &node);) {
         const struct gossip_member *m = membership_find(members, node);
 
         if (m == NULL || m->state == GOSSIP_FORGOTTEN) {
-            upgrade_forget(registry, node);
+            rollout_forget(registry, node);
         }
     }
 }

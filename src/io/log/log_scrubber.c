@@ -160,7 +160,7 @@ static void owe(struct log_scrubber *s)
 static void report_format(const struct log_scrubber *s)
 {
     if (s->for_0_9 && log_is_raised(s->options.log) &&
-        upgrade_end_rollback(s->options.registry,
+        rollout_end_rollback(s->options.registry,
                              clock_now().wall_ms,
                              s->options.node,
                              RELEASE_0_9)) {
@@ -184,7 +184,7 @@ int log_scrubber_follow(struct log_scrubber *s, struct why *why)
             return RC_IO;
         }
     }
-    s->for_0_9 = upgrade_formats(registry) < RELEASE_0_17;
+    s->for_0_9 = rollout_formats(registry) < RELEASE_0_17;
     owe(s);
     erasure_table_follow(s->erasures, registry);
     tell_progress(s);

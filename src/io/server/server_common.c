@@ -155,18 +155,18 @@ static void follow_upgrade(struct server_common *c,
     uint64_t wall_ms = clock_now().wall_ms;
     enum release formats;
 
-    upgrade_announce(registry, wall_ms, c->node, config->upgrade_hold);
-    if (c->options->cluster == NULL && upgrade_agrees(registry, c->node)) {
-        upgrade_finalize(registry, wall_ms);
+    rollout_announce(registry, wall_ms, c->node, config->upgrade_hold);
+    if (c->options->cluster == NULL && rollout_agrees(registry, c->node)) {
+        rollout_finalize(registry, wall_ms);
     }
-    formats = upgrade_formats(registry);
+    formats = rollout_formats(registry);
     if (formats != c->formats ||
         (c->config == NULL && formats < RELEASE_CURRENT)) {
         logger_line(formats < RELEASE_CURRENT ? LOGGER_UPGRADE_PENDING
                                               : LOGGER_UPGRADE_FINAL,
                     "formats=0.%u compatibility=%s",
                     formats,
-                    upgrade_compatibility_name(config->compatibility));
+                    rollout_compatibility_name(config->compatibility));
     }
     c->formats = formats;
 }
@@ -289,14 +289,14 @@ static int open_shared(struct server_common *c, struct why *why)
     rc = server_shared_open(
         &c->shared, c->node, c->options->log.dir, &c->progress, why);
     if (rc == 0) {
-        upgrade_open(c->shared.registry,
+        rollout_open(c->shared.registry,
                      clock_now().wall_ms,
-                     &(struct upgrade_directory){
+                     &(struct rollout_directory){
                          .node = c->node,
                          .resumes = c->shared.resumes,
                          .had_events = stat.last_place > 0,
                          .log_is_raised = log_is_raised(c->log)});
-        c->formats = upgrade_formats(c->shared.registry);
+        c->formats = rollout_formats(c->shared.registry);
     }
     return rc;
 }

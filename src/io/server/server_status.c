@@ -33,8 +33,8 @@ static void write_json(struct server_common *c, struct buffer *out)
     enum compatibility level = read_config(c, &undeclared);
 
     out->len--;
-    json_edit_text(out, "compatibility", upgrade_compatibility_name(level));
-    upgrade_write_json(c->shared.registry, out);
+    json_edit_text(out, "compatibility", rollout_compatibility_name(level));
+    rollout_write_json(c->shared.registry, out);
     json_edit_name(out, bytes_text("undeclared"));
     json_edit_texts(out, &undeclared);
     buffer_u8(out, '}');
@@ -47,7 +47,7 @@ static void write_text(struct server_common *c, struct buffer *out)
     if (read_config(c, &undeclared) == COMPATIBILITY_0_9) {
         buffer_text(out, "compatibility  0.9\n");
     }
-    upgrade_write_text(c->shared.registry, out);
+    rollout_write_text(c->shared.registry, out);
     for (size_t i = 0; i < undeclared.count; i++) {
         buffer_printf(out,
                       "undeclared  namespace \"%s\" is not served; its events "

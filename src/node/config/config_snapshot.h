@@ -9,7 +9,7 @@
 #include "src/node/config/api.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/namespace.h"
-#include "src/node/config/upgrade.h"
+#include "src/node/config/rollout.h"
 
 #include <stdatomic.h>
 

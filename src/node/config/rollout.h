@@ -13,10 +13,10 @@
  * upgrade becomes final, which raises it, when every member is linked, runs
  * this release and does not hold the upgrade.
  *
- * Code that writes a new format waits until upgrade_formats() has reached its
- * release. If a request cannot wait, it calls upgrade_end_rollback(). */
-#ifndef NODE_CONFIG_UPGRADE_H
-#define NODE_CONFIG_UPGRADE_H
+ * Code that writes a new format waits until rollout_formats() has reached its
+ * release. If a request cannot wait, it calls rollout_end_rollback(). */
+#ifndef NODE_CONFIG_ROLLOUT_H
+#define NODE_CONFIG_ROLLOUT_H
 
 #include "cluster/shared/registry.h"
 
@@ -35,14 +35,14 @@ enum compatibility {
     COMPATIBILITY_0_17,
 };
 
-enum compatibility upgrade_compatibility(struct registry *r,
+enum compatibility rollout_compatibility(struct registry *r,
                                          enum compatibility setting);
-const char *upgrade_compatibility_name(enum compatibility level);
+const char *rollout_compatibility_name(enum compatibility level);
 
-enum release upgrade_formats(struct registry *r);
+enum release rollout_formats(struct registry *r);
 
 /* A data directory, as it was found. */
-struct upgrade_directory {
+struct rollout_directory {
     uint64_t node;
     struct registry *resumes; /* may be NULL */
     bool had_events;
@@ -51,44 +51,44 @@ struct upgrade_directory {
 
 /* Record which release has used the directory. Call it before anything else
  * writes to `r`. */
-void upgrade_open(struct registry *r,
+void rollout_open(struct registry *r,
                   uint64_t wall_ms,
-                  const struct upgrade_directory *d);
+                  const struct rollout_directory *d);
 
 /* These four write only what has changed. */
 
 /* Announce this node's own release. */
-void upgrade_announce(struct registry *r,
+void rollout_announce(struct registry *r,
                       uint64_t wall_ms,
                       uint64_t node,
                       bool hold);
 
 /* A linked member runs a release that announces nothing. */
-void upgrade_note_silent(struct registry *r,
+void rollout_note_silent(struct registry *r,
                          uint64_t wall_ms,
                          uint64_t node,
                          enum release release);
 
-/* Every member agrees (upgrade_agrees()). */
-void upgrade_finalize(struct registry *r, uint64_t wall_ms);
+/* Every member agrees (rollout_agrees()). */
+void rollout_finalize(struct registry *r, uint64_t wall_ms);
 
 /* The node has stored a format that `release` cannot open. False: that was
  * known. */
-bool upgrade_end_rollback(struct registry *r,
+bool rollout_end_rollback(struct registry *r,
                           uint64_t wall_ms,
                           uint64_t node,
                           enum release release);
 
-bool upgrade_agrees(struct registry *r, uint64_t node);
+bool rollout_agrees(struct registry *r, uint64_t node);
 
 /* Delete this copy's keys of a node that is no member any more. */
-void upgrade_forget(struct registry *r, uint64_t node);
+void rollout_forget(struct registry *r, uint64_t node);
 
 /* Iterate over the nodes that have announced themselves, from `*node` 0. */
-bool upgrade_next_member(struct registry *r, uint64_t *node);
+bool rollout_next_member(struct registry *r, uint64_t *node);
 
 /* For `weir status`: the member "upgrade" of an object, or lines of text. */
-void upgrade_write_json(struct registry *r, struct buffer *out);
-void upgrade_write_text(struct registry *r, struct buffer *out);
+void rollout_write_json(struct registry *r, struct buffer *out);
+void rollout_write_text(struct registry *r, struct buffer *out);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Releases before 0.18.0 stored no version of their own, so upgrade_open()
+/* Releases before 0.18.0 stored no version of their own, so rollout_open()
  * recognizes 0.17.0 by keys and formats that 0.9.0 never wrote. */
-#include "src/node/config/upgrade.h"
+#include "src/node/config/rollout.h"
 
 #include "base/cleanup.h"
 #include "base/larger.h"
@@ -16,27 +16,27 @@
 #define MEMBER_PREFIX "upgrade/member/"
 #define ENDED_PREFIX "upgrade/ended/"
 
-struct upgrade_key {
+struct rollout_key {
     char text[REGISTRY_KEY_BYTES_MAX];
 };
 
-struct upgrade_value {
+struct rollout_value {
     uint16_t release; /* 0: the key has no value */
     uint8_t hold;
 };
 
-static struct upgrade_key key_of(const char *prefix, uint64_t node)
+static struct rollout_key key_of(const char *prefix, uint64_t node)
 {
-    struct upgrade_key key;
+    struct rollout_key key;
 
     (void)snprintf(key.text, sizeof(key.text), "%s%016" PRIx64, prefix, node);
     return key;
 }
 
-static struct upgrade_value get(struct registry *r, const char *key)
+static struct rollout_value get(struct registry *r, const char *key)
 {
     CLEANUP(buffer_done) struct buffer copy = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    struct upgrade_value v = {0};
+    struct rollout_value v = {0};
     struct bytes rest;
 
     (void)registry_get(r, key, &copy);
@@ -49,12 +49,12 @@ static struct upgrade_value get(struct registry *r, const char *key)
 static bool put(struct registry *r,
                 uint64_t wall_ms,
                 const char *key,
-                struct upgrade_value v)
+                struct rollout_value v)
 {
     CLEANUP(buffer_done) struct buffer change = {.cap = SIZE_MAX / 4};
     const uint8_t value[] = {
         (uint8_t)v.release, (uint8_t)(v.release >> 8), v.hold};
-    struct upgrade_value old = get(r, key);
+    struct rollout_value old = get(r, key);
 
     if (old.release == v.release && old.hold == v.hold) {
         return false;
@@ -72,10 +72,10 @@ static bool put_release(struct registry *r,
                         unsigned release)
 {
     return put(
-        r, wall_ms, key, (struct upgrade_value){.release = (uint16_t)release});
+        r, wall_ms, key, (struct rollout_value){.release = (uint16_t)release});
 }
 
-enum compatibility upgrade_compatibility(struct registry *r,
+enum compatibility rollout_compatibility(struct registry *r,
                                          enum compatibility setting)
 {
     if (setting != COMPATIBILITY_AUTO) {
@@ -85,12 +85,12 @@ enum compatibility upgrade_compatibility(struct registry *r,
                                                      : COMPATIBILITY_0_17;
 }
 
-const char *upgrade_compatibility_name(enum compatibility level)
+const char *rollout_compatibility_name(enum compatibility level)
 {
     return level == COMPATIBILITY_0_9 ? "0.9" : "0.17";
 }
 
-enum release upgrade_formats(struct registry *r)
+enum release rollout_formats(struct registry *r)
 {
     uint16_t release = get(r, FORMATS_KEY).release;
 
@@ -104,13 +104,13 @@ static void note(struct registry *r, uint64_t wall_ms, enum release release)
     if (get(r, ORIGIN_KEY).release == 0) {
         (void)put_release(r, wall_ms, ORIGIN_KEY, release);
     }
-    if (release < upgrade_formats(r)) {
+    if (release < rollout_formats(r)) {
         (void)put_release(r, wall_ms, FORMATS_KEY, release);
     }
 }
 
 static bool has_traces_of_0_17(struct registry *r,
-                               const struct upgrade_directory *d)
+                               const struct rollout_directory *d)
 {
     static const char *const prefixes[] = {"latest/",
                                            "floor/",
@@ -129,9 +129,9 @@ static bool has_traces_of_0_17(struct registry *r,
     return any;
 }
 
-void upgrade_open(struct registry *r,
+void rollout_open(struct registry *r,
                   uint64_t wall_ms,
-                  const struct upgrade_directory *d)
+                  const struct rollout_directory *d)
 {
     uint16_t own = get(r, key_of(MEMBER_PREFIX, d->node).text).release;
 
@@ -143,7 +143,7 @@ void upgrade_open(struct registry *r,
     }
 }
 
-void upgrade_announce(struct registry *r,
+void rollout_announce(struct registry *r,
                       uint64_t wall_ms,
                       uint64_t node,
                       bool hold)
@@ -151,10 +151,10 @@ void upgrade_announce(struct registry *r,
     (void)put(r,
               wall_ms,
               key_of(MEMBER_PREFIX, node).text,
-              (struct upgrade_value){RELEASE_CURRENT, hold});
+              (struct rollout_value){RELEASE_CURRENT, hold});
 }
 
-void upgrade_note_silent(struct registry *r,
+void rollout_note_silent(struct registry *r,
                          uint64_t wall_ms,
                          uint64_t node,
                          enum release release)
@@ -163,15 +163,15 @@ void upgrade_note_silent(struct registry *r,
     (void)put_release(r, wall_ms, key_of(MEMBER_PREFIX, node).text, 0);
 }
 
-void upgrade_finalize(struct registry *r, uint64_t wall_ms)
+void rollout_finalize(struct registry *r, uint64_t wall_ms)
 {
     note(r, wall_ms, RELEASE_CURRENT);
-    if (upgrade_formats(r) < RELEASE_CURRENT) {
+    if (rollout_formats(r) < RELEASE_CURRENT) {
         (void)put_release(r, wall_ms, FORMATS_KEY, RELEASE_CURRENT);
     }
 }
 
-bool upgrade_end_rollback(struct registry *r,
+bool rollout_end_rollback(struct registry *r,
                           uint64_t wall_ms,
                           uint64_t node,
                           enum release release)
@@ -187,27 +187,27 @@ static bool holds(struct registry *r, uint64_t node)
 static bool has_ended(struct registry *r, uint64_t node)
 {
     return get(r, key_of(ENDED_PREFIX, node).text).release >=
-           upgrade_formats(r);
+           rollout_formats(r);
 }
 
 /* A hold means nothing while there is no upgrade. */
-bool upgrade_agrees(struct registry *r, uint64_t node)
+bool rollout_agrees(struct registry *r, uint64_t node)
 {
-    struct upgrade_value v = get(r, key_of(MEMBER_PREFIX, node).text);
+    struct rollout_value v = get(r, key_of(MEMBER_PREFIX, node).text);
 
     return v.release >= RELEASE_CURRENT &&
-           (v.hold == 0 || upgrade_formats(r) == RELEASE_CURRENT);
+           (v.hold == 0 || rollout_formats(r) == RELEASE_CURRENT);
 }
 
-void upgrade_forget(struct registry *r, uint64_t node)
+void rollout_forget(struct registry *r, uint64_t node)
 {
     registry_forget(r, key_of(MEMBER_PREFIX, node).text);
     registry_forget(r, key_of(ENDED_PREFIX, node).text);
 }
 
-bool upgrade_next_member(struct registry *r, uint64_t *node)
+bool rollout_next_member(struct registry *r, uint64_t *node)
 {
-    struct upgrade_key name = key_of("", *node);
+    struct rollout_key name = key_of("", *node);
 
     return registry_next(r, MEMBER_PREFIX, name.text) &&
            text_hex_u64(bytes_text(name.text), node);
@@ -217,10 +217,10 @@ static const char *state_name(struct registry *r)
 {
     bool held = false;
 
-    if (upgrade_formats(r) == RELEASE_CURRENT) {
+    if (rollout_formats(r) == RELEASE_CURRENT) {
         return "final";
     }
-    for (uint64_t node = 0; upgrade_next_member(r, &node);) {
+    for (uint64_t node = 0; rollout_next_member(r, &node);) {
         held |= holds(r, node);
     }
     return held ? "held" : "pending";
@@ -232,7 +232,7 @@ static void write_nodes(struct registry *r,
                         struct buffer *out)
 {
     json_edit_open(out, name, '[');
-    for (uint64_t node = 0; upgrade_next_member(r, &node);) {
+    for (uint64_t node = 0; rollout_next_member(r, &node);) {
         if (is_listed(r, node)) {
             json_edit_next(out);
             buffer_printf(out, "\"%016" PRIx64 "\"", node);
@@ -241,18 +241,18 @@ static void write_nodes(struct registry *r,
     buffer_u8(out, ']');
 }
 
-void upgrade_write_json(struct registry *r, struct buffer *out)
+void rollout_write_json(struct registry *r, struct buffer *out)
 {
     json_edit_open(out, "upgrade", '{');
     json_edit_text(out, "state", state_name(r));
-    buffer_printf(out, ",\"formats\":\"0.%u\"", upgrade_formats(r));
+    buffer_printf(out, ",\"formats\":\"0.%u\"", rollout_formats(r));
     write_nodes(r, "held_by", holds, out);
     write_nodes(r, "no_rollback", has_ended, out);
     buffer_u8(out, '}');
 }
 
 /* A cluster that was never upgraded gets no line. */
-void upgrade_write_text(struct registry *r, struct buffer *out)
+void rollout_write_text(struct registry *r, struct buffer *out)
 {
     unsigned formats = get(r, FORMATS_KEY).release;
 
@@ -265,7 +265,7 @@ void upgrade_write_text(struct registry *r, struct buffer *out)
                   "run this release\n",
                   state_name(r),
                   formats);
-    for (uint64_t node = 0; upgrade_next_member(r, &node);) {
+    for (uint64_t node = 0; rollout_next_member(r, &node);) {
         if (holds(r, node)) {
             buffer_printf(
                 out, "upgrade  %016" PRIx64 " has upgrade.hold = true\n", node);
