@@ -268,6 +268,7 @@ UNIT_NODE = \
 	%D%/unit/test_delivery \
 	%D%/unit/test_event_stream \
 	%D%/unit/test_erasure \
+	%D%/unit/test_rollout \
 	%D%/unit/test_cell \
 	%D%/unit/test_cell_topic \
 	%D%/unit/test_grant_cache \
