@@ -26,8 +26,10 @@ static int print_sql(int argc, char **argv)
     CLEANUP(postgres_topic_done) struct postgres_topic topic = {0};
     AUTO_FREE char *script = NULL;
     struct engine_outbox outbox = {0};
+    bool unchecked = strcmp(argv[argc - 1], "--no-constraints") == 0;
     uint64_t count = 1;
 
+    argc -= unchecked;
     if (argc < 3 || argc > 6 ||
         (argc > 3 && !text_decimal(bytes_text(argv[3]), &count)) ||
         (argc > 4 && !is_name_space(argv[4])) ||
@@ -35,7 +37,8 @@ static int print_sql(int argc, char **argv)
         count > POSTGRES_TOPIC_PARTITIONS_MAX) {
         (void)fprintf(stderr,
                       "usage: weir-postgres --sql TOPIC [PARTITIONS "
-                      "[/NAMESPACE [PATTERN]]], with 1 to %d partitions, and "
+                      "[/NAMESPACE [PATTERN]]] [--no-constraints], "
+                      "with 1 to %d partitions, and "
                       "the pattern of source.channel\n",
                       POSTGRES_TOPIC_PARTITIONS_MAX);
         return 2;
@@ -48,7 +51,8 @@ static int print_sql(int argc, char **argv)
     outbox.channel = argc > 5 ? argv[5] : NULL;
     topic.outbox = &outbox;
     script = postgres_topic_script(
-        &topic, &(struct postgres_shape){(uint32_t)count, RETENTION_MS, false});
+        &topic,
+        &(struct postgres_shape){(uint32_t)count, RETENTION_MS, unchecked});
     if (fputs(script, stdout) < 0 || fflush(stdout) != 0) {
         perror("weir-postgres: cannot write the statements");
         return 1;
