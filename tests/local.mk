@@ -709,8 +709,9 @@ TAP_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) \
 LOG_DRIVER = $(TAP_DRIVER)
 TEST_LOG_DRIVER = $(TAP_DRIVER)
 
-# A test that hangs is ended and fails.
-LOG_COMPILER = $(top_srcdir)/tests/timed 300
+# A test that hangs is ended and fails. The simulator computes for up to six
+# minutes on a slow core.
+LOG_COMPILER = $(top_srcdir)/tests/timed 900
 TEST_LOG_COMPILER = $(top_srcdir)/tests/timed 600
 
 AM_TESTS_ENVIRONMENT = \
