@@ -92,7 +92,7 @@ AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <stdlib.h>
     [AC_MSG_RESULT([yes])],
     [AC_MSG_RESULT([no])
      AC_MSG_ERROR([the C library is not glibc, which weir needs. On a system
-with musl, such as Alpine, run the bundle or the container image (doc/install.md)])])
+with musl, such as Alpine, run the bundle or the container image (doc/start/install.md)])])
 AC_SEARCH_LIBS([ns_initparse], [resolv], [],
     [AC_MSG_ERROR([the C library's resolver is missing (-lresolv)])])
 WEIR_MODULE([UV], [libuv >= 1.44], [libuv, the event loop,], [libuv1-dev])

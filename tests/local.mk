@@ -241,7 +241,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 $(SIM_CLUSTER): FLOOR = $(LINK_PROGRAM)
 $(SIM_CLUSTER): $(PROGRAM_LIBS)
 
-# A benchmark that doc/performance.md lists; it is run by hand.
+# A benchmark that doc/internals/performance.md lists; it is run by hand.
 SIM_TABLES = %D%/sim/membership_table
 tests_sim_membership_table_SOURCES = %D%/sim/membership_table.c \
 	%D%/sim/membership_world.c %D%/sim/membership_world.h \

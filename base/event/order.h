@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What replication and the committer tell each other to keep events in order
- * across nodes. doc/replication.md explains the design.
+ * across nodes. doc/internals/replication.md explains the design.
  *
  * A node may name an event that needs copies only when its log has every event
  * that was acknowledged, anywhere, before that publish arrived. Replication

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The chart's values. doc/kubernetes.md says how to install and operate it.
+# The chart's values. doc/operate/kubernetes.md says how to install and operate
+# it.
 
 # The image that contrib/docker/Dockerfile builds.
 image:

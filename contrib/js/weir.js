@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A client of weir for browsers and Node: publishes, subscribes, and goes on
 // where it stopped, whatever happens to the connection between. See README.md
-// beside this file for its use and doc/websocket.md for what is sent.
+// beside this file for its use and doc/reference/websocket.md for what is sent.
 
 const PROTOCOL = 'aws-appsync-event-ws';
 const FIRST_RETRY_MS = 200;

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A cluster of three nodes without Helm; see doc/kubernetes.md. In this
+# A cluster of three nodes without Helm; see doc/operate/kubernetes.md. In this
 # directory, with the image of contrib/docker where the cluster finds it:
 #
 #     umask 077

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# How Prometheus asks weir's nodes for their metrics, which doc/metrics.md
-# explains. /metrics needs a monitor key, which can change nothing:
+# How Prometheus asks weir's nodes for their metrics, which
+# doc/reference/metrics.md explains. /metrics needs a monitor key, which can
+# change nothing:
 #     weir key issue --issuer issuer --monitor --id prometheus --valid 365d >key
 global:
   scrape_interval: 15s

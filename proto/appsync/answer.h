@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a server says, as text: the answers of AppSync Events, on a WebSocket
  * and over HTTP, and what weir adds for those who asked for cursors
- * (doc/replay.md). What clients say is client_msg's.
+ * (doc/reference/replay.md). What clients say is client_msg's.
  *
  * Each function appends text to `out`, without a frame or a head around it. An
  * `id` is one that client_msg_parse() returned, so it needs no escapes. */
@@ -87,7 +87,8 @@ struct answer_event {
 void answer_data_suffix_cursor(struct buffer *out,
                                const struct answer_event *event);
 
-/* What is known of the stream of a reader with until=end (doc/streams.md). */
+/* What is known of the stream of a reader with until=end
+ * (doc/reference/streams.md). */
 enum answer_stream {
     ANSWER_STREAM_OPEN,
     ANSWER_STREAM_FINISHED,
@@ -174,8 +175,9 @@ void answer_history_end(struct buffer *out, const struct answer_page *page);
 void answer_event_object(struct buffer *out, const struct answer_event *event);
 void answer_gap_object(struct buffer *out, const struct answer_gap *gap);
 
-/* Who is on a channel, an object on one line (doc/presence.md): as a frame, as
- * a member of the "subscribe_success" that `out` ends with, and in a stream. */
+/* Who is on a channel, an object on one line (doc/reference/presence.md): as a
+ * frame, as a member of the "subscribe_success" that `out` ends with, and in a
+ * stream. */
 void answer_presence(struct buffer *out,
                      struct bytes id,
                      struct bytes presence);

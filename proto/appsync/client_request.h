@@ -23,7 +23,7 @@ void client_request_connection_init(struct buffer *out);
 /* The frame that subscribes to `channel`, or a pattern, as `id`, which the
  * client chose and every event will carry. `begin` is the member that says
  * where to begin, such as "cursor":true or "replay":{"all":true}
- * (doc/replay.md); empty: as AWS's clients do. */
+ * (doc/reference/replay.md); empty: as AWS's clients do. */
 void client_request_subscribe(const struct client_request_identity *who,
                               struct bytes id,
                               struct bytes channel,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The keys by which a publisher's events are known again, in both forms:
  * "idempotencyKeys" in a message, and the field Idempotency-Key of HTTP
- * (doc/http.md). */
+ * (doc/reference/http.md). */
 #ifndef PROTO_APPSYNC_IDEMPOTENCY_H
 #define PROTO_APPSYNC_IDEMPOTENCY_H
 

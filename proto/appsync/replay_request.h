@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where a subscription begins, as a client asks for it: doc/replay.md.
- * The same words come as a JSON object and as the parameters of a
- * query. */
+/* Where a subscription begins, as a client asks for it:
+ * doc/reference/replay.md. The same words come as a JSON object and as the
+ * parameters of a query. */
 #ifndef PROTO_APPSYNC_REPLAY_REQUEST_H
 #define PROTO_APPSYNC_REPLAY_REQUEST_H
 
@@ -27,7 +27,7 @@ struct replay_request {
     struct vector after;
 };
 
-/* What a reader can ask for besides (doc/streams.md). */
+/* What a reader can ask for besides (doc/reference/streams.md). */
 struct stream_options {
     bool live;      /* a message at the end of the replay */
     bool until_end; /* it stops at the end of its channel's stream */

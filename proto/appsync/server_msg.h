@@ -68,9 +68,9 @@ struct server_msg {
 
 /* Read one frame or body. Members that are not known are passed over. Views
  * point into `scratch`, which is cleared first. RC_MALFORMED: not JSON, a known
- * member is of another type than doc/websocket.md says, or there are more
- * outcomes than a publish has events. RC_TOO_LARGE: `text` is longer than the
- * cap of `scratch`. */
+ * member is of another type than doc/reference/websocket.md says, or there are
+ * more outcomes than a publish has events. RC_TOO_LARGE: `text` is longer than
+ * the cap of `scratch`. */
 int server_msg_parse(struct bytes text,
                      struct buffer *scratch,
                      struct server_msg *ret);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a sink sends, in each of its formats (doc/sinks.md). */
+/* What a sink sends, in each of its formats (doc/reference/sinks.md). */
 #ifndef PROTO_BRIDGE_WEBHOOK_H
 #define PROTO_BRIDGE_WEBHOOK_H
 

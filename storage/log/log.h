@@ -19,7 +19,7 @@
  * LMDB's caveats bind here: one process and one environment a directory (a lock
  * file sees to it), no read transaction held beyond a call (a pinned reader
  * makes the file grow), never a network file system, and a file that does not
- * shrink. What the bytes on disk mean is in doc/log-format.md. */
+ * shrink. What the bytes on disk mean is in doc/internals/log-format.md. */
 #ifndef STORAGE_LOG_LOG_H
 #define STORAGE_LOG_LOG_H
 

@@ -16,7 +16,8 @@
  * A blank record (base/event/event.h) has no content, and content_len counts
  * the bytes that it lost. Its key is a u64, the key's digest.
  *
- * Integers are little-endian. doc/log-format.md says the same for people. */
+ * Integers are little-endian. doc/internals/log-format.md says the same for
+ * people. */
 #ifndef STORAGE_LOG_RECORD_H
 #define STORAGE_LOG_RECORD_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What must hold in namespaces with `keep = latest` (doc/latest.md).
+/* What must hold in namespaces with `keep = latest` (doc/reference/latest.md).
  *
  * A write wins over each that its node had when it took it, whatever the clocks
  * say. Together with cluster_order.h, the last acknowledged write thus wins

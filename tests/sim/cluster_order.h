@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The guarantees about order and retries (doc/guarantees.md), judged by what
- * publishers were told and by the state of the simulated network.
+/* The guarantees about order and retries (doc/reference/guarantees.md), judged
+ * by what publishers were told and by the state of the simulated network.
  *
  * Order: no reader sees B before A if A was acknowledged before B was sent.
  * Retries: a reader gets one event for each key. */

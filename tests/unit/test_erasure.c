@@ -55,7 +55,7 @@ static void rule_done(struct rule *r)
     buffer_done(&r->bounds);
 }
 
-/* What doc/erasure.md says. */
+/* What doc/reference/erasure.md says. */
 static bool rule_covers(const struct rule *r, const struct erasure_event *e)
 {
     struct bytes p = r->erasure.pattern;

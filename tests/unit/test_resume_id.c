@@ -16,7 +16,7 @@
 #define BASE64 BASE36 "ABCDEFGHIJKLMNOPQRSTUVWXYZ-_"
 #define CROCKFORD "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 #define TRIES 20000
-#define RARELY (TRIES / 2000) /* doc/resume.md promises this */
+#define RARELY (TRIES / 2000) /* doc/aws/resume.md promises this */
 
 static bool is_random(const char *id)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Sends every call to an AWS service: gets credentials, signs, and retries in
- * the standard mode of AWS's SDKs (doc/aws-services.md). Unlike them, it does
- * not repeat a request that may have had an effect, unless that is idempotent.
+ * the standard mode of AWS's SDKs (doc/aws/aws-services.md). Unlike them, it
+ * does not repeat a request that may have had an effect, unless that is
+ * idempotent.
  *
  * A call stays open in its line while it waits, so concurrency_max bounds the
  * waiting calls. Each line has its own retry quota and clock offset, so one

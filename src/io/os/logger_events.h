@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* All that a node logs. People raise alarms on these names, so they are for
  * ever; an event that no longer occurs goes, and its name is not given to
- * another. doc/log-events.md is made from this table: `make pages`. */
+ * another. doc/reference/log-events.md is made from this table:
+ * `make pages`. */
 #ifndef IO_OS_LOGGER_EVENTS_H
 #define IO_OS_LOGGER_EVENTS_H
 
@@ -184,7 +185,7 @@
       "cluster.version",                                                       \
       "A peer has no protocol version in common with this node, so they do "   \
       "not link. A node that lacks links for its copies because of that is "   \
-      "not ready. Upgrade the older nodes; see doc/upgrading.md.")             \
+      "not ready. Upgrade the older nodes; see doc/operate/upgrading.md.")     \
     X(CONFIG_DELETION_PENDING,                                                 \
       WARN,                                                                    \
       "config.deletion_pending",                                               \
@@ -331,8 +332,8 @@
       INFO,                                                                    \
       "node.sandbox",                                                          \
       "The user that the node runs as and its sandbox status; see "            \
-      "doc/security.md. With uid=0 the node still owns root's files: set "     \
-      "sandbox.user.")                                                         \
+      "doc/operate/security.md. With uid=0 the node still owns root's files: " \
+      "set sandbox.user.")                                                     \
     X(NODE_STARTED,                                                            \
       INFO,                                                                    \
       "node.started",                                                          \

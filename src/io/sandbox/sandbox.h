@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a node gives up before it reads a stranger's byte (doc/security.md).
- * None of it can be taken back, and the programs that it starts inherit it.
+/* What a node gives up before it reads a stranger's byte
+ * (doc/operate/security.md). None of it can be taken back, and the programs
+ * that it starts inherit it.
  *
  * With `readable`, a node reads only those paths, its data directory and these:
  *

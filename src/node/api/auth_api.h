@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Routes about credentials (doc/auth.md). Each returns PROBLEM_NONE when it has
- * answered, or will. */
+/* Routes about credentials (doc/reference/auth.md). Each returns PROBLEM_NONE
+ * when it has answered, or will. */
 #ifndef NODE_API_AUTH_API_H
 #define NODE_API_AUTH_API_H
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The door of the control plane (doc/control-plane.md): all below /v1/, /v2/
- * and /control/, for admins, at admin.listen. What they ask for waits for disks
- * and for weir-js, so a shard only hands it on, as a call without a backend:
+/* The door of the control plane (doc/aws/control-plane.md): all below /v1/,
+ * /v2/ and /control/, for admins, at admin.listen. What they ask for waits for
+ * disks and for weir-js, so a shard only hands it on, as a call without a
+ * backend:
  *
  *     method, path, body   as they came
  *     fields               the query, a line break, and Host

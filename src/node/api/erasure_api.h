@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The routes of erasure (doc/erasure.md). An erasure takes three steps: a
- * survey finds out which events exist, the entry goes into the registry, and a
- * second survey waits until the nodes hide those events. The response then
- * waits for the entry's copies, like that of a revocation. */
+/* The routes of erasure (doc/reference/erasure.md). An erasure takes three
+ * steps: a survey finds out which events exist, the entry goes into the
+ * registry, and a second survey waits until the nodes hide those events. The
+ * response then waits for the entry's copies, like that of a revocation. */
 #ifndef NODE_API_ERASURE_API_H
 #define NODE_API_ERASURE_API_H
 

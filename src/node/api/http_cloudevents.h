@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* POST /event with CloudEvents: structured, batched or binary (doc/http.md).
- * Each is published whole, as its JSON object, with source and id for its
- * idempotency key: so a sender that repeats a request repeats no event. */
+/* POST /event with CloudEvents: structured, batched or binary
+ * (doc/reference/http.md). Each is published whole, as its JSON object, with
+ * source and id for its idempotency key: so a sender that repeats a request
+ * repeats no event. */
 #ifndef NODE_API_HTTP_CLOUDEVENTS_H
 #define NODE_API_HTTP_CLOUDEVENTS_H
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* POST /event with NDJSON: a body of any length, published line by line while
- * it comes, and answered line by line, in their order (doc/http.md). When the
- * log or a handler is slow, the sender is not read. Results that the client has
- * not read wait in memory, within limits.unfinished_bytes_max.
+ * it comes, and answered line by line, in their order (doc/reference/http.md).
+ * When the log or a handler is slow, the sender is not read. Results that the
+ * client has not read wait in memory, within limits.unfinished_bytes_max.
  */
 #ifndef NODE_API_HTTP_LINES_H
 #define NODE_API_HTTP_LINES_H

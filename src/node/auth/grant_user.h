@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The user of a grant, as presence and the list of connections show it. It is
- * never a credential. doc/presence.md has the rule for each mode. */
+ * never a credential. doc/reference/presence.md has the rule for each mode. */
 #ifndef NODE_AUTH_GRANT_USER_H
 #define NODE_AUTH_GRANT_USER_H
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lines for the audit log (doc/security.md): a JSON object each, with ids and
- * never with credentials or events. Nothing is made where there is no such log.
+/* Lines for the audit log (doc/operate/security.md): a JSON object each, with
+ * ids and never with credentials or events. Nothing is made where there is no
+ * such log.
  */
 #ifndef NODE_CLIENT_AUDIT_H
 #define NODE_CLIENT_AUDIT_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The AWS services that a backend can call, and the node's settings for them
- * (doc/aws-services.md). Credentials belong to the node and never enter the
+ * (doc/aws/aws-services.md). Credentials belong to the node and never enter the
  * catalog. */
 #ifndef NODE_COMMON_AWS_H
 #define NODE_COMMON_AWS_H

@@ -4,10 +4,10 @@
  * and read by any.
  *
  * A new one is a row here, a metrics_add() or metrics_set() where it happens,
- * and `make pages`, which puts it into doc/metrics.md. Its name becomes what
- * Prometheus expects by itself: "weir_" in front, but for those that all
- * programs have ("process_"); milliseconds, "_ms", are told as "_seconds"; a
- * counter ends in "_total". */
+ * and `make pages`, which puts it into doc/reference/metrics.md. Its name
+ * becomes what Prometheus expects by itself: "weir_" in front, but for those
+ * that all programs have ("process_"); milliseconds, "_ms", are told as
+ * "_seconds"; a counter ends in "_total". */
 #ifndef NODE_COMMON_METRICS_H
 #define NODE_COMMON_METRICS_H
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An erasure as a JSON object, as doc/erasure.md describes it. The object has
- * all of the erasure, so another cluster or a restored node can apply it. */
+/* An erasure as a JSON object, as doc/reference/erasure.md describes it. The
+ * object has all of the erasure, so another cluster or a restored node can
+ * apply it. */
 #ifndef NODE_ERASURE_ERASURE_TEXT_H
 #define NODE_ERASURE_ERASURE_TEXT_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the members of a page are told that they cannot have: at most one gap a
  * page, before its events. What a gap says to clients is in
- * doc/replay.md. */
+ * doc/reference/replay.md. */
 #ifndef NODE_FANOUT_REPLAY_GAP_H
 #define NODE_FANOUT_REPLAY_GAP_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Server-Sent Events: GET /event/stream (doc/http.md). The answer
+/* Server-Sent Events: GET /event/stream (doc/reference/http.md). The answer
  * has no end; it is one subscription to all channels of the query. The
  * connection is the stream's from then on, and serves no other request. */
 #ifndef NODE_HTTP_EVENT_STREAM_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* History over HTTP: GET /event answers with a page of events
- * (doc/http.md). It is a subscription that ends with its page: one that
- * finds nothing may wait, live, for the first event. A page of `before` is
+ * (doc/reference/http.md). It is a subscription that ends with its page: one
+ * that finds nothing may wait, live, for the first event. A page of `before` is
  * complete or an error, because its client continues only with `previous`. */
 #ifndef NODE_HTTP_HISTORY_H
 #define NODE_HTTP_HISTORY_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The query of a request for events: where to begin is asked in the same way of
- * an event stream and of history (doc/http.md). */
+ * an event stream and of history (doc/reference/http.md). */
 #ifndef NODE_HTTP_HTTP_QUERY_H
 #define NODE_HTTP_HTTP_QUERY_H
 

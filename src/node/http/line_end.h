@@ -14,7 +14,8 @@
 
 struct publish;
 
-/* doc/streams.md promises at most 25 ms, which includes the timer's delay. */
+/* doc/reference/streams.md promises at most 25 ms, which includes the timer's
+ * delay. */
 #define LINE_END_HOLD_MS 20
 
 enum line_mark {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What WebSockets and event streams do, as events of /weir/connections, where
- * there is that namespace (doc/presence.md). Nobody waits for them: those that
- * the log does not take are counted, and the next one says how many they were.
+ * there is that namespace (doc/reference/presence.md). Nobody waits for them:
+ * those that the log does not take are counted, and the next one says how many
+ * they were.
  */
 #ifndef NODE_PRESENCE_CONNECTION_EVENT_H
 #define NODE_PRESENCE_CONNECTION_EVENT_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who joins and leaves, as events of /weir/presence (doc/presence.md).
+/* Who joins and leaves, as events of /weir/presence
+ * (doc/reference/presence.md).
  *
  * Only the node that holds a lease in the registry publishes them, so a member
  * on several nodes is reported once and a dead node's members are reported at

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Resume for WebSocket clients that know no cursors (doc/resume.md). Such a
+/* Resume for WebSocket clients that know no cursors (doc/aws/resume.md). Such a
  * client subscribes again with the same random id or `weir-resume` value, or as
  * the same user, and continues from the position that it last confirmed, on any
  * node.

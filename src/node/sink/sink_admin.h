@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What operators ask of sinks, {"action":..,"name":..,..} (doc/sinks.md). It is
- * done to the records, at any node; whoever works the sink follows those. */
+/* What operators ask of sinks, {"action":..,"name":..,..}
+ * (doc/reference/sinks.md). It is done to the records, at any node; whoever
+ * works the sink follows those. */
 #ifndef NODE_SINK_SINK_ADMIN_H
 #define NODE_SINK_SINK_ADMIN_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The content of a sink's call: a webhook request, or for an engine one record
- * for each event (doc/sinks.md).
+ * for each event (doc/reference/sinks.md).
  *
  * A record's `unique` is the event's identifier, by which JetStream and
  * PostgreSQL drop the repeats of retries and takeovers. A rewind must not be

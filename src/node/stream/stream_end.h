@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Subscriptions with until=end (doc/streams.md). Such a reader has one channel,
- * and its format's `finish` is called when its stream is over:
+/* Subscriptions with until=end (doc/reference/streams.md). Such a reader has
+ * one channel, and its format's `finish` is called when its stream is over:
  *
  * - It gets an event that has the mark, live or at the end of a page.
  * - It has caught up, and the channel's last event has the mark.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Events on a WebSocket: data frames as AWS's clients know them, and those with
- * cursor and channel, for who asked for cursors (doc/replay.md).
+ * cursor and channel, for who asked for cursors (doc/reference/replay.md).
  *
  * Which one a subscription has decides what becomes of it when events are lost:
  * with cursors it is told of a gap and goes on, without its connection is

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* AppSync Events on a WebSocket: what each message does and what is answered
- * (AppSync Events guide, "WebSocket protocol"; doc/websocket.md for what
- * weir adds). Each message that subscribes or publishes carries its own
+ * (AppSync Events guide, "WebSocket protocol"; doc/reference/websocket.md for
+ * what weir adds). Each message that subscribes or publishes carries its own
  * authorization; the one of the handshake only lets the client in.
  *
  * Messages are used one at a time and in their order, and wait while too many

@@ -92,7 +92,7 @@ def write(results: Results, top: Path) -> None:
     """Changes no file unless it can change all three."""
     if results.reduced or any(run.error for run in results.runs):
         raise Failure("--write needs full loads without a failed run")
-    page, readme = top / "doc/performance.md", top / "README.md"
+    page, readme = top / "doc/internals/performance.md", top / "README.md"
     texts = {page.with_suffix(".svg"): chart.svg(results),
              readme: readme.read_text()}
     texts[page] = replace(

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* GET /sinks/attempts: the latest requests of one sink, from every node that
- * has run it, the newest first (doc/sinks.md). */
+ * has run it, the newest first (doc/reference/sinks.md). */
 #ifndef NODE_MONITOR_INSPECT_SINK_HISTORY_H
 #define NODE_MONITOR_INSPECT_SINK_HISTORY_H
 

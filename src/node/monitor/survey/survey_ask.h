@@ -5,7 +5,7 @@
  *     "responded": ["0123456789abcdef", ...]
  *     "missing":   [{"node": "...", "reason": "dead", "message": "..."}, ...]
  *
- * doc/monitoring.md lists the reasons. */
+ * doc/operate/monitoring.md lists the reasons. */
 #ifndef NODE_MONITOR_SURVEY_SURVEY_ASK_H
 #define NODE_MONITOR_SURVEY_SURVEY_ASK_H
 
