@@ -173,7 +173,18 @@ class Page:
                           HANG_S)[0][0]
 
     def reload(self):
-        """The text must not be changing."""
-        count = len(self.texts())
-        self.send("!setTimeout(() => location.reload(), 0)")
-        wait_until(lambda: self.texts()[count:], "the reload", HANG_S)
+        self.leave("location.reload()")
+
+    def visit(self, url):
+        self.leave(f"location.assign({json.dumps(url)})")
+
+    def leave(self, script):
+        """Returns when the next document has loaded. The text of this one is
+        frozen first, so any later text belongs to the next."""
+        self.evaluate("""void Object.defineProperty(document.body, 'innerText',
+            {value: '(leaving)'})""")
+        self.see("(leaving)")
+        self.send(f"!setTimeout(() => {script}, 0)")
+        wait_until(lambda: self.texts()[-1] != ["(leaving)"], script, HANG_S)
+        self.evaluate("""document.readyState === 'complete' || new Promise(
+            (resolve) => addEventListener('load', () => resolve(true)))""")
