@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A backend that streams a language model's answer into answer.html.
-"A streamed answer" in doc/build/recipes.md says how to run it."""
+doc/build/answers.md says how to run it."""
 import base64
 import hmac
 import json
