@@ -12,14 +12,28 @@
 #include <string.h>
 #include <unistd.h>
 
+/* In the order of COMMANDS. They begin in lower case, because the completion
+ * script takes a paragraph that begins with a capital for the list's end. */
+static const struct command_heading headings[] = {
+    {&init_command, "run a node"},
+    {&pub_command, "publish, read and erase events"},
+    {&key_command, "manage keys, webhooks and handlers"},
+    {&status_command, "monitor and diagnose"},
+    {&status_cluster_command, "maintain a cluster"},
+    {&dev_run_command, "use templates and AWS's tools"},
+    {NULL, NULL},
+};
+
 const struct command main_command = {
     .name = "weir",
     .summary = "A self-hosted pub/sub server that speaks the AWS AppSync "
                "Events protocol.",
     .details =
         "To try weir, run 'weir serve --dev DIR'; it prints the next steps.\n"
+        "You need 'weir dev' only for templates, the AWS SDKs or the AWS CLI.\n"
         "See 'weir COMMAND --help' for one command, or weir(1) for all of "
         "them.\n",
+    .headings = headings,
 };
 
 #define ROW(name) &name,

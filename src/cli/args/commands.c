@@ -52,16 +52,40 @@ static int complain_of(const struct command *const *all,
     return options_complain(group, "unknown command '%s'%s", typed, question);
 }
 
-static void print_list(const struct command *const *all,
-                       const struct command *group)
+static int longest_word(const struct command *const *all,
+                        const struct command *group)
 {
-    printf(
-        "Usage: %s COMMAND [OPTION]...\n%s\n\n", group->name, group->summary);
+    size_t longest = 0;
+
     for (; *all != NULL; all++) {
         const char *word = word_below(group, *all);
 
+        if (word != NULL && strlen(word) > longest) {
+            longest = strlen(word);
+        }
+    }
+    return (int)longest;
+}
+
+static void print_list(const struct command *const *all,
+                       const struct command *group)
+{
+    const struct command_heading *heading = group->headings;
+    int width = longest_word(all, group);
+
+    printf("Usage: %s COMMAND [OPTION]...\n%s\n%s",
+           group->name,
+           group->summary,
+           heading == NULL ? "\n" : "");
+    for (; *all != NULL; all++) {
+        const char *word = word_below(group, *all);
+
+        if (heading != NULL && heading->first == *all) {
+            printf("\n%s:\n", heading->text);
+            heading++;
+        }
         if (word != NULL) {
-            printf("  %-8s %s\n", word, (*all)->brief);
+            printf("  %-*s  %s\n", width, word, (*all)->brief);
         }
     }
     printf("\n%s", group->details);

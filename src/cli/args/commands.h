@@ -14,6 +14,12 @@
 struct options;
 struct options_entry;
 
+/* A heading in a group's list of commands, and the first command below it. */
+struct command_heading {
+    const struct command *first; /* NULL ends an array of headings */
+    const char *text;
+};
+
 struct command {
     const char *name;     /* as it is typed: "weir key issue" */
     const char *brief;    /* a sentence for the list of commands */
@@ -29,6 +35,7 @@ struct command {
     /* Returns the exit status: 0, 1 when it could not do what it was asked, or
      * what options_complain() gives. NULL: it only stands for those below. */
     int (*run)(const struct options *o);
+    const struct command_heading *headings; /* of its list; may be NULL */
 };
 
 /* The program itself, then the commands in the order of --help. */
@@ -36,26 +43,20 @@ struct command {
     X(main_command)              \
     X(init_command)              \
     X(serve_command)             \
-    X(dev_run_command)           \
-    X(dev_run_env_command)       \
-    X(dev_token_command)         \
-    X(dev_trust_command)         \
-    X(dev_trust_undo_command)    \
-    X(apply_command)             \
-    X(apply_diff_command)        \
-    X(export_command)            \
     X(reload_command)            \
     X(pub_command)               \
     X(sub_command)               \
     X(erase_command)             \
-    X(status_command)            \
-    X(top_command)               \
-    X(status_cluster_command)    \
-    X(connections_command)       \
-    X(connections_show_command)  \
-    X(connections_close_command) \
-    X(channels_command)          \
-    X(explain_command)           \
+    X(key_command)               \
+    X(key_issuer_command)        \
+    X(key_issue_command)         \
+    X(key_import_command)        \
+    X(key_show_command)          \
+    X(key_can_command)           \
+    X(key_revoke_command)        \
+    X(key_revoke_list_command)   \
+    X(key_secret_command)        \
+    X(key_segment_command)       \
     X(sink_command)              \
     X(sink_ls_command)           \
     X(sink_show_command)         \
@@ -71,20 +72,26 @@ struct command {
     X(sink_drop_command)         \
     X(handler_command)           \
     X(handler_test_command)      \
-    X(key_command)               \
-    X(key_issuer_command)        \
-    X(key_issue_command)         \
-    X(key_import_command)        \
-    X(key_show_command)          \
-    X(key_can_command)           \
-    X(key_revoke_command)        \
-    X(key_revoke_list_command)   \
-    X(key_secret_command)        \
-    X(key_segment_command)       \
+    X(status_command)            \
+    X(top_command)               \
+    X(connections_command)       \
+    X(connections_show_command)  \
+    X(connections_close_command) \
+    X(channels_command)          \
+    X(explain_command)           \
+    X(status_cluster_command)    \
     X(log_command)               \
     X(log_backup_command)        \
     X(log_restore_command)       \
-    X(bench_command)
+    X(bench_command)             \
+    X(dev_run_command)           \
+    X(dev_run_env_command)       \
+    X(dev_token_command)         \
+    X(dev_trust_command)         \
+    X(dev_trust_undo_command)    \
+    X(apply_command)             \
+    X(apply_diff_command)        \
+    X(export_command)
 
 #define COMMANDS_DECLARE(name) extern const struct command name;
 COMMANDS(COMMANDS_DECLARE)

@@ -57,7 +57,7 @@ static int run_env(const struct options *o);
 
 const struct command dev_run_command = {
     .name = "weir dev",
-    .brief = "Run a local development node that replaces AWS.",
+    .brief = "Stand in for AppSync Events and its control plane locally.",
     .operands = "",
     .summary = "Run 'weir serve --dev' with a control plane and a default "
                "directory. Print shell exports that point applications, AWS "

@@ -89,7 +89,7 @@ static int run(const struct options *o);
 
 const struct command serve_command = {
     .name = "weir serve",
-    .brief = "Run a node.",
+    .brief = "Run a node, from a configuration file or with --dev.",
     .operands = "",
     .summary = "Run a node until SIGTERM or SIGINT. When the node accepts "
                "connections, it prints 'weir ready' and its URLs on standard "
