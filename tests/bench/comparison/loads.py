@@ -12,7 +12,7 @@ class Load:
     mode: str                # of the load generator
     options: dict[str, int]  # likewise
     costs: tuple[str, ...]   # the generator's figures that are compared
-    result: str              # the text for the table of weir's own figures
+    result: str              # weir's own figures, with a line for each row
     clustered: bool = False  # a default run also measures three nodes
     settings: tuple[str, ...] = ()  # for weir alone, as --set takes them
     duration: int = 1        # multiplies --seconds
@@ -38,7 +38,7 @@ class Load:
 UNITS = {"cpu_us": "µs", "ack_ms": "ms", "bytes": "bytes"}
 PUBLISHES = "{rate} publishes/s"
 DELIVERIES = "{rate} deliveries/s"
-DELAY = "delivered in {delivery_ms} ms, p99 {delivery_p99_ms} ms"
+DELAY = "delivered in {delivery_ms} ms\np99 {delivery_p99_ms} ms"
 BROWSER = {"tls": 1, "resumable": 1}
 SIZES = {128: "", 2048: ", 2 KB"}
 
@@ -82,7 +82,7 @@ LOADS = {
                  {"publishers": 50, "channels": 100},
                  ("cpu_us",), PUBLISHES, True),
     "one": Load("One HTTP publisher", "publish", {"channels": 100},
-                ("ack_ms",), PUBLISHES + ", p99 {ack_p99_ms} ms", True),
+                ("ack_ms",), PUBLISHES + "\np99 {ack_p99_ms} ms", True),
     "ws16": Load("50 WebSocket publishers, 16 in flight", "publish",
                  {"publishers": 50, "channels": 100, "window": 16,
                   "websocket": 1}, ("cpu_us",), PUBLISHES, True),

@@ -19,7 +19,7 @@ HEADLINES = (("publishes/s", "https", "rate"),
 
 
 def paragraph(text: str, indent: str = "") -> str:
-    return textwrap.fill(text, 98, subsequent_indent=indent,
+    return textwrap.fill(text, 80, subsequent_indent=indent,
                          break_on_hyphens=False)
 
 
@@ -51,18 +51,19 @@ def rate_lines(results: Results) -> list[list[str]]:
     cases = results.cases()
     counts = sorted({nodes for nodes, _ in cases})
 
-    def result(nodes: int, load: str) -> str:
-        if (nodes, load) not in cases or not LOADS[load].result:
+    def result(nodes: int, load: str, template: str) -> str:
+        if (nodes, load) not in cases:
             return ""
         text = re.sub(r"{(\w+)}",
                       lambda found: results.median(nodes, load, found[1]),
-                      LOADS[load].result)
+                      template)
         if results.generator_limited(nodes, load):
             return f"{text}, limited by the load generator"
         return text
 
-    lines = [[load.title, *(result(nodes, name) for nodes in counts)]
-             for name, load in LOADS.items()]
+    lines = [[load.title, *(result(nodes, name, template) for nodes in counts)]
+             for name, load in LOADS.items()
+             for template in load.result.splitlines()]
     return [["Load", *map(nodes_title, counts)],
             *(line for line in lines if any(line[1:]))]
 
