@@ -18,7 +18,12 @@
  *
  * Time is the monotonic clock's. When a step comes late by more than
  * MEMBERSHIP_LATE_MS, the process had stopped or starved: that time is not
- * counted against anybody. */
+ * counted against anybody.
+ *
+ * Neither the order nor a repetition of datagrams matters
+ * (gossip_member_compare()). An incarnation starts at the process's start time.
+ * A node beyond members_max is refused, and stays unready until there is room.
+ * The table also has as many members that departed last. */
 #ifndef CLUSTER_MEMBERSHIP_MEMBERSHIP_H
 #define CLUSTER_MEMBERSHIP_MEMBERSHIP_H
 

@@ -13,7 +13,11 @@
  * bytes for each event and 50 for each channel.
  *
  * Functions that change the index are for the log thread; the others are for
- * any thread. */
+ * any thread.
+ *
+ * A node that has stored a higher version than an event's sequence gives that
+ * event the next higher number. So a fast clock neither freezes a channel nor
+ * enters the sequences of other nodes. */
 #ifndef STORAGE_INDEX_INDEX_LATEST_H
 #define STORAGE_INDEX_INDEX_LATEST_H
 

@@ -5,7 +5,15 @@
  * log_evict() walks on from where the last walk ended and notes what goes; then
  * it deletes, and writes what stands for what has gone. What readers must know
  * is told before the commit, what the index and the marks know changes after
- * it, by log_evict_settle(). Only storage/log*.c include this. */
+ * it, by log_evict_settle(). Only storage/log*.c include this.
+ *
+ * Expired events go first, except the newest and those that a sink or a linked
+ * peer still needs. Events that await copies are never evicted.
+ *
+ * Shares count record bytes but the budget counts LMDB pages, so thinly spread
+ * events can occupy about twice their bytes. Nodes should have equal budgets,
+ * because one that catches up may accept a stand-in from one peer while another
+ * still has the events. */
 #ifndef STORAGE_UPKEEP_LOG_EVICT_H
 #define STORAGE_UPKEEP_LOG_EVICT_H
 

@@ -10,7 +10,10 @@
  *
  * A removal stays until it is trimmed, is its channel's last record, and no
  * member can need it (log_owed.removals_from). The log then *forgets* it, and
- * a reader that lacks it must start again. */
+ * a reader that lacks it must start again.
+ *
+ * The sweep also packs the base, whose values then take two to three times
+ * their bytes. An origin with values in the base cannot be forgotten. */
 #ifndef STORAGE_UPKEEP_LOG_LATEST_H
 #define STORAGE_UPKEEP_LOG_LATEST_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An AWS shared credentials file as the node's access keys
- * (doc/reference/auth.md): a profile is a key, and names that begin with weir_
+ * (doc/aws/iam.md): a profile is a key, and names that begin with weir_
  * say what it may do. */
 #ifndef CONFIG_LOAD_ACCESS_KEYS_H
 #define CONFIG_LOAD_ACCESS_KEYS_H

@@ -6,7 +6,10 @@
  * upgrade from 0.9.0 is not final, only erasures make records blank.
  *
  * It belongs to the log thread once that runs. Functions that return an error
- * return only RC_IO, after which the process must end. */
+ * return only RC_IO, after which the process must end.
+ *
+ * An event that arrives after the erasure that covers it is stored blank, so
+ * replays consult the table of erasures only until the pass has ended. */
 #ifndef IO_LOG_LOG_SCRUBBER_H
 #define IO_LOG_LOG_SCRUBBER_H
 

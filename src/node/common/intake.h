@@ -5,7 +5,11 @@
  * that they are heard however much is published here.
  *
  * Who makes something that waits charges it, who frees it releases it, in
- * whichever thread: any may call anything here at any time. */
+ * whichever thread: any may call anything here at any time.
+ *
+ * Events that wait for copies do not count against the peers' intake, because
+ * only peers can release them. After half a second above that bound, the node
+ * reads its peers again. */
 #ifndef NODE_COMMON_INTAKE_H
 #define NODE_COMMON_INTAKE_H
 

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where in the log a subscription begins that asks for events of the past, and
- * which of them it can have. */
+ * which of them it can have.
+ *
+ * A history page with `before` holds what one version vector covers and another
+ * does not. The replay reads backwards to its first event, and limits the
+ * vector there by `before`. That is the page's `previous`, so pages fit
+ * together whatever order each node's log has. */
 #ifndef NODE_FANOUT_REPLAY_FIND_H
 #define NODE_FANOUT_REPLAY_FIND_H
 

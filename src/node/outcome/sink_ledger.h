@@ -5,7 +5,11 @@
  * delivered, without a record of each.
  *
  * The lists are bounded. When an entry is discarded, the ledger gives up its
- * claim about that entry's events and all that precede them. */
+ * claim about that entry's events and all that precede them.
+ *
+ * It keeps fewer than SINK_LEDGER_GAPS_MAX gaps when there are more than 64
+ * origins. A gap that reaches back before the last restart, rewind or takeover
+ * is unsure, because the earlier run may have delivered its events. */
 #ifndef NODE_OUTCOME_SINK_LEDGER_H
 #define NODE_OUTCOME_SINK_LEDGER_H
 

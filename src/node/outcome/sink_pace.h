@@ -6,7 +6,13 @@
  * at a steady, low rate until one finds a channel that works. First tries and
  * retries are paced separately: retries that keep failing delay no new event.
  * Channels that have not failed alone yet are *searched* at a higher rate.
- */
+ *
+ * Retries use half of concurrency_max, and with three or more, one request is
+ * reserved for new events. A search tries each channel once, newest first.
+ *
+ * A short Retry-After suspends the other channels too, unless they succeeded
+ * while this one failed. A longer one, or a fourth in a row, only slows their
+ * first tries. */
 #ifndef NODE_OUTCOME_SINK_PACE_H
 #define NODE_OUTCOME_SINK_PACE_H
 

@@ -6,7 +6,11 @@
  * A sink that has delivered nothing sends an empty batch instead. A receiver
  * whose database is down accepts that too, so it is not enough to park an
  * event. If the event then fails again, the sink *looks ahead*: it sends the
- * next event of the channel, and parks the first only if that is accepted. */
+ * next event of the channel, and parks the first only if that is accepted.
+ *
+ * A sink makes a check after tries_max failures. If it has delivered nothing
+ * and its format has no batches, it waits for another channel's success or for
+ * an operator to skip the event. */
 #ifndef NODE_SINK_SINK_CHECK_H
 #define NODE_SINK_SINK_CHECK_H
 

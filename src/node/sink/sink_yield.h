@@ -5,7 +5,10 @@
  * A node cannot know whether the others have the same trouble, so it lets them
  * try. Its patience doubles each time, which keeps the lease nearly still while
  * a receiver is down for everyone. This needs no message but the removal of the
- * lease, which every release understands. */
+ * lease, which every release understands.
+ *
+ * The receiver counts as unreachable after two requests in a row without a
+ * response, or six with the statuses that sink_blame_node() counts. */
 #ifndef NODE_SINK_SINK_YIELD_H
 #define NODE_SINK_SINK_YIELD_H
 

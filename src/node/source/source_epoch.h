@@ -16,7 +16,10 @@
  *
  * The registry has the highest epoch of each partition. A cell that learns of a
  * higher one adopts it, so that its readers get the gap too, and all cells name
- * later events alike. */
+ * later events alike.
+ *
+ * Comparing records works with every engine. Debian 12's librdkafka exposes
+ * neither leader epochs nor topic IDs. */
 #ifndef NODE_SOURCE_SOURCE_EPOCH_H
 #define NODE_SOURCE_SOURCE_EPOCH_H
 

@@ -11,7 +11,10 @@
  *
  * An older release ignores a new form of a topic's question. Such a question
  * has "needs": NAME, and a node whose part lacks the member NAME is reported as
- * missing, with the reason "unsupported". */
+ * missing, with the reason "unsupported".
+ *
+ * A shard works on surveys for at most a millisecond per turn, and for about a
+ * third of its time while it is busy. */
 #ifndef NODE_MONITOR_SURVEY_SURVEY_H
 #define NODE_MONITOR_SURVEY_SURVEY_H
 
