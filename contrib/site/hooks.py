@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""MkDocs hooks that build the site from pages that are written for a git host.
+
+The site has README.md and every file that links lead to from there, in the
+layout of the source tree, so relative links need no change. The table under
+the README's heading "Manual" is the navigation."""
+import atexit
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import Any
+
+TOP = Path(__file__).resolve().parents[2]
+CODE_OR_LINK = re.compile(r"^```(\w*) ?(\S*)\n(.*?)^```$|`[^`\n]*`|"
+                          r"\]\((?![a-z]+:|#)([^)#\s]+)", re.M | re.S)
+IMAGES = (".png", ".svg")
+
+
+def copy(source: Path, stage: Path) -> Path:
+    """Stages a file or folder and what it links to. Returns its new path."""
+    name = source.relative_to(TOP)
+    if (source / "README.md").exists():
+        return copy(source / "README.md", stage)
+    if source.is_dir():
+        name /= "index.md"
+    elif source.suffix not in (".md", *IMAGES):
+        name = name.with_name(name.name + ".txt")  # shown, not downloaded
+    target = stage / name
+    if target.exists() or not source.exists():  # MkDocs reports a broken link
+        return target
+    target.parent.mkdir(parents=True, exist_ok=True)
+    if target.suffix != ".md":
+        return Path(shutil.copyfile(source, target))
+    target.touch()  # ends a cycle of links
+    text = listing(source) if source.is_dir() else source.read_text()
+    target.write_text(CODE_OR_LINK.sub(
+        lambda match: rewrite(match, name.parent, stage), text))
+    return target
+
+
+def listing(folder: Path) -> str:
+    return f"# {folder.relative_to(TOP)}\n\n" + "".join(
+        f"- [{path.name}]({path.name})\n" for path in sorted(folder.iterdir())
+        if path.is_file() and not path.name.startswith("."))
+
+
+def rewrite(match: re.Match[str], folder: Path, stage: Path) -> str:
+    language, name, code, link = match.groups()
+    if link:
+        target = copy((TOP / folder / link).resolve(), stage)
+        return "](" + os.path.relpath(target, stage / folder)
+    if not name:
+        return match[0]
+    # Python-Markdown allows nothing after the language. A file's name becomes
+    # a caption; other names exist only for the tests.
+    caption = "Output" if name == "output" else name if "." in name else ""
+    return ((f'<p class="block-name">{caption}</p>\n\n' if caption else "") +
+            f"```{language}\n{code}```")
+
+
+def navigation() -> list[dict[str, Any]]:
+    table = (TOP / "README.md").read_text().partition("\n## Manual\n")[2]
+    parts: list[dict[str, Any]] = [{"Overview": "README.md"}]
+    for part, links in re.findall(r"^\| (.+?) \| (\[.*) \|$", table, re.M):
+        parts.append({part: [
+            {title: page} for title, page in
+            re.findall(r"\[([^]]+)\]\(([^)#]+)\)", links)]})
+    return parts
+
+
+def anchor(heading: str, separator: str) -> str:
+    """The anchor that git hosts give a heading."""
+    return re.sub(r"[^\w -]", "", heading.lower()).replace(" ", separator)
+
+
+def on_config(config: dict[str, Any]) -> None:
+    stage = Path(tempfile.mkdtemp(prefix="weir-site-"))
+    atexit.register(shutil.rmtree, stage)
+    copy(TOP / "README.md", stage)
+    shutil.copy(TOP / "contrib/site/site.css", stage)
+    (stage / "code.css").write_bytes(subprocess.check_output(
+        [sys.executable, "-m", "pygments", "-S", "default", "-f", "html",
+         "-a", ".codehilite"]))
+    config["docs_dir"] = str(stage)
+    config["nav"] = navigation()
+    config["mdx_configs"]["toc"]["slugify"] = anchor
+
+
+def index_last_words(file: Path) -> None:
+    """Lets a search for "copies" find the setting cluster.copies."""
+    index = json.loads(file.read_text())
+    for entry in index["docs"]:
+        if dotted := re.fullmatch(r"[a-z_.]+\.(\w+)", entry["title"]):
+            entry["text"] += f" ({dotted[1]})"
+    file.write_text(json.dumps(index))
+
+
+def on_post_build(config: dict[str, Any]) -> None:
+    site = Path(config["site_dir"])
+    index_last_words(site / "search/search_index.json")
+    # Debian 12's package lacks two scripts that its theme loads.
+    scripts = site / "js"
+    (scripts / "theme_extra.js").touch()  # site.css does its work
+    if not (jquery := scripts / "jquery-3.6.0.min.js").exists():
+        shutil.copyfile(next(scripts.glob("jquery*.js")), jquery)
