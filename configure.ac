@@ -99,6 +99,11 @@ WEIR_MODULE([UV], [libuv >= 1.44], [libuv, the event loop,], [libuv1-dev])
 WEIR_LIBRARY([WSLAY], [wslay/wslay.h], [wslay], [wslay_event_context_server_init],
     [wslay, the WebSocket framing,], [libwslay-dev])
 WEIR_MODULE([LMDB], [lmdb >= 0.9.24], [LMDB, the store of the log,], [liblmdb-dev])
+dnl 0.9.90 is the preview of 1.0. log_open() checks the library at run time.
+PKG_CHECK_EXISTS([lmdb >= 0.9.90],
+    [AC_MSG_ERROR([LMDB $($PKG_CONFIG --modversion lmdb) is not supported: weir
+cannot wipe erased events from its pages. Install LMDB 0.9 (before 0.9.90), or
+run the bundle or the container image (doc/start/install.md)])])
 WEIR_MODULE([PROTOBUF_C], [libprotobuf-c >= 1.3], [protobuf-c],
     [libprotobuf-c-dev])
 AC_PATH_PROG([PROTOC_C], [protoc-c])

@@ -401,13 +401,38 @@ static int close_journal(struct log *log, struct why *why)
                : RC_IO;
 }
 
+/* The wipe knows only the pages of LMDB 0.9. Version 0.9.90 is the preview of
+ * 1.0, which has another file format. */
+static int check_library(struct why *why)
+{
+    int major;
+    int minor;
+    int patch;
+
+    (void)mdb_version(&major, &minor, &patch);
+    if (major == 0 && minor == 9 && patch < 90) {
+        return 0;
+    }
+    return why_set(why,
+                   RC_UNSUPPORTED,
+                   "LMDB %d.%d.%d is not supported: weir cannot wipe erased "
+                   "events from its pages; install LMDB 0.9 (before 0.9.90), "
+                   "or run the bundle or the container image",
+                   major,
+                   minor,
+                   patch);
+}
+
 int log_open(struct log **ret,
              const struct log_options *options,
              struct why *why)
 {
     struct log *log;
-    int rc;
+    int rc = check_library(why);
 
+    if (rc != 0) {
+        return rc;
+    }
     if (!options->read_only && options->bytes_max < LOG_BYTES_MIN) {
         return why_set(
             why,
