@@ -27,6 +27,8 @@ static void find_authorities(void)
         "/etc/ssl/certs/ca-certificates.crt", /* Debian, Alpine, Arch */
         "/etc/pki/tls/certs/ca-bundle.crt",   /* Fedora, Red Hat */
         "/etc/ssl/ca-bundle.pem",             /* SUSE */
+        /* The only one from Fedora 44 on */
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
     };
     for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
         if (access(files[i], R_OK) == 0) {

@@ -31,10 +31,12 @@ static const char *const defaults[][2] = {
 /* libpq 15 cannot use the system's trust store by itself. */
 static const char *system_bundle(void)
 {
-    static const char *const bundles[] = {"/etc/ssl/certs/ca-certificates.crt",
-                                          "/etc/pki/tls/certs/ca-bundle.crt",
-                                          "/etc/ssl/ca-bundle.pem",
-                                          "/etc/ssl/cert.pem"};
+    static const char *const bundles[] = {
+        "/etc/ssl/certs/ca-certificates.crt",
+        "/etc/pki/tls/certs/ca-bundle.crt",
+        "/etc/ssl/ca-bundle.pem",
+        "/etc/ssl/cert.pem",
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem"};
 
     for (size_t i = 0; i < sizeof(bundles) / sizeof(bundles[0]); i++) {
         if (access(bundles[i], R_OK) == 0) {

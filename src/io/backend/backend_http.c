@@ -15,6 +15,7 @@
 #include "src/io/backend/backend_pool.h"
 #include "src/io/backend/backend_reason.h"
 #include "src/io/os/clock.h"
+#include "src/io/os/file.h"
 #include "src/node/common/backend.h"
 
 #include <curl/curl.h>
@@ -173,6 +174,8 @@ static int on_request(
 static struct backend_transfer *new_transfer(struct backend_http *http)
 {
     struct backend_transfer *t = alloc_zero(sizeof(*t));
+    const char *ca_file = http->options->ca_file;
+    char *built_in = NULL;
 
     t->http = http;
     t->renewals = http->renewals;
@@ -198,8 +201,13 @@ static struct backend_transfer *new_transfer(struct backend_http *http)
     SET(t, MAXAGE_CONN, IDLE_SECONDS_MAX);
     SET(t, USERAGENT, "weir/" PACKAGE_VERSION);
     SET(t, CAPATH, NULL); /* with one, all authorities are read each time */
-    if (http->options->ca_file != NULL) {
-        SET(t, CAINFO, http->options->ca_file);
+    /* The bundle sets this variable, which libcurl does not read. */
+    (void)curl_easy_getinfo(t->easy, CURLINFO_CAINFO, &built_in);
+    if (ca_file == NULL && built_in != NULL && !file_exists(built_in)) {
+        ca_file = getenv("SSL_CERT_FILE");
+    }
+    if (ca_file != NULL) {
+        SET(t, CAINFO, ca_file);
     }
     return t;
 }
