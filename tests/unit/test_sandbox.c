@@ -183,4 +183,38 @@ TAP_CASE(files_that_may_replace_resolv_conf_or_the_program_are_readable)
     log_child(on_a_host, tap_temp_dir());
 }
 
+static void with_named_files(const char *dir)
+{
+    static const char *const named[] = {"keys/key", "mounts/key", "ssl/certs"};
+    struct sandbox_needs needs = {.data_dir = "data"};
+    struct texts nothing = {0};
+
+    cover_etc(dir);
+    make_file("keys/key");
+    make_file("keys/next");
+    make_file("mounts/key");
+    make_file("mounts/other");
+    make_file("ssl/certs/ca");
+    make_file("ssl/private/key");
+    make_file("other");
+    require(mount(named[1], named[1], NULL, MS_BIND, NULL) == 0);
+    for (size_t i = 0; i < sizeof(named) / sizeof(named[0]); i++) {
+        texts_add(&needs.named_files, bytes_text(named[i]));
+    }
+    texts_give(&nothing);
+    require(sandbox_files(&nothing, &needs, NULL) == 0 || !confines_reads());
+    texts_done(&needs.named_files);
+    require(can_read("keys/next") && can_read("mounts/key") &&
+            can_read("ssl/certs/ca"));
+    require_closed("keys");
+    require_closed("mounts/other");
+    require_closed("ssl/private/key");
+    require_closed("other");
+}
+
+TAP_CASE(a_named_file_opens_only_the_directory_in_which_it_can_be_replaced)
+{
+    log_child(with_named_files, tap_temp_dir());
+}
+
 TAP_MAIN()

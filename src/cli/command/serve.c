@@ -162,6 +162,10 @@ static int make_server(const char *config,
     *ret = (struct serve_server){.options = s->server};
     rc = settings_load(s, &ret->declared, why);
     ret->files = serve_options_files(config, s);
+    options->named_files = ret->files;
+    if (s->aws.credentials != NULL) {
+        options->aws_token_file = s->aws.credentials->provider.token_file;
+    }
     options->cell = s->server.cell; /* with the secret of its file */
     options->engines = s->engines;
     options->engine_count = s->engine_count;

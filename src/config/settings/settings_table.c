@@ -386,9 +386,10 @@ static const struct settings_entry node_entries[] = {
     BOOL("sandbox.landlock", server.sandbox.landlock, "true",
          "Allow writing only in data_dir and the directory of audit.file."),
     PATHS("sandbox.readable", server.sandbox.readable, "", SETTINGS_LIST_MAX,
-         "Directories that the node may read besides data_dir and the "
-         "system's files, which may include /etc; list those that hold its "
-         "configuration. If not set, all are readable.", OPTIONAL),
+         "Directories that the node may read besides data_dir, the "
+         "system's files, which may include /etc, and the directories of the "
+         "files that its configuration names at the start. If not set, all "
+         "are readable.", OPTIONAL),
     BOOL("sandbox.core_files", server.sandbox.core_files, "false",
          "Allow core dumps, which may contain keys and events."),
     ADDRESS("cluster.listen", cluster.listen, "",

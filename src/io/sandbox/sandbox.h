@@ -8,15 +8,14 @@
  * - /usr, /lib, /lib64, the Nix or Guix store, /proc, /sys, and a few devices
  *   and files such as /etc/localtime.
  * - The trust store and OpenSSL configuration of Debian, Alpine, Fedora, Arch
- *   and SUSE, and backends.ca_file.
+ *   and SUSE.
  * - weir-js and the engine programs, and their directory if it is named bin.
- * - An engine's ca_file and the files that its options name, as they are at the
- *   start.
- * - The resolver's files. Landlock covers a replaced file only through its
- *   directory, so the node may also open, but not list, the files below /etc
- *   and below the directory that /etc/hosts or /etc/resolv.conf links to,
- *   unless that is a top-level one such as /run. /etc stays closed if both
- *   files are mount points, as in a container. */
+ * - The files that the settings and AWS's variables name at the start, and the
+ *   resolver's /etc/hosts and /etc/resolv.conf. Landlock covers a replaced file
+ *   only through its directory, so the node may also open, but not list, the
+ *   files below the directories that hold such a file or a link on the way to
+ *   it. That does not apply to a top-level directory other than /etc, or to a
+ *   file that is a mount point, as the resolver's are in a container. */
 #ifndef IO_SANDBOX_SANDBOX_H
 #define IO_SANDBOX_SANDBOX_H
 
@@ -36,9 +35,7 @@ struct sandbox_needs {
     const char *audit_file;   /* may be NULL */
     const char *const *files; /* to be read again, up to a NULL; may be NULL */
     struct texts programs;    /* that the node starts */
-    struct texts program_files; /* that these read; need not exist */
-    struct texts token_files;   /* the same, but they are replaced often */
-    const char *ca_file;        /* read at the first request; may be NULL */
+    struct texts named_files; /* that it or they read; need not exist */
     bool low_ports;
 };
 

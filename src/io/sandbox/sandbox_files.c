@@ -121,17 +121,35 @@ static bool is_top_directory(const char *path)
     return real == NULL || strrchr(real, '/') == real;
 }
 
+static bool has_type(const char *path, mode_t type)
+{
+    struct stat file;
+
+    return lstat(path, &file) == 0 && (file.st_mode & S_IFMT) == type;
+}
+
 /* A rule stays with the file that had the name, so only a rule for the
- * directory covers a replacement. It does not allow listing or executing. */
+ * directory covers a replacement. It does not allow listing or executing. A
+ * link to a directory on the path may be switched to another one beside it. */
 static void allow_replacement(int rules, const char *path)
 {
     AUTO_FREE char *copy = alloc_text(path);
-    const char *directory = dirname(copy);
+    char *directory = dirname(copy);
 
     (void)allow(rules, path, FS(READ_FILE));
-    if (!is_mount_point(path) &&
-        (strcmp(directory, "/etc") == 0 || !is_top_directory(directory))) {
+    if (is_mount_point(path) || has_type(path, S_IFDIR)) {
+        return;
+    }
+    if (strcmp(directory, "/etc") == 0 || !is_top_directory(directory)) {
         (void)allow(rules, directory, FS(READ_FILE));
+    }
+    while (strlen(directory) > 1) {
+        bool is_link = has_type(directory, S_IFLNK);
+
+        directory = dirname(directory);
+        if (is_link && !is_top_directory(directory)) {
+            (void)allow(rules, directory, FS(READ_FILE));
+        }
     }
 }
 
@@ -199,14 +217,8 @@ static int allow_reading(int rules,
     for (size_t i = 0; i < needs->programs.count; i++) {
         allow_program(rules, needs->programs.items[i]);
     }
-    for (size_t i = 0; i < needs->program_files.count; i++) {
-        (void)allow(rules, needs->program_files.items[i], FS(READ_FILE));
-    }
-    for (size_t i = 0; i < needs->token_files.count; i++) {
-        allow_replacements(rules, needs->token_files.items[i]);
-    }
-    if (needs->ca_file != NULL) {
-        (void)allow(rules, needs->ca_file, FS(READ_FILE));
+    for (size_t i = 0; i < needs->named_files.count; i++) {
+        allow_replacements(rules, needs->named_files.items[i]);
     }
     for (size_t i = 0; i < readable->count; i++) {
         if (!allow(rules, readable->items[i], READ)) {

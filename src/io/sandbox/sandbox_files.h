@@ -8,7 +8,7 @@
 #include "src/io/sandbox/sandbox.h"
 
 /* Write only in the data directory and beside the audit log. If `readable` is
- * given, read only those, the program and CA file of `needs`, and the system's
+ * given, read only those, the programs and files of `needs`, and the system's
  * libraries and what they need. RC_UNSUPPORTED: the kernel cannot; or, with a
  * sentence, what is wrong with one of `readable`. */
 int sandbox_files(const struct texts *readable,

@@ -49,26 +49,13 @@ struct texts sandbox_programs_files(const struct engine_settings *engines,
     struct texts paths = {0};
 
     for (size_t i = 0; i < count; i++) {
-        if (engines[i].ca_file != NULL) {
-            texts_add(&paths, bytes_text(engines[i].ca_file));
+        const char *token_file = engine_options_token_file(&engines[i]);
+
+        if (token_file != NULL) {
+            texts_add(&paths, bytes_text(token_file));
         }
         for (size_t k = 0; k < engines[i].options.count; k++) {
             add_option(&paths, engines[i].options.items[k]);
-        }
-    }
-    return paths;
-}
-
-struct texts sandbox_programs_tokens(const struct engine_settings *engines,
-                                     size_t count)
-{
-    struct texts paths = {0};
-
-    for (size_t i = 0; i < count; i++) {
-        const char *path = engine_options_token_file(&engines[i]);
-
-        if (path != NULL) {
-            texts_add(&paths, bytes_text(path));
         }
     }
     return paths;

@@ -9,11 +9,8 @@
 /* The paths of all that are installed, because a reload may need any. */
 struct texts sandbox_programs_find(void);
 
-/* The files that the engines' settings name, and directories of CAs or CRLs. */
+/* The files that the engines' options name, and directories of CAs or CRLs. */
 struct texts sandbox_programs_files(const struct engine_settings *engines,
                                     size_t count);
-
-struct texts sandbox_programs_tokens(const struct engine_settings *engines,
-                                     size_t count);
 
 #endif

@@ -443,16 +443,11 @@ static int confine(struct server *server, const struct server_options *o)
     CLEANUP(texts_done) struct texts programs = sandbox_programs_find();
     CLEANUP(texts_done)
     struct texts files = sandbox_programs_files(o->engines, o->engine_count);
-    CLEANUP(texts_done)
-    struct texts tokens = sandbox_programs_tokens(o->engines, o->engine_count);
-    const struct sandbox_needs needs = {
+    struct sandbox_needs needs = {
         .data_dir = o->log.dir,
         .audit_file = o->audit_file,
         .files = o->files,
         .programs = programs,
-        .program_files = files,
-        .token_files = tokens,
-        .ca_file = o->backends.http.ca_file,
         .low_ports = is_low(&o->listen) || is_low(&o->admin_listen) ||
                      (o->tls != NULL && is_low(&o->tls->listen)) ||
                      (o->cluster != NULL && is_low(&o->cluster->listen))};
@@ -460,6 +455,11 @@ static int confine(struct server *server, const struct server_options *o)
                             : server_control_tls_context(
                                   o->tls, &server->tls_context, server->why);
 
+    texts_add_all(&files, &o->named_files);
+    if (o->aws_token_file != NULL) {
+        texts_add(&files, bytes_text(o->aws_token_file));
+    }
+    needs.named_files = files;
     return rc != 0 ? rc : sandbox_enter(&o->sandbox, &needs, server->why);
 }
 

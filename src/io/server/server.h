@@ -75,7 +75,9 @@ struct server_options {
     struct backend_loop_options backends;
     struct shard_loop_options loop; /* of each shard */
     struct sandbox_options sandbox;
-    const char *audit_file; /* NULL: none */
+    struct texts named_files;   /* that the settings name, watched or not */
+    const char *aws_token_file; /* NULL: none; a change needs no reload */
+    const char *audit_file;     /* NULL: none */
     struct address listen;
     const struct server_tls *tls; /* NULL: none */
     struct address admin_listen;  /* host "": none */
