@@ -35,7 +35,8 @@ RUN useradd --system --uid 990 --home-dir /var/lib/weir weir && \
     install -d -o weir -g weir -m 700 /var/lib/weir /etc/weir
 COPY --from=build /build/weir* /usr/bin/
 COPY contrib/docker/start /usr/bin/weir-start
-USER weir
+# Kubernetes can verify runAsNonRoot only for a number.
+USER 990
 VOLUME /var/lib/weir /etc/weir
 EXPOSE 8080 7946 7946/udp
 HEALTHCHECK --interval=10s --timeout=5s CMD ["weir-start", "healthy"]

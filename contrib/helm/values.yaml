@@ -14,7 +14,8 @@ replicas: 3
 # The number of nodes that store an event before it is acknowledged.
 copies: 2
 
-# Each node's volume. Kubernetes allows no change of size or className.
+# Each node's volume. Kubernetes allows no change of size or className. A size
+# is a number with M, G, T, Mi, Gi or Ti, such as 20G or 1.5Ti.
 storage:
   size: 10Gi
   className: "" # the cluster's default if empty
@@ -47,6 +48,16 @@ env: []
 # Whether a change of weir.conf restarts the nodes, one at a time. If false,
 # they reload it, and ignore the settings that need a restart.
 restartOnConfigChange: true
+# Before an upgrade changes anything, a Job checks the new configuration with
+# the new image. Skip that if the configuration needs something that the Job
+# lacks: a file on a claim, or a Secret that the same upgrade creates.
+skipUpgradeCheck: false
+# If true, the pods mount their volumes but run no node, for a restore.
+maintenance: false
+
+# Further volumes of each pod, such as one for backups, and their mounts.
+extraVolumes: []
+extraVolumeMounts: []
 
 # The admin listener on port 8090, with the console and the control plane.
 console:
@@ -59,6 +70,15 @@ console:
 service:
   type: ClusterIP
   port: null # 8080, or 8443 with TLS
+  externalTrafficPolicy: "" # Local keeps the clients' addresses
+  annotations: {}
+# An Ingress for that Service. With tls.secretName, add the annotation that
+# makes your controller use HTTPS to the pods.
+ingress:
+  enabled: false
+  className: "" # the cluster's default if empty
+  hosts: []
+  tlsSecretName: "" # the certificate that the controller serves
   annotations: {}
 # Whether the pods' primary addresses are IPv6.
 ipv6: false
@@ -81,6 +101,9 @@ podDisruptionBudget:
 # The name of the StatefulSet and the other resources. If empty, it is the
 # release's name, followed by -weir unless it contains that word.
 fullnameOverride: ""
+
+# If true, podSecurityContext has no user or group IDs, which OpenShift assigns.
+openshift: false
 
 # These have their usual meaning in a pod.
 resources:

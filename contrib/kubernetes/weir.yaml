@@ -62,7 +62,6 @@ spec:
         app.kubernetes.io/instance: "weir"
     spec:
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 90
       securityContext:
         fsGroup: 990
         fsGroupChangePolicy: OnRootMismatch
@@ -71,6 +70,7 @@ spec:
         runAsUser: 990
         seccompProfile:
           type: RuntimeDefault
+      terminationGracePeriodSeconds: 90
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -81,11 +81,18 @@ spec:
       containers:
         - name: weir
           image: "weir:latest"
-          command: [weir, serve, --config, /etc/weir/weir.conf]
           env:
             - name: POD_IP
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: config, mountPath: /etc/weir, readOnly: true}
+            - {name: data, mountPath: /var/lib/weir}
+          command: [weir, serve, --config, /etc/weir/weir.conf]
           ports:
             - {name: http, containerPort: 8080}
             - {name: links, containerPort: 7946}
@@ -110,13 +117,6 @@ spec:
             requests:
               cpu: 500m
               memory: 512Mi
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          volumeMounts:
-            - {name: config, mountPath: /etc/weir, readOnly: true}
-            - {name: data, mountPath: /var/lib/weir}
       volumes:
         - name: config
           projected:

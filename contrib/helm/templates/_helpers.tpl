@@ -28,10 +28,12 @@ app.kubernetes.io/instance: {{ quote .Release.Name }}
 {{ if .Values.tls.secretName }}8443{{ else }}8080{{ end }}
 {{- end }}
 
-{{/* The number of MiB in a size such as 10Gi. */}}
+{{/* The number of whole MiB in a size such as 10Gi, 20G or 1.5Ti. */}}
 {{- define "weir.mebibytes" -}}
-{{- $units := dict "Mi" 1 "Gi" 1024 "Ti" 1048576 -}}
-{{ mul (regexFind "[0-9]+" .) (get $units (trunc -2 .)) }}
+{{- $units := dict "M" 1e6 "G" 1e9 "T" 1e12
+  "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
+{{- $unit := get $units (regexFind "[A-Za-z]+" .) -}}
+{{ div (mulf (regexFind "[0-9.]+" .) $unit | int64) 1048576 }}
 {{- end }}
 
 {{- define "weir.logMebibytes" -}}

@@ -36,6 +36,30 @@ The rules that values.schema.json cannot express. This renders nothing. */ -}}
   "in the certificate") }}
 {{- end }}
 
+{{- if and .service.externalTrafficPolicy (eq .service.type "ClusterIP") }}
+{{- fail (print "service.externalTrafficPolicy needs a service.type of "
+  "NodePort or LoadBalancer") }}
+{{- end }}
+
+{{- with .ingress }}
+{{- if and .enabled (not .hosts) }}
+{{- fail "ingress.enabled needs at least one name in ingress.hosts" }}
+{{- end }}
+{{- end }}
+
+{{- $volumes := list "config" "data" }}
+{{- range .extraVolumes }}
+{{- if has .name $volumes }}
+{{- fail (print "extraVolumes cannot have " .name ": that name is in use") }}
+{{- end }}
+{{- $volumes = append $volumes .name }}
+{{- end }}
+{{- range .extraVolumeMounts }}
+{{- if not (has .name $volumes) }}
+{{- fail (print "extraVolumeMounts has " .name ", which extraVolumes lacks") }}
+{{- end }}
+{{- end }}
+
 {{- range $file := concat (list "weir.conf" "secret" "tls") .secrets.issuers }}
 {{- if hasKey (default dict $.Values.files) $file }}
 {{- fail (print "files cannot have " $file ": the chart uses that name") }}

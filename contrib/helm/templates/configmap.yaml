@@ -4,8 +4,4 @@ kind: ConfigMap
 metadata:
   name: {{ include "weir.name" . }}
   labels: {{- include "weir.labels" . | nindent 4 }}
-data:
-  weir.conf: | {{- include "weir.conf" . | trim | nindent 4 }}
-  {{- range $name, $text := .Values.files }}
-  {{ quote $name }}: {{ toJson $text }}
-  {{- end }}
+data: {{- include "weir.configData" . | nindent 2 }}

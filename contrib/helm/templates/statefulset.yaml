@@ -30,14 +30,10 @@ spec:
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      automountServiceAccountToken: false
-      {{- range $key, $value := pick .Values "affinity" "imagePullSecrets"
-        "nodeSelector" "priorityClassName" "serviceAccountName"
-        "terminationGracePeriodSeconds" "tolerations" }}
+      {{- include "weir.pod" . | nindent 6 }}
+      {{- range $key, $value := pick .Values "affinity"
+        "terminationGracePeriodSeconds" }}
       {{- if $value }}{{ dict $key $value | toYaml | nindent 6 }}{{ end }}
-      {{- end }}
-      {{- with .Values.podSecurityContext }}
-      securityContext: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.topologySpreadConstraints }}
       {{- $pods := dict "matchLabels" (dict "app" $name) }}
@@ -49,25 +45,12 @@ spec:
       {{- end }}
       containers:
         - name: weir
-          {{- with .Values.image }}
-          image: "{{ .repository }}:{{ .tag | default $.Chart.AppVersion }}"
-          {{- end }}
-          {{- with .Values.image.pullPolicy }}
-          imagePullPolicy: {{ . }}
-          {{- end }}
+          {{- include "weir.container" . | nindent 10 }}
+          {{- if .Values.maintenance }}
+          command: [sh, -c, "trap exit TERM; sleep infinity & wait"]
+          {{- else }}
           command: [weir, serve, --config, /etc/weir/weir.conf]
-          env:
-            - name: POD_IP
-              valueFrom:
-                fieldRef: {fieldPath: status.podIP}
-            {{- /* Kubernetes refuses a new storage.size only after Helm has
-            changed the ConfigMap. A limit in there would then delete events or
-            overfill the volume at the next restart. */}}
-            {{- if not .Values.storage.logSize }}
-            - name: LOG_BYTES_MAX
-              value: {{ include "weir.logMebibytes" . }}M
-            {{- end }}
-            {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
+          {{- end }}
           ports:
             - {name: {{ $scheme }}, containerPort: {{ include "weir.port" . }}}
             - {name: links, containerPort: 7946}
@@ -75,6 +58,7 @@ spec:
             {{- if .Values.console.service }}
             - {name: admin, containerPort: 8090}
             {{- end }}
+          {{- if not .Values.maintenance }}
           startupProbe: # allows an hour to read the log and catch up
             httpGet: {path: /livez, {{ $probe }}}
             periodSeconds: 2
@@ -84,6 +68,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          {{- end }}
           readinessProbe:
             httpGet: {path: /readyz, {{ $probe }}}
             periodSeconds: 5
@@ -94,30 +79,9 @@ spec:
           {{- with .Values.resources }}
           resources: {{- toYaml . | nindent 12 }}
           {{- end }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          volumeMounts:
-            - {name: config, mountPath: /etc/weir, readOnly: true}
-            - {name: data, mountPath: /var/lib/weir}
       volumes:
-        - name: config
-          projected:
-            defaultMode: 0440 # weir refuses a world-readable secret
-            sources:
-              - configMap: {name: {{ $name }}}
-              - secret: {name: {{ include "weir.secret" . | quote }}}
-              {{- range .Values.secrets.extra }}
-              - secret: {name: {{ quote . }}}
-              {{- end }}
-              {{- with .Values.tls.secretName }}
-              - secret:
-                  name: {{ quote . }}
-                  items:
-                    - {key: tls.crt, path: tls/tls.crt}
-                    - {key: tls.key, path: tls/tls.key}
-              {{- end }}
+        {{- include "weir.configVolume" (list . $name) | nindent 8 }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
         name: data
