@@ -702,7 +702,7 @@ TESTS = $(TESTS_ALL)
 EXTRA_DIST += $(LINT_TESTS) %D%/lint/lib.sh %D%/README %D%/e2e \
 	%D%/fuzz/corpus %D%/fuzz/sessions %D%/fuzz/walk %D%/report %D%/deb \
 	%D%/docker %D%/timed %D%/upgrade %D%/compat %D%/http-conformance.md \
-	%D%/signed
+	%D%/signed %D%/arm64
 
 TEST_EXTENSIONS = .test
 TAP_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) \
