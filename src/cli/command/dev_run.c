@@ -153,11 +153,18 @@ static void ready(void *context,
 {
     CLEANUP(buffer_wipe) struct buffer out = {.cap = TEXT_BYTES_MAX};
     char urls[SERVER_PORTS][ADDRESS_URL_BYTES_MAX];
+    struct address reachable[SERVER_PORTS];
     const struct dev_run *r = context;
     struct why why;
 
     for (enum server_port port = 0; port < SERVER_PORTS; port++) {
-        (void)serve_options_url(o, at, port, urls[port]);
+        /* No certificate covers 0.0.0.0, and Windows cannot connect to it. */
+        reachable[port] = at[port];
+        if (strcmp(at[port].host, "0.0.0.0") == 0) {
+            (void)snprintf(
+                reachable[port].host, sizeof(at[port].host), "127.0.0.1");
+        }
+        (void)serve_options_url(o, reachable, port, urls[port]);
     }
     buffer_printf(
         &out, "{\"APPSYNC_EVENTS_ENDPOINT\":\"%s/event\"", urls[SERVER_TLS]);
