@@ -529,6 +529,8 @@ E2E_TESTS = \
 	%D%/e2e/sinks_cluster.test \
 	%D%/e2e/cluster_netns.test \
 	%D%/e2e/weir_js.test \
+	%D%/e2e/guides.test \
+	%D%/e2e/client_guides.test \
 	%D%/e2e/apis.test \
 	%D%/e2e/cell_routing.test \
 	%D%/e2e/cells.test \
@@ -638,9 +640,11 @@ E2E_TESTS = \
 	%D%/e2e/sigv4.test \
 	%D%/e2e/sinks_show.test \
 	%D%/e2e/shards.test \
+	%D%/e2e/site.test \
 	%D%/e2e/slow.test \
 	%D%/e2e/source_cursors.test \
 	%D%/e2e/stack_guards.test \
+	%D%/e2e/start_guides.test \
 	%D%/e2e/status.test \
 	%D%/e2e/latest.test \
 	%D%/e2e/streams.test \
