@@ -191,7 +191,8 @@
       "config.deletion_pending",                                               \
       "A saved configuration file no longer declares a namespace or sink, "    \
       "and the node has kept it. To delete it, send SIGHUP, run weir reload "  \
-      "or restart the node. To keep it, declare it in the file.")              \
+      "or restart the node. To keep it, declare it in the file. A "            \
+      "namespace that is deleted this way keeps its events for their window.") \
     X(CONFIG_DOUBTFUL,                                                         \
       WARN,                                                                    \
       "config.doubtful",                                                       \
