@@ -23,8 +23,6 @@ libstorage_a_SOURCES = \
 	%D%/index/index_winner.h \
 	%D%/index/key_table.c \
 	%D%/index/key_table.h \
-	%D%/index/log_base.c \
-	%D%/index/log_base.h \
 	%D%/index/log_pruned.c \
 	%D%/index/log_pruned.h \
 	%D%/index/log_taken.c \
@@ -38,6 +36,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log.c \
 	%D%/log/log.h \
 	%D%/log/log_append.c \
+	%D%/log/log_base.c \
+	%D%/log/log_base.h \
 	%D%/log/log_corrupt.c \
 	%D%/log/log_directory.c \
 	%D%/log/log_error.c \
@@ -45,7 +45,11 @@ libstorage_a_SOURCES = \
 	%D%/log/log_grow.c \
 	%D%/log/log_flush.c \
 	%D%/log/log_journal.c \
+	%D%/log/log_lag.c \
+	%D%/log/log_lag.h \
 	%D%/log/log_meta.c \
+	%D%/log/log_newest.c \
+	%D%/log/log_newest.h \
 	%D%/log/log_origin.c \
 	%D%/log/log_origin.h \
 	%D%/log/log_parts.h \
@@ -83,14 +87,10 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_evict.c \
 	%D%/upkeep/log_evict.h \
 	%D%/upkeep/log_hole.c \
-	%D%/upkeep/log_lag.c \
-	%D%/upkeep/log_lag.h \
 	%D%/upkeep/log_latest.c \
 	%D%/upkeep/log_latest.h \
 	%D%/upkeep/log_lost.c \
 	%D%/upkeep/log_move.c \
-	%D%/upkeep/log_newest.c \
-	%D%/upkeep/log_newest.h \
 	%D%/upkeep/log_pack.c \
 	%D%/upkeep/log_partition.c \
 	%D%/upkeep/log_partition.h \

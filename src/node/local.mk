@@ -334,20 +334,8 @@ libnode_a_SOURCES = \
 	%D%/monitor/survey/survey_query.h \
 	%D%/monitor/survey/survey_tally.c \
 	%D%/monitor/survey/survey_tally.h \
-	%D%/outcome/sink_attempts.c \
-	%D%/outcome/sink_attempts.h \
-	%D%/outcome/sink_copies.c \
-	%D%/outcome/sink_copies.h \
 	%D%/outcome/sink_event.c \
 	%D%/outcome/sink_event.h \
-	%D%/outcome/sink_ledger.c \
-	%D%/outcome/sink_ledger.h \
-	%D%/outcome/sink_pace.c \
-	%D%/outcome/sink_pace.h \
-	%D%/outcome/sink_parked.c \
-	%D%/outcome/sink_parked.h \
-	%D%/outcome/sink_redact.c \
-	%D%/outcome/sink_redact.h \
 	%D%/erasure/eligibility.c \
 	%D%/erasure/eligibility.h \
 	%D%/erasure/erasure.c \
@@ -407,6 +395,8 @@ libnode_a_SOURCES = \
 	%D%/shard/walk.h \
 	%D%/sink/sink_admin.c \
 	%D%/sink/sink_admin.h \
+	%D%/sink/sink_attempts.c \
+	%D%/sink/sink_attempts.h \
 	%D%/sink/sink_batch.c \
 	%D%/sink/sink_batch.h \
 	%D%/sink/sink_blame.c \
@@ -415,12 +405,22 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_call.h \
 	%D%/sink/sink_check.c \
 	%D%/sink/sink_check.h \
+	%D%/sink/sink_copies.c \
+	%D%/sink/sink_copies.h \
+	%D%/sink/sink_ledger.c \
+	%D%/sink/sink_ledger.h \
 	%D%/sink/sink_outcome.c \
 	%D%/sink/sink_outcome.h \
+	%D%/sink/sink_pace.c \
+	%D%/sink/sink_pace.h \
+	%D%/sink/sink_parked.c \
+	%D%/sink/sink_parked.h \
 	%D%/sink/sink_queue.c \
 	%D%/sink/sink_queue.h \
 	%D%/sink/sink_record.c \
 	%D%/sink/sink_record.h \
+	%D%/sink/sink_redact.c \
+	%D%/sink/sink_redact.h \
 	%D%/sink/sink_refill.c \
 	%D%/sink/sink_refill.h \
 	%D%/sink/sink_sender.c \

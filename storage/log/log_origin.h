@@ -17,7 +17,7 @@
 
 #include "base/event/event.h"
 #include "base/event/vector.h"
-#include "storage/index/log_base.h"
+#include "storage/log/log_base.h"
 
 struct log;
 

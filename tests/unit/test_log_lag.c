@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The first event that another copy of the log lacks. */
-#include "storage/upkeep/log_lag.h"
+#include "storage/log/log_lag.h"
 #include "storage/upkeep/log_partition.h"
 #include "tests/lib/log_fixture.h"
 

@@ -6,8 +6,8 @@
 #include "base/splitmix.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/span_list.h"
+#include "storage/log/log_newest.h"
 #include "storage/log/log_parts.h"
-#include "storage/upkeep/log_newest.h"
 #include "tests/lib/log_fixture.h"
 
 #include <inttypes.h>

@@ -4,7 +4,7 @@
  * Four times a second, a node compares what each member has announced with what
  * its own log held at the previous comparison, so events in transit are no lag.
  * The lag is the age of the first event that the member lacks, and the backlog
- * is the number of records from there on (storage/upkeep/log_lag). An engine's
+ * is the number of records from there on (storage/log/log_lag). An engine's
  * event counts from when this node stored it. */
 #include "src/io/cluster/cluster_members.h"
 

@@ -8,7 +8,7 @@
 #include "proto/appsync/problem.h"
 #include "src/io/log/log_inbox.h"
 #include "src/node/common/metrics.h"
-#include "storage/upkeep/log_lag.h"
+#include "storage/log/log_lag.h"
 
 #include <pthread.h>
 

@@ -6,9 +6,9 @@
 #include "src/io/log/log_usage.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index.h"
+#include "storage/log/log_newest.h"
 #include "storage/upkeep/log_dropped.h"
 #include "storage/upkeep/log_latest.h"
-#include "storage/upkeep/log_newest.h"
 
 static uint64_t vector(void *context, struct vector *ret)
 {

@@ -9,7 +9,7 @@
 #include "src/io/cluster/registry_file.h"
 #include "src/io/os/mailbox.h"
 #include "src/node/common/metrics.h"
-#include "src/node/outcome/sink_parked.h"
+#include "src/node/sink/sink_parked.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

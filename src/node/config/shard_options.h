@@ -51,7 +51,7 @@ struct shard_lookup {
     /* A place after which no event is covered by `before`. May be NULL. */
     uint64_t (*covered)(void *context, const struct vector *before);
 
-    /* As log_newest() (storage/upkeep/log_newest.h). Errors as vector_at(). May
+    /* As log_newest() (storage/log/log_newest.h). Errors as vector_at(). May
      * be NULL. */
     int (*newest)(void *context,
                   struct bytes channel,

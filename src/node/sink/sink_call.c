@@ -10,7 +10,7 @@
 #include "src/node/common/engine_call.h"
 #include "src/node/config/apis.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/outcome/sink_copies.h"
+#include "src/node/sink/sink_copies.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,7 +6,7 @@
 #include "base/alloc.h"
 #include "base/larger.h"
 #include "proto/bridge/webhook.h"
-#include "src/node/outcome/sink_copies.h"
+#include "src/node/sink/sink_copies.h"
 
 #include <stdlib.h>
 #include <string.h>

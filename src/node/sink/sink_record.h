@@ -52,9 +52,9 @@
 #include "cluster/shared/registry.h"
 #include "src/node/common/call.h"
 #include "src/node/config/config_sink.h"
-#include "src/node/outcome/sink_attempts.h"
-#include "src/node/outcome/sink_ledger.h"
-#include "src/node/outcome/sink_parked.h"
+#include "src/node/sink/sink_attempts.h"
+#include "src/node/sink/sink_ledger.h"
+#include "src/node/sink/sink_parked.h"
 
 struct shard;
 

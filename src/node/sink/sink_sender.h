@@ -15,9 +15,9 @@
 #include "src/node/common/backend.h"
 #include "src/node/common/call.h"
 #include "src/node/config/sink_options.h"
-#include "src/node/outcome/sink_pace.h"
 #include "src/node/sink/sink_batch.h"
 #include "src/node/sink/sink_check.h"
+#include "src/node/sink/sink_pace.h"
 #include "src/node/sink/sink_queue.h"
 #include "src/node/sink/sink_record.h"
 

@@ -12,8 +12,8 @@
 #include "src/node/common/metrics.h"
 #include "src/node/config/sink_loop.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/outcome/sink_redact.h"
 #include "src/node/sink/sink_record.h"
+#include "src/node/sink/sink_redact.h"
 
 #include <inttypes.h>
 #include <stdio.h>

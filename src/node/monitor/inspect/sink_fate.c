@@ -9,9 +9,9 @@
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/outcome/sink_redact.h"
 #include "src/node/sink/sink_call.h"
 #include "src/node/sink/sink_outcome.h"
+#include "src/node/sink/sink_redact.h"
 #include "src/node/sink/sink_table.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The last event of a channel, which shows whether its stream has ended. */
-#ifndef STORAGE_UPKEEP_LOG_NEWEST_H
-#define STORAGE_UPKEEP_LOG_NEWEST_H
+#ifndef STORAGE_LOG_LOG_NEWEST_H
+#define STORAGE_LOG_LOG_NEWEST_H
 
 #include "base/bytes.h"
 #include "base/why.h"

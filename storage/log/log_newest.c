@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The index has the places, and the record has the mark. */
-#include "storage/upkeep/log_newest.h"
+#include "storage/log/log_newest.h"
 
 #include "storage/index/index_latest.h"
 #include "storage/log/log_state.h"

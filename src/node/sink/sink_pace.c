@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The delay between probes grows linearly to a low limit, unlike the delay of
  * one batch: it is also how long a healthy channel may wait for its turn. */
-#include "src/node/outcome/sink_pace.h"
+#include "src/node/sink/sink_pace.h"
 
 #include "base/larger.h"
 #include "base/moment.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An engine's response is binary, and its reason says all that it holds. */
-#include "src/node/outcome/sink_attempts.h"
+#include "src/node/sink/sink_attempts.h"
 
 #include "base/alloc.h"
 #include "base/event/event.h"
 #include "base/larger.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
-#include "src/node/outcome/sink_redact.h"
+#include "src/node/sink/sink_redact.h"
 
 #include <inttypes.h>
 #include <stdio.h>

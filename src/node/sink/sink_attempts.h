@@ -2,8 +2,8 @@
 /* The latest requests that this node has made for one sink, in memory.
  * Successes and failures are kept apart, so that a busy sink's successes do not
  * displace its failures. */
-#ifndef NODE_OUTCOME_SINK_ATTEMPTS_H
-#define NODE_OUTCOME_SINK_ATTEMPTS_H
+#ifndef NODE_SINK_SINK_ATTEMPTS_H
+#define NODE_SINK_SINK_ATTEMPTS_H
 
 #include "base/event/vector.h"
 #include "src/node/common/call.h"

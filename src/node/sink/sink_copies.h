@@ -2,8 +2,8 @@
 /* An event whose idempotency key several nodes stored has several copies, each
  * with its own identifier (storage/index/duplicates.h). A sink reads the one
  * that its node has first, which differs between nodes. */
-#ifndef NODE_OUTCOME_SINK_COPIES_H
-#define NODE_OUTCOME_SINK_COPIES_H
+#ifndef NODE_SINK_SINK_COPIES_H
+#define NODE_SINK_SINK_COPIES_H
 
 #include "base/container/map.h"
 #include "base/event/event.h"

@@ -10,8 +10,8 @@
  * It keeps fewer than SINK_LEDGER_GAPS_MAX gaps when there are more than 64
  * origins. A gap that reaches back before the last restart, rewind or takeover
  * is unsure, because the earlier run may have delivered its events. */
-#ifndef NODE_OUTCOME_SINK_LEDGER_H
-#define NODE_OUTCOME_SINK_LEDGER_H
+#ifndef NODE_SINK_SINK_LEDGER_H
+#define NODE_SINK_SINK_LEDGER_H
 
 #include "base/buffer.h"
 #include "base/event/event.h"

@@ -13,8 +13,8 @@
  * A short Retry-After suspends the other channels too, unless they succeeded
  * while this one failed. A longer one, or a fourth in a row, only slows their
  * first tries. */
-#ifndef NODE_OUTCOME_SINK_PACE_H
-#define NODE_OUTCOME_SINK_PACE_H
+#ifndef NODE_SINK_SINK_PACE_H
+#define NODE_SINK_SINK_PACE_H
 
 #include "src/node/config/sink_options.h"
 

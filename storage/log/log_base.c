@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Removed entries are marked, and stay until they are half of all. */
-#include "storage/index/log_base.h"
+#include "storage/log/log_base.h"
 
 #include "base/alloc.h"
 #include "base/event/rank.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parked events as the registry stores them, and their erasure. They are the
  * only event content outside the log. */
-#ifndef NODE_OUTCOME_SINK_PARKED_H
-#define NODE_OUTCOME_SINK_PARKED_H
+#ifndef NODE_SINK_SINK_PARKED_H
+#define NODE_SINK_SINK_PARKED_H
 
 #include "src/node/common/call.h"
 #include "src/node/erasure/erasure_table.h"

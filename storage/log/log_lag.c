@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A vector names the last event that a copy has. The next one may have come any
  * time later, so only its record tells its age. */
-#include "storage/upkeep/log_lag.h"
+#include "storage/log/log_lag.h"
 
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
-#include "storage/upkeep/log_partition.h"
 
 static bool lacks(struct log *log,
                   const struct vector *have,
                   struct vector_entry e)
 {
+    HOLD(&log->known_lock);
+
     return e.origin != VECTOR_FLOOR &&
            vector_get(have, e.origin) < e.sequence &&
            (!event_is_engine(e.sequence) || vector_knows(have, e.origin) ||
-            log_partition_is_configured(log, e.origin));
+            log_origin_is_configured(log, e.origin));
 }
 
 /* The sequence before the origin's first record that is beyond `sequence`. */

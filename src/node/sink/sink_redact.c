@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A monitor gets only what is listed here, so a new setting is hidden. */
-#include "src/node/outcome/sink_redact.h"
+#include "src/node/sink/sink_redact.h"
 
 #include "base/cleanup.h"
 #include "proto/json/json_edit.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How far another copy of the log is behind this one: the first event here that
  * the copy lacks, and how many records follow it. */
-#ifndef STORAGE_UPKEEP_LOG_LAG_H
-#define STORAGE_UPKEEP_LOG_LAG_H
+#ifndef STORAGE_LOG_LOG_LAG_H
+#define STORAGE_LOG_LOG_LAG_H
 
 #include "storage/log/log.h"
 

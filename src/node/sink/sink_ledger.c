@@ -2,7 +2,7 @@
 /* Stored as: u64 channels, the vectors start and since, u16 count and that many
  * gaps, u16 count and that many parked events. A vector is a blob with a
  * cursor's text. */
-#include "src/node/outcome/sink_ledger.h"
+#include "src/node/sink/sink_ledger.h"
 
 #include "base/alloc.h"
 #include "base/cleanup.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The lookup reads only memory, so it may run for every queued event. */
-#include "src/node/outcome/sink_copies.h"
+#include "src/node/sink/sink_copies.h"
 
 #include "base/alloc.h"
 #include "base/larger.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a monitor may see of a sink's definition and of its failures. */
-#ifndef NODE_OUTCOME_SINK_REDACT_H
-#define NODE_OUTCOME_SINK_REDACT_H
+#ifndef NODE_SINK_SINK_REDACT_H
+#define NODE_SINK_SINK_REDACT_H
 
 #include "base/buffer.h"
 #include "src/node/config/sink_options.h"

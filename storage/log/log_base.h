@@ -3,8 +3,8 @@
  * trimming has passed and left in place. The events between them are gone, so
  * the origin's marks cannot find them. An entry takes 16 to 32 bytes. A plain
  * value; a log's is under its known_lock. */
-#ifndef STORAGE_INDEX_LOG_BASE_H
-#define STORAGE_INDEX_LOG_BASE_H
+#ifndef STORAGE_LOG_LOG_BASE_H
+#define STORAGE_LOG_LOG_BASE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* src/node/sink/sink_record.h has the layout of a value. */
-#include "src/node/outcome/sink_parked.h"
+#include "src/node/sink/sink_parked.h"
 
 #include "base/cleanup.h"
 #include "base/larger.h"
