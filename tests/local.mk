@@ -210,6 +210,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_client.c %D%/sim/cluster_client.h \
 	%D%/sim/cluster_disk.c %D%/sim/cluster_disk.h \
 	%D%/sim/cluster_erase.c %D%/sim/cluster_erase.h \
+	%D%/sim/cluster_excuse.c %D%/sim/cluster_excuse.h \
 	%D%/sim/cluster_expiry.c \
 	%D%/sim/cluster_gone.c %D%/sim/cluster_gone.h \
 	%D%/sim/cluster_scrub.c %D%/sim/cluster_scrub.h \

@@ -21,6 +21,7 @@
 #include "tests/sim/cluster_copies.h"
 #include "tests/sim/cluster_distance.h"
 #include "tests/sim/cluster_erase.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_faults.h"
 #include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_map.h"
@@ -434,6 +435,7 @@ static struct sim *sim_run(uint64_t seed, const struct options *options)
     size_t count;
 
     check(sim != NULL);
+    excuses_begin_run();
     sim->options = *options;
     sim->seed = seed;
     sim->random = seed;
@@ -788,7 +790,7 @@ int main(int argc, char **argv)
     const char *seeds = NULL;
     char *end;
 
-    check(sodium_init() >= 0);
+    check(sodium_init() >= 0 && atexit(excuses_print) == 0);
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--trace") == 0) {
             options.trace = true;
