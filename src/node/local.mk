@@ -202,6 +202,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/replay_latest.h \
 	%D%/fanout/replay_page.c \
 	%D%/fanout/replay_page.h \
+	%D%/fanout/replay_position.c \
+	%D%/fanout/replay_position.h \
 	%D%/fanout/replay_queue.c \
 	%D%/fanout/replay_queue.h \
 	%D%/fanout/replay_trace.c \

@@ -523,14 +523,15 @@ static bool is_lost(struct shard_world *w,
                     const struct log_page_request *request,
                     const struct event *event)
 {
-    enum event_state state =
-        state_of(w, event->channel, event->place, request->since);
+    enum event_state state = state_of(
+        w, event->channel, event->place, request->position.since_place);
 
     if (event->place > request->until) {
         return false;
     }
-    return state == EVENT_UNRETAINED ? event->place <= request->since
-                                     : state != EVENT_RETAINED;
+    return state == EVENT_UNRETAINED
+               ? event->place <= request->position.since_place
+               : state != EVENT_RETAINED;
 }
 
 static int find_places(void *context,
@@ -542,7 +543,8 @@ static int find_places(void *context,
     struct shard_world *w = context;
     size_t bytes = 0;
 
-    for (uint64_t place = request->from; place <= w->log_count && !ret->more;
+    for (uint64_t place = request->position.place;
+         place <= w->log_count && !ret->more;
          place++) {
         const struct event *event = w->log[place - 1];
 

@@ -404,7 +404,7 @@ static void find_missed(const struct source *source,
     uint64_t count = 0;
     struct vector at;
 
-    for (size_t i = disk_find_place(d, request->from);
+    for (size_t i = disk_find_place(d, request->position.place);
          i < d->count && d->records[i].place <= lost->place;
          i++) {
         const struct disk_record *r = &d->records[i];
@@ -437,8 +437,8 @@ static int find_places(void *context,
                        struct log_page_missed *ret_missed)
 {
     const struct source *source = context;
-    const struct index_range range = {.after = request->from - 1,
-                                      .since = request->since,
+    const struct index_range range = {.after = request->position.place - 1,
+                                      .since = request->position.since_place,
                                       .until = request->until};
     struct index_lost lost;
 
@@ -542,8 +542,10 @@ void pages_read(const struct disk *d,
                 const struct log_page_request *request,
                 struct log_page *page)
 {
-    struct source source = {
-        .disk = d, .after = request->at, .values = request->known != NULL};
+    struct source source = {.disk = d,
+                            .after = request->at,
+                            .values =
+                                request->position.mode == REPLAY_MODE_VALUES};
 
     disk_show_now(d, &source.visible);
     if (request->before != NULL) {

@@ -61,7 +61,8 @@ static bool is_behind(const struct shard_peer *p)
 static uint64_t behind_place(const struct shard_peer *p)
 {
     tap_check(is_behind(p));
-    return list_entry(p->client->replays.next, struct replay, node)->from_place;
+    return list_entry(p->client->replays.next, struct replay, node)
+        ->position.place;
 }
 
 /* It takes what its send buffer has, so that its messages are read, and stays

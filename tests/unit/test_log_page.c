@@ -100,7 +100,7 @@ static int find_places(void *context,
     const char *text = context;
 
     tap_equal_text(channel, "/n/a");
-    for (uint64_t place = request->from;
+    for (uint64_t place = request->position.place;
          place <= strlen(text) && ret->count < PLACES_AT_ONCE;
          place++) {
         if (text[place - 1] == 'e') {
@@ -223,14 +223,15 @@ static void check_page(const struct reader *reader, struct log_page *page)
     request.subscription = subscription;
     request.at = &at;
     request.until_at = &until_at;
-    request.from = request.from > 0 ? request.from : 1;
+    request.position.place =
+        request.position.place > 0 ? request.position.place : 1;
     request.until = request.until > 0 ? request.until : UINT64_MAX;
     request.count_max = request.count_max > 0 ? request.count_max : UINT64_MAX;
     request.bytes_max = request.bytes_max > 0 ? request.bytes_max : SIZE_MAX;
     log_page_read(&source, &request, page);
     print(page, text, sizeof(text));
     tap_equal_text(bytes_text(text), reader->page);
-    check_bytes(page, reader->text, request.back);
+    check_bytes(page, reader->text, replay_mode_is_back(request.position.mode));
     subscription_end(&subscriptions, subscription);
     subscription_free(subscription);
     subscription_table_done(&subscriptions);
@@ -266,8 +267,14 @@ TAP_CASE(a_channel_has_its_own_events_and_a_wildcard_the_names_of_others)
 TAP_CASE(it_begins_and_ends_where_it_is_told_to)
 {
     CHECK_PAGES(
-        {"aaaaa", "/n/a", .request = {.from = 2}, .page = "a2 a3 a4 a5 to 5"},
-        {"aaaaa", "/n/*", .request = {.from = 2}, .page = "a2 a3 a4 a5 to 5"},
+        {"aaaaa",
+         "/n/a",
+         .request = {.position.place = 2},
+         .page = "a2 a3 a4 a5 to 5"},
+        {"aaaaa",
+         "/n/*",
+         .request = {.position.place = 2},
+         .page = "a2 a3 a4 a5 to 5"},
         {"aaaaa", "/n/a", .request = {.until = 3}, .page = "a1 a2 a3 to 3"},
         {"aaaaa", "/n/*", .request = {.until = 3}, .page = "a1 a2 a3 to 3"},
         {"aaaaa", "/n/a", .visible = 3, .page = "a1 a2 a3 to 3"},
@@ -323,25 +330,29 @@ TAP_CASE(what_its_cursor_covers_is_not_looked_at_again)
 
 TAP_CASE(what_it_can_no_longer_have_is_said)
 {
-    CHECK_PAGES(
-        {"eeaa", "/n/a", .page = "2 missed to 2 a3 a4 to 4"},
-        {"efgax", "/n/*", .page = "e1 f2 g3 a4 o5 to 5"},
-        {"efgax", "/x/*", .page = "o1 o2 o3 o4 a5 to 5"},
-        {"uuu", "/n/*", .request = {.since = 2}, .page = "u1 u2 a3 to 3"},
-        {"uuu",
-         "/n/*",
-         .request = {.since = UINT64_MAX},
-         .page = "u1 u2 u3 to 3"});
+    CHECK_PAGES({"eeaa", "/n/a", .page = "2 missed to 2 a3 a4 to 4"},
+                {"efgax", "/n/*", .page = "e1 f2 g3 a4 o5 to 5"},
+                {"efgax", "/x/*", .page = "o1 o2 o3 o4 a5 to 5"},
+                {"uuu",
+                 "/n/*",
+                 .request = {.position.since_place = 2},
+                 .page = "u1 u2 a3 to 3"},
+                {"uuu",
+                 "/n/*",
+                 .request = {.position.since_place = UINT64_MAX},
+                 .page = "u1 u2 u3 to 3"});
 }
 
 TAP_CASE(what_is_gone_on_both_sides_of_the_end_is_said_up_to_there)
 {
-    CHECK_PAGES(
-        {"a--g", "/n/*", .request = {.until = 1}, .page = "a1 to 1"},
-        {"a--g", "/n/*", .request = {.until = 2}, .page = "a1 g2 to 2"},
-        {"a--g", "/x/*", .request = {.until = 2}, .page = "o1 o2 to 2"},
-        {"a--g", "/n/*", .request = {.from = 4, .until = 2}, .page = "g2 to 2"},
-        {"a--a", "/n/*", .request = {.until = 2}, .page = "a1 to 1"});
+    CHECK_PAGES({"a--g", "/n/*", .request = {.until = 1}, .page = "a1 to 1"},
+                {"a--g", "/n/*", .request = {.until = 2}, .page = "a1 g2 to 2"},
+                {"a--g", "/x/*", .request = {.until = 2}, .page = "o1 o2 to 2"},
+                {"a--g",
+                 "/n/*",
+                 .request = {.position.place = 4, .until = 2},
+                 .page = "g2 to 2"},
+                {"a--a", "/n/*", .request = {.until = 2}, .page = "a1 to 1"});
 }
 
 TAP_CASE(a_channel_is_told_of_what_is_corrupt_there_or_may_have_been)
@@ -350,16 +361,20 @@ TAP_CASE(a_channel_is_told_of_what_is_corrupt_there_or_may_have_been)
                 {"a?ba", "/n/a", .page = "a1 !a4 to 4"},
                 {"aa?", "/n/a", .page = "a1 a2 to 3!"},
                 {"aa!", "/n/a", .page = "a1 a2 to 3!"},
-                {"!aa", "/n/a", .request = {.from = 2}, .page = "a2 a3 to 3"});
+                {"!aa",
+                 "/n/a",
+                 .request = {.position.place = 2},
+                 .page = "a2 a3 to 3"});
 }
 
 /* Between records their names show it (replay_gap.h). */
 TAP_CASE(a_wildcard_is_told_where_a_page_has_nothing_else)
 {
-    CHECK_PAGES({"a!a!", "/n/*", .page = "a1 a3 to 3"},
-                {"a!a!", "/n/*", .request = {.from = 4}, .page = "to 4!"},
-                {"--!!", "/n/*", .request = {.until = 2}, .page = "to 2"},
-                {"--!!", "/n/*", .request = {.until = 3}, .page = "to 3!"});
+    CHECK_PAGES(
+        {"a!a!", "/n/*", .page = "a1 a3 to 3"},
+        {"a!a!", "/n/*", .request = {.position.place = 4}, .page = "to 4!"},
+        {"--!!", "/n/*", .request = {.until = 2}, .page = "to 2"},
+        {"--!!", "/n/*", .request = {.until = 3}, .page = "to 3!"});
 }
 
 TAP_CASE(back_it_has_the_places_of_the_last_events)
@@ -367,15 +382,21 @@ TAP_CASE(back_it_has_the_places_of_the_last_events)
     CHECK_PAGES({"aaxpea",
                  "/n/*",
                  .has = 6,
-                 .request = {.from = 6, .back = true, .count_max = 2},
+                 .request = {.position.place = 6,
+                             .position.mode = REPLAY_MODE_LAST,
+                             .count_max = 2},
                  .page = "a6 a2 to 2"},
                 {"aaxpea",
                  "/n/*",
-                 .request = {.from = 6, .back = true, .count_max = 4},
+                 .request = {.position.place = 6,
+                             .position.mode = REPLAY_MODE_LAST,
+                             .count_max = 4},
                  .page = "a6 a2 a1 to 1"},
                 {"--x",
                  "/n/*",
-                 .request = {.from = 2, .back = true, .count_max = 1},
+                 .request = {.position.place = 2,
+                             .position.mode = REPLAY_MODE_LAST,
+                             .count_max = 1},
                  .page = "to 1"});
 }
 

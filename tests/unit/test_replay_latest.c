@@ -41,7 +41,7 @@ static void expect_round_after_write(struct shard_world *w,
     shard_world_give(w, batch);
     shard_world_settle(w);
     tap_check(shard_next_page(w->shard, &request));
-    tap_equal(request.since, shard_world_last_place(w));
+    tap_equal(request.position.horizon, shard_world_last_place(w));
     w->page.failed = true;
     (void)shard_page_read(w->shard, w->now, &w->page);
 }

@@ -311,17 +311,18 @@ static int find_places(void *context,
                        struct log_page_missed *ret_missed)
 {
     struct log *log = ((struct source *)context)->log;
-    const struct index_range range = {.after = request->from - 1,
-                                      .since = request->since,
+    const struct index_range range = {.after = request->position.place - 1,
+                                      .since = request->position.since_place,
                                       .until = request->until};
-    const struct log_reader reader = {
-        .channel = channel, .from = request->from, .after = request->at};
+    const struct log_reader reader = {.channel = channel,
+                                      .from = request->position.place,
+                                      .after = request->at};
     struct index_lost lost;
     struct log_missed missed;
     struct why why;
     int rc;
 
-    if (request->known != NULL) {
+    if (request->position.mode == REPLAY_MODE_VALUES) {
         log_view_latest_places(log_index(log), request, ret);
         return 0;
     }
@@ -431,10 +432,13 @@ void log_view_read_jumping(struct log *log,
         source.visible.all = false;
         vector_limit(&source.visible.vector, request->before);
     }
-    source.after = request->known == NULL && log_find_any_duplicate(log)
+    source.after = request->position.mode != REPLAY_MODE_VALUES &&
+                           log_find_any_duplicate(log)
                        ? request->at
                        : NULL;
-    source.first_place = request->known == NULL ? log_latest_base_end(log) : 0;
+    source.first_place = request->position.mode != REPLAY_MODE_VALUES
+                             ? log_latest_base_end(log)
+                             : 0;
     log_page_read(
         &(struct log_page_source){.context = &source,
                                   .visible_place = source.visible.place,

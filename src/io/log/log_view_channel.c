@@ -118,14 +118,14 @@ int log_view_channel_lacks(struct log *log,
 {
     struct log_reader reader = {.channel =
                                     subscription_channel(request->subscription),
-                                .from = request->from,
+                                .from = request->position.place,
                                 .after = request->at};
     uint64_t before = smaller(places->count > 0 ? places->list[0] : UINT64_MAX,
                               request->until + 1);
     int rc = add_dropped(log, &reader, before, missed, why);
 
-    if (request->only_retained) {
-        reader.from = larger(reader.from, request->since + 1);
+    if (request->position.only_retained) {
+        reader.from = larger(reader.from, request->position.since_place + 1);
     }
     log_dropped_unread(log,
                        &reader,

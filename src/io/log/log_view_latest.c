@@ -9,11 +9,11 @@ void log_view_latest_places(struct index *index,
                             const struct log_page_request *request,
                             struct log_page_places *ret)
 {
-    const struct index_latest_query query = {.from = request->from,
-                                             .until = request->until,
-                                             .horizon = request->since,
-                                             .removals_from =
-                                                 request->removals_from};
+    const struct index_latest_query query = {
+        .from = request->position.place,
+        .until = request->until,
+        .horizon = request->position.horizon,
+        .removals_from = request->position.latest.removals_from};
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     size_t count = subscription_patterns(request->subscription, patterns);
 

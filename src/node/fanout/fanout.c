@@ -176,14 +176,14 @@ static void fall_behind(struct shard *shard,
                         const struct walked *walked)
 {
     const struct event *event = walked->event;
-    struct replay_start start = {.place = event->place,
+    struct replay_start start = {.position.place = event->place,
                                  .at = shard->fanout->vector};
 
     (void)vector_set(&start.at, event->origin, walked->sequence_before);
     if (s->format->live && s->format->cursors &&
         !is_live(s, shard->options.rules.limits->send_buffer_max) &&
         !replay_find_retained(&shard->options, s)) {
-        start.since_place = REPLAY_SLOW;
+        start.position.since_place = REPLAY_SLOW;
     }
     shard_count(shard, catchup_begun, s->format->live);
     replay_begin(s, &start);
@@ -287,7 +287,7 @@ static __attribute__((noinline)) void finish_topic(const struct fanout *f,
                                                    const struct topic *topic,
                                                    uint64_t place)
 {
-    struct replay_start start = {.place = place + 1};
+    struct replay_start start = {.position.place = place + 1};
 
     vector_copy(&start.at, &f->vector);
     for (size_t i = topic->live_count; i > 0; i--) {
@@ -327,7 +327,7 @@ static void replay_topic(struct map_node *node, void *context)
             continue;
         }
         if (client_subscribes(s->client) && s->after_place <= f->place) {
-            start = (struct replay_start){.place = f->place + 1};
+            start = (struct replay_start){.position.place = f->place + 1};
             vector_copy(&start.at, &f->vector);
             replay_begin(s, &start);
         }

@@ -49,7 +49,7 @@ struct format {
     /* Tell it where it begins. NULL: it does not ask. */
     void (*begun)(struct subscription *subscription, const struct vector *at);
 
-    /* Events that `at` covers are still retained (replay_start.probes). */
+    /* Events that `at` covers are still retained (REPLAY_MODE_PROBE). */
     void (*older)(struct subscription *subscription, const struct vector *at);
 
     /* It has all that was stored when it began (replay_start.tells_live). */

@@ -29,10 +29,12 @@ struct log_page_reading {
     const struct log_page_request *request;
     struct log_page *page;
     struct bytes channel; /* len 0: it is a scan, or has values */
-    bool listed;          /* the source says which places to read */
-    uint64_t end_place;   /* nothing behind it is read */
-    uint64_t last_place;  /* taken, or passed over as pending; 0: none yet */
-    uint64_t count;       /* of the subscription's events */
+    bool back;
+    bool values;
+    bool listed;         /* the source says which places to read */
+    uint64_t end_place;  /* nothing behind it is read */
+    uint64_t last_place; /* taken, or passed over as pending; 0: none yet */
+    uint64_t count;      /* of the subscription's events */
     bool full;
 
     /* Of a scan that may jump. */
@@ -72,7 +74,7 @@ static enum event_state state_of(const struct log_page_reading *r,
     enum event_state state = EVENT_RETAINED;
 
     if (record->state == EVENT_OTHER ||
-        (q->back ? !scope_meets(
+        (r->back ? !scope_meets(
                        q->subscription->scope, record->origin, record->sequence)
                  : vector_get(q->at, record->origin) >= record->sequence)) {
         return EVENT_OTHER;
@@ -91,8 +93,10 @@ static enum event_state state_of(const struct log_page_reading *r,
         if (!subscription_matches(q->subscription, record->channel)) {
             return EVENT_OTHER;
         }
-        state = r->source->state(
-            r->source->context, record->channel, record->place, q->since);
+        state = r->source->state(r->source->context,
+                                 record->channel,
+                                 record->place,
+                                 q->position.since_place);
     }
     return eligibility_state(q->erasures,
                              &(struct erasure_event){record->channel,
@@ -102,7 +106,7 @@ static enum event_state state_of(const struct log_page_reading *r,
                                                      record->time_ms},
                              record->blank,
                              state,
-                             record->place <= q->since);
+                             record->place <= q->position.since_place);
 }
 
 /* Whether the channel's next place, which should have come before `place`, was
@@ -113,7 +117,7 @@ static bool lost_place(const struct log_page_reading *r, uint64_t place)
     uint64_t next;
 
     if (r->next >= r->places.count || r->places.list[r->next] >= place ||
-        source->dropped == NULL || r->request->known != NULL) {
+        source->dropped == NULL || r->values) {
         return false;
     }
     next = r->places.list[r->next];
@@ -164,7 +168,7 @@ static void add(struct log_page_reading *r,
     if (r->listed) {
         added->after_corrupt = pass_corrupt(r, record->place);
     }
-    if (state == EVENT_RETAINED && !r->request->back) {
+    if (state == EVENT_RETAINED && !r->back) {
         added->channel.len = record->channel.len;
         added->content.len = record->content.len;
         buffer_append(&page->text, record->channel);
@@ -181,7 +185,7 @@ static bool take_part(struct log_page_reading *r,
 
     part.place = r->end_place;
     part.sequence = vector_get(r->request->until_at, record->origin);
-    if (record->state == EVENT_GONE && !r->request->back &&
+    if (record->state == EVENT_GONE && !r->back &&
         part.predecessor < part.sequence) {
         r->last_place = part.place;
         add(r, &part, state_of(r, &part));
@@ -224,14 +228,14 @@ bool log_page_take(struct log_page_reading *reading,
                    r->places.list[r->next] == record->place;
         return scans_on(r, EVENT_PENDING);
     }
-    if (q->known == NULL) {
+    if (!r->values) {
         state = state_of(r, record);
     } else {
         value = *record;
         record = &value;
         state = log_page_state_latest(r->source, q, r->page, &value);
     }
-    if (state == EVENT_RETAINED || !q->back) {
+    if (state == EVENT_RETAINED || !r->back) {
         add(r, record, state);
     }
     if (state != EVENT_RETAINED) {
@@ -248,7 +252,7 @@ bool log_page_take(struct log_page_reading *reading,
 static uint64_t nearest(const struct log_page_reading *r, uint64_t from)
 {
     const struct log_page_source *source = r->source;
-    bool back = r->request->back;
+    bool back = r->back;
     uint64_t place = back ? 0 : r->end_place;
 
     for (size_t i = 0; i < r->pattern_count && place != from; i++) {
@@ -348,7 +352,7 @@ static int jump(struct log_page_reading *r, uint64_t from)
 {
     uint64_t jump_min = r->source->jump_min;
     uint64_t to = nearest(r, from);
-    uint64_t distance = r->request->back ? from - to : to - smaller(from, to);
+    uint64_t distance = r->back ? from - to : to - smaller(from, to);
     size_t read_count = r->page->read_count;
 
     r->others = 0;
@@ -356,7 +360,7 @@ static int jump(struct log_page_reading *r, uint64_t from)
         r->next_try_count = r->exact ? 0 : read_count + distance + jump_min / 4;
         return 0;
     }
-    if (r->request->back) {
+    if (r->back) {
         r->last_place = to + 1;
         return 0;
     }
@@ -373,10 +377,10 @@ static int jump(struct log_page_reading *r, uint64_t from)
 static uint64_t scan_next(const struct log_page_reading *r)
 {
     if (r->last_place == 0) {
-        return r->request->back ? smaller(r->request->from, r->end_place)
-                                : r->request->from;
+        return r->back ? smaller(r->request->position.place, r->end_place)
+                       : r->request->position.place;
     }
-    return r->request->back ? r->last_place - 1 : r->last_place + 1;
+    return r->back ? r->last_place - 1 : r->last_place + 1;
 }
 
 static int scan(struct log_page_reading *r)
@@ -396,8 +400,7 @@ static int scan(struct log_page_reading *r)
         }
         r->paused = false;
         if (rc == 0) {
-            rc = source->read(
-                source->context, scan_next(r), r->request->back, r);
+            rc = source->read(source->context, scan_next(r), r->back, r);
         }
     } while (rc == 0 && r->paused && r->read_bytes < SCAN_BYTES_MAX);
     r->patterns = NULL;
@@ -414,9 +417,9 @@ static int read_scan(struct log_page_reading *r)
     page->covered_place = r->last_place;
     if (r->last_place == 0) {
         page->covered_place = r->end_place;
-        page->corrupt =
-            source->next_corrupt(source->context, r->request->from, false) <=
-            r->end_place;
+        page->corrupt = source->next_corrupt(source->context,
+                                             r->request->position.place,
+                                             false) <= r->end_place;
     }
     return rc;
 }
@@ -439,7 +442,7 @@ static int read_channel(struct log_page_reading *r)
     int rc;
 
     r->nameless_place =
-        source->next_corrupt(source->context, r->request->from, true);
+        source->next_corrupt(source->context, r->request->position.place, true);
     rc = source->find_places(
         source->context, r->channel, r->request, &r->places, &page->missed);
     if (rc == 0) {
@@ -461,22 +464,25 @@ void log_page_read(const struct log_page_source *source,
                    const struct log_page_request *request,
                    struct log_page *page)
 {
-    uint64_t until = request->back ? UINT64_MAX : request->until;
+    bool back = replay_mode_is_back(request->position.mode);
+    uint64_t until = back ? UINT64_MAX : request->until;
     struct log_page_reading r = {
         .source = source,
         .request = request,
         .page = page,
-        .channel = request->back ? bytes_of(NULL, 0)
-                                 : subscription_channel(request->subscription),
+        .back = back,
+        .values = request->position.mode == REPLAY_MODE_VALUES,
+        .channel = back ? bytes_of(NULL, 0)
+                        : subscription_channel(request->subscription),
         .end_place = smaller(until, source->visible_place),
     };
     int rc;
 
     log_page_memory_clear(page);
-    r.listed = r.channel.len > 0 || request->known != NULL;
-    if (request->back) {
+    r.listed = r.channel.len > 0 || r.values;
+    if (back) {
         rc = read_back(&r);
-    } else if (request->known != NULL) {
+    } else if (r.values) {
         source->marks(source->context, request->subscription, &page->marks);
         rc = read_channel(&r);
         source->marks(source->context, request->subscription, &page->marks);
@@ -487,7 +493,7 @@ void log_page_read(const struct log_page_source *source,
     }
     page->failed = rc != 0;
     page->damaged =
-        request->before != NULL && !request->back &&
+        request->before != NULL && !back &&
         (source->first_corrupt == NULL ||
          source->first_corrupt(source->context, request->at) <= r.end_place);
     log_page_memory_point(page);

@@ -17,6 +17,7 @@
 #include "base/event/event.h"
 #include "base/event/vector.h"
 #include "base/event/window.h"
+#include "src/node/fanout/replay_position.h"
 
 struct erasure_table;
 struct subscription;
@@ -24,27 +25,25 @@ struct subscription;
 /* What a page is to hold. All that it points to is borrowed. */
 struct log_page_request {
     const struct subscription *subscription;
-    uint64_t from;  /* the first place; the last when it is read back */
-    uint64_t until; /* what is behind it comes live */
+
+    /* Its place is the first to read. Backwards it is the last, and only places
+     * are looked for: those of the last `count_max` events. */
+    struct replay_position position;
+    uint64_t until;                /* what is behind it comes live */
     const struct vector *until_at; /* what all up to there comes to */
-    uint64_t since; /* where nothing is retained, what is behind it still is */
-    const struct vector *at; /* what it covers need not be told */
-    bool only_retained;      /* as in struct replay */
+    const struct vector *at;       /* what it covers need not be told */
 
     /* The source gives what this does not cover as EVENT_PENDING. May be NULL.
      */
     const struct vector *before;
 
-    /* Not NULL: the page has the winners as of `since` (replay_latest.h), but
-     * no removal that this covers. None before `removals_from` is needed. */
+    /* A page of values has the winners as of the horizon (replay_latest.h),
+     * but no removal that this covers. */
     const struct vector *known;
-    uint64_t removals_from;
 
     /* NULL: the records of all erased events are blank. */
     const struct erasure_table *erasures;
 
-    /* Back, only places are looked for: of the last `count_max` events. */
-    bool back;
     uint64_t count_max; /* of events */
     size_t bytes_max;   /* the event that exceeds it is the last */
     size_t event_bytes; /* so much is added to each event's content, at least */
@@ -85,7 +84,7 @@ struct log_page {
     bool corrupt;           /* something was, behind the last record */
     bool damaged; /* with `before`: a record up to `until` may be corrupt */
     size_t bytes; /* what its events come to, as `bytes_max` counts them */
-    struct latest_marks marks; /* with `known`, from after the read */
+    struct latest_marks marks; /* of values, from after the read */
     uint64_t complete_place; /* it may lack a value that was superseded there */
     size_t read_count;       /* of the log's records that were looked at */
     struct buffer text;      /* what the records' bytes point into */
@@ -142,7 +141,7 @@ struct log_page_source {
                        struct log_page_places *ret,
                        struct log_page_missed *ret_missed);
 
-    /* Raise `marks` to those of the namespaces, for a request with `known`. */
+    /* Raise `marks` to those of the namespaces, for a page of values. */
     void (*marks)(void *context,
                   const struct subscription *subscription,
                   struct latest_marks *marks);
@@ -196,7 +195,7 @@ bool log_page_state_dropped(const struct log_page_source *source,
                             uint64_t from,
                             uint64_t to);
 
-/* The state of a record for a request with `known`: EVENT_RETAINED or
+/* The state of a record in a page of values: EVENT_RETAINED or
  * EVENT_OTHER. A winner that is erased or expired becomes the event `null`. */
 enum event_state log_page_state_latest(const struct log_page_source *source,
                                        const struct log_page_request *request,

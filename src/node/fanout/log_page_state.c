@@ -22,8 +22,9 @@ bool log_page_state_dropped(const struct log_page_source *source,
             source->dropped(source->context, channel_name_prefix(&patterns[i]));
 
         if (from <= d.place &&
-            (!request->only_retained || from < d.aged_before ||
-             larger(d.since, smaller(to, d.place)) > request->since)) {
+            (!request->position.only_retained || from < d.aged_before ||
+             larger(d.since, smaller(to, d.place)) >
+                 request->position.since_place)) {
             return true;
         }
     }
@@ -53,8 +54,10 @@ enum event_state log_page_state_latest(const struct log_page_source *source,
         return EVENT_OTHER;
     }
     if (empty || record->place < page->marks.expired_before) {
-        state = source->state(
-            source->context, record->channel, record->place, request->since);
+        state = source->state(source->context,
+                              record->channel,
+                              record->place,
+                              request->position.horizon);
     }
     if (state == EVENT_OUTDATED) {
         page->complete_place = source->visible_place;

@@ -10,10 +10,6 @@
 
 #include <stdlib.h>
 
-/* A probe that has read so many other records assumes that an event follows.
- * So a long run of erased events does not slow every poll. */
-#define PROBE_RECORDS_MAX 8192
-
 void replay_narrow(const struct replay *replay, struct vector *at)
 {
     const struct subscription *s = replay->subscription;
@@ -47,6 +43,25 @@ bool replay_lacks_forgotten(const struct replay *replay,
     return false;
 }
 
+/* A start does not know whether its subscription reads values. */
+static struct replay_position first_position(const struct subscription *s,
+                                             struct replay_position p)
+{
+    if (s->latest) {
+        p.mode = REPLAY_MODE_VALUES;
+        return p;
+    }
+    p.latest = (struct replay_latest){0};
+    if (p.mode == REPLAY_MODE_LAST) {
+        p.back.first_place = p.place + 1;
+    } else if (p.back.probes > 0) {
+        p.mode = REPLAY_MODE_PROBE;
+        p.back.first_place = p.place;
+        p.place = 0;
+    }
+    return p;
+}
+
 void replay_begin(struct subscription *subscription,
                   const struct replay_start *start)
 {
@@ -57,26 +72,16 @@ void replay_begin(struct subscription *subscription,
     list_init(&replay->wait_node);
     replay->subscription = subscription;
     replay->began_ms = subscription->client->shard->now.mono_ms;
-    replay->from_place = start->place;
-    replay->since_place = start->since_place;
-    replay->only_retained = start->only_retained;
+    replay->position = first_position(subscription, start->position);
+    replay_position_check(&replay->position);
     replay->resumed = start->resumed;
     replay->before =
         start->before != NULL ? vector_compact(start->before) : NULL;
     vector_copy(&at, &start->at);
     replay_narrow(replay, &at);
     replay->at = vector_compact(&at);
-    replay->back.bytes = start->bytes_max;
-    replay->back.probes = start->probes ? PROBE_RECORDS_MAX : 0;
-    if (subscription->latest) {
-        replay->latest =
-            (struct replay_latest){.removals_from = start->removals_from,
-                                   .from_cursor = start->from_cursor};
-    }
     replay->tells_live = start->tells_live;
     replay->stored_place = start->stored_place;
-    replay->last = start->last;
-    replay->first_place = start->place + 1;
     if (start->first && subscription->format->live) {
         replay_trace_start(subscription, start);
     }
@@ -86,10 +91,11 @@ void replay_begin(struct subscription *subscription,
 }
 
 void replay_advance(struct replay *replay,
-                    uint64_t place,
+                    const struct replay_position *position,
                     const struct vector *at)
 {
-    replay->from_place = place;
+    replay_position_check(position);
+    replay->position = *position;
     free(replay->at);
     replay->at = vector_compact(at);
 }

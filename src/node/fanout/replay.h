@@ -17,43 +17,17 @@
 #include "base/container/list.h"
 #include "src/node/fanout/replay_find.h"
 
-/* The rest of a replay's state for reading backwards. It is part of the key of
- * a group, so it has no padding. */
-struct replay_back {
-    uint64_t until_place; /* with `before`: no later event is covered */
-    uint64_t bytes;       /* what its `last` events may still take */
-    uint64_t probes;      /* the records that the probe may still read */
-    uint64_t probe_place; /* the next for that; 0: it has not begun */
-};
-
-/* The state of a replay of values (replay_latest.h), whose `since_place` is its
- * horizon. It is part of the key of a group too. */
-struct replay_latest {
-    uint64_t removals_from; /* it needs no removal at an earlier place */
-    uint64_t forgotten;     /* latest_marks.forgotten at its last page */
-    uint64_t from_cursor;   /* that is yet to be checked */
-};
-
 struct replay {
     struct list node;      /* in its client's list, the next to read first */
     struct list wait_node; /* with those that want the same page, or that wait
                               for the shard to walk on and are in no other */
     struct subscription *subscription;
     uint64_t began_ms;
-    uint64_t from_place; /* the next to read */
-
-    /* Where nothing is kept, what comes behind it is due nevertheless;
-     * REPLAY_SLOW: nothing is, it is told that it was slow. */
-    uint64_t since_place;
-    bool only_retained; /* what had left its window by then is not missed */
-    bool resumed;       /* it began with replay_find_resumed() */
-    struct vector *at;  /* compact: has seen, or was told that it cannot */
-    uint64_t last; /* not 0: it reads back first, for so many events more */
-    uint64_t first_place; /* with `last`: the oldest found so far */
-    struct replay_back back;
-    struct replay_latest latest;
+    struct replay_position position;
+    struct vector *at;     /* compact: has seen, or was told that it cannot */
     struct vector *before; /* compact: it gets only what this covers; or NULL */
-    uint64_t stored_place;
+    uint64_t stored_place; /* as in struct replay_start, like the next two */
+    bool resumed;
     bool tells_live;
 };
 
@@ -63,9 +37,9 @@ struct replay {
 void replay_begin(struct subscription *subscription,
                   const struct replay_start *start);
 
-/* It has had a page: it reads on from `place`, and has what `at` covers. */
+/* It has had a page: it reads on from `position`, and has what `at` covers. */
 void replay_advance(struct replay *replay,
-                    uint64_t place,
+                    const struct replay_position *position,
                     const struct vector *at);
 
 /* Make a position fit to be the replay's `at`, which is its client's cursor. */

@@ -82,7 +82,7 @@ static enum problem place_after(const struct shard *shard,
             return PROBLEM_CURSOR_UNKNOWN;
         }
     }
-    start->place = seek(lookup, scope, have, &start->at);
+    start->position.place = seek(lookup, scope, have, &start->at);
     return PROBLEM_NONE;
 }
 
@@ -145,7 +145,7 @@ static enum problem place_since(const struct shard_options *options,
         }
         vector_merge(&ret->at, &seen);
     }
-    ret->place = lookup->seek(lookup->context, &ret->at);
+    ret->position.place = lookup->seek(lookup->context, &ret->at);
     return PROBLEM_NONE;
 }
 
@@ -159,14 +159,14 @@ uint64_t replay_find_since(const struct shard_options *options,
     present.place =
         options->lookup.vector(options->lookup.context, &present.at);
     return place_since(options, &present, ms, &start) == PROBLEM_NONE
-               ? start.place
+               ? start.position.place
                : 0;
 }
 
 static enum problem place_now(const struct present *present,
                               struct replay_start *ret)
 {
-    ret->place = present->place + 1;
+    ret->position.place = present->place + 1;
     vector_copy(&ret->at, &present->at);
     return PROBLEM_NONE;
 }
@@ -196,13 +196,14 @@ static enum problem place_retained(const struct shard_options *options,
         lookup->retained_from(lookup->context, patterns, pattern_count);
     struct vector at;
 
-    ret->only_retained = true;
-    ret->since_place = present->place;
-    if (kept <= ret->place && ret->at.count > 0) {
+    ret->position.only_retained = true;
+    ret->position.since_place = present->place;
+    if (kept <= ret->position.place && ret->at.count > 0) {
         return PROBLEM_NONE; /* the cursor there is known */
     }
-    ret->place = kept > ret->place ? kept : ret->place;
-    if (lookup->vector_at(lookup->context, ret->place - 1, &at) != 0) {
+    ret->position.place =
+        kept > ret->position.place ? kept : ret->position.place;
+    if (lookup->vector_at(lookup->context, ret->position.place - 1, &at) != 0) {
         return PROBLEM_STORAGE_READ;
     }
     vector_merge(&ret->at, &at);
@@ -237,16 +238,15 @@ enum problem replay_find(const struct shard_options *options,
     memset(ret, 0, offsetof(struct replay_start, at.entries));
     ret->first = true;
     ret->stored_place = present.place;
-    ret->last = 0;
-    ret->place = 1;
+    ret->position.place = 1;
     if (!all_have_history(options, patterns, pattern_count)) {
-        ret->since_place = present.place;
+        ret->position.since_place = present.place;
     }
     if (request->kind == REPLAY_ALL &&
         apis_count_latest(options->config, patterns, pattern_count) ==
             pattern_count) {
-        ret->only_retained = true;
-        ret->since_place = present.place;
+        ret->position.only_retained = true;
+        ret->position.since_place = present.place;
         return PROBLEM_NONE; /* values lie below the low-water marks */
     }
     switch (request->kind) {
@@ -263,16 +263,17 @@ enum problem replay_find(const struct shard_options *options,
         /* The index does not know which events are erased. */
         if (pattern_count > 1 || patterns[0].wildcard ||
             has_erasures(options, &patterns[0])) {
-            ret->last = request->count;
-            ret->place = present.place;
-            ret->only_retained = true;
-            ret->since_place = present.place;
+            ret->position.mode = REPLAY_MODE_LAST;
+            ret->position.back.last = request->count;
+            ret->position.place = present.place;
+            ret->position.only_retained = true;
+            ret->position.since_place = present.place;
             lookup->low_water(lookup->context, bytes_of(NULL, 0), &ret->at);
             return PROBLEM_NONE;
         }
-        ret->place = lookup->last(
+        ret->position.place = lookup->last(
             lookup->context, channel_name_view(&patterns[0]), request->count);
-        if (ret->place == 0) {
+        if (ret->position.place == 0) {
             return place_now(&present, ret);
         }
         break;
@@ -305,7 +306,7 @@ static enum problem place_cursor(const struct shard *shard,
     struct vector cursor;
     enum problem problem;
 
-    start->from_cursor = start->at.count > 0;
+    start->position.latest.from_cursor = start->at.count > 0;
     if (cursor_first_count(&start->at) == start->at.count) {
         return place_after(shard, scope, have, start);
     }
@@ -313,10 +314,11 @@ static enum problem place_cursor(const struct shard *shard,
     cursor_flatten(&start->at, true);
     problem = place_after(shard, scope, have, start);
     if (latest) {
-        start->removals_from = start->place;
+        start->position.latest.removals_from = start->position.place;
         vector_copy(&start->at, &cursor);
         cursor_flatten(&cursor, false);
-        start->place = seek(&shard->options.lookup, scope, have, &cursor);
+        start->position.place =
+            seek(&shard->options.lookup, scope, have, &cursor);
     }
     return problem;
 }
@@ -324,8 +326,8 @@ static enum problem place_cursor(const struct shard *shard,
 void replay_find_snapshot(struct replay_start *start)
 {
     cursor_make_second(&start->at);
-    start->removals_from = start->place;
-    start->place = 1;
+    start->position.latest.removals_from = start->position.place;
+    start->position.place = 1;
 }
 
 static bool wants_snapshot(const struct replay_request *request)
@@ -364,7 +366,7 @@ enum problem replay_find_scoped(struct shard *shard,
     scope_narrow(scope, &have, &ret->at, &ret->at);
     scope_unref(scope);
     if (latest > 0) {
-        ret->since_place = ret->stored_place;
+        ret->position.horizon = ret->stored_place;
     }
     if (snapshot) {
         replay_find_snapshot(ret);
@@ -381,10 +383,11 @@ void replay_find_before(const struct shard_options *options,
     const struct shard_lookup *lookup = &options->lookup;
 
     start->before = before;
-    start->bytes_max = bytes_max;
-    start->last = count;
-    start->only_retained = true;
-    start->since_place = start->stored_place;
+    start->position.mode = REPLAY_MODE_LAST;
+    start->position.back.bytes = bytes_max;
+    start->position.back.last = count;
+    start->position.only_retained = true;
+    start->position.since_place = start->stored_place;
     lookup->low_water(lookup->context, bytes_of(NULL, 0), &start->at);
 }
 
@@ -401,10 +404,10 @@ bool replay_find_resumed(struct shard *shard,
     struct vector have;
 
     *ret = (struct replay_start){
-        .resumed = true, .first = true, .from_cursor = true};
+        .resumed = true, .first = true, .position.latest.from_cursor = true};
     ret->stored_place = lookup->vector(lookup->context, &have);
     if (apis_count_latest(options->config, pattern, 1) > 0) {
-        ret->since_place = ret->stored_place;
+        ret->position.horizon = ret->stored_place;
     }
     for (size_t i = 0; i < after->count; i++) {
         const struct vector_entry *e = &after->entries[i];
@@ -420,7 +423,7 @@ bool replay_find_resumed(struct shard *shard,
         }
     }
     scope_narrow(scope, &have, &ret->at, &ret->at);
-    ret->place = seek(lookup, scope, &have, &ret->at);
+    ret->position.place = seek(lookup, scope, &have, &ret->at);
     scope_unref(scope);
     return accepted;
 }

@@ -13,33 +13,23 @@
 #include "base/moment.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
+#include "src/node/fanout/replay_position.h"
 
 struct shard;
 struct shard_options;
 struct subscription;
 
-/* Where a replay begins; its fields mean what they do in struct replay. */
+/* Where a replay begins. With `position.back.probes`, its format is told if
+ * events lie before that. */
 struct replay_start {
-    uint64_t place; /* the first to read */
-    uint64_t since_place;
-    bool only_retained;
-    bool resumed;
+    struct replay_position position;
+    bool resumed;    /* by replay_find_resumed() */
     bool first;      /* the subscription begins here, rather than fell behind */
-    bool probes;     /* its format is told if events lie before its start */
-    bool tells_live; /* and when it has read the log up to `stored_place` */
-    bool from_cursor; /* the reader has had events, maybe of other nodes */
-    uint64_t removals_from;      /* see struct replay_latest */
+    bool tells_live; /* its format is told when it has read `stored_place` */
     uint64_t stored_place;       /* the last that was visible when it began */
     const struct vector *before; /* see replay_find_before(); may be NULL */
-    size_t bytes_max;            /* with `before` */
-    struct vector at;
-    uint64_t last; /* not 0: yet to be found, so many events back; `at` is no
-                      more than what the log has let go of */
+    struct vector at; /* in REPLAY_MODE_LAST, only what has left the log */
 };
-
-/* As since_place: a live subscription to a namespace without history fell
- * behind, and is told that it was slow rather than given what it missed. */
-#define REPLAY_SLOW UINT64_MAX
 
 /* Where one of the node's own readers of these patterns begins, with a position
  * of all origins. It does not look up the place of REPLAY_AFTER.

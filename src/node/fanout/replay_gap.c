@@ -78,8 +78,8 @@ void replay_gap_check(const struct shard *shard, struct replay_page *page)
     vector_copy(&wide, &page->at);
     cursor_flatten(&wide, false);
     scope_widen(s->scope, &shard->fanout->vector, &wide);
-    page->next_place =
-        smaller(page->next_place, lookup->seek(lookup->context, &wide));
+    page->next.place =
+        smaller(page->next.place, lookup->seek(lookup->context, &wide));
 }
 
 /* A reader without cursors would be closed, for a loss before it began. */
@@ -89,9 +89,9 @@ static bool began_later(const struct replay *replay, struct vector_entry to)
     const struct shard_lookup *lookup = &s->client->shard->options.lookup;
     struct vector then;
 
-    return !s->format->cursors && replay->only_retained &&
-           lookup->vector_at(lookup->context, replay->since_place, &then) ==
-               0 &&
+    return !s->format->cursors && replay->position.only_retained &&
+           lookup->vector_at(
+               lookup->context, replay->position.since_place, &then) == 0 &&
            event_epoch(vector_get(&then, to.origin)) >=
                event_epoch(to.sequence);
 }
@@ -118,7 +118,7 @@ void replay_gap_epochs(struct replay_page *page)
     const struct scope *scope = page->representative->subscription->scope;
 
     for (size_t i = 0; scope != NULL && !page->ended &&
-                       page->next_place > page->until_place && i < scope->count;
+                       page->next.place > page->until_place && i < scope->count;
          i++) {
         struct vector_entry e = {
             scope->partitions[i],
@@ -127,7 +127,7 @@ void replay_gap_epochs(struct replay_page *page)
         if (event_epoch(e.sequence) >
                 event_epoch(vector_get(&page->at, e.origin)) &&
             !replay_gap_epoch(page, e)) {
-            page->next_place = page->until_place;
+            page->next.place = page->until_place;
         }
     }
 }
@@ -140,14 +140,14 @@ void replay_gap_present(struct replay_page *page)
     const struct subscription *s = page->representative->subscription;
     bool scan = subscription_channel(s).len == 0;
 
-    if (!scan || page->ended || page->next_place <= page->until_place ||
+    if (!scan || page->ended || page->next.place <= page->until_place ||
         scope_covers(s->scope, &page->at, page->until_at)) {
         return;
     }
     if (replay_gap_fits(page)) {
         replay_gap_add(page, page->until_at, "corrupt");
     } else {
-        page->next_place = page->until_place;
+        page->next.place = page->until_place;
     }
 }
 
@@ -161,7 +161,7 @@ void replay_gap_beyond(const struct shard *shard, struct replay_page *page)
 
     if (s->scope == NULL || cluster->ends_before == NULL ||
         s->format->unscoped || !s->format->cursors || !replay_gap_fits(page) ||
-        page->next_place <= shard->fanout->place) {
+        page->next.place <= shard->fanout->place) {
         return;
     }
     for (size_t i = 0; i < page->at.count; i++) {
@@ -263,7 +263,7 @@ bool replay_gap_trimmed(struct shard *shard, struct replay_page *page)
     delivery_truncate(&shard->fanout->deliveries, page->mark);
     page->count = 0;
     page->bytes = 0;
-    page->next_place = page->representative->from_place;
+    page->next.place = page->representative->position.place;
     page->ended = true;
     page->finished = false;
     vector_copy(&page->at, page->representative->at);

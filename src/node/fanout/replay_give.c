@@ -32,15 +32,10 @@ static void go_on(struct replay *replay, const struct replay_page *page)
 {
     const struct shard *shard = replay->subscription->client->shard;
 
-    replay_advance(replay, page->next_place, &page->at);
-    replay->last = page->last;
-    replay->first_place = page->first_place;
-    replay->back = page->rest;
-    replay->latest = page->latest;
-    replay->since_place = page->horizon;
+    replay_advance(replay, &page->next, &page->at);
     list_remove(&replay->node);
-    if (page->waits ||
-        (!page->back && replay->from_place > shard->fanout->place)) {
+    if (page->waits || (!replay_mode_is_back(page->mode) &&
+                        page->next.place > shard->fanout->place)) {
         replay_queue_wait(replay);
     } else {
         replay_queue_turn(replay);
@@ -54,7 +49,7 @@ static bool tell_live(struct replay *replay, const struct replay_page *page)
     struct subscription *s = replay->subscription;
     bool walked = s->client->shard->fanout->place >= replay->stored_place;
 
-    if (page->finished || (walked && page->next_place > replay->stored_place)) {
+    if (page->finished || (walked && page->next.place > replay->stored_place)) {
         replay->tells_live = false;
         s->format->caught_up(s, &page->at);
     }
@@ -70,17 +65,19 @@ static void give_one(struct replay *replay,
     struct subscription *s = replay->subscription;
     struct client *client = s->client;
     struct shard *shard = client->shard;
-    bool present = page->next_place > page->until_place;
+    bool present = page->next.place > page->until_place;
 
     if (s->finished) {
         s->format->finish(s, now, replay->at, ANSWER_STREAM_FINISHED);
         return;
     }
-    if (page->back) {
-        if (page->last == 0 && s->format->live) {
-            replay_trace_found(s, page->next_place, &page->at);
+    if (replay_mode_is_back(page->mode)) {
+        bool found = page->next.mode != REPLAY_MODE_LAST;
+
+        if (found && s->format->live) {
+            replay_trace_found(s, page->next.place, &page->at);
         }
-        if (page->last == 0 && s->format->begun != NULL) {
+        if (found && s->format->begun != NULL) {
             s->format->begun(s, &page->at);
         }
         if (page->older) {
@@ -106,7 +103,7 @@ static void give_one(struct replay *replay,
     if (s->latest) {
         replay->stored_place =
             larger(replay->stored_place, page->complete_place);
-        present = live = live && page->next_place > replay->stored_place;
+        present = live = live && page->next.place > replay->stored_place;
     }
     if (page->waits || (replay->tells_live && !tell_live(replay, page)) ||
         (s->format->lags != NULL && s->format->lags(s))) {
@@ -144,7 +141,7 @@ static size_t give(struct shard *shard,
                    struct replay_page *page,
                    struct moment now)
 {
-    bool live = page->next_place > shard->fanout->place &&
+    bool live = page->next.place > shard->fanout->place &&
                 scope_covers(page->representative->subscription->scope,
                              &shard->fanout->vector,
                              &page->at);
@@ -170,7 +167,7 @@ static bool turn_at(const struct shard *shard,
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
 
-    page->next_place = place;
+    page->next.back.first_place = place;
     if (lookup->vector_at(lookup->context, place - 1, &page->at) != 0) {
         return false;
     }
@@ -186,32 +183,33 @@ static bool none_older(const struct shard *shard, struct replay_page *page)
     struct channel_name pattern;
     uint64_t first;
 
-    page->rest.probes = page->rest.probe_place = 0;
+    page->next.back.probes = 0;
     if (page->representative->before == NULL) {
         return true;
     }
     subscription_pattern(page->representative->subscription, &pattern);
     first = lookup->retained_from(lookup->context, &pattern, 1);
-    return first >= page->next_place || turn_at(shard, page, first);
+    return first >= page->next.back.first_place || turn_at(shard, page, first);
 }
 
 static bool take_probe(const struct shard *shard,
                        struct replay_page *page,
                        const struct log_page *read)
 {
-    struct replay_back *rest = &page->rest;
+    struct replay_position *next = &page->next;
+    bool readable = true;
 
-    rest->probe_place = read->covered_place - 1;
-    if (read->count == 0 && rest->probe_place == 0) {
-        return none_older(shard, page);
-    }
-    page->older = read->count > 0 || read->read_count >= rest->probes;
-    if (page->older) {
-        rest->probes = rest->probe_place = 0;
+    next->place = read->covered_place - 1;
+    if (read->count == 0 && next->place == 0) {
+        readable = none_older(shard, page);
+    } else if (read->count > 0 || read->read_count >= next->back.probes) {
+        page->older = true;
     } else {
-        rest->probes -= read->read_count;
+        next->back.probes -= read->read_count;
+        return true;
     }
-    return true;
+    replay_position_turn(next);
+    return readable;
 }
 
 /* Backwards, only places are found; the events are given on the way forward.
@@ -220,27 +218,28 @@ static bool take_back(struct shard *shard,
                       struct replay_page *page,
                       const struct log_page *read)
 {
+    struct replay_back *back = &page->next.back;
     bool full =
-        page->representative->before != NULL && read->bytes > page->rest.bytes;
-    bool exhausted;
+        page->representative->before != NULL && read->bytes > back->bytes;
+    bool readable;
 
-    if (page->probe) {
+    if (page->mode == REPLAY_MODE_PROBE) {
         return take_probe(shard, page, read);
     }
-    check(read->count <= page->last);
+    check(read->count <= back->last);
     if (read->count > 0) {
-        page->first_place = read->records[read->count - 1].place;
-        page->last -= read->count;
+        back->first_place = read->records[read->count - 1].place;
+        back->last -= read->count;
     }
-    page->rest.bytes -= smaller(read->bytes, page->rest.bytes);
-    page->next_place = read->covered_place - 1;
-    if (page->last > 0 && page->next_place > 0 && !full) {
+    back->bytes -= smaller(read->bytes, back->bytes);
+    page->next.place = read->covered_place - 1;
+    if (back->last > 0 && page->next.place > 0 && !full) {
         return true;
     }
-    exhausted = page->last > 0 && !full;
-    page->last = 0;
-    return turn_at(shard, page, page->first_place) &&
-           (!exhausted || none_older(shard, page));
+    readable = turn_at(shard, page, back->first_place) &&
+               (back->last == 0 || full || none_older(shard, page));
+    replay_position_turn(&page->next);
+    return readable;
 }
 
 size_t replay_give(struct shard *shard,
@@ -248,13 +247,14 @@ size_t replay_give(struct shard *shard,
                    const struct log_page *read)
 {
     struct replay_page *page = &shard->fanout->page;
+    bool back = replay_mode_is_back(page->mode);
     size_t bytes = 0;
 
     check(page->group != NULL);
     shard_count(shard, replay_pages, 1);
-    if (read->failed || (page->back && !take_back(shard, page, read))) {
+    if (read->failed || (back && !take_back(shard, page, read))) {
         fail(page->group, now);
-    } else if (page->back || replay_page_take(shard, page, read)) {
+    } else if (back || replay_page_take(shard, page, read)) {
         bytes = give(shard, page, now);
     }
     delivery_truncate(&shard->fanout->deliveries, page->mark);

@@ -37,9 +37,10 @@ static void reset(const struct shard *shard, struct replay_page *page)
         vector_copy(&page->known, &f->vector);
     }
     vector_limit(&page->known, &f->vector);
-    page->latest.removals_from = lookup->seek(lookup->context, &page->known);
-    page->horizon = f->place;
-    page->next_place = 1;
+    page->next.latest.removals_from =
+        lookup->seek(lookup->context, &page->known);
+    page->next.horizon = f->place;
+    page->next.place = 1;
     scope_narrow(s->scope, &f->vector, &page->known, &page->at);
     cursor_make_second(&page->at);
     vector_copy(&page->gap.to, &page->at);
@@ -65,10 +66,11 @@ static bool lacks_removal(const struct shard *shard,
 void replay_latest_begin(const struct shard *shard, struct replay_page *page)
 {
     find_known(shard, page);
-    if (page->latest.from_cursor || page->horizon < page->next_place) {
-        page->horizon = shard->fanout->place;
+    if (page->next.latest.from_cursor ||
+        page->next.horizon < page->next.place) {
+        page->next.horizon = shard->fanout->place;
     }
-    page->until_place = smaller(page->horizon, shard->fanout->place);
+    page->until_place = smaller(page->next.horizon, shard->fanout->place);
 }
 
 /* Only removals that were forgotten since the last look can be news. */
@@ -77,17 +79,17 @@ static bool must_reset(const struct shard *shard,
                        const struct latest_marks *marks)
 {
     const struct subscription *s = page->representative->subscription;
-    struct replay_latest was = page->latest;
+    struct replay_latest was = page->next.latest;
 
-    page->latest.from_cursor = false;
-    page->latest.forgotten = marks->forgotten;
-    if (s->format->unscoped && page->representative->only_retained &&
-        page->next_place == 1) {
+    page->next.latest.from_cursor = false;
+    page->next.latest.forgotten = marks->forgotten;
+    if (s->format->unscoped && page->next.only_retained &&
+        page->next.place == 1) {
         return false; /* a new sink has nothing to remove */
     }
     if (!was.from_cursor) {
         return marks->forgotten > was.forgotten &&
-               marks->forgotten >= larger(page->next_place, was.removals_from);
+               marks->forgotten >= larger(page->next.place, was.removals_from);
     }
     return lacks_removal(shard, page) ||
            scope_check_pending(s->scope, &page->at, 0) ||
@@ -103,7 +105,7 @@ bool replay_latest_accept(const struct shard *shard,
     if (!page->waits && must_reset(shard, page, &read->marks)) {
         reset(shard, page);
     }
-    page->complete_place = page->horizon;
+    page->complete_place = page->next.horizon;
     page->ended = page->waits || page->gapped;
     return !page->ended;
 }
@@ -116,12 +118,12 @@ static void advance(const struct shard *shard, struct replay_page *page)
     const struct fanout *f = shard->fanout;
     struct vector passed;
 
-    if (page->next_place > page->horizon) {
+    if (page->next.place > page->next.horizon) {
         cursor_flatten(&page->at, true);
     }
-    if (page->next_place > f->place) {
+    if (page->next.place > f->place) {
         replay_gap_pass(page, &f->vector);
-    } else if (lookup->passed(lookup->context, page->next_place - 1, &passed) ==
+    } else if (lookup->passed(lookup->context, page->next.place - 1, &passed) ==
                0) {
         vector_limit(&passed, &f->vector);
         replay_gap_pass(page, &passed);
@@ -141,11 +143,11 @@ void replay_latest_end(const struct shard *shard,
             replay_gap_add(page, &none, "corrupt");
         }
     }
-    if (!page->ended && read->covered_place >= page->next_place) {
-        page->next_place = read->covered_place + 1;
+    if (!page->ended && read->covered_place >= page->next.place) {
+        page->next.place = read->covered_place + 1;
     }
-    page->complete_place = larger(page->horizon, read->complete_place);
-    if (read->marks.thinned_place >= page->representative->from_place) {
+    page->complete_place = larger(page->next.horizon, read->complete_place);
+    if (read->marks.thinned_place >= page->representative->position.place) {
         page->complete_place =
             larger(page->complete_place, read->marks.thinned);
     }

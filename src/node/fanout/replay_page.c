@@ -29,20 +29,20 @@ static uint64_t covered_place(const struct shard *shard,
 static void begin_back(const struct shard *shard, struct replay_page *page)
 {
     const struct replay *replay = page->representative;
-    struct replay_back *rest = &page->rest;
+    struct replay_position *next = &page->next;
 
     if (replay->before != NULL) {
-        if (rest->until_place == 0) {
-            rest->until_place = smaller(covered_place(shard, replay->before),
+        if (next->until_place == 0 && page->mode == REPLAY_MODE_LAST) {
+            next->until_place = smaller(covered_place(shard, replay->before),
                                         shard->fanout->place);
-            page->next_place = rest->until_place;
-            page->first_place = rest->until_place + 1;
+            next->place = next->until_place;
+            next->back.first_place = next->until_place + 1;
         }
-        page->until_place = rest->until_place;
+        page->until_place = next->until_place;
         page->until_at = replay->before;
     }
-    if (page->probe && rest->probe_place == 0) {
-        rest->probe_place = covered_place(shard, replay->at);
+    if (page->mode == REPLAY_MODE_PROBE && next->place == 0) {
+        next->place = covered_place(shard, replay->at);
     }
 }
 
@@ -55,17 +55,13 @@ static void begin(struct shard *shard,
 
     page->group = group;
     page->representative = representative;
-    page->next_place = representative->from_place;
+    page->mode = representative->position.mode;
+    page->next = representative->position;
     vector_copy(&page->at, representative->at);
     page->mark = delivery_mark(&shard->fanout->deliveries);
     page->bytes = 0;
     page->count = 0;
     replay_queue_room(representative, &page->bytes_max, &page->count_max);
-    page->rest = representative->back;
-    page->probe = representative->last == 0 && page->rest.probes > 0;
-    page->back = representative->last > 0 || page->probe;
-    page->last = representative->last;
-    page->first_place = page->back ? representative->first_place : 0;
     page->gapped = false;
     page->ended = false;
     page->corrupt = false;
@@ -75,16 +71,14 @@ static void begin(struct shard *shard,
     page->until_place = shard->fanout->place;
     page->until_at = &shard->fanout->vector;
     begin_back(shard, page);
-    page->latest = representative->latest;
-    page->horizon = representative->since_place;
     page->waits = false;
-    if (s->scope != NULL && !page->back &&
+    if (s->scope != NULL && !replay_mode_is_back(page->mode) &&
         scope_check_pending(s->scope, &page->at, 0)) {
         replay_gap_check(shard, page);
     }
-    if (s->latest) {
+    if (page->mode == REPLAY_MODE_VALUES) {
         replay_latest_begin(shard, page);
-    } else if (!page->back) {
+    } else if (page->mode == REPLAY_MODE_FORWARD) {
         replay_gap_begin(shard, page);
     }
     vector_copy(&page->begin, &page->at);
@@ -123,16 +117,16 @@ static void request_back(const struct shard *shard,
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
 
-    q->count_max = page->probe ? 1 : page->last;
+    q->count_max = page->next.back.last;
     q->bytes_max = SIZE_MAX;
-    if (page->probe) {
+    if (page->mode == REPLAY_MODE_PROBE) {
         /* Two copies of an event that `at` covers would hide each other. */
         lookup->low_water(lookup->context, bytes_of(NULL, 0), &page->begin);
         vector_limit(&page->begin, page->representative->at);
-        q->from = page->rest.probe_place;
+        q->count_max = 1;
         q->before = page->representative->at;
     } else if (q->before != NULL) {
-        q->bytes_max = page->rest.bytes;
+        q->bytes_max = page->next.back.bytes;
         q->event_bytes = most_overhead(shard, q->subscription);
     }
 }
@@ -149,24 +143,20 @@ bool replay_page_next(struct shard *shard, struct log_page_request *ret)
     }
     begin(shard, page, group);
     representative = page->representative;
-    *ret = (struct log_page_request){
-        .subscription = representative->subscription,
-        .from = page->next_place,
-        .until = page->until_place,
-        .until_at = page->until_at,
-        .before = representative->before,
-        .since = page->horizon,
-        .known = representative->subscription->latest ? &page->known : NULL,
-        .removals_from = page->latest.removals_from,
-        .at = &page->begin,
-        .only_retained = representative->only_retained,
-        .erasures = pending_erasures(shard),
-        .back = page->back,
-        .count_max = page->count_max,
-        .bytes_max = page->bytes_max,
-        .event_bytes =
-            delivery_page_overhead(representative->subscription, &page->at)};
-    if (page->back) {
+    *ret =
+        (struct log_page_request){.subscription = representative->subscription,
+                                  .position = page->next,
+                                  .until = page->until_place,
+                                  .until_at = page->until_at,
+                                  .before = representative->before,
+                                  .known = &page->known,
+                                  .at = &page->begin,
+                                  .erasures = pending_erasures(shard),
+                                  .count_max = page->count_max,
+                                  .bytes_max = page->bytes_max,
+                                  .event_bytes = delivery_page_overhead(
+                                      representative->subscription, &page->at)};
+    if (replay_mode_is_back(page->mode)) {
         request_back(shard, page, ret);
     }
     return true;
@@ -176,7 +166,7 @@ bool replay_page_next(struct shard *shard, struct log_page_request *ret)
  * be missed instead: they are kept for nobody. */
 static const char *reason_of(const struct replay *replay)
 {
-    return replay->since_place == REPLAY_SLOW ? "slow" : "retention";
+    return replay->position.since_place == REPLAY_SLOW ? "slow" : "retention";
 }
 
 static enum eligibility judge(const struct replay *replay,
@@ -184,8 +174,8 @@ static enum eligibility judge(const struct replay *replay,
                               uint64_t place)
 {
     const struct eligibility_reader reader = {
-        .since_place = replay->since_place,
-        .only_retained = replay->only_retained,
+        .since_place = replay->position.since_place,
+        .only_retained = replay->position.only_retained,
         .cursors = replay->subscription->format->cursors};
 
     return eligibility_of(reader, state, place);
@@ -220,14 +210,14 @@ static void add_window_gap(const struct shard *shard,
               missed->place) == ELIGIBILITY_SKIP) {
         replay_gap_pass(page, &missed->to);
         if (!missed->earlier) {
-            note_passed(page, page->next_place, missed->place);
+            note_passed(page, page->next.place, missed->place);
         }
     } else {
         replay_gap_add(page, &missed->to, reason_of(replay));
         page->gap.counted = missed->exact;
         page->gap.missed = missed->count;
     }
-    page->next_place = larger(page->next_place, missed->place + 1);
+    page->next.place = larger(page->next.place, missed->place + 1);
 }
 
 /* The record comes after others of its origin that were never given, or after
@@ -251,7 +241,7 @@ static bool hole_ends_page(struct replay_page *page,
     page->corrupt = false;
 
     /* The record may be left to the next page, which must not repeat this. */
-    page->next_place = larger(page->next_place, record->place);
+    page->next.place = larger(page->next.place, record->place);
     return false;
 }
 
@@ -384,7 +374,7 @@ static void add_records(struct shard *shard,
         }
         shard_count(shard, replay_records, 1);
         if (!page->corrupt) { /* or the next page begins with what is */
-            page->next_place = record->place + 1;
+            page->next.place = record->place + 1;
         }
         page->ended = page->finished;
     }
@@ -405,7 +395,7 @@ bool replay_page_take(struct shard *shard,
                       struct replay_page *page,
                       const struct log_page *read)
 {
-    if (page->representative->subscription->latest) {
+    if (page->mode == REPLAY_MODE_VALUES) {
         if (replay_latest_accept(shard, page, read)) {
             add_records(shard, page, read);
             replay_latest_end(shard, page, read);
@@ -421,8 +411,8 @@ bool replay_page_take(struct shard *shard,
     if (again(shard, page)) {
         return false;
     }
-    if (!page->ended && read->covered_place >= page->next_place) {
-        page->next_place = read->covered_place + 1;
+    if (!page->ended && read->covered_place >= page->next.place) {
+        page->next.place = read->covered_place + 1;
     }
     replay_gap_epochs(page);
     if (page->representative->before == NULL || read->damaged) {

@@ -21,8 +21,9 @@ struct shard;
 struct replay_page {
     struct replay_group *group; /* NULL: none */
     const struct replay
-        *representative;       /* like every other member of the group */
-    uint64_t next_place;       /* where the page after it begins */
+        *representative;         /* like every other member of the group */
+    enum replay_mode mode;       /* in which it is read */
+    struct replay_position next; /* where the page after it begins */
     struct vector begin;       /* their cursor behind what had gone, widened */
     struct vector at;          /* theirs behind it */
     struct delivery_mark mark; /* its events are the suffixes behind it */
@@ -30,13 +31,8 @@ struct replay_page {
     uint64_t bytes_max;
     uint64_t count; /* of events */
     uint64_t count_max;
-    bool back;            /* it looks for the last events, to begin there */
-    uint64_t last;        /* so many more; 0: found, all from next_place on */
-    uint64_t first_place; /* the oldest found so far */
-    struct replay_back rest;
-    bool probe;           /* it is `back`, and looks for an older event */
-    bool older;           /* which is there */
-    uint64_t until_place; /* the last that the replay reads, for now */
+    bool older;                    /* the probe has found an older event */
+    uint64_t until_place;          /* the last that the replay reads, for now */
     const struct vector *until_at; /* what it has by then */
     bool finished;                 /* its last event ends the members' stream */
     bool gapped;                   /* `gap` comes before its events */
@@ -45,8 +41,6 @@ struct replay_page {
     struct answer_gap gap;
 
     /* Of a replay of values (replay_latest.h). */
-    struct replay_latest latest;
-    uint64_t horizon;
     uint64_t complete_place; /* its members lack values until they pass it */
     bool waits;              /* the log has yet to find the values */
     struct vector known;     /* they need no removal that this covers */

@@ -25,18 +25,12 @@
 
 /* What a page depends on beside its channels and the cursor. */
 struct group_key {
-    uint64_t from_place;
-    uint64_t since_place;
-    uint64_t only_retained;
+    struct replay_position position;
     uint64_t format;
     uint64_t bytes_max;
     uint64_t count_max;
-    uint64_t last;
-    uint64_t first_place;
     uint64_t until_end;
     uint64_t bounded;
-    struct replay_back back;
-    struct replay_latest latest;
 };
 
 void replay_queue_init(struct replay_queue *queue, uint64_t seed)
@@ -87,16 +81,10 @@ static struct bytes key_of(struct replay_queue *queue,
                            const struct replay *replay)
 {
     struct group_key key = {
-        .from_place = replay->from_place,
-        .since_place = replay->since_place,
-        .only_retained = replay->only_retained,
+        .position = replay->position,
         .format = (uintptr_t)replay->subscription->format,
-        .last = replay->last,
-        .first_place = replay->last > 0 ? replay->first_place : 0,
         .until_end = replay->subscription->until_end,
         .bounded = replay->before != NULL,
-        .back = replay->back,
-        .latest = replay->latest,
     };
 
     replay_queue_room(replay, &key.bytes_max, &key.count_max);
@@ -154,8 +142,10 @@ void replay_queue_offer(struct client *client)
  * that. */
 static bool is_early(const struct replay *replay, uint64_t place)
 {
-    return !replay->only_retained && replay->since_place != REPLAY_SLOW &&
-           replay->since_place > place;
+    const struct replay_position *p = &replay->position;
+
+    return !p->only_retained && p->since_place != REPLAY_SLOW &&
+           p->since_place > place;
 }
 
 /* An event that `before` covers and that arrived later would be in no page. */
@@ -180,7 +170,7 @@ bool replay_queue_is_ahead(const struct replay *replay)
  * newer ones than this node. It is reset if the wait is in vain. */
 static bool lacks_values(const struct replay *replay, struct moment now)
 {
-    return replay->latest.from_cursor &&
+    return replay->position.latest.from_cursor &&
            now.mono_ms < replay->began_ms + AHEAD_WAIT_MS &&
            replay_queue_is_ahead(replay);
 }
@@ -202,7 +192,7 @@ void replay_queue_turn(struct replay *replay)
     struct list *turns = &replay->subscription->client->replays;
     struct list *next = turns;
 
-    if (replay->last > 0 && !list_empty(turns)) {
+    if (replay->position.mode == REPLAY_MODE_LAST && !list_empty(turns)) {
         const struct replay *first =
             list_entry(turns->next, struct replay, node);
 

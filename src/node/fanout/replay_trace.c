@@ -78,8 +78,8 @@ void replay_trace_start(struct subscription *s,
 {
     struct replay_trace_detail *d = detail_of(s);
 
-    replay_trace_found(s, start->place, &start->at);
-    d->searching = start->last > 0;
+    replay_trace_found(s, start->position.place, &start->at);
+    d->searching = start->position.mode == REPLAY_MODE_LAST;
     d->resumed = start->resumed;
 }
 

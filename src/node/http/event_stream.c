@@ -271,7 +271,7 @@ static void begin(struct client *c,
         (struct subscriber_params){.format = &formats[request->options.batch],
                                    .patterns = request->patterns,
                                    .pattern_count = request->pattern_count,
-                                   .after_place = start->place - 1});
+                                   .after_place = start->position.place - 1});
 
     presence_attach(s, seats);
     connection_record_open(c);
@@ -284,7 +284,7 @@ static void begin(struct client *c,
     c->state = CLIENT_STREAM;
     client_wait_stop(c);
     shard_keepalive(c, now, KEEPALIVE_MS);
-    if (start->last == 0) {
+    if (start->position.mode != REPLAY_MODE_LAST) {
         begun(s, &start->at);
     }
     if (request->options.until_end) {

@@ -340,7 +340,7 @@ static bool page_end(struct subscription *s,
     h->full = h->count >= h->limit || h->body.len >= ITEMS_BYTES_MAX;
     if (s->latest) { /* the end of a round, so that no channel comes twice */
         present =
-            f->page.next_place > s->replay->stored_place && !f->page.waits;
+            f->page.next.place > s->replay->stored_place && !f->page.waits;
     }
     if (!present || waits) {
         return true;
@@ -429,9 +429,10 @@ static void begin(struct client *client,
         stream_end_begin(s);
     }
     /* A long poll follows a channel, and must not pay for `previous`. */
-    start->probes =
-        !s->latest && request->begin.kind != REPLAY_ALL &&
-        (request->begin.kind != REPLAY_AFTER || request->wait_s == 0);
+    if (!s->latest && request->begin.kind != REPLAY_ALL &&
+        (request->begin.kind != REPLAY_AFTER || request->wait_s == 0)) {
+        start->position.back.probes = REPLAY_PROBES_MAX;
+    }
     replay_begin(s, start);
 }
 

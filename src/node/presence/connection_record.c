@@ -95,7 +95,7 @@ void connection_record_view_subscription(const struct subscription *s,
     if (s->replay != NULL) {
         ret->replaying = true;
         ret->replaying_ms = shard->now.mono_ms - s->replay->began_ms;
-        ret->position = larger(s->replay->from_place, 1) - 1;
+        ret->position = larger(s->replay->position.place, 1) - 1;
         ret->behind = place - smaller(ret->position, place);
     } else if (client_subscribes(s->client)) {
         ret->position = larger(s->after_place, place);

@@ -70,7 +70,7 @@ static bool page_end(struct subscription *s,
     sink_queue_refilled(&r->sender->queue,
                         r->lane,
                         present || r->caught_up ? NULL : at,
-                        page->next_place);
+                        page->next.place);
     r->lane = NULL;
     subscriber_drop(s);
     r->sender->answered(r->sender);
@@ -108,11 +108,11 @@ void sink_refill_pump(struct sink_refill *r)
     }
     r->lane = sink_queue_drained(&r->sender->queue);
     if (r->lane != NULL) {
-        struct replay_start start = {.place = r->lane->place};
+        struct replay_start start = {.position.place = r->lane->place};
 
         vector_copy(&start.at, r->lane->had);
-        if (start.place == 0) {
-            start.place = lookup->seek(lookup->context, &start.at);
+        if (start.position.place == 0) {
+            start.position.place = lookup->seek(lookup->context, &start.at);
         }
         r->caught_up = false;
         channel_name_of(r->lane->node.key, &channel);

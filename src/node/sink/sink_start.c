@@ -79,8 +79,8 @@ int sink_start_find(const struct sink_record *record,
             forget_lacking(record, options, ret_cursor);
         }
         *ret = (struct replay_start){
-            .place = lookup->seek(lookup->context, &ret_cursor->at),
-            .from_cursor = true};
+            .position.place = lookup->seek(lookup->context, &ret_cursor->at),
+            .position.latest.from_cursor = true};
         vector_copy(&ret->at, &ret_cursor->at);
         return 0;
     }

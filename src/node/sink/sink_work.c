@@ -283,7 +283,7 @@ struct sink_work *sink_work_new(const struct sink_record *record,
     }
     w = allocate(record, config, &cursor);
     w->sender.attempts = attempts;
-    open_ledger(w, &cursor, start.only_retained);
+    open_ledger(w, &cursor, start.position.only_retained);
     w->subscription = subscriber_add(
         w->client,
         NULL,

@@ -152,7 +152,7 @@ bool stream_end_page(struct subscription *s,
     }
     if (outcome != ANSWER_STREAM_OPEN) {
         /* `weir explain` goes by the position at which it ended. */
-        replay_advance(s->replay, f->page.next_place, at);
+        replay_advance(s->replay, &f->page.next, at);
     }
     return go_on(s, now, at, outcome);
 }
@@ -184,11 +184,12 @@ static void check_watch(struct stream_watch *w)
                     shard->now,
                     &shard->fanout->vector,
                     outcome_of(s, shard->fanout->place, waited));
-    } else if (waited && replay->last == 0 && !replay->tells_live) {
+    } else if (waited && !replay_mode_is_back(replay->position.mode) &&
+               !replay->tells_live) {
         (void)go_on(s,
                     shard->now,
                     replay->at,
-                    outcome_of(s, replay->from_place - 1, true));
+                    outcome_of(s, replay->position.place - 1, true));
     }
 }
 

@@ -156,12 +156,12 @@ static enum problem begin(struct client *c,
                                    .id = msg->id,
                                    .patterns = pattern,
                                    .pattern_count = 1,
-                                   .after_place = start.place - 1});
+                                   .after_place = start.position.place - 1});
     s->more_rights = (uint8_t)authorize_more(&msg->replay, msg->presence);
     ws_renew_own(c, auth->grant);
     presence_attach(s, presence);
     connection_event_subscription(s, "subscribed");
-    if (start.last == 0) {
+    if (start.position.mode != REPLAY_MODE_LAST) {
         ws_format_subscribed(s, &start.at);
     }
     if (c->listens_late && plain && auth->rules->history) {
@@ -297,7 +297,7 @@ void ws_subscribe_end(struct client *c, const struct client_msg *msg)
         return;
     }
     delivery_render(c);
-    if (s->replay != NULL && s->replay->last > 0) {
+    if (s->replay != NULL && s->replay->position.mode == REPLAY_MODE_LAST) {
         /* Its beginning is still looked for: it is here, with no event. */
         s->format->begun(s, &c->shard->fanout->vector);
     }
