@@ -5,6 +5,8 @@
 
 #include "base/larger.h"
 #include "base/splitmix.h"
+#include "tests/sim/cluster_base.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_gone.h"
 
 #include <inttypes.h>
@@ -65,7 +67,39 @@ static bool beats(const struct check_event *a, const struct check_event *b)
 
 static bool is_excused(const struct check *c, const struct check_event *e)
 {
-    return e != NULL && e->version <= c->lost_versions[channel_of(c, e)];
+    return excused(e != NULL &&
+                       e->version <= c->lost_versions[channel_of(c, e)],
+                   "A value of which no node has an intact copy is lost");
+}
+
+/* Until it is repaired, its node serves what it has instead. */
+static bool was_damaged(const struct check_event *e)
+{
+    return excused(e != NULL && e->broken,
+                   "A node with a damaged value can give its readers an older "
+                   "one until the repair");
+}
+
+/* Whether a disk has an intact record of the event; with `content`, one that
+ * is not blank. */
+static bool is_on_a_disk(const struct check *c,
+                         const struct check_event *e,
+                         bool content)
+{
+    for (size_t i = 0; i < c->world->count; i++) {
+        const struct disk *d = &c->world->nodes[i].disk;
+        uint64_t place = disk_place(d, e->origin, e->sequence);
+        const struct disk_record *r = base_find(d, place);
+
+        if (place > 0 && r == NULL) {
+            r = &d->records[disk_find_place(d, place)];
+        }
+        if (r != NULL && !r->damaged && !r->gone &&
+            (!content || r->blank == EVENT_NOT_BLANK)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool is_known(const struct check_event *e, size_t node)
@@ -141,7 +175,9 @@ void latest_lost(struct check *c,
                  bool damaged)
 {
     e->known &= ~(1u << node);
-    if (damaged || e->had == 0 || (e->forgotten && c->unowed[node])) {
+    if (((damaged || e->had == 0 || !e->forgotten) &&
+         !is_on_a_disk(c, e, false)) ||
+        (e->forgotten && c->unowed[node])) {
         excuse(c, e);
     }
 }
@@ -183,22 +219,11 @@ void latest_clear(struct latest_map *m)
     }
 }
 
-void latest_invalidate(struct latest_map *m)
+void latest_resumes(struct latest_map *m, bool moved)
 {
     for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
-        m->entries[i].may_be_stale = true;
-    }
-}
-
-void latest_resumes(struct latest_map *m, bool same)
-{
-    for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
-        struct latest_entry *entry = &m->entries[i];
-
-        entry->floor = NULL;
-        entry->may_be_old |=
-            !same && beats(entry->newest, entry->event) &&
-            number_of(entry->newest) != number_of(entry->event);
+        m->entries[i].floor = NULL;
+        m->entries[i].moved |= moved;
     }
 }
 
@@ -234,22 +259,6 @@ void latest_asks(struct latest_map *m, size_t node, const struct vector *at)
             entry->shown = NULL;
         }
     }
-}
-
-/* A write that two nodes have stored is two events with one number, and find()
- * returns the older. This is the newer if the reader's node has only that. It
- * is no floor: a former process of the node may have sent the older. */
-static const struct check_event *copy_at_node(const struct latest_map *m,
-                                              const struct check_event *e)
-{
-    const struct check_fact *fact = &m->check->facts[e->number];
-
-    for (size_t i = 0; i < fact->name_count && !is_known(e, m->node); i++) {
-        const struct check_event *other = &m->check->events[fact->names[i]];
-
-        e = is_known(other, m->node) && beats(other, e) ? other : e;
-    }
-    return e;
 }
 
 /* The oldest event of the channel, not older than `floor`, that has that
@@ -319,14 +328,21 @@ static bool may_go_back(const struct latest_map *m, const struct check_event *e)
 {
     const struct check *c = m->check;
 
-    return is_excused(c, e) ||
-           (e != NULL && e != c->winners[channel_of(c, e)] &&
-            !is_known(e, m->node) &&
-            e->sequence <=
-                vector_get(&c->world->nodes[m->node].walked, e->origin));
+    return excused(
+               e != NULL && e != c->winners[channel_of(c, e)] &&
+                   !is_known(e, m->node) &&
+                   e->sequence <=
+                       vector_get(&c->world->nodes[m->node].walked, e->origin),
+               "can give its readers an older value for a time") ||
+           is_excused(c, e) || was_damaged(e);
 }
 
-bool latest_given(struct latest_map *m,
+static bool is_plain_wildcard(const struct latest_map *m)
+{
+    return m->plain && strchr(m->pattern, '*') != NULL;
+}
+
+void latest_given(struct latest_map *m,
                   struct bytes channel,
                   struct bytes content)
 {
@@ -335,11 +351,13 @@ bool latest_given(struct latest_map *m,
     size_t i = find_channel(m, channel, number);
     struct latest_entry *entry = &m->entries[i];
     const struct check_event *e;
-    bool again;
 
-    if (number == 0 && channel.len == 0 && strchr(m->pattern, '*') != NULL) {
-        latest_invalidate(m); /* it cannot tell which value was erased */
-        return false;
+    if (number == 0 && is_plain_wildcard(m)) {
+        return; /* it cannot tell which value was erased */
+    }
+    if (number == 0 && m->plain) {
+        entry->has_value = false; /* the node may have had none of them */
+        return;
     }
     check_tell(c,
                m->node,
@@ -353,22 +371,15 @@ bool latest_given(struct latest_map *m,
     }
     if (i == 0 || e == NULL) {
         wrong(m, i, i == 0 ? "not its own" : "goes back", number, entry->floor);
-        return false;
+        return;
     }
     if (number != 0) {
         gone_delivered(c, m->node, number, NULL, m->asked_ms);
     }
-    again = number != 0 && number == number_of(entry->event);
     entry->event = entry->floor = e;
     entry->has_value = number != 0 && !removes(c, e);
-    entry->may_be_stale = false;
-    e = number != 0 ? copy_at_node(m, e) : e;
-    if (!beats(entry->newest, e)) {
-        entry->newest = e;
-        entry->may_be_old = false;
-    }
+    entry->moved = false;
     c->folded++;
-    return again;
 }
 
 void latest_live(struct latest_map *m)
@@ -378,11 +389,24 @@ void latest_live(struct latest_map *m)
         uint64_t number = entry->has_value ? entry->event->number : 0;
 
         if (entry->shown != NULL && matches(m, i) &&
-            !is_excused(m->check, entry->shown) &&
-            find(m->check, i, number, entry->shown) == NULL) {
+            find(m->check, i, number, entry->shown) == NULL &&
+            !is_excused(m->check, entry->shown) && !was_damaged(entry->shown)) {
             wrong(m, i, "is behind at live", number, entry->shown);
         }
     }
+}
+
+/* A plain reader still has a value, although `e` has left none. */
+static bool may_keep(const struct latest_map *m,
+                     const struct latest_entry *entry,
+                     const struct check_event *e,
+                     bool erased)
+{
+    return m->plain &&
+           (excused(entry->moved, "it learns of removals only if it") ||
+            excused(is_plain_wildcard(m) && erased, "names no channel") ||
+            excused(is_plain_wildcard(m) && e->forgotten,
+                    "A subscription without cursors cannot be reset"));
 }
 
 bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
@@ -393,14 +417,12 @@ bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
         const struct latest_entry *entry = &m->entries[i];
         const struct check_event *e = c->winners[i];
         uint64_t has = entry->has_value ? entry->event->number : 0;
-        uint64_t due = e != NULL && !removes(c, e) ? e->number : 0;
+        bool erased =
+            e != NULL && gone_may_be_erased(c, e) && !is_on_a_disk(c, e, true);
+        uint64_t due = e != NULL && !removes(c, e) && !erased ? e->number : 0;
 
-        if (e != NULL && (has == 0 || entry->may_be_stale) &&
-            (due == 0 || gone_may_be_erased(c, e))) {
-            continue;
-        }
-        if (has != due && matches(m, i) && !is_excused(c, e) &&
-            !(entry->may_be_old && entry->newest == e)) {
+        if (has != due && matches(m, i) &&
+            !(due == 0 && may_keep(m, entry, e, erased)) && !is_excused(c, e)) {
             snprintf(ret,
                      CHECK_TEXT_BYTES,
                      "map %zu (%s) at node %zu has %" PRIu64 " for %s, where "

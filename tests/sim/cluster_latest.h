@@ -7,12 +7,11 @@
  *
  * A reader folds its events into a map. No entry goes back to an earlier write.
  * At `live` the map is as new as the node was when the reader asked, and in the
- * end every map has each channel's winner. If that is erased, the map may have
- * it or nothing, but no older value.
+ * end every map is what a new snapshot gives: each channel's winner, or nothing
+ * if that is a removal or is erased.
  *
- * If a disk damages an event, or the last disk that has it is lost, its channel
- * is excused until a later write wins. So it is if a removal is forgotten that
- * a node lacks which was set back, or was no member when that was decided. */
+ * If no disk has an intact copy of an event, its channel is excused until a
+ * later write wins. */
 #ifndef TESTS_SIM_CLUSTER_LATEST_H
 #define TESTS_SIM_CLUSTER_LATEST_H
 
@@ -47,13 +46,11 @@ void latest_forgot(struct check *c, size_t node, const struct disk_record *r);
 /* Readers. */
 
 struct latest_entry {
-    const struct check_event *event;  /* the last that it got; NULL: none */
-    const struct check_event *floor;  /* the next must not be older */
-    const struct check_event *shown;  /* the node's winner when it asked */
-    const struct check_event *newest; /* of all that it got */
-    bool may_be_old;                  /* see latest_resumes() */
+    const struct check_event *event; /* the last that it got; NULL: none */
+    const struct check_event *floor; /* the next must not be older */
+    const struct check_event *shown; /* the node's winner when it asked */
     bool has_value;
-    bool may_be_stale; /* it may have missed a removal, and was not told */
+    bool moved; /* a plain reader has come to another process since */
 };
 
 struct latest_map {
@@ -62,26 +59,20 @@ struct latest_map {
     size_t node;
     uint64_t asked_ms;
     const char *pattern;
+    bool plain; /* it has no cursors */
     struct latest_entry entries[WORLD_ALL_CHANNELS];
 };
 
 void latest_clear(struct latest_map *m);
 
-/* A plain reader may have missed removals. */
-void latest_invalidate(struct latest_map *m);
-
-/* A plain reader resumes. The node may know an older position than it has, and
- * send it older values. If its last node did so, and this one has another
- * position than that (`same` is false), it may keep them until the next write.
- */
-void latest_resumes(struct latest_map *m, bool same);
+/* A plain reader reconnects, and may get older values from its new node. */
+void latest_resumes(struct latest_map *m, bool moved);
 
 /* The reader sends a request to `node`, with the cursor `at`. */
 void latest_asks(struct latest_map *m, size_t node, const struct vector *at);
 
-/* It gets an event; a plain one is not told the `channel`. Returns whether it
- * had that event already. */
-bool latest_given(struct latest_map *m,
+/* It gets an event; a plain one is not told the `channel`. */
+void latest_given(struct latest_map *m,
                   struct bytes channel,
                   struct bytes content);
 

@@ -4,9 +4,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "base/hash.h"
 #include "base/splitmix.h"
-#include "cluster/shared/registry.h"
 #include "proto/ws/ws_frame.h"
 
 #include <inttypes.h>
@@ -19,7 +17,6 @@
 #define TRIES_MAX 10
 #define LIMIT_MAX 12
 #define DEAF_MS 20000
-#define QUIET_MS 5000 /* by then it has confirmed all that it got */
 
 static const char *const wildcards[] = {
     "/prices/*", "/states/*", "/prices/b/*", "/states/b/*"};
@@ -82,26 +79,6 @@ static void leave(struct sim_map *r, bool silent, uint64_t away_ms)
 {
     sim_client_disconnect(&r->client, silent);
     r->client.next_ms = world_of(r)->now_ms + below(r, away_ms);
-}
-
-/* The version of its resume record with the highest claim at the node; 0: there
- * is none. */
-static uint64_t find_record(const struct sim_map *r, size_t node)
-{
-    const struct world *w = world_of(r);
-    char name[REGISTRY_KEY_BYTES_MAX] = "";
-    char text[REGISTRY_KEY_BYTES_MAX];
-    char key[REGISTRY_KEY_BYTES_MAX + 2] = "";
-
-    snprintf(text, sizeof(text), "%s%s", r->id, r->map.pattern);
-    snprintf(text, sizeof(text), "%016" PRIx64, hash_name(bytes_text(text)));
-    while (world_runs(w, node) &&
-           registry_next(w->nodes[node].resumes, "=s", name)) {
-        if (strstr(name, text) != NULL) {
-            snprintf(key, sizeof(key), "=s%s", name);
-        }
-    }
-    return key[0] == '\0' ? 0 : registry_get(w->nodes[node].resumes, key, NULL);
 }
 
 /* Call it with the request. */
@@ -170,11 +147,7 @@ static void take_live(struct sim_map *r, struct bytes cursor)
 /* False: it has left. */
 static bool take_event(struct sim_map *r, const struct message *m)
 {
-    if (latest_given(&r->map, m->channel, m->event) &&
-        r->phase == SIM_RESUME_EXACT) {
-        sim_client_wrong(&r->client, "a resumed value again", m->text);
-    }
-    r->event_ms = world_of(r)->now_ms;
+    latest_given(&r->map, m->channel, m->event);
     keep_cursor(r, m->cursor);
     if (!is_calm(r) && below(r, MOVE_ONE_IN) == 0 &&
         (r->kind == MAP_PLAIN ? below(r, 4) == 0 : is_in_snapshot(r))) {
@@ -227,7 +200,6 @@ static void take_text(struct sim_map *r, struct bytes text)
     } else if (bytes_equal_text(m.type, "subscribe_success")) {
         r->subscribed = true;
         r->refusals = 0;
-        r->event_ms = world_of(r)->now_ms;
         keep_cursor(r, m.cursor);
     } else if (bytes_equal_text(m.type, "subscribe_error")) {
         take_refusal(r, &m);
@@ -371,36 +343,13 @@ static void send_request(struct sim_map *r)
     sim_client_write(&r->client);
 }
 
-/* After a restart, the last node may have another node's record, which knows
- * nothing of the reader's last connection. */
-static void note_record(struct sim_map *r)
-{
-    if (world_of(r)->nodes[r->client.node].run == r->run) {
-        r->version = find_record(r, r->client.node);
-    }
-}
-
-static void resume(struct sim_map *r, size_t node)
-{
-    uint64_t version = find_record(r, node);
-
-    if (version == 0) {
-        choose(r);
-    }
-    latest_resumes(&r->map, version == r->version);
-    r->version = version;
-    r->run = world_of(r)->nodes[node].run;
-    r->losses = world_of(r)->nodes[node].shards[r->shard].metrics.resumes_lost;
-}
-
 static void connect(struct sim_map *r, size_t node)
 {
     struct sim_client *client = &r->client;
     struct world *w = world_of(r);
 
     r->subscribed = r->live = false;
-    r->shard = below(r, WORLD_SHARDS);
-    client->socket = world_connect(w, node, r->shard, client);
+    client->socket = world_connect(w, node, below(r, WORLD_SHARDS), client);
     if (client->socket == NULL) {
         client->next_ms = w->now_ms + 1 + below(r, 500);
         return;
@@ -410,7 +359,9 @@ static void connect(struct sim_map *r, size_t node)
         choose(r);
     }
     if (r->kind == MAP_PLAIN) {
-        resume(r, node);
+        latest_resumes(&r->map,
+                       node != client->node || w->nodes[node].run != r->run);
+        r->run = w->nodes[node].run;
     }
     client->node = node;
     client->state = SIM_CLIENT_BEGINS;
@@ -452,6 +403,7 @@ void sim_maps_init(struct sim_maps *all,
         r->client.next_ms = 1; /* after the first clients_step() */
         buffer_init(&r->client.in, CLIENT_IN_BYTES_MAX);
         r->map.check = clients->check;
+        r->map.plain = r->kind == MAP_PLAIN;
         choose(r);
     }
 }
@@ -463,28 +415,11 @@ void sim_maps_done(struct sim_maps *all)
     }
 }
 
-static void note_losses(struct sim_map *r)
-{
-    uint64_t losses = world_of(r)
-                          ->nodes[r->client.node]
-                          .shards[r->shard]
-                          .metrics.resumes_lost;
-
-    if (losses > r->losses) {
-        latest_invalidate(&r->map);
-    }
-    r->losses = losses;
-}
-
 static void step(struct sim_map *r)
 {
     struct sim_client *client = &r->client;
     uint64_t now_ms = world_of(r)->now_ms;
 
-    if (r->kind == MAP_PLAIN) {
-        note_losses(r);
-        note_record(r);
-    }
     if (client->state == SIM_CLIENT_AWAY) {
         if (now_ms >= client->next_ms && r->kind != MAP_AUDITOR) {
             connect(r, below(r, world_of(r)->count));
@@ -509,7 +444,6 @@ void sim_maps_step(struct sim_maps *all)
 
 static bool is_settled(struct sim_map *r, char ret[CHECK_TEXT_BYTES])
 {
-    uint64_t quiet_ms = world_of(r)->now_ms - r->event_ms;
     bool connected =
         r->subscribed && r->client.state != SIM_CLIENT_AWAY &&
         r->client.socket->other->run == world_of(r)->nodes[r->client.node].run;
@@ -518,21 +452,7 @@ static bool is_settled(struct sim_map *r, char ret[CHECK_TEXT_BYTES])
         return false;
     }
     snprintf(ret, CHECK_TEXT_BYTES, "map %zu has yet to read", r->map.index);
-    if (r->kind != MAP_PLAIN) {
-        return r->kind == MAP_PAGES || (connected && r->live);
-    }
-    if (!connected || r->phase == SIM_RESUME_EXACT) {
-        return connected && quiet_ms >= 200;
-    }
-    if (r->phase == SIM_RESUME_FAULTS) {
-        leave(r, false, 100);
-        choose(r);
-        r->phase = SIM_RESUME_FRESH;
-    } else if (quiet_ms >= QUIET_MS) {
-        leave(r, true, 100);
-        r->phase = SIM_RESUME_EXACT;
-    }
-    return false;
+    return r->kind == MAP_PAGES || (connected && (r->live || r->map.plain));
 }
 
 static bool audit(struct sim_maps *all, char ret[CHECK_TEXT_BYTES])

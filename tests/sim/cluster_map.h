@@ -3,17 +3,14 @@
  * (cluster_latest.h). They read slowly at times, and move to any node, often in
  * the middle of a snapshot.
  *
- * A plain reader is not told of a reset, so it may keep a removed value if its
- * node has counted a loss. After the faults it takes a new id, reconnects,
- * and must get nothing again. The auditor then takes a new snapshot of each
- * namespace at each node. */
+ * After the faults, the auditor takes a new snapshot of each namespace at each
+ * node. */
 #ifndef TESTS_SIM_CLUSTER_MAP_H
 #define TESTS_SIM_CLUSTER_MAP_H
 
 #include "base/text.h"
 #include "tests/sim/cluster_client.h"
 #include "tests/sim/cluster_latest.h"
-#include "tests/sim/cluster_resume.h"
 
 #define SIM_MAPS 8
 
@@ -39,12 +36,7 @@ struct sim_map {
 
     /* Of a plain one. */
     char id[TEXT_UUID_LEN + 1];
-    size_t shard;
-    uint64_t run;      /* of its last node, when it connected */
-    uint64_t version;  /* of its resume record there, in that run */
-    uint64_t losses;   /* that its shard had counted at the last look */
-    uint64_t event_ms; /* when it last subscribed or got an event */
-    enum sim_resume_phase phase;
+    uint64_t run; /* of its last node, when it connected */
 };
 
 struct sim_maps {
