@@ -20,6 +20,7 @@ libbase_a_SOURCES = \
 	%D%/container/map.h \
 	%D%/container/map_scan.c \
 	%D%/container/map_scan.h \
+	%D%/event/ended.h \
 	%D%/event/event.c \
 	%D%/event/event.h \
 	%D%/event/event_location.h \

@@ -5,6 +5,8 @@ libstorage_a_SOURCES = \
 	%D%/index/index.h \
 	%D%/index/index_channel.c \
 	%D%/index/index_channel.h \
+	%D%/index/index_ended.c \
+	%D%/index/index_ended.h \
 	%D%/index/index_latest.c \
 	%D%/index/index_latest.h \
 	%D%/index/index_latest_find.c \

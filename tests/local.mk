@@ -609,6 +609,7 @@ E2E_TESTS = \
 	%D%/e2e/latest_amplify.test \
 	%D%/e2e/latest_cluster.test \
 	%D%/e2e/latest_config.test \
+	%D%/e2e/latest_ended.test \
 	%D%/e2e/latest_reach.test \
 	%D%/e2e/lifecycle.test \
 	%D%/e2e/limits.test \

@@ -28,6 +28,11 @@ struct latest_marks {
     uint64_t thinned; /* the last place whose superseded event was deleted */
     uint64_t thinned_place; /* the last place of such a deleted event */
     uint64_t forgotten;     /* the last place of a removal that was deleted */
+
+    /* Of the ended values among those (ended.h): the highest stamp, and the
+     * last time at which one was settled. */
+    uint64_t ended;
+    uint64_t ended_ms;
 };
 
 /* Bounds of the windows of a namespace's channels. */

@@ -37,18 +37,24 @@ void cursor_print(const struct vector *v, struct buffer *out)
     }
 }
 
-static int parse_entries(struct bytes rest, struct vector *ret)
+static int parse_entries(struct bytes rest,
+                         struct vector *ret,
+                         struct cursor_marks *marks)
 {
     struct vector v;
     uint64_t origin;
     uint64_t sequence;
     uint64_t least = VECTOR_FLOOR;
 
-    v.count = 0;
+    v.count = marks->count = 0;
     while (bytes_take_u64(&rest, &origin)) {
         if (!bytes_take_u64(&rest, &sequence) || origin < least ||
-            origin > (CURSOR_SNAPSHOT | EVENT_ORIGIN_MAX) ||
-            !vector_set(&v, origin, sequence)) {
+            origin > (CURSOR_MARK | EVENT_ORIGIN_MAX)) {
+            return RC_MALFORMED;
+        }
+        if (origin >= CURSOR_MARK) {
+            cursor_marks_set(marks, origin - CURSOR_MARK, sequence);
+        } else if (!vector_set(&v, origin, sequence)) {
             return RC_MALFORMED;
         }
         least = origin + 1;
@@ -61,6 +67,15 @@ static int parse_entries(struct bytes rest, struct vector *ret)
 }
 
 int cursor_parse(struct bytes text, struct vector *ret)
+{
+    struct cursor_marks marks;
+
+    return cursor_parse_marked(text, ret, &marks);
+}
+
+int cursor_parse_marked(struct bytes text,
+                        struct vector *ret,
+                        struct cursor_marks *ret_marks)
 {
     uint8_t room[CURSOR_BYTES_MAX + 3];
     struct bytes body;
@@ -80,7 +95,7 @@ int cursor_parse(struct bytes text, struct vector *ret)
         !bytes_take_u8(&body, &version)) {
         return RC_MALFORMED;
     }
-    return version == CURSOR_VERSION ? parse_entries(body, ret)
+    return version == CURSOR_VERSION ? parse_entries(body, ret, ret_marks)
                                      : RC_UNSUPPORTED;
 }
 
@@ -106,4 +121,40 @@ void cursor_flatten(struct vector *cursor, bool merge)
     }
     cursor->count = count;
     vector_merge(cursor, &second);
+}
+
+void cursor_marks_set(struct cursor_marks *marks,
+                      uint64_t origin,
+                      uint64_t stamp)
+{
+    struct vector_entry *list = marks->entries;
+    size_t oldest = CURSOR_MARKS_MAX;
+    size_t at = 0;
+
+    for (; at < marks->count && list[at].origin != origin; at++) {
+        if (list[at].origin > CURSOR_MARK_TIME &&
+            (oldest > at || list[at].sequence < list[oldest].sequence)) {
+            oldest = at;
+        }
+    }
+    if (stamp > 0) {
+        marks->count += at == marks->count && at < CURSOR_MARKS_MAX;
+        list[at < CURSOR_MARKS_MAX ? at : oldest] =
+            (struct vector_entry){origin, stamp};
+    } else if (at < marks->count) {
+        list[at] = list[--marks->count];
+    }
+}
+
+void cursor_marks_add(const struct cursor_marks *marks, struct vector *cursor)
+{
+    while (cursor->count > 0 &&
+           cursor->entries[cursor->count - 1].origin >= CURSOR_MARK) {
+        cursor->count--;
+    }
+    for (size_t i = 0; i < marks->count; i++) {
+        (void)vector_set(cursor,
+                         CURSOR_MARK | marks->entries[i].origin,
+                         marks->entries[i].sequence);
+    }
 }

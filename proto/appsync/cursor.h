@@ -55,4 +55,31 @@ void cursor_make_second(struct vector *v);
 /* Remove the second vector. With `merge`, the first then covers it too. */
 void cursor_flatten(struct vector *cursor, bool merge);
 
+/* A cursor of values may end with *marks* (src/node/fanout/replay_ended.h):
+ * entries whose origins have this bit. Releases before 0.18.0 refuse them.
+ * Without the bit, an origin names a process or is one of these two. */
+#define CURSOR_MARK (2 * CURSOR_SNAPSHOT)
+#define CURSOR_MARK_INCOMPLETE 0
+#define CURSOR_MARK_TIME 1
+#define CURSOR_MARKS_MAX 40
+
+struct cursor_marks {
+    size_t count;
+    struct vector_entry entries[CURSOR_MARKS_MAX];
+};
+
+/* As cursor_parse(), which leaves out the marks. */
+int cursor_parse_marked(struct bytes text,
+                        struct vector *ret,
+                        struct cursor_marks *ret_marks);
+
+/* A `stamp` of 0 removes the mark. One without room replaces the oldest. */
+void cursor_marks_set(struct cursor_marks *marks,
+                      uint64_t origin,
+                      uint64_t stamp);
+
+/* Replace the cursor's marks, as far as it has room. It is then only fit for
+ * cursor_print(). */
+void cursor_marks_add(const struct cursor_marks *marks, struct vector *cursor);
+
 #endif

@@ -28,8 +28,9 @@ static enum problem take_value(size_t word,
 
     ret->kind = words[word].kind;
     if (ret->kind == REPLAY_AFTER) {
-        return cursor_parse(text, &ret->after) == 0 ? PROBLEM_NONE
-                                                    : PROBLEM_CURSOR_MALFORMED;
+        return cursor_parse_marked(text, &ret->after, &ret->marks) == 0
+                   ? PROBLEM_NONE
+                   : PROBLEM_CURSOR_MALFORMED;
     }
     if (ret->kind == REPLAY_SINCE) {
         good = text_time_parse(text, &ret->count);

@@ -6,6 +6,7 @@
 #define PROTO_APPSYNC_REPLAY_REQUEST_H
 
 #include "base/event/vector.h"
+#include "proto/appsync/cursor.h"
 #include "proto/appsync/problem.h"
 #include "proto/json/json.h"
 
@@ -25,6 +26,7 @@ struct replay_request {
     enum replay_kind kind;
     uint64_t count;
     struct vector after;
+    struct cursor_marks marks; /* of `after` */
 };
 
 /* What a reader can ask for besides (doc/reference/streams.md). */

@@ -192,6 +192,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/log_page_state.c \
 	%D%/fanout/replay.c \
 	%D%/fanout/replay.h \
+	%D%/fanout/replay_ended.c \
+	%D%/fanout/replay_ended.h \
 	%D%/fanout/replay_find.c \
 	%D%/fanout/replay_find.h \
 	%D%/fanout/replay_gap.c \
@@ -208,6 +210,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/replay_queue.h \
 	%D%/fanout/replay_trace.c \
 	%D%/fanout/replay_trace.h \
+	%D%/fanout/replay_wake.c \
+	%D%/fanout/replay_wake.h \
 	%D%/fanout/subscriber.c \
 	%D%/fanout/subscriber.h \
 	%D%/fanout/subscription.c \

@@ -65,6 +65,7 @@ void index_free(struct index *i)
                 ->space);
     }
     free(i->latest.candidates);
+    free(i->latest.ended.entries);
     map_each(&i->channels, free_channel, i);
     map_done(&i->channels);
     map_done(&i->prefixes);

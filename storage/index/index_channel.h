@@ -9,6 +9,7 @@
 #include "base/container/map.h"
 #include "storage/hold.h"
 #include "storage/index/index.h"
+#include "storage/index/index_ended.h"
 #include "storage/index/index_window.h"
 #include "storage/index/key_table.h"
 
@@ -88,6 +89,7 @@ struct index_latest {
     uint64_t last_lost; /* the highest place of an event that has lost */
     uint64_t base_end;
     uint64_t base_outdated;
+    struct index_ended ended;
 
     /* Of all namespaces, for the quota; read without the lock. */
     _Atomic uint64_t count;

@@ -109,6 +109,7 @@ void index_latest_add(struct index *i,
                    .bytes = removal ? 0 : (uint32_t)record_bytes,
                    .held_bytes = removal ? record_bytes & INDEX_HELD_MAX : 0,
                    .removal = removal,
+                   .ended = event->blank != EVENT_NOT_BLANK,
                    .engine = engine,
                    .retired = retired}};
     if (!engine) {
@@ -137,6 +138,8 @@ static void show(struct index *i, uint64_t place, const struct vector *visible)
             i->latest.candidates[left++] = *c;
         } else if (!index_winner_elect(c->channel, &c->winner)) {
             i->latest.last_lost = larger(i->latest.last_lost, c->winner.place);
+        } else if (c->winner.ended) {
+            index_ended_add(c->channel, c->sequence);
         }
     }
     i->latest.candidate_count = left;
@@ -202,6 +205,7 @@ uint64_t index_latest_unready(struct index *i, uint64_t from)
 void index_latest_release(struct index *i,
                           struct bytes channel,
                           uint64_t place,
+                          uint64_t sequence,
                           uint64_t held_bytes)
 {
     INDEX_HOLD(i);
@@ -209,9 +213,10 @@ void index_latest_release(struct index *i,
     struct index_candidate *candidate = index_winner_candidate(i, place);
 
     if (candidate != NULL) {
+        candidate->winner.ended |= candidate->winner.bytes > 0;
         candidate->winner.bytes = 0;
     } else if (c != NULL && c->winner != NULL && c->winner->place == place) {
-        index_winner_release(c, held_bytes);
+        index_winner_release(c, sequence, held_bytes);
     }
 }
 
@@ -276,6 +281,7 @@ void index_latest_forget(struct index *i, struct bytes channel, uint64_t place)
         marks->forgotten = larger(marks->forgotten, place);
         if (c->winner != NULL && c->winner->place == place) {
             c->winner->forgotten = true;
+            index_ended_drop(c, true);
         }
     }
 }
@@ -371,6 +377,8 @@ void index_latest_marks(struct index *i,
             larger(marks->thinned_place, v->marks.thinned_place);
         if (!has_winner(i, pattern)) {
             marks->forgotten = larger(marks->forgotten, v->marks.forgotten);
+            marks->ended = larger(marks->ended, v->marks.ended);
+            marks->ended_ms = larger(marks->ended_ms, v->marks.ended_ms);
         }
     }
 }

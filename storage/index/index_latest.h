@@ -70,12 +70,13 @@ void index_latest_mark(struct index *i,
  * namespaces are now ready. */
 uint64_t index_latest_unready(struct index *i, uint64_t from);
 
-/* The winner at `place` is no value, or no longer one. It counts in the node's
- * quota with `held_bytes` from now on. A removal begins with all its bytes
- * there, as it cannot be deleted while a member lacks it. */
+/* The winner at `place` is no value, or no longer one (index_ended.h). It
+ * counts in the node's quota with `held_bytes` from now on. A removal begins
+ * with all its bytes there, as it cannot be deleted while a member lacks it. */
 void index_latest_release(struct index *i,
                           struct bytes channel,
                           uint64_t place,
+                          uint64_t sequence,
                           uint64_t held_bytes);
 
 /* Copy out up to `max` places for index_latest_release(): of values that have
@@ -101,7 +102,7 @@ enum index_role {
     INDEX_OUTDATED,  /* it was superseded, or has lost */
     INDEX_VALUE,
     INDEX_REMOVAL,      /* a winner that is a removal, erased or expired */
-    INDEX_LAST_REMOVAL, /* the same, and its channel has no other record */
+    INDEX_LAST_REMOVAL, /* the same, and nothing here keeps its record */
 };
 
 enum index_role index_latest_role(struct index *i,

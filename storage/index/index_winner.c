@@ -121,8 +121,13 @@ static uint64_t change(struct index_channel *c,
     return before;
 }
 
-void index_winner_release(struct index_channel *c, uint64_t held_bytes)
+void index_winner_release(struct index_channel *c,
+                          uint64_t sequence,
+                          uint64_t held_bytes)
 {
+    if (c->winner->bytes > 0) {
+        index_ended_add(c, sequence);
+    }
     count_winner(c, -UINT64_C(1));
     c->winner->bytes = 0;
     c->winner->held_bytes = held_bytes & INDEX_HELD_MAX;
@@ -131,6 +136,7 @@ void index_winner_release(struct index_channel *c, uint64_t held_bytes)
 
 static void drop_winner(struct index_channel *c)
 {
+    index_ended_drop(c, true);
     count_winner(c, -UINT64_C(1));
     charge(c->space, -INDEX_WINNER_BYTES);
     free(c->winner);
@@ -235,6 +241,7 @@ bool index_winner_elect(struct index_channel *c, const struct index_winner *w)
         return false;
     }
     if (old != NULL) {
+        index_ended_drop(c, false);
         (void)change(c, old->removal, old->place, w->place, old->hints);
         mark_outdated(s->index, old->place);
         count_winner(c, -UINT64_C(1));
@@ -334,7 +341,8 @@ enum index_role index_winner_role(struct index_channel *c, uint64_t place)
     if (c->winner->bytes > 0 && place >= index_winner_expired_before(s)) {
         return INDEX_VALUE;
     }
-    return c->count > 1 ? INDEX_REMOVAL : INDEX_LAST_REMOVAL;
+    return c->count > 1 || index_ended_holds(c) ? INDEX_REMOVAL
+                                                : INDEX_LAST_REMOVAL;
 }
 
 enum event_state index_winner_state(struct index_channel *c, uint64_t place)

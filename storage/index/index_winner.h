@@ -20,6 +20,7 @@ struct index_winner {
     uint32_t bytes; /* of its record; 0: it is no value, or no longer one */
     uint32_t held_bytes : 24; /* see index_latest_release() */
     bool removal : 1;         /* it is in the lists of removals */
+    bool ended : 1;           /* index_ended.h has it, or is to get it */
     bool engine : 1;
     bool retired : 1;
     bool forgotten : 1; /* its record may have left the disk already */
@@ -71,7 +72,9 @@ void index_winner_prefetch(const struct index_channel *c);
 bool index_winner_elect(struct index_channel *c, const struct index_winner *w);
 
 /* index_latest_release() of the channel's winner. */
-void index_winner_release(struct index_channel *c, uint64_t held_bytes);
+void index_winner_release(struct index_channel *c,
+                          uint64_t sequence,
+                          uint64_t held_bytes);
 
 /* The event at `place` leaves the index. */
 void index_winner_leave(struct index_channel *c, uint64_t place);

@@ -76,6 +76,7 @@ static bool release(uint64_t place, const struct record *record, void *context)
     index_latest_release(log->index,
                          record->channel,
                          place,
+                         record->sequence,
                          place < held_from(log) ? 0 : record->whole.len);
     return true;
 }
@@ -117,7 +118,11 @@ enum log_latest_need log_latest_need(struct log *log,
     case INDEX_REMOVAL:
         break;
     }
-    index_latest_release(log->index, record->channel, place, record->whole.len);
+    index_latest_release(log->index,
+                         record->channel,
+                         place,
+                         record->sequence,
+                         record->whole.len);
     return LOG_LATEST_KEEP;
 }
 

@@ -79,7 +79,8 @@ static int scrub_block(struct scrub_step *s, MDB_cursor *cursor, uint64_t first)
         s->bytes += value.mv_size;
         if (blank != EVENT_NOT_BLANK) {
             if (s->log->spaces.latest) {
-                index_latest_release(s->log->index, record.channel, place, 0);
+                index_latest_release(
+                    s->log->index, record.channel, place, record.sequence, 0);
             }
             value.mv_size = record_encode_blank(&record, blank, bytes).len;
             value.mv_data = bytes;

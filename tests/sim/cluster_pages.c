@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "src/io/log/log_view.h"
+#include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
 #include "tests/sim/cluster_base.h"
 
@@ -125,6 +126,20 @@ static bool forgot(void *disk, struct bytes channel, const struct vector *after)
     return !index_latest_has_winner(d->index, channel) &&
            (!vector_covers(after, &d->nameless) ||
             !vector_covers(after, &d->base.forgotten));
+}
+
+/* As log_view_latest_ended(). */
+static void ended(void *disk, struct ended_query *query)
+{
+    const struct disk *d = disk;
+
+    index_ended_find(d->index, query);
+    for (size_t i = 0; i < d->base.count; i++) {
+        query->state.damaged |= d->base.records[i].damaged;
+    }
+    for (size_t i = 0; i < d->count; i++) {
+        query->state.damaged |= d->records[i].damaged;
+    }
 }
 
 static uint64_t retained_from(void *context,
@@ -291,6 +306,7 @@ struct shard_lookup pages_lookup(struct disk *d)
                                  .vector_at = vector_at,
                                  .passed = passed,
                                  .forgot = forgot,
+                                 .ended = ended,
                                  .retained_from = retained_from,
                                  .gone = gone,
                                  .locate = locate,

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
 #include "tests/sim/cluster_base.h"
@@ -14,6 +15,7 @@
 #define PASS_MS_MAX 6000 /* between two regular passes */
 #define URGENT_ONE_IN 20 /* turns */
 #define THIN_ONE_IN 30   /* turns */
+#define ENDED_MS 16000   /* for which an erased value keeps its record */
 #define GRACE_MS 8000    /* for which an expired event keeps its content */
 
 struct log_window scrub_window(struct registry *r)
@@ -144,7 +146,7 @@ static bool scrub_record(struct world_node *n, struct disk_record *r)
         return true;
     }
     if (erasure_table_covers(n->scrub.erasures, &event)) {
-        index_latest_release(d->index, event.channel, r->place, 0);
+        index_latest_release(d->index, event.channel, r->place, r->sequence, 0);
         disk_blank(r, EVENT_BLANK_ERASED);
     } else if (state == EVENT_RETAINED || state == EVENT_OUTDATED) {
         return true; /* see scrub_values() for the latter */
@@ -220,6 +222,14 @@ void scrub_values(struct world_node *n)
     bool drops;
     uint64_t until;
 
+    if (n->world->keeps_values) {
+        index_ended_tick(
+            d->index,
+            (struct index_ended_time){
+                .wall_ms = world_moment(n->world, n->index).wall_ms,
+                .keep_ms = ENDED_MS,
+                .complete = hub_values_complete(n->hub)});
+    }
     if (!n->world->keeps_values || d->fault != DISK_GOOD ||
         world_below(n->world, THIN_ONE_IN) != 0) {
         return;

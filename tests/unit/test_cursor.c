@@ -34,6 +34,29 @@ TAP_CASE(what_was_printed_is_read_back)
     buffer_done(&text);
 }
 
+TAP_CASE(marks_travel_beside_the_vector_and_the_oldest_gives_way)
+{
+    const struct vector plain = vector_of_three();
+    struct cursor_marks marks = {0};
+    struct vector v = plain;
+    struct buffer text;
+
+    cursor_marks_set(&marks, CURSOR_MARK_INCOMPLETE, 1);
+    for (uint64_t n = 1; n <= CURSOR_MARKS_MAX; n++) {
+        cursor_marks_set(&marks, 100 + n, 1000 + n);
+    }
+    cursor_marks_add(&marks, &v);
+    cursor_marks_set(&marks, 103, 0);
+    cursor_marks_add(&marks, &v);
+    tap_equal(cursor_parse_marked(print(&v, &text), &v, &marks), 0);
+    tap_check(v.count == plain.count && vector_equal(&v, &plain));
+    tap_equal(marks.count, CURSOR_MARKS_MAX - 1);
+    tap_equal(marks.entries[0].origin, CURSOR_MARK_INCOMPLETE);
+    tap_equal(marks.entries[1].origin, 102);
+    tap_equal(marks.entries[2].sequence, 1004);
+    buffer_done(&text);
+}
+
 TAP_CASE(nothing_seen_is_a_cursor_too)
 {
     struct vector v = {0};

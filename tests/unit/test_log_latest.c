@@ -4,6 +4,7 @@
 
 #include "base/larger.h"
 #include "base/splitmix.h"
+#include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/span_list.h"
 #include "storage/log/log_newest.h"
@@ -503,6 +504,81 @@ TAP_CASE(a_reader_of_one_channel_lacks_a_removal_only_if_that_has_no_winner)
     }
     event_unref(events[0]);
     event_unref(events[1]);
+    fixture_close(m->log);
+    free(m);
+}
+
+static bool note_ended(void *sum, const struct ended_value *value)
+{
+    *(uint64_t *)sum = *(uint64_t *)sum * 10 + value->sequence;
+    return true;
+}
+
+/* The sequences that a reader gets, as digits. */
+static uint64_t ended_since(struct index *index, uint64_t told_ms)
+{
+    uint64_t digits = 0;
+
+    index_ended_find(index,
+                     &(struct ended_query){.until = UINT64_MAX,
+                                           .told_ms = told_ms,
+                                           .visit = note_ended,
+                                           .context = &digits});
+    return digits;
+}
+
+static void append_value(struct log *log, struct bytes name, uint64_t sequence)
+{
+    struct event *e = event_new(name, bytes_text("1"));
+    struct why why;
+
+    e->origin = ORIGIN(0);
+    e->sequence = sequence;
+    e->predecessor = sequence - 1;
+    tap_equal(log_append(log, &e, 1, &why), 0);
+    event_unref(e);
+}
+
+TAP_CASE(an_ended_value_is_listed_and_kept_until_all_members_can_have_told_it)
+{
+    struct model *m = new_model(9);
+    struct index *index = log_index(m->log);
+    const struct bytes names[] = {
+        BYTES_LITERAL("/v/a"), BYTES_LITERAL("/v/b"), BYTES_LITERAL("/v/c")};
+    struct index_ended_time time = {.wall_ms = 1000, .keep_ms = ENDED_KEEP_MS};
+    struct latest_marks marks = {0};
+
+    index_ended_tick(index, time);
+    for (uint64_t n = 1; n <= 3; n++) {
+        append_value(m->log, names[n - 1], n);
+    }
+    for (uint64_t n = 3; n >= 1; n--) {
+        index_latest_release(index, names[n - 1], n, n, 0);
+    }
+    tap_equal(ended_since(index, 0), 321);
+    append_value(m->log, names[2], 4);
+    append_value(m->log, names[1], 5);
+
+    time.wall_ms += 2 * ENDED_KEEP_MS; /* while a member is away */
+    index_ended_tick(index, time);
+    tap_equal(ended_since(index, time.wall_ms), 1);
+    tap_equal(index_latest_role(index, names[0], 1), INDEX_REMOVAL);
+
+    time.complete = true;
+    index_ended_tick(index, time);
+    tap_equal(ended_since(index, time.wall_ms + ENDED_LAG_MS), 1);
+    tap_equal(ended_since(index, time.wall_ms + ENDED_LAG_MS + 1), 0);
+    time.wall_ms += ENDED_KEEP_MS - 1;
+    index_ended_tick(index, time);
+    tap_equal(index_latest_role(index, names[0], 1), INDEX_REMOVAL);
+    time.crowded = true;
+    index_ended_tick(index, time);
+    tap_equal(index_latest_role(index, names[0], 1), INDEX_LAST_REMOVAL);
+
+    index_latest_forget(index, names[0], 1);
+    index_latest_marks(index, bytes_text("/v/*"), &marks);
+    tap_equal(marks.ended_ms, 1000 + 2 * ENDED_KEEP_MS);
+    tap_equal(ended_since(index, 0), 0);
     fixture_close(m->log);
     free(m);
 }

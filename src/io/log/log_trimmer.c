@@ -6,6 +6,8 @@
 #include "base/larger.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
+#include "storage/index/index_ended.h"
+#include "storage/index/index_latest.h"
 #include "storage/upkeep/log_latest.h"
 
 #define TRIM_EVENTS_MAX 4096
@@ -19,10 +21,42 @@ bool log_trimmer_lacks_catalog(struct log_trimmer *t)
     return t->joining || log_inbox_is_behind(t->inbox);
 }
 
+static bool is_complete(const struct log_trimmer *t)
+{
+    return t->inbox->registry == NULL || t->inbox->complete;
+}
+
+/* Ended values count in the quota while they are kept, and must not fill it. */
+void log_trimmer_tick(struct log_trimmer *t)
+{
+    struct index *index = log_index(t->log);
+    struct usage_values usage =
+        index_latest_usage(index, bytes_of(NULL, 0), NULL);
+    struct log_stat stat;
+
+    if (t->inbox->clock_unchecked) {
+        return;
+    }
+    log_stat(t->log, &stat);
+    index_ended_tick(
+        index,
+        (struct index_ended_time){
+            .wall_ms = clock_now().wall_ms,
+            .keep_ms = t->age_max_ms > 0 ? smaller(t->age_max_ms, ENDED_KEEP_MS)
+                                         : ENDED_KEEP_MS,
+            .crowded =
+                usage.bytes > USAGE_VALUES_BYTES_MAX(stat.bytes_max) / 4 * 3 ||
+                (stat.index_bytes_max > 0 &&
+                 usage.memory >
+                     USAGE_VALUES_MEMORY_MAX(stat.index_bytes_max) / 4 * 3),
+            .complete = is_complete(t)});
+}
+
 int log_trimmer_review(struct log_trimmer *t, struct why *why)
 {
     const struct log_inbox *in = t->inbox;
 
+    log_trimmer_tick(t);
     if (log_trimmer_lacks_catalog(t)) {
         return log_scrubber_review(t->scrubber, 1, 1, 1, why);
     }
@@ -56,8 +90,7 @@ static uint64_t older_than_ms(struct log_trimmer *t, uint64_t wall_ms)
 
 static int give_up(struct log_trimmer *t, struct why *why)
 {
-    bool may_lose =
-        t->age_max_ms > 0 && (t->inbox->registry == NULL || t->inbox->complete);
+    bool may_lose = t->age_max_ms > 0 && is_complete(t);
     int count = log_latest_give_up(
         t->log,
         clock_now().mono_ms,

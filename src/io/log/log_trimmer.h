@@ -24,6 +24,9 @@ struct log_trimmer {
 /* Whether events that seem to have expired may be values. */
 bool log_trimmer_lacks_catalog(struct log_trimmer *t);
 
+/* index_ended_tick() with the log's limits. The review does it too. */
+void log_trimmer_tick(struct log_trimmer *t);
+
 /* log_scrubber_review() with what the cluster is owed. RC_IO. */
 int log_trimmer_review(struct log_trimmer *t, struct why *why);
 

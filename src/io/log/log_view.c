@@ -195,6 +195,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .vector_at = vector_at,
         .passed = passed,
         .forgot = log_view_latest_forgot,
+        .ended = log_view_latest_ended,
         .retained_from = retained_from,
         .gone = gone,
         .holds = holds,

@@ -61,4 +61,7 @@ bool log_view_latest_forgot(void *log,
                             struct bytes channel,
                             const struct vector *after);
 
+/* As shard_lookup.ended. */
+void log_view_latest_ended(void *log, struct ended_query *query);
+
 #endif

@@ -2,6 +2,7 @@
 /* The simulator reads pages of values with the first two functions too. */
 #include "src/io/log/log_view.h"
 #include "src/node/fanout/subscription.h"
+#include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
 #include "storage/upkeep/log_latest.h"
 
@@ -47,4 +48,10 @@ bool log_view_latest_forgot(void *log,
 {
     return !index_latest_has_winner(log_index(log), channel) &&
            log_latest_forgot(log, channel, after);
+}
+
+void log_view_latest_ended(void *log, struct ended_query *query)
+{
+    index_ended_find(log_index(log), query);
+    query->state.damaged = log_corrupt_next(log, 1, false) != UINT64_MAX;
 }

@@ -21,6 +21,7 @@
 
 struct authority;
 struct erasure_progress;
+struct ended_query;
 struct erasure_table;
 struct intake;
 struct key_store;
@@ -75,11 +76,12 @@ struct shard_lookup {
     int (*vector_at)(void *context, uint64_t place, struct vector *ret);
 
     /* For namespaces that keep values: log_seek_passed(), with errors as above,
-     * and log_view_latest_forgot(). */
+     * log_view_latest_forgot(), and index_ended_find(), which may be NULL. */
     int (*passed)(void *context, uint64_t place, struct vector *ret);
     bool (*forgot)(void *context,
                    struct bytes channel,
                    const struct vector *after);
+    void (*ended)(void *context, struct ended_query *query);
 
     /* Where what the windows hold of the patterns begins; when they hold none
      * of it, the place of the next event. */

@@ -90,11 +90,19 @@ struct walked {
 
 static uint32_t render(struct fanout *f,
                        const struct event *event,
-                       const struct format *format,
+                       const struct subscription *s,
                        const struct vector *cursor)
 {
+    struct vector marked;
+
+    /* If one subscription to an event reads values, all do. */
+    if (f->ended.marks && s->latest && s->format->cursors) {
+        vector_copy(&marked, cursor);
+        replay_ended_mark_live(&f->ended, &marked);
+        cursor = &marked;
+    }
     return delivery_suffix(&f->deliveries,
-                           format,
+                           s->format,
                            &(struct answer_event){.content = event->content,
                                                   .channel = event->channel,
                                                   .origin = event->origin,
@@ -128,8 +136,8 @@ static bool scoped_suffix(struct fanout *f,
         *last = (struct scope_suffix){
             .place = event->place,
             .format = s->format,
-            .index = render(
-                f, event, s->format, s->scope != NULL ? &cursor : &f->nodes)};
+            .index =
+                render(f, event, s, s->scope != NULL ? &cursor : &f->nodes)};
     }
     *ret = last->index;
     return true;
@@ -154,7 +162,7 @@ static inline __attribute__((always_inline)) bool suffix_of(
         }
         check(i < FORMATS_MAX);
         walked->formats[i] = format;
-        walked->suffixes[i] = render(f, walked->event, format, &f->vector);
+        walked->suffixes[i] = render(f, walked->event, s, &f->vector);
         walked->suffix_count++;
     }
     *ret = walked->suffixes[i];

@@ -5,6 +5,7 @@
 #define NODE_FANOUT_FANOUT_STATE_H
 
 #include "src/node/fanout/delivery.h"
+#include "src/node/fanout/replay_ended.h"
 #include "src/node/fanout/replay_page.h"
 #include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/subscription.h"
@@ -30,6 +31,8 @@ struct fanout {
     struct scope_check_cache *checks;
 
     struct vector forgotten; /* the ends of recently forgotten partitions */
+
+    struct replay_ended ended;
 
     /* What ended in this step: whoever called may still be looking at it. */
     struct list ended_subscriptions; /* by client_node */

@@ -73,6 +73,9 @@ void replay_begin(struct subscription *subscription,
     replay->subscription = subscription;
     replay->began_ms = subscription->client->shard->now.mono_ms;
     replay->position = first_position(subscription, start->position);
+    if (subscription->latest) {
+        replay_ended_start(subscription, start, &replay->position.latest);
+    }
     replay_position_check(&replay->position);
     replay->resumed = start->resumed;
     replay->before =

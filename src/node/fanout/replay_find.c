@@ -360,6 +360,7 @@ enum problem replay_find_scoped(struct shard *shard,
     (void)options->lookup.vector(options->lookup.context, &have);
     if (request->kind == REPLAY_AFTER && !snapshot) {
         vector_copy(&ret->at, &request->after);
+        ret->marks = &request->marks;
         scope_check_read(options, scope, &have, &ret->at);
         problem = place_cursor(shard, scope, &have, latest > 0, ret);
     }

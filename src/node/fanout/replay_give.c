@@ -34,7 +34,7 @@ static void go_on(struct replay *replay, const struct replay_page *page)
 
     replay_advance(replay, &page->next, &page->at);
     list_remove(&replay->node);
-    if (page->waits || (!replay_mode_is_back(page->mode) &&
+    if (page->waits || (!replay_mode_is_back(page->mode) && !page->nulls_left &&
                         page->next.place > shard->fanout->place)) {
         replay_queue_wait(replay);
     } else {
@@ -101,11 +101,16 @@ static void give_one(struct replay *replay,
     }
     delivery_page_give(s, page->mark, page->bytes);
     if (s->latest) {
+        replay->position.latest = page->next.latest;
+        s->incomplete = page->next.latest.incomplete;
         replay->stored_place =
             larger(replay->stored_place, page->complete_place);
-        present = live = live && page->next.place > replay->stored_place;
+        present = live =
+            live && page->next.place > replay->stored_place &&
+            page->next.latest.ended >= shard->fanout->ended.log.stamp;
     }
-    if (page->waits || (replay->tells_live && !tell_live(replay, page)) ||
+    if (page->waits || page->nulls_left ||
+        (replay->tells_live && !tell_live(replay, page)) ||
         (s->format->lags != NULL && s->format->lags(s))) {
         live = present = false;
     }

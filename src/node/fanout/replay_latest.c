@@ -10,6 +10,8 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay_gap.h"
 
+static const struct vector none;
+
 /* Widened, so that origins outside the scope count as known. */
 static void find_known(const struct shard *shard, struct replay_page *page)
 {
@@ -20,21 +22,54 @@ static void find_known(const struct shard *shard, struct replay_page *page)
                 &page->known);
 }
 
+static bool lacks_removal(const struct shard *shard,
+                          const struct subscription *s,
+                          const struct vector *known)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = subscription_patterns(s, patterns);
+    bool lacks = false;
+
+    for (size_t i = 0; i < count; i++) {
+        lacks |= lookup->forgot(
+            lookup->context, channel_name_view(&patterns[i]), known);
+    }
+    return lacks;
+}
+
+/* Such a reader gets its channel's state whenever it may have lost it. */
+static bool is_plain_channel(const struct subscription *s)
+{
+    return !s->format->cursors && subscription_channel(s).len > 0;
+}
+
 /* A reader without cursors keeps its state, so it gets the removals that are
  * left. A sink cannot go back, and is only told. */
-static void reset(const struct shard *shard, struct replay_page *page)
+static void reset(struct shard *shard, struct replay_page *page)
 {
     const struct subscription *s = page->representative->subscription;
     const struct shard_lookup *lookup = &shard->options.lookup;
-    const struct fanout *f = shard->fanout;
-    const struct vector none = {0};
+    struct fanout *f = shard->fanout;
 
     replay_gap_add(page, &none, s->format->unscoped ? "retention" : "reset");
+    if (s->format->cursors) {
+        vector_copy(&page->known, &f->vector);
+    } else if (is_plain_channel(s) || page->next.latest.incomplete) {
+        page->known.count = 0;
+    }
+    page->next.latest.ended = f->ended.log.stamp;
+    page->next.latest.told_ms = 0;
+    page->next.latest.incomplete = f->ended.log.damaged;
     if (s->format->unscoped) {
         return;
     }
-    if (s->format->cursors) {
-        vector_copy(&page->known, &f->vector);
+    if (is_plain_channel(s) && lacks_removal(shard, s, &none)) {
+        page->bytes += delivery_page_add(
+            &f->deliveries,
+            s,
+            &(struct answer_event){.content = bytes_text("null")});
+        page->count++;
     }
     vector_limit(&page->known, &f->vector);
     page->next.latest.removals_from =
@@ -44,23 +79,8 @@ static void reset(const struct shard *shard, struct replay_page *page)
     scope_narrow(s->scope, &f->vector, &page->known, &page->at);
     cursor_make_second(&page->at);
     vector_copy(&page->gap.to, &page->at);
+    replay_ended_mark(s, &page->gap.to);
     find_known(shard, page);
-}
-
-static bool lacks_removal(const struct shard *shard,
-                          const struct replay_page *page)
-{
-    const struct shard_lookup *lookup = &shard->options.lookup;
-    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
-    size_t count =
-        subscription_patterns(page->representative->subscription, patterns);
-    bool lacks = false;
-
-    for (size_t i = 0; i < count; i++) {
-        lacks |= lookup->forgot(
-            lookup->context, channel_name_view(&patterns[i]), &page->known);
-    }
-    return lacks;
 }
 
 void replay_latest_begin(const struct shard *shard, struct replay_page *page)
@@ -73,16 +93,29 @@ void replay_latest_begin(const struct shard *shard, struct replay_page *page)
     page->until_place = smaller(page->next.horizon, shard->fanout->place);
 }
 
+const struct vector *replay_latest_known(const struct replay_page *page)
+{
+    return page->next.latest.from_cursor &&
+                   is_plain_channel(page->representative->subscription)
+               ? &none
+               : &page->known;
+}
+
 /* Only removals that were forgotten since the last look can be news. */
-static bool must_reset(const struct shard *shard,
+static bool must_reset(struct shard *shard,
                        struct replay_page *page,
                        const struct latest_marks *marks)
 {
     const struct subscription *s = page->representative->subscription;
     struct replay_latest was = page->next.latest;
+    bool lost = replay_ended_lost(
+        shard, page, marks, was.from_cursor && lacks_removal(shard, s, &none));
 
     page->next.latest.from_cursor = false;
     page->next.latest.forgotten = marks->forgotten;
+    if (lost) {
+        return true;
+    }
     if (s->format->unscoped && page->next.only_retained &&
         page->next.place == 1) {
         return false; /* a new sink has nothing to remove */
@@ -91,13 +124,13 @@ static bool must_reset(const struct shard *shard,
         return marks->forgotten > was.forgotten &&
                marks->forgotten >= larger(page->next.place, was.removals_from);
     }
-    return lacks_removal(shard, page) ||
+    return lacks_removal(shard, s, &page->known) ||
            scope_check_pending(s->scope, &page->at, 0) ||
            (!s->format->unscoped &&
             replay_queue_is_ahead(page->representative));
 }
 
-bool replay_latest_accept(const struct shard *shard,
+bool replay_latest_accept(struct shard *shard,
                           struct replay_page *page,
                           const struct log_page *read)
 {
@@ -134,8 +167,14 @@ void replay_latest_end(const struct shard *shard,
                        struct replay_page *page,
                        const struct log_page *read)
 {
-    const struct vector none = {0};
+    for (size_t i = 0; i < read->count; i++) {
+        const struct log_page_record *r = &read->records[i];
 
+        if (r->state == EVENT_RETAINED) {
+            page->oldest_ms = smaller(page->oldest_ms,
+                                      event_time_ms(r->sequence, r->time_ms));
+        }
+    }
     page->corrupt |= read->corrupt;
     if (page->corrupt && !page->ended) {
         page->ended = !replay_gap_fits(page);

@@ -12,7 +12,8 @@
  *
  * A reader is *reset* if it lacks a removal that the log has forgotten, or if
  * its cursor stays ahead of this node, whose values it might have replaced
- * already. It is told so by a gap, and a new snapshot follows. */
+ * already. It is told so by a gap, and a new snapshot follows. replay_ended.h
+ * has further causes. */
 #ifndef NODE_FANOUT_REPLAY_LATEST_H
 #define NODE_FANOUT_REPLAY_LATEST_H
 
@@ -21,13 +22,17 @@
 struct log_page;
 struct replay_page;
 struct shard;
+struct vector;
 
 /* Before a page is read: begin a round if the last has ended. */
 void replay_latest_begin(const struct shard *shard, struct replay_page *page);
 
+/* The vector that covers the removals which the page can leave out. */
+const struct vector *replay_latest_known(const struct replay_page *page);
+
 /* Before the records of `read` are added. False: the page gets none of them,
  * because its members were reset or must wait for the log. */
-bool replay_latest_accept(const struct shard *shard,
+bool replay_latest_accept(struct shard *shard,
                           struct replay_page *page,
                           const struct log_page *read);
 

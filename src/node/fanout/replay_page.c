@@ -71,7 +71,8 @@ static void begin(struct shard *shard,
     page->until_place = shard->fanout->place;
     page->until_at = &shard->fanout->vector;
     begin_back(shard, page);
-    page->waits = false;
+    page->waits = page->nulls_left = false;
+    page->oldest_ms = UINT64_MAX;
     if (s->scope != NULL && !replay_mode_is_back(page->mode) &&
         scope_check_pending(s->scope, &page->at, 0)) {
         replay_gap_check(shard, page);
@@ -149,7 +150,7 @@ bool replay_page_next(struct shard *shard, struct log_page_request *ret)
                                   .until = page->until_place,
                                   .until_at = page->until_at,
                                   .before = representative->before,
-                                  .known = &page->known,
+                                  .known = replay_latest_known(page),
                                   .at = &page->begin,
                                   .erasures = pending_erasures(shard),
                                   .count_max = page->count_max,
@@ -301,7 +302,9 @@ static void add_event(struct shard *shard,
                       const struct log_page_record *record)
 {
     const struct subscription *s = page->representative->subscription;
-    bool checked = s->scope != NULL && !s->format->unscoped;
+    bool checked =
+        !s->format->unscoped &&
+        (s->scope != NULL || (s->latest && shard->fanout->ended.marks));
     struct vector cursor;
 
     if (checked) {
@@ -319,6 +322,29 @@ static void add_event(struct shard *shard,
                                .key_digest = record->key_digest,
                                .end = record->end});
     page->count++;
+}
+
+static bool is_full(const struct replay_page *page)
+{
+    return page->count >= page->count_max || page->bytes > page->bytes_max;
+}
+
+static bool add_null(struct shard *shard,
+                     struct replay_page *page,
+                     const struct ended_value *value)
+{
+    if (is_full(page)) {
+        return false;
+    }
+    page->next.latest.ended = value->stamp;
+    add_event(shard,
+              page,
+              &(struct log_page_record){.origin = value->origin,
+                                        .sequence = value->sequence,
+                                        .time_ms = value->time_ms,
+                                        .channel = value->channel,
+                                        .content = bytes_text("null")});
+    return true;
 }
 
 /* False: it has to be the next page's. */
@@ -367,8 +393,7 @@ static void add_records(struct shard *shard,
     for (size_t i = 0; i < read->count && !page->ended; i++) {
         const struct log_page_record *record = &read->records[i];
 
-        if (page->count >= page->count_max || page->bytes > page->bytes_max ||
-            !add_record(shard, page, record)) {
+        if (is_full(page) || !add_record(shard, page, record)) {
             page->ended = true;
             return;
         }
@@ -396,7 +421,8 @@ bool replay_page_take(struct shard *shard,
                       const struct log_page *read)
 {
     if (page->mode == REPLAY_MODE_VALUES) {
-        if (replay_latest_accept(shard, page, read)) {
+        if (replay_latest_accept(shard, page, read) &&
+            replay_ended_add(shard, page, add_null)) {
             add_records(shard, page, read);
             replay_latest_end(shard, page, read);
         }

@@ -43,6 +43,8 @@ struct replay_page {
     /* Of a replay of values (replay_latest.h). */
     uint64_t complete_place; /* its members lack values until they pass it */
     bool waits;              /* the log has yet to find the values */
+    bool nulls_left;         /* replay_ended.h has more for the next page */
+    uint64_t oldest_ms;      /* the lowest time of its values */
     struct vector known;     /* they need no removal that this covers */
 
     struct replay_trace_passes passes;

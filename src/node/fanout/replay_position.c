@@ -40,5 +40,6 @@ void replay_position_check(const struct replay_position *position)
         check(p->until_place == 0);
     } else {
         check((l->removals_from | l->forgotten | l->from_cursor) == 0);
+        check((l->ended | l->told_ms | l->incomplete) == 0);
     }
 }

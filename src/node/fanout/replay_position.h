@@ -41,6 +41,11 @@ struct replay_latest {
     uint64_t forgotten;     /* latest_marks.forgotten at its last page */
     uint64_t from_cursor;   /* its reader has had events, maybe of other nodes,
                                and that cursor is yet to be checked */
+
+    /* For replay_ended.h. */
+    uint64_t ended;      /* it has had the `null`s up to this stamp, */
+    uint64_t told_ms;    /* and those that any node had by then; 0: none */
+    uint64_t incomplete; /* it may lack a value that was damaged */
 };
 
 struct replay_position {

@@ -86,6 +86,9 @@ struct subscription *subscriber_add(struct client *client,
     s->latest = apis_count_latest(shard->options.config,
                                   params.patterns,
                                   params.pattern_count) == params.pattern_count;
+    if (s->latest) {
+        replay_ended_enter(s, params.marks);
+    }
     if (s->latest && s->format->live) {
         limit_lag(s);
     }
@@ -119,6 +122,9 @@ void subscriber_cursor(const struct subscription *subscription,
     scope_narrow(subscription->scope, &f->vector, at, ret);
     if (subscription->format->cursors && !subscription->format->unscoped) {
         scope_check_add(&f->checks, &shard->options, subscription->scope, ret);
+        if (subscription->latest) {
+            replay_ended_mark(subscription, ret);
+        }
     }
 }
 
@@ -180,6 +186,7 @@ void subscriber_drop(struct subscription *subscription)
     if (subscription->replay != NULL) {
         replay_end(subscription->replay);
     }
+    shard->fanout->ended.reader_count -= subscription->latest;
     lease_release(&shard->leases, &subscription->lease);
     scope_unref(subscription->scope);
     subscription->scope = NULL;

@@ -10,12 +10,15 @@
 struct grant;
 
 /* See subscription_new(). */
+struct cursor_marks;
+
 struct subscriber_params {
     const struct format *format;
     struct bytes id;
     const struct channel_name *patterns;
     size_t pattern_count;
-    uint64_t after_place; /* live events follow it */
+    uint64_t after_place;             /* live events follow it */
+    const struct cursor_marks *marks; /* of its client's cursor; may be NULL */
 };
 
 /* Subscribe the client for as long as `grant` lasts; that is NULL for the

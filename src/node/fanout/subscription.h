@@ -59,6 +59,7 @@ struct subscription {
     bool until_end : 1;  /* it stops at the end of a stream (stream_end.h) */
     bool finished : 1;   /* and has reached it */
     bool latest : 1;     /* all of its namespaces keep values */
+    bool incomplete : 1; /* see replay_ended.h */
     uint8_t ended_by;    /* enum problem: why the node is dropping it */
     struct topic_link links[];
 };

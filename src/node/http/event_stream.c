@@ -271,7 +271,8 @@ static void begin(struct client *c,
         (struct subscriber_params){.format = &formats[request->options.batch],
                                    .patterns = request->patterns,
                                    .pattern_count = request->pattern_count,
-                                   .after_place = start->position.place - 1});
+                                   .after_place = start->position.place - 1,
+                                   .marks = start->marks});
 
     presence_attach(s, seats);
     connection_record_open(c);

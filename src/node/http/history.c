@@ -55,6 +55,7 @@ struct history {
     bool begun;              /* `body` has an item */
     struct vector *previous; /* compact; NULL: the response has none */
     struct answer_gap gap;
+    struct cursor_marks marks; /* for `next`, in a namespace of values */
 };
 
 struct history_request {
@@ -246,6 +247,7 @@ static void answer_with(struct client *client,
     struct vector next;
 
     subscriber_cursor(h->subscription, at, &next);
+    cursor_marks_add(&h->marks, &next);
     page.next = &next;
     page.previous = h->previous;
     page.gap = h->gapped ? &h->gap : NULL;
@@ -333,14 +335,17 @@ static bool page_end(struct subscription *s,
         answer(s->client, now, s->replay->at, true);
         return false;
     }
+    if (s->latest) {
+        replay_ended_update(&f->ended, &f->page, &h->marks);
+    }
     if (!stream_end_page(s, now, at, present)) {
         return false;
     }
     h->count += f->page.count;
     h->full = h->count >= h->limit || h->body.len >= ITEMS_BYTES_MAX;
     if (s->latest) { /* the end of a round, so that no channel comes twice */
-        present =
-            f->page.next.place > s->replay->stored_place && !f->page.waits;
+        present = f->page.next.place > s->replay->stored_place &&
+                  !f->page.waits && !f->page.nulls_left;
     }
     if (!present || waits) {
         return true;
@@ -372,6 +377,10 @@ void history_timeout(struct client *client, struct moment now)
     if (client->history->backward) {
         history_fail(client, now, PROBLEM_BEFORE_BEHIND);
         return;
+    }
+    if (replay == NULL && client->history->subscription->latest) {
+        replay_ended_update(
+            &client->shard->fanout->ended, NULL, &client->history->marks);
     }
     answer(client,
            now,
@@ -405,8 +414,12 @@ static void begin(struct client *client,
         (struct subscriber_params){.format = &formats[request->options.batch],
                                    .patterns = &request->pattern,
                                    .pattern_count = 1,
-                                   .after_place = shard->fanout->place});
+                                   .after_place = shard->fanout->place,
+                                   .marks = start->marks});
 
+    if (s->latest && start->marks != NULL) {
+        h->marks = *start->marks;
+    }
     h->subscription = s;
     client->history = h;
     client->state = CLIENT_HISTORY;

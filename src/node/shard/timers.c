@@ -5,7 +5,9 @@
 #include "base/larger.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/replay_ended.h"
 #include "src/node/fanout/replay_queue.h"
+#include "src/node/fanout/replay_wake.h"
 #include "src/node/mode/modes.h"
 #include "src/node/monitor/survey/survey_keys.h"
 #include "src/node/presence/presence.h"
@@ -66,6 +68,7 @@ static const struct {
     {presence_due_ms, presence_tick},
     {presence_event_due_ms, presence_event_tick},
     {replay_queue_due_ms, replay_queue_tick},
+    {replay_ended_due_ms, replay_wake_tick},
     {stream_end_due_ms, stream_end_tick},
     {due_resume, resume_table_tick},
     {sink_table_due_ms, timers_tick_sinks},

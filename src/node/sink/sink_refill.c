@@ -108,7 +108,8 @@ void sink_refill_pump(struct sink_refill *r)
     }
     r->lane = sink_queue_drained(&r->sender->queue);
     if (r->lane != NULL) {
-        struct replay_start start = {.position.place = r->lane->place};
+        struct replay_start start = {.position.place = r->lane->place,
+                                     .position.latest.told_ms = UINT64_MAX};
 
         vector_copy(&start.at, r->lane->had);
         if (start.position.place == 0) {

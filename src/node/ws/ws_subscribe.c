@@ -82,10 +82,12 @@ static bool start_resumed(struct shard *shard,
                           struct vector *confirmed,
                           struct replay_start *start)
 {
-    /* Only the same subscription, past its snapshot, has all the values. */
+    /* Only the same subscription, past its snapshot, has all the values. In a
+     * cluster, a node that was behind may have replaced them by older ones. */
     bool snapshot =
         auth->rules->window.channel.latest &&
-        (claim->age != RESUME_RECORD_VALID || claim->takes_sibling ||
+        (shard->options.clustered || claim->age != RESUME_RECORD_VALID ||
+         claim->takes_sibling ||
          cursor_first_count(confirmed) < confirmed->count);
 
     cursor_flatten(confirmed, true);
@@ -156,7 +158,8 @@ static enum problem begin(struct client *c,
                                    .id = msg->id,
                                    .patterns = pattern,
                                    .pattern_count = 1,
-                                   .after_place = start.position.place - 1});
+                                   .after_place = start.position.place - 1,
+                                   .marks = start.marks});
     s->more_rights = (uint8_t)authorize_more(&msg->replay, msg->presence);
     ws_renew_own(c, auth->grant);
     presence_attach(s, presence);

@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A repeated `null` is harmless, so a reader gets one whenever it may lack it.
+ */
+#include "src/node/fanout/replay_ended.h"
+
+#include "base/larger.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/config/rollout.h"
+#include "src/node/erasure/erasure_table.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/format.h"
+
+#define LOOK_MS 500
+#define COPIED_MAX 32
+
+/* A returning reader with cursors gets a snapshot rather than more `null`s. */
+#define REPEATS_MAX 4096
+
+void replay_ended_find(const struct shard *shard, struct ended_query *query)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+
+    if (lookup->ended != NULL) {
+        lookup->ended(lookup->context, query);
+    }
+}
+
+void replay_ended_follow(struct shard *shard, const struct ended_state *log)
+{
+    const struct shard_options *o = &shard->options;
+    struct replay_ended *e = &shard->fanout->ended;
+    uint64_t process = (o->node ^ log->opened_ms << 8) & EVENT_ORIGIN_MAX;
+
+    e->log = *log;
+    e->marks |= log->any || log->damaged;
+    e->process =
+        o->registry == NULL || rollout_formats(o->registry) >= RELEASE_0_18
+            ? larger(process, CURSOR_MARK_TIME + 1)
+            : 0;
+    e->due_ms = shard->now.mono_ms + LOOK_MS;
+}
+
+void replay_ended_enter(struct subscription *s,
+                        const struct cursor_marks *marks)
+{
+    struct shard *shard = s->client->shard;
+    struct replay_ended *e = &shard->fanout->ended;
+    struct ended_query query = {0};
+
+    if (e->reader_count++ == 0) {
+        replay_ended_find(shard, &query);
+        replay_ended_follow(shard, &query.state);
+    }
+    for (size_t i = 0; marks != NULL && i < marks->count; i++) {
+        s->incomplete |= marks->entries[i].origin == CURSOR_MARK_INCOMPLETE;
+        e->marks = true;
+    }
+}
+
+uint64_t replay_ended_due_ms(const struct shard *shard)
+{
+    const struct replay_ended *e = &shard->fanout->ended;
+
+    return e->reader_count > 0 ? e->due_ms : MOMENT_NEVER;
+}
+
+static uint64_t newest_ms(const struct vector *v)
+{
+    uint64_t sequence = 0;
+
+    for (size_t i = 0; i < v->count; i++) {
+        if (!event_is_engine(v->entries[i].sequence)) {
+            sequence = larger(sequence, v->entries[i].sequence);
+        }
+    }
+    return event_sequence_ms(sequence);
+}
+
+/* A node's fast clock must not make the cursor look recent. */
+static uint64_t cursor_ms(const struct shard *shard, const struct vector *at)
+{
+    uint64_t log_ms = newest_ms(&shard->fanout->vector);
+    uint64_t ahead_ms = log_ms - smaller(log_ms, shard->now.wall_ms);
+    uint64_t ms = newest_ms(at);
+
+    return ms - smaller(ms, ahead_ms);
+}
+
+void replay_ended_start(const struct subscription *s,
+                        const struct replay_start *start,
+                        struct replay_latest *latest)
+{
+    const struct shard *shard = s->client->shard;
+    const struct replay_ended *e = &shard->fanout->ended;
+    const struct cursor_marks *marks = start->marks;
+    bool polls = !s->format->live && !s->format->unscoped;
+    uint64_t told_ms = 0;
+
+    latest->incomplete = s->incomplete;
+
+    /* A plain `null` names no channel, and a poll without a mark would get it
+     * again at once. */
+    if (!latest->from_cursor || (polls && e->process == 0) ||
+        (!s->format->cursors && subscription_channel(s).len == 0)) {
+        latest->ended = latest->told_ms > 0 ? 0 : e->log.stamp;
+        return;
+    }
+    for (size_t i = 0; marks != NULL && i < marks->count; i++) {
+        struct vector_entry m = marks->entries[i];
+
+        latest->ended = m.origin == e->process ? m.sequence : latest->ended;
+        told_ms = larger(told_ms, event_sequence_ms(m.sequence));
+    }
+    told_ms = told_ms > 0 ? told_ms : cursor_ms(shard, &start->at);
+    latest->told_ms = larger(smaller(told_ms, shard->now.wall_ms), 1);
+}
+
+/* `latest` is NULL for a reader that is live. */
+static void own_marks(const struct replay_ended *e,
+                      const struct replay_latest *latest,
+                      struct cursor_marks *marks)
+{
+    const struct replay_latest live = {.ended = e->log.stamp,
+                                       .incomplete = e->log.damaged};
+
+    latest = latest != NULL ? latest : &live;
+    if (!e->marks || e->process == 0) {
+        marks->count = 0;
+        return;
+    }
+    cursor_marks_set(marks, CURSOR_MARK_INCOMPLETE, latest->incomplete);
+    cursor_marks_set(marks, CURSOR_MARK_TIME, latest->told_ms << 16);
+    cursor_marks_set(marks, e->process, latest->ended);
+}
+
+static void mark(const struct replay_ended *e,
+                 const struct replay_latest *latest,
+                 struct vector *cursor)
+{
+    struct cursor_marks marks;
+
+    marks.count = 0;
+    own_marks(e, latest, &marks);
+    cursor_marks_add(&marks, cursor);
+}
+
+void replay_ended_mark(const struct subscription *s, struct vector *cursor)
+{
+    const struct fanout *f = s->client->shard->fanout;
+    const struct replay_latest unknown = {.incomplete = s->incomplete};
+    bool paging = f->page.group != NULL && f->page.representative == s->replay;
+
+    mark(&f->ended,
+         s->replay == NULL ? &unknown
+         : paging          ? &f->page.next.latest
+                           : &s->replay->position.latest,
+         cursor);
+}
+
+void replay_ended_mark_live(const struct replay_ended *e, struct vector *cursor)
+{
+    mark(e, NULL, cursor);
+}
+
+/* Another node may have ended a value before its mark that this one still
+ * delivers. */
+void replay_ended_update(const struct replay_ended *e,
+                         const struct replay_page *page,
+                         struct cursor_marks *marks)
+{
+    for (size_t i = marks->count; page != NULL && i-- > 0;) {
+        struct vector_entry m = marks->entries[i];
+
+        if (event_sequence_ms(m.sequence) > page->oldest_ms) {
+            cursor_marks_set(marks, m.origin, 0);
+        }
+    }
+    own_marks(e, page != NULL ? &page->next.latest : NULL, marks);
+}
+
+static struct ended_query query_of(const struct shard *shard,
+                                   const struct replay_page *page)
+{
+    return (struct ended_query){
+        .channel = subscription_channel(page->representative->subscription),
+        .after = page->next.latest.ended,
+        .until = shard->fanout->ended.log.stamp,
+        .told_ms = page->next.latest.told_ms};
+}
+
+/* An earlier process may have deleted values that ended after the reader was
+ * last told. They had been kept for `keep_ms`. */
+static bool predates_process(const struct shard *shard,
+                             const struct replay_page *page,
+                             const struct latest_marks *marks)
+{
+    const struct ended_state *log = &shard->fanout->ended.log;
+    const struct replay_latest *l = &page->next.latest;
+    const struct erasure_table *t = shard->options.erasures;
+    struct bytes channel =
+        subscription_channel(page->representative->subscription);
+
+    return l->from_cursor && l->ended == 0 &&
+           (log->opened_ms == 0 ||
+            l->told_ms + log->keep_ms < log->opened_ms + log->lag_ms) &&
+           (marks->expired_before > 0 ||
+            (channel.len > 0 ? erasure_table_concerns(t, channel)
+                             : t != NULL && t->entries.count > 0));
+}
+
+bool replay_ended_lost(struct shard *shard,
+                       struct replay_page *page,
+                       const struct latest_marks *marks,
+                       bool has_deleted)
+{
+    struct replay_ended *e = &shard->fanout->ended;
+    struct replay_latest *l = &page->next.latest;
+    struct ended_query query = query_of(shard, page);
+    bool lost;
+
+    /* The read of this page may have found the damage. */
+    replay_ended_find(shard, &query);
+    e->log.damaged |= query.state.damaged;
+    l->incomplete |= e->log.damaged;
+    lost = (l->incomplete && !e->log.damaged) ||
+           (marks->ended > l->ended &&
+            marks->ended_ms + e->log.lag_ms > l->told_ms) ||
+           (has_deleted && predates_process(shard, page, marks)) ||
+           (l->from_cursor && query.count > REPEATS_MAX &&
+            page->representative->subscription->format->live);
+    e->marks |= lost || e->log.damaged;
+    return lost;
+}
+
+/* Rendering may ask the log, so the values are copied out first. */
+struct copies {
+    const struct replay_page *page;
+    size_t count;
+    struct ended_value list[COPIED_MAX];
+    uint8_t channels[COPIED_MAX][UINT8_MAX];
+};
+
+static bool copy(void *context, const struct ended_value *value)
+{
+    struct copies *c = context;
+
+    if (vector_get(&c->page->at, value->origin) >= value->sequence &&
+        subscription_matches(c->page->representative->subscription,
+                             value->channel)) {
+        c->list[c->count] = *value;
+        c->list[c->count].channel.data = memcpy(
+            c->channels[c->count], value->channel.data, value->channel.len);
+        c->count++;
+    }
+    return c->count < COPIED_MAX;
+}
+
+bool replay_ended_add(struct shard *shard,
+                      struct replay_page *page,
+                      replay_ended_add_null *add)
+{
+    struct replay_latest *l = &page->next.latest;
+    struct ended_query query = query_of(shard, page);
+    struct copies c;
+
+    /* A reader that is ahead may have newer values. One that takes a snapshot
+     * from several nodes would get the same `null`s with each page. */
+    if (l->ended >= query.until ||
+        replay_queue_is_ahead(page->representative) ||
+        (l->ended == 0 && !page->representative->subscription->format->live &&
+         cursor_first_count(&page->at) < page->at.count)) {
+        return true;
+    }
+    c.page = page;
+    query.visit = copy;
+    query.context = &c;
+    do {
+        c.count = 0;
+        query.after = l->ended;
+        replay_ended_find(shard, &query);
+        for (size_t i = 0; i < c.count; i++) {
+            if (!add(shard, page, &c.list[i])) {
+                page->nulls_left = true;
+                return false;
+            }
+        }
+    } while (c.count == COPIED_MAX);
+    l->ended = query.until;
+    l->told_ms = 0;
+    return true;
+}

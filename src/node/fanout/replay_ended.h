@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells readers of values about changes at places that they have passed.
+ *
+ * A value that expires or is erased gets a *stamp* in the node's index. A page
+ * of values begins with `null` for each such value that the reader's cursor
+ * covers and whose stamp is above its position's. Live readers
+ * get theirs through replay_wake.h.
+ *
+ * Stamps mean something only to the process that gave them. A cursor therefore
+ * has a *mark* with that process and its stamp (proto/appsync/cursor.h). Any
+ * other process goes by the mark's time, or without marks by the time of the
+ * cursor's newest event, and repeats the `null`s since shortly before then. If
+ * the log has forgotten one of them, the reader is reset.
+ *
+ * A damaged record may hide a channel's value. A reader that reads while the
+ * log has one is *incomplete*, and its cursors say so. It is reset as soon as
+ * it is on a node without damage. */
+#ifndef NODE_FANOUT_REPLAY_ENDED_H
+#define NODE_FANOUT_REPLAY_ENDED_H
+
+#include "base/event/ended.h"
+#include "base/event/window.h"
+#include "proto/appsync/cursor.h"
+
+struct replay_latest;
+struct replay_page;
+struct replay_start;
+struct shard;
+struct subscription;
+
+/* A shard's state. */
+struct replay_ended {
+    size_t reader_count; /* subscriptions of values */
+    uint64_t due_ms;
+    struct ended_state log; /* live readers are told up to its stamp */
+    uint64_t process;       /* in marks; 0: an older release must read them */
+    bool marks;             /* cursors need them */
+};
+
+/* A subscription of values was added. `marks` may be NULL. */
+void replay_ended_enter(struct subscription *s,
+                        const struct cursor_marks *marks);
+
+/* When replay_wake.h must look again, ask the log, and follow its answer. */
+uint64_t replay_ended_due_ms(const struct shard *shard);
+void replay_ended_find(const struct shard *shard, struct ended_query *query);
+void replay_ended_follow(struct shard *shard, const struct ended_state *log);
+
+/* Complete the position of a replay of values that begins at `start`. Without
+ * `from_cursor` it needs no earlier `null`, unless it has `told_ms`. */
+void replay_ended_start(const struct subscription *s,
+                        const struct replay_start *start,
+                        struct replay_latest *latest);
+
+/* Add marks to the cursor of a reader that replays or is about to; and to that
+ * of a live event. */
+void replay_ended_mark(const struct subscription *s, struct vector *cursor);
+void replay_ended_mark_live(const struct replay_ended *e,
+                            struct vector *cursor);
+
+/* A reader that polls visits several nodes, and keeps the marks of all so that
+ * none repeats itself. Update them after a page, or with NULL while it is live.
+ */
+void replay_ended_update(const struct replay_ended *e,
+                         const struct replay_page *page,
+                         struct cursor_marks *marks);
+
+/* Whether the page's members must be reset. `has_deleted`: the log may have
+ * deleted a removal of their channels, at any time. */
+bool replay_ended_lost(struct shard *shard,
+                       struct replay_page *page,
+                       const struct latest_marks *marks,
+                       bool has_deleted);
+
+/* Add the `null`s that are due to the page. `add` also moves its position to
+ * the value's stamp. Both return false if the page has no room. */
+typedef bool replay_ended_add_null(struct shard *shard,
+                                   struct replay_page *page,
+                                   const struct ended_value *value);
+bool replay_ended_add(struct shard *shard,
+                      struct replay_page *page,
+                      replay_ended_add_null *add);
+
+#endif
