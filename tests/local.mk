@@ -626,6 +626,7 @@ E2E_TESTS = \
 	%D%/e2e/operations.test \
 	%D%/e2e/outbound.test \
 	%D%/e2e/outbound_auth.test \
+	%D%/e2e/outbox_failover.test \
 	%D%/e2e/platform.test \
 	%D%/e2e/ports.test \
 	%D%/e2e/presence_events.test \

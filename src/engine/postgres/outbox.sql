@@ -17,14 +17,16 @@
 -- Vacuum does not truncate the table, because inserts would have to wait for
 -- that. With '{"weir-end": true}' in `headers`, the event ends its channel's
 -- stream. The constraints refuse the rows that weir could not deliver. They
--- use concat() so that `payload` can be altered to json or jsonb.
+-- use concat() so that `payload` can be altered to json or jsonb. After a
+-- failover, `inserted` tells a new row from a lost one with the same `id`.
 CREATE TABLE IF NOT EXISTS @outbox (
     id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     channel text,
     payload text NOT NULL,
     key text,
     headers jsonb CHECK (jsonb_typeof(headers) = 'object'),
-    partition integer@constraints,
+    partition integer,
+    inserted timestamptz DEFAULT now()@constraints,
     CONSTRAINT channel_is_valid CHECK (@channel),
     CONSTRAINT key_and_headers_have_at_most_512_kb CHECK (
         octet_length(convert_to(concat(channel, key, headers), 'UTF8'))

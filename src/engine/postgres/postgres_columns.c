@@ -15,7 +15,7 @@
  * transaction's statements. */
 #define WRITE_ORDER "age(o.xmin) DESC, o.cmin::text::int8, o.ctid"
 
-enum { NAME, KIND, TYPE, SIGNATURE, REFERENCED };
+enum { NAME, KIND, TYPE, SIGNATURE, REFERENCED, IDENTITY };
 
 /* Kinds of types. */
 enum { ABSENT, INTEGER = 'i', JSON = 'j', STRING = 's' };
@@ -25,6 +25,7 @@ static const char columns_sql[] =
     "  WHEN base IN (114, 3802) THEN 'j' WHEN typcategory = 'S' THEN 's'"
     "  ELSE 'o' END, format_type(atttypid, NULL), " POSTGRES_COLUMNS_SIGNATURE
     ", EXISTS (SELECT FROM pg_constraint WHERE confrelid = $1::oid)"
+    ", " POSTGRES_COLUMNS_IDENTITY
     " FROM pg_attribute JOIN pg_type t ON t.oid = atttypid,"
     " LATERAL (SELECT coalesce(nullif(typbasetype, 0), t.oid)) b(base)"
     " WHERE attrelid = $1::oid AND attnum > 0 AND NOT attisdropped";
@@ -370,6 +371,8 @@ enum postgres_outcome postgres_columns_find(struct postgres_columns *columns,
     }
     postgres_columns_done(columns);
     columns->fields = texts_string(buffer_view(&fields));
+    columns->identity =
+        texts_string(postgres_values_bytes_at(step.rows, 0, IDENTITY));
     columns->signature = postgres_values_number_at(step.rows, 0, SIGNATURE);
 
     /* Only the compressed size of JSON is known without expanding it. */
@@ -388,6 +391,7 @@ enum postgres_outcome postgres_columns_find(struct postgres_columns *columns,
 void postgres_columns_done(struct postgres_columns *columns)
 {
     free(columns->fields);
+    free(columns->identity);
     free(columns->bytes);
     free(columns->order);
     *columns = (struct postgres_columns){0};

@@ -16,11 +16,26 @@
     " ORDER BY attnum), 0) FROM pg_attribute WHERE attrelid = $1::int8::oid" \
     " AND attnum > 0)"
 
+/* The text of an expression that identifies a row `o` of that table, on a
+ * standby too. A promoted standby can reuse a lost row's transaction ID and
+ * address, so every column counts, even one that weir discards. A huge value is
+ * left out, and the text of a time would depend on the server's time zone. */
+#define POSTGRES_COLUMNS_IDENTITY                                         \
+    "(SELECT $$concat('row-', o.xmin, '-', to_hex(hashtextextended("      \
+    "ARRAY[o.tableoid::text, o.ctid::text$$ || string_agg(format("        \
+    " CASE WHEN atttypid = 'timestamptz'::regtype"                        \
+    " THEN ', extract(epoch FROM o.%1$I)::text'"                          \
+    " ELSE ', CASE WHEN pg_column_size(o.%1$I) < 262144 THEN"             \
+    " hashtextextended(o.%1$I::text COLLATE \"C\", 0)::text END' END,"    \
+    " attname), '' ORDER BY attnum) || ']::text, 0)))' FROM pg_attribute" \
+    " WHERE attrelid = $1::oid AND attnum > 0 AND NOT attisdropped)"
+
 /* The expressions call the outbox `o`. */
 struct postgres_columns {
-    char *fields; /* channel, key, headers, partition and payload, with AS */
-    char *bytes;  /* about the size of the payload, without reading it */
-    char *order;  /* for ORDER BY */
+    char *fields;   /* channel, key, headers, partition and payload, with AS */
+    char *identity; /* see POSTGRES_COLUMNS_IDENTITY */
+    char *bytes;    /* about the size of the payload, without reading it */
+    char *order;    /* for ORDER BY */
     uint64_t signature;
 };
 

@@ -6,10 +6,16 @@
  *
  * The statement's snapshot may be older than its locks. That is harmless: a
  * locked head row has its newest value, and DELETE skips what another move has
- * taken meanwhile. */
+ * taken meanwhile.
+ *
+ * A failover can lose a move and keep its rows, which are then moved again. So
+ * a row's identity becomes its idempotency key, by which nodes of any release
+ * hide the repeat. The last header of a name counts, so a row's own key wins.
+ */
 #include "src/engine/postgres/postgres_outbox.h"
 
 #include "base/cleanup.h"
+#include "proto/engine/engine_record.h"
 
 #define LOCK_MS 200
 #define BYTES_PER_MS 5000 /* a huge row gets the time that it needs */
@@ -75,12 +81,15 @@
     " DELETE FROM @only @outbox o USING taken t"                              \
     " WHERE o.ctid = ANY (ARRAY(SELECT address FROM taken))"                  \
     " AND o.ctid = t.address AND o.tableoid = t.relation"                     \
-    " RETURNING t.partition AS target, t.last, t.place, @fields),"            \
+    " RETURNING t.partition AS target, t.last, t.place, @fields,"             \
+    "  @identity AS identity),"                                               \
     "stored AS ("                                                             \
     " INSERT INTO @log (partition, number, channel, key, headers, payload)"   \
     " SELECT target,"                                                         \
     "  last + row_number() OVER (PARTITION BY target ORDER BY place),"        \
-    "  channel, textsend(key), CASE WHEN headers <> '{}' THEN ARRAY("         \
+    "  channel, textsend(key),"                                               \
+    "  ARRAY[textsend('" ENGINE_RECORD_IDEMPOTENCY "'), textsend(identity)]"  \
+    "  || CASE WHEN headers <> '{}' THEN ARRAY("                              \
     "   SELECT textsend(unnest(ARRAY[h.key, h.value]))"                       \
     "   FROM jsonb_each_text(headers) h WHERE h.value IS NOT NULL) END,"      \
     "  textsend(coalesce(payload, ''))"                                       \

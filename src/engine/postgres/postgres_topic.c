@@ -160,6 +160,8 @@ static char *expand(const struct postgres_topic *topic,
             buffer_text(&out, topic->partitioned ? "" : "ONLY");
         } else if (take_mark(&rest, "@fields")) {
             buffer_text(&out, topic->columns.fields);
+        } else if (take_mark(&rest, "@identity")) {
+            buffer_text(&out, topic->columns.identity);
         } else if (take_mark(&rest, "@bytes")) {
             buffer_text(&out, topic->columns.bytes);
         } else if (take_mark(&rest, "@order")) {
