@@ -317,6 +317,7 @@ UNIT_NODE = \
 	%D%/unit/test_sink_options \
 	%D%/unit/test_sink_queue \
 	%D%/unit/test_sink_sender \
+	%D%/unit/test_sink_values \
 	%D%/unit/test_sink_yield \
 	%D%/unit/test_source_channel \
 	%D%/unit/test_source_epoch \

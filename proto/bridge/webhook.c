@@ -13,6 +13,7 @@
 /* The extension attribute of the end mark. A publisher's own CloudEvent may
  * well have one named "end". */
 #define END_ATTRIBUTE "weirend"
+#define VERSION_ATTRIBUTE "weirversion"
 
 bool webhook_batches(enum webhook_format format)
 {
@@ -28,7 +29,41 @@ static void print_identifier(const struct event *event, struct buffer *out)
     buffer_uuid(out, id);
 }
 
-void webhook_item(const struct event *event, struct buffer *out)
+/* In base 32, with digits that sort like their values. */
+static void put_digits(uint64_t number, size_t count, char *ret)
+{
+    for (; count-- > 0; number >>= 5) {
+        ret[count] = "0123456789abcdefghijklmnopqrstuv"[number & 31];
+    }
+}
+
+/* A partition's records win by their order, whatever their times are. */
+void webhook_version(const struct event *event,
+                     char ret[WEBHOOK_VERSION_LEN + 1])
+{
+    put_digits(event_is_engine(event->sequence) ? event->sequence
+                                                : event_version(event),
+               13,
+               ret);
+    put_digits(event->origin << 1 | event_removes(event->content, false),
+               WEBHOOK_VERSION_LEN - 13,
+               ret + 13);
+    ret[WEBHOOK_VERSION_LEN] = '\0';
+}
+
+static void print_version(const struct event *event,
+                          const char *member,
+                          struct buffer *out)
+{
+    char version[WEBHOOK_VERSION_LEN + 1];
+
+    webhook_version(event, version);
+    buffer_printf(out, ",\"%s\":\"%s\"", member, version);
+}
+
+static void print_item(const struct event *event,
+                       bool value,
+                       struct buffer *out)
 {
     if (event->channel.len > 0) {
         answer_event_object(out,
@@ -38,6 +73,11 @@ void webhook_item(const struct event *event, struct buffer *out)
                                                    .sequence = event->sequence,
                                                    .time_ms = event->time_ms,
                                                    .end = event->end});
+        if (value && !out->overflowed) {
+            out->len--; /* the closing brace */
+            print_version(event, "version", out);
+            buffer_u8(out, '}');
+        }
         return;
     }
     buffer_text(out, "{\"gap\":");
@@ -47,32 +87,42 @@ void webhook_item(const struct event *event, struct buffer *out)
     buffer_text(out, "\"}");
 }
 
-static void close_cloudevent(const struct event *event, struct buffer *out)
+static void close_cloudevent(const struct event *event,
+                             bool value,
+                             struct buffer *out)
 {
+    if (value) {
+        print_version(event, VERSION_ATTRIBUTE, out);
+    }
     buffer_text(out, event->end ? ",\"" END_ATTRIBUTE "\":true}" : "}");
 }
 
-static void print_own_cloudevent(const struct event *event, struct buffer *out)
+static void print_own_cloudevent(const struct event *event,
+                                 bool value,
+                                 struct buffer *out)
 {
-    static const char *const replaced[] = {END_ATTRIBUTE, NULL};
+    const char *const replaced[] = {
+        VERSION_ATTRIBUTE, event->end ? END_ATTRIBUTE : NULL, NULL};
 
-    if (!event->end) {
+    if (!event->end && !value) {
         buffer_append(out, event->content);
         return;
     }
     buffer_u8(out, '{');
-    json_edit_others(out, event->content, replaced);
-    close_cloudevent(event, out);
+    json_edit_others(out, event->content, replaced + !value);
+    close_cloudevent(event, value, out);
 }
 
 /* What is a CloudEvent already stays the one that it is. */
-static void print_cloudevent(const struct event *event, struct buffer *out)
+static void print_cloudevent(const struct event *event,
+                             bool value,
+                             struct buffer *out)
 {
     struct cloudevent own;
     char time[TEXT_TIME_LEN];
 
     if (cloudevent_read(event->content, &own)) {
-        print_own_cloudevent(event, out);
+        print_own_cloudevent(event, value, out);
         return;
     }
     buffer_text(out, "{\"specversion\":\"1.0\",\"source\":\"/weir\",\"id\":\"");
@@ -88,17 +138,18 @@ static void print_cloudevent(const struct event *event, struct buffer *out)
     buffer_append(out, bytes_of(time, sizeof(time)));
     buffer_text(out, "\",\"datacontenttype\":\"application/json\",\"data\":");
     buffer_append(out, event->content);
-    close_cloudevent(event, out);
+    close_cloudevent(event, value, out);
 }
 
 static bool print_binary(const struct event *event,
+                         bool value,
                          struct buffer *fields,
                          struct buffer *body)
 {
     CLEANUP(buffer_done) struct buffer json;
 
     buffer_init(&json, body->cap);
-    print_cloudevent(event, &json);
+    print_cloudevent(event, value, &json);
     if (cloudevent_to_binary(buffer_view(&json), fields, body)) {
         return true;
     }
@@ -110,13 +161,13 @@ static bool print_binary(const struct event *event,
 /* What binary mode cannot say is sent structured, which tells itself apart. */
 static const struct {
     const char *content_type;
-    void (*print)(const struct event *event, struct buffer *out);
+    void (*print)(const struct event *event, bool value, struct buffer *out);
     const char *begin;
     const char *between;
     const char *end;
 } forms[] = {
-    [WEBHOOK_JSON] = {"application/json", webhook_item, "[", ",", "]}"},
-    [WEBHOOK_NDJSON] = {"application/x-ndjson", webhook_item, "", "\n", "\n"},
+    [WEBHOOK_JSON] = {"application/json", print_item, "[", ",", "]}"},
+    [WEBHOOK_NDJSON] = {"application/x-ndjson", print_item, "", "\n", "\n"},
     [WEBHOOK_CLOUDEVENTS] = {CLOUDEVENT_TYPE, print_cloudevent, "", "", ""},
     [WEBHOOK_CLOUDEVENTS_BATCH] =
         {CLOUDEVENT_BATCH_TYPE, print_cloudevent, "[", ",", "]"},
@@ -125,19 +176,19 @@ static const struct {
 };
 
 void webhook_print(enum webhook_format format,
-                   const char *sink,
+                   struct webhook_sink sink,
                    const struct event *const *events,
                    size_t count,
                    struct buffer *fields,
                    struct buffer *body)
 {
     if (format == WEBHOOK_CLOUDEVENTS_BINARY &&
-        print_binary(events[0], fields, body)) {
+        print_binary(events[0], sink.values, fields, body)) {
         return;
     }
     buffer_printf(fields, "content-type: %s\n", forms[format].content_type);
     if (format == WEBHOOK_JSON) {
-        buffer_printf(body, "{\"sink\":\"%s\",\"events\":", sink);
+        buffer_printf(body, "{\"sink\":\"%s\",\"events\":", sink.name);
         if (count > 0 && events[0]->channel.len == 0) {
             buffer_text(body, "[],\"gap\":");
             buffer_append(body, events[0]->content);
@@ -148,7 +199,7 @@ void webhook_print(enum webhook_format format,
     buffer_text(body, forms[format].begin);
     for (size_t i = 0; i < count; i++) {
         buffer_text(body, i == 0 ? "" : forms[format].between);
-        forms[format].print(events[i], body);
+        forms[format].print(events[i], sink.values, body);
     }
     buffer_text(body, forms[format].end);
 }

@@ -20,6 +20,18 @@ enum webhook_format {
 /* What an event takes in a body beside its channel and content, at most. */
 #define WEBHOOK_EVENT_EXTRA_BYTES 256
 
+#define WEBHOOK_VERSION_LEN 25
+
+struct webhook_sink {
+    const char *name;
+    bool values; /* the request has values, which get a version */
+};
+
+/* The version of a value, with a NUL. Of two events of a channel, the one that
+ * wins has the higher text. `null` is above the value whose name it has. */
+void webhook_version(const struct event *event,
+                     char ret[WEBHOOK_VERSION_LEN + 1]);
+
 /* Whether a request may hold more than one event. */
 bool webhook_batches(enum webhook_format format);
 
@@ -27,14 +39,11 @@ bool webhook_batches(enum webhook_format format);
  * to buffers that are empty. An event without a channel is a gap, which comes
  * alone: its content is that of answer_gap_object(). A batch may be empty. */
 void webhook_print(enum webhook_format format,
-                   const char *sink,
+                   struct webhook_sink sink,
                    const struct event *const *events,
                    size_t count,
                    struct buffer *fields,
                    struct buffer *body);
-
-/* Append one event, or gap, as a line of NDJSON has it. */
-void webhook_item(const struct event *event, struct buffer *out);
 
 /* The id of a request with these events, wherever and whenever it is sent; with
  * one, that is its identifier. */

@@ -437,6 +437,8 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_status.h \
 	%D%/sink/sink_table.c \
 	%D%/sink/sink_table.h \
+	%D%/sink/sink_values.c \
+	%D%/sink/sink_values.h \
 	%D%/sink/sink_work.c \
 	%D%/sink/sink_work.h \
 	%D%/sink/sink_yield.c \

@@ -91,6 +91,15 @@ static void lookup_low_water(void *context,
 }
 
 /* The first event that the vector does not cover. */
+/* The log keeps no values, so it has no removal to forget. */
+static bool lookup_forgot(void *context,
+                          struct bytes channel,
+                          const struct vector *after)
+{
+    (void)context, (void)channel, (void)after;
+    return false;
+}
+
 static uint64_t lookup_seek(void *context, const struct vector *after)
 {
     struct shard_world *w = context;
@@ -188,6 +197,8 @@ static struct shard_lookup lookup(struct shard_world *w)
                                  .knows = lookup_knows,
                                  .low_water = lookup_low_water,
                                  .seek = lookup_seek,
+                                 .passed = lookup_vector_at,
+                                 .forgot = lookup_forgot,
                                  .taken_before = lookup_taken_before,
                                  .last = lookup_last,
                                  .vector_at = lookup_vector_at,
@@ -581,6 +592,14 @@ static uint64_t next_corrupt(void *context, uint64_t from, bool nameless)
                : UINT64_MAX;
 }
 
+static void marks_of(void *context,
+                     const struct subscription *subscription,
+                     struct latest_marks *marks)
+{
+    (void)subscription;
+    *marks = ((const struct shard_world *)context)->marks;
+}
+
 void shard_world_read(struct shard_world *w,
                       const struct log_page_request *request)
 {
@@ -589,6 +608,7 @@ void shard_world_read(struct shard_world *w,
                                            .read = read_on,
                                            .read_places = read_places,
                                            .find_places = find_places,
+                                           .marks = marks_of,
                                            .state = state_of,
                                            .next_corrupt = next_corrupt};
 

@@ -96,6 +96,7 @@ struct shard_world {
     bool log_refuses;       /* appends fail */
     bool log_unreadable;    /* pages fail */
     uint64_t corrupt_place; /* where a record cannot be read; 0: nowhere */
+    struct latest_marks marks; /* of pages of values */
     size_t page_bytes_max;
     size_t pages_per_turn;
     size_t read_bytes_max; /* of one socket in one turn */

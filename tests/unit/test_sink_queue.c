@@ -111,6 +111,54 @@ TAP_CASE(cursors_behind_an_event_that_is_stuck_take_no_memory)
     tap_equal(finish(&q, 1), 1000);
 }
 
+static struct event *null_of(uint64_t sequence)
+{
+    struct event *e = event_new(bytes_text("a"), bytes_text("null"));
+
+    e->origin = 8;
+    e->sequence = sequence;
+    return e;
+}
+
+TAP_CASE(the_null_of_an_ended_value_follows_it_and_holds_the_whole_cursor)
+{
+    CLEANUP(sink_queue_done) struct sink_queue q;
+    const struct vector later = {2, {{8, 9}, {16, 9}}};
+
+    fill(&q, "a");
+    tap_equal(take(&q, 9), 1);
+    sink_queue_add(&q, 0, null_of(1), NULL);
+    sink_queue_add(&q, 0, NULL, &later);
+    tap_equal(take(&q, 9), 0);
+    tap_equal(finish(&q, 1), 0);
+    tap_equal(vector_get(&q.cursor, 16), 0);
+    tap_equal(take(&q, 9), 2);
+    tap_equal(finish(&q, 2), 9);
+    tap_equal(vector_get(&q.cursor, 16), 9);
+}
+
+TAP_CASE(a_shed_lane_is_refilled_from_before_the_null_that_it_freed)
+{
+    CLEANUP(sink_queue_done) struct sink_queue q;
+    const struct vector later = {2, {{8, 9}, {16, 9}}};
+    struct sink_lane *lane;
+
+    fill(&q, "aa");
+    tap_equal(take(&q, 1), 1);
+    lane = taken[1]->lane;
+    sink_queue_add(&q, 0, null_of(2), NULL);
+    sink_queue_add(&q, 0, NULL, &later);
+    sink_queue_shed(&q, lane);
+    tap_equal(finish(&q, 1), 1);
+    tap_equal(take(&q, 9), 2);
+    tap_equal(finish(&q, 2), 1);
+    tap_check(sink_queue_drained(&q) == lane && vector_get(lane->had, 16) == 0);
+    tap_check(sink_queue_refill(&q, lane, 0, null_of(2)));
+    sink_queue_refilled(&q, lane, NULL, 0);
+    tap_equal(take(&q, 9), 4);
+    tap_equal(finish(&q, 4), 9);
+}
+
 static size_t second_copy(void *context,
                           uint64_t key_digest,
                           struct vector_entry name,

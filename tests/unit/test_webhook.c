@@ -3,9 +3,12 @@
 #include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/event/event.h"
+#include "base/event/vector.h"
 #include "proto/bridge/cloudevent.h"
 #include "proto/bridge/webhook.h"
 #include "tests/lib/tap.h"
+
+#include <string.h>
 
 static void sends(enum webhook_format format,
                   const char *channel,
@@ -20,16 +23,96 @@ static void sends(enum webhook_format format,
     buffer_init(&fields, 4096);
     buffer_init(&body, 4096);
     event->origin = 8;
-    webhook_print(
-        format, "s", (const struct event *[]){event}, 1, &fields, &body);
+    webhook_print(format,
+                  (struct webhook_sink){"s", false},
+                  (const struct event *[]){event},
+                  1,
+                  &fields,
+                  &body);
     event_unref(event);
     tap_check(bytes_contain_text(buffer_view(&fields), in_fields));
     tap_check(bytes_contain_text(buffer_view(&body), in_body));
 }
 
+static struct event *value_of(struct vector_entry name,
+                              uint64_t version,
+                              const char *content)
+{
+    struct event *event = event_new(bytes_text("/v/a"), bytes_text(content));
+
+    event->origin = name.origin;
+    event->sequence = name.sequence;
+    event->version = version;
+    return event;
+}
+
+TAP_CASE(the_text_of_versions_rises_in_the_order_in_which_values_win)
+{
+    const uint64_t big = UINT64_C(1) << 60;
+    struct event *rising[] = {
+        value_of((struct vector_entry){16, 31}, 0, "1"),
+        value_of((struct vector_entry){8, 32}, 0, "1"),
+        value_of((struct vector_entry){8, big}, 0, "1"),
+        value_of((struct vector_entry){8, big}, 0, "null"), /* it has ended */
+        value_of((struct vector_entry){9, big}, 0, "1"),
+        value_of((struct vector_entry){EVENT_ORIGIN_MAX, big}, 0, "1"),
+        value_of((struct vector_entry){8, 5}, big + 1, "1"), /* a slow clock */
+        value_of((struct vector_entry){8, event_engine_sequence(0, 9)}, 7, "1"),
+        value_of(
+            (struct vector_entry){8, event_engine_sequence(0, 10)}, 6, "1"),
+        value_of((struct vector_entry){8, event_engine_sequence(1, 2)}, 5, "1"),
+    };
+    char last[WEBHOOK_VERSION_LEN + 1] = "";
+    char next[WEBHOOK_VERSION_LEN + 1];
+
+    for (size_t i = 0; i < sizeof(rising) / sizeof(rising[0]); i++) {
+        webhook_version(rising[i], next);
+        tap_check(strcmp(next, last) > 0);
+        memcpy(last, next, sizeof(last));
+        event_unref(rising[i]);
+    }
+}
+
+static void sends_value(enum webhook_format format,
+                        const char *content,
+                        const char *wanted)
+{
+    struct event *event = value_of((struct vector_entry){8, 33}, 0, content);
+    CLEANUP(buffer_done) struct buffer fields = {.cap = 4096};
+    CLEANUP(buffer_done) struct buffer body = {.cap = 4096};
+
+    event->end = true;
+    webhook_print(format,
+                  (struct webhook_sink){"s", true},
+                  (const struct event *[]){event},
+                  1,
+                  &fields,
+                  &body);
+    tap_check(body.len <= WEBHOOK_EVENT_EXTRA_BYTES + event->channel.len +
+                              event->content.len);
+    event_unref(event);
+    buffer_append(&fields, buffer_view(&body));
+    tap_check(bytes_contain_text(buffer_view(&fields), wanted));
+}
+
 #define OWN(more)                                                      \
     "{\"specversion\":\"1.0\",\"id\":\"1\",\"source\":\"s\",\"type\":" \
     "\"t\"," more "}"
+
+#define VERSION_TEXT "000000000001100000000000g"
+
+TAP_CASE(every_format_gives_a_value_its_version)
+{
+    sends_value(WEBHOOK_JSON, "1", ",\"version\":\"" VERSION_TEXT "\"}]}");
+    sends_value(WEBHOOK_NDJSON, "1", ",\"version\":\"" VERSION_TEXT "\"}\n");
+    sends_value(
+        WEBHOOK_CLOUDEVENTS_BATCH, "1", "\"weirversion\":\"" VERSION_TEXT);
+    sends_value(
+        WEBHOOK_CLOUDEVENTS_BINARY, "1", "ce-weirversion: " VERSION_TEXT);
+    sends_value(WEBHOOK_CLOUDEVENTS,
+                OWN("\"weirversion\":\"z\""),
+                "\"t\",\"weirversion\":\"" VERSION_TEXT "\",\"weirend\":true}");
+}
 
 TAP_CASE(every_format_can_tell_of_a_gap)
 {

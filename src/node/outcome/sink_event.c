@@ -44,8 +44,9 @@ struct event *sink_event_take(struct bytes *rest)
 bool sink_event_take_tail(struct bytes rest, struct event *event)
 {
     uint8_t end = 0;
-    bool whole =
-        bytes_take_u64(&rest, &event->key_digest) && bytes_take_u8(&rest, &end);
+    bool whole = bytes_take_u64(&rest, &event->key_digest) &&
+                 bytes_take_u8(&rest, &end) &&
+                 bytes_take_u64(&rest, &event->version);
 
     event->end = end != 0;
     return whole;
@@ -57,6 +58,7 @@ void sink_event_print_keyed(struct buffer *out,
     sink_event_print(out, event);
     buffer_u64(out, event->key_digest);
     buffer_u8(out, event->end);
+    buffer_u64(out, event->time_ms);
 }
 
 struct event *sink_event_parse(struct bytes text)

@@ -12,8 +12,9 @@
 void sink_event_print(struct buffer *out, const struct answer_event *event);
 struct event *sink_event_take(struct bytes *rest);
 
-/* Reads the key's digest and the end mark, which follow in a page of the log
- * and in a parked event. False: an older release has left out one or both. */
+/* Reads the key's digest, the end mark and the version, which follow in a page
+ * of the log and in a parked event. False: an older release has left some out.
+ */
 bool sink_event_take_tail(struct bytes rest, struct event *event);
 
 /* An event with that tail, in a page of the log. */

@@ -21,6 +21,7 @@
 #include "src/node/fanout/subscription.h"
 #include "src/node/sink/sink_call.h"
 #include "src/node/sink/sink_record.h"
+#include "src/node/sink/sink_start.h"
 #include "src/node/sink/sink_status.h"
 
 #include <inttypes.h>
@@ -188,6 +189,8 @@ static enum problem remove_all(const struct sink_request *r)
                                         SINK_RECORD_RETRY,
                                         SINK_RECORD_REWOUND,
                                         SINK_RECORD_SENT,
+                                        SINK_RECORD_RESET,
+                                        SINK_RECORD_LIMIT,
                                         SINK_RECORD_PARKED};
 
     if (in_catalog(r)) {
@@ -276,8 +279,10 @@ static enum problem rewind_sink(const struct sink_request *r)
                   "{\"time_ms\":%" PRIu64 ",\"moved\":%s",
                   from.count,
                   vector_covers(&start.at, &cursor.at) ? "false" : "true");
-    if (!sink_loop_keeps_values(r->record.shard->options.config,
-                                &r->config->options)) {
+    if (sink_loop_keeps_values(r->record.shard->options.config,
+                               &r->config->options)) {
+        sink_start_limit(&r->record, true, &start.at);
+    } else {
         sink_status_reach(
             r->record.shard, &r->config->options, from.count, r->out);
     }

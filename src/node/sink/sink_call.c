@@ -9,6 +9,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/common/engine_call.h"
 #include "src/node/config/apis.h"
+#include "src/node/config/sink_loop.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/sink/sink_copies.h"
 
@@ -36,8 +37,17 @@ void sink_call_rewind(const struct sink_record *r)
     sink_record_put(r, SINK_RECORD_REWOUND, "", buffer_view(&text));
 }
 
+static bool keeps_values(const struct sink_record *r)
+{
+    const struct config_sink *sink = sink_record_config(r);
+
+    return sink != NULL && sink->error == NULL &&
+           sink_loop_keeps_values(r->shard->options.config, &sink->options);
+}
+
 /* Returns whether the name is from the list, which `list` then holds. An
- * engine's partition has the same order on every node, and needs no choice. */
+ * engine's partition has the same order on every node, and needs no choice.
+ * Copies of a value compete, so each keeps the name that its version has. */
 static bool choose(const struct sink_record *r,
                    uint64_t key_digest,
                    struct buffer *list,
@@ -47,7 +57,7 @@ static bool choose(const struct sink_record *r,
     struct sink_copies c;
 
     sink_copies_find(&r->shard->options.lookup, key_digest, *name, &c);
-    if (c.count == 1 || event_is_engine(name->sequence)) {
+    if (c.count == 1 || event_is_engine(name->sequence) || keeps_values(r)) {
         return false;
     }
     (void)sink_record_get(r, SINK_RECORD_SENT, "", list);
@@ -106,12 +116,15 @@ void sink_call_duplicate(const struct sink_sender *s, const struct event *event)
     sink_record_put(s->record, SINK_RECORD_SENT, "", buffer_view(&list));
 }
 
-static bool is_tombstone(const struct sink_record *r,
-                         const struct channel_name *channel,
-                         struct bytes content)
+static bool is_value(const struct sink_record *r, const struct event *event)
 {
-    return event_removes(content, false) &&
-           apis_count_latest(r->shard->options.config, channel, 1) > 0;
+    struct channel_name channel;
+
+    if (event->channel.len == 0) {
+        return false;
+    }
+    channel_name_of(event->channel, &channel);
+    return apis_count_latest(r->shard->options.config, &channel, 1) > 0;
 }
 
 static void add_event(const struct sink_record *r,
@@ -122,7 +135,9 @@ static void add_event(const struct sink_record *r,
 {
     struct engine_record record = {.key = bytes_text(SINK_CALL_GAP),
                                    .value = event->content};
-    char unique[TEXT_UUID_LEN + sizeof("-0123456789abcdef")];
+    char unique[TEXT_UUID_LEN + sizeof("-0123456789abcdef-null")];
+    char version[WEBHOOK_VERSION_LEN + 1];
+    char id[TEXT_UUID_LEN + 1];
     struct channel_name scoped;
     struct channel_name room;
 
@@ -130,7 +145,6 @@ static void add_event(const struct sink_record *r,
     if (event->channel.len > 0) {
         channel_name_of(event->channel, &scoped);
         record.key = channel_name_view(channel_name_unscoped(&scoped, &room));
-        record.tombstone = is_tombstone(r, &scoped, event->content);
         engine_record_add_header(
             headers, bytes_text(ENGINE_RECORD_CHANNEL), record.key);
     } else {
@@ -140,15 +154,23 @@ static void add_event(const struct sink_record *r,
         engine_record_add_header(
             headers, bytes_text(ENGINE_RECORD_END), bytes_text("true"));
     }
-    sink_record_id(event, unique);
+    sink_record_id(event, id);
     engine_record_add_header(
-        headers, bytes_text(ENGINE_RECORD_IDENTIFIER), bytes_text(unique));
-    if (rewind != 0) {
-        (void)snprintf(unique + TEXT_UUID_LEN,
-                       sizeof(unique) - TEXT_UUID_LEN,
-                       "-%" PRIx64,
-                       rewind);
+        headers, bytes_text(ENGINE_RECORD_IDENTIFIER), bytes_text(id));
+    if (is_value(r, event)) {
+        record.tombstone = event_removes(event->content, false);
+        webhook_version(event, version);
+        engine_record_add_header(
+            headers, bytes_text(SINK_CALL_VERSION), bytes_text(version));
     }
+    /* With a precision of 0, the number 0 prints as nothing. */
+    (void)snprintf(unique,
+                   sizeof(unique),
+                   "%s%s%.0" PRIx64 "%s",
+                   id,
+                   rewind != 0 ? "-" : "",
+                   rewind,
+                   record.tombstone ? "-null" : "");
     record.unique = bytes_text(unique);
     record.headers = buffer_view(headers);
     engine_call_add(call, &record);
@@ -179,14 +201,17 @@ void sink_call_fill(const struct sink_record *r,
                     size_t count,
                     struct call *call)
 {
+    struct webhook_sink sink = {.name = r->name};
+
     if (call->backend->options.engine != NULL) {
         add_records(r, events, count, call);
         return;
     }
     if (count > 0) {
         webhook_id(events, count, call->id);
+        sink.values = is_value(r, events[0]);
     }
-    webhook_print(format, r->name, events, count, &call->fields, &call->body);
+    webhook_print(format, sink, events, count, &call->fields, &call->body);
     check(!call->fields.overflowed && !call->body.overflowed);
 }
 

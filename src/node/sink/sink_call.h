@@ -4,7 +4,8 @@
  *
  * A record's `unique` is the event's identifier, by which JetStream and
  * PostgreSQL drop the repeats of retries and takeovers. A rewind must not be
- * dropped, so it adds a suffix for the events that existed at that time.
+ * dropped, so it adds a suffix for the events that existed at that time. So
+ * does `null`, which can have the identifier of the value that it ends.
  *
  * An event with several copies (sink_copies.h) is sent under the identifier of
  * the oldest. If an older one arrives after the event may have been sent, the
@@ -16,6 +17,9 @@
 
 /* The header and key of a gap's record, which has no channel. */
 #define SINK_CALL_GAP "weir-gap"
+
+/* The header of a value's record with webhook_version(). */
+#define SINK_CALL_VERSION "weir-version"
 
 /* The list keeps only the latest identifiers. */
 #define SINK_CALL_SENT_MAX 1024

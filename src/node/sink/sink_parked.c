@@ -26,6 +26,7 @@ void sink_parked_print(const struct event *event,
     buffer_blob(out, bytes_text(parking->reason));
     buffer_u64(out, event->key_digest);
     buffer_u8(out, event->end);
+    buffer_u64(out, event->version);
 }
 
 struct event *sink_parked_parse(struct bytes value, struct sink_parking *ret)

@@ -143,6 +143,11 @@ static struct sink_item *enter(struct sink_queue *q,
     return item;
 }
 
+static bool covers(const struct vector *v, const struct event *event)
+{
+    return vector_get(v, event->origin) >= event->sequence;
+}
+
 /* `before` is how far the reader of the event had come. */
 static struct sink_item *enter_open(struct sink_queue *q,
                                     struct sink_lane *lane,
@@ -155,16 +160,13 @@ static struct sink_item *enter_open(struct sink_queue *q,
     item->number = ++q->last_number;
     item->read_ms = now_ms;
     item->copies = sink_copies_hold(&q->keyed, q->log, event);
-    if (is_gap(item)) {
+    if (is_gap(item) || covers(before, event)) {
         item->before = vector_compact(before);
+    }
+    if (is_gap(item)) {
         q->gap = q->gap != NULL ? q->gap : item;
     }
     return item;
-}
-
-static bool covers(const struct vector *v, const struct event *event)
-{
-    return vector_get(v, event->origin) >= event->sequence;
 }
 
 void sink_queue_add(struct sink_queue *q,
@@ -174,14 +176,15 @@ void sink_queue_add(struct sink_queue *q,
 {
     if (event != NULL) {
         struct sink_lane *lane = lane_of(q, event->channel);
+        struct vector_entry name = {event->origin, event->sequence};
 
-        if (at == NULL) {
-            (void)vector_raise(&q->read, event->origin, event->sequence);
-        }
         if (lane->had != NULL) {
             event_unref(event);
         } else {
             (void)enter_open(q, lane, now_ms, event, &q->read);
+        }
+        if (at == NULL) {
+            (void)vector_raise(&q->read, name.origin, name.sequence);
         }
     }
     if (at != NULL) {
@@ -368,9 +371,10 @@ static void exclude(const struct sink_queue *q,
                     struct vector *v,
                     const struct sink_item *item)
 {
-    if (is_gap(item)) {
+    if (item->before != NULL) {
         vector_limit(v, item->before);
-    } else {
+    }
+    if (!is_gap(item)) {
         sink_copies_exclude(q->log, item->copies, item->event, v);
     }
 }
@@ -391,18 +395,6 @@ const struct vector *sink_queue_cursor(struct sink_queue *q)
     vector_merge(&at, &q->cursor);
     vector_copy(&q->cursor, &at);
     return &q->cursor;
-}
-
-bool sink_queue_shed_covers(const struct sink_queue *q, const struct vector *v)
-{
-    list_each(node, &q->shed)
-    {
-        if (!vector_covers(list_entry(node, struct sink_lane, in_shed)->had,
-                           v)) {
-            return false;
-        }
-    }
-    return true;
 }
 
 /* A shed lane counts against the queue's size, as it may have no item. */
@@ -448,6 +440,13 @@ void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane)
     }
     if (freed) {
         set_had(q, lane, &had, 0);
+    }
+}
+
+void sink_queue_reread(struct sink_queue *q, struct bytes channel)
+{
+    if (map_find(&q->lanes, channel) == NULL) {
+        sink_queue_refilled(q, lane_of(q, channel), &(struct vector){0}, 0);
     }
 }
 

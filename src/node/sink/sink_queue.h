@@ -8,7 +8,11 @@
  * A lane that cannot deliver may be *shed*: it frees its waiting events,
  * ignores new ones and remembers only where they begin in the log. Once it is
  * empty, the caller *refills* it from there, a page at a time, until it has
- * caught up with the other lanes. */
+ * caught up with the other lanes.
+ *
+ * The `null` for a value that has ended has that value's identifier, which the
+ * reader has already passed. While it is unfinished, the cursor stays where the
+ * reader was before it, from where a replay gives it again. */
 #ifndef NODE_SINK_SINK_QUEUE_H
 #define NODE_SINK_SINK_QUEUE_H
 
@@ -45,7 +49,7 @@ struct sink_item {
     struct sink_copies_held *copies; /* if it is open and has a key */
 
     size_t content_bytes;  /* on entry, as an erasure may replace the event */
-    struct vector *before; /* of a gap: the cursor while it is unfinished */
+    struct vector *before; /* of a gap or an ended value: the cursor's limit */
     uint64_t number;       /* from 1; 0: a parked event, which has no turn */
     uint64_t read_ms;
     bool taken;
@@ -140,8 +144,8 @@ void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane);
 /* Count a taken item against neither limit on reading, if there is room. */
 void sink_queue_set_aside(struct sink_queue *q, struct sink_item *item);
 
-/* Whether no shed lane has yet to read any of the events up to `v`. */
-bool sink_queue_shed_covers(const struct sink_queue *q, const struct vector *v);
+/* Have a channel refilled from the start of the log, unless it has a lane. */
+void sink_queue_reread(struct sink_queue *q, struct bytes channel);
 
 /* A shed lane that needs a page now, or NULL. It stays valid until
  * sink_queue_refilled(). */

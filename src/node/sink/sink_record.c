@@ -139,8 +139,8 @@ static bool stored_cursor(const struct sink_record *r, struct sink_cursor *ret)
     struct bytes rest;
     struct bytes at;
 
-    ret->delivered = ret->gaps = ret->success_ms = ret->ledger = ret->values =
-        0;
+    ret->delivered = ret->gaps = ret->success_ms = ret->ledger = 0;
+    ret->values = ret->sources = 0;
     (void)sink_record_get(r, SINK_RECORD_CURSOR, "", &value);
     rest = buffer_view(&value);
     if (!bytes_take_u64(&rest, &ret->begin) ||
@@ -150,7 +150,8 @@ static bool stored_cursor(const struct sink_record *r, struct sink_cursor *ret)
     }
     (void)(bytes_take_u64(&rest, &ret->success_ms) &&
            bytes_take_u64(&rest, &ret->ledger) &&
-           bytes_take_u64(&rest, &ret->values));
+           bytes_take_u64(&rest, &ret->values) &&
+           bytes_take_u64(&rest, &ret->sources));
     return cursor_parse(at, &ret->at) == 0;
 }
 
@@ -180,6 +181,7 @@ void sink_record_put_cursor(const struct sink_record *r,
     buffer_u64(&value, cursor->success_ms);
     buffer_u64(&value, cursor->ledger);
     buffer_u64(&value, cursor->values);
+    buffer_u64(&value, cursor->sources);
     sink_record_put(r, SINK_RECORD_CURSOR, "", buffer_view(&value));
 }
 

@@ -11,6 +11,9 @@
  *     parked/NAME/ID    an event that its backend would not take
  *     retry/NAME/ID     that is to be tried again
  *     dropped/NAME/     the parked events that operators discarded last
+ *     reset/NAME/       the reason of a gap that it owes (sink_values.h)
+ *     limit/NAME/ID     a cursor: how far a sink of values is known to be, by
+ *                       the node ID, or after an operator's "rewind"
  *     ~totals/NAME/     the number of its requests, by result
  *     ~lease/NAME/      who works it, and how that goes
  *     ~resume/NAME/     an operator has ended its waits
@@ -28,11 +31,13 @@
  *     cursor   the version of `begin` that it continues, the numbers of
  *              delivered events and of gaps, a cursor, [the time of the last
  *              success, the version of the ledger that is true for it], and
- *              sink_record_channels() if they keep values, else 0 or nothing
+ *              sink_record_channels() if they keep values, else 0 or nothing,
+ *              [a hash of their sources]
  *     parked   status (2 bytes), origin, sequence, the blobs channel and
  *              content, an engine's time, [the time of parking, whether it was
  *              skipped (1 byte), a blob with the reason, the hash of its
- *              idempotency key or 0, whether it ends its stream (1 byte)]
+ *              idempotency key or 0, whether it ends its stream (1 byte),
+ *              its version, an engine's time or 0]
  *     sent     origin and sequence of the last 1,024
  *     ledger   [a hash of the channels, cursors for the start and for what is
  *              no longer known, the gaps, the parked events]; at most 48 KB
@@ -41,7 +46,8 @@
  * After an erasure, each node removes the parked events that it covers and
  * rewrites the file. A cursor without its optional fields voids the ledger, so
  * `weir explain` says `unknown` for earlier events. A node that does not write
- * them can leave a removed sink's ledger, dropped and sent behind. */
+ * them can leave a removed sink's ledger, dropped, sent, reset and limit
+ * behind. */
 #ifndef NODE_SINK_SINK_RECORD_H
 #define NODE_SINK_SINK_RECORD_H
 
@@ -69,6 +75,8 @@ struct shard;
 #define SINK_RECORD_RETRY "retry"
 #define SINK_RECORD_REWOUND "rewound"
 #define SINK_RECORD_SENT "sent"
+#define SINK_RECORD_RESET "reset"
+#define SINK_RECORD_LIMIT "limit"
 #define SINK_RECORD_LEASE "~lease"
 #define SINK_RECORD_RESUME "~resume"
 #define SINK_RECORD_SKIP "~skip"
@@ -126,6 +134,7 @@ struct sink_cursor {
 
     /* sink_record_channels() if `at` has passed their values; else 0. */
     uint64_t values;
+    uint64_t sources; /* a hash of where those came from; 0: not known */
 };
 
 /* A hash of the sink's channels. */

@@ -12,6 +12,9 @@
 #include "src/node/outcome/sink_event.h"
 #include "src/node/sink/sink_outcome.h"
 
+/* Of parked events that are tried again, in the queue at once. */
+#define AGAIN_BYTES_MAX ((size_t)1 << 20)
+
 void sink_refill_init(struct sink_refill *r, struct sink_sender *sender)
 {
     *r = (struct sink_refill){.sender = sender};
@@ -50,7 +53,11 @@ static bool gap(struct subscription *s,
     const struct sink_refill *r = s->client->socket;
 
     (void)now;
-    enqueue(s->client, sink_outcome_gap(r->sender, gap, r->lane->node.key));
+    if (r->sender->latest) {
+        sink_values_gap(r->sender, s, gap);
+    } else {
+        enqueue(s->client, sink_outcome_gap(r->sender, gap, r->lane->node.key));
+    }
     return true;
 }
 
@@ -97,6 +104,18 @@ static const struct format format = {
     .end = end,
 };
 
+bool sink_refill_covers(const struct sink_refill *r, const struct vector *v)
+{
+    list_each(node, &r->sender->queue.shed)
+    {
+        if (!vector_covers(list_entry(node, struct sink_lane, in_shed)->had,
+                           v)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void sink_refill_pump(struct sink_refill *r)
 {
     struct shard *shard = r->client->shard;
@@ -125,6 +144,28 @@ void sink_refill_pump(struct sink_refill *r)
                                         .pattern_count = 1,
                                         .after_place = shard->fanout->place}),
                      &start);
+    }
+}
+
+void sink_refill_retries(struct sink_refill *r)
+{
+    const struct sink_record *record = r->sender->record;
+    struct sink_queue *q = &r->sender->queue;
+    size_t bytes_max = q->bytes + AGAIN_BYTES_MAX;
+    char id[REGISTRY_KEY_BYTES_MAX] = "";
+    struct sink_parking parking;
+
+    while (q->bytes < bytes_max &&
+           sink_record_next(record, SINK_RECORD_RETRY, id)) {
+        struct event *event = sink_record_parked(record, id, &parking);
+
+        if (event == NULL) {
+            sink_record_remove(record, SINK_RECORD_RETRY, id);
+        } else if (!r->sender->latest || sink_values_retry(r->sender, event)) {
+            sink_queue_add_again(q, event);
+        } else {
+            event_unref(event);
+        }
     }
 }
 

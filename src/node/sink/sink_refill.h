@@ -19,8 +19,14 @@ struct sink_refill {
 void sink_refill_init(struct sink_refill *r, struct sink_sender *sender);
 void sink_refill_done(struct sink_refill *r);
 
+/* Whether no shed lane has yet to read any of the events up to `v`. */
+bool sink_refill_covers(const struct sink_refill *r, const struct vector *v);
+
 /* Ask for a page if a lane needs one. */
 void sink_refill_pump(struct sink_refill *r);
+
+/* Queue some of the parked events that an operator wants retried. */
+void sink_refill_retries(struct sink_refill *r);
 
 /* A few times a second: make room if failing channels fill the queue. */
 void sink_refill_tend(struct sink_refill *r);

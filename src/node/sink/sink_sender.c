@@ -50,6 +50,7 @@ void sink_sender_done(struct sink_sender *s)
     sink_queue_done(&s->queue);
     sink_check_done(&s->check);
     sink_ledger_done(&s->ledger);
+    buffer_done(&s->values.late);
     backend_unref(s->backend);
 }
 
@@ -216,6 +217,9 @@ static void take_failure(struct sink_sender *s,
         sink_blame_event(b, call, s->options->tries_max, s->parked_run);
 
     note_failure(s, kind_of(b), call);
+    if (s->latest) {
+        sink_values_failed(s, b, call);
+    }
     if (past->failures++ == 0) {
         s->first_failed = true;
     } else {

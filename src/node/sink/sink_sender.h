@@ -20,6 +20,7 @@
 #include "src/node/sink/sink_pace.h"
 #include "src/node/sink/sink_queue.h"
 #include "src/node/sink/sink_record.h"
+#include "src/node/sink/sink_values.h"
 
 struct sink_sender {
     const struct sink_record *record;
@@ -40,6 +41,7 @@ struct sink_sender {
     bool retry_next;       /* first tries and retries take turns, */
     uint64_t retry_ms;     /* but before this time first tries go first */
     struct sink_check check;
+    struct sink_values values;
     unsigned parked_run;     /* events parked since the last delivery */
     uint64_t erased_edition; /* nothing that waits is erased up to it */
     uint64_t delivered;

@@ -17,12 +17,20 @@ int sink_start_find(const struct sink_record *record,
                     struct sink_cursor *ret_cursor,
                     struct replay_start *ret);
 
-/* Rewind the sink, and `cursor`, to what `at` covers too. A sink of values then
- * sends the winner of each channel again that has changed since. */
-void sink_start_go_back(const struct sink_record *record,
-                        const struct sink_options *options,
-                        const struct vector *at,
-                        struct sink_cursor *cursor);
+/* The next run of a sink of values begins no further than `at`, on any node.
+ * Each node has its own record for that, and operators share one, so the
+ * minimum of concurrent rewinds holds. A run's start removes the others. */
+void sink_start_limit(const struct sink_record *record,
+                      bool by_operator,
+                      const struct vector *at);
+
+/* Whether there is such a record besides this node's. */
+bool sink_start_has_others(const struct sink_record *record);
+
+/* The fewest copies with which a sink of values can get a new event. It is 1
+ * for any other sink. */
+unsigned sink_start_copies(const struct shard *shard,
+                           const struct sink_options *options);
 
 /* Whether its channels can be in partitions that this cell does not take. */
 bool sink_start_is_partial(const struct config_snapshot *config,

@@ -50,6 +50,8 @@ struct sinks {
     uint64_t tend_ms;
     uint64_t log_failures; /* that metric, when last read */
     uint64_t disk_full_ms; /* until then */
+    uint64_t datagrams;    /* that metric, when last read */
+    uint64_t heard_ms;     /* when it changed last */
 };
 
 static struct sink *sink_at(struct list *entry)
@@ -164,6 +166,25 @@ static bool is_fit(struct sink *s, const struct sink_lease *lease, bool vacant)
     return fit;
 }
 
+/* A node that can get no new values could only overwrite newer ones. It notices
+ * a partition later than the end of a lease, so before it takes over, it must
+ * have heard a peer well after the holder fell silent. */
+static bool has_quorum(const struct sink *s, bool takes_over)
+{
+    const struct shard *shard = s->record.shard;
+    const struct shard_options *o = &shard->options;
+    unsigned copies = o->clustered && s->config->error == NULL
+                          ? sink_start_copies(shard, &s->config->options)
+                          : 1;
+
+    return copies == 1 ||
+           (METRICS_SUM(o->all_metrics,
+                        o->all_metrics_count,
+                        copies_in_reach) >= copies &&
+            (!takes_over || shard->sinks->heard_ms >=
+                                s->lease_ms + SINK_TABLE_LEASE_MS - RENEW_MS));
+}
+
 /* A holder that has stood still for a whole lease first hears what has become
  * of it meanwhile. One whose lease was removed has another's goodbye to thank.
  * Returns whether the node still wants the lease. */
@@ -182,7 +203,7 @@ static bool tend_lease(struct sink *s, bool wanted)
     }
     over =
         shard->options.clustered && now_ms - s->lease_ms >= SINK_TABLE_LEASE_MS;
-    wanted &= is_fit(s, &lease, !others || over);
+    wanted &= is_fit(s, &lease, !others || over) && has_quorum(s, others);
     if (s->holds && (others || over)) {
         s->holds = false;
         s->begin_ms = now_ms + RENEW_MS;
@@ -257,13 +278,16 @@ static void remove_leftovers(const struct sink_record *r)
     static const char *const kinds[] = {SINK_RECORD_LEDGER,
                                         SINK_RECORD_DROPPED,
                                         SINK_RECORD_TOTALS,
-                                        SINK_RECORD_SENT};
+                                        SINK_RECORD_SENT,
+                                        SINK_RECORD_RESET,
+                                        SINK_RECORD_LIMIT};
 
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        if (!sink_record_placed(r) &&
-            sink_record_get(r, kinds[i], "", NULL) != 0) {
-            sink_record_remove(r, kinds[i], "");
-        }
+        char id[REGISTRY_KEY_BYTES_MAX] = "";
+
+        do {
+            sink_record_remove(r, kinds[i], id);
+        } while (sink_record_next(r, kinds[i], id));
     }
 }
 
@@ -290,7 +314,9 @@ static void tend(struct sinks *table, struct sink *s)
         begin(s);
     }
     if (!s->defined) {
-        remove_leftovers(&s->record);
+        if (!sink_record_placed(&s->record)) {
+            remove_leftovers(&s->record);
+        }
         forget(table, s);
     }
 }
@@ -307,6 +333,18 @@ static void watch_disk(struct shard *shard)
         shard->sinks->disk_full_ms = shard->now.mono_ms + DISK_FULL_MS;
     }
     shard->sinks->log_failures = failures;
+}
+
+static void watch_peers(struct shard *shard)
+{
+    const struct shard_options *o = &shard->options;
+    uint64_t datagrams =
+        METRICS_SUM(o->all_metrics, o->all_metrics_count, cluster_datagrams);
+
+    if (datagrams != shard->sinks->datagrams) {
+        shard->sinks->datagrams = datagrams;
+        shard->sinks->heard_ms = shard->now.mono_ms;
+    }
 }
 
 /* A new source or another sink can put a running sink into a loop. */
@@ -348,6 +386,7 @@ void sink_table_tick(struct shard *shard)
             sink_at(entry)->defined = false;
         }
         watch_disk(shard);
+        watch_peers(shard);
         for (size_t i = 0;
              (config = sink_record_each(shard, &i, &record)) != NULL;) {
             define(table, &record, config);

@@ -4,7 +4,8 @@
  * has not changed for SINK_TABLE_LEASE_MS, by their own clocks, others write
  * theirs, and the one that the registry lets win goes on. There is no vote:
  * nodes that do not hear each other may both work a sink, and never neither. A
- * holder in trouble gives the lease up (sink_yield.h).
+ * holder in trouble gives the lease up (sink_yield.h). The exception is a sink
+ * of values, which only runs on a node that reaches enough others to publish.
  *
  * One shard of a node has a table; for the others all of this does nothing. */
 #ifndef NODE_SINK_SINK_TABLE_H

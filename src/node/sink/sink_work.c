@@ -39,9 +39,6 @@
 /* How often a cursor is kept that only events of other channels have moved. */
 #define QUIET_MS 5000
 
-/* Of parked events that are tried again, in the queue at once. */
-#define AGAIN_BYTES_MAX ((size_t)1 << 20)
-
 struct sink_work {
     struct config_sink *config;
     struct sink_sender sender;
@@ -50,7 +47,8 @@ struct sink_work {
     struct subscription *subscription; /* NULL: it stops */
     bool halted;                       /* and not gently */
     uint64_t begin;
-    uint64_t values; /* see struct sink_cursor */
+    uint64_t values; /* see struct sink_cursor, like the next */
+    uint64_t sources;
     uint64_t resume; /* the version of that record that was seen last */
     uint64_t ledger; /* the version that it wrote last */
     uint64_t quiet_ms;
@@ -90,7 +88,8 @@ void sink_work_pump(struct sink_work *w)
     discard_erased(&w->sender);
     sink_sender_pause(
         &w->sender,
-        w->halted || sink_record_get(r, SINK_RECORD_PAUSED, "", NULL) != 0 ||
+        w->halted || w->sender.values.outdated ||
+            sink_record_get(r, SINK_RECORD_PAUSED, "", NULL) != 0 ||
             sink_record_get(r, SINK_RECORD_BEGIN, "", NULL) != w->begin);
     sink_sender_pump(&w->sender);
     sink_refill_pump(&w->refill);
@@ -120,6 +119,12 @@ static void enqueue(struct client *client,
 {
     struct sink_work *w = client->socket;
 
+    /* The log may learn of a new source later than the shard. */
+    if (w->sender.latest && event != NULL &&
+        !scope_meets(w->subscription->scope, event->origin, event->sequence)) {
+        event_unref(event);
+        return;
+    }
     sink_queue_add(&w->sender.queue, client->shard->now.mono_ms, event, at);
 }
 
@@ -160,6 +165,10 @@ static bool gap(struct subscription *s,
     struct sink_work *w = s->client->socket;
 
     (void)now;
+    if (w->sender.latest) {
+        sink_values_gap(&w->sender, s, gap);
+        return true;
+    }
     enqueue(s->client,
             sink_outcome_gap(&w->sender, gap, bytes_of(NULL, 0)),
             &gap->to);
@@ -204,6 +213,10 @@ static void tell_forgotten(struct sink_work *w)
 {
     struct answer_gap lost = {.reason = "retention"};
 
+    if (w->sender.latest) {
+        sink_values_gap(&w->sender, NULL, &lost);
+        return;
+    }
     subscriber_cursor(w->subscription, &w->sender.queue.read, &lost.from);
     vector_copy(&lost.to, &lost.from);
     (void)gap(w->subscription, w->client->shard->now, &lost);
@@ -215,7 +228,7 @@ void sink_work_forgotten(struct sink_work *w, const struct vector *ends)
 
     if (s != NULL &&
         ((s->replay != NULL && !vector_covers(s->replay->at, ends)) ||
-         !sink_queue_shed_covers(&w->sender.queue, ends))) {
+         !sink_refill_covers(&w->refill, ends))) {
         tell_forgotten(w);
     }
 }
@@ -248,6 +261,7 @@ static struct sink_work *allocate(const struct sink_record *record,
     w->config = config_sink_ref(config);
     w->begin = cursor->begin;
     w->values = cursor->values;
+    w->sources = cursor->sources;
     sink_sender_init(&w->sender, record, &config->options, cursor);
     w->sender.answered = on_answered;
     w->resume = sink_record_get(record, SINK_RECORD_RESUME, "", NULL);
@@ -292,6 +306,9 @@ struct sink_work *sink_work_new(const struct sink_record *record,
                                    .pattern_count = options->channels.count,
                                    .after_place = shard->fanout->place});
     w->sender.latest = w->subscription->latest;
+    if (w->sender.latest) {
+        sink_values_begin(&w->sender, w->subscription);
+    }
     replay_begin(w->subscription, &start);
     if (replay_lacks_forgotten(w->subscription->replay, &start.at)) {
         tell_forgotten(w);
@@ -309,26 +326,6 @@ void sink_work_free(struct sink_work *w)
         sink_sender_done(&w->sender);
         config_sink_unref(w->config);
         free(w);
-    }
-}
-
-static void take_retries(struct sink_work *w)
-{
-    const struct sink_record *record = w->sender.record;
-    struct sink_queue *q = &w->sender.queue;
-    size_t bytes_max = q->bytes + AGAIN_BYTES_MAX;
-    char id[REGISTRY_KEY_BYTES_MAX] = "";
-    struct sink_parking parking;
-
-    while (q->bytes < bytes_max &&
-           sink_record_next(record, SINK_RECORD_RETRY, id)) {
-        struct event *event = sink_record_parked(record, id, &parking);
-
-        if (event != NULL) {
-            sink_queue_add_again(q, event);
-        } else {
-            sink_record_remove(record, SINK_RECORD_RETRY, id);
-        }
     }
 }
 
@@ -385,14 +382,10 @@ static void keep_cursor(struct sink_work *w)
     if (kept.begin == w->begin) {
         sink_record_raise_totals(s->record, s->totals);
     }
-    if (kept.begin == w->begin && s->latest && w->halted) {
-        /* Its last requests may have overwritten another node's newer ones. */
-        if (s->call_count == 0) {
-            sink_start_go_back(s->record, s->options, mine, &kept);
-        }
-        return;
+    if (s->latest) {
+        sink_values_note(s, w->subscription == NULL && s->call_count == 0);
     }
-    if (kept.begin != w->begin ||
+    if (kept.begin != w->begin || (s->latest && w->halted) ||
         (!shrunk && s->delivered <= kept.delivered && s->gaps <= kept.gaps &&
          (vector_covers(&kept.at, mine) ||
           (now_ms < w->quiet_ms && w->subscription != NULL)))) {
@@ -410,6 +403,10 @@ static void keep_cursor(struct sink_work *w)
     w->ledger = sink_record_put_ledger(s->record, &s->ledger, w->ledger);
     kept.ledger = w->ledger;
     kept.values = w->values;
+    kept.sources = w->sources;
+    if (s->latest) {
+        sink_values_note(s, true);
+    }
     sink_record_put_cursor(s->record, &kept);
     w->quiet_ms = now_ms + QUIET_MS;
 }
@@ -423,6 +420,12 @@ bool sink_work_tend(struct sink_work *w, bool keeps_cursor)
          subscriber_review(w->subscription) != PROBLEM_NONE)) {
         sink_work_stop(w, true);
     }
+    if (w->subscription != NULL && s->latest) {
+        sink_values_tend(s);
+    }
+    if (s->values.outdated) {
+        sink_work_stop(w, false);
+    }
     if (w->subscription != NULL && w->subscription->replay == NULL) {
         vector_copy(&s->queue.read, &w->client->shard->fanout->vector);
     }
@@ -434,7 +437,7 @@ bool sink_work_tend(struct sink_work *w, bool keeps_cursor)
         keep_cursor(w);
     }
     if (w->subscription != NULL && list_empty(&s->queue.again)) {
-        take_retries(w);
+        sink_refill_retries(&w->refill);
     }
     on_answered(s);
     return w->subscription != NULL || s->call_count > 0;

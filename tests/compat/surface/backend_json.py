@@ -54,6 +54,11 @@ def sinks(r):
         post(r.node, f"/default/{name}", 1, end=True)
         until(lambda: status_of(r.node, name)["delivered"], "a delivery")
         record_requests(r, f"/{name}", f"sink request ({name})")
+        sink(r.node, "add", "values", "--channel", f"/kept/{name}", "--replace",
+             "--to", f"{r.backend.url}/v{name}", "--set", f"format={name}")
+        post(r.node, f"/kept/{name}", 1)
+        until(lambda: r.backend.requests[-1].path == f"/v{name}", "a value")
+        record_requests(r, f"/v{name}", f"sink request ({name})")
     post(r.node, "/default/json", "poison", end=True)
     until(lambda: status_of(r.node, "json")["parked"], "a parked event")
     r.http("GET", "/sinks")

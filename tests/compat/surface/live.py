@@ -27,6 +27,7 @@ def start_node(backend):
         namespace "default" {{}}
         namespace "brief" {{ events_max = 1 }}
         namespace "chat" {{ presence = true }}
+        namespace "kept" {{ keep = latest }}
         namespace "weir" {{}}
         namespace "handled" {{
             on_publish.url = "{backend.url}/on_publish"
