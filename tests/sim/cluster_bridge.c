@@ -20,6 +20,7 @@
 #include "src/node/shard/shard.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_table.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_gone.h"
 
 #include <inttypes.h>
@@ -63,8 +64,7 @@ void bridge_done(struct sim_bridge *b)
     free(b->gaps);
 }
 
-/* Of what disks have lost, subscribers' checks say when it is to be told. */
-static bool is_excused(const struct sim_bridge *b, const struct check_event *e)
+static bool is_told(const struct sim_bridge *b, const struct check_event *e)
 {
     bool told = false;
 
@@ -72,7 +72,32 @@ static bool is_excused(const struct sim_bridge *b, const struct check_event *e)
         told = vector_get(&b->gaps[i], e->origin) < e->sequence &&
                e->sequence <= vector_get(&b->gaps[i + 1], e->origin);
     }
-    return told || !e->stored || e->broken || gone_may_be_erased(b->check, e);
+    return told;
+}
+
+/* Whether the sink may go without the event and its retries. */
+static bool may_lack(const struct sim_bridge *b, const struct check_event *e)
+{
+    const struct check_fact *fact = &b->check->facts[e->number];
+    bool told = !e->stored;
+    bool erased = false;
+    bool lost = false;
+    bool damaged = false;
+
+    for (size_t i = 0; i < fact->name_count; i++) {
+        const struct check_event *name = &b->check->events[fact->names[i]];
+
+        if (name->stored) {
+            told |= is_told(b, name);
+            erased |= gone_may_be_erased(b->check, name);
+            lost |= name->broken && name->holders == 0;
+            damaged |= name->broken;
+        }
+    }
+    return told || excused(erased, "event is skipped without a gap") ||
+           excused(lost, "Can be lost with") ||
+           excused(damaged && b->told_corrupt,
+                   "may not enclose the damaged events");
 }
 
 /* Whether neither the event nor a retry of it has had its turn. */
@@ -81,14 +106,11 @@ static bool is_awaited(const struct sim_bridge *b, const struct check_event *e)
     const struct check_fact *fact = &b->check->facts[e->number];
 
     for (size_t i = 0; i < fact->name_count; i++) {
-        const struct check_event *name = &b->check->events[fact->names[i]];
-
-        if (b->fates[fact->names[i]] != AWAITED ||
-            (is_excused(b, name) && (name == e || name->stored))) {
+        if (b->fates[fact->names[i]] != AWAITED) {
             return false;
         }
     }
-    return true;
+    return !may_lack(b, e);
 }
 
 /* Its origin's previous event of the channel, if the sink lacks it; or NULL. */
@@ -164,14 +186,15 @@ static void check_cursor(struct sim_bridge *b,
         .registry = b->check->world->nodes[node].registry, .name = "s"};
     struct sink_cursor cursor;
 
-    if (!is_awaited(b, e) || !sink_record_cursor(&record, &cursor)) {
+    if (!sink_record_cursor(&record, &cursor)) {
         return;
     }
     for (size_t i = 0; i < fact->name_count; i++) {
         const struct check_event *copy = &b->check->events[fact->names[i]];
 
         if (copy->stored &&
-            vector_get(&cursor.at, copy->origin) >= copy->sequence) {
+            vector_get(&cursor.at, copy->origin) >= copy->sequence &&
+            is_awaited(b, e)) {
             check_wrong(b->check,
                         "the sink's cursor is past undelivered event %" PRIu64,
                         e->number);
@@ -202,6 +225,7 @@ static void take_gap(struct sim_bridge *b, struct bytes gap)
 {
     static const char *const ends[] = {"from", "to"};
 
+    b->told_corrupt |= json_value_is(json_value_find(gap, "reason"), "corrupt");
     b->gaps = alloc_resize(b->gaps, (b->gap_count + 2) * sizeof(*b->gaps));
     for (size_t i = 0; i < 2; i++) {
         AUTO_FREE char *cursor =
@@ -387,15 +411,12 @@ static bool is_done(const struct sim_bridge *b, const struct check_event *e)
     const struct check_fact *fact = &c->facts[e->number];
 
     for (size_t i = 0; i < fact->name_count; i++) {
-        const struct check_event *name = &c->events[fact->names[i]];
-
         if (b->fates[fact->names[i]] == TAKEN ||
-            (is_excused(b, name) && (name == e || name->stored)) ||
-            is_parked(c->world, name)) {
+            is_parked(c->world, &c->events[fact->names[i]])) {
             return true;
         }
     }
-    return false;
+    return may_lack(b, e);
 }
 
 bool bridge_settled(struct sim_bridge *b, char ret[CHECK_TEXT_BYTES])
