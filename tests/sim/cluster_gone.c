@@ -9,6 +9,7 @@
 #include "proto/json/json_value.h"
 #include "src/node/monitor/survey/survey_tally.h"
 #include "tests/sim/cluster_base.h"
+#include "tests/sim/cluster_excuse.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -357,6 +358,39 @@ void gone_page(struct check *c, size_t node, const struct log_page *page)
     }
 }
 
+static bool is_intact(const struct disk *d, const struct check_event *e)
+{
+    size_t i = 0;
+
+    while (i < d->count && (d->records[i].origin != e->origin ||
+                            d->records[i].sequence != e->sequence)) {
+        i++;
+    }
+    return i < d->count && !d->records[i].damaged && !d->records[i].gone;
+}
+
+/* Whether the node must have erased the event, as itself or as a retry's copy.
+ */
+static bool is_due(struct check *c, size_t node, const struct check_event *e)
+{
+    const struct check_fact *fact = &c->facts[e->number];
+    const struct disk *d = &c->world->nodes[node].disk;
+    bool erased = false;
+    bool together = false;
+
+    for (size_t i = 0; i < fact->name_count; i++) {
+        const struct check_event *name = &c->events[fact->names[i]];
+
+        if (is_hidden(c, node, name, UINT64_MAX)) {
+            erased = true;
+            together |= name == e || (is_intact(d, name) && is_intact(d, e));
+        }
+    }
+    return erased && !excused(!together,
+                              "A copy that turns up after the erased event has "
+                              "left the log can count as a new event");
+}
+
 bool gone_settled(struct check *c, char ret[CHECK_TEXT_BYTES])
 {
     for (size_t i = 0; c->gone != NULL && i < c->world->count; i++) {
@@ -375,7 +409,7 @@ bool gone_settled(struct check *c, char ret[CHECK_TEXT_BYTES])
             const struct check_event *e = check_find(c, r->origin, r->sequence);
 
             if (e != NULL && !r->damaged && !r->gone &&
-                r->blank == EVENT_NOT_BLANK && is_hidden(c, i, e, UINT64_MAX)) {
+                r->blank == EVENT_NOT_BLANK && is_due(c, i, e)) {
                 return UNSETTLED(
                     "node %zu has erased event %" PRIu64, i, e->number);
             }
