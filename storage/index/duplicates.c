@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/container/list.h"
 #include "base/event/event.h"
+#include "base/event/rank.h"
 
 #include <stdlib.h>
 
@@ -166,6 +167,28 @@ static bool covers(const struct vector *v, const struct duplicate *m)
     return vector_get(v, m->event.origin) >= m->event.sequence;
 }
 
+bool duplicates_is_retired(const struct duplicates *d,
+                           uint64_t origin,
+                           uint64_t sequence)
+{
+    size_t at;
+
+    if (!event_is_engine(sequence) || d->current == NULL) {
+        return false;
+    }
+    at = rank_find(d->current, d->current_count, sizeof(origin), 0, origin);
+    return at == d->current_count || d->current[at] != origin;
+}
+
+static bool share_readers(const struct duplicates *d,
+                          const struct duplicates_event *a,
+                          const struct duplicates_event *b)
+{
+    return event_is_engine(a->sequence) == event_is_engine(b->sequence) &&
+           duplicates_is_retired(d, a->origin, a->sequence) ==
+               duplicates_is_retired(d, b->origin, b->sequence);
+}
+
 /* A reader from the past cannot get an event that has left, so it gets the next
  * of the group. */
 bool duplicates_hidden(const struct duplicates *d,
@@ -183,6 +206,9 @@ bool duplicates_hidden(const struct duplicates *d,
          node = node->prev) {
         const struct duplicate *other = member_of(node);
 
+        if (!share_readers(d, &m->event, &other->event)) {
+            continue;
+        }
         if ((after != NULL && covers(after, other)) ||
             ((after == NULL || !other->left) && other->event.place < place &&
              covers(visible, other))) {

@@ -7,6 +7,9 @@
  * reader that has passed another of its group here, or whose cursor from
  * another node covers one.
  *
+ * A source's new history reads the same keys again, and its readers get nothing
+ * from before it. So only events that one reader can get hide each other.
+ *
  * Only such events are in the table. The caller provides the lock. */
 #ifndef STORAGE_INDEX_DUPLICATES_H
 #define STORAGE_INDEX_DUPLICATES_H
@@ -18,6 +21,11 @@
 struct duplicates {
     struct map by_place;
     size_t left_count; /* names of events that are no longer there */
+
+    /* The partitions of the current histories, ascending; borrowed. NULL: all.
+     */
+    const uint64_t *current;
+    size_t current_count;
 };
 
 struct duplicates_event {
@@ -36,6 +44,11 @@ void duplicates_link(struct duplicates *d,
 /* The event at `place` is no longer there. Its name is remembered while others
  * of its group are. An unknown place is no error. */
 void duplicates_leave(struct duplicates *d, uint64_t place);
+
+/* Whether the event is of a partition that is no longer read. */
+bool duplicates_is_retired(const struct duplicates *d,
+                           uint64_t origin,
+                           uint64_t sequence);
 
 /* Whether the event at `place` is hidden from a reader with the cursor `after`.
  * NULL: from a live reader, which has passed all that was visible before. */

@@ -160,6 +160,7 @@ bool log_find_is_duplicate_within(struct log *log,
 }
 
 struct key_search {
+    struct log *log;
     struct bytes channel;
     uint64_t digest;
     uint64_t place; /* of the oldest that has both; 0: none yet */
@@ -175,13 +176,23 @@ static bool is_older(const struct record *record, const struct key_search *than)
                : record->origin < than->origin;
 }
 
+/* No reader gets such an event, so it must not stand in for a new publish. */
+static bool is_retired(struct log *log, const struct record *record)
+{
+    HOLD(&log->known_lock);
+
+    return duplicates_is_retired(
+        &log->duplicates, record->origin, record->sequence);
+}
+
 static bool compare(uint64_t place, const struct record *record, void *context)
 {
     struct key_search *search = context;
 
     if (record_key_digest(record) == search->digest &&
         bytes_equal(record->channel, search->channel) &&
-        (search->place == 0 || is_older(record, search))) {
+        (search->place == 0 || is_older(record, search)) &&
+        !is_retired(search->log, record)) {
         search->place = place;
         search->origin = record->origin;
         search->sequence = record->sequence;
@@ -242,7 +253,8 @@ int log_find_digest(struct log *log,
                     uint64_t *ret_sequence,
                     struct why *why)
 {
-    struct key_search search = {.channel = channel, .digest = digest};
+    struct key_search search = {
+        .log = log, .channel = channel, .digest = digest};
     uint64_t places[PLACES_MAX];
     size_t count = find_places(log, hash_of(log, digest), places);
     int rc;

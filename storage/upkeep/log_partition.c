@@ -36,6 +36,8 @@ void log_partition_set(struct log *log, const uint64_t *origins, size_t count)
     free(log->configured);
     log->configured = sorted;
     log->configured_count = count;
+    log->duplicates.current = sorted;
+    log->duplicates.current_count = count;
     log->retire_place = 0;
 }
 

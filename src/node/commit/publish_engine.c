@@ -292,7 +292,7 @@ static bool find_key(const struct engine_lane *lane,
 
     return event->key.len > 0 && log->find_key != NULL &&
            log->find_key(log->context, event->channel, event->key, ret) &&
-           event_is_engine(ret->sequence);
+           ret->origin == lane->origin;
 }
 
 /* False: the event has failed in a way that later ones must not overtake. */
