@@ -231,6 +231,17 @@ TAP_CASE(now_is_applied_once_also_to_a_partition_that_was_empty)
     tap_equal(registry_count(g.registry, "source-"), 0);
 }
 
+TAP_CASE(now_does_not_skip_what_was_published_since_the_source_began)
+{
+    RIG(g, .begin = SOURCE_BEGIN_NOW, .publish = true, .partitions = 1);
+    const uint64_t began_ms = g.now.wall_ms;
+
+    g.parts[0].last = 9;
+    pass(&g, 200);
+    tap_check(bytes_starts_with(said(&g), bytes_text("find;")));
+    tap_equal(g.found_ms, began_ms);
+}
+
 TAP_CASE(now_is_the_start_of_the_source_if_the_engine_comes_later)
 {
     RIG(g, .begin = SOURCE_BEGIN_NOW);

@@ -85,8 +85,9 @@ static uint64_t known_begin(const struct source_reader *r,
     if (r->begun) {
         return 1;
     }
-    /* After an outage, "now" is still the moment at which the source began. */
-    return r->ever_failed ? 0 : p->last + 1;
+    /* "Now" is the moment at which the source began. The end is later after an
+     * outage, and if the cluster has acknowledged publishes meanwhile. */
+    return r->ever_failed || r->source->options.publish ? 0 : p->last + 1;
 }
 
 static void find_begin(struct source_reader *r, struct source_part *p)
