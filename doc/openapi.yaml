@@ -1371,6 +1371,10 @@ components:
         keys: {type: array, items: {$ref: '#/components/schemas/HexId'}}
         nodes: {type: array, items: {$ref: '#/components/schemas/HexId'}}
         cursor: {$ref: '#/components/schemas/Cursor'}
+        dates:
+          type: string
+          description: Opaque. It tells an engine's erased records from later
+            ones with the same offsets.
         foreign: {type: boolean, description: Another cell made it.}
     CellList:
       type: object

@@ -589,6 +589,7 @@ E2E_TESTS = \
 	%D%/e2e/engine_nats.test \
 	%D%/e2e/engine_sinks.test \
 	%D%/e2e/erasure_sinks.test \
+	%D%/e2e/erasure_sources.test \
 	%D%/e2e/exhaustion.test \
 	%D%/e2e/expiry.test \
 	%D%/e2e/explain.test \

@@ -8,6 +8,8 @@ libnode_a_SOURCES = \
 	%D%/api/control_api.h \
 	%D%/api/erasure_api.c \
 	%D%/api/erasure_api.h \
+	%D%/api/erasure_store.c \
+	%D%/api/erasure_store.h \
 	%D%/api/http_admin.c \
 	%D%/api/http_admin.h \
 	%D%/api/http_api.c \
@@ -172,6 +174,8 @@ libnode_a_SOURCES = \
 	%D%/config/shard_options.h \
 	%D%/config/source_channel.c \
 	%D%/config/source_channel.h \
+	%D%/config/source_history.c \
+	%D%/config/source_history.h \
 	%D%/config/source_rules.c \
 	%D%/config/source_rules.h \
 	%D%/config/undeclared.c \
@@ -346,6 +350,8 @@ libnode_a_SOURCES = \
 	%D%/erasure/eligibility.h \
 	%D%/erasure/erasure.c \
 	%D%/erasure/erasure.h \
+	%D%/erasure/erasure_copies.c \
+	%D%/erasure/erasure_copies.h \
 	%D%/erasure/erasure_table.c \
 	%D%/erasure/erasure_table.h \
 	%D%/erasure/erasure_text.c \

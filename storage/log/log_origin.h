@@ -37,6 +37,7 @@ struct log_origin {
     uint64_t nameless;  /* up to here it is not known whose they were */
     uint64_t forgotten; /* its last removal that left since the log opened */
     uint64_t latest_ms; /* of an engine's times; never goes back */
+    uint64_t dated_ms;  /* the same, with those that are dated ahead */
     bool admitted;      /* by log_partition_admit() */
     bool low_known;
     bool set_back; /* an event came after one that was not its last */

@@ -2,8 +2,11 @@
 /* What is kept in memory of each event on disk: its place, by its channel, its
  * key and its origin. */
 #include "base/larger.h"
+#include "storage/hold.h"
 #include "storage/index/index_latest.h"
 #include "storage/log/log_state.h"
+
+#define AHEAD_MS_MAX UINT64_C(3600000)
 
 void log_table_candidate(struct log *log,
                          uint64_t place,
@@ -39,6 +42,19 @@ void log_table_missed(struct log *log, uint64_t sequence)
     }
 }
 
+/* A time that is further ahead than any clock says nothing about the others. */
+static void note_date(struct log *log, uint64_t place, const struct record *r)
+{
+    uint64_t taken_ms = log_taken_ms(&log->taken, place);
+
+    if (r->time_ms - smaller(r->time_ms, taken_ms) <= AHEAD_MS_MAX) {
+        HOLD(&log->known_lock);
+        struct log_origin *o = log_origin_get(log, r->origin);
+
+        o->dated_ms = larger(o->dated_ms, r->time_ms);
+    }
+}
+
 void log_table_add(struct log *log, uint64_t place, const struct record *record)
 {
     struct log_mark event = {.sequence = record->sequence,
@@ -51,6 +67,7 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
 
         event.latest_ms =
             smaller(ms, log_taken_ms(&log->taken, place)) & INT64_MAX;
+        note_date(log, place, record);
     }
     if (record->gone) {
         log_thin_note(log, place, record);

@@ -48,6 +48,14 @@ bool log_partition_is_configured(struct log *log, uint64_t origin)
     return log_origin_is_configured(log, origin);
 }
 
+uint64_t log_partition_dated_ms(struct log *log, uint64_t origin)
+{
+    HOLD(&log->known_lock);
+    const struct log_origin *o = log_origin_find(log, origin);
+
+    return o != NULL ? o->dated_ms : 0;
+}
+
 static size_t count_partitions(const struct log *log)
 {
     size_t count = 0;

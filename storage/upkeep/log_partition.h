@@ -22,6 +22,10 @@ void log_partition_set(struct log *log, const uint64_t *origins, size_t count);
 bool log_partition_is_configured(struct log *log,
                                  uint64_t origin); /* any thread */
 
+/* The latest time that the engine gave to a record of the partition, among
+ * those that the log has had since it opened; 0: none. Any thread. */
+uint64_t log_partition_dated_ms(struct log *log, uint64_t origin);
+
 /* Reserve room in the vectors before events or a skip of a partition are
  * appended. False: there is none. Only the log thread. */
 bool log_partition_admit(struct log *log, uint64_t origin);

@@ -2,7 +2,7 @@
 /* Erasures and floors as they go through a registry. */
 #include "base/cleanup.h"
 #include "base/splitmix.h"
-#include "src/node/erasure/erasure_table.h"
+#include "src/node/erasure/erasure_copies.h"
 #include "src/node/erasure/erasure_text.h"
 #include "src/node/erasure/floor.h"
 #include "tests/lib/tap.h"
@@ -45,7 +45,8 @@ static void rule_make(struct rule *r, uint64_t id, uint64_t *random)
                                   buffer_view(&r->names),
                                   buffer_view(&r->nodes),
                                   buffer_view(&r->bounds),
-                                  false};
+                                  false,
+                                  {0}};
 }
 
 static void rule_done(struct rule *r)
@@ -233,6 +234,62 @@ TAP_CASE(a_foreign_erasure_finds_a_named_record_in_any_epoch)
         tap_check(!covers_record(t, epoch, 7, MADE_MS - 2));
     }
     erasure_table_free(t);
+}
+
+static size_t no_copies(void *context,
+                        uint64_t key_digest,
+                        struct vector_entry name,
+                        size_t count_max,
+                        struct vector_entry *ret)
+{
+    (void)context, (void)key_digest, (void)name, (void)count_max;
+    *ret = (struct vector_entry){0};
+    return 0;
+}
+
+/* Whether an event that a log without its copies stores is erased then. */
+static bool stores_erased(struct erasure_copies *c,
+                          uint64_t origin,
+                          uint64_t ms,
+                          uint64_t key_digest)
+{
+    const struct event event = {.channel = bytes_text("/a/b"),
+                                .origin = origin,
+                                .sequence = AT(ms),
+                                .key_digest = key_digest};
+
+    (void)erasure_copies_erase(c, &event, ms);
+    return erasure_table_covers_event(c->table, &event);
+}
+
+TAP_CASE(a_silent_nodes_retry_is_erased_without_the_first_event_for_an_hour)
+{
+    CLEANUP(buffer_done) struct buffer names = {.cap = 64};
+    CLEANUP(buffer_done) struct buffer nodes = {.cap = 64};
+    struct erasure_copies c = {.table = erasure_table_new(1),
+                               .registry =
+                                   registry_new(NEAR, (struct guard){0}),
+                               .log.copies = no_copies};
+
+    erasure_add_pair(&names, (struct vector_entry){NEAR, AT(1)});
+    erasure_add_pair(&names, (struct vector_entry){ERASURE_NAME_KEY, 7});
+    buffer_u64(&nodes, NEAR);
+    erasure_put(c.registry,
+                1,
+                &(struct erasure){.id = 1,
+                                  .time_ms = MADE_MS,
+                                  .pattern = bytes_text("/a/b"),
+                                  .names = buffer_view(&names),
+                                  .nodes = buffer_view(&nodes),
+                                  .bounds = bytes_of(names.data, 16)});
+    erasure_table_follow(c.table, c.registry);
+    tap_check(stores_erased(&c, FAR, MADE_MS + HOUR_MS, 7));
+    tap_check(!stores_erased(&c, FAR, MADE_MS + HOUR_MS + 1, 7));
+    tap_check(!stores_erased(&c, FAR, MADE_MS + 1, 9));
+    tap_check(!stores_erased(&c, NEAR, MADE_MS + 1, 7));
+    tap_equal(c.table->entries.count, 2);
+    erasure_table_free(c.table);
+    registry_free(c.registry);
 }
 
 static size_t floors_after(struct registry *r,

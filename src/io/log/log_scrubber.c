@@ -7,10 +7,13 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "src/io/log/log_locate.h"
 #include "src/io/log/log_sinks.h"
+#include "src/io/log/log_view.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/config/apis.h"
+#include "src/node/erasure/erasure_copies.h"
 #include "src/node/erasure/floor.h"
 #include "storage/index/index_usage.h"
 #include "storage/index/index_window.h"
@@ -39,6 +42,8 @@ enum stage { STAGE_IDLE, STAGE_SCRUB, STAGE_WIPE };
 struct log_scrubber {
     struct log_scrubber_options options;
     struct erasure_table *erasures;
+    struct erasure_copies copies;
+    struct buffer copied; /* the names of a step's records that have copies */
     struct floor_list floors;
     struct log_floor_state floor_state;
     uint64_t floors_edition;
@@ -52,6 +57,7 @@ struct log_scrubber {
     bool urgent;  /* the pass is for an erasure */
     bool failing; /* and that was logged */
     bool repaired;
+    bool erased_copies;
     uint64_t step_ms;  /* no step begins earlier */
     uint64_t pass_ms;  /* when the next regular pass is due */
     uint64_t waits_ms; /* since when it may be waiting for readers */
@@ -76,6 +82,24 @@ static bool is_erased(void *context, const struct record *record)
                                        record->time_ms});
 }
 
+static bool visit_record(void *context, const struct record *record)
+{
+    struct log_scrubber *s = context;
+
+    if (s->urgent &&
+        erasure_copies_concern(
+            &s->copies,
+            &(struct erasure_event){.channel = record->channel,
+                                    .origin = record->origin,
+                                    .sequence = record->sequence,
+                                    .key_digest = record_key_digest(record)})) {
+        erasure_add_pair(
+            &s->copied,
+            (struct vector_entry){record->origin, record->sequence});
+    }
+    return is_erased(s->erasures, record);
+}
+
 static uint64_t next_pass_ms(const struct log_scrubber *s)
 {
     return s->options.scrub_after_ms == 0
@@ -89,6 +113,11 @@ struct log_scrubber *log_scrubber_new(const struct log_scrubber_options *o)
 
     s->options = *o;
     s->erasures = erasure_table_new(o->seed);
+    s->copies = (struct erasure_copies){.table = s->erasures,
+                                        .registry = o->registry,
+                                        .log = log_view_lookup(o->log)};
+    s->copies.log.record = log_locate_record;
+    buffer_init(&s->copied, SIZE_MAX / 4);
     s->owed =
         (struct log_owed){.to_sink = log_sinks_owed, .context = &s->sinks};
     s->pass_ms = next_pass_ms(s);
@@ -100,6 +129,7 @@ void log_scrubber_free(struct log_scrubber *s)
     if (s != NULL) {
         log_window_owe(s->options.log, &(struct log_owed){0});
         erasure_table_free(s->erasures);
+        buffer_done(&s->copied);
         floor_list_done(&s->floors);
         log_sinks_done(&s->sinks);
         free(s);
@@ -109,6 +139,11 @@ void log_scrubber_free(struct log_scrubber *s)
 const struct erasure_table *log_scrubber_erasures(const struct log_scrubber *s)
 {
     return s->erasures;
+}
+
+struct erasure_copies *log_scrubber_copies(struct log_scrubber *s)
+{
+    return &s->copies;
 }
 
 struct registry *log_scrubber_registry(const struct log_scrubber *s)
@@ -263,6 +298,13 @@ int log_scrubber_review(struct log_scrubber *s,
     s->owed.removals_from = removals_from;
     owe(s);
     report_format(s);
+    if (s->copies.refused > 0) {
+        logger_line(LOGGER_LOG_SCRUB_FAILED,
+                    "reason=\"the list of erasures is full, so %zu copies of "
+                    "erased events keep their content\"",
+                    s->copies.refused);
+        s->copies.refused = 0;
+    }
     return apply_floors(s, false, why);
 }
 
@@ -302,14 +344,31 @@ static void begin_pass(struct log_scrubber *s)
     erasure_table_patterns(s->erasures, s->begun, mark_pattern, log_index(log));
     s->begun = s->erasures->edition;
     s->blanked = s->repaired ? 0 : s->blanked;
-    s->repaired = false;
-    s->scrub = (struct log_scrub){.is_erased = is_erased,
-                                  .context = s->erasures,
+    s->repaired = s->erased_copies = false;
+    s->scrub = (struct log_scrub){.is_erased = visit_record,
+                                  .context = s,
                                   .expired_before_ms = before_ms,
                                   .ends_at_young = !s->urgent,
                                   .until = stat.last_place + 1};
     s->stage = STAGE_SCRUB;
     s->pass_ms = next_pass_ms(s);
+}
+
+/* The log may have had the copies before it got the erasure. */
+static void erase_copies(struct log_scrubber *s)
+{
+    struct bytes rest = buffer_view(&s->copied);
+    struct vector_entry name;
+
+    while (erasure_take_pair(&rest, &name)) {
+        struct event *event = log_locate_record(s->options.log, name);
+
+        s->erased_copies |=
+            event != NULL &&
+            erasure_copies_erase(&s->copies, event, clock_now().wall_ms);
+        event_unref(event);
+    }
+    buffer_clear(&s->copied);
 }
 
 static int scrub(struct log_scrubber *s, struct why *why)
@@ -318,7 +377,10 @@ static int scrub(struct log_scrubber *s, struct why *why)
 
     metrics_add(s->options.metrics, log_scrubbed, s->scrub.count);
     s->scrub.count = 0;
-    if (rc == 0 && s->scrub.from == UINT64_MAX) {
+    erase_copies(s);
+    if (rc == 0 && s->scrub.from == UINT64_MAX && s->erased_copies) {
+        begin_pass(s); /* the erasure is not complete without them */
+    } else if (rc == 0 && s->scrub.from == UINT64_MAX) {
         s->blanked = s->begun;
         s->stage = STAGE_WIPE;
         log_wipe_begin(s->options.log, &s->wipe);

@@ -18,6 +18,7 @@
 #include "src/node/erasure/erasure_table.h"
 #include "storage/log/log.h"
 
+struct erasure_copies;
 struct log_scrubber;
 
 /* All that it points to is borrowed. */
@@ -36,6 +37,7 @@ void log_scrubber_free(struct log_scrubber *s); /* accepts NULL */
 
 /* For the committer, which stores a covered event as a blank one. */
 const struct erasure_table *log_scrubber_erasures(const struct log_scrubber *s);
+struct erasure_copies *log_scrubber_copies(struct log_scrubber *s);
 
 struct registry *log_scrubber_registry(const struct log_scrubber *s);
 

@@ -9,6 +9,7 @@
 #include "storage/index/index_usage.h"
 #include "storage/index/log_taken.h"
 #include "storage/log/log.h"
+#include "storage/upkeep/log_partition.h"
 
 _Static_assert(USAGE_RECORD_BYTES == RECORD_OVERHEAD_BYTES,
                "the quota measures records");
@@ -136,6 +137,11 @@ static struct usage_period period(void *context, uint64_t ms)
     return p;
 }
 
+static uint64_t dated_ms(void *context, uint64_t origin)
+{
+    return log_partition_dated_ms(context, origin);
+}
+
 const struct usage_lookup log_usage_lookup = {
     .names = names,
     .channel = channel,
@@ -144,4 +150,5 @@ const struct usage_lookup log_usage_lookup = {
     .event = event,
     .next = next,
     .period = period,
+    .dated_ms = dated_ms,
 };

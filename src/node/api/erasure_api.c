@@ -10,11 +10,10 @@
 #include "base/texts.h"
 #include "proto/json/json_edit.h"
 #include "src/node/api/control_api.h"
-#include "src/node/client/audit.h"
+#include "src/node/api/erasure_store.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
-#include "src/node/erasure/erasure_table.h"
 #include "src/node/erasure/erasure_text.h"
 #include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
@@ -25,7 +24,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define DAY_MS UINT64_C(86400000)
 #define PAGE_BYTES ((size_t)512 << 10)
 
 struct erasure_query {
@@ -122,16 +120,6 @@ static size_t print_pending(struct bytes result, bool wiped, struct buffer *out)
     return count;
 }
 
-/* NULL: this node does not have it. */
-static const struct erasure *find(const struct shard *shard, uint64_t id)
-{
-    const struct erasure_entry *entry;
-
-    erasure_table_follow(shard->options.erasures, shard->options.registry);
-    entry = erasure_table_find(shard->options.erasures, id);
-    return entry != NULL ? &entry->erasure : NULL;
-}
-
 /* Begin the response with the erasure that the question names. */
 static bool begin_response(const struct shard *shard,
                            struct bytes question,
@@ -141,7 +129,7 @@ static bool begin_response(const struct shard *shard,
     uint64_t id;
 
     if (text_hex_u64(json_value_inside(json_value_find(question, "id")), &id) &&
-        (e = find(shard, id)) != NULL) {
+        (e = erasure_store_find(shard, id)) != NULL) {
         buffer_u8(out, '{');
         erasure_text_print(e, false, out);
     }
@@ -202,82 +190,6 @@ static enum problem ask_status(struct client *client,
         client, &erasure_topic_status, bytes_text(question), done);
 }
 
-struct oldest {
-    const struct config_snapshot *config;
-    const struct erasure *erasure;
-    uint64_t since_ms;
-};
-
-/* A member that is away can have values of any age, until it is forgotten. */
-static void find_oldest(struct map_node *node, void *context)
-{
-    const struct erasure *e =
-        &map_entry(node, struct erasure_entry, node)->erasure;
-    struct oldest *oldest = context;
-    const struct log_window *w =
-        apis_window(oldest->config, event_namespace(e->pattern));
-    bool values = w != NULL && w->channel.latest;
-    uint64_t since_ms = e->time_ms + (values ? 7 * DAY_MS : 0);
-
-    if (oldest->erasure == NULL || since_ms < oldest->since_ms) {
-        oldest->erasure = e;
-        oldest->since_ms = since_ms;
-    }
-}
-
-/* Forget old erasures until another fits. Every log has trimmed their events.
- */
-static bool make_room(const struct shard *shard)
-{
-    const struct shard_options *o = &shard->options;
-    uint64_t kept_ms = o->log_age_max_ms + DAY_MS;
-
-    for (;;) {
-        struct oldest oldest = {.config = o->config};
-
-        erasure_table_follow(o->erasures, o->registry);
-        if (o->erasures->bytes < ERASURE_TABLE_BYTES_MAX) {
-            return true;
-        }
-        map_each(&o->erasures->entries, find_oldest, &oldest);
-        if (oldest.erasure == NULL ||
-            oldest.since_ms + kept_ms > shard->now.wall_ms) {
-            return false;
-        }
-        erasure_remove(o->registry, shard->now.wall_ms, oldest.erasure->id);
-    }
-}
-
-static void write_audit(const struct client *client,
-                        const struct grant *grant,
-                        const struct erasure *e)
-{
-    CLEANUP(buffer_done) struct buffer what = {.cap = PAGE_BYTES};
-    struct bytes names = e->names;
-    struct channel_name channel;
-    struct vector_entry name;
-
-    channel_name_of(e->pattern, &channel);
-    buffer_printf(&what, "%016" PRIx64, e->id);
-    while (erasure_take_pair(&names, &name)) {
-        char text[TEXT_UUID_LEN];
-        uint8_t id[16];
-
-        if (name.origin != ERASURE_NAME_KEY) {
-            event_uuid(name.origin, name.sequence, id);
-            text_uuid(id, text);
-            buffer_printf(&what, " %.*s", TEXT_UUID_LEN, text);
-        }
-    }
-    buffer_u8(&what, '\0');
-    audit(client,
-          &(struct audit_entry){.kind = AUDIT_ADMINISTERED,
-                                .operation = rights_name(RIGHT_ERASE),
-                                .grant = grant,
-                                .channel = &channel,
-                                .target = (const char *)what.data});
-}
-
 /* Such bounds are from another cell, or from after the backup that was
  * restored. Here they would cover all future events. */
 static bool has_later_epoch(const struct shard *shard, struct bytes bounds)
@@ -325,17 +237,46 @@ static enum problem store(struct client *client,
     if (control_api_is_full(client)) {
         return PROBLEM_BUSY;
     }
-    if (find(shard, e.id) == NULL) {
-        if (!make_room(shard)) {
-            return PROBLEM_ERASURES_TOO_MANY;
-        }
-        e.foreign |=
-            latest_ms != UINT64_MAX && has_later_epoch(shard, e.bounds);
-        erasure_put(shard->options.registry, shard->now.wall_ms, &e);
-        write_audit(client, grant, &e);
+    e.foreign |= latest_ms != UINT64_MAX && has_later_epoch(shard, e.bounds);
+    if (!erasure_store_put(client, grant, &e)) {
+        return PROBLEM_ERASURES_TOO_MANY;
     }
     /* A saved list names many events that have left the log since. */
     return ask_status(client, e.id, latest_ms == UINT64_MAX, on_hidden);
+}
+
+/* The text of the erasure that a question and its scope make. */
+static void join(struct bytes question, struct bytes scope, struct buffer *out)
+{
+    struct bytes nodes = json_value_find(scope, "responded");
+
+    buffer_append(out, bytes_of(question.data, question.len - 1));
+    json_edit_value(out, "keys", json_value_find(scope, "keys"));
+    json_edit_value(out, "nodes", nodes.len > 0 ? nodes : bytes_text("[]"));
+    json_edit_value(out, "cursor", json_value_find(scope, "cursor"));
+    json_edit_value(out, "dates", json_value_find(scope, "dates"));
+    if (json_value_find(question, "id").len == 0) {
+        json_edit_hex(out, "id", hash_checksum(buffer_view(out)));
+    }
+    buffer_u8(out, '}');
+}
+
+/* If there is no room, the step after the survey says so. */
+static void store_early(const struct client *client,
+                        const struct grant *grant,
+                        struct bytes question)
+{
+    CLEANUP(buffer_done) struct buffer scope = {.cap = PAGE_BYTES};
+    CLEANUP(buffer_done) struct buffer text = {.cap = PAGE_BYTES};
+    CLEANUP(buffer_done) struct buffer room = {0};
+    struct erasure e = {0};
+
+    erasure_topic_own_scope(client->shard, question, &scope);
+    join(question, buffer_view(&scope), &text);
+    if (!control_api_is_full(client) &&
+        erasure_text_read(buffer_view(&text), &room, &e) == NULL) {
+        (void)erasure_store_put(client, grant, &e);
+    }
 }
 
 static enum problem on_scope(struct client *client,
@@ -350,12 +291,7 @@ static enum problem on_scope(struct client *client,
     (void)out;
     grant.terms.mode = json_value_number_at(question, "mode") & UINT8_MAX;
     (void)snprintf(grant.id, sizeof(grant.id), "%s", who != NULL ? who : "");
-    buffer_append(&text, bytes_of(question.data, question.len - 1));
-    json_edit_value(&text, "keys", json_value_find(result, "keys"));
-    json_edit_value(&text, "nodes", json_value_find(result, "responded"));
-    json_edit_value(&text, "cursor", json_value_find(result, "cursor"));
-    json_edit_hex(&text, "id", hash_checksum(buffer_view(&text)));
-    buffer_u8(&text, '}');
+    join(question, result, &text);
     return store(client, &grant, buffer_view(&text), UINT64_MAX);
 }
 
@@ -388,9 +324,17 @@ enum problem erasure_api_erase(struct client *client, struct moment now)
     json_edit_string(&question, "time", bytes_of(time, sizeof(time)));
     json_edit_text(&question, "who", auth.grant->id);
     json_edit_number(&question, "mode", auth.grant->terms.mode);
+    if (q.identifier_count > 0) {
+        json_edit_hex(
+            &question, "id", hash_seeded(buffer_view(&question), o->node));
+    }
     buffer_u8(&question, '}');
-    return survey_ask(
+    problem = survey_ask(
         client, &erasure_topic_scope, buffer_view(&question), on_scope);
+    if (q.identifier_count > 0 && client->state == CLIENT_HTTP_WAITING) {
+        store_early(client, auth.grant, buffer_view(&question));
+    }
+    return problem;
 }
 
 static enum problem on_status(struct client *client,
@@ -423,7 +367,7 @@ enum problem erasure_api_status(struct client *client, struct moment now)
         return problem;
     }
     /* An admin applies the erasures of all APIs, also of deleted ones. */
-    e = find(client->shard, q.id);
+    e = erasure_store_find(client->shard, q.id);
     return e != NULL && (auth.grant->admin ||
                          bytes_equal(e->pattern, channel_name_view(&q.channel)))
                ? ask_status(client, q.id, false, on_status)
@@ -478,7 +422,7 @@ enum problem erasure_api_list(struct client *client, struct moment now)
         uint64_t id;
 
         if (text_hex_u64(bytes_text(name), &id) &&
-            (e = find(shard, id)) != NULL) {
+            (e = erasure_store_find(shard, id)) != NULL) {
             json_edit_next(&out);
             buffer_u8(&out, '{');
             erasure_text_print(e, true, &out);

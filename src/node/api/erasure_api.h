@@ -2,7 +2,10 @@
 /* The routes of erasure (doc/reference/erasure.md). An erasure takes three
  * steps: a survey finds out which events exist, the entry goes into the
  * registry, and a second survey waits until the nodes hide those events. The
- * response then waits for the entry's copies, like that of a revocation. */
+ * response then waits for the entry's copies, like that of a revocation.
+ *
+ * An erasure by identifier is also stored at once, with what this shard knows,
+ * so that a stalled member delays only the response. */
 #ifndef NODE_API_ERASURE_API_H
 #define NODE_API_ERASURE_API_H
 

@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/moment.h"
 #include "src/node/auth/revocation.h"
+#include "src/node/config/source_history.h"
 #include "src/node/erasure/erasure.h"
 #include "src/node/erasure/floor.h"
 
@@ -20,6 +21,7 @@ static const struct kind {
     {REVOCATION_PREFIX, false},
     {ERASURE_PREFIX, false},
     {"source-loss/", false},
+    {SOURCE_HISTORY_PREFIX, false},
     {"=", true},
     {FLOOR_PREFIX, true},
 };

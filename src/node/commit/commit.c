@@ -5,7 +5,7 @@
 #include "base/larger.h"
 #include "base/rc.h"
 #include "src/node/commit/commit_state.h"
-#include "src/node/erasure/erasure_table.h"
+#include "src/node/erasure/erasure_copies.h"
 
 #include <stdlib.h>
 
@@ -347,6 +347,18 @@ static void blank_erased(const struct commit *c,
     }
 }
 
+/* Before the events are visible, so that no reader gets such a copy. */
+static void erase_copies(const struct commit_turn *turn, uint64_t wall_ms)
+{
+    struct erasure_copies *copies = turn->commit->options.copies;
+
+    for (size_t i = 0; copies != NULL && copies->table->entries.count > 0 &&
+                       i < turn->event_count;
+         i++) {
+        (void)erasure_copies_erase(copies, turn->events[i], wall_ms);
+    }
+}
+
 static int move_deferred(struct commit *c, struct moment now, struct why *why)
 {
     const struct commit_log *log = &c->options.log;
@@ -398,6 +410,9 @@ int commit_step(struct commit *c, struct moment now, struct why *why)
     if (turn.event_count > 0) {
         blank_erased(c, turn.events, turn.event_count);
         rc = log->append(log->context, turn.events, turn.event_count, why);
+    }
+    if (rc == 0) {
+        erase_copies(&turn, now.wall_ms);
     }
     c->refused = rc != 0;
     free(turn.events);

@@ -77,6 +77,7 @@ struct commit_log {
     void (*reserve)(void *context, uint64_t sequence);
 };
 
+struct erasure_copies;
 struct erasure_progress;
 struct erasure_table;
 
@@ -92,8 +93,9 @@ struct commit_options {
     struct intake *intake;
     struct metrics *metrics;
 
-    /* Events that these cover are stored blank. Both may be NULL. */
+    /* Events that these cover are stored blank. All may be NULL. */
     const struct erasure_table *erasures;
+    struct erasure_copies *copies;
     struct erasure_progress *progress;
 
     /* Called within commit_step(): answers that need not wait for its commit,

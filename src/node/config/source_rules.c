@@ -1,36 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The text that is hashed into an origin is a stored format: cursors and
- * identifiers depend on it. */
+/* source_history.c derives the origins from the settings. */
 #include "src/node/config/source_rules.h"
 
 #include "base/alloc.h"
-#include "base/buffer.h"
-#include "base/cleanup.h"
-#include "base/event/event.h"
-#include "base/hash.h"
 #include "base/text.h"
 #include "proto/engine/engine_record.h"
 #include "src/node/config/source_channel.h"
+#include "src/node/config/source_history.h"
 
 #include <stdlib.h>
-
-#define NAME_BYTES_MAX ((size_t)64 << 10)
-
-static uint64_t origin_of(const struct source_rules *s, uint32_t partition)
-{
-    const struct source_options *o = &s->options;
-    CLEANUP(buffer_done) struct buffer name;
-
-    buffer_init(&name, NAME_BYTES_MAX);
-    buffer_blob(&name, bytes_text(s->name_space));
-    buffer_blob(&name, bytes_text(o->topic));
-    buffer_blob(&name, bytes_text(o->channel != NULL ? o->channel : ""));
-    /* Tombstones make other events, and values need the older records. */
-    buffer_u8(&name, (uint8_t)(o->publish | o->latest << 1));
-    buffer_u64(&name, o->generation);
-    buffer_u32(&name, partition);
-    return event_origin_new(hash_checksum(buffer_view(&name)));
-}
 
 static int take_range(struct source_rules *s, const char *text, struct why *why)
 {
@@ -82,7 +60,7 @@ int source_rules_new(struct bytes name_space,
     s->name_space = texts_string(name_space);
     s->count = count;
     for (uint32_t i = 0; i < count; i++) {
-        s->partitions[i].origin = origin_of(s, i);
+        s->partitions[i].origin = source_history_origin(s, i);
         s->partitions[i].taken = options->take.count == 0;
     }
     rc = rc != 0 ? rc : engine_outbox_check(&options->columns, why);

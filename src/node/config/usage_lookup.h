@@ -50,6 +50,9 @@ struct usage_lookup {
 
     /* The events since `ms` (Unix time). Reads a few dozen records. */
     struct usage_period (*period)(void *context, uint64_t ms);
+
+    /* As log_partition_dated_ms(). */
+    uint64_t (*dated_ms)(void *context, uint64_t origin);
 };
 
 #endif

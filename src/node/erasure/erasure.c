@@ -126,6 +126,43 @@ bool erasure_reaches(const struct erasure *e, const struct erasure_event *event)
                 : existed(e, event->origin, event->sequence));
 }
 
+bool erasure_reaches_silent(const struct erasure *e,
+                            const struct erasure_event *event)
+{
+    struct erasure unbounded = *e;
+
+    unbounded.bounds.len = 0;
+    return erasure_reaches(&unbounded, event);
+}
+
+/* The second number of the origin's pair, or `otherwise`. */
+static uint64_t find_pair(struct bytes pairs,
+                          uint64_t origin,
+                          uint64_t otherwise)
+{
+    struct vector_entry pair;
+
+    while (erasure_take_pair(&pairs, &pair)) {
+        if (pair.origin == origin) {
+            return pair.sequence;
+        }
+    }
+    return otherwise;
+}
+
+bool erasure_reaches_again(const struct erasure *e,
+                           const struct erasure_event *event)
+{
+    if (!channel_name_covers(e->pattern, event->channel) ||
+        names_another(e, event)) {
+        return false;
+    }
+    return (e->foreign && event->time_ms <= e->time_ms) ||
+           (event_number(event->sequence) <=
+                event_number(find_pair(e->bounds, event->origin, 0)) &&
+            event->time_ms <= find_pair(e->dates, event->origin, e->time_ms));
+}
+
 static void put(struct registry *r,
                 uint64_t wall_ms,
                 uint64_t id,
@@ -157,8 +194,11 @@ static void encode(const struct erasure *e, struct buffer *out)
     encode_names(e->names, e->foreign, out);
     buffer_blob(out, e->nodes);
     buffer_blob(out, e->bounds);
-    if (e->foreign) {
-        buffer_u8(out, 1);
+    if (e->foreign || e->dates.len > 0) {
+        buffer_u8(out, e->foreign);
+    }
+    if (e->dates.len > 0) {
+        buffer_blob(out, e->dates);
     }
 }
 
@@ -195,6 +235,7 @@ void erasure_remove(struct registry *r, uint64_t wall_ms, uint64_t id)
 struct erasure erasure_decode(struct bytes key, struct bytes value)
 {
     struct erasure e = {0};
+    uint8_t foreign = 0;
 
     if (!text_hex_u64(bytes_from(key, strlen(ERASURE_PREFIX)), &e.id) ||
         !bytes_take_u64(&value, &e.time_ms) ||
@@ -205,6 +246,9 @@ struct erasure erasure_decode(struct bytes key, struct bytes value)
         e.pattern.len > CHANNEL_NAME_BYTES_MAX) {
         return (struct erasure){.id = e.id};
     }
-    e.foreign = value.len > 0 && value.data[0] == 1;
+    if (bytes_take_u8(&value, &foreign) && !bytes_take_blob(&value, &e.dates)) {
+        e.dates = bytes_of(NULL, 0);
+    }
+    e.foreign = foreign == 1;
     return e;
 }

@@ -1,15 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An erasure is a rule that says which events are erased. It is an entry of the
- * registry and never changes, so erasures merge without a leader:
+ * registry that no later request changes, so erasures merge without a leader:
  *
  *     "erased/" and its ID, in hex     u64 time_ms, and the blobs
  *                                      pattern, names, nodes and bounds;
- *                                      a foreign one ends with u8 1
+ *                                      then u8 foreign and the blob dates,
+ *                                      as far as they are not 0 and empty
  *
  * It covers the events of its pattern that existed when it was made. For the
  * nodes that responded, `bounds` says exactly which those are. For any other
  * node, it also covers what that node accepted before `time_ms` by its own
  * clock. With names, it covers only the named ones among those events.
+ *
+ * An erasure by identifier is first stored with one node's bounds and no
+ * `nodes`, and replaced when the survey has ended.
+ *
+ * A source's other history (source_history.h) names the same record with
+ * another origin, and a recreated topic uses its number for another record. The
+ * engine's time tells the two apart: a covered record is dated up to `time_ms`,
+ * or up to its partition's entry in `dates`.
  *
  * A *foreign* erasure was made by another cell. That cell may not take a
  * partition, or may have a record in another epoch. So it covers an engine's
@@ -39,6 +48,7 @@ struct erasure {
     struct bytes nodes;   /* that responded */
     struct bytes bounds;  /* pairs of origin and highest sequence */
     bool foreign;
+    struct bytes dates; /* pairs of origin and Unix time */
 };
 
 /* What an erasure needs to know of an event. */
@@ -57,6 +67,20 @@ void erasure_add_pair(struct buffer *out, struct vector_entry pair);
 /* Whether the event is of the pattern and existed; its name is not checked. */
 bool erasure_reaches(const struct erasure *e,
                      const struct erasure_event *event);
+
+/* For how long after an erasure a silent node's event with a named key counts
+ * as a retry, although no log has the first event any more. */
+#define ERASURE_RETRY_MS UINT64_C(3600000)
+
+/* Whether the event is of the pattern and of a node that did not respond, and
+ * was accepted up to the erasure's time. */
+bool erasure_reaches_silent(const struct erasure *e,
+                            const struct erasure_event *event);
+
+/* As erasure_reaches(), for a record of another history. `event` has the origin
+ * that the erasure would know it by. */
+bool erasure_reaches_again(const struct erasure *e,
+                           const struct erasure_event *event);
 
 /* The latest time of an engine's event that a foreign erasure can cover. */
 uint64_t erasure_horizon_ms(const struct erasure *e);

@@ -64,6 +64,7 @@ void erasure_table_free(struct erasure_table *t)
         map_each(&t->entries, remove_entry, t);
         map_done(&t->entries);
         map_done(&t->rows);
+        source_history_list_done(&t->histories);
         free(t);
     }
 }
@@ -78,6 +79,22 @@ static void raise_newest(uint64_t newest[2], const struct erasure *e)
         uint64_t *n = &newest[event_is_engine(bound.sequence)];
 
         *n = larger(*n, bound.sequence);
+    }
+}
+
+static void raise_horizon(struct erasure_table *t, const struct erasure *e)
+{
+    struct bytes rest = e->dates;
+    struct vector_entry date;
+
+    if (e->foreign) {
+        t->horizon_ms = larger(t->horizon_ms, erasure_horizon_ms(e));
+    }
+    if (t->histories.count > 0) {
+        t->horizon_ms = larger(t->horizon_ms, e->time_ms);
+        while (erasure_take_pair(&rest, &date)) {
+            t->horizon_ms = larger(t->horizon_ms, date.sequence);
+        }
     }
 }
 
@@ -126,9 +143,7 @@ static void add_entry(struct erasure_table *t,
         (void)link_row(t, e, bytes_of(&name, sizeof(name)), true);
     }
     raise_newest(t->newest, &e->erasure);
-    if (e->erasure.foreign) {
-        t->horizon_ms = larger(t->horizon_ms, erasure_horizon_ms(&e->erasure));
-    }
+    raise_horizon(t, &e->erasure);
     t->named_count += e->erasure.names.len > 0;
     t->bytes += e->bytes;
     map_insert(
@@ -141,8 +156,12 @@ void erasure_table_follow(struct erasure_table *t, struct registry *r)
     struct bytes key;
     struct bytes value;
 
-    if (r == NULL || t->edition == registry_edition(r)) {
+    if (r == NULL || t->histories.edition == registry_edition(r)) {
         return;
+    }
+    /* With another history, each erasure may cover more, as a new one does. */
+    if (source_history_follow(&t->histories, r)) {
+        t->edition = 0;
     }
     if (!registry_copy_since(r, ERASURE_PREFIX, &t->edition, &changes)) {
         map_each(&t->entries, remove_entry, t);
@@ -162,9 +181,18 @@ void erasure_table_follow(struct erasure_table *t, struct registry *r)
     }
 }
 
+typedef bool erasure_test(const struct erasure *e,
+                          const struct erasure_event *event);
+
+static bool reaches_if_foreign(const struct erasure *e,
+                               const struct erasure_event *event)
+{
+    return e->foreign && erasure_reaches(e, event);
+}
+
 static bool row_covers(const struct erasure_table *t,
                        struct bytes key,
-                       bool only_foreign,
+                       erasure_test *reaches,
                        const struct erasure_event *event)
 {
     const struct erasure_row *row = (void *)map_find(&t->rows, key);
@@ -179,7 +207,7 @@ static bool row_covers(const struct erasure_table *t,
         const struct erasure *e =
             list_entry(node, struct erasure_link, node)->erasure;
 
-        if ((e->foreign || !only_foreign) && erasure_reaches(e, event)) {
+        if (reaches(e, event)) {
             return true;
         }
     }
@@ -199,32 +227,98 @@ static bool next_key(struct bytes channel, struct bytes *key)
     return len <= channel.len;
 }
 
-bool erasure_table_covers(const struct erasure_table *t,
-                          const struct erasure_event *event)
+static bool name_covers(const struct erasure_table *t,
+                        struct vector_entry name,
+                        erasure_test *reaches,
+                        const struct erasure_event *event)
+{
+    return t->named_count > 0 && name.sequence != 0 &&
+           row_covers(t, bytes_of(&name, sizeof(name)), reaches, event);
+}
+
+/* By the event's channel, its name or its key. */
+static bool any_covers(const struct erasure_table *t,
+                       erasure_test *reaches,
+                       const struct erasure_event *event)
 {
     const struct vector_entry name = {event->origin, event->sequence};
     const struct vector_entry digest = {ERASURE_NAME_KEY, event->key_digest};
-    const struct vector_entry abroad = {event->origin,
-                                        erasure_without_epoch(event->sequence)};
     struct bytes key = {0};
 
-    if (!erasure_table_may_cover(t, event->sequence) ||
-        (event->sequence > t->newest[1] && event_is_engine(event->sequence) &&
-         event->time_ms > t->horizon_ms)) {
-        return false;
-    }
     while (t->entries.count > t->named_count &&
            next_key(event->channel, &key)) {
-        if (row_covers(t, key, false, event)) {
+        if (row_covers(t, key, reaches, event)) {
             return true;
         }
     }
-    return t->named_count > 0 &&
-           (row_covers(t, bytes_of(&name, sizeof(name)), false, event) ||
-            (abroad.sequence != name.sequence &&
-             row_covers(t, bytes_of(&abroad, sizeof(abroad)), true, event)) ||
-            (event->key_digest != 0 &&
-             row_covers(t, bytes_of(&digest, sizeof(digest)), false, event)));
+    return name_covers(t, name, reaches, event) ||
+           name_covers(t, digest, reaches, event);
+}
+
+/* Histories count their epochs apart. A record's digest has none. */
+bool erasure_table_covers_again(const struct erasure_table *t,
+                                const struct erasure_event *event)
+{
+    const struct vector_entry name = {event->origin, event->sequence};
+    const struct vector_entry digest = {
+        ERASURE_NAME_KEY, erasure_record_digest(name, event->time_ms)};
+    struct erasure_event plain = *event;
+
+    plain.sequence = erasure_without_epoch(event->sequence);
+    return any_covers(t, erasure_reaches_again, &plain) ||
+           name_covers(t, digest, erasure_reaches_again, &plain);
+}
+
+static bool other_history_covers(const struct erasure_table *t,
+                                 const struct erasure_event *event)
+{
+    struct erasure_event other = *event;
+    size_t p;
+    const struct source_history *own = source_history_find(
+        &t->histories, event_namespace(event->channel), event->origin, &p);
+
+    for (size_t i = 0; own != NULL && i < t->histories.count; i++) {
+        const struct source_history *h = &t->histories.items[i];
+
+        if (h->topic == own->topic && p < h->count &&
+            h->origins[p] != event->origin) {
+            other.origin = h->origins[p];
+            if (erasure_table_covers_again(t, &other)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool erasure_table_covers(const struct erasure_table *t,
+                          const struct erasure_event *event)
+{
+    const struct vector_entry abroad = {event->origin,
+                                        erasure_without_epoch(event->sequence)};
+    bool engine = event_is_engine(event->sequence);
+
+    if (!erasure_table_may_cover(t, event->sequence) ||
+        (event->sequence > t->newest[1] && engine &&
+         event->time_ms > t->horizon_ms)) {
+        return false;
+    }
+    return any_covers(t, erasure_reaches, event) ||
+           (abroad.sequence != event->sequence &&
+            name_covers(t, abroad, reaches_if_foreign, event)) ||
+           (engine && event->time_ms <= t->horizon_ms &&
+            other_history_covers(t, event));
+}
+
+bool erasure_table_names_retry(const struct erasure_table *t,
+                               const struct erasure_event *event)
+{
+    const struct vector_entry digest = {ERASURE_NAME_KEY, event->key_digest};
+    struct erasure_event earlier = *event;
+
+    earlier.sequence -= smaller(event->sequence, ERASURE_RETRY_MS << 16);
+    return !event_is_engine(event->sequence) &&
+           name_covers(t, digest, erasure_reaches_silent, &earlier);
 }
 
 bool erasure_table_covers_event(const struct erasure_table *t,

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One thread's copy of the erasures, which follows the registry. A lookup costs
  * a few hashes however many erasures there are, and one comparison for an event
- * that is newer than all of them. Foreign erasures go by an event's time. */
+ * that is newer than all of them. Foreign erasures go by an event's time, and
+ * so do all where a topic has several histories. */
 #ifndef NODE_ERASURE_ERASURE_TABLE_H
 #define NODE_ERASURE_ERASURE_TABLE_H
 
 #include "base/container/list.h"
 #include "base/container/map.h"
 #include "base/event/event.h"
+#include "src/node/config/source_history.h"
 #include "src/node/erasure/erasure.h"
 
 /* Of all entries; a new erasure needs room below it. */
@@ -40,9 +42,10 @@ struct erasure_table {
     size_t bytes;
     uint64_t
         newest[2]; /* no covered sequence is higher: a node's, an engine's */
-    uint64_t horizon_ms; /* the latest of foreign erasures; 0: there is none */
+    uint64_t horizon_ms; /* of the erasures that go by time; 0: there is none */
     uint64_t edition;    /* of the registry, as far as it was followed */
     uint64_t added_edition; /* that of the newest entry */
+    struct source_history_list histories;
 };
 
 struct erasure_table *erasure_table_new(uint64_t seed);
@@ -62,7 +65,16 @@ static inline bool erasure_table_may_cover(const struct erasure_table *t,
 bool erasure_table_covers(const struct erasure_table *t,
                           const struct erasure_event *event);
 
-/* The same for an event in memory. */
+/* Whether it covers a record of another history under this channel and origin.
+ */
+bool erasure_table_covers_again(const struct erasure_table *t,
+                                const struct erasure_event *event);
+
+/* Whether a node's event is a retry as ERASURE_RETRY_MS describes it. */
+bool erasure_table_names_retry(const struct erasure_table *t,
+                               const struct erasure_event *event);
+
+/* As erasure_table_covers(), for an event in memory. */
 bool erasure_table_covers_event(const struct erasure_table *t,
                                 const struct event *event);
 

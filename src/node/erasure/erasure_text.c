@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Numbers of 64 bits are hexadecimal strings, and the bounds are a cursor. */
+/* Numbers of 64 bits are hexadecimal strings, and bounds and dates are cursors.
+ */
 #include "src/node/erasure/erasure_text.h"
 
 #include "base/event/event.h"
@@ -41,11 +42,24 @@ static void print_names(struct bytes names, bool keys, struct buffer *out)
     buffer_u8(out, ']');
 }
 
+static void print_pairs(const char *name,
+                        struct bytes pairs,
+                        struct buffer *out)
+{
+    struct vector all = {0};
+    struct vector_entry pair;
+
+    while (erasure_take_pair(&pairs, &pair)) {
+        (void)vector_set(&all, pair.origin, pair.sequence);
+    }
+    json_edit_open(out, name, '"');
+    cursor_print(&all, out);
+    buffer_u8(out, '"');
+}
+
 static void print_scope(const struct erasure *e, struct buffer *out)
 {
     struct bytes rest = e->nodes;
-    struct vector bounds = {0};
-    struct vector_entry bound;
     uint64_t node;
 
     print_names(e->names, true, out);
@@ -53,12 +67,11 @@ static void print_scope(const struct erasure *e, struct buffer *out)
     while (bytes_take_u64(&rest, &node)) {
         print_hex(node, out);
     }
-    for (rest = e->bounds; erasure_take_pair(&rest, &bound);) {
-        (void)vector_set(&bounds, bound.origin, bound.sequence);
+    buffer_u8(out, ']');
+    print_pairs("cursor", e->bounds, out);
+    if (e->dates.len > 0) {
+        print_pairs("dates", e->dates, out);
     }
-    buffer_text(out, "],\"cursor\":\"");
-    cursor_print(&bounds, out);
-    buffer_u8(out, '"');
     if (e->foreign) {
         json_edit_flag(out, "foreign", true);
     }
@@ -143,6 +156,19 @@ static bool read_items(struct bytes array, enum item kind, struct buffer *out)
     return !out->overflowed;
 }
 
+static bool read_pairs(struct bytes text, struct buffer *out)
+{
+    struct vector all;
+
+    if (cursor_parse(text, &all) != 0) {
+        return false;
+    }
+    for (size_t n = 0; n < all.count; n++) {
+        erasure_add_pair(out, all.entries[n]);
+    }
+    return true;
+}
+
 /* What was appended to `room` since `*from`, which moves on. */
 static struct bytes take_view(const struct buffer *room, size_t *from)
 {
@@ -156,7 +182,6 @@ const char *erasure_text_read(struct bytes object,
                               struct buffer *room,
                               struct erasure *ret)
 {
-    struct vector bounds;
     size_t at = 0;
 
     buffer_init(room, ROOM_BYTES);
@@ -183,13 +208,15 @@ const char *erasure_text_read(struct bytes object,
         return "nodes";
     }
     ret->nodes = take_view(room, &at);
-    if (cursor_parse(text_at(object, "cursor"), &bounds) != 0) {
+    if (!read_pairs(text_at(object, "cursor"), room)) {
         return "cursor";
     }
-    for (size_t n = 0; n < bounds.count; n++) {
-        erasure_add_pair(room, bounds.entries[n]);
-    }
     ret->bounds = take_view(room, &at);
+    if (json_value_find(object, "dates").len > 0 &&
+        !read_pairs(text_at(object, "dates"), room)) {
+        return "dates";
+    }
+    ret->dates = take_view(room, &at);
     ret->foreign = json_value_true(json_value_find(object, "foreign"));
     return room->overflowed ? "cursor" : NULL;
 }

@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "src/node/config/source_channel.h"
 #include "src/node/source/source_digest.h"
 #include "src/node/source/source_record.h"
 
@@ -270,6 +271,63 @@ static bool comes_back(const struct source_reader *r,
                source_state_sequence(p, number);
 }
 
+static bool was_erased_in(struct source_reader *r,
+                          const struct source_history *h,
+                          const struct event *event,
+                          const struct engine_frame *frame)
+{
+    struct bytes body = frame->body;
+    struct engine_record record;
+    struct channel_name channel;
+
+    (void)engine_record_take(&body, &record);
+    record.value = event->content;
+    if (source_channel_expand(h->channel[0] != '\0' ? h->channel : NULL,
+                              bytes_text(h->name_space),
+                              &record,
+                              &channel) != NULL) {
+        return false;
+    }
+    if (r->erasures == NULL) {
+        r->erasures = erasure_table_new(r->options.members->self);
+    }
+    erasure_table_follow(r->erasures, r->options.registry);
+    return erasure_table_covers_again(
+        r->erasures,
+        &(struct erasure_event){
+            channel_name_view(&channel),
+            h->origins[frame->partition],
+            event_engine_sequence(0, frame->number),
+            event_key_digest(channel_name_view(&channel), event->key),
+            event->time_ms});
+}
+
+/* Whether the record is erased in the channel that another pattern gave it.
+ * Only the reader can tell, because a pattern needs the whole record. */
+static bool was_erased(struct source_reader *r,
+                       const struct event *event,
+                       const struct engine_frame *frame)
+{
+    const struct source_history *own;
+    size_t p;
+
+    (void)source_history_follow(&r->histories, r->options.registry);
+    own = source_history_find(&r->histories,
+                              bytes_text(r->source->name_space),
+                              r->source->partitions[frame->partition].origin,
+                              &p);
+    for (size_t i = 0; own != NULL && i < r->histories.count; i++) {
+        const struct source_history *h = &r->histories.items[i];
+
+        if (h->topic == own->topic && p < h->count &&
+            strcmp(h->channel, own->channel) != 0 &&
+            was_erased_in(r, h, event, frame)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void take_record(struct source_reader *r,
                         struct source_part *p,
                         const struct engine_frame *frame)
@@ -295,6 +353,9 @@ static void take_record(struct source_reader *r,
     if (event != NULL && is_restored(r, p, event, frame->number)) {
         event_unref(event);
         return;
+    }
+    if (event != NULL && was_erased(r, event, frame)) {
+        event_make_blank(event, EVENT_BLANK_ERASED);
     }
     if (event != NULL) {
         add_event(r, p, event, frame->number);

@@ -64,6 +64,7 @@ struct source_reader *source_reader_new(
             (void)vector_set(&r->peers_had, p->origin, had);
         }
     }
+    source_history_put(options->registry, now.wall_ms, r->source);
     source_begin_follow(r);
     return r;
 }
@@ -72,6 +73,8 @@ void source_reader_free(struct source_reader *r)
 {
     source_reader_flush(r);
     *r->options.taken -= r->count;
+    source_history_list_done(&r->histories);
+    erasure_table_free(r->erasures);
     free(r);
 }
 

@@ -5,6 +5,7 @@
 #ifndef NODE_SOURCE_SOURCE_STATE_H
 #define NODE_SOURCE_SOURCE_STATE_H
 
+#include "src/node/erasure/erasure_table.h"
 #include "src/node/source/source_reader.h"
 
 /* READs that may end before that is a failure. */
@@ -108,6 +109,10 @@ struct source_reader {
     struct vector peers_had; /* at the start, and the log still lacks */
     uint64_t uncopied;       /* how many records that is */
     bool begun;              /* the cluster has applied `begin = now` */
+
+    /* The table is made when the topic has had another `channel` pattern. */
+    struct source_history_list histories;
+    struct erasure_table *erasures;
 
     uint32_t ask_serial;
     bool asking;

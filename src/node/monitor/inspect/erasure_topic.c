@@ -3,22 +3,28 @@
 #include "src/node/monitor/inspect/erasure_topic.h"
 
 #include "base/cleanup.h"
+#include "base/input/timestamp.h"
+#include "base/larger.h"
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
 #include "proto/json/json_edit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish_accept.h"
+#include "src/node/config/usage_lookup.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/erasure/erasure_text.h"
+#include "src/node/scope/scope.h"
 
 #include <inttypes.h>
 
 /* Well within the survey's own time limit. */
 #define AWAIT_MS 2000
 
-static void print_cursor(const struct vector *v, struct buffer *out)
+static void print_vector(const char *name,
+                         const struct vector *v,
+                         struct buffer *out)
 {
-    buffer_text(out, "{\"cursor\":\"");
+    json_edit_open(out, name, '"');
     cursor_print(v, out);
     buffer_u8(out, '"');
 }
@@ -29,8 +35,10 @@ static void print_key(uint64_t digest, struct buffer *out)
     buffer_printf(out, "\"%016" PRIx64 "\"", digest);
 }
 
+/* Raises `dates` to the times of the identified records. */
 static void print_keys(const struct shard_lookup *lookup,
                        struct bytes question,
+                       struct vector *dates,
                        struct buffer *out)
 {
     struct event_location location;
@@ -49,6 +57,7 @@ static void print_keys(const struct shard_lookup *lookup,
         if (event_is_engine(name.sequence) && location.time_ms != 0) {
             print_key(erasure_record_digest(name, 0), out);
             print_key(erasure_record_digest(name, location.time_ms), out);
+            (void)vector_raise(dates, name.origin, location.time_ms);
         }
     }
     buffer_u8(out, ']');
@@ -63,9 +72,43 @@ static void read_stored(const struct shard_lookup *lookup, struct vector *ret)
     }
 }
 
-static bool step_scope(struct shard *shard, struct survey_part *part)
+/* The erasure's time suits all partitions but two kinds: those with records
+ * that are dated later, and retired ones, whose topic may have been recreated.
+ */
+static void print_dates(const struct shard_options *o,
+                        const struct vector *have,
+                        struct bytes question,
+                        const struct vector *named,
+                        struct buffer *out)
+{
+    struct vector current;
+    struct vector dates = {0};
+    uint64_t time_ms = 0;
+
+    (void)timestamp_parse_ms(
+        json_value_inside(json_value_find(question, "time")), &time_ms);
+    vector_copy(&current, have);
+    scope_remove_retired(o->config, &current);
+    for (size_t n = 0; o->lookup.usage != NULL && n < have->count; n++) {
+        uint64_t origin = have->entries[n].origin;
+        uint64_t ms =
+            larger(o->lookup.usage->dated_ms(o->lookup.context, origin),
+                   vector_get(named, origin));
+
+        if (ms > time_ms || !vector_knows(&current, origin)) {
+            (void)vector_set(&dates, origin, larger(ms, 1));
+        }
+    }
+    print_vector("dates", &dates, out);
+}
+
+static void print_scope(const struct shard *shard,
+                        struct bytes question,
+                        bool with_keys,
+                        struct buffer *out)
 {
     const struct shard_options *o = &shard->options;
+    struct vector named = {0};
     struct vector have;
 
     /* First, because the commit that follows takes it into the log. */
@@ -74,11 +117,26 @@ static bool step_scope(struct shard *shard, struct survey_part *part)
     read_stored(&o->lookup, &have);
     (void)vector_raise(&have, o->node, acknowledged);
     vector_merge(&have, &shard->publishes->engine.written);
-    print_cursor(&have, &part->out);
-    if (o->index == 0) {
-        print_keys(&o->lookup, part->question, &part->out);
+    vector_remove(&have, VECTOR_FLOOR);
+    buffer_u8(out, '{');
+    print_vector("cursor", &have, out);
+    if (with_keys) {
+        print_keys(&o->lookup, question, &named, out);
     }
-    buffer_u8(&part->out, '}');
+    print_dates(o, &have, question, &named, out);
+    buffer_u8(out, '}');
+}
+
+void erasure_topic_own_scope(const struct shard *shard,
+                             struct bytes question,
+                             struct buffer *out)
+{
+    print_scope(shard, question, true, out);
+}
+
+static bool step_scope(struct shard *shard, struct survey_part *part)
+{
+    print_scope(shard, part->question, shard->options.index == 0, &part->out);
     return true;
 }
 
@@ -109,23 +167,33 @@ static void merge_lists(const char *name,
     buffer_u8(out, ']');
 }
 
-static void merge_scope(struct bytes question,
-                        const struct bytes *parts,
-                        size_t count,
-                        struct buffer *out)
+static void merge_vectors(const char *name,
+                          const struct bytes *parts,
+                          size_t count,
+                          struct buffer *out)
 {
     struct vector all = {0};
     struct vector part;
 
-    (void)question;
     for (size_t n = 0; n < count; n++) {
-        if (cursor_parse(json_value_inside(json_value_find(parts[n], "cursor")),
+        if (cursor_parse(json_value_inside(json_value_find(parts[n], name)),
                          &part) == 0) {
             vector_remove(&part, VECTOR_FLOOR);
             vector_merge(&all, &part);
         }
     }
-    print_cursor(&all, out);
+    print_vector(name, &all, out);
+}
+
+static void merge_scope(struct bytes question,
+                        const struct bytes *parts,
+                        size_t count,
+                        struct buffer *out)
+{
+    (void)question;
+    buffer_u8(out, '{');
+    merge_vectors("cursor", parts, count, out);
+    merge_vectors("dates", parts, count, out);
     merge_lists("keys", parts, count, out);
     buffer_u8(out, '}');
 }
@@ -199,6 +267,9 @@ static bool step_status(struct shard *shard, struct survey_part *part)
     if (text_hex_u64(json_value_inside(json_value_find(part->question, "id")),
                      &id)) {
         entry = erasure_table_find(o->erasures, id);
+    }
+    if (entry != NULL && locates && entry->erasure.nodes.len == 0) {
+        entry = NULL; /* its form from after the survey has yet to arrive */
     }
     *until_ms = *until_ms != 0 ? *until_ms : shard->now.mono_ms + AWAIT_MS;
     if ((entry == NULL ||

@@ -7,8 +7,14 @@
 
 /* Before it is made: which events exist. The question has "identifiers". The
  * result has "cursor", which covers every event that the nodes have stored or
- * acknowledged, and "keys", the key digests of the identified events. */
+ * acknowledged, and "keys", the key digests of the identified events. Its
+ * "dates" are those of struct erasure. */
 extern const struct survey_topic erasure_topic_scope;
+
+/* Append that result as this shard alone knows it. */
+void erasure_topic_own_scope(const struct shard *shard,
+                             struct bytes question,
+                             struct buffer *out);
 
 /* Afterwards: how far the nodes are. The question has its "id", and with
  * "await": true a node gives it a moment to arrive. The result lists the nodes
