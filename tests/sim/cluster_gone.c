@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Of the code that is judged, only an erasure's key and time are read. */
+/* Of the code that is judged, only an erasure's key and time are read, and
+ * whether a survey has made it. */
 #include "tests/sim/cluster_gone.h"
 
 #include "base/alloc.h"
@@ -56,6 +57,8 @@ void gone_sent(struct check *c, const struct gone_request *request)
     }
     for (size_t i = 0; i < request->named_count; i++) {
         r->had_key[i] = holds_named(c, r, i);
+        check(c->gone->named_count < (size_t)GONE_RECORDS_MAX * GONE_NAMED_MAX);
+        c->gone->named[c->gone->named_count++] = request->named[i];
     }
     for (size_t i = 0; i < c->world->count; i++) {
         r->runs[i] = c->world->nodes[i].run;
@@ -66,6 +69,16 @@ void gone_sent(struct check *c, const struct gone_request *request)
                "is asked to erase %s, with %zu identifiers",
                request->pattern,
                request->named_count);
+}
+
+/* An erasure from before its survey, or of a copy, does not count. */
+static bool has_key(struct registry *r, const char *key)
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = SIZE_MAX / 4};
+
+    return registry_get(r, key, &value) != 0 &&
+           (!bytes_starts_with(bytes_text(key), bytes_text(ERASURE_PREFIX)) ||
+            erasure_decode(bytes_text(key), buffer_view(&value)).nodes.len > 0);
 }
 
 /* Put the key of an erasure that has no record yet into `ret`. */
@@ -81,7 +94,7 @@ static bool find_new(const struct gone *g, struct registry *r, char *ret)
                strcmp(g->erasures[i].known.key, ret) != 0) {
             i++;
         }
-        if (i == g->erasure_count) {
+        if (i == g->erasure_count && has_key(r, ret)) {
             return true;
         }
     }
@@ -140,7 +153,7 @@ void gone_answered(struct check *c, struct bytes body)
         if (n->run != 0 && n->run == r->runs[i] &&
             has_responded(r, n->identity) &&
             memmem(pending.data, pending.len, name, 16) == NULL &&
-            registry_get(n->registry, r->known.key, NULL) == 0) {
+            !has_key(n->registry, r->known.key)) {
             check_wrong(c, "node %zu lacks an erasure and is not pending", i);
         }
     }
@@ -151,7 +164,7 @@ static void look(struct gone_key *k, const struct world_node *n, bool started)
     uint64_t *ms = &k->ms[n->index];
 
     *ms = started ? 0 : *ms;
-    if (*ms == 0 && n->run != 0 && registry_get(n->registry, k->key, NULL)) {
+    if (*ms == 0 && n->run != 0 && has_key(n->registry, k->key)) {
         *ms = n->world->now_ms;
     }
 }
@@ -258,21 +271,24 @@ static bool must_cover(const struct check *c,
 
 bool gone_may_be_erased(const struct check *c, const struct check_event *e)
 {
-    for (size_t i = 0; i < gone_erasure_count(c); i++) {
-        if (may_cover(c, &c->gone->erasures[i], e)) {
-            return true;
-        }
-    }
-    return false;
+    return gone_may_lack(c, e->number);
 }
 
 bool gone_may_lack(const struct check *c, uint64_t number)
 {
     const struct check_fact *fact = &c->facts[number];
 
-    for (size_t i = 0; i < fact->name_count; i++) {
-        if (gone_may_be_erased(c, &c->events[fact->names[i]])) {
+    for (size_t i = 0; c->gone != NULL && i < c->gone->named_count; i++) {
+        if (c->gone->named[i] == number) {
             return true;
+        }
+    }
+    for (size_t i = 0; i < gone_erasure_count(c); i++) {
+        for (size_t k = 0; k < fact->name_count; k++) {
+            if (may_cover(
+                    c, &c->gone->erasures[i], &c->events[fact->names[k]])) {
+                return true;
+            }
         }
     }
     return false;

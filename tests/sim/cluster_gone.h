@@ -5,6 +5,8 @@
  * it was sent, with the retries that were stored by then. It may cover those
  * that existed when the nodes responded to its survey. Of a node that did not
  * respond, it covers exactly what that node named up to the erasure's time.
+ * Any copy of a covered event may go, and must once a disk has both. An event
+ * that is named may go as soon as the request is sent.
  *
  * No reader gets a covered event from a node that knows the erasure, and at the
  * end no disk has its content. A node learns what its peers know before it is
@@ -68,6 +70,8 @@ struct gone {
     size_t erasure_count;
     struct gone_erasure
         *open; /* of the last request, which may not be stored yet */
+    uint64_t named[GONE_RECORDS_MAX * GONE_NAMED_MAX]; /* by any request */
+    size_t named_count;
     struct gone_window changes[GONE_RECORDS_MAX];
     size_t change_count;
     uint64_t runs[WORLD_NODES_MAX];

@@ -326,6 +326,7 @@ static void begin_commit(struct world *w, struct world_node *n)
         .intake = &n->intake,
         .metrics = &n->metrics,
         .erasures = n->scrub.erasures,
+        .copies = n->scrub.erasures != NULL ? &n->scrub.copies : NULL,
         .progress = &n->scrub.progress,
         .answer = answer_early,
         .answer_context = n,

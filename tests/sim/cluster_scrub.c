@@ -10,6 +10,7 @@
 #include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
 #include "tests/sim/cluster_base.h"
+#include "tests/sim/cluster_pages.h"
 #include "tests/sim/cluster_world.h"
 
 #define PASS_MS_MAX 6000 /* between two regular passes */
@@ -110,6 +111,10 @@ void scrub_begin(struct world_node *n)
 {
     if (n->world->erases) {
         n->scrub.erasures = erasure_table_new(n->run);
+        n->scrub.copies =
+            (struct erasure_copies){.table = n->scrub.erasures,
+                                    .registry = n->registry,
+                                    .log = pages_lookup(&n->disk)};
         scrub_follow(n);
     }
 }
@@ -145,6 +150,13 @@ static bool scrub_record(struct world_node *n, struct disk_record *r)
     if (r->damaged || r->gone || r->blank != EVENT_NOT_BLANK) {
         return true;
     }
+    n->has_news |=
+        erasure_copies_erase(&n->scrub.copies,
+                             &(struct event){.channel = event.channel,
+                                             .origin = r->origin,
+                                             .sequence = r->sequence,
+                                             .key_digest = r->key_digest},
+                             world_moment(n->world, n->index).wall_ms);
     if (erasure_table_covers(n->scrub.erasures, &event)) {
         index_latest_release(d->index, event.channel, r->place, r->sequence, 0);
         disk_blank(r, EVENT_BLANK_ERASED);

@@ -8,7 +8,7 @@
 #ifndef TESTS_SIM_CLUSTER_SCRUB_H
 #define TESTS_SIM_CLUSTER_SCRUB_H
 
-#include "src/node/erasure/erasure_table.h"
+#include "src/node/erasure/erasure_copies.h"
 #include "src/node/erasure/floor.h"
 #include "storage/upkeep/log_floor.h"
 
@@ -20,6 +20,7 @@ struct world_node;
 /* Of a process. Zeroed, the seed erases nothing. */
 struct scrub {
     struct erasure_table *erasures;
+    struct erasure_copies copies;
     struct erasure_progress progress;
     struct floor_list floors;
     struct log_floor_state floor_state;
