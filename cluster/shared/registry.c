@@ -255,6 +255,25 @@ void registry_forget(struct registry *r, const char *key)
     guard_unlock(&r->guard, false);
 }
 
+bool registry_forgot_since(struct registry *r, const char *key)
+{
+    const struct registry_entry *e;
+    bool forgot = false;
+
+    guard_lock(&r->guard);
+    e = registry_table_find(r, bytes_text(key));
+    for (size_t i = 0; i < 2; i++) {
+        struct registry_removals *all = &r->removals[i];
+
+        forgot |= all->count == REGISTRY_REMOVALS_MAX &&
+                  (e == NULL ||
+                   list_entry(all->entries.next, struct registry_entry, removal)
+                           ->edition > e->edition);
+    }
+    guard_unlock(&r->guard, false);
+    return forgot;
+}
+
 static const struct registry_entry *entry_at(struct list *node)
 {
     return list_entry(node, struct registry_entry, by_edition);

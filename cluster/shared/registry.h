@@ -90,6 +90,10 @@ bool registry_reaches(struct registry *r, const char *prefix, size_t count);
 /* Delete a key from this copy only. Another node may tell of it again. */
 void registry_forget(struct registry *r, const char *key);
 
+/* Whether a removal that came after the key's last change may have been
+ * forgotten. For a key that is not there, whether any may. */
+bool registry_forgot_since(struct registry *r, const char *key);
+
 /* The memory that it takes, about. Who adds keys looks at it first. */
 size_t registry_bytes(struct registry *r);
 

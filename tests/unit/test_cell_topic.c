@@ -7,6 +7,9 @@
 #include "src/node/config/cell_list.h"
 #include "tests/lib/tap.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #define BYTES_MAX ((size_t)1 << 20)
 #define NOW_MS UINT64_C(1800000000000)
 #define STEP_MS 50
@@ -32,6 +35,7 @@ struct world {
     struct node nodes[NODES]; /* in the order of their rank */
     struct buffer records[CELL_TOPIC_PARTITIONS][RECORDS_MAX];
     size_t count[CELL_TOPIC_PARTITIONS];
+    size_t trimmed; /* records of entries */
 };
 
 static void send_frame(void *context, const struct engine_frame *frame)
@@ -55,6 +59,21 @@ static void fill(void *out, size_t len)
     }
 }
 
+static void start(struct world *w, struct node *n)
+{
+    n->topic = cell_topic_new(
+        &(struct cell_topic_options){.host = {n, send_frame, tell, fill},
+                                     .name = "a",
+                                     .topic = "control",
+                                     .key = key,
+                                     .catalog = true,
+                                     .timeout_ms = 5000,
+                                     .registry = n->registry,
+                                     .members = &n->members},
+        w->now);
+    cell_topic_linked(n->topic, w->now);
+}
+
 static void world_init(struct world *w)
 {
     struct source_members members[NODES] = {
@@ -68,16 +87,7 @@ static void world_init(struct world *w)
         n->members = members[i];
         n->registry = registry_new(n->members.self, (struct guard){0});
         buffer_init(&n->sent, BYTES_MAX);
-        n->topic = cell_topic_new(
-            &(struct cell_topic_options){.host = {n, send_frame, tell, fill},
-                                         .name = "a",
-                                         .topic = "control",
-                                         .key = key,
-                                         .timeout_ms = 5000,
-                                         .registry = n->registry,
-                                         .members = &n->members},
-            w->now);
-        cell_topic_linked(n->topic, w->now);
+        start(w, n);
     }
 }
 
@@ -135,8 +145,8 @@ static void serve(struct world *w, struct node *n, struct engine_frame f)
         n->next[f.partition] = f.number;
     } else {
         f.kind = ENGINE_FRAME_BOUNDS;
-        f.number = 1;
         for (; f.partition < CELL_TOPIC_PARTITIONS; f.partition++) {
+            f.number = 1 + (f.partition == ENTRIES ? w->trimmed : 0);
             f.last = w->count[f.partition];
             cell_topic_frame(n->topic, &f, w->now);
         }
@@ -263,6 +273,123 @@ TAP_CASE(records_of_entries_have_different_keys_so_compaction_keeps_them_all)
                              key_of(buffer_view(&w.records[ENTRIES][k]))));
         }
     }
+}
+
+/* It keeps what a registry's file has, or with `empty` nothing. */
+static void restart(struct world *w, struct node *n, bool empty)
+{
+    CLEANUP(buffer_done) struct buffer news = {.cap = REGISTRY_NEWS_BYTES_MAX};
+    struct registry *r = registry_new(n->members.self, (struct guard){0});
+    uint64_t edition = 0;
+
+    while (!empty && registry_news(n->registry, &edition, false, &news)) {
+        tap_equal(registry_merge(r, buffer_view(&news)), 0);
+    }
+    cell_topic_free(n->topic);
+    registry_free(n->registry);
+    buffer_clear(&n->sent);
+    n->registry = r;
+    n->next[ENTRIES] = n->next[ANNOUNCEMENTS] = 0;
+    start(w, n);
+}
+
+/* Whole keys have their own list of removals, so these are of the kind `like`.
+ */
+static void forget_removals(struct world *w, struct node *n, const char *like)
+{
+    for (unsigned i = 0; i < REGISTRY_REMOVALS_MAX; i++) {
+        char name[32];
+
+        (void)snprintf(name,
+                       sizeof(name),
+                       "%sz%" PRIu64 "/%05u",
+                       like[0] == '=' ? "=" : "",
+                       w->now.mono_ms,
+                       i);
+        registry_put(n->registry, w->now.wall_ms, name, bytes_text("x"));
+        registry_put(n->registry, w->now.wall_ms, name, bytes_text(""));
+    }
+}
+
+static void replay(struct world *w, size_t from, size_t to)
+{
+    for (size_t i = from; i < to; i++) {
+        struct buffer *record;
+
+        tap_check(w->count[ENTRIES] < RECORDS_MAX);
+        record = &w->records[ENTRIES][w->count[ENTRIES]++];
+        buffer_init(record, BYTES_MAX);
+        buffer_append(record, buffer_view(&w->records[ENTRIES][i]));
+    }
+}
+
+static size_t holders(struct world *w, const char *name)
+{
+    return (size_t)(registry_get(w->nodes[0].registry, name, NULL) != 0) +
+           (registry_get(w->nodes[1].registry, name, NULL) != 0);
+}
+
+static void replay_after_removals(const char *gone, const char *kept)
+{
+    CLEANUP(world_done) struct world w;
+
+    world_init(&w);
+    add_entry(&w, 0, kept);
+    for (unsigned round = 0; round < 2; round++) {
+        size_t from = w.count[ENTRIES];
+        size_t to;
+
+        add_entry(&w, 0, gone);
+        (void)run(&w, 3000, 0);
+        tap_equal(holders(&w, gone), NODES);
+        to = w.count[ENTRIES];
+        registry_put(w.nodes[0].registry, w.now.wall_ms, gone, bytes_text(""));
+        (void)run(&w, 3000, 0);
+        for (size_t i = 0; i < NODES; i++) {
+            forget_removals(&w, &w.nodes[i], gone);
+            restart(&w, &w.nodes[i], false);
+        }
+        w.trimmed = w.count[ENTRIES];
+        replay(&w, from, to);
+        (void)run(&w, 5000, 0);
+        tap_equal(holders(&w, gone), 0);
+
+        restart(&w, &w.nodes[1], true);
+        (void)run(&w, 5000, 0);
+        tap_equal(holders(&w, gone), 0);
+        tap_equal(holders(&w, kept), NODES);
+
+        to = w.count[ENTRIES];
+        (void)run(&w, 10000, 0);
+        tap_equal(w.count[ENTRIES], to);
+    }
+}
+
+TAP_CASE(a_replayed_record_does_not_undo_a_removal_that_was_forgotten)
+{
+    replay_after_removals("revoked/gone", "revoked/kept");
+    replay_after_removals("=key/gone", "=key/kept");
+}
+
+TAP_CASE(old_changes_of_a_cell_that_was_away_count_after_many_removals)
+{
+    CLEANUP(world_done) struct world w;
+
+    world_init(&w);
+    (void)run(&w, 2000, 0);
+    cell_topic_unlinked(w.nodes[1].topic, NULL);
+    w.nodes[1].next[ENTRIES] = w.nodes[1].next[ANNOUNCEMENTS] = 0;
+    add_entry(&w, 0, "revoked/unread");
+    add_entry(&w, 1, "revoked/unwritten");
+    (void)run(&w, 3000, 0);
+    for (size_t i = 0; i < NODES; i++) {
+        forget_removals(&w, &w.nodes[i], "revoked/");
+    }
+    (void)run(&w, 3000, 0);
+    restart(&w, &w.nodes[1], false);
+    (void)run(&w, 5000, 0);
+    tap_equal(holders(&w, "revoked/unread"), NODES);
+    tap_equal(holders(&w, "revoked/unwritten"), NODES);
 }
 
 TAP_MAIN()

@@ -17,13 +17,15 @@
 static const struct kind {
     const char *prefix;
     bool of_catalog;
+    bool guarded;
 } kinds[] = {
-    {REVOCATION_PREFIX, false},
-    {ERASURE_PREFIX, false},
-    {"source-loss/", false},
-    {SOURCE_HISTORY_PREFIX, false},
-    {"=", true},
-    {FLOOR_PREFIX, true},
+    {REVOCATION_PREFIX, false, true},
+    {ERASURE_PREFIX, false, false},
+    {"source-loss/", false, false},
+    {SOURCE_HISTORY_PREFIX, false, false},
+    {CELL_ENTRY_HORIZON, false, false},
+    {"=", true, true},
+    {FLOOR_PREFIX, true, false},
 };
 
 bool cell_entry_take(struct bytes *rest, struct cell_entry *ret)
@@ -121,6 +123,13 @@ bool cell_entry_applies(struct registry *r, bool catalog, struct bytes key)
 
     return kind != NULL &&
            (!kind->of_catalog || own_until_ms(r, key) != MOMENT_NEVER);
+}
+
+bool cell_entry_is_guarded(const struct cell_entry *e)
+{
+    const struct kind *kind = kind_of(e->key, true);
+
+    return kind != NULL && kind->guarded && e->value.len > 0;
 }
 
 void cell_entry_mark(struct registry *r,

@@ -13,6 +13,8 @@
 
 #include "cluster/shared/registry.h"
 
+#define CELL_ENTRY_HORIZON "cell-horizon" /* see cell_mirror.h */
+
 /* As registry_news() has it. */
 struct cell_entry {
     uint64_t stamp;
@@ -37,6 +39,9 @@ bool cell_entry_export(struct registry *r,
 
 /* Whether an entry of the control topic belongs in this registry. */
 bool cell_entry_applies(struct registry *r, bool catalog, struct bytes key);
+
+/* Whether the entry would do harm if it returned after its removal. */
+bool cell_entry_is_guarded(const struct cell_entry *e);
 
 /* The file defines the keys that begin with `prefix`, which ends with their
  * last slash; or it no longer does. */

@@ -5,6 +5,8 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/event/event.h"
+#include "base/larger.h"
 
 #include <stdlib.h>
 
@@ -16,6 +18,7 @@ struct version {
     uint64_t stamp;
     uint64_t node;
     uint64_t number;
+    uint64_t horizon; /* that its group names */
 };
 
 struct trim {
@@ -78,16 +81,44 @@ static int compare(const struct cell_entry *e, const struct version *v)
     return (e->node > v->node) - (e->node < v->node);
 }
 
+static bool is_outdated(const struct cell_mirror *m, const struct cell_entry *e)
+{
+    const struct version *v = (void *)map_find(&m->versions, e->key);
+
+    return e->stamp <= m->horizon && cell_entry_is_guarded(e) &&
+           (v == NULL || v->horizon < m->horizon);
+}
+
+/* All nodes make the same entry of a horizon, and the highest wins. */
+static void put_horizon(struct buffer *out, uint64_t horizon)
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(horizon)};
+
+    buffer_u64(&value, horizon);
+    cell_entry_put(out,
+                   &(struct cell_entry){.stamp = horizon,
+                                        .key = bytes_text(CELL_ENTRY_HORIZON),
+                                        .value = buffer_view(&value)});
+}
+
 static void add_entries(struct cell_mirror *m,
                         uint64_t number,
                         struct bytes entries)
 {
+    uint64_t horizon = 0;
     struct cell_entry e;
 
     while (cell_entry_take(&entries, &e)) {
         struct version *v = (void *)map_find(&m->versions, e.key);
         int order = compare(&e, v);
 
+        if (bytes_equal_text(e.key, CELL_ENTRY_HORIZON)) {
+            horizon = larger(horizon, e.stamp);
+            m->horizon = larger(m->horizon, horizon);
+        }
+        if (order == 0) {
+            order = (horizon > v->horizon) - (horizon < v->horizon);
+        }
         if (order < 0) {
             continue;
         }
@@ -95,6 +126,7 @@ static void add_entries(struct cell_mirror *m,
         v->stamp = e.stamp;
         v->node = e.node;
         v->number = number;
+        v->horizon = horizon;
         if (order > 0) {
             cell_entry_put(&m->news, &e);
         }
@@ -144,6 +176,27 @@ void cell_mirror_add(struct cell_mirror *m,
     }
 }
 
+uint64_t cell_mirror_follow(struct cell_mirror *m,
+                            struct registry *r,
+                            uint64_t wall_ms)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    uint64_t horizon = 0;
+    struct bytes value;
+
+    (void)registry_get(r, CELL_ENTRY_HORIZON, &text);
+    value = buffer_view(&text);
+    (void)bytes_take_u64(&value, &horizon);
+    if (registry_forgot_since(r, CELL_ENTRY_HORIZON)) {
+        horizon = event_sequence_next(horizon, wall_ms);
+        buffer_clear(&text);
+        put_horizon(&text, horizon);
+        check(registry_merge(r, buffer_view(&text)) == 0);
+    }
+    m->horizon = larger(m->horizon, horizon);
+    return m->horizon;
+}
+
 void cell_mirror_merge(struct cell_mirror *m, struct registry *r, bool catalog)
 {
     CLEANUP(buffer_wipe) struct buffer news = {.cap = SIZE_MAX / 4};
@@ -151,7 +204,7 @@ void cell_mirror_merge(struct cell_mirror *m, struct registry *r, bool catalog)
 
     for (struct bytes rest = buffer_view(&m->news);
          cell_entry_take(&rest, &e);) {
-        if (cell_entry_applies(r, catalog, e.key)) {
+        if (cell_entry_applies(r, catalog, e.key) && !is_outdated(m, &e)) {
             cell_entry_put(&news, &e);
         }
     }
@@ -160,6 +213,13 @@ void cell_mirror_merge(struct cell_mirror *m, struct registry *r, bool catalog)
     }
     buffer_wipe(&m->news);
     buffer_init(&m->news, SIZE_MAX / 4);
+}
+
+static bool lacks(const struct cell_mirror *m, const struct cell_entry *e)
+{
+    int order = compare(e, (void *)map_find(&m->versions, e->key));
+
+    return order > 0 || (order == 0 && is_outdated(m, e));
 }
 
 void cell_mirror_lacking(const struct cell_mirror *m,
@@ -179,10 +239,13 @@ void cell_mirror_lacking(const struct cell_mirror *m,
         (void)registry_news(r, edition, false, &news);
         for (struct bytes rest = buffer_view(&news);
              cell_entry_take(&rest, &e);) {
-            if (cell_entry_export(r, catalog, &e, &room) &&
-                compare(&e, (void *)map_find(&m->versions, e.key)) > 0) {
-                cell_entry_put(out, &e);
+            if (!cell_entry_export(r, catalog, &e, &room) || !lacks(m, &e)) {
+                continue;
             }
+            if (out->len == 0 && m->horizon > 0) {
+                put_horizon(out, m->horizon);
+            }
+            cell_entry_put(out, &e);
         }
     } while (*edition != before);
 }

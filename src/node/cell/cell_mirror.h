@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the control topic holds: for each key, the latest version and where its
  * record is. A node writes whatever its registry has and the mirror lacks. That
- * one rule sends new changes, and repairs what retention or a failover took. */
+ * one rule sends new changes, and repairs what retention or a failover took.
+ *
+ * A registry forgets old removals, and anybody who can write to the topic could
+ * then replay the record of a removed entry. So a node that forgets removals
+ * raises the *horizon*, a shared entry whose value is its stamp. Each group
+ * names the horizon that its writer had. An entry from before the horizon
+ * counts only in a group that names it. Otherwise the mirror lacks that entry,
+ * so the cells that still have it write it again. */
 #ifndef NODE_CELL_CELL_MIRROR_H
 #define NODE_CELL_CELL_MIRROR_H
 
@@ -24,6 +31,7 @@ struct cell_mirror {
     struct map versions;
     struct cell_group groups[CELL_MIRROR_GROUPS_MAX];
     struct buffer news; /* not merged yet */
+    uint64_t horizon;   /* the highest that was read or followed; 0: none */
 };
 
 void cell_mirror_init(struct cell_mirror *m, uint64_t seed);
@@ -36,6 +44,12 @@ void cell_mirror_clear(struct cell_mirror *m);
 void cell_mirror_add(struct cell_mirror *m,
                      uint64_t number,
                      const struct cell_record *record);
+
+/* Raises the registry's horizon if that is due, and returns it. Call it before
+ * the next two functions. */
+uint64_t cell_mirror_follow(struct cell_mirror *m,
+                            struct registry *r,
+                            uint64_t wall_ms);
 
 /* Applies all that waits in one step, so no outdated entry takes effect. */
 void cell_mirror_merge(struct cell_mirror *m, struct registry *r, bool catalog);

@@ -36,6 +36,7 @@ struct cell_topic {
 
     struct cell_part parts[CELL_TOPIC_PARTITIONS];
     struct cell_mirror mirror;
+    uint64_t horizon; /* the mirror's, at the last tick */
     uint32_t ask_serial;
     uint64_t ask_ms;   /* when the next ASK is due */
     uint64_t heard_ms; /* when the reader last owed no BOUNDS */

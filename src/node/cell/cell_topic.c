@@ -190,7 +190,13 @@ static void keep_reading(struct cell_topic *t)
     struct cell_part *entries = &t->parts[CELL_ENTRIES];
     struct cell_part *cells = &t->parts[CELL_ANNOUNCEMENTS];
     bool asked = entries->asked || cells->asked;
+    uint64_t horizon =
+        cell_mirror_follow(&t->mirror, t->options.registry, t->now.wall_ms);
 
+    if (horizon != t->horizon) {
+        t->horizon = horizon;
+        cell_state_compare_in(t, repair_delay_ms(t));
+    }
     if (cell_state_is_current(entries) && !entries->caught_up) {
         entries->caught_up = true;
         cell_state_compare_in(t, repair_delay_ms(t));
