@@ -12,6 +12,8 @@ libstorage_a_SOURCES = \
 	%D%/index/index_latest_find.c \
 	%D%/index/index_prefix.c \
 	%D%/index/index_prefix.h \
+	%D%/index/index_removed.c \
+	%D%/index/index_removed.h \
 	%D%/index/index_share.c \
 	%D%/index/index_usage.c \
 	%D%/index/index_usage.h \
@@ -62,6 +64,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_seek.h \
 	%D%/log/log_visible.c \
 	%D%/log/log_visible.h \
+	%D%/log/log_start.c \
+	%D%/log/log_start.h \
 	%D%/log/log_state.h \
 	%D%/log/log_table.c \
 	%D%/log/log_thin.c \

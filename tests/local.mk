@@ -144,6 +144,7 @@ UNIT_STORAGE = \
 	%D%/unit/test_log_seek \
 	%D%/unit/test_log_prune \
 	%D%/unit/test_log_share \
+	%D%/unit/test_log_start \
 	%D%/unit/test_log_taken \
 	%D%/unit/test_log_visible \
 	%D%/unit/test_log_window \

@@ -35,6 +35,7 @@ struct index *index_new(uint64_t seed)
     map_init(&i->prefixes, seed);
     i->block_space = new_space(i, bytes_of(NULL, 0));
     i->seed = seed;
+    i->removed.seed = hash_seeded(bytes_text("removed"), seed);
     list_init(&i->latest.spaces);
     pthread_mutex_init(&i->lock, NULL);
     return i;
@@ -76,6 +77,7 @@ void index_free(struct index *i)
     pthread_mutex_destroy(&i->lock);
     free(i->engine_gone_sequences);
     free(i->floors);
+    index_removed_done(&i->removed);
     block_set_done(&i->marks[INDEX_TO_SCRUB]);
     block_set_done(&i->marks[INDEX_TO_DROP]);
     free(i);
@@ -145,6 +147,7 @@ static struct index_channel *add_channel(struct index *i,
     map_insert(&i->channels, &c->node, bytes_of(c->name, name.len));
     index_share_channel(i, c, true);
     index_prefix_join(i, c);
+    index_removed_pin(&i->removed, c);
     return c;
 }
 
@@ -179,6 +182,7 @@ static void drop_empty(struct index *i, struct index_channel *c)
     slot += gone_slot(i, c->node.key);
     *slot = larger(*slot, c->gone.sequence);
     i->any_gone = true;
+    index_removed_unpin(&i->removed, c);
     index_share_channel(i, c, false);
     index_prefix_leave(i, c);
     i->last_channel = NULL;

@@ -21,7 +21,7 @@ void index_channel_wait(struct index *i)
 }
 
 /* Words a slot is to have. */
-static uint32_t width_of(const struct index_space *space)
+static uint16_t width_of(const struct index_space *space)
 {
     return space->keeps_sizes ? 2 : 1;
 }

@@ -10,6 +10,7 @@
 #include "storage/hold.h"
 #include "storage/index/index.h"
 #include "storage/index/index_ended.h"
+#include "storage/index/index_removed.h"
 #include "storage/index/index_window.h"
 #include "storage/index/key_table.h"
 
@@ -67,8 +68,9 @@ struct index_channel {
     uint32_t count;
     uint32_t expired; /* of `count`, the oldest */
     uint32_t capacity;
-    uint32_t total; /* bytes of all records ever added, modulo 2^32 */
-    uint32_t width; /* words a place takes: 2 where bytes are limited */
+    uint32_t total;   /* bytes of all records ever added, modulo 2^32 */
+    uint16_t width;   /* words a place takes: 2 where bytes are limited */
+    uint16_t removed; /* enum index_removed_state */
     char name[];
 };
 
@@ -115,6 +117,7 @@ struct index {
     struct index_floor *floors;
     struct block_set marks[INDEX_TASKS];
     struct index_latest latest;
+    struct index_removed removed;
     bool keeps_sizes;
     bool any_gone;
     uint64_t gone_sequences[GONE_SLOTS];

@@ -259,6 +259,7 @@ int log_append_skip(struct log *log,
     if (log->failed) {
         return log_error_before(log, why);
     }
+    log_start_skip(log, origin, sequence);
     error = log_flush_origins(log, &skip);
     if (error != 0) {
         return log_append_failed(log, error, 0, why);

@@ -86,6 +86,7 @@ static bool load_vector(struct log *log, MDB_txn *txn)
     while (take_entry(&value, &e)) {
         log_origin_raise(log, e.origin, e.sequence);
     }
+    log_start_load(log, txn);
     return true;
 }
 
@@ -378,6 +379,9 @@ static int save(struct log *log, MDB_txn *txn, const struct vector_entry *skip)
     if (error == 0 && log->spaces.latest) {
         error =
             put_u64(log, txn, KEY_VERSION, index_latest_version(log->index, 0));
+    }
+    if (error == 0 && !log->start.postponed) {
+        error = log_start_save(log, txn);
     }
     free(entries);
     return error;

@@ -2,7 +2,9 @@
 /* The index has the places, and the record has the mark. */
 #include "storage/log/log_newest.h"
 
+#include "base/larger.h"
 #include "storage/index/index_latest.h"
+#include "storage/index/index_removed.h"
 #include "storage/log/log_state.h"
 
 struct newest {
@@ -29,25 +31,35 @@ static bool inspect(uint64_t place, const struct record *record, void *context)
     return false;
 }
 
+int log_newest_before(struct log *log,
+                      struct bytes channel,
+                      uint64_t *place,
+                      bool *ret_end,
+                      struct why *why)
+{
+    struct newest n; /* an initializer would clear the vector's 8 KB */
+    int rc;
+
+    n.log = log;
+    log_visible_now(log, &n.visible);
+    *place = smaller(*place, n.visible.place + 1);
+    do {
+        n.hidden = n.end = false;
+        *place = index_before(log->index, channel, *place);
+        rc = log_read_places(log, place, *place > 0, inspect, &n, why);
+    } while (rc == 0 && n.hidden);
+    *ret_end = *place > 0 ? n.end
+                          : index_removed_find(log->index, channel) ==
+                                INDEX_REMOVED_ENDED;
+    return rc;
+}
+
 int log_newest(struct log *log,
                struct bytes channel,
                uint64_t *ret_place,
                bool *ret_end,
                struct why *why)
 {
-    struct newest n; /* an initializer would clear the vector's 8 KB */
-    uint64_t place;
-    int rc;
-
-    n.log = log;
-    log_visible_now(log, &n.visible);
-    place = n.visible.place + 1;
-    do {
-        n.hidden = n.end = false;
-        place = index_before(log->index, channel, place);
-        rc = log_read_places(log, &place, place > 0, inspect, &n, why);
-    } while (rc == 0 && n.hidden);
-    *ret_place = place;
-    *ret_end = n.end;
-    return rc;
+    *ret_place = UINT64_MAX;
+    return log_newest_before(log, channel, ret_place, ret_end, why);
 }

@@ -160,8 +160,13 @@ static void mark(struct log_origin *o, struct log_mark event)
     }
 }
 
-void log_origin_miss(struct log_origin *o, uint64_t sequence)
+void log_origin_miss(const struct log *log,
+                     struct log_origin *o,
+                     uint64_t sequence)
 {
+    if (sequence > larger(o->low, o->unseen.saved_low)) {
+        log_start_miss(log, o, sequence);
+    }
     o->low = larger(o->low, sequence);
     o->nameless = larger(o->nameless, sequence);
     o->low_known = true;
@@ -183,7 +188,7 @@ static void settle_break(const struct log *log,
     if (!o->low_known ||
         (behind->predecessor > before->sequence &&
          !log_corrupt_between(log, before->place, behind->place))) {
-        log_origin_miss(o, behind->predecessor);
+        log_origin_miss(log, o, behind->predecessor);
     }
 }
 
@@ -195,6 +200,9 @@ void log_origin_add(struct log *log,
     struct log_origin *o = log_origin_get(log, origin);
 
     settle_break(log, o, &o->last, event);
+    if (event->latest_ms > 0 && event->predecessor == o->unseen.sequence) {
+        o->unseen.ms = smaller(o->unseen.ms, event->latest_ms);
+    }
     o->set_back |= event->predecessor < o->last.sequence;
     mark(o, *event);
     o->last = *event;
@@ -368,10 +376,10 @@ void log_origin_rewind(struct log *log, const struct event *first)
     }
 }
 
-static void lose(struct log_origin *o, uint64_t sequence)
+static void lose(const struct log *log, struct log_origin *o, uint64_t sequence)
 {
     if (!o->low_known || o->low < sequence) {
-        log_origin_miss(o, sequence);
+        log_origin_miss(log, o, sequence);
     }
 }
 
@@ -379,7 +387,7 @@ void log_origin_lose(struct log *log, uint64_t origin, uint64_t sequence)
 {
     HOLD(&log->known_lock);
 
-    lose(log_origin_get(log, origin), sequence);
+    lose(log, log_origin_get(log, origin), sequence);
 }
 
 /* What came last may have been damaged when the log opened: then it is known by
@@ -393,7 +401,7 @@ void log_origin_lose_before(struct log *log, uint64_t place)
         struct log_origin *o = &log->origins[n];
 
         if (o->last.place < place) {
-            lose(o, all ? o->sequence : o->last.sequence);
+            lose(log, o, all ? o->sequence : o->last.sequence);
         }
     }
 }
@@ -412,7 +420,7 @@ void log_origin_lose_unmet(struct log *log,
             at++;
         }
         if (at < o->mark_end && !vector_knows(met, o->origin)) {
-            lose(o, o->marks[at].predecessor);
+            lose(log, o, o->marks[at].predecessor);
         }
     }
 }
@@ -428,7 +436,7 @@ void log_origin_leave(struct log *log, struct bytes left)
 
         memcpy(&event, one.data, sizeof(event));
         o = log_origin_get(log, event.origin);
-        lose(o, event.predecessor);
+        lose(log, o, event.predecessor);
         o->low = larger(o->low, event.sequence);
     }
 }

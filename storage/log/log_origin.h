@@ -30,6 +30,14 @@ struct log_mark {
     bool adjacent : 1; /* no event is known between the mark before and this */
 };
 
+/* The newest events that are missing and of unknown channels (log_start.h). */
+struct log_unseen {
+    uint64_t sequence;
+    uint64_t ms;         /* of a partition: none of them is later */
+    uint64_t earlier_ms; /* the same for the loss before that */
+    uint64_t saved_low;  /* `low` as the last run stored it */
+};
+
 struct log_origin {
     uint64_t origin;
     uint64_t sequence;  /* the highest that the log ever held */
@@ -47,6 +55,7 @@ struct log_origin {
     size_t mark_end;
     size_t mark_capacity;
     struct log_base base;
+    struct log_unseen unseen;
 };
 
 /* The origin's entry; NULL: it is not known. */
@@ -80,7 +89,9 @@ const struct log_mark *log_origin_mark(const struct log_origin *o,
 
 /* Events up to `sequence` may be missing, and it is not known of which channels
  * they were. */
-void log_origin_miss(struct log_origin *o, uint64_t sequence);
+void log_origin_miss(const struct log *log,
+                     struct log_origin *o,
+                     uint64_t sequence);
 
 /* The log held events up to `sequence`. */
 void log_origin_raise(struct log *log, uint64_t origin, uint64_t sequence);

@@ -139,6 +139,12 @@ struct log_thinning {
     uint64_t evicted_count;
 };
 
+/* How much of the deleted events' summary is stored (log_start.c). */
+struct log_starts {
+    uint64_t saved_place; /* it has the stand-ins that were up to here */
+    bool postponed;       /* the disk is too full to store it with this trim */
+};
+
 /* Read transactions to reuse, under known_lock (log_read.c). */
 struct log_idle {
     MDB_txn *txns[LOG_IDLE_READERS_MAX];
@@ -179,6 +185,7 @@ struct log {
     struct log_sweep sweep;
     struct log_residue residue;
     struct log_readers readers;
+    struct log_starts start;
 
     /* Changing LMDB's map size excludes every transaction. */
     pthread_rwlock_t map_lock;

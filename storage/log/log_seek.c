@@ -223,7 +223,7 @@ void log_seek_skip(struct log *log, uint64_t origin, uint64_t sequence)
 {
     HOLD(&log->known_lock);
 
-    log_origin_miss(log_origin_get(log, origin), sequence);
+    log_origin_miss(log, log_origin_get(log, origin), sequence);
 }
 
 void log_seek_alone(struct log *log)

@@ -211,7 +211,7 @@ static int delete_head(struct log *log, MDB_cursor *cursor, struct step *step)
         log_latest_forget(log, place, &record);
     }
     if (record.channel.len > 0 && !record.gone) {
-        index_leave(log->index, record.channel, record.origin, record.sequence);
+        log_start_leave(log, &record);
     }
     gone_add(step, place, &record);
     return mdb_cursor_del(cursor, 0);
@@ -221,8 +221,7 @@ static void on_evict(void *context, uint64_t place, const struct record *record)
 {
     struct step *step = context;
 
-    index_leave(
-        step->log->index, record->channel, record->origin, record->sequence);
+    log_start_leave(step->log, record);
     gone_add(step, place, record);
 }
 
@@ -366,7 +365,7 @@ static int trim(struct log *log, struct step *step)
         mdb_txn_abort(txn);
         return error;
     }
-    return mdb_txn_commit(txn);
+    return log_start_commit(log, txn);
 }
 
 /* Pages that a transaction frees can be used by the second one after it, once
@@ -403,7 +402,9 @@ static int trim_once(struct log *log, struct step *step)
     }
     if (error == MDB_MAP_FULL) { /* the head takes the fewest new pages */
         step->shared = false;
+        log->start.postponed = true;
         error = trim(log, step);
+        log->start.postponed = false;
     }
     if (error != 0) {
         return error;

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Whether a channel's retained events are its first, or begin a stream.
+ *
+ * Records have no start mark, so the answer comes from the event before them.
+ * That is an expired record, or else a slot of storage/index/index_removed.h.
+ *
+ * Neither exists for *unseen* events: those that peers or an engine had deleted
+ * before this node got them, that were damaged, or that an older release
+ * trimmed. The log knows only up to which time such events are missing.
+ *
+ * Each transaction that deletes events stores all this in `meta`. Older
+ * releases ignore those keys, and what they delete counts as unseen. */
+#ifndef STORAGE_LOG_LOG_START_H
+#define STORAGE_LOG_LOG_START_H
+
+#include "base/bytes.h"
+#include "base/event/channel_start.h"
+#include "base/event/vector.h"
+#include "base/why.h"
+
+struct log;
+
+/* For a reader that began when `last_place` was the last, and gets the events
+ * of the origins that `origins` lists. Ask after its cursor was taken: the
+ * answer then includes all that has left below that cursor. Any thread. RC_IO.
+ */
+int log_start_find(struct log *log,
+                   struct bytes channel,
+                   uint64_t last_place,
+                   const struct vector *origins,
+                   struct channel_start *ret,
+                   struct why *why);
+
+#endif
