@@ -305,6 +305,7 @@ components:
         seconds: {$ref: 'openapi.yaml#/components/parameters/seconds/schema'}
         since: {$ref: 'openapi.yaml#/components/parameters/since/schema'}
         all: {$ref: 'openapi.yaml#/components/parameters/all/schema'}
+        complete: {$ref: 'openapi.yaml#/components/parameters/complete/schema'}
     PresenceRequest:
       description: '`true` watches the members of a channel without a wildcard.
         An object also identifies this client.'

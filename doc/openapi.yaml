@@ -98,9 +98,9 @@ paths:
       tags: [events]
       summary: Read a page of stored events, or wait for one
       description: Give at most one of `after`, `before`, `last`, `seconds`,
-        `since` and `all`; the default is `all`. To follow a channel, pass each
-        response's `next` as `after`, with `wait`. To read backwards, start with
-        `last` and pass each `previous` as `before`.
+        `since`, `all` and `complete`; the default is `all`. To follow a
+        channel, pass each response's `next` as `after`, with `wait`. To read
+        backwards, start with `last` and pass each `previous` as `before`.
       parameters:
         - $ref: '#/components/parameters/pattern'
         - $ref: '#/components/parameters/after'
@@ -108,6 +108,7 @@ paths:
         - $ref: '#/components/parameters/seconds'
         - $ref: '#/components/parameters/since'
         - $ref: '#/components/parameters/all'
+        - $ref: '#/components/parameters/complete'
         - name: before
           in: query
           description: The last `limit` events up to this cursor. Not with
@@ -177,7 +178,7 @@ paths:
       tags: [events]
       summary: Receive events as Server-Sent Events
       description: Starts with new events, or at one of `after`, `last`,
-        `seconds`, `since` and `all`.
+        `seconds`, `since`, `all` and `complete`.
       security: [{apiKey: []}, {bearer: []}, {streamToken: []}]
       parameters:
         - name: channel
@@ -194,6 +195,7 @@ paths:
         - $ref: '#/components/parameters/seconds'
         - $ref: '#/components/parameters/since'
         - $ref: '#/components/parameters/all'
+        - $ref: '#/components/parameters/complete'
         - $ref: '#/components/parameters/until'
         - $ref: '#/components/parameters/batch'
         - name: live
@@ -1047,11 +1049,17 @@ components:
       in: query
       description: Start with the oldest retained event.
       schema: {type: boolean, const: true}
+    complete:
+      name: complete
+      in: query
+      description: As `all`, but start with a gap if earlier events have
+        expired.
+      schema: {type: boolean, const: true}
     until:
       name: until
       in: query
-      description: Stop at the end of the stream. Needs one channel without a
-        wildcard.
+      description: Stop at the end of the stream, and start with a gap if its
+        beginning has expired. Needs one channel without a wildcard.
       schema: {type: string, enum: [end]}
     batch:
       name: batch
@@ -1263,6 +1271,9 @@ components:
           type: boolean
           description: With `until`, true if the stream has been silent for the
             namespace's `abandon_after`.
+        empty:
+          type: boolean
+          description: With `abandoned`, true if the channel has no event.
     Event:
       type: object
       required: [channel, event, time, identifier]
@@ -1291,6 +1302,9 @@ components:
       required: [reason, cursor]
       properties:
         reason: {type: string, enum: [finished, abandoned]}
+        empty:
+          type: boolean
+          description: With `abandoned`, true if the channel has no event.
         cursor: {$ref: '#/components/schemas/Cursor'}
     EventId:
       type: string

@@ -80,10 +80,12 @@ export interface Stream<T = any> {
     readonly text: string;
     /** idle: the channel is null, or the client was closed. loading: stored
      * events are still arriving. streaming: more are expected, also during a
-     * reconnect. abandoned: none came for the namespace's `abandon_after`.
-     * error: the hook has given up until the next connection. */
+     * reconnect. incomplete: the stream has ended, but a gap took some or all
+     * of it. abandoned: no event came for the namespace's `abandon_after`.
+     * empty: the same, and the channel has no event at all. error: the hook has
+     * given up until the next connection. */
     readonly status: 'idle' | 'loading' | 'streaming' | 'finished' |
-        'abandoned' | 'error';
+        'incomplete' | 'abandoned' | 'empty' | 'error';
     readonly error: WeirError | null;
     /** The latest gap: `events` and `text` lack a part. */
     readonly gap: Gap | null;

@@ -378,6 +378,7 @@ class StreamStore extends Store {
     /** @type {string | null} */
     #cursor = null;
     #ended = false;
+    #partial = false;
 
     /** @param {string | null} channel */
     constructor(channel) {
@@ -413,6 +414,7 @@ class StreamStore extends Store {
         const empty = {events: this.initial.events, text: ''};
 
         if (after === null) {
+            this.#partial = false;
             this.update(empty);
         }
         return keep(signal, {
@@ -429,11 +431,15 @@ class StreamStore extends Store {
                 onLive: () => this.update({status: 'streaming', error: null}),
                 onEnd: ({reason}) => {
                     this.#ended = true;
-                    this.update({status: reason});
+                    // An earlier subscription may have had the gap.
+                    this.update({status: reason === 'finished' && this.#partial
+                        ? 'incomplete' : reason});
                     end();
                 },
-                onGap: (gap) => this.update(
-                    {gap, ...RESTART_GAPS.includes(gap.reason) && empty}),
+                onGap: (gap) => {
+                    this.#partial = !RESTART_GAPS.includes(gap.reason);
+                    this.update({gap, ...!this.#partial && empty});
+                },
                 ...handlers,
             }),
             report: (error) => this.update({error}),

@@ -79,7 +79,7 @@ export interface PublishResult {
 }
 
 export type Replay = {after: string} | {last: number} | {seconds: number} |
-    {since: Date | string} | {all: true};
+    {since: Date | string} | {all: true} | {complete: true};
 
 export interface Meta {
     /** The event's own channel, even in a wildcard subscription. */
@@ -100,8 +100,10 @@ export interface Meta {
 export type BatchMeta = Pick<Meta, 'channel' | 'cursor' | 'end'>;
 
 export interface End {
-    /** abandoned: no event came for the namespace's `abandon_after`. */
-    reason: 'finished' | 'abandoned';
+    /** incomplete: the stream has ended, but a gap took some or all of it.
+     * abandoned: no event came for the namespace's `abandon_after`. empty: the
+     * same, and the channel has no event at all. */
+    reason: 'finished' | 'incomplete' | 'abandoned' | 'empty';
 }
 
 export interface Gap {
@@ -206,6 +208,8 @@ export interface HistoryOptions {
     /** RFC 3339 in UTC, as Date.toISOString() gives it. */
     since?: string;
     all?: boolean;
+    /** As `all`, with a `gap` if earlier events have expired. */
+    complete?: boolean;
     /** 1 to 1000. */
     limit?: number;
     /** Seconds to wait for an event, up to 60. */
@@ -235,6 +239,8 @@ export interface HistoryPage<T = any> {
     end?: true;
     /** With `until`: no event came for the namespace's `abandon_after`. */
     abandoned?: true;
+    /** With `abandoned`: the channel has no event at all. */
+    empty?: true;
     /** Missing events before these. Erased ones may also lie among them. */
     gap?: Gap;
 }

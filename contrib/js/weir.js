@@ -492,6 +492,7 @@ class Flow {
     began = false; // the server has said yes once
     live = false; // `id` has caught up
     erasedTo = null; // the end of the last erased gap, with `until`
+    partial = false; // a gap lies among the events so far
     active = false; // the server has confirmed `id`
     renewed = false; // `id` has been sent again, with another key
     key = null; // that was last sent for `id`
@@ -672,6 +673,8 @@ class Flow {
     // Never silent: without onGap it is an error, and without onError a line
     // on the console. An erasure is deliberate, so it is not an error.
     gap(gap) {
+        // After these two, the events begin again.
+        this.partial = gap.reason !== 'cursor' && gap.reason !== 'reset';
         this.hand({gap});
         if (this.options.onGap) {
             this.call('onGap', gap);
@@ -1496,7 +1499,8 @@ export class Weir {
         case 'end':
             if (flow) {
                 flow.cursor = message.cursor;
-                this.#finishFlow(flow, message.reason);
+                this.#finishFlow(flow,
+                    message.empty ? 'empty' : message.reason);
             }
             break;
         case 'broadcast_error':
@@ -1613,7 +1617,8 @@ export class Weir {
         if (!flow.ended) {
             this.#endFlow(flow, null);
             if (flow.options.onEnd) {
-                flow.call('onEnd', {reason});
+                flow.call('onEnd', {reason: reason === 'finished' &&
+                    flow.partial ? 'incomplete' : reason});
             }
         }
     }

@@ -103,14 +103,15 @@ class AsyncClient:
                         live: bool = False, batch: bool = False, **begin: object
                         ) -> AsyncGenerator[_Item, None]:
         """Yields Event and Gap items indefinitely. Give at most one of
-        after=CURSOR, last=N, seconds=N, since=TIME and all=True. Without one,
-        the subscription starts when you request the first item. Cancelling the
-        wait for an item ends the subscription.
+        after=CURSOR, last=N, seconds=N, since=TIME, all=True and complete=True,
+        which begins with a Gap if earlier events have expired. Without one, the
+        subscription starts when you request the first item. Cancelling the wait
+        for an item ends the subscription.
 
         With until="end", it stops at the end of the channel's stream, or raises
-        Abandoned. `live` adds a Live item when the replay is over, and when the
-        snapshot after a reset is. `batch` yields Batch items instead of Event
-        items."""
+        Abandoned. A Gap comes first if the stream's beginning has expired.
+        `live` adds a Live item when the replay is over, and when the snapshot
+        after a reset is. `batch` yields Batch items instead of Event items."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch)
         timeout = aiohttp.ClientTimeout(connect=_SILENCE_S,

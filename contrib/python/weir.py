@@ -37,8 +37,8 @@ if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
     _P = ParamSpec("_P")
 
-__all__ = ["Abandoned", "Batch", "Client", "Event", "Gap", "Live", "Page",
-           "Refused", "Update", "channel_segment", "verify"]
+__all__ = ["Abandoned", "Batch", "Client", "Empty", "Event", "Gap", "Live",
+           "Page", "Refused", "Update", "channel_segment", "verify"]
 
 _T = TypeVar("_T")
 _F = TypeVar("_F", bound=Callable[..., object])
@@ -102,6 +102,13 @@ class Abandoned(Exception):
         return "the stream was abandoned: its publisher stopped without an end"
 
 
+class Empty(Abandoned):
+    """The channel has had no event for its namespace's abandon_after."""
+
+    def __str__(self) -> str:
+        return "the stream is empty: it never began, or expired long ago"
+
+
 @dataclasses.dataclass(frozen=True)
 class Event:
     """`end` says that this is the last event of a stream."""
@@ -145,7 +152,8 @@ class Page:
     describes events before these that are no longer available. Erased events
     may also lie among them. `more` says that events or a gap follow.
     While older events remain, pass `previous` as before= to read them. With
-    until="end", `end` or `abandoned` says that the stream is over."""
+    until="end", `end` or `abandoned` says that the stream is over, and
+    `empty` that an abandoned one has no event at all."""
     events: list[Event]
     next: str
     gap: Optional[Gap]
@@ -153,6 +161,7 @@ class Page:
     previous: Optional[str] = None
     end: bool = False
     abandoned: bool = False
+    empty: bool = False
 
 
 @dataclasses.dataclass(frozen=True)
@@ -215,16 +224,17 @@ class _Calls:
                 since: Optional[str] = None, all: bool = False,
                 before: Optional[str] = None, limit: Optional[int] = None,
                 wait: Optional[int] = None,
-                until: Optional[Literal["end"]] = None,
+                until: Optional[Literal["end"]] = None, complete: bool = False,
                 tries: int = 8) -> _Call[Page]:
         """Returns one page of stored events, oldest first. Give at most one of
-        `after`, `before`, `last`, `seconds`, `since` and `all`, which is the
-        default. `limit` bounds the page. With `wait`, the server waits up to
+        `after`, `before`, `last`, `seconds`, `since`, `complete` and `all`,
+        which is the default. `complete` adds a gap if earlier events have
+        expired. `limit` bounds the page. With `wait`, the server waits up to
         that many seconds for an event. With until="end", the page stops at the
         end of a stream."""
         query = _query(channel=channel, after=after, last=last, seconds=seconds,
                        since=since, before=before, limit=limit, wait=wait,
-                       until=until, all=bool(all))
+                       until=until, all=bool(all), complete=bool(complete))
         return _Call("GET", f"/event?{query}", _page, tries, wait_s=wait or 0)
 
     def erase(self, channel: str, identifiers: Iterable[str] = _WHOLE_CHANNEL,
@@ -277,7 +287,8 @@ def _page(response: Any) -> Page:
                 response["next"],
                 gap and Gap(gap["reason"], gap.get("missed"), gap["to"]),
                 response.get("more", False), response.get("previous"),
-                response.get("end", False), response.get("abandoned", False))
+                response.get("end", False), response.get("abandoned", False),
+                response.get("empty", False))
 
 
 def _event(data: dict[str, Any], cursor: str) -> Event:
@@ -502,7 +513,7 @@ class _Subscription(_Tries):
                 self._key_ended = ended
             raise ConnectionError("the server has ended the stream")
         elif kind == "end" and data["reason"] == "abandoned":
-            raise Abandoned(data["cursor"])
+            raise (Empty if data.get("empty") else Abandoned)(data["cursor"])
         elif kind == "end":
             self.finished = True
         # If the connection broke between the last event and the message "end",
@@ -617,13 +628,14 @@ class Client:
                   live: bool = False, batch: bool = False, **begin: object
                   ) -> Generator[_Item, None, None]:
         """Yields Event and Gap items indefinitely. Give at most one of
-        after=CURSOR, last=N, seconds=N, since=TIME and all=True. Without one,
-        the subscription starts when you request the first item.
+        after=CURSOR, last=N, seconds=N, since=TIME, all=True and complete=True,
+        which begins with a Gap if earlier events have expired. Without one, the
+        subscription starts when you request the first item.
 
         With until="end", it stops at the end of the channel's stream, or raises
-        Abandoned. `live` adds a Live item when the replay is over, and when the
-        snapshot after a reset is. `batch` yields Batch items instead of Event
-        items."""
+        Abandoned. A Gap comes first if the stream's beginning has expired.
+        `live` adds a Live item when the replay is over, and when the snapshot
+        after a reset is. `batch` yields Batch items instead of Event items."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch)
         while True:

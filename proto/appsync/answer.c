@@ -288,6 +288,11 @@ void answer_live(struct buffer *out, struct bytes id, const struct vector *at)
     buffer_text(out, "}");
 }
 
+static void empty_member(struct buffer *out, enum answer_stream outcome)
+{
+    buffer_text(out, outcome == ANSWER_STREAM_EMPTY ? ",\"empty\":true" : "");
+}
+
 static void outcome_members(struct buffer *out,
                             const struct vector *at,
                             enum answer_stream outcome)
@@ -295,6 +300,7 @@ static void outcome_members(struct buffer *out,
     buffer_text(out,
                 outcome == ANSWER_STREAM_FINISHED ? "\"reason\":\"finished\""
                                                   : "\"reason\":\"abandoned\"");
+    empty_member(out, outcome);
     cursor_member(out, "cursor", at);
 }
 
@@ -443,6 +449,7 @@ void answer_history_end(struct buffer *out, const struct answer_page *page)
                     page->outcome == ANSWER_STREAM_FINISHED
                         ? ",\"end\":true"
                         : ",\"abandoned\":true");
+        empty_member(out, page->outcome);
     }
     if (page->previous != NULL) {
         cursor_member(out, "previous", page->previous);

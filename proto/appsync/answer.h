@@ -93,6 +93,10 @@ enum answer_stream {
     ANSWER_STREAM_OPEN,
     ANSWER_STREAM_FINISHED,
     ANSWER_STREAM_ABANDONED,
+
+    /* The node has no event of the channel. It is sent as "abandoned" with one
+     * more member, as older clients take any other reason for "finished". */
+    ANSWER_STREAM_EMPTY,
 };
 
 /* The messages "live" and "end". */

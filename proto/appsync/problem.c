@@ -120,12 +120,12 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "MaxSubscriptionsReachedError",
               "The connection has reached its subscription limit: unsubscribe "
               "from a channel first"),
-    [PROBLEM_REPLAY_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "A replay request needs exactly one of after (a cursor), last (0 "
-              "to 1000000), seconds, since (2026-01-31T12:00:00Z) or all "
-              "(true), and must not include cursor"),
+    [PROBLEM_REPLAY_MALFORMED] = ALIKE(
+        400,
+        "BadRequestException",
+        "A replay request needs exactly one of after (a cursor), last (0 "
+        "to 1000000), seconds, since (2026-01-31T12:00:00Z), all (true) or "
+        "complete (true), and must not include cursor"),
     [PROBLEM_RESUME_MALFORMED] =
         ALIKE(400,
               "BadRequestException",

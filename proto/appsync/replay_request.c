@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One of five words, each with its own kind of value. */
+/* One of six words, each with its own kind of value. */
 #include "proto/appsync/replay_request.h"
 
 #include "base/text.h"
@@ -16,6 +16,7 @@ static const struct {
     {"seconds", REPLAY_SECONDS, JSON_NUMBER, REPLAY_SECONDS_MAX},
     {"since", REPLAY_SINCE, JSON_STRING, 0},
     {"all", REPLAY_ALL, JSON_TRUE, 0},
+    {"complete", REPLAY_ALL, JSON_TRUE, 0},
 };
 
 #define WORD_COUNT (sizeof(words) / sizeof(words[0]))
@@ -27,6 +28,7 @@ static enum problem take_value(size_t word,
     bool good;
 
     ret->kind = words[word].kind;
+    ret->complete = strcmp(words[word].name, "complete") == 0;
     if (ret->kind == REPLAY_AFTER) {
         return cursor_parse_marked(text, &ret->after, &ret->marks) == 0
                    ? PROBLEM_NONE

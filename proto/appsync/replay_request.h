@@ -24,6 +24,7 @@ enum replay_kind {
 
 struct replay_request {
     enum replay_kind kind;
+    bool complete; /* of REPLAY_ALL: earlier events are reported as a gap */
     uint64_t count;
     struct vector after;
     struct cursor_marks marks; /* of `after` */

@@ -246,6 +246,7 @@ static const struct json_member message_members[] = {
     {"id", read_string, offsetof(struct server_msg, id)},
     {"event", read_string, offsetof(struct server_msg, event)},
     {"events", read_events, offsetof(struct server_msg, events)},
+    {"empty", read_flag, offsetof(struct server_msg, empty)},
     {"end", read_flag, offsetof(struct server_msg, end)},
     {"channel", read_string_or_null, offsetof(struct server_msg, channel)},
     {"cursor", read_string_or_null, offsetof(struct server_msg, cursor)},

@@ -470,6 +470,8 @@ libnode_a_SOURCES = \
 	%D%/source/source_state.h \
 	%D%/stream/stream_end.c \
 	%D%/stream/stream_end.h \
+	%D%/stream/stream_start.c \
+	%D%/stream/stream_start.h \
 	%D%/ws/ws_budget.c \
 	%D%/ws/ws_budget.h \
 	%D%/ws/ws_end.c \

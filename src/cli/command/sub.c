@@ -39,7 +39,7 @@ struct sub {
     struct sub_settings settings;
     uint64_t printed;
     bool replays; /* something of the past was asked for */
-    bool abandoned;
+    bool partial; /* a stream was abandoned, or had a gap */
     bool ending;
     const struct endpoint *denied_by; /* NULL: the key was not refused */
     size_t denied_channel; /* its index; SIZE_MAX: the connection itself */
@@ -157,7 +157,7 @@ static void finish(struct sub *s, size_t index)
     endpoint_links_finish(&s->links, index);
     if (++s->channels.finished == s->channels.count && !s->ending) {
         flush(s);
-        end(s, s->abandoned ? 1 : 0);
+        end(s, s->partial ? 1 : 0);
     }
 }
 
@@ -166,8 +166,15 @@ static void stream_ended(struct sub *s,
                          size_t index,
                          struct bytes channel)
 {
-    if (bytes_equal_text(msg->reason, "abandoned")) {
-        s->abandoned = true;
+    if (msg->empty) {
+        s->partial = true;
+        say_line("weir",
+                 "%.*s has no events: its stream never began, or expired long "
+                 "ago",
+                 (int)channel.len,
+                 (const char *)channel.data);
+    } else if (bytes_equal_text(msg->reason, "abandoned")) {
+        s->partial = true;
         flush(s);
         say_line("weir",
                  "the stream of %.*s was abandoned without an end; to wait "
@@ -266,6 +273,8 @@ static void on_subscription(struct sub *s,
         sub_channels_reached(&s->channels, index, msg->to);
         flush(s); /* whoever reads both finds the events before the gap */
         sub_output_gap(msg, buffer_view(&channel));
+        s->partial |=
+            s->settings.until_end && !bytes_equal_text(msg->reason, "reset");
     }
     buffer_done(&channel);
 }

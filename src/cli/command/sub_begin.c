@@ -12,9 +12,9 @@
 bool sub_begin_read(const struct options *o, char ret[SUB_BEGIN_BYTES_MAX])
 {
     static const char *const names[] = {
-        "after", "last", "seconds", "since", "all"};
+        "after", "last", "seconds", "since", "all", "complete"};
     static const uint64_t most[] = {
-        0, REPLAY_LAST_MAX, REPLAY_SECONDS_MAX, 0, 0};
+        0, REPLAY_LAST_MAX, REPLAY_SECONDS_MAX, 0, 0, 0};
     const char *after = options_value(o, "after");
     const char *since = options_value(o, "since");
     size_t given = 0;
@@ -41,11 +41,15 @@ bool sub_begin_read(const struct options *o, char ret[SUB_BEGIN_BYTES_MAX])
     if (given > 1) {
         (void)options_complain(
             o->command,
-            "give only one of --after, --last, --seconds, --since and --all");
+            "give only one of --after, --last, --seconds, --since and --all "
+            "(or --complete)");
         return false;
     }
     if (options_has(o, "all")) {
         (void)snprintf(ret, SUB_BEGIN_BYTES_MAX, SUB_BEGIN_ALL);
+    }
+    if (options_has(o, "complete")) {
+        (void)snprintf(ret, SUB_BEGIN_BYTES_MAX, SUB_BEGIN_COMPLETE);
     }
     if (since != NULL) {
         char time[TIMESTAMP_TEXT_BYTES_MAX];

@@ -27,6 +27,10 @@ static const struct options_entry entries[] = {
     {"seconds", "N", "Replay the last N seconds first.", false},
     {"since", "TIME", "Replay the events since TIME (UTC) first.", false},
     {"all", NULL, "Replay all retained events first.", false},
+    {"complete",
+     NULL,
+     "Like --all, but report a gap if earlier events have expired.",
+     false},
     {"before",
      "CURSOR",
      "Print the last events up to CURSOR, or up to 'now', and exit. --last "
@@ -68,7 +72,9 @@ const struct command sub_command = {
         "events that are no longer available on standard error.\n"
         "The line of a stream's last event has \"end\":true. --until end "
         "exits with\n"
-        "status 1 if a stream was abandoned, unless --no-follow exits first.\n"
+        "status 1 if a stream had a gap, was abandoned or is empty, unless "
+        "--no-follow\n"
+        "exits first.\n"
         "While older events remain, --before prints the next cursor on "
         "standard error.\n"
         "Exits with status 0 on SIGINT or SIGTERM, or when its output is "
@@ -93,6 +99,7 @@ static bool compatible(const struct options *o)
         {"before", "seconds"},
         {"before", "since"},
         {"before", "all"},
+        {"before", "complete"},
         {"before", "until"},
         {"before", "count"},
         {"before", "batch"},

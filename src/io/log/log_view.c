@@ -7,6 +7,7 @@
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index.h"
 #include "storage/log/log_newest.h"
+#include "storage/log/log_start.h"
 #include "storage/upkeep/log_dropped.h"
 #include "storage/upkeep/log_latest.h"
 
@@ -59,6 +60,18 @@ static int newest(void *log, struct bytes channel, uint64_t *place, bool *end)
     struct why why;
 
     return read_failed(log_newest(log, channel, place, end, &why), &why);
+}
+
+static int start(void *log,
+                 struct bytes channel,
+                 uint64_t last_place,
+                 const struct vector *origins,
+                 struct channel_start *ret)
+{
+    struct why why;
+
+    return read_failed(
+        log_start_find(log, channel, last_place, origins, ret, &why), &why);
 }
 
 static bool knows(void *context, uint64_t origin)
@@ -189,6 +202,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .seek = seek,
         .covered = covered,
         .newest = newest,
+        .start = start,
         .taken_before = taken_before,
         .since = seek_since,
         .last = last,

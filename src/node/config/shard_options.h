@@ -19,6 +19,7 @@
 #include "src/node/common/metrics.h"
 #include "src/node/config/config_snapshot.h"
 
+struct channel_start;
 struct authority;
 struct erasure_progress;
 struct ended_query;
@@ -58,6 +59,14 @@ struct shard_lookup {
                   struct bytes channel,
                   uint64_t *ret_place,
                   bool *ret_end);
+
+    /* As log_start_find() (storage/log/log_start.h). Errors as vector_at(). May
+     * be NULL. */
+    int (*start)(void *context,
+                 struct bytes channel,
+                 uint64_t last_place,
+                 const struct vector *origins,
+                 struct channel_start *ret);
 
     /* A place up to which this node took everything before `ms` (Unix time),
      * whatever the events' origins say; 0: none is known. */

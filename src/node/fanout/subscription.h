@@ -58,6 +58,7 @@ struct subscription {
     bool renewed : 1;    /* along with something else (ws_renew.h) */
     bool until_end : 1;  /* it stops at the end of a stream (stream_end.h) */
     bool finished : 1;   /* and has reached it */
+    bool gapped : 1;     /* and has been given a gap on the way */
     bool latest : 1;     /* all of its namespaces keep values */
     bool incomplete : 1; /* see replay_ended.h */
     uint8_t ended_by;    /* enum problem: why the node is dropping it */

@@ -29,6 +29,7 @@
 #include "src/node/presence/connection_record.h"
 #include "src/node/presence/presence.h"
 #include "src/node/stream/stream_end.h"
+#include "src/node/stream/stream_start.h"
 
 /* A proxy that compresses or gathers would hold events back; nginx asks in
  * X-Accel-Buffering whether it may. */
@@ -391,8 +392,12 @@ enum problem event_stream_open(struct client *client, struct moment now)
                       &problem)) {
         return refuse(&request, problem);
     }
-    problem = replay_find_scoped(
-        shard, request.patterns, request.pattern_count, &request.begin, &start);
+    problem = stream_start_find(shard,
+                                request.patterns,
+                                request.pattern_count,
+                                &request.begin,
+                                request.options.until_end,
+                                &start);
     start.tells_live = request.options.live;
     if (problem == PROBLEM_NONE && !http_answer_condition(client, now)) {
         problem = answer(client, now, &request, &start);

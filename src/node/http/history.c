@@ -18,6 +18,7 @@
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
 #include "src/node/stream/stream_end.h"
+#include "src/node/stream/stream_start.h"
 
 #include <stdlib.h>
 
@@ -473,8 +474,12 @@ enum problem history_open(struct client *client, struct moment now)
         problem = PROBLEM_KEEP_BEFORE;
     }
     if (problem == PROBLEM_NONE) {
-        problem = replay_find_scoped(
-            shard, &request.pattern, 1, &request.begin, &start);
+        problem = stream_start_find(shard,
+                                    &request.pattern,
+                                    1,
+                                    &request.begin,
+                                    request.options.until_end,
+                                    &start);
     }
     if (problem == PROBLEM_NONE) {
         begin(client, now, auth.grant, &request, &start);

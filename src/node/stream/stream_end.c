@@ -109,16 +109,20 @@ static enum answer_stream outcome_of(const struct subscription *s,
         place > had) {
         return ANSWER_STREAM_OPEN;
     }
-    if (end) {
+    /* A deleted end stops only a reader that missed its stream. Others wait for
+     * the channel's next one. */
+    if (end && (place > 0 || s->gapped)) {
         return ANSWER_STREAM_FINISHED;
     }
     if (abandon_ms == 0 || abandon_ms > shard->now.wall_ms) {
         return ANSWER_STREAM_OPEN;
     }
-    return (place == 0 ? waited
-                       : place <= lookup->taken_before(lookup->context,
-                                                       shard->now.wall_ms -
-                                                           abandon_ms))
+    if (place == 0 && waited) {
+        return s->gapped ? ANSWER_STREAM_ABANDONED : ANSWER_STREAM_EMPTY;
+    }
+    return place > 0 && place <= lookup->taken_before(lookup->context,
+                                                      shard->now.wall_ms -
+                                                          abandon_ms)
                ? ANSWER_STREAM_ABANDONED
                : ANSWER_STREAM_OPEN;
 }
@@ -144,6 +148,7 @@ bool stream_end_page(struct subscription *s,
     const struct fanout *f = s->client->shard->fanout;
     enum answer_stream outcome = ANSWER_STREAM_OPEN;
 
+    s->gapped |= f->page.gapped;
     if (f->page.finished) {
         outcome = ANSWER_STREAM_FINISHED;
     } else if (s->until_end && present &&

@@ -29,6 +29,7 @@
 #include "src/node/resume/resume_session.h"
 #include "src/node/scope/scope.h"
 #include "src/node/stream/stream_end.h"
+#include "src/node/stream/stream_start.h"
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_format.h"
 #include "src/node/ws/ws_output.h"
@@ -136,7 +137,8 @@ static enum problem begin(struct client *c,
     enum problem problem = PROBLEM_NONE;
 
     if (!resumes || claim.may_be_new) {
-        problem = replay_find_scoped(shard, pattern, 1, request, &start);
+        problem = stream_start_find(
+            shard, pattern, 1, request, msg->stream.until_end, &start);
     }
     if (resumes && problem == PROBLEM_NONE) {
         complete =

@@ -787,6 +787,7 @@ async function erases(node) {
 
 async function main() {
     const node = await new Node(`namespace "default" {}
+        namespace "short" { events_max = 2 }
         namespace "hasty" { abandon_after = 1s }`).start();
     const bodies = {
         'errors are told': errors,

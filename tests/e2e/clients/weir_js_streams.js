@@ -98,7 +98,8 @@ module.exports = ({using, WebSocket}) => ({
                 await tap.until(() => weir.states.lastIndexOf('open') > 1,
                     'the reconnect');
                 await weir.publish(channel, 4);
-                await got.expect(1, erased ? 'erased' : {end: 2}, 'finished');
+                await got.expect(1, ...erased ? ['erased', 'incomplete']
+                    : [{end: 2}, 'finished']);
             });
         }
     },
@@ -131,6 +132,22 @@ module.exports = ({using, WebSocket}) => ({
                 {...STREAM, replay: {after: got.sub.cursor}})
                 .expect({end: 2}, 'live', 'finished');
         }),
+
+    'a stream without its beginning is incomplete': async (node) => {
+        let cuts = 1;
+        const cut = breaking(WebSocket,
+            ({type}) => type === 'gap' && cuts-- > 0);
+
+        // The first subscription loses its connection before the gap.
+        await using(node, {WebSocket: cut}, async (weir) => {
+            await weir.publish('/short/a', [1, 2, 3], {end: true});
+            await trace(weir, '/short/a', STREAM)
+                .expect('retention', 2, {end: 3}, 'live', 'incomplete');
+            await trace(weir, '/short/a', {replay: {complete: true}})
+                .expect('retention', 2, {end: 3}, 'live');
+            await trace(weir, '/hasty/none', STREAM).expect('live', 'empty');
+        });
+    },
 
     'older events are read from the start of a subscription': (node) =>
         using(node, {}, async (weir) => {
