@@ -68,6 +68,7 @@ static const struct replay_request *first_events(
         grant_lacks(auth->grant, RIGHT_HISTORY, pattern) == NULL) {
         own->kind = REPLAY_SECONDS;
         own->count = rules->replay_ms / 1000;
+        own->complete = false;
         own->after.count = 0;
         return own;
     }
