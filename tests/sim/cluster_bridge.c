@@ -280,7 +280,8 @@ static void answer(struct sim_bridge *b,
     if (luck < 4) {
         b->down_ms = n->world->now_ms + splitmix_below(&b->random, 6000);
     }
-    if (luck < 40 || (!b->calm && n->world->now_ms < b->down_ms)) {
+    if (luck < 40 || b->refuses ||
+        (!b->calm && n->world->now_ms < b->down_ms)) {
         call->status = 503;
     } else {
         call->status = take_request(b, n->index, call);

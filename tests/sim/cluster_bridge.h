@@ -18,6 +18,7 @@ struct sim_bridge {
     struct check *check;
     uint64_t random;
     bool calm;           /* the backend is well */
+    bool refuses;        /* a scenario has it fail every request */
     uint64_t once_from;  /* facts from this number on come once; 0: none */
     uint64_t down_ms;    /* until then it answers nothing */
     uint8_t *fates;      /* by event */

@@ -186,7 +186,10 @@ static void publish_again(struct sim_client *c, struct sim_sent *s)
     ask_publish(c, s);
 }
 
-static void publish(struct sim_client *c)
+uint64_t sim_client_publish(struct sim_client *c,
+                            size_t channel,
+                            size_t count,
+                            bool keyed)
 {
     for (size_t i = 0; i < CLIENT_SENT_MAX; i++) {
         struct sim_sent *s = &c->sent[i];
@@ -194,21 +197,28 @@ static void publish(struct sim_client *c)
         if (s->number > 0) {
             continue;
         }
-        s->channel = c->all->one_channel ? 0 : below(c->all, WORLD_CHANNELS);
-        if (c->all->world->keeps_values && below(c->all, 4) > 0) {
-            s->channel = latest_choose_channel(&c->all->random);
-        }
-        s->count = below(c->all, 2) == 0
-                       ? 1
-                       : 1 + below(c->all, CLIENT_MSG_EVENTS_MAX);
-        s->keyed = below(c->all, 2) == 0;
-        s->number =
-            check_publish(c->all->check, c->connection, s->channel, s->count);
+        s->channel = channel;
+        s->count = count;
+        s->keyed = keyed;
+        s->number = check_publish(c->all->check, c->connection, channel, count);
         if (s->number > 0) {
             ask_publish(c, s);
         }
-        return;
+        return s->number;
     }
+    return 0;
+}
+
+static void publish(struct sim_client *c)
+{
+    size_t channel = c->all->one_channel ? 0 : below(c->all, WORLD_CHANNELS);
+    size_t count =
+        below(c->all, 2) == 0 ? 1 : 1 + below(c->all, CLIENT_MSG_EVENTS_MAX);
+
+    if (c->all->world->keeps_values && below(c->all, 4) > 0) {
+        channel = latest_choose_channel(&c->all->random);
+    }
+    (void)sim_client_publish(c, channel, count, below(c->all, 2) == 0);
 }
 
 void clients_publish(struct sim_clients *all, size_t node)
@@ -438,7 +448,7 @@ static const struct sim_way *choose_way(struct sim_clients *all)
 static void connect(struct sim_client *c)
 {
     struct world *w = c->all->world;
-    size_t node = below(c->all, w->count);
+    size_t node = c->pinned ? c->node : below(c->all, w->count);
 
     c->socket = world_connect(w, node, below(c->all, WORLD_SHARDS), c);
     if (c->socket == NULL) {
@@ -505,7 +515,7 @@ void clients_step(struct sim_clients *all)
             c->slow_until_ms = 0;
         }
         if (c->state == SIM_CLIENT_AWAY) {
-            if (now_ms >= c->next_ms) {
+            if (now_ms >= c->next_ms && !c->held) {
                 connect(c);
             }
         } else if (now_ms >= c->heard_ms + c->way->deaf_ms && reads(c)) {

@@ -71,6 +71,8 @@ struct sim_client {
     bool compresses; /* if that is a WebSocket */
     struct net_socket *socket;
     size_t node;
+    bool pinned; /* a scenario keeps it at that node */
+    bool held;   /* a scenario keeps it from connecting */
     uint64_t connection;
     size_t refused;   /* of those that it no longer wants */
     uint64_t next_ms; /* when it connects */
@@ -111,6 +113,13 @@ void clients_step(struct sim_clients *all);
 
 /* Have one that is connected, if possible with that node, publish something. */
 void clients_publish(struct sim_clients *all, size_t node);
+
+/* Have this one, which is open, publish. Returns the number of its first event,
+ * or 0 if too many are unanswered. */
+uint64_t sim_client_publish(struct sim_client *c,
+                            size_t channel,
+                            size_t count,
+                            bool keyed);
 
 /* Whether one waits for an answer. */
 bool clients_wait(const struct sim_clients *all);

@@ -121,6 +121,21 @@ static void send_request(struct sim_erase *e, const struct gone_request *r)
     sim_client_write(&e->client);
 }
 
+void sim_erase_request(struct sim_erase *e, const struct gone_request *r)
+{
+    struct sim_client *c = &e->client;
+    struct world *w = c->all->world;
+
+    c->socket = world_connect(w, r->node, below(e, WORLD_SHARDS), c);
+    if (c->socket != NULL) {
+        c->node = r->node;
+        c->state = SIM_CLIENT_BEGINS;
+        e->run = w->nodes[r->node].run;
+        gone_sent(c->all->check, r);
+        send_request(e, r);
+    }
+}
+
 static void erase(struct sim_erase *e)
 {
     static const char *const wildcards[WORLD_CHANNELS] = {"/quorum/*",
@@ -130,8 +145,7 @@ static void erase(struct sim_erase *e)
                                                           "/memory/*",
                                                           "/short/*",
                                                           "/live/*"};
-    struct sim_client *c = &e->client;
-    struct world *w = c->all->world;
+    const struct world *w = e->client.all->world;
     size_t channel = choose_channel(e);
     struct gone_request r = {.node = below(e, w->count),
                              .pattern = world_channels[channel]};
@@ -143,14 +157,7 @@ static void erase(struct sim_erase *e)
     if (below(e, 2) == 0) {
         choose_events(e, channel, &r);
     }
-    c->socket = world_connect(w, r.node, below(e, WORLD_SHARDS), c);
-    if (c->socket != NULL) {
-        c->node = r.node;
-        c->state = SIM_CLIENT_BEGINS;
-        e->run = w->nodes[r.node].run;
-        gone_sent(c->all->check, &r);
-        send_request(e, &r);
-    }
+    sim_erase_request(e, &r);
 }
 
 /* As the control plane does: the floor first, and then the change. */

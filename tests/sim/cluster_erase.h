@@ -6,6 +6,7 @@
 #define TESTS_SIM_CLUSTER_ERASE_H
 
 #include "tests/sim/cluster_client.h"
+#include "tests/sim/cluster_gone.h"
 
 struct sim_erase {
     struct sim_client client; /* first: the world's callbacks get this */
@@ -21,6 +22,9 @@ void sim_erase_init(struct sim_erase *e,
                     bool used);
 void sim_erase_done(struct sim_erase *e);
 void sim_erase_step(struct sim_erase *e);
+
+/* Send this request, unless its node takes no clients. */
+void sim_erase_request(struct sim_erase *e, const struct gone_request *r);
 
 /* As check_settled(). */
 bool sim_erase_settled(struct sim_erase *e, char ret[CHECK_TEXT_BYTES]);

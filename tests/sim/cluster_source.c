@@ -315,17 +315,15 @@ static void step_node(struct sim_source *s, struct sim_source_node *n)
     }
 }
 
-/* Every node loses its connection for a while. */
-static void fail_over(struct sim_source *s, struct model_partition *p)
+void sim_source_fail_over(struct sim_source *s,
+                          struct model_partition *p,
+                          uint64_t last)
 {
     const struct world *w = s->clients->world;
 
     p->failovers++;
-    p->last -= below(s, smaller(p->last + 2 - p->first, 20));
-    if (below(s, 8) == 0) {
-        p->first = 1;
-        p->last = 0;
-    }
+    p->last = last;
+    p->first = smaller(p->first, last + 1);
     check_tell(s->clients->check,
                0,
                "source: partition %d fails over, and ends at %" PRIu64,
@@ -334,6 +332,13 @@ static void fail_over(struct sim_source *s, struct model_partition *p)
     for (size_t i = 0; i < w->count; i++) {
         s->nodes[i].cut_until_ms = w->now_ms + 700 + below(s, 2000);
     }
+}
+
+static void fail_over(struct sim_source *s, struct model_partition *p)
+{
+    uint64_t lost = below(s, smaller(p->last + 2 - p->first, 20));
+
+    sim_source_fail_over(s, p, below(s, 8) == 0 ? 0 : p->last - lost);
 }
 
 static void write_record(struct sim_source *s,
@@ -347,6 +352,11 @@ static void write_record(struct sim_source *s,
     p->times[p->last] = s->fails_over ? world_moment(w, 0).wall_ms -
                                             (uint64_t)w->nodes[0].wall_offset_ms
                                       : p->last;
+}
+
+void sim_source_write(struct sim_source *s, struct model_partition *p)
+{
+    write_record(s, p, MODEL_A);
 }
 
 /* The number of the partition's last event. */

@@ -79,6 +79,15 @@ void sim_source_done(struct sim_source *s); /* after world_done() */
 
 void sim_source_step(struct sim_source *s);
 
+/* Append an event of /engine/a. */
+void sim_source_write(struct sim_source *s, struct model_partition *p);
+
+/* The partition loses its records after `last`, and every node loses its
+ * connection for a while. */
+void sim_source_fail_over(struct sim_source *s,
+                          struct model_partition *p,
+                          uint64_t last);
+
 /* As shard_cluster.ends_before; `context` is a world_node. */
 bool sim_source_ends_before(void *context,
                             struct vector_entry record,
