@@ -48,7 +48,9 @@ struct node {
     bool no_source;          /* it wants no new partition */
     unsigned outdated_peers; /* that it has reported */
     unsigned wants;          /* WANT frames that it got */
+    unsigned gaps;           /* and GAP frames */
     bool expected;           /* events came that wait for others */
+    bool follows;            /* the last frame named events that precede it */
 
     struct order_request request; /* of its committer */
     struct cable cables[NODES_MAX];
@@ -185,6 +187,7 @@ static inline void world_store(void *context, const struct peer_events *events)
     struct bytes bytes;
 
     n->expected |= events->expected != NULL || events->after.len > 0;
+    n->follows = events->after.len > 0;
     while (peer_events_next(&rest, &bytes)) {
         uint64_t last = vector_get(&n->have, events->origin);
         struct body body;
@@ -388,6 +391,7 @@ static inline int world_on_frame(void *context, const struct peer_frame *frame)
 
     f->node->fetches += frame->kind == PEER_FETCH;
     f->node->wants += frame->kind == PEER_WANT;
+    f->node->gaps += frame->kind == PEER_GAP;
     if (f->node->outdated && frame->kind == PEER_HAVE) {
         for (size_t i = 0; i < frame->vector.count; i++) {
             tap_check(!event_is_engine(frame->vector.entries[i].sequence));

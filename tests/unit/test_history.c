@@ -199,6 +199,25 @@ REPLAY_CASE(damage_behind_what_has_left_is_not_told_as_retention)
     tap_check(bytes_contain_text(buffer_view(&p->taken), "\"corrupt\""));
 }
 
+REPLAY_CASE(a_gap_behind_events_ends_the_page_and_begins_the_next)
+{
+    struct shard_peer *p = shard_world_connect(w);
+    char cursor[1024];
+
+    replay_publish(w, "/default/a", 0, 6);
+    replay_lose(w, 4, 5);
+    w->corrupt_place = 4;
+    replay_ask(p, "channel=/default/*&all=true");
+    shard_world_settle(w);
+    replay_page(p, 0, 3);
+    tap_check(!bytes_contain_text(buffer_view(&p->taken), "\"corrupt\""));
+    replay_last_cursor((const char *)p->taken.data, "next", cursor);
+    replay_ask(p, "channel=/default/*&after=%s", cursor);
+    shard_world_settle(w);
+    replay_page(p, 4, 6);
+    tap_check(bytes_contain_text(buffer_view(&p->taken), "\"corrupt\""));
+}
+
 static void publish_long(struct shard_world *w, int number, size_t bytes)
 {
     static char text[CLIENT_MSG_EVENT_BYTES_MAX + 1];

@@ -345,6 +345,27 @@ TAP_CASE(what_is_in_flight_is_bounded_and_taken_off)
 }
 
 /* As those are that wait for copies, when no more of them may. */
+/* A page fits the room that is left, but not with the heads of many frames. */
+TAP_CASE(a_frame_that_a_full_link_refuses_is_sent_later)
+{
+    struct world w;
+
+    begin(&w, 3);
+    w.inflight_max = 40 * sizeof(struct body);
+    for (uint64_t sequence = 1; sequence <= 30; sequence++) {
+        append(&w.nodes[0], origin_of(0), sequence, sequence - 1);
+        append(&w.nodes[0], origin_of(2), sequence, sequence - 1);
+        if (sequence == 1) {
+            join(&w, 0, 1); /* node 1 requests both origins */
+        }
+    }
+    replication_committed(w.nodes[0].replication, w.now_ms);
+    run(&w);
+    tap_equal(w.nodes[1].gaps, 0);
+    tap_equal(w.nodes[1].count, 60);
+    end(&w);
+}
+
 TAP_CASE(what_is_not_taken_keeps_no_other_origin_waiting)
 {
     struct world w;
@@ -364,6 +385,23 @@ TAP_CASE(what_is_not_taken_keeps_no_other_origin_waiting)
     tick(&w);
     tick(&w);
     tap_equal(has(&w, 1, 0), 20);
+    end(&w);
+}
+
+TAP_CASE(after_a_second_request_a_frame_still_names_the_events_in_flight)
+{
+    struct world w;
+
+    begin(&w, 3);
+    append(&w.nodes[0], origin_of(2), 10, 0);
+    w.nodes[1].refused = origin_of(2);
+    join(&w, 0, 1);
+    tap_equal(w.nodes[1].received, 1);
+    append(&w.nodes[0], origin_of(0), 20, 0);
+    replication_committed(w.nodes[0].replication, w.now_ms);
+    run(&w);
+    tap_equal(w.nodes[0].wants, 2);
+    tap_check(w.nodes[1].follows);
     end(&w);
 }
 

@@ -301,6 +301,28 @@ TAP_CASE(a_new_link_does_not_wait_for_a_paused_peer_which_then_asks_again)
     end(&w);
 }
 
+TAP_CASE(a_peer_that_waits_to_introduce_a_new_link_is_not_cut_off)
+{
+    struct world w;
+
+    begin_members(&w, MEMBERS + 1);
+    link_unnoticed(&w);
+    ask_round(&w, 3);
+    exchange(&w, 2, 3);
+    w.now_ms += 500;
+    replication_tick(w.nodes[3].replication, w.now_ms);
+    replication_tick(w.nodes[2].replication, w.now_ms);
+    if (carry(&w, 2, 3)) { /* as the hub does for any bytes */
+        replication_heard(w.nodes[3].cables[2].peer, w.now_ms);
+    }
+    w.now_ms += 500;
+    replication_tick(w.nodes[3].replication, w.now_ms);
+    tap_equal(order_of(&w, 3).round, 0);
+    run(&w);
+    tap_equal(order_of(&w, 3).round, 1);
+    end(&w);
+}
+
 TAP_CASE(there_is_no_lease_while_a_peer_has_a_link_that_we_lack)
 {
     struct world w;
