@@ -199,8 +199,7 @@ tests_sim_membership_sim_SOURCES = %D%/sim/membership_sim.c \
 
 # Hubs, committers and shards on logs of disks that are simulated, and clients.
 SIM_CLUSTER = %D%/sim/weir_sim
-EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/seeds %D%/sim/swarm \
-	%D%/sim/tuned
+EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/swarm %D%/sim/tuned
 tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_base.c %D%/sim/cluster_base.h \
 	%D%/sim/cluster_bridge.c %D%/sim/cluster_bridge.h \
@@ -234,11 +233,19 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_resume.c \
 	%D%/sim/cluster_resume.h \
 	%D%/sim/cluster_rules.c \
+	%D%/sim/cluster_run.c %D%/sim/cluster_run.h \
 	%D%/sim/cluster_settle.c \
 	%D%/sim/cluster_shard.c \
 	%D%/sim/cluster_view.c %D%/sim/cluster_view.h \
 	%D%/sim/cluster_world.c %D%/sim/cluster_world.h \
 	%D%/sim/cluster_ws.c \
+	%D%/sim/scenario.c %D%/sim/scenario.h \
+	%D%/sim/scenario_failover.c \
+	%D%/sim/scenario_log.c \
+	%D%/sim/scenario_order.c \
+	%D%/sim/scenario_removal.c \
+	%D%/sim/scenario_retry.c \
+	%D%/sim/scenario_sink.c \
 	%D%/sim/sim_address.h
 $(SIM_CLUSTER): FLOOR = $(LINK_PROGRAM)
 $(SIM_CLUSTER): $(PROGRAM_LIBS)
@@ -757,18 +764,20 @@ unit: $(BUILT_SOURCES)
 SECONDS = 60
 JOBS =
 FIRST =
+WITH =
 .PHONY: swarm
 swarm: $(SIM_CLUSTER)
 	@$(srcdir)/tests/sim/swarm ./$(SIM_CLUSTER) --seconds '$(SECONDS)' \
-	  $(if $(JOBS),--jobs '$(JOBS)') $(if $(FIRST),--first '$(FIRST)')
+	  $(if $(JOBS),--jobs '$(JOBS)') $(if $(FIRST),--first '$(FIRST)') \
+	  $(if $(WITH),--with '$(WITH)')
 
-# Faults that the simulator has to find; FAULTS: those with that in their names.
+# Faults that the tests have to find; FAULTS: those with that in their names.
 FAULTS =
 .PHONY: planted
-planted: $(SIM_CLUSTER)
+planted: $(SIM_CLUSTER) libtap.a
 	@$(AM_TESTS_ENVIRONMENT) FAULTS='$(FAULTS)' COMPILE='$(COMPILE)' \
 	LINK='$(CCLD) $(AM_CFLAGS) $(CFLAGS) $(AM_LDFLAGS) $(LDFLAGS)' \
-	OBJECTS='$(tests_sim_weir_sim_OBJECTS)' \
+	OBJECTS='$(foreach t,$(UNIT_TESTS),$(t) $($(subst /,_,$(t))_OBJECTS);)' \
 	LIBRARIES='libtap.a $(LINK_PROGRAM) $(LIBS) $(TEST_LDFLAGS)' \
 	$(srcdir)/tests/sim/planted
 

@@ -16,8 +16,6 @@ void distance_choose(struct world *w)
     uint64_t layout = world_below(w, LAYOUTS);
     uint64_t far_ms = 10 + world_below(w, ONE_WAY_MS_MAX - 10);
 
-    d->on = true;
-    d->mixed = world_below(w, 4) == 0;
     d->stall_permille = (unsigned)world_below(w, 40);
     for (size_t a = 0; layout != NEAR && a < w->count; a++) {
         for (size_t b = 0; b < a; b++) {
@@ -35,7 +33,6 @@ void distance_choose(struct world *w)
 
 void distance_set(struct world *w, uint64_t far_ms, uint64_t near_ms)
 {
-    w->distance.on = true;
     w->distance.whole_writes = true;
     /* The simulator's small buffers would limit the rate. */
     w->settings.link = hub_settings_default().link;

@@ -12,7 +12,7 @@ struct distance_times {
     unsigned counts[WORLD_NODES_MAX][DISTANCE_MS_MAX + 1];
 };
 
-/* Before a node starts: a layout, stalls and releases by chance. */
+/* Before a node starts: a layout and stalls by chance. */
 void distance_choose(struct world *w);
 
 /* Likewise: node 0 is `far_ms` from all others, which are `near_ms` apart. Both

@@ -9,7 +9,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define STORM_ONE_IN 8      /* seeds */
 #define REPLACE_MS_MAX 5000 /* between two nodes that are replaced */
 #define QUIET_MS 12000 /* for a node that was set back to find the others */
 
@@ -146,14 +145,11 @@ static void strike_sync(struct faults *f, size_t node)
     }
 }
 
-static void strike_flip(struct faults *f, size_t node)
+static void flip(struct faults *f, size_t node, uint64_t random)
 {
-    const struct disk_record *r;
+    const struct disk_record *r =
+        disk_flip(&f->world->nodes[node].disk, random);
 
-    if (!f->world->nodes[node].has_disk) {
-        return;
-    }
-    r = disk_flip(&f->world->nodes[node].disk, splitmix_next(&f->random));
     if (r != NULL) {
         check_damaged(f->check, node);
         tell(f,
@@ -162,6 +158,18 @@ static void strike_flip(struct faults *f, size_t node)
              r->origin,
              r->sequence);
     }
+}
+
+static void strike_flip(struct faults *f, size_t node)
+{
+    if (f->world->nodes[node].has_disk) {
+        flip(f, node, splitmix_next(&f->random));
+    }
+}
+
+void faults_damage(struct faults *f, size_t node, size_t index)
+{
+    flip(f, node, index);
 }
 
 static void strike_copy(struct faults *f, size_t node)
@@ -302,47 +310,84 @@ static const struct {
 
 _Static_assert(KIND_COUNT == FAULTS_REPLACE, "a bit each");
 
+static const struct {
+    const char *name;
+    unsigned one_in; /* seeds */
+} features[FAULTS_COUNT] = {
+    [FAULTS_REPLACE] = {"replace", 4},
+    [FAULTS_HTTP] = {"http", 1},
+    [FAULTS_COMPRESSION] = {"compression", 1},
+    [FAULTS_NAMESPACES] = {"namespaces", 4},
+    [FAULTS_STORM] = {"storm", 8},
+    [FAULTS_SINK] = {"sink", 4},
+    [FAULTS_CATALOG] = {"catalog", 6},
+    [FAULTS_RESUME] = {"resume", 4},
+    [FAULTS_SOURCE] = {"source", 6},
+    [FAULTS_FAILOVER] = {"failover", 8},
+    [FAULTS_ERASE] = {"erase", 4},
+    [FAULTS_READERS] = {"readers", 8},
+    [FAULTS_VALUES] = {"values", 6},
+    [FAULTS_DISTANCE] = {"distance", 3},
+    [FAULTS_OLD_PEERS] = {"old-peers", 8},
+    [FAULTS_ONE_CHANNEL] = {"one-channel", 6},
+};
+
 const char *faults_name(size_t kind)
 {
-    static const char *const others[FAULTS_COUNT] = {
-        [FAULTS_REPLACE] = "replace",
-        [FAULTS_HTTP] = "http",
-        [FAULTS_COMPRESSION] = "compression",
-        [FAULTS_NAMESPACES] = "namespaces",
-        [FAULTS_STORM] = "storm",
-        [FAULTS_BRIDGE] = "bridge",
-        [FAULTS_CATALOG] = "catalog",
-        [FAULTS_RESUME] = "resume",
-        [FAULTS_SOURCE] = "source",
-        [FAULTS_ERASE] = "erase",
-        [FAULTS_READERS] = "readers",
-        [FAULTS_LATEST] = "latest",
-    };
-
     if (kind < KIND_COUNT) {
         return kinds[kind].name;
     }
-    return kind < FAULTS_COUNT ? others[kind] : NULL;
+    return kind < FAULTS_COUNT ? features[kind].name : NULL;
+}
+
+/* Of two kinds that cannot meet, `second` stays only if it was asked for. */
+static uint64_t keep_one(uint64_t drawn,
+                         uint64_t with,
+                         size_t first,
+                         size_t second)
+{
+    if ((drawn >> first & drawn >> second & 1) == 0) {
+        return drawn;
+    }
+    return drawn & ~(UINT64_C(1) << ((with >> second & 1) ? first : second));
+}
+
+uint64_t faults_draw(uint64_t random, uint64_t with)
+{
+    uint64_t drawn = with;
+
+    for (size_t i = 0; i < FAULTS_COUNT; i++) {
+        unsigned one_in = i < KIND_COUNT ? 2 : features[i].one_in;
+
+        drawn |= (uint64_t)(splitmix_below(&random, one_in) == 0) << i;
+    }
+    /* A node that is set back and has its clock set back as well can know
+     * neither what it has named nor when. */
+    drawn = keep_one(drawn, with, KIND_SET_BACK, KIND_CLOCK);
+    drawn |= (drawn & FAULTS_BIT(FAILOVER)) != 0 ? FAULTS_BIT(SOURCE) : 0;
+    drawn |= (drawn & FAULTS_BIT(VALUES)) != 0 ? FAULTS_BIT(RESUME) : 0;
+    return drawn;
+}
+
+bool faults_has(const struct faults *f, size_t kind)
+{
+    return ((f->kinds & ~f->without) >> kind & 1) != 0;
 }
 
 void faults_init(struct faults *f,
-                 struct world *w,
                  struct check *c,
-                 uint64_t random)
+                 uint64_t random,
+                 uint64_t with,
+                 uint64_t without)
 {
-    *f = (struct faults){.world = w, .check = c, .random = random};
-    f->kinds = splitmix_next(&f->random);
+    *f = (struct faults){
+        .world = c->world, .check = c, .random = random, .without = without};
+    f->kinds = faults_draw(splitmix_next(&f->random), with);
     f->every_ms = 300 + below(f, 4000);
-    f->storm = (f->kinds >> 32) % STORM_ONE_IN == 0;
     f->replace_random = f->random ^ 1;
-    f->replace_ms = splitmix_below(&f->replace_random, 4) == 0
+    f->replace_ms = faults_has(f, FAULTS_REPLACE)
                         ? splitmix_below(&f->replace_random, REPLACE_MS_MAX)
                         : MOMENT_NEVER;
-    /* A node that is set back and has its clock set back as well can know
-     * neither what it has named nor when. */
-    if ((f->kinds >> KIND_SET_BACK & 1) != 0) {
-        f->kinds &= ~(UINT64_C(1) << KIND_CLOCK);
-    }
 }
 
 void faults_done(struct faults *f)
@@ -372,16 +417,16 @@ static void replace(struct faults *f)
 
     f->replace_ms = f->world->now_ms + 1 +
                     splitmix_below(&f->replace_random, REPLACE_MS_MAX);
-    if ((f->without >> FAULTS_REPLACE & 1) == 0) {
-        strike_replace(f, node);
-    }
+    strike_replace(f, node);
 }
 
 static unsigned weight_of(const struct faults *f, size_t kind)
 {
+    bool storm = faults_has(f, FAULTS_STORM);
+
     if (kinds[kind].always || (f->kinds >> kind & 1) != 0 ||
-        (f->storm && kind == KIND_FLIP)) {
-        return f->storm ? kinds[kind].storm_weight : kinds[kind].weight;
+        (storm && kind == KIND_FLIP)) {
+        return storm ? kinds[kind].storm_weight : kinds[kind].weight;
     }
     return 0;
 }
@@ -399,7 +444,7 @@ void faults_strike(struct faults *f)
         return;
     }
     f->next_ms = f->world->now_ms + 1 +
-                 below(f, f->storm ? f->every_ms / 3 : f->every_ms);
+                 below(f, f->every_ms / (faults_has(f, FAULTS_STORM) ? 3 : 1));
     for (size_t i = 0; i < KIND_COUNT; i++) {
         sum += weight_of(f, i);
     }
@@ -412,4 +457,18 @@ void faults_strike(struct faults *f)
         pick -= weight_of(f, i);
     }
     check_unreachable();
+}
+
+void faults_inject(struct faults *f, const char *name, size_t node)
+{
+    size_t i = 0;
+
+    if (strcmp(name, features[FAULTS_REPLACE].name) == 0) {
+        strike_replace(f, node);
+        return;
+    }
+    while (strcmp(kinds[i].name, name) != 0) {
+        check(++i < KIND_COUNT);
+    }
+    kinds[i].strike(f, node);
 }

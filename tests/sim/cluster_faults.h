@@ -1,29 +1,37 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What goes wrong in a cluster: one thing at a time, by chance, of the kinds
- * that the seed has picked. */
+/* The kinds of faults and features that a run has, and the faults themselves,
+ * which happen one at a time.
+ *
+ * A seed draws each kind by a chance of its own, so a swarm meets all
+ * combinations. A run can be told to have some kinds and to lack others, which
+ * does not change the draw of the rest. */
 #ifndef TESTS_SIM_CLUSTER_FAULTS_H
 #define TESTS_SIM_CLUSTER_FAULTS_H
 
 #include "tests/sim/cluster_check.h"
 
-/* Kinds with chances of their own, so that without them a seed is what it was
- * before they came. Nodes are replaced in a quarter of the seeds, and
- * namespaces changed in a quarter. */
+/* The kinds before these are the rows of a table in cluster_faults.c. */
 enum {
     FAULTS_REPLACE = 17,
     FAULTS_HTTP,        /* clients use streams and requests, too */
     FAULTS_COMPRESSION, /* of WebSockets */
     FAULTS_NAMESPACES,  /* a node starts with other rules for them */
-    FAULTS_STORM,   /* faults come close, and the rare ones often: they meet */
-    FAULTS_BRIDGE,  /* a sink and presence, in a quarter of the seeds */
-    FAULTS_CATALOG, /* stacks are applied, in a fifth of them */
-    FAULTS_RESUME,  /* clients resume by their ids, in a third of them */
-    FAULTS_SOURCE,  /* a namespace is read from an engine, in a quarter */
-    FAULTS_ERASE,   /* events are erased and a window changes, in 2 of 7 */
-    FAULTS_READERS, /* cluster_reader.h, in 1 of 11 */
-    FAULTS_LATEST,  /* cluster_latest.h; weir_sim.c says in which seeds */
+    FAULTS_STORM,    /* faults come close, and the rare ones often: they meet */
+    FAULTS_SINK,     /* and presence */
+    FAULTS_CATALOG,  /* stacks are applied */
+    FAULTS_RESUME,   /* clients resume by their ids */
+    FAULTS_SOURCE,   /* a namespace is read from an engine */
+    FAULTS_FAILOVER, /* that engine loses records; implies a source */
+    FAULTS_ERASE,    /* events are erased and a window changes */
+    FAULTS_READERS,  /* cluster_reader.h */
+    FAULTS_VALUES,   /* cluster_latest.h; implies resume */
+    FAULTS_DISTANCE, /* cluster_distance.h */
+    FAULTS_OLD_PEERS,   /* some processes have an earlier release's leases */
+    FAULTS_ONE_CHANNEL, /* publishers share a channel, which tests its order */
     FAULTS_COUNT,
 };
+
+#define FAULTS_BIT(kind) (UINT64_C(1) << FAULTS_##kind)
 
 struct faults {
     struct world *world;
@@ -35,7 +43,6 @@ struct faults {
     uint64_t every_ms;   /* at most */
     uint64_t replace_ms; /* when a node is replaced next */
     uint64_t replace_random;
-    bool storm;
     bool has_copy[WORLD_NODES_MAX];
     struct disk copies[WORLD_NODES_MAX];
     void (*tell)(void *context, size_t node, const char *text);
@@ -45,13 +52,24 @@ struct faults {
 /* What a kind is called; NULL: there are no more. */
 const char *faults_name(size_t kind);
 
+/* The kinds that `random` draws, together with those of `with`. */
+uint64_t faults_draw(uint64_t random, uint64_t with);
+
 void faults_init(struct faults *f,
-                 struct world *w,
                  struct check *c,
-                 uint64_t random);
+                 uint64_t random,
+                 uint64_t with,
+                 uint64_t without);
 void faults_done(struct faults *f);
+
+bool faults_has(const struct faults *f, size_t kind);
 
 /* Let something happen if it is time. */
 void faults_strike(struct faults *f);
+
+/* For scenarios: let the fault of that name happen to `node` now, or damage the
+ * record at `index` of its disk. */
+void faults_inject(struct faults *f, const char *name, size_t node);
+void faults_damage(struct faults *f, size_t node, size_t index);
 
 #endif

@@ -267,7 +267,6 @@ void world_rules_init(struct world *w)
         world_rules_begin(w, &w->nodes[i]);
     }
     w->rules_random = ~w->random;
-    w->rules_change = splitmix_below(&w->rules_random, 4) == 0;
     make_key(w);
 }
 

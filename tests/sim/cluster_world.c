@@ -436,7 +436,7 @@ static uint64_t link_ms(struct world *w, const struct net_socket *s)
     const struct world_distance *d = &w->distance;
     bool stalls;
 
-    if (!d->on || s->role != NET_HUB) {
+    if (s->role != NET_HUB) {
         return 0;
     }
     stalls = world_below(w, 1000) < d->stall_permille;

@@ -62,8 +62,6 @@ struct world_faults {
 
 /* How far apart the nodes are. Unlike a fault, it excuses no wrong order. */
 struct world_distance {
-    bool on;    /* else all nodes have the fixed leases of earlier releases */
-    bool mixed; /* some processes have those */
     uint64_t one_way_ms[WORLD_NODES_MAX][WORLD_NODES_MAX];
     unsigned stall_permille; /* of writes to a link, as if a packet were lost */
     bool whole_writes; /* a short one blocks its link for a one-way trip */
@@ -90,6 +88,7 @@ struct world_node {
     struct gossip_address address;
     bool has_disk; /* it has run before */
     bool left;
+    bool old_peer;  /* it has the fixed leases of an earlier release */
     bool distrusts; /* its configuration is without the stolen issuer */
     struct disk disk;
     struct buffer table; /* of members, as it is saved */
@@ -196,6 +195,7 @@ struct world {
     bool erases;       /* and changes a window: cluster_erase.h */
     bool fails_over;   /* the engine of cluster_source.h */
     bool keeps_values; /* cluster_latest.h */
+    bool old_peers;    /* a node that starts may be one */
     bool rules_change; /* when a node starts */
     uint64_t rules_random;
     struct config_sink

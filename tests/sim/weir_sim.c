@@ -1,596 +1,190 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whole clusters under faults: first everything rages, then it stops, and soon
- * all nodes have the same, nothing is lost, and every subscriber has seen all.
+/* Whole clusters in simulated time (cluster_run.h).
  *
- *     weir_sim                 the seeds of `make check`, in TAP; with
- *                              WEIR_TEST_BRIEF set, only the first few
- *     weir_sim --seed N        one seed, with its story
- *     weir_sim --seeds A-B     from A to B, or to the first that fails
- *     weir_sim --kinds         what kinds of faults there are
- * and with either:
- *     --nodes N    so many nodes, in place of what the seed says
- *     --steps N    so many simulated milliseconds of faults
- *     --without KIND[,KIND...]
- *                  faults that do not happen; all others do as before
- *     --trace      what happens, as it happens */
+ *     weir_sim                  all scenarios and profiles, in TAP; with
+ *                               WEIR_TEST_BRIEF set, only their first seeds
+ *     weir_sim --scenario NAME  one script (scenario.h), with its regular seeds
+ *     weir_sim --profile NAME   the regular seeds of one row of `profiles`
+ *     weir_sim --list           all of those, as options
+ *     weir_sim --kinds          the kinds of faults and features
+ *
+ * These choose other seeds, also for a scenario or profile:
+ *
+ *     --seed N                  one seed, with its story
+ *     --seeds A-B               from A to B, or to the first that fails
+ *
+ * and these change the runs:
+ *
+ *     --with KIND[,KIND...]     kinds that every run has; a seed draws the rest
+ *     --without KIND[,KIND...]  kinds that no run has; the rest is unchanged
+ *     --nodes N                 so many nodes, in place of what the seed says
+ *     --steps N                 so many simulated milliseconds of faults
+ *     --trace                   print what happens, as it happens */
 #include "base/check.h"
-#include "base/splitmix.h"
-#include "tests/sim/cluster_bridge.h"
-#include "tests/sim/cluster_catalog.h"
-#include "tests/sim/cluster_client.h"
-#include "tests/sim/cluster_copies.h"
-#include "tests/sim/cluster_distance.h"
-#include "tests/sim/cluster_erase.h"
 #include "tests/sim/cluster_excuse.h"
-#include "tests/sim/cluster_faults.h"
-#include "tests/sim/cluster_gone.h"
-#include "tests/sim/cluster_map.h"
-#include "tests/sim/cluster_reader.h"
-#include "tests/sim/cluster_resume.h"
-#include "tests/sim/cluster_source.h"
+#include "tests/sim/scenario.h"
 
 #include <inttypes.h>
 #include <sodium.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#define SIM_SEEDS 300
-#define SIM_SEEDS_SANITIZED 40 /* each takes ten times as long */
-#define SIM_SEEDS_PER_LINE 20
-#define SIM_VALUES_FIRST UINT64_C(1000000000000000000)
-#define SIM_VALUES_SEEDS 40
-#define SIM_FAILOVER_FIRST UINT64_C(500000000000000000)
-#define SIM_FAILOVER_SEEDS 20
-#define SIM_DISTANT_FIRST UINT64_C(250000000000000000)
-#define SIM_DISTANT_SEEDS 40
 #define SIM_RAGE_MS 40000
-#define SIM_SETTLE_MS 120000
 #define SIM_OVERHEAD_MS 25 /* of an acknowledgement between near nodes */
-#define SIM_STEP_MS 10
-#define SIM_FACTS_MAX 4000
-#define SIM_STORY_LINES 4000
-#define SIM_LINE_BYTES 160
 #define SIM_LINES_SHOWN 60
+#define SIM_SCENARIO_SEEDS 20
+#define SIM_DRAWS 5000
 
-struct options {
-    size_t nodes; /* 0: as the seed says */
-    uint64_t rage_ms;
-    uint64_t without; /* as struct faults has it */
-    bool trace;
-    bool hashed; /* what happens, to compare it with another run */
+/* Under a sanitizer a seed takes ten times as long, so fewer of them run. */
+#define SIM_SANITIZED_ONE_IN 6
+#define SIM_BRIEF_ONE_IN 10
 
-    /* As distance_set() has them, and the load; 0: as the seed says. */
-    uint64_t far_ms;
-    uint64_t near_ms;
-    uint64_t publish_permille;
+/* No two profiles share a seed, which would give them the same faults. */
+#define SIM_PROFILE_SEEDS_MAX 1000
+
+static const struct profile {
+    const char *name;
+    uint64_t with;
+    uint64_t seeds;
+    const char *sentence;
+} profiles[] = {
+    {"any", 0, 80, "no event is lost, repeated or hidden"},
+    {"sink", FAULTS_BIT(SINK), 20, "a sink gets every event in order"},
+    {"catalog", FAULTS_BIT(CATALOG), 20, "all nodes apply each change whole"},
+    {"resume", FAULTS_BIT(RESUME), 20, "clients resume without cursors"},
+    {"source", FAULTS_BIT(SOURCE), 20, "a source's records arrive once"},
+    {"failover",
+     FAULTS_BIT(FAILOVER),
+     20,
+     "sources continue after failovers that lose records"},
+    {"erase", FAULTS_BIT(ERASE), 20, "erased and expired events stay gone"},
+    {"readers", FAULTS_BIT(READERS), 20, "pages and batches are complete"},
+    {"values",
+     FAULTS_BIT(VALUES),
+     20,
+     "all readers of values end with the same map"},
+    {"distance",
+     FAULTS_BIT(DISTANCE) | FAULTS_BIT(ONE_CHANNEL),
+     20,
+     "distant nodes keep the order"},
+    {"old-peers",
+     FAULTS_BIT(DISTANCE) | FAULTS_BIT(OLD_PEERS),
+     10,
+     "they also do beside peers of an earlier release"},
 };
 
-struct sim {
-    struct options options;
-    uint64_t seed;
-    uint64_t random;
-    struct world world;
-    struct check check;
-    struct sim_clients clients;
-    struct faults faults;
-    struct sim_bridge bridge;
-    struct sim_catalog catalog;
-    struct sim_copies copies;
-    struct sim_erase erase;
-    struct sim_maps maps;
-    struct sim_readers readers;
-    struct sim_resume resume;
-    struct sim_source source;
-    struct distance_times times;
-    uint64_t publish_permille;     /* a step and node */
-    char (*story)[SIM_LINE_BYTES]; /* a ring */
-    size_t story_count;
+#define PROFILE_COUNT (sizeof(profiles) / sizeof(profiles[0]))
+
+/* Runs that differ only in their seeds. */
+struct series {
+    struct sim_options options;
+    uint64_t first;
+    uint64_t count;
 };
 
-static void tell(struct sim *sim, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static void tell(struct sim *sim, const char *format, ...)
+static struct series series_of_scenario(const struct scenario *s)
 {
-    char *line = sim->story[sim->story_count++ % SIM_STORY_LINES];
-    int len =
-        snprintf(line, SIM_LINE_BYTES, "%8" PRIu64 " ms  ", sim->world.now_ms);
-    va_list arguments;
+    return (struct series){.options = {.nodes = s->nodes,
+                                       .with = s->with,
+                                       .without = ~s->with,
+                                       .scenario = s},
+                           .first = 1,
+                           .count = SIM_SCENARIO_SEEDS};
+}
 
-    va_start(arguments, format);
-    vsnprintf(line + len, SIM_LINE_BYTES - (size_t)len, format, arguments);
-    va_end(arguments);
-    if (sim->options.trace) {
-        printf("# %s\n", line);
+static struct series series_of_profile(size_t i)
+{
+    return (struct series){
+        .options = {.rage_ms = SIM_RAGE_MS, .with = profiles[i].with},
+        .first = 1 + i * SIM_PROFILE_SEEDS_MAX,
+        .count = profiles[i].seeds};
+}
+
+static struct sim *sim_run(uint64_t seed, const struct sim_options *options)
+{
+    struct sim *sim = sim_new(seed, options);
+
+    if (options->scenario != NULL) {
+        scenario_play(sim);
+    } else {
+        sim_rage(sim);
     }
-}
-
-static void on_told(void *context, size_t node, const char *text)
-{
-    tell(context, "%zu: %s", node, text);
-}
-
-static void on_wrong(void *context, size_t node, const char *text)
-{
-    struct sim *sim = context;
-
-    check_wrong(&sim->check, "node %zu: %s", node, text);
-}
-
-static void on_started(void *context, size_t node)
-{
-    struct sim *sim = context;
-
-    check_started(&sim->check, node);
-}
-
-static void on_stopped(void *context, size_t node)
-{
-    struct sim *sim = context;
-
-    tell(sim, "%zu: does not run any more", node);
-    check_stopped(&sim->check, node);
-}
-
-static void on_state(void *context, size_t node)
-{
-    struct sim *sim = context;
-    const struct hub_state *state = &sim->world.nodes[node].state;
-
-    if (sim->options.trace) {
-        tell(sim, "%zu: %zu nodes are in reach", node, state->reach);
-    }
-    check_state(&sim->check, node);
-}
-
-static void on_taken(void *context, const struct list *publishes)
-{
-    struct sim *sim = context;
-
-    check_requests(&sim->check, publishes);
-}
-
-static void on_stored(void *context, size_t node, int rc)
-{
-    struct sim *sim = context;
-
-    (void)rc;
-    check_stored(&sim->check, node);
-}
-
-static void on_batch(void *context, size_t node, struct batch *batch)
-{
-    struct sim *sim = context;
-
-    if (sim->options.trace && batch->event_count > 0) {
-        tell(sim,
-             "%zu: shows %" PRIx64 " from %" PRIx64 " to %" PRIx64,
-             node,
-             batch->origin,
-             batch->events[0]->sequence,
-             batch->events[batch->event_count - 1]->sequence);
-    } else if (sim->options.trace && batch->skip_to > 0) {
-        tell(sim,
-             "%zu: skips %" PRIx64 " to %" PRIx64,
-             node,
-             batch->origin,
-             batch->skip_to);
-    }
-    if (sim->options.far_ms > 0) {
-        distance_count(&sim->times, &sim->world, node, batch);
-    }
-    check_batch(&sim->check, node, batch);
-}
-
-static void on_skipped(
-    void *context, size_t node, uint64_t origin, uint64_t from, uint64_t to)
-{
-    struct sim *sim = context;
-
-    check_skipped(&sim->check, node, origin, from, to);
-}
-
-static void on_page(void *context, size_t node, const struct log_page *page)
-{
-    gone_page(&((struct sim *)context)->check, node, page);
-}
-
-static void on_scrubbed(void *context, size_t node, const struct disk_record *r)
-{
-    gone_scrubbed(&((struct sim *)context)->check, node, r);
-}
-
-static void on_forgot(void *context, size_t node, const struct disk_record *r)
-{
-    latest_forgot(&((struct sim *)context)->check, node, r);
-}
-
-static void on_surveyed(void *context,
-                        size_t node,
-                        const struct survey_tally *t)
-{
-    gone_surveyed(&((struct sim *)context)->check, node, t);
-}
-
-static bool good(const struct sim *sim)
-{
-    return sim->check.wrong[0] == '\0';
-}
-
-static void step(struct sim *sim)
-{
-    for (size_t i = 0; i < sim->world.count; i++) {
-        if (splitmix_below(&sim->random, 1000) < sim->publish_permille) {
-            clients_publish(&sim->clients, i);
-        }
-    }
-    sim_source_step(&sim->source);
-    world_run(&sim->world, sim->world.now_ms + SIM_STEP_MS);
-    clients_step(&sim->clients);
-    sim_catalog_step(&sim->catalog);
-    if (sim->catalog.on) {
-        sim_copies_step(&sim->copies, sim->catalog.calm);
-    }
-    bridge_step(&sim->bridge);
-    sim_resume_step(&sim->resume);
-    sim_erase_step(&sim->erase);
-    sim_readers_step(&sim->readers);
-    sim_maps_step(&sim->maps);
-}
-
-static void rage(struct sim *sim)
-{
-    uint64_t end_ms = sim->options.rage_ms;
-
-    while (sim->world.now_ms < end_ms && good(sim)) {
-        faults_strike(&sim->faults);
-        step(sim);
-    }
-}
-
-/* Also those that were about to leave when the faults ended. */
-static void start_all(struct sim *sim)
-{
-    for (size_t i = 0; i < sim->world.count; i++) {
-        if (!world_runs(&sim->world, i)) {
-            world_start(&sim->world, i, true, false);
-        }
-    }
-}
-
-/* Lost machines are found one with each probe, and a node whose probes fail one
- * after the other takes longest over them (cluster/membership/health.h). */
-static uint64_t burials_ms(const struct world *w)
-{
-    const struct membership_settings *s = &w->settings.membership;
-
-    return w->lost_count * s->probe_interval_ms * (s->health_max + 1);
-}
-
-static void settle(struct sim *sim)
-{
-    uint64_t end_ms =
-        sim->world.now_ms + SIM_SETTLE_MS + burials_ms(&sim->world);
-    char text[CHECK_TEXT_BYTES] = "";
-    unsigned steps = 0;
-
-    sim->publish_permille = 0;
-    sim->clients.calm = sim->bridge.calm = sim->catalog.calm = true;
-    while (good(sim)) {
-        start_all(sim);
-        if (steps % 100 == 0) {
-            world_forget_lost(&sim->world);
-        }
-        if (++steps % 20 == 0 && clients_wait(&sim->clients)) {
-            snprintf(text, sizeof(text), "a publish has no answer");
-        } else if (steps % 20 == 0 && check_settled(&sim->check, text) &&
-                   bridge_settled(&sim->bridge, text) &&
-                   sim_catalog_settled(&sim->catalog, text) &&
-                   sim_resume_settled(&sim->resume, text) &&
-                   sim_erase_settled(&sim->erase, text) &&
-                   sim_source_settled(&sim->source, text) &&
-                   sim_maps_settled(&sim->maps, text)) {
-            tell(sim, "all is settled");
-            return;
-        }
-        if (sim->world.now_ms >= end_ms) {
-            check_wrong(&sim->check, "not settled: %s", text);
-        }
-        step(sim);
-    }
-}
-
-static void heal(struct sim *sim)
-{
-    tell(sim, "all faults end");
-    world_heal(&sim->world);
-    settle(sim);
-}
-
-/* Every node takes events of both kinds again. */
-static void go_on(struct sim *sim)
-{
-    uint64_t first = sim->check.fact_count + 1;
-
-    sim->bridge.once_from = first;
-    for (size_t i = 0; good(sim) && i < 4 * sim->world.count; i++) {
-        clients_publish(&sim->clients, i % sim->world.count);
-    }
-    settle(sim);
-    for (uint64_t n = first; n <= sim->check.fact_count; n++) {
-        if (sim->check.facts[n].fate != CHECK_SAFE &&
-            !sim->check.facts[n].given_up) {
-            check_wrong(&sim->check, "event %" PRIu64 " is not taken", n);
-        }
-    }
-}
-
-static void begin(struct sim *sim)
-{
-    struct world *w = &sim->world;
-    size_t first = splitmix_below(&sim->random, 2) == 0 ? 1 : w->count;
-
-    for (size_t i = 0; i < w->count; i++) {
-        w->nodes[i].drift_permille =
-            (int64_t)splitmix_below(&sim->random, 21) - 10;
-    }
-    world_start(w, 0, w->count == first, false);
-    for (size_t i = 1; i < first; i++) {
-        world_start(w, i, true, false);
-    }
-}
-
-static bool erases(uint64_t seed)
-{
-    return seed % 7 < 2;
-}
-
-static bool has_readers(uint64_t seed)
-{
-    return seed % 11 == 7;
-}
-
-/* All seeds from SIM_VALUES_FIRST on, and some of those of a swarm. Lower ones
- * stay as they are, because tests/sim/faults names them. */
-static bool keeps_values(uint64_t seed)
-{
-    return seed >= SIM_VALUES_FIRST || (seed > UINT32_MAX && seed % 13 < 2);
-}
-
-/* The seeds from SIM_FAILOVER_FIRST up to those. */
-static bool fails_over(uint64_t seed)
-{
-    return seed >= SIM_FAILOVER_FIRST && seed < SIM_VALUES_FIRST;
-}
-
-/* The seeds from SIM_DISTANT_FIRST up to those. */
-static bool is_distant(uint64_t seed)
-{
-    return seed >= SIM_DISTANT_FIRST && seed < SIM_FAILOVER_FIRST;
-}
-
-static void leave_out(struct sim *sim, uint64_t kinds)
-{
-    bool values = keeps_values(sim->seed) && (kinds >> FAULTS_LATEST & 1) == 0;
-    bool resumes =
-        (sim->seed % 3 == 2 || values) && (kinds >> FAULTS_RESUME & 1) == 0;
-
-    if (values) {
-        kinds |= 1 << FAULTS_BRIDGE; /* its checks expect every event */
-        world_rules_add_values(&sim->world);
-    }
-    sim_maps_init(&sim->maps, &sim->clients, sim->seed, resumes);
-    sim->faults.without = kinds;
-    sim->faults.storm &= (kinds >> FAULTS_STORM & 1) == 0;
-    sim->clients.http = (kinds >> FAULTS_HTTP & 1) == 0;
-    sim->clients.compression = (kinds >> FAULTS_COMPRESSION & 1) == 0;
-    sim->world.rules_change &= (kinds >> FAULTS_NAMESPACES & 1) == 0;
-    bridge_init(&sim->bridge,
-                &sim->check,
-                sim->seed,
-                sim->seed % 4 == 3 && (kinds >> FAULTS_BRIDGE & 1) == 0);
-    sim_catalog_init(&sim->catalog,
-                     &sim->check,
-                     sim->seed,
-                     sim->seed % 5 == 1 && (kinds >> FAULTS_CATALOG & 1) == 0);
-    sim->copies =
-        (struct sim_copies){.check = &sim->check, .random = sim->seed};
-    sim_resume_init(&sim->resume, &sim->clients, sim->seed, resumes);
-    sim_source_init(&sim->source,
-                    &sim->clients,
-                    sim->seed,
-                    (sim->seed % 4 == 0 || fails_over(sim->seed)) &&
-                        (kinds >> FAULTS_SOURCE & 1) == 0,
-                    fails_over(sim->seed));
-    sim_erase_init(&sim->erase,
-                   &sim->clients,
-                   sim->seed,
-                   erases(sim->seed) && (kinds >> FAULTS_ERASE & 1) == 0);
-    sim_readers_init(&sim->readers,
-                     &sim->clients,
-                     sim->seed,
-                     has_readers(sim->seed) &&
-                         (kinds >> FAULTS_READERS & 1) == 0);
-}
-
-static struct sim *sim_run(uint64_t seed, const struct options *options)
-{
-    static const size_t sizes[] = {1, 2, 3, 3, 3, 4, 5, 5};
-    struct sim *sim = calloc(1, sizeof(*sim));
-    struct world_watcher watcher = {.context = sim,
-                                    .started = on_started,
-                                    .stopped = on_stopped,
-                                    .state = on_state,
-                                    .taken = on_taken,
-                                    .stored = on_stored,
-                                    .batch = on_batch,
-                                    .skipped = on_skipped,
-                                    .page = on_page,
-                                    .scrubbed = on_scrubbed,
-                                    .forgot = on_forgot,
-                                    .surveyed = on_surveyed,
-                                    .told = on_told,
-                                    .wrong = on_wrong};
-    size_t count;
-
-    check(sim != NULL);
-    excuses_begin_run();
-    sim->options = *options;
-    sim->seed = seed;
-    sim->random = seed;
-    sim->story = calloc(SIM_STORY_LINES, sizeof(sim->story[0]));
-    check(sim->story != NULL);
-    count = sizes[splitmix_below(&sim->random, 8)];
-    count = options->nodes > 0 ? options->nodes : count;
-    world_init(&sim->world, splitmix_next(&sim->random), count, &watcher);
-    sim->world.traced = options->hashed;
-    check_init(&sim->check, &sim->world, SIM_FACTS_MAX);
-    sim->check.trace = options->trace;
-    clients_init(&sim->clients, &sim->world, &sim->check);
-    faults_init(
-        &sim->faults, &sim->world, &sim->check, splitmix_next(&sim->random));
-    leave_out(sim, options->without);
-    sim->faults.tell = on_told;
-    sim->faults.context = sim;
-    sim->publish_permille = 5 + splitmix_below(&sim->random, 200);
-    if (options->far_ms > 0) {
-        distance_set(&sim->world, options->far_ms, options->near_ms);
-        sim->publish_permille = options->publish_permille;
-        sim->clients.one_channel = true;
-    } else if (is_distant(seed)) {
-        distance_choose(&sim->world);
-        sim->clients.one_channel = seed % 2 == 0; /* more events to order */
-    }
-    begin(sim);
-    rage(sim);
-    if (good(sim)) {
-        heal(sim);
-    }
-    if (good(sim)) {
-        go_on(sim);
-    }
-    if (good(sim)) {
-        check_nothing_lost(&sim->check);
-    }
+    sim_finish(sim);
     return sim;
 }
 
-static void sim_free(struct sim *sim)
+static void print_kinds(const char *before, uint64_t kinds)
 {
-    world_done(&sim->world);
-    bridge_done(&sim->bridge);
-    sim_catalog_done(&sim->catalog);
-    sim_resume_done(&sim->resume);
-    sim_source_done(&sim->source);
-    sim_erase_done(&sim->erase);
-    sim_readers_done(&sim->readers);
-    sim_maps_done(&sim->maps);
-    clients_done(&sim->clients);
-    check_done(&sim->check);
-    faults_done(&sim->faults);
-    free(sim->story);
-    free(sim);
-}
-
-static void print_story(const struct sim *sim, size_t lines)
-{
-    size_t first = sim->story_count > lines ? sim->story_count - lines : 0;
-
-    for (size_t i = first; i < sim->story_count; i++) {
-        printf("# %s\n", sim->story[i % SIM_STORY_LINES]);
+    for (size_t i = 0; faults_name(i) != NULL; i++) {
+        if ((kinds >> i & 1) != 0) {
+            printf("%s%s", before, faults_name(i));
+            before = ",";
+        }
     }
 }
 
-/* Whether the seed holds; else says how to see it again, and what happened. */
-static bool seed_holds(uint64_t seed, const struct options *options)
+static void print_command(uint64_t seed, const struct sim_options *o)
+{
+    printf("# tests/sim/weir_sim --seed %" PRIu64, seed);
+    if (o->scenario != NULL) {
+        printf(" --scenario %s\n", o->scenario->name);
+        return;
+    }
+    print_kinds(" --with ", o->with);
+    print_kinds(" --without ", o->without);
+    if (o->nodes > 0 || o->rage_ms != SIM_RAGE_MS) {
+        printf(" --nodes %zu --steps %" PRIu64, o->nodes, o->rage_ms);
+    }
+    putchar('\n');
+}
+
+/* tests/sim/planted and tests/sim/swarm read this line. */
+static void print_failure(const struct sim *sim)
+{
+    printf("# failed: %s\n", sim->check.wrong);
+}
+
+/* Stops at the first seed that fails, and says how to see it again. */
+static bool series_holds(const struct series *s)
+{
+    bool holds = true;
+
+    for (uint64_t i = 0; holds && i < s->count; i++) {
+        struct sim *sim = sim_run(s->first + i, &s->options);
+
+        holds = sim_good(sim);
+        if (!holds) {
+            print_command(sim->seed, &s->options);
+            sim_print_story(sim, SIM_LINES_SHOWN);
+            print_failure(sim);
+        }
+        sim_free(sim);
+    }
+    return holds;
+}
+
+static bool tell_one(uint64_t seed, const struct sim_options *options)
 {
     struct sim *sim = sim_run(seed, options);
-    bool holds = good(sim);
+    bool holds = sim_good(sim);
 
+    if (!options->trace) {
+        sim_print_story(sim, SIM_STORY_LINES);
+    }
+    sim_print_counts(sim);
+    printf("# trace %016" PRIx64, sim->world.trace);
+    print_kinds(", with ", sim->faults.kinds & ~sim->faults.without);
+    putchar('\n');
     if (!holds) {
-        printf("# tests/sim/weir_sim --seed %" PRIu64 "\n", seed);
-        print_story(sim, SIM_LINES_SHOWN);
-        printf("# %s\n", sim->check.wrong);
+        print_failure(sim);
     }
     sim_free(sim);
     return holds;
 }
 
-static int run_one(uint64_t seed, const struct options *options)
-{
-    struct sim *sim = sim_run(seed, options);
-    bool holds = good(sim);
-
-    if (!options->trace) {
-        print_story(sim, SIM_STORY_LINES);
-    }
-    printf("# %zu nodes, %" PRIu64 " events, %zu safe, %zu seen, %zu gaps, "
-           "%zu links, %zu blocked, %" PRIu64 " ms\n",
-           sim->world.count,
-           sim->check.fact_count,
-           sim->check.acknowledged,
-           sim->check.seen,
-           sim->check.gaps,
-           sim->world.connections,
-           sim->world.blocked,
-           sim->world.now_ms);
-    printf("# %" PRIu64 " connections of clients, %zu cursors taken on, %zu of "
-           "them ahead of the node, %zu publishes repeated, %zu doubled, %zu "
-           "records mended\n",
-           sim->clients.connections,
-           sim->clients.moved,
-           sim->clients.behind,
-           sim->check.repeated,
-           sim->check.doubled,
-           sim->world.mended);
-    printf("# %zu events to the sink, %zu of them again, %zu gaps\n",
-           sim->bridge.delivered,
-           sim->bridge.repeated,
-           sim->bridge.gap_count / 2);
-    printf("# %zu changes of stacks\n", sim->catalog.change_count);
-    printf("# %zu changes waited for copies, %zu got them\n",
-           sim->copies.made_count,
-           sim->copies.full_count);
-    printf("# %zu resumes without cursors, %zu events again\n",
-           sim->resume.resumed,
-           sim->resume.repeated);
-    printf("# %zu records of the source seen, %zu again, %zu gaps\n",
-           sim->source.seen,
-           sim->source.repeats,
-           sim->source.gaps);
-    printf("# %zu pages backwards, %zu batches, %zu ends\n",
-           sim->readers.pages,
-           sim->readers.batches,
-           sim->readers.ends);
-    printf("# %zu events in maps, %zu resets, %zu moves within a snapshot, %zu "
-           "versions given, %zu removals forgotten\n",
-           sim->check.folded,
-           sim->maps.resets,
-           sim->maps.moved,
-           sim->check.versions_given,
-           sim->check.forgotten);
-    printf("# %zu erasures\n", gone_erasure_count(&sim->check));
-    printf("# %s, trace %016" PRIx64 "\n",
-           holds ? "all is well" : sim->check.wrong,
-           sim->world.trace);
-    sim_free(sim);
-    return holds ? EXIT_SUCCESS : EXIT_FAILURE;
-}
-
-static bool range_holds(uint64_t first,
-                        uint64_t last,
-                        const struct options *options)
-{
-    while (first <= last && seed_holds(first, options)) {
-        first++;
-    }
-    return first > last;
-}
-
 static bool repeats(uint64_t seed)
 {
-    const struct options options = {.rage_ms = SIM_RAGE_MS, .hashed = true};
+    const struct sim_options options = {.rage_ms = SIM_RAGE_MS, .hashed = true};
     struct sim *first = sim_run(seed, &options);
     struct sim *second = sim_run(seed, &options);
     struct sim *other = sim_run(seed + 1, &options);
@@ -603,9 +197,31 @@ static bool repeats(uint64_t seed)
     return same;
 }
 
+/* Whether seeds draw every three features together. */
+static bool features_meet(void)
+{
+    const uint64_t all = FAULTS_BIT(COUNT) - FAULTS_BIT(REPLACE);
+    bool meet = true;
+
+    for (size_t a = FAULTS_REPLACE; a < FAULTS_COUNT; a++) {
+        for (size_t b = FAULTS_REPLACE; b <= a; b++) {
+            uint64_t both = UINT64_C(1) << a | UINT64_C(1) << b;
+            uint64_t met = 0;
+
+            for (uint64_t i = 0; i < SIM_DRAWS && (met & all) != all; i++) {
+                uint64_t drawn = faults_draw(i, 0);
+
+                met |= (drawn & both) == both ? drawn : 0;
+            }
+            meet = meet && (met & all) == all;
+        }
+    }
+    return meet;
+}
+
 /* Without faults, whether a node's median acknowledgement takes at most so many
  * tenths of `far_ms`, besides the syncs and the random delays. */
-static bool acknowledges_within(struct options options,
+static bool acknowledges_within(struct sim_options options,
                                 size_t node,
                                 uint64_t tenths)
 {
@@ -613,7 +229,8 @@ static bool acknowledges_within(struct options options,
     bool holds = true;
 
     options.rage_ms = SIM_RAGE_MS / 2;
-    options.without = UINT64_MAX;
+    options.with = FAULTS_BIT(ONE_CHANNEL);
+    options.without = ~options.with;
     for (size_t i = 0; i < sizeof(loads) / sizeof(loads[0]); i++) {
         struct sim *sim;
         uint64_t median_ms;
@@ -629,7 +246,7 @@ static bool acknowledges_within(struct options options,
                options.near_ms,
                median_ms,
                sim->check.wrong);
-        holds = holds && good(sim) &&
+        holds = holds && sim_good(sim) &&
                 median_ms <= options.far_ms * tenths / 10 + SIM_OVERHEAD_MS;
         sim_free(sim);
     }
@@ -639,132 +256,89 @@ static bool acknowledges_within(struct options options,
 static int number;
 static bool failed;
 
+/* Underscores in `name` are printed as spaces. */
 static void report(bool holds, const char *name)
 {
-    printf("%s %d - %s\n", holds ? "ok" : "not ok", ++number, name);
+    printf("%s %d - ", holds ? "ok" : "not ok", ++number);
+    for (; *name != '\0'; name++) {
+        putchar(*name == '_' ? ' ' : *name);
+    }
+    putchar('\n');
     fflush(stdout);
     failed = failed || !holds;
 }
 
-/* The seeds that once failed: a number a line, then why. Each also runs
- * without the kinds of faults that may have come after it, and with erasures,
- * readers and values if it has those. One from SIM_DISTANT_FIRST on runs only
- * as it is. */
-static bool kept_hold(const struct options *options)
+static void report_series(struct series s, const char *name)
 {
-    const char *top = getenv("top_srcdir");
-    struct options before = *options;
-    char path[4096];
-    char line[256];
-    bool holds = true;
-    FILE *file;
+    const char *sanitizers = getenv("sanitizers");
+    uint64_t one_in = 1;
 
-    snprintf(path, sizeof(path), "%s/tests/sim/seeds", top ? top : ".");
-    file = fopen(path, "r");
-    if (file == NULL) {
-        printf("# cannot read '%s'\n", path);
-        return false;
+    if (getenv("WEIR_TEST_BRIEF") != NULL) {
+        one_in = SIM_BRIEF_ONE_IN;
+    } else if (sanitizers != NULL && sanitizers[0] != '\0') {
+        one_in = SIM_SANITIZED_ONE_IN;
     }
-    while (fgets(line, sizeof(line), file) != NULL) {
-        if (line[0] >= '0' && line[0] <= '9') {
-            uint64_t seed = strtoull(line, NULL, 10);
-
-            if (seed >= SIM_DISTANT_FIRST) {
-                holds = seed_holds(seed, options) && holds;
-                continue;
-            }
-            before.without = UINT64_MAX << FAULTS_REPLACE;
-            holds = seed_holds(seed, &before) && holds;
-            before.without = UINT64_MAX << FAULTS_HTTP;
-            holds = seed_holds(seed, &before) && holds;
-            before.without = UINT64_MAX << FAULTS_BRIDGE;
-            holds = seed_holds(seed, &before) && holds;
-            before.without = UINT64_MAX << FAULTS_READERS;
-            holds = (!erases(seed) || seed_holds(seed, &before)) && holds;
-            before.without = UINT64_MAX << FAULTS_LATEST;
-            holds = (!has_readers(seed) || seed_holds(seed, &before)) && holds;
-            holds = (!keeps_values(seed) || seed_holds(seed, options)) && holds;
-        }
-    }
-    fclose(file);
-    return holds;
+    s.count = (s.count + one_in - 1) / one_in;
+    report(series_holds(&s), name);
 }
 
-static void report_distance(const struct options *options, uint64_t seeds)
+static bool report_all(void)
 {
-    const struct options two = {.nodes = 2, .far_ms = 80, .near_ms = 80};
-    const struct options three = {.nodes = 3, .far_ms = 150, .near_ms = 150};
-    const struct options uneven = {.nodes = 3, .far_ms = 150};
+    const struct sim_options two = {.nodes = 2, .far_ms = 80, .near_ms = 80};
+    const struct sim_options three = {
+        .nodes = 3, .far_ms = 150, .near_ms = 150};
+    const struct sim_options uneven = {.nodes = 3, .far_ms = 150};
 
-    report(
-        range_holds(SIM_DISTANT_FIRST + 1, SIM_DISTANT_FIRST + seeds, options),
-        "distant nodes keep the order, also beside an earlier release");
+    report(repeats(1), "the same seed gives the same trace");
+    report(features_meet(), "seeds draw any three features together");
+    for (const struct scenario *s = scenario_first(); s != NULL; s = s->next) {
+        report_series(series_of_scenario(s), s->name);
+    }
+    for (size_t i = 0; i < PROFILE_COUNT; i++) {
+        report_series(series_of_profile(i), profiles[i].sentence);
+    }
     report(acknowledges_within(two, 0, 10) && acknowledges_within(three, 0, 10),
            "equally distant nodes acknowledge in one round trip");
     report(acknowledges_within(uneven, 0, 21) &&
                acknowledges_within(uneven, 1, 0),
            "a lone distant node needs two, and does not delay the others");
+    printf("1..%d\n", number);
+    return !failed;
 }
 
-static int run_all(const struct options *options)
+static void print_series(const char *option, const char *name, struct series s)
 {
-    const char *sanitizers = getenv("sanitizers");
-    bool sanitized = sanitizers != NULL && sanitizers[0] != '\0';
-    uint64_t seeds = sanitized ? SIM_SEEDS_SANITIZED : SIM_SEEDS;
-    bool brief = getenv("WEIR_TEST_BRIEF") != NULL;
-    char name[SIM_LINE_BYTES];
+    printf("%s %s --seeds %" PRIu64 "-%" PRIu64 "\n",
+           option,
+           name,
+           s.first,
+           s.first + s.count - 1);
+}
 
-    seeds = brief ? SIM_SEEDS_PER_LINE : seeds;
-    printf("1..%" PRIu64 "\n", seeds / SIM_SEEDS_PER_LINE + (brief ? 6 : 7));
-    report(repeats(1), "the same seed gives the same trace");
-    if (!brief) {
-        report(kept_hold(options), "seeds that once failed");
+static void print_list(void)
+{
+    for (const struct scenario *s = scenario_first(); s != NULL; s = s->next) {
+        print_series("--scenario", s->name, series_of_scenario(s));
     }
-    for (uint64_t seed = 1; seed <= seeds; seed += SIM_SEEDS_PER_LINE) {
-        uint64_t last = seed + SIM_SEEDS_PER_LINE - 1;
-
-        snprintf(name,
-                 sizeof(name),
-                 "nothing is lost, twice or hidden: seeds %" PRIu64
-                 " to %" PRIu64,
-                 seed,
-                 last);
-        report(range_holds(seed, last, options), name);
+    for (size_t i = 0; i < PROFILE_COUNT; i++) {
+        print_series("--profile", profiles[i].name, series_of_profile(i));
     }
-    seeds = brief || sanitized ? SIM_VALUES_SEEDS / 8 : SIM_VALUES_SEEDS;
-    report(range_holds(SIM_VALUES_FIRST + 1, SIM_VALUES_FIRST + seeds, options),
-           "all readers of values end with the same map");
-    seeds = brief || sanitized ? SIM_FAILOVER_SEEDS / 5 : SIM_FAILOVER_SEEDS;
-    report(range_holds(
-               SIM_FAILOVER_FIRST + 1, SIM_FAILOVER_FIRST + seeds, options),
-           "sources continue after failovers that lose records");
-    report_distance(options,
-                    brief || sanitized ? SIM_DISTANT_SEEDS / 8
-                                       : SIM_DISTANT_SEEDS);
-    return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
 static int usage(void)
 {
-    fputs("usage: weir_sim [--seed N | --seeds A-B] [--nodes N] [--steps N] "
-          "[--without KIND[,KIND...]] [--trace]\n"
-          "       weir_sim --kinds\n",
+    fputs("usage: weir_sim [--scenario NAME | --profile NAME] "
+          "[--seed N | --seeds A-B]\n"
+          "                [--with KIND[,KIND...]] [--without KIND[,KIND...]]\n"
+          "                [--nodes N] [--steps N] [--trace]\n"
+          "       weir_sim --list | --kinds\n",
           stderr);
     return 2;
 }
 
-static int print_kinds(void)
-{
-    for (size_t i = 0; faults_name(i) != NULL; i++) {
-        puts(faults_name(i));
-    }
-    return EXIT_SUCCESS;
-}
-
-/* Names of kinds, with commas between them. */
+/* Adds the kinds in `names`, which has commas between them. */
 static bool parse_kinds(const char *names, uint64_t *ret)
 {
-    *ret = 0;
     while (*names != '\0') {
         size_t len = strcspn(names, ",");
         size_t kind = 0;
@@ -783,49 +357,98 @@ static bool parse_kinds(const char *names, uint64_t *ret)
     return true;
 }
 
-int main(int argc, char **argv)
+/* The series that `option` names, if it names one. */
+static bool find_series(const char *option,
+                        const char *name,
+                        struct series *ret)
 {
-    struct options options = {.rage_ms = SIM_RAGE_MS};
-    const char *seed = NULL;
-    const char *seeds = NULL;
-    char *end;
-
-    check(sodium_init() >= 0 && atexit(excuses_print) == 0);
-    for (int i = 1; i < argc; i++) {
-        if (strcmp(argv[i], "--trace") == 0) {
-            options.trace = true;
-        } else if (strcmp(argv[i], "--kinds") == 0) {
-            return print_kinds();
-        } else if (i + 1 == argc) {
-            return usage();
-        } else if (strcmp(argv[i], "--seed") == 0) {
-            seed = argv[++i];
-        } else if (strcmp(argv[i], "--seeds") == 0) {
-            seeds = argv[++i];
-        } else if (strcmp(argv[i], "--nodes") == 0) {
-            options.nodes = strtoull(argv[++i], NULL, 10);
-        } else if (strcmp(argv[i], "--steps") == 0) {
-            options.rage_ms = strtoull(argv[++i], NULL, 10);
-        } else if (strcmp(argv[i], "--without") == 0) {
-            if (!parse_kinds(argv[++i], &options.without)) {
-                return usage();
-            }
-        } else {
-            return usage();
+    for (const struct scenario *s = scenario_first(); s != NULL; s = s->next) {
+        if (strcmp(option, "--scenario") == 0 && strcmp(name, s->name) == 0) {
+            *ret = series_of_scenario(s);
+            return true;
         }
     }
-    if (options.nodes > WORLD_NODES_MAX) {
-        return usage();
+    for (size_t i = 0; i < PROFILE_COUNT; i++) {
+        if (strcmp(option, "--profile") == 0 &&
+            strcmp(name, profiles[i].name) == 0) {
+            *ret = series_of_profile(i);
+            return true;
+        }
     }
-    if (seed != NULL) {
-        options.hashed = true;
-        return run_one(strtoull(seed, NULL, 10), &options);
-    }
-    if (seeds != NULL) {
-        uint64_t first = strtoull(seeds, &end, 10);
-        uint64_t last = *end == '-' ? strtoull(end + 1, NULL, 10) : first;
+    return false;
+}
 
-        return range_holds(first, last, &options) ? EXIT_SUCCESS : EXIT_FAILURE;
+static bool parse_option(const char *option,
+                         const char *value,
+                         struct series *s)
+{
+    struct series named;
+    char *end;
+    uint64_t n = strtoull(value, &end, 10);
+
+    if (strcmp(option, "--with") == 0) {
+        return parse_kinds(value, &s->options.with);
     }
-    return run_all(&options);
+    if (strcmp(option, "--without") == 0) {
+        return parse_kinds(value, &s->options.without);
+    }
+    if (strcmp(option, "--seed") == 0) {
+        s->options.hashed = true;
+        s->first = n;
+        s->count = 1;
+    } else if (strcmp(option, "--seeds") == 0) {
+        uint64_t last = *end == '-' ? strtoull(end + 1, &end, 10) : n;
+
+        s->first = n;
+        s->count = last >= n ? last - n + 1 : 0;
+    } else if (strcmp(option, "--nodes") == 0 && n <= WORLD_NODES_MAX) {
+        s->options.nodes = n;
+    } else if (strcmp(option, "--steps") == 0) {
+        s->options.rage_ms = n;
+    } else {
+        return find_series(option, value, &named);
+    }
+    return end != value && *end == '\0';
+}
+
+/* The other options change a scenario or profile, wherever they stand. */
+static bool parse(int argc, char **argv, struct series *ret)
+{
+    *ret = (struct series){.options.rage_ms = SIM_RAGE_MS};
+    for (int i = 1; i + 1 < argc; i++) {
+        (void)find_series(argv[i], argv[i + 1], ret);
+    }
+    for (int i = 1; i < argc; i++) {
+        if (strcmp(argv[i], "--trace") == 0) {
+            ret->options.trace = true;
+        } else if (++i == argc || !parse_option(argv[i - 1], argv[i], ret)) {
+            return false;
+        }
+    }
+    return ret->count > 0;
+}
+
+int main(int argc, char **argv)
+{
+    struct series s;
+    bool holds = true;
+
+    check(sodium_init() >= 0);
+    if (argc == 1) {
+        holds = report_all();
+    } else if (argc == 2 && strcmp(argv[1], "--list") == 0) {
+        print_list();
+    } else if (argc == 2 && strcmp(argv[1], "--kinds") == 0) {
+        for (size_t i = 0; faults_name(i) != NULL; i++) {
+            puts(faults_name(i));
+        }
+    } else if (!parse(argc, argv, &s)) {
+        return usage();
+    } else if (s.options.hashed) {
+        holds = tell_one(s.first, &s.options);
+    } else {
+        holds = series_holds(&s);
+    }
+    excuses_print();
+    return holds ? EXIT_SUCCESS : EXIT_FAILURE;
 }

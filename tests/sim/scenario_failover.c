@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An engine fails over and loses records that readers have got. It then gives
+ * their numbers to new records, which every reader must get after a gap. */
+#include "tests/sim/scenario.h"
+
+#define WITH_FAILOVER (FAULTS_BIT(SOURCE) | FAULTS_BIT(FAILOVER))
+#define RECORDS 8 /* before the first failover */
+
+/* The partition that these scenarios use. */
+static struct model_partition *partition(struct sim *sim)
+{
+    return &sim->source.topic[0];
+}
+
+static void write_records(struct sim *sim, uint64_t count)
+{
+    for (uint64_t i = 0; i < count; i++) {
+        sim_source_write(&sim->source, partition(sim));
+    }
+}
+
+static void lose_records(struct sim *sim, uint64_t count)
+{
+    struct model_partition *p = partition(sim);
+
+    sim_source_fail_over(&sim->source, p, p->last - count);
+}
+
+/* Whether each reader got the records from that number on; no gap will do. */
+static bool readers_have_from(struct sim *sim, uint64_t number)
+{
+    const struct model_partition *p = partition(sim);
+
+    for (size_t i = 0; i < SIM_SOURCE_CLIENTS; i++) {
+        for (uint64_t n = number; n <= p->last; n++) {
+            if (sim->source.list[i].got[0][p->writes[n]] == 0) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+static bool readers_have_all(struct sim *sim)
+{
+    return readers_have_from(sim, 1);
+}
+
+static bool readers_have_gaps(const struct sim *sim, size_t count)
+{
+    return sim->source.gaps >= count * SIM_SOURCE_CLIENTS;
+}
+
+static void read_first_records(struct sim *sim)
+{
+    write_records(sim, RECORDS);
+    AWAIT(readers_have_all(sim));
+    EXPECT(sim->source.gaps == 0);
+    scenario_idle(sim, 1); /* later records have a later time */
+}
+
+SCENARIO(records_that_replace_lost_ones_arrive_after_a_gap,
+         .nodes = 3,
+         .with = WITH_FAILOVER)
+{
+    read_first_records(sim);
+    lose_records(sim, 3);
+    write_records(sim, 5);
+    AWAIT(readers_have_all(sim));
+    EXPECT(readers_have_gaps(sim, 1) && sim->source.repeats == 0);
+}
+
+SCENARIO(a_partition_that_ends_early_is_a_gap_before_it_has_new_records,
+         .nodes = 3,
+         .with = WITH_FAILOVER)
+{
+    read_first_records(sim);
+    lose_records(sim, 3);
+    AWAIT(readers_have_gaps(sim, 1));
+    write_records(sim, 2);
+    AWAIT(readers_have_all(sim));
+}
+
+SCENARIO(a_second_failover_before_any_new_record_is_another_gap,
+         .nodes = 3,
+         .with = WITH_FAILOVER)
+{
+    read_first_records(sim);
+    lose_records(sim, 3);
+    AWAIT(readers_have_gaps(sim, 1));
+    lose_records(sim, 2);
+    write_records(sim, RECORDS);
+    /* Before the start of an epoch, weir has only times to compare. */
+    AWAIT(readers_have_from(sim, RECORDS - 3));
+    EXPECT(readers_have_gaps(sim, 2));
+}
+
+SCENARIO(a_node_notices_a_failover_that_happened_while_it_was_down,
+         .nodes = 1,
+         .with = WITH_FAILOVER)
+{
+    read_first_records(sim);
+    scenario_fault(sim, "crash", 0);
+    lose_records(sim, 3);
+    write_records(sim, 5);
+    scenario_fault(sim, "start", 0);
+    AWAIT(readers_have_all(sim));
+    EXPECT(readers_have_gaps(sim, 1));
+}
+
+/* The new node never had the lost records, so only the cursor knows of them. */
+SCENARIO(a_cursor_of_a_lost_record_gets_a_gap_at_a_new_node,
+         .nodes = 1,
+         .with = WITH_FAILOVER)
+{
+    read_first_records(sim);
+    lose_records(sim, 3);
+    write_records(sim, 5);
+    scenario_fault(sim, "replace", 0);
+    AWAIT(readers_have_all(sim));
+    EXPECT(readers_have_gaps(sim, 1));
+}

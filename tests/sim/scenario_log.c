@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Logs that trim events before a peer has them, are damaged or are restored. */
+#include "tests/sim/scenario.h"
+
+#define REPAIRS_MS 15000 /* in which a node looks for holes several times */
+
+/* Node 2 gets no events from now on, not even those in a socket's buffer. */
+static void unlink_node_2(struct sim *sim)
+{
+    scenario_fault(sim, "isolate", 2);
+    AWAIT(world_links(&sim->world, 2) == 0);
+}
+
+SCENARIO(an_event_that_its_origin_has_trimmed_comes_from_another_node,
+         .nodes = 3)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader = scenario_client(sim, 1, 2);
+    const struct check_event *e;
+
+    unlink_node_2(sim);
+    e = scenario_commit(sim, c, ON_QUORUM);
+    scenario_trim(sim, c, ON_QUORUM, 0, e);
+    EXPECT(scenario_holds(sim, 1, e) && !scenario_holds(sim, 2, e));
+    scenario_fault(sim, "mend", 2);
+    AWAIT(scenario_got(reader, e));
+}
+
+SCENARIO(an_event_that_all_peers_have_trimmed_is_a_gap, .nodes = 3)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *live = scenario_client(sim, 1, 2);
+    struct sim_client *absent = scenario_client(sim, 2, 2);
+    const struct check_event *e;
+
+    scenario_drop(absent);
+    unlink_node_2(sim);
+    e = scenario_commit(sim, c, ON_QUORUM);
+    scenario_trim(sim, c, ON_QUORUM, 0, e);
+    scenario_trim(sim, c, ON_QUORUM, 1, e);
+    scenario_fault(sim, "mend", 2);
+    AWAIT(scenario_got_gap(live, e));
+    (void)scenario_client(sim, 2, 2);
+    AWAIT(scenario_got_gap(absent, e));
+}
+
+SCENARIO(a_damaged_last_event_is_a_gap_after_it_was_trimmed, .nodes = 2)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader = scenario_client(sim, 1, 0);
+    const struct check_event *e;
+
+    scenario_drop(reader);
+    e = scenario_commit(sim, c, ON_DISK);
+    AWAIT(scenario_holds(sim, 1, e));
+    scenario_damage(sim, 0, e);
+    scenario_damage(sim, 1, e);
+    scenario_trim(sim, c, ON_QUORUM, 0, e);
+    (void)scenario_client(sim, 1, 0);
+    AWAIT(scenario_got_gap(reader, e));
+}
+
+SCENARIO(a_damaged_event_is_repaired_from_a_peer, .nodes = 2)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader = scenario_client(sim, 1, 1);
+    const struct check_event *e;
+
+    scenario_drop(reader);
+    e = scenario_commit(sim, c, ON_QUORUM);
+    (void)scenario_commit(sim, c, ON_QUORUM);
+    scenario_damage(sim, 1, e);
+    AWAIT(scenario_holds(sim, 1, e));
+    (void)scenario_client(sim, 1, 1);
+    AWAIT(scenario_got(reader, e));
+}
+
+/* A start passes over a damaged last event, which makes its sequence visible.
+ */
+SCENARIO(a_damaged_event_is_not_repaired_before_it_has_three_copies, .nodes = 3)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *e;
+    const struct check_event *next;
+
+    (void)scenario_commit(sim, c, ON_SHORT);
+    scenario_fault(sim, "full-disk", 2);
+    e = scenario_stored(sim, scenario_publish(sim, c, ON_SHORT));
+    AWAIT(scenario_holds(sim, 1, e));
+    scenario_fault(sim, "crash", 1);
+    scenario_damage(sim, 1, e);
+    scenario_fault(sim, "start", 1);
+    AWAIT(world_links(&sim->world, 1) == 2 &&
+          sim->world.nodes[0].told.reach == 3);
+    /* Only the next event of its origin shows which one is missing. */
+    next = scenario_stored(sim, scenario_publish(sim, c, ON_SHORT));
+    AWAIT(scenario_holds(sim, 1, next));
+    scenario_idle(sim, REPAIRS_MS);
+    EXPECT(!scenario_holds(sim, 1, e));
+    scenario_fault(sim, "full-disk", 2); /* it has room again */
+    AWAIT(scenario_holds(sim, 1, e));
+}
+
+SCENARIO(a_restored_node_gets_its_own_events_back_before_it_serves, .nodes = 3)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *e;
+
+    (void)scenario_commit(sim, c, ON_QUORUM);
+    scenario_fault(sim, "copy", 0);
+    e = scenario_commit(sim, c, ON_QUORUM);
+    scenario_fault(sim, "set-back", 0);
+    EXPECT(!scenario_holds(sim, 0, e));
+    scenario_fault(sim, "full-disk", 0);
+    AWAIT(world_links(&sim->world, 0) == 2);
+    scenario_idle(sim, sim->world.settings.join_timeout_ms / 2);
+    EXPECT(!sim->world.nodes[0].ready);
+    scenario_fault(sim, "full-disk", 0); /* it has room again */
+    AWAIT(sim->world.nodes[0].ready);
+    EXPECT(scenario_holds(sim, 0, e));
+    EXPECT(scenario_commit(sim, c, ON_QUORUM)->predecessor == e->sequence);
+}

@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Erased events and removed values must not return, and no reader of values may
+ * keep an older one. */
+#include "tests/sim/cluster_base.h"
+#include "tests/sim/scenario.h"
+
+#define CLOCK_AHEAD_MS 10000
+#define LARGE_RECORD_BYTES 500
+#define UPKEEP_EVENTS \
+    50 /* a simulated log does its upkeep after some commits */
+
+static void erase(struct sim *sim, struct gone_request request)
+{
+    size_t before = gone_erasure_count(&sim->check);
+
+    if (request.pattern == NULL) {
+        request.pattern = world_channels[ON_DISK];
+    }
+    sim_erase_request(&sim->erase, &request);
+    AWAIT(sim->erase.client.state == SIM_CLIENT_AWAY);
+    EXPECT(gone_erasure_count(&sim->check) > before);
+}
+
+static bool is_blank(const struct disk *d, const struct check_event *e)
+{
+    size_t at = disk_find_place(d, disk_place(d, e->origin, e->sequence));
+
+    return d->records[at].blank != EVENT_NOT_BLANK;
+}
+
+SCENARIO(an_erasure_covers_an_event_that_arrives_after_a_partition,
+         .nodes = 2,
+         .with = FAULTS_BIT(ERASE))
+{
+    struct sim_client *c = scenario_client(sim, 0, 1);
+    struct sim_client *reader = scenario_client(sim, 1, 0);
+    const struct check_event *e;
+
+    scenario_fault(sim, "isolate", 1);
+    e = scenario_commit(sim, c, ON_DISK);
+    AWAIT(world_links(&sim->world, 0) == 0);
+    erase(sim, (struct gone_request){.node = 0});
+    EXPECT(!scenario_holds(sim, 0, e));
+    scenario_fault(sim, "mend", 1);
+    AWAIT(scenario_holds(sim, 0, e));
+    e = scenario_commit(sim, c, ON_DISK);
+    AWAIT(scenario_got(reader, e));
+}
+
+SCENARIO(an_erasure_of_an_event_covers_its_retry_at_another_node,
+         .nodes = 2,
+         .with = FAULTS_BIT(ERASE))
+{
+    const struct check_event *retry;
+    const struct check_event *original = scenario_store_twice(sim, 0, &retry);
+
+    scenario_fault(sim, "mend", 0);
+    AWAIT(scenario_holds(sim, 1, original) && scenario_holds(sim, 0, retry));
+    erase(sim,
+          (struct gone_request){
+              .node = 1, .named = {retry->number}, .named_count = 1});
+}
+
+SCENARIO(an_erasure_of_an_event_spares_the_others_of_its_channel,
+         .nodes = 1,
+         .with = FAULTS_BIT(ERASE))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader = scenario_client(sim, 1, 0);
+    const struct check_event *spared;
+    const struct check_event *erased;
+
+    scenario_drop(reader);
+    spared = scenario_commit(sim, c, ON_DISK);
+    erased = scenario_commit(sim, c, ON_DISK);
+    /* Patterns are looked up only while some erasure has no identifiers. */
+    erase(sim, (struct gone_request){.pattern = world_channels[ON_LIVE]});
+    erase(sim,
+          (struct gone_request){.named = {erased->number}, .named_count = 1});
+    AWAIT(is_blank(&sim->world.nodes[0].disk, erased));
+    (void)scenario_client(sim, 1, 0);
+    AWAIT(scenario_got(reader, spared) && scenario_got_gap(reader, erased));
+}
+
+SCENARIO(an_erasure_spares_later_events_of_a_node_whose_clock_is_behind,
+         .nodes = 2,
+         .with = FAULTS_BIT(ERASE))
+{
+    struct sim_client *c = scenario_client(sim, 0, 1);
+    struct sim_client *reader = scenario_client(sim, 1, 0);
+    const struct check_event *e;
+
+    sim->world.nodes[0].wall_offset_ms = CLOCK_AHEAD_MS;
+    (void)scenario_commit(sim, c, ON_DISK);
+    erase(sim, (struct gone_request){.node = 0});
+    e = scenario_commit(sim, c, ON_DISK);
+    EXPECT(event_sequence_ms(e->sequence) < sim->check.gone->open->time_ms);
+    AWAIT(scenario_got(reader, e));
+}
+
+SCENARIO(an_erased_event_is_a_gap_before_its_record_is_blank,
+         .nodes = 1,
+         .with = FAULTS_BIT(ERASE))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader = scenario_client(sim, 1, 0);
+    const struct disk *d = &sim->world.nodes[0].disk;
+    const struct check_event *e;
+
+    scenario_drop(reader);
+    do {
+        e = scenario_commit(sim, c, ON_DISK);
+        erase(sim, (struct gone_request){.node = 0});
+    } while (is_blank(d, e));
+    scenario_fault(sim, "full-disk", 0); /* which prevents scrubbing */
+    (void)scenario_client(sim, 1, 0);
+    AWAIT(scenario_got_gap(reader, e));
+    EXPECT(!is_blank(d, e));
+}
+
+/* Publish `null` on ON_STATE, and wait until node 0 has trimmed it. Returns its
+ * place there. */
+static uint64_t remove_value(struct sim *sim, struct sim_client *c)
+{
+    uint64_t place;
+    const struct check_event *e;
+
+    while (!latest_is_null(ON_STATE, sim->check.fact_count + 1)) {
+        (void)scenario_commit(sim, c, ON_LIVE);
+    }
+    e = scenario_commit(sim, c, ON_STATE);
+    place = disk_place(&sim->world.nodes[0].disk, e->origin, e->sequence);
+    scenario_trim(sim, c, ON_LIVE, 0, e);
+    return place;
+}
+
+static void await_forgotten(struct sim *sim,
+                            struct sim_client *c,
+                            uint64_t place)
+{
+    scenario_idle(sim, 3 * sim->world.settings.settle_ms);
+    while (base_find(&sim->world.nodes[0].disk, place) != NULL) {
+        (void)scenario_commit(sim, c, ON_LIVE);
+    }
+}
+
+SCENARIO(a_removal_is_kept_until_a_member_that_was_down_has_it,
+         .nodes = 3,
+         .with = FAULTS_BIT(VALUES))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct disk *d = &sim->world.nodes[0].disk;
+    const struct check_event *e = scenario_commit(sim, c, ON_STATE);
+    uint64_t place;
+
+    AWAIT(scenario_holds(sim, 2, e));
+    scenario_fault(sim, "crash", 2);
+    AWAIT(membership_reachable(hub_membership(sim->world.nodes[0].hub)) == 2);
+    place = remove_value(sim, c);
+    scenario_idle(sim, 3 * sim->world.settings.settle_ms);
+    for (int i = 0; i < UPKEEP_EVENTS; i++) {
+        (void)scenario_commit(sim, c, ON_LIVE);
+    }
+    EXPECT(base_find(d, place) != NULL);
+    scenario_fault(sim, "start", 2);
+    AWAIT(sim->world.nodes[2].ready);
+    await_forgotten(sim, c, place);
+}
+
+static void drop_reader(struct sim_map *r)
+{
+    scenario_drop(&r->client);
+    r->client.next_ms = MOMENT_NEVER;
+}
+
+/* It chooses a node at random, and subscribes only in a later step. */
+static void move_reader(struct sim *sim, struct sim_map *r, size_t node)
+{
+    do {
+        drop_reader(r);
+        r->client.next_ms = 0;
+        AWAIT(r->client.state != SIM_CLIENT_AWAY);
+    } while (r->client.node != node);
+    AWAIT(r->live);
+}
+
+/* A reader with cursors that has got this value of ON_STATE at node 0. */
+static struct sim_map *reader_with(struct sim *sim, const struct check_event *e)
+{
+    struct sim_map *r = sim->maps.list;
+
+    while (r->kind != MAP_CURSORS) {
+        r++;
+    }
+    drop_reader(r);
+    latest_clear(&r->map);
+    r->map.pattern = "/states/*";
+    r->cursor_len = 0;
+    move_reader(sim, r, 0);
+    EXPECT(r->map.entries[ON_STATE].event == e);
+    return r;
+}
+
+SCENARIO(a_reader_is_live_only_after_the_last_page_of_its_snapshot,
+         .nodes = 1,
+         .with = FAULTS_BIT(VALUES))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *e = scenario_commit(sim, c, ON_STATE);
+    const struct disk *d = &sim->world.nodes[0].disk;
+    size_t bytes = 0;
+
+    /* Every second channel is of its namespace, and some events are padded. */
+    for (size_t i = ON_STATE + 2; i < WORLD_ALL_CHANNELS; i += 2) {
+        do {
+            (void)scenario_commit(sim, c, i);
+        } while (d->records[d->count - 1].len < LARGE_RECORD_BYTES);
+        bytes += d->records[d->count - 1].len;
+    }
+    EXPECT(bytes > sim->world.config_node.limits.send_buffer_max);
+    (void)reader_with(sim, e);
+}
+
+SCENARIO(a_reader_that_has_missed_a_forgotten_removal_is_reset,
+         .nodes = 1,
+         .with = FAULTS_BIT(VALUES))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_map *r = reader_with(sim, scenario_commit(sim, c, ON_STATE));
+
+    drop_reader(r);
+    await_forgotten(sim, c, remove_value(sim, c));
+    EXPECT(r->map.entries[ON_STATE].has_value);
+    move_reader(sim, r, 0);
+    EXPECT(!r->map.entries[ON_STATE].has_value);
+}
+
+SCENARIO(a_reader_does_not_keep_the_value_before_an_erased_one,
+         .nodes = 1,
+         .with = FAULTS_BIT(VALUES) | FAULTS_BIT(ERASE))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_map *r = reader_with(sim, scenario_commit(sim, c, ON_STATE));
+    uint64_t number;
+
+    drop_reader(r);
+    number = scenario_commit(sim, c, ON_STATE)->number;
+    erase(sim,
+          (struct gone_request){.pattern = world_channels[ON_STATE],
+                                .named = {number},
+                                .named_count = 1});
+    EXPECT(r->map.entries[ON_STATE].has_value);
+    move_reader(sim, r, 0);
+    EXPECT(!r->map.entries[ON_STATE].has_value);
+}
+
+SCENARIO(a_reader_that_moves_to_a_node_with_an_older_value_is_reset,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES))
+{
+    struct sim_client *at_0 = scenario_client(sim, 0, 0);
+    struct sim_client *at_1 = scenario_client(sim, 1, 1);
+    const struct check_event *older = scenario_commit(sim, at_0, ON_STATE);
+    struct sim_map *r;
+
+    AWAIT(scenario_holds(sim, 1, older));
+    scenario_fault(sim, "isolate", 1);
+    older = scenario_commit(sim, at_1, ON_STATE);
+    r = reader_with(sim, scenario_commit(sim, at_0, ON_STATE));
+    move_reader(sim, r, 1);
+    EXPECT(r->map.entries[ON_STATE].event == older);
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Publishes that are repeated with their idempotency keys. */
+#include "tests/sim/scenario.h"
+
+SCENARIO(a_live_reader_gets_one_of_two_copies, .nodes = 2)
+{
+    struct sim_client *reader = scenario_client(sim, 1, 0);
+    const struct check_event *retry;
+    const struct check_event *original = scenario_store_twice(sim, 0, &retry);
+    const struct check_event *next =
+        scenario_commit(sim, &sim->clients.clients[0], ON_DISK);
+
+    scenario_fault(sim, "mend", 0);
+    AWAIT(scenario_got(reader, next));
+    EXPECT(scenario_got(reader, original) && scenario_holds(sim, 0, retry));
+}
+
+SCENARIO(a_reader_that_moves_gets_one_of_two_copies, .nodes = 2)
+{
+    struct sim_client *reader = scenario_client(sim, 1, 0);
+    const struct check_event *retry;
+    const struct check_event *original = scenario_store_twice(sim, 0, &retry);
+    const struct check_event *next =
+        scenario_commit(sim, &sim->clients.clients[0], ON_DISK);
+
+    AWAIT(scenario_got(reader, original));
+    scenario_drop(reader);
+    scenario_fault(sim, "mend", 0);
+    AWAIT(scenario_holds(sim, 1, original));
+    (void)scenario_client(sim, 1, 1);
+    AWAIT(scenario_got(reader, next));
+}
+
+SCENARIO(a_retry_is_not_acknowledged_while_its_event_lacks_copies, .nodes = 2)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_fact *fact;
+    uint64_t number;
+
+    scenario_fault(sim, "full-disk", 1);
+    number = scenario_publish(sim, c, ON_QUORUM);
+    fact = &sim->check.facts[number];
+    (void)scenario_stored(sim, number);
+    (void)scenario_client(sim, 0, 0);
+    EXPECT(fact->attempts == 2 && fact->doubts == 1);
+    AWAIT(fact->doubts == 2); /* the retry has timed out */
+}

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A sink, and the presence that the simulator enables with it. */
+#include "cluster/shared/roster.h"
+#include "src/node/sink/sink_table.h"
+#include "tests/sim/scenario.h"
+
+#define OUTAGE_MS 5000 /* in which a sink saves its cursor several times */
+
+static bool runs_sink(const struct sim *sim, size_t node)
+{
+    return !sink_table_idle(sim->world.nodes[node].shards[0].shard);
+}
+
+SCENARIO(the_cursor_of_a_sink_stays_before_a_late_copy_that_was_trimmed,
+         .nodes = 2,
+         .with = FAULTS_BIT(SINK))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *retry;
+    size_t node;
+
+    (void)scenario_commit(sim, c, ON_DISK);
+    AWAIT(sim->bridge.delivered > 0 && runs_sink(sim, 0) != runs_sink(sim, 1));
+    node = runs_sink(sim, 0) ? 0 : 1;
+    sim->bridge.refuses = true;
+    (void)scenario_store_twice(sim, node, &retry);
+    scenario_fault(sim, "mend", 0);
+    scenario_trim(sim, c, ON_DISK, node, retry);
+    scenario_idle(sim, OUTAGE_MS);
+    EXPECT(runs_sink(sim, node) && sim->bridge.repeated == 0);
+    sim->bridge.refuses = false;
+}
+
+SCENARIO(a_sink_gets_a_gap_for_events_that_were_trimmed_in_an_outage,
+         .nodes = 1,
+         .with = FAULTS_BIT(SINK))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+
+    sim->bridge.refuses = true;
+    scenario_trim(sim, c, ON_DISK, 0, scenario_commit(sim, c, ON_DISK));
+    scenario_fault(sim, "crash", 0); /* its queue still had the event */
+    scenario_fault(sim, "start", 0);
+    sim->bridge.refuses = false;
+    AWAIT(sim->bridge.gap_count > 0);
+}
+
+SCENARIO(one_node_runs_a_sink_after_both_did_in_a_partition,
+         .nodes = 2,
+         .with = FAULTS_BIT(SINK))
+{
+    AWAIT(runs_sink(sim, 0) != runs_sink(sim, 1));
+    scenario_fault(sim, "isolate", 0);
+    AWAIT(runs_sink(sim, 0) && runs_sink(sim, 1));
+    scenario_fault(sim, "mend", 0);
+    AWAIT(runs_sink(sim, 0) != runs_sink(sim, 1));
+}
+
+static size_t members(const struct sim *sim, size_t node)
+{
+    struct roster_view view = {0};
+
+    (void)roster_look(sim->world.nodes[node].roster,
+                      bytes_text(world_channels[ON_DISK]),
+                      0,
+                      0,
+                      &view);
+    return view.count;
+}
+
+SCENARIO(the_members_of_a_node_leave_when_it_starts_again,
+         .nodes = 2,
+         .with = FAULTS_BIT(SINK))
+{
+    struct sim_client *c = &sim->clients.clients[0];
+
+    view_new(c->subscriptions[1].view, world_channels[ON_DISK], VIEW_CURSORS);
+    (void)scenario_client(sim, 0, 1);
+    AWAIT(members(sim, 0) == 1);
+    scenario_fault(sim, "crash", 1);
+    scenario_drop(c);
+    scenario_fault(sim, "start", 1);
+    AWAIT(members(sim, 0) == 0);
+}
