@@ -357,7 +357,8 @@ uint64_t faults_draw(uint64_t random, uint64_t with)
     uint64_t drawn = with;
 
     for (size_t i = 0; i < FAULTS_COUNT; i++) {
-        unsigned one_in = i < KIND_COUNT ? 2 : features[i].one_in;
+        unsigned one_in =
+            i < KIND_COUNT ? 2U - kinds[i].always : features[i].one_in;
 
         drawn |= (uint64_t)(splitmix_below(&random, one_in) == 0) << i;
     }
@@ -424,8 +425,7 @@ static unsigned weight_of(const struct faults *f, size_t kind)
 {
     bool storm = faults_has(f, FAULTS_STORM);
 
-    if (kinds[kind].always || (f->kinds >> kind & 1) != 0 ||
-        (storm && kind == KIND_FLIP)) {
+    if ((f->kinds >> kind & 1) != 0 || (storm && kind == KIND_FLIP)) {
         return storm ? kinds[kind].storm_weight : kinds[kind].weight;
     }
     return 0;
