@@ -175,32 +175,19 @@ void latest_lost(struct check *c,
                  bool damaged)
 {
     e->known &= ~(1u << node);
-    if (((damaged || e->had == 0 || !e->forgotten) &&
-         !is_on_a_disk(c, e, false)) ||
-        (e->forgotten && c->unowed[node])) {
+    if ((damaged || e->had == 0 || !e->forgotten) &&
+        !is_on_a_disk(c, e, false)) {
         excuse(c, e);
     }
 }
 
 void latest_forgot(struct check *c, size_t node, const struct disk_record *r)
 {
-    const struct world_node *nodes = c->world->nodes;
-    const struct disk *d = &nodes[node].disk;
     struct check_event *e = check_find(c, r->origin, r->sequence);
 
     check_tell(c, node, "forgets event %" PRIu64, e->number);
     e->forgotten = true;
     c->forgotten++;
-    for (size_t i = 0; i < c->world->count; i++) {
-        const struct vector *have = &nodes[i].disk.have;
-        bool unowed = c->unowed[i] || c->unowed[node];
-        bool stranger = !vector_knows(&d->base.members, nodes[i].identity);
-
-        if ((unowed && vector_get(have, e->origin) < e->sequence) ||
-            ((unowed || stranger) && !vector_covers(&d->have, have))) {
-            excuse(c, e);
-        }
-    }
 }
 
 static bool matches(const struct latest_map *m, size_t channel)
