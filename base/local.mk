@@ -31,6 +31,7 @@ libbase_a_SOURCES = \
 	%D%/event/vector.c \
 	%D%/event/vector.h \
 	%D%/event/usage.h \
+	%D%/event/value_verdict.h \
 	%D%/event/window.h \
 	%D%/guard.h \
 	%D%/hash.c \

@@ -58,6 +58,8 @@ libcluster_a_SOURCES = \
 	%D%/replication/replication_repair.c \
 	%D%/replication/replication_safe.c \
 	%D%/replication/replication_source.c \
+	%D%/replication/replication_stale.c \
+	%D%/replication/replication_stale.h \
 	%D%/replication/replication_state.h \
 	%D%/replication/replication_stream.c \
 	%D%/replication/replication_want.c \

@@ -15,6 +15,8 @@ libstorage_a_SOURCES = \
 	%D%/index/index_removed.c \
 	%D%/index/index_removed.h \
 	%D%/index/index_share.c \
+	%D%/index/index_stale.c \
+	%D%/index/index_stale.h \
 	%D%/index/index_usage.c \
 	%D%/index/index_usage.h \
 	%D%/index/index_window.c \
@@ -60,6 +62,10 @@ libstorage_a_SOURCES = \
 	%D%/log/log_read.c \
 	%D%/log/log_readers.c \
 	%D%/log/log_readers.h \
+	%D%/log/log_removed.c \
+	%D%/log/log_removed.h \
+	%D%/log/log_retries.c \
+	%D%/log/log_retries.h \
 	%D%/log/log_seek.c \
 	%D%/log/log_seek.h \
 	%D%/log/log_visible.c \
@@ -103,4 +109,6 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_prune.c \
 	%D%/upkeep/log_repair.c \
 	%D%/upkeep/log_repair.h \
+	%D%/upkeep/log_stale.c \
+	%D%/upkeep/log_stale.h \
 	%D%/upkeep/log_trim.c

@@ -258,6 +258,7 @@ bool hub_handed_on(const struct hub *h)
 static void look_on(struct hub *h, struct moment now)
 {
     h->met |= membership_size(h->membership) > 1;
+    hub_values_check(h, now.mono_ms);
     (void)hub_ready(h, now);
     if (h->hands_on && hub_handed_on(h)) {
         h->hands_on = false;

@@ -251,6 +251,9 @@ void hub_values_settled(const struct hub *h, struct vector *ret);
  * must neither raise its floor nor give up a damaged value. */
 bool hub_values_complete(const struct hub *h);
 
+/* Whether the node may have values that were removed, and is checking them. */
+bool hub_values_stale(const struct hub *h);
+
 /* Whether a live member shares no protocol version with this node, and the
  * other members leave it without a link or with fewer than `copies` nodes. */
 bool hub_version_isolates(const struct hub *h, size_t copies);

@@ -119,6 +119,7 @@ struct hub_link *hub_link_begin(struct hub *h,
         return NULL;
     }
     hello.features |= h->options.on_survey != NULL ? PEER_FEATURE_SURVEYS : 0;
+    hello.features |= log->judge != NULL ? PEER_FEATURE_CHECKS : 0;
     hello.features |= settings->features;
     split_urls(h->urls, &hello);
     if (!trial) {

@@ -163,6 +163,9 @@ uint64_t hub_copies_deadline_ms(const struct hub *h);
 void hub_values_look(struct hub *h, uint64_t now_ms);
 bool hub_values_member_absent(const struct hub *h);
 
+/* After each step: continue the check of a stale node's values. */
+void hub_values_check(struct hub *h, uint64_t now_ms);
+
 /* hub_quarantine.c. The first two work on `plain`: a datagram that is about to
  * leave, and one that has arrived. False: ignore it, or end the link. */
 void hub_quarantine_strip(struct hub *h);

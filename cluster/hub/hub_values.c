@@ -130,6 +130,18 @@ bool hub_values_complete(const struct hub *h)
            (hub_links_open_count(h) > 0 || membership_size(h->membership) == 1);
 }
 
+bool hub_values_stale(const struct hub *h)
+{
+    return replication_is_stale(h->replication);
+}
+
+void hub_values_check(struct hub *h, uint64_t now_ms)
+{
+    if (hub_values_stale(h)) {
+        replication_stale_step(h->replication, now_ms, !hub_links_with_all(h));
+    }
+}
+
 bool hub_values_member_absent(const struct hub *h)
 {
     const struct gossip_member *m;

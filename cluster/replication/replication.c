@@ -47,6 +47,7 @@ void replication_free(struct replication *r)
     for (size_t i = 0; i < REPLICATION_PARTED_MAX; i++) {
         free(r->parted[i].have);
     }
+    replication_stale_done(&r->stale);
     buffer_done(&r->scratch);
     free(r);
 }
@@ -68,6 +69,8 @@ struct replication_peer *replication_open(struct replication *r,
     peer->ends = (hello->features & PEER_FEATURE_ENDS) != 0;
     peer->engines = (hello->features & PEER_FEATURE_ENGINES) != 0;
     peer->latest = (hello->features & PEER_FEATURE_LATEST) != 0;
+    peer->stale.supported = (hello->features & PEER_FEATURE_CHECKS) != 0 &&
+                            r->options.judge != NULL;
     if (!peer->engines) {
         vector_remove_partitions(&peer->told); /* it skipped them in HELLO */
     }
@@ -81,6 +84,7 @@ struct replication_peer *replication_open(struct replication *r,
     r->now_ms = now_ms;
     replication_lease_open(r, peer, hello);
     list_push_back(&r->peers, &peer->entry);
+    (void)replication_stale_tell(r, peer);
     replication_prune(r);
     replication_committed(r, now_ms);
     return peer;
@@ -261,6 +265,7 @@ static void take_events(struct replication *r,
         events.expected = expected.count > 0 ? &expected : NULL;
         events.exempt_to = replication_want_exempt(r, events.origin);
     }
+    r->stale.stored_until_ms = r->now_ms + REPLICATION_RETRY_MS;
     r->options.store(r->options.context, &events);
 }
 
@@ -279,14 +284,17 @@ void replication_frame(struct replication *r,
     } else if (frame->kind == PEER_STOP) {
         replication_stream_stop(peer, &frame->stop);
         replication_stream(r, peer); /* others may have its room */
-    } else if (frame->kind == PEER_EVENTS) {
+    } else if (frame->kind == PEER_EVENTS && !r->stale.active) {
         take_events(r, peer, frame->events);
-    } else if (frame->kind == PEER_GAP) {
+    } else if (frame->kind == PEER_GAP && !r->stale.active) {
         replication_want_gap(r, now_ms, peer, &frame->gap);
     } else if (frame->kind == PEER_FETCH) {
         replication_repair_fetch(r, peer, &frame->fetch);
     } else if (frame->kind == PEER_FETCHED) {
         replication_repair_fetched(r, now_ms, peer, &frame->events);
+    } else if (frame->kind == PEER_FORGOTTEN || frame->kind == PEER_CHECK ||
+               frame->kind == PEER_CHECKED) {
+        replication_stale_frame(r, peer, frame);
     } else if (frame->kind == PEER_ASK || frame->kind == PEER_GRANT ||
                frame->kind == PEER_NOTED) {
         replication_lease_frame(r, peer, frame);
@@ -324,6 +332,7 @@ void replication_committed(struct replication *r, uint64_t now_ms)
     uint64_t floor = vector_get(&r->have, VECTOR_FLOOR);
 
     r->now_ms = now_ms;
+    r->stale.due = true;
     read_have(r);
     if (vector_get(&r->have, VECTOR_FLOOR) > floor) {
         replication_prune(r);
@@ -347,8 +356,10 @@ void replication_tick(struct replication *r, uint64_t now_ms)
     r->now_ms = now_ms;
     replication_distance_tick(r);
     replication_lease_tick(r);
+    r->stale.due = true;
     list_each(node, &r->peers)
     {
+        (void)replication_stale_tell(r, replication_peer_of(node));
         replication_pump(r, replication_peer_of(node));
     }
     replication_prune_wants(r);
@@ -383,19 +394,11 @@ bool replication_caught_up(const struct replication *r)
 {
     list_each(node, &r->peers)
     {
-        const struct vector *had = &replication_peer_of(node)->had;
-
-        for (size_t i = 0; i < had->count; i++) {
-            const struct vector_entry *e = &had->entries[i];
-
-            if (e->sequence > vector_get(&r->have, e->origin) &&
-                (!event_is_engine(e->sequence) ||
-                 replication_takes_partition(r, e->origin))) {
-                return false;
-            }
+        if (!replication_caught_up_with(r, replication_peer_of(node))) {
+            return false;
         }
     }
-    return true;
+    return !r->stale.active;
 }
 
 /* It has events of ours that we lack: we were set back to an older log. */

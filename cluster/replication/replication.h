@@ -155,6 +155,25 @@ struct replication_options {
     /* A link has opened to a node that has this, and its floor. May be NULL. */
     void (*opened)(void *context, uint64_t node, const struct vector *have);
 
+    /* The next four are for replication_stale.h, and may all be NULL. This one
+     * is as log_removed_forgotten(). */
+    void (*forgotten)(void *context,
+                      const struct vector *heard,
+                      struct vector *ret);
+
+    /* As log_stale_describe() and log_stale_judge(). False: the log has yet to
+     * apply the catalog, so it may not know all values. */
+    bool (*describe)(void *context,
+                     const struct replication_record *record,
+                     bool pending,
+                     struct buffer *question);
+    bool (*judge)(void *context,
+                  struct bytes question,
+                  struct buffer *verdicts);
+
+    /* End these values; replication_committed() follows if that succeeds. */
+    void (*drop)(void *context, const uint64_t *places, size_t count);
+
     /* The holes that are known now and should be filled, up to `max`; asked
      * about twice a second, when those named before are filled or given up.
      * NULL: damage stays. */
@@ -193,7 +212,7 @@ void replication_await(struct replication *r, bool somebody);
 void replication_absent(struct replication *r, bool somebody);
 
 /* What a peer says: HAVE, SAFE, WANT, STOP, EVENTS, GAP, FETCH and FETCHED;
- * ASK, GRANT and NOTED. Others are let be. */
+ * ASK, GRANT and NOTED; FORGOTTEN, CHECK and CHECKED. Others are let be. */
 void replication_frame(struct replication *r,
                        uint64_t now_ms,
                        struct replication_peer *peer,
@@ -238,8 +257,16 @@ const struct vector *replication_parted_have(const struct replication *r,
  * earlier call. */
 void replication_releasable(const struct replication *r, struct vector *ret);
 
+/* Whether this node may have values whose removals its peers have forgotten.
+ * While it does, call the second after every input. `awaits`: a live member has
+ * no link yet. */
+bool replication_is_stale(const struct replication *r);
+void replication_stale_step(struct replication *r,
+                            uint64_t now_ms,
+                            bool awaits);
+
 /* Whether we have all that the peers had when their links opened, except for
- * partitions that we do not want. */
+ * partitions that we do not want, and are not stale. */
 bool replication_caught_up(const struct replication *r);
 
 /* How many peers can have our next event on disk: all whose link is open, but

@@ -7,6 +7,7 @@
 
 #include "base/container/list.h"
 #include "cluster/replication/replication.h"
+#include "cluster/replication/replication_stale.h"
 
 /* Of a peer, of all origins. One too many is heard of again when the peer is
  * asked again. */
@@ -121,6 +122,7 @@ struct replication_peer {
     uint64_t partitions_place; /* as `next_place`, for the walk of partitions */
 
     struct replication_lease lease;
+    struct replication_stale_peer stale;
 };
 
 struct replication {
@@ -145,6 +147,7 @@ struct replication {
     bool absent;           /* see replication_absent() */
     struct buffer scratch; /* one EVENTS frame */
     uint64_t now_ms;       /* of the last call */
+    struct replication_stale stale;
 
     uint64_t follow_due_ms; /* see replication_want_follow() */
     uint64_t follow_wait_ms;
@@ -196,6 +199,22 @@ static inline bool replication_takes_partition(const struct replication *r,
            (replication_takes(&r->have, origin) &&
             (o->wants_partition == NULL ||
              o->wants_partition(o->context, origin)));
+}
+
+/* Whether we have all that we want of what the peer had at first. */
+static inline bool replication_caught_up_with(
+    const struct replication *r, const struct replication_peer *peer)
+{
+    for (size_t i = 0; i < peer->had.count; i++) {
+        const struct vector_entry *e = &peer->had.entries[i];
+
+        if (e->sequence > vector_get(&r->have, e->origin) &&
+            (!event_is_engine(e->sequence) ||
+             replication_takes_partition(r, e->origin))) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* replication_lease.c: leases and rounds. */
@@ -295,6 +314,9 @@ void replication_want_partitions(struct replication *r,
                                  uint64_t now_ms,
                                  struct replication_peer *peer,
                                  const struct vector *have);
+
+/* Repeat every request, because what came was not taken. */
+void replication_want_again(struct replication *r, uint64_t now_ms);
 
 /* Both for all origins that a peer has, or may come to have. */
 void replication_want_choose_all(struct replication *r, uint64_t now_ms);

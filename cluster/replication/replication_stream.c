@@ -48,17 +48,17 @@ static bool flush(struct stream_walk *w)
 
 /* What the peer was sent last and `to` stand next to each other here. Whether
  * somebody else has what was between them, is the peer's to find out. */
-static bool send_gap(struct replication_peer *peer,
-                     uint64_t origin,
-                     uint64_t to)
+static bool send_gap(const struct stream_walk *w, uint64_t origin, uint64_t to)
 {
+    struct replication_peer *peer = w->peer;
     const struct peer_frame frame = {
         .kind = PEER_GAP,
         .gap = {.origin = origin,
                 .from = vector_get(&peer->sent, origin),
                 .to = to}};
 
-    if (link_send(peer->link, &frame) != 0) {
+    if (!replication_stale_tell(w->replication, peer) ||
+        link_send(peer->link, &frame) != 0) {
         return false;
     }
     (void)vector_set(&peer->sent, origin, to);
@@ -94,6 +94,9 @@ static bool pass(struct stream_walk *w, const struct replication_record *record)
 
 static bool add(struct stream_walk *w, const struct replication_record *record)
 {
+    if (record->gone && !replication_stale_tell(w->replication, w->peer)) {
+        return false;
+    }
     if (!w->writing) {
         buffer_clear(&w->replication->scratch);
         peer_events_begin(&w->writer, record->origin, &w->replication->scratch);
@@ -147,7 +150,7 @@ static bool bridge(struct stream_walk *w,
     if (!flush(w)) {
         return false;
     }
-    if (send_gap(w->peer, record->origin, record->predecessor)) {
+    if (send_gap(w, record->origin, record->predecessor)) {
         return true;
     }
     w->stopped = true;
@@ -261,7 +264,7 @@ static void tell_missing(const struct stream_walk *w, const struct vector *have)
         uint64_t last = vector_get_next(have, &at, e->origin);
 
         if (last > e->sequence && event_is_engine(last) == w->partitions &&
-            !send_gap(peer, e->origin, last)) {
+            !send_gap(w, e->origin, last)) {
             return; /* the next walk does */
         }
     }
@@ -333,7 +336,7 @@ static void walk(struct replication *r,
 
 void replication_stream(struct replication *r, struct replication_peer *peer)
 {
-    if (peer->sent.count == 0 || !peer->lease.introduced) {
+    if (peer->sent.count == 0 || !peer->lease.introduced || r->stale.active) {
         return;
     }
     walk(r, peer, false);

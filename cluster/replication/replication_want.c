@@ -278,6 +278,13 @@ void replication_want_choose_all(struct replication *r, uint64_t now_ms)
     }
 }
 
+void replication_want_again(struct replication *r, uint64_t now_ms)
+{
+    for (size_t i = 0; i < r->want_count; i++) {
+        ask(r, now_ms, r->wants[i].origin, r->wants[i].peer);
+    }
+}
+
 void replication_want_close(struct replication *r,
                             const struct replication_peer *peer)
 {

@@ -224,6 +224,9 @@ static const struct kind kinds[PEER_KIND_END] = {
     [PEER_SYNCED] = CONTROL(nonce, nonce),
     [PEER_SURVEY] = CONTROL(survey, survey),
     [PEER_PART] = CONTROL(survey, survey),
+    [PEER_FORGOTTEN] = CONTROL(vector, vector),
+    [PEER_CHECK] = CONTROL(survey, survey),
+    [PEER_CHECKED] = CONTROL(survey, survey),
 };
 
 static const struct kind *kind_of(uint8_t kind)

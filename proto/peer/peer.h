@@ -53,22 +53,25 @@ enum peer_kind {
     PEER_MEMBERS = 8, /* a table of members, push-pull */
     PEER_PING = 9,
     PEER_PONG = 10,
-    PEER_GOODBYE = 11,  /* I end this link, and nothing is wrong */
-    PEER_ERROR = 12,    /* I end this link, because of you */
-    PEER_FETCH = 13,    /* send me these events, which are damaged here */
-    PEER_FETCHED = 14,  /* as many of them as I have, in the order of FETCH */
-    PEER_SAFE = 15,     /* as many nodes have this as its events need */
-    PEER_REGISTRY = 16, /* what has changed in my copy of the registry */
-    PEER_ROSTER = 17,   /* who has come to my channels, and who has gone */
-    PEER_RESUMES = 18,  /* what has changed in my copy of the resume state */
-    PEER_ASK = 19,      /* tell me what you have, and grant me a lease */
-    PEER_GRANT = 20,    /* the response to ASK, after a HAVE */
-    PEER_NOTED = 21,    /* I know that these events of yours exist */
-    PEER_SYNC = 22,     /* confirm when my REGISTRY frames are on your disk */
-    PEER_SYNCED = 23,   /* the response to SYNC, with its nonce */
-    PEER_SURVEY = 24,   /* an operator's question for all of your shards */
-    PEER_PART = 25,     /* the response to SURVEY */
-    PEER_KIND_END,      /* not on the wire: behind the last */
+    PEER_GOODBYE = 11,   /* I end this link, and nothing is wrong */
+    PEER_ERROR = 12,     /* I end this link, because of you */
+    PEER_FETCH = 13,     /* send me these events, which are damaged here */
+    PEER_FETCHED = 14,   /* as many of them as I have, in the order of FETCH */
+    PEER_SAFE = 15,      /* as many nodes have this as its events need */
+    PEER_REGISTRY = 16,  /* what has changed in my copy of the registry */
+    PEER_ROSTER = 17,    /* who has come to my channels, and who has gone */
+    PEER_RESUMES = 18,   /* what has changed in my copy of the resume state */
+    PEER_ASK = 19,       /* tell me what you have, and grant me a lease */
+    PEER_GRANT = 20,     /* the response to ASK, after a HAVE */
+    PEER_NOTED = 21,     /* I know that these events of yours exist */
+    PEER_SYNC = 22,      /* confirm when my REGISTRY frames are on your disk */
+    PEER_SYNCED = 23,    /* the response to SYNC, with its nonce */
+    PEER_SURVEY = 24,    /* an operator's question for all of your shards */
+    PEER_PART = 25,      /* the response to SURVEY */
+    PEER_FORGOTTEN = 26, /* each origin's last removal that was forgotten */
+    PEER_CHECK = 27,     /* have these values of mine ended? */
+    PEER_CHECKED = 28,   /* the response to CHECK; BUSY: I am catching up */
+    PEER_KIND_END,       /* not on the wire: behind the last */
 };
 
 /* In HELLO: the sender responds to ASK, and to SYNC. */
@@ -93,6 +96,9 @@ enum peer_kind {
 
 /* It runs 0.18.0 or later, and announces its release in the registry. */
 #define PEER_FEATURE_RELEASE UINT64_C(128)
+
+/* It responds to CHECK. */
+#define PEER_FEATURE_CHECKS UINT64_C(256)
 
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
@@ -194,13 +200,14 @@ struct peer_frame {
     union {
         struct peer_hello hello;
         struct vector vector; /* HAVE, SAFE, NOTED: what has changed since the
-                                 last; WANT: of each origin, the events after */
+                                 last; WANT: of each origin, the events after;
+                                 FORGOTTEN: all of it */
         struct peer_stop stop;
         struct peer_events events; /* EVENTS and FETCHED */
         struct peer_gap gap;
         struct peer_fetch fetch;
         struct peer_lease lease;   /* ASK and GRANT */
-        struct peer_survey survey; /* SURVEY and PART */
+        struct peer_survey survey; /* SURVEY, PART, CHECK and CHECKED */
         struct bytes issuers;      /* opaque here */
         struct bytes members;      /* opaque here */
         struct bytes news;         /* REGISTRY, ROSTER, RESUMES: opaque here */

@@ -218,18 +218,20 @@ static void pack_fetched(const struct peer_frame *frame, struct buffer *out)
 typedef void pack_frame(const struct peer_frame *frame, struct buffer *out);
 
 static pack_frame *const packers[PEER_KIND_END] = {
-    [PEER_HELLO] = pack_hello,     [PEER_HAVE] = pack_vector,
-    [PEER_WANT] = pack_vector,     [PEER_STOP] = pack_stop,
-    [PEER_GAP] = pack_gap,         [PEER_ISSUERS] = pack_issuers,
-    [PEER_MEMBERS] = pack_members, [PEER_PING] = pack_nonce,
-    [PEER_PONG] = pack_nonce,      [PEER_GOODBYE] = pack_goodbye,
-    [PEER_ERROR] = pack_error,     [PEER_FETCH] = pack_fetch,
-    [PEER_SAFE] = pack_vector,     [PEER_REGISTRY] = pack_news,
-    [PEER_ROSTER] = pack_news,     [PEER_RESUMES] = pack_news,
-    [PEER_ASK] = pack_lease,       [PEER_GRANT] = pack_lease,
-    [PEER_NOTED] = pack_vector,    [PEER_SYNC] = pack_nonce,
-    [PEER_SYNCED] = pack_nonce,    [PEER_SURVEY] = pack_survey,
-    [PEER_PART] = pack_survey,     [PEER_FETCHED] = pack_fetched,
+    [PEER_HELLO] = pack_hello,      [PEER_HAVE] = pack_vector,
+    [PEER_WANT] = pack_vector,      [PEER_STOP] = pack_stop,
+    [PEER_GAP] = pack_gap,          [PEER_ISSUERS] = pack_issuers,
+    [PEER_MEMBERS] = pack_members,  [PEER_PING] = pack_nonce,
+    [PEER_PONG] = pack_nonce,       [PEER_GOODBYE] = pack_goodbye,
+    [PEER_ERROR] = pack_error,      [PEER_FETCH] = pack_fetch,
+    [PEER_SAFE] = pack_vector,      [PEER_REGISTRY] = pack_news,
+    [PEER_ROSTER] = pack_news,      [PEER_RESUMES] = pack_news,
+    [PEER_ASK] = pack_lease,        [PEER_GRANT] = pack_lease,
+    [PEER_NOTED] = pack_vector,     [PEER_SYNC] = pack_nonce,
+    [PEER_SYNCED] = pack_nonce,     [PEER_SURVEY] = pack_survey,
+    [PEER_PART] = pack_survey,      [PEER_FETCHED] = pack_fetched,
+    [PEER_FORGOTTEN] = pack_vector, [PEER_CHECK] = pack_survey,
+    [PEER_CHECKED] = pack_survey,
 };
 
 void peer_encode(const struct peer_frame *frame, struct buffer *out)

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "storage/hold.h"
+#include "storage/log/log_retries.h"
 #include "storage/log/log_state.h"
 
 #include <stdlib.h>
@@ -45,6 +46,7 @@ void log_close(struct log *log)
         close(log->lock_fd);
     }
     index_free(log->index);
+    log_retries_close(log);
     key_table_done(&log->keys.table);
     buffer_done(&log->keys.shared_hashes);
     duplicates_done(&log->duplicates);

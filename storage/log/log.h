@@ -277,9 +277,9 @@ int log_read_places(struct log *log,
                     struct why *why);
 
 /* Find the event of `channel` that has the idempotency key `key` and is in the
- * log; the oldest, should there be several. RC_NOT_FOUND also when its record
- * is corrupt: it is lost, and may be published again. RC_IO: not known. Any
- * thread. */
+ * log or in log_retries.h; the oldest, should there be several. RC_NOT_FOUND
+ * also when its record is corrupt: it is lost, and may be published again.
+ * RC_IO: not known. Any thread. */
 int log_find_key(struct log *log,
                  struct bytes channel,
                  struct bytes key,
@@ -287,7 +287,7 @@ int log_find_key(struct log *log,
                  uint64_t *ret_sequence,
                  struct why *why);
 
-/* The same by event_key_digest(). */
+/* The same by event_key_digest(), and only in the log. */
 int log_find_digest(struct log *log,
                     struct bytes channel,
                     uint64_t digest,

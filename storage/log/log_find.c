@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/splitmix.h"
 #include "storage/hold.h"
+#include "storage/log/log_retries.h"
 #include "storage/log/log_state.h"
 
 /* Places that share a hash: at most one for each node, unless chance, a damaged
@@ -238,12 +239,17 @@ int log_find_key(struct log *log,
                  uint64_t *ret_sequence,
                  struct why *why)
 {
-    return log_find_digest(log,
-                           channel,
-                           event_key_digest(channel, key),
-                           ret_origin,
-                           ret_sequence,
-                           why);
+    uint64_t digest = event_key_digest(channel, key);
+    struct vector_entry name;
+    int rc =
+        log_find_digest(log, channel, digest, ret_origin, ret_sequence, why);
+
+    if (rc == RC_NOT_FOUND &&
+        (rc = log_retries_find(log, channel, digest, &name, why)) == 0) {
+        *ret_origin = name.origin;
+        *ret_sequence = name.sequence;
+    }
+    return rc;
 }
 
 int log_find_digest(struct log *log,

@@ -106,6 +106,9 @@ static int put_state(struct log *log,
     if (error == 0 && !log->taken.saved) {
         error = log_meta_save_taken(log, txn);
     }
+    if (error == 0 && log->spaces.latest) {
+        error = log_removed_save(log, txn);
+    }
     return error;
 }
 

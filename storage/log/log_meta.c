@@ -276,6 +276,7 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
                        "backup, or use another directory",
                        log->dir);
     }
+    log_removed_load(log, txn);
     /* Absent where nothing was ever answered before it was on disk. */
     (void)get_u64(log, txn, KEY_RESERVED, &log->reservation.stored);
     if (get_u64(log, txn, KEY_BASE_END, &number)) {
@@ -384,7 +385,7 @@ static int save(struct log *log, MDB_txn *txn, const struct vector_entry *skip)
         error = log_start_save(log, txn);
     }
     free(entries);
-    return error;
+    return error != 0 ? error : log_removed_save(log, txn);
 }
 
 int log_meta_save_base(struct log *log, MDB_txn *txn, uint64_t end)

@@ -57,6 +57,11 @@ struct log_keys {
     pthread_mutex_t lock; /* for changes, and for other threads that read */
     uint64_t seed;
     struct buffer shared_hashes; /* for log_find_link() */
+
+    /* See log_retries.h. */
+    _Atomic int retries_fd; /* -1: the file is not open */
+    int retries_error;
+    uint64_t retries_lost;
 };
 
 /* The namespaces that have a window (log_window.c). */

@@ -190,6 +190,10 @@ int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence);
  * left out: their events need no copies. */
 int log_meta_save_visible(struct log *log, MDB_txn *txn);
 
+/* Write and read the marks of log_removed.h. */
+int log_removed_save(struct log *log, MDB_txn *txn);
+void log_removed_load(struct log *log, MDB_txn *txn);
+
 /* Write when this node took what is in the log. */
 int log_meta_save_taken(struct log *log, MDB_txn *txn);
 

@@ -3,6 +3,7 @@
  * we are. */
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "storage/log/log_retries.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
@@ -311,6 +312,7 @@ static struct log *new_log(const struct log_options *options)
     log->budget.trim_floor = UINT64_MAX;
     log->index = index_new(options->index_seed);
     log->keys.seed = options->index_seed;
+    log->keys.retries_fd = -1;
     buffer_init(&log->keys.shared_hashes, SIZE_MAX / 4);
     log_window_init(log, options);
     journal_init(&log->journal);
@@ -385,6 +387,7 @@ static int open_owned(struct log *log,
                options->on_migration != NULL) {
         options->on_migration(log->format.opened, options->context);
     }
+    log_retries_open(log);
     return rc != 0 ? rc : log_scan(log, options, why);
 }
 

@@ -7,6 +7,8 @@
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
+#include "storage/log/log_removed.h"
+#include "storage/log/log_retries.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
@@ -104,7 +106,9 @@ enum log_latest_need log_latest_need(struct log *log,
     }
     switch (index_latest_role(log->index, record->channel, place)) {
     case INDEX_ORDINARY:
+        return LOG_LATEST_NONE;
     case INDEX_OUTDATED:
+        log_retries_keep(log, place, record);
         return LOG_LATEST_NONE;
     case INDEX_CANDIDATE:
         return LOG_LATEST_PENDING;
@@ -112,6 +116,7 @@ enum log_latest_need log_latest_need(struct log *log,
         return LOG_LATEST_KEEP;
     case INDEX_LAST_REMOVAL:
         if (place < held_from(log)) {
+            log_retries_keep(log, place, record);
             return LOG_LATEST_FORGET;
         }
         break;
@@ -376,23 +381,30 @@ int log_latest_give_up(struct log *log,
     struct sweep s = {.list = list};
     uint64_t place = 0;
     bool searches = false;
+    bool loses = false;
     int error;
 
     while (!log->failed && s.count < GIVEN_UP_MAX &&
            (place = log_corrupt_next(log, place + 1, false)) < log->base_end) {
         bool named = log_corrupt_next(log, place, true) != place;
+        bool needed = log_latest_need_damaged(log, place) != LOG_LATEST_NONE;
 
         /* Finding a record's channel visits all of them, so one is enough. */
-        if ((is_overdue(log, place, now_ms, keep_ms) ||
-             log_latest_need_damaged(log, place) == LOG_LATEST_NONE) &&
+        if ((is_overdue(log, place, now_ms, keep_ms) || !needed) &&
             !(named && searches)) {
             list[s.count] = (struct garbage){.place = place};
-            s.count += log_read_events(log, measure, &list[s.count]) == 0;
+            if (log_read_events(log, measure, &list[s.count]) == 0) {
+                s.count++;
+                loses |= needed;
+            }
             searches |= named;
         }
     }
     if (s.count == 0) {
         return 0;
+    }
+    if (loses) {
+        log_removed_lose(log);
     }
     error = delete_records(log, &s);
     if (error != 0) {

@@ -50,6 +50,8 @@ enum log_latest_need {
     LOG_LATEST_KEEP,
 };
 
+/* The idempotency key of a value that may be deleted is kept from here on
+ * (storage/log/log_retries.h). */
 enum log_latest_need log_latest_need(struct log *log,
                                      uint64_t place,
                                      const struct record *record);
@@ -104,7 +106,7 @@ bool log_latest_forgot(struct log *log,
                        const struct vector *after);
 
 /* Whether a copy that has `have` shares events with the log, and lacks a
- * removal that the log has forgotten since it was opened. */
+ * removal that the log has forgotten. */
 bool log_latest_outlived(struct log *log, const struct vector *have);
 
 #endif

@@ -2,6 +2,8 @@
 /* Values in a real log, against a model that remembers every winner. */
 #include "storage/upkeep/log_latest.h"
 
+#include "base/cleanup.h"
+#include "base/event/value_verdict.h"
 #include "base/larger.h"
 #include "base/splitmix.h"
 #include "storage/index/index_ended.h"
@@ -9,6 +11,9 @@
 #include "storage/index/span_list.h"
 #include "storage/log/log_newest.h"
 #include "storage/log/log_parts.h"
+#include "storage/log/log_removed.h"
+#include "storage/log/log_retries.h"
+#include "storage/upkeep/log_stale.h"
 #include "tests/lib/log_fixture.h"
 
 #include <inttypes.h>
@@ -506,6 +511,209 @@ TAP_CASE(a_reader_of_one_channel_lacks_a_removal_only_if_that_has_no_winner)
     event_unref(events[1]);
     fixture_close(m->log);
     free(m);
+}
+
+/* Appends the next event of the first origin. */
+static void put(struct model *m,
+                const char *channel,
+                const char *content,
+                const char *key)
+{
+    struct event *e = event_new_keyed(
+        bytes_text(channel), bytes_text(content), bytes_text(key));
+    struct why why;
+
+    e->origin = ORIGIN(0);
+    e->predecessor = m->last;
+    e->sequence = ++m->last;
+    tap_equal(log_append(m->log, &e, 1, &why), 0);
+    event_unref(e);
+}
+
+static void trim_and_sweep(struct model *m)
+{
+    struct why why;
+
+    while (log_trim(m->log, UINT64_MAX, 1000, &why) > 0) {
+    }
+    for (unsigned n = 0; n < 2; n++) {
+        tap_check(log_latest_sweep(m->log, &why) >= 0);
+    }
+}
+
+static void reopen(struct model *m)
+{
+    log_close(m->log);
+    open_model(m);
+}
+
+static void end_model(struct model *m)
+{
+    fixture_close(m->log);
+    free(m);
+}
+
+struct asking {
+    struct log *log;
+    struct buffer question;
+};
+
+static bool describe(uint64_t place, const struct record *record, void *context)
+{
+    struct asking *a = context;
+
+    log_stale_describe(
+        log_index(a->log), place, record->whole, false, &a->question);
+    return true;
+}
+
+/* `wanted` has the first letter of the verdict on each value of `stale`. */
+static void check_verdicts(struct model *stale,
+                           struct model *peer,
+                           const char *wanted)
+{
+    static struct log_stale_view view;
+    struct asking a = {stale->log, {.cap = 4096}};
+    CLEANUP(buffer_done) struct buffer verdicts = {.cap = 64};
+    struct why why;
+
+    tap_equal(log_read(stale->log, 1, LOG_PAGE_BYTES_MAX, describe, &a, &why),
+              0);
+    log_stale_view(peer->log, &view);
+    log_stale_judge(&view, buffer_view(&a.question), &verdicts);
+    tap_equal(verdicts.len, strlen(wanted));
+    for (size_t n = 0; n < verdicts.len; n++) {
+        tap_equal("UAKR"[buffer_view(&verdicts).data[n]], wanted[n]);
+    }
+    buffer_done(&a.question);
+}
+
+static void put_four(struct model *m)
+{
+    put(m, "/v/forgotten", "1", "");
+    put(m, "/v/kept", "1", "");
+    put(m, "/v/changed", "1", "");
+    put(m, "/v/removed", "1", "");
+}
+
+TAP_CASE(a_log_tells_a_removed_value_from_one_that_it_lacks_or_has_lost)
+{
+    struct model *stale = new_model(9);
+    struct model *peer = new_model(9);
+    const struct vector none = {0};
+    struct vector forgotten;
+    struct why why;
+
+    put_four(stale);
+    check_verdicts(stale, peer, "UUUU");
+    put_four(peer);
+    put(peer, "/v/forgotten", "null", "");
+    trim_and_sweep(peer);
+    put(peer, "/v/changed", "2", "");
+    put(peer, "/v/removed", "null", "");
+    stale->last = peer->last + 1;
+    put(stale, "/v/later", "1", "");
+    reopen(peer);
+    log_removed_forgotten(peer->log, &none, &forgotten);
+    tap_equal(vector_get(&forgotten, ORIGIN(0)), 5);
+    check_verdicts(stale, peer, "AKKRU");
+
+    log_removed_lose(peer->log);
+    put(peer, "/plain/a", "1", "");
+    reopen(peer);
+    check_verdicts(stale, peer, "KKKRU");
+    tap_equal(log_window_change(peer->log, NULL, 0, 0, &why), 0);
+    check_verdicts(stale, peer, "UUUUU");
+    end_model(stale);
+    end_model(peer);
+}
+
+TAP_CASE(a_dropped_value_stays_ended_and_defeats_no_later_write)
+{
+    struct model *m = new_model(10);
+    uint64_t places[] = {9, 1, 2};
+    struct why why;
+
+    put(m, "/v/a", "1", "");
+    put(m, "/plain/a", "1", "");
+    put(m, "/v/b", "1", "");
+    tap_equal(log_stale_drop(m->log, places, 3, &why), 1);
+    check_verdicts(m, m, "K");
+    reopen(m);
+    check_verdicts(m, m, "K");
+    put(m, "/v/a", "2", "");
+    check_verdicts(m, m, "KK");
+    end_model(m);
+}
+
+static void set_minute(struct model *m, uint64_t minute)
+{
+    uint64_t ms = (1000 + minute) * 60000;
+
+    log_window_now(m->log, (struct moment){.mono_ms = ms, .wall_ms = ms});
+}
+
+/* The sequence; 0: the key is unknown. */
+static uint64_t find(struct model *m, const char *channel, const char *key)
+{
+    uint64_t origin = ORIGIN(0);
+    uint64_t sequence = 0;
+    struct why why;
+    int rc = log_find_key(
+        m->log, bytes_text(channel), bytes_text(key), &origin, &sequence, &why);
+
+    tap_equal(rc, sequence > 0 ? 0 : RC_NOT_FOUND);
+    tap_equal(origin, ORIGIN(0));
+    return sequence;
+}
+
+TAP_CASE(the_key_of_a_superseded_value_outlives_its_record_for_ten_minutes)
+{
+    struct model *m = new_model(11);
+
+    set_minute(m, 0);
+    put(m, "/v/a", "1", "swept");
+    trim_and_sweep(m);
+    put(m, "/v/a", "2", "trimmed");
+    put(m, "/v/a", "null", "forgotten");
+    put(m, "/plain/a", "1", "ordinary");
+    set_minute(m, 1);
+    trim_and_sweep(m);
+    tap_equal(fixture_stat(m->log).event_count, 0);
+    reopen(m);
+    set_minute(m, 9);
+    tap_equal(find(m, "/v/a", "swept"), 1);
+    tap_equal(find(m, "/v/a", "trimmed"), 2);
+    tap_equal(find(m, "/v/a", "forgotten"), 3);
+    tap_equal(find(m, "/v/b", "trimmed"), 0);
+    tap_equal(find(m, "/plain/a", "ordinary"), 0);
+    set_minute(m, 11);
+    tap_equal(find(m, "/v/a", "trimmed"), 0);
+    end_model(m);
+}
+
+TAP_CASE(a_full_bucket_of_keys_gives_up_its_oldest_and_counts_it)
+{
+    enum { SLOTS = 32, BUCKETS = LOG_RETRIES_BYTES / SLOTS / 32 };
+    struct model *m = new_model(12);
+    struct record record = {.origin = ORIGIN(0), .channel = bytes_text("/v/a")};
+    struct vector_entry name;
+    int error;
+
+    for (uint64_t n = 1; n <= SLOTS + 1; n++) {
+        set_minute(m, n > 1);
+        put(m, "/v/a", "1", "");
+        record.key_digest = n * BUCKETS;
+        log_retries_keep(m->log, n, &record);
+        tap_equal(log_retries_take_lost(m->log, &error), n > SLOTS);
+    }
+    tap_equal(error, 0);
+    for (uint64_t n = 1; n <= SLOTS + 1; n++) {
+        tap_equal(
+            log_retries_find(m->log, record.channel, n * BUCKETS, &name, NULL),
+            n > 1 ? 0 : RC_NOT_FOUND);
+    }
+    end_model(m);
 }
 
 static bool note_ended(void *sum, const struct ended_value *value)

@@ -7,8 +7,10 @@
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index_latest.h"
+#include "storage/log/log_removed.h"
 #include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_partition.h"
+#include "storage/upkeep/log_stale.h"
 
 /* Peers that keep up get every update. It is well below the time for which a
  * removal outlives its last announcement (hub_values_settled()). */
@@ -120,10 +122,50 @@ static void opened(void *context, uint64_t node, const struct vector *have)
         logger_line(
             LOGGER_CLUSTER_STALE,
             "node=%016llx reason=\"it lacks removals that this node has "
-            "forgotten, so it may serve removed values\" "
-            "action=\"restart it with an empty data directory\"",
+            "forgotten\" action=\"it drops the removed values; if it runs a "
+            "release before 0.18, restart it with an empty data directory\"",
             (unsigned long long)node);
     }
+}
+
+static void forgotten(void *context,
+                      const struct vector *heard,
+                      struct vector *ret)
+{
+    const struct cluster_log *l = context;
+
+    log_removed_forgotten(l->log, heard, ret);
+}
+
+static bool describe(void *context,
+                     const struct replication_record *record,
+                     bool pending,
+                     struct buffer *question)
+{
+    const struct cluster_log *l = context;
+    bool behind = log_inbox_is_behind(l->inbox);
+
+    log_stale_describe(
+        log_index(l->log), record->place, record->bytes, pending, question);
+    return !behind;
+}
+
+static bool judge(void *context, struct bytes question, struct buffer *verdicts)
+{
+    const struct cluster_log *l = context;
+    bool behind = log_inbox_is_behind(l->inbox);
+    struct log_stale_view view;
+
+    log_stale_view(l->log, &view);
+    log_stale_judge(&view, question, verdicts);
+    return !behind;
+}
+
+static void drop(void *context, const uint64_t *places, size_t count)
+{
+    const struct cluster_log *l = context;
+
+    log_inbox_stale(l->inbox, places, count);
 }
 
 static bool keeps_values(void *context)
@@ -328,6 +370,10 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
                                         .outdated = outdated,
                                         .avoided = avoided,
                                         .opened = opened,
+                                        .forgotten = forgotten,
+                                        .describe = describe,
+                                        .judge = judge,
+                                        .drop = drop,
                                         .holes = holes,
                                         .repair = repair};
 }

@@ -349,6 +349,8 @@ void cluster_status_write_readiness(struct cluster_status *s,
         readiness = SHARD_INCOMPATIBLE;
     } else if (must_join && !hub_met(hub)) {
         readiness = SHARD_ALONE;
+    } else if (hub_values_stale(hub)) {
+        readiness = SHARD_STALE;
     }
     atomic_store(&s->readiness, readiness);
 }

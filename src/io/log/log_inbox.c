@@ -57,6 +57,7 @@ void log_inbox_drop(struct log_work *work)
         free(list_entry(list_pop_front(&work->mends), struct log_mend, node));
     }
     free(work->nodes);
+    free(work->stale);
     config_snapshot_unref(work->config);
 }
 
@@ -114,6 +115,16 @@ void log_inbox_prune(struct log_inbox *in, uint64_t *nodes, size_t count)
     free(in->work.nodes);
     in->work.nodes = nodes;
     in->work.node_count = count;
+    unlock_and_wake(in);
+}
+
+void log_inbox_stale(struct log_inbox *in, const uint64_t *places, size_t count)
+{
+    size_t bytes = count * sizeof(*places);
+
+    pthread_mutex_lock(&in->mutex);
+    in->work.stale = memcpy(alloc_resize(in->work.stale, bytes), places, bytes);
+    in->work.stale_count = count;
     unlock_and_wake(in);
 }
 
@@ -213,9 +224,9 @@ static bool is_idle(const struct log_inbox *in, size_t under_way)
 
     return (list_empty(&w->publishes) || gathers(in, under_way)) &&
            list_empty(&w->batches) && list_empty(&w->mends) &&
-           w->config == NULL && w->nodes == NULL && !w->cluster_changed &&
-           w->shown == NULL && !(w->order_changed && in->awaits_order) &&
-           !in->stopping;
+           w->config == NULL && w->nodes == NULL && w->stale == NULL &&
+           !w->cluster_changed && w->shown == NULL &&
+           !(w->order_changed && in->awaits_order) && !in->stopping;
 }
 
 static void wait_idle(struct log_inbox *in, size_t under_way, uint64_t until_ms)
@@ -284,6 +295,9 @@ bool log_inbox_take(struct log_inbox *in,
         ret->node_count = w->node_count;
         w->nodes = NULL;
     }
+    ret->stale = w->stale;
+    ret->stale_count = w->stale_count;
+    w->stale = NULL;
     ret->shown = w->shown;
     w->shown = NULL;
     take_cluster(in, ret, ret_cluster);

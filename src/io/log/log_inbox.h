@@ -39,6 +39,8 @@ struct log_work {
     struct config_snapshot *config; /* a reference; NULL: as before */
     uint64_t *nodes; /* see log_inbox_prune(); NULL: nothing to prune */
     size_t node_count;
+    uint64_t *stale; /* see log_inbox_stale(); NULL: none */
+    size_t stale_count;
     uint64_t edition; /* see log_inbox_config() */
     bool cluster_changed;
     bool order_changed;
@@ -96,6 +98,11 @@ void log_inbox_mend(struct log_inbox *in, struct log_mend *mend);
 /* Who may send more events of its own: now is the time to forget others, see
  * log_prune(). Takes over `nodes`. */
 void log_inbox_prune(struct log_inbox *in, uint64_t *nodes, size_t count);
+
+/* Places for log_stale_drop(), instead of those that still wait. Copied. */
+void log_inbox_stale(struct log_inbox *in,
+                     const uint64_t *places,
+                     size_t count);
 
 /* Apply the retention of this snapshot, see log_window_change(); NULL: the last
  * one still holds. It has the catalog as of this edition of the registry. */

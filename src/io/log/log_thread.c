@@ -413,6 +413,9 @@ static void *run(void *argument)
         change_windows(t);
         t->inbox.edition = larger(t->inbox.edition, t->work.edition);
         mend(t);
+        if (log_trimmer_drop_stale(&t->trimmer, &t->work)) {
+            wake_cluster(t);
+        }
         prune(t);
         if (trim_is_due(t)) {
             trim(t);

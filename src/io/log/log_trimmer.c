@@ -8,7 +8,14 @@
 #include "src/io/os/logger.h"
 #include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
+#include "src/io/os/logger_flood.h"
+#include "storage/log/log_removed.h"
+#include "storage/log/log_retries.h"
 #include "storage/upkeep/log_latest.h"
+#include "storage/upkeep/log_stale.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 #define TRIM_EVENTS_MAX 4096
 
@@ -107,6 +114,42 @@ static int give_up(struct log_trimmer *t, struct why *why)
     return count;
 }
 
+/* After a failed write, the next trim ends the process. */
+bool log_trimmer_drop_stale(struct log_trimmer *t, struct log_work *work)
+{
+    struct why why;
+    int count;
+
+    if (work->stale == NULL) {
+        return false;
+    }
+    count = log_stale_drop(t->log, work->stale, work->stale_count, &why);
+    free(work->stale);
+    work->stale = NULL;
+    if (count > 0) {
+        logger_line(LOGGER_CLUSTER_STALE,
+                    "values=%d reason=\"the cluster removed them while this "
+                    "node was no member\" action=\"the node has dropped them\"",
+                    count);
+    } else if (count < 0) {
+        logger_flood(LOGGER_FLOOD_STALE, 1, "reason=\"%s\"", why.text);
+    }
+    return count > 0;
+}
+
+static void report_lost_keys(struct log_trimmer *t)
+{
+    int error;
+    uint64_t count = log_retries_take_lost(t->log, &error);
+
+    if (count > 0) {
+        logger_flood(LOGGER_FLOOD_RETRIES,
+                     count,
+                     "reason=\"%s\"",
+                     error != 0 ? strerror(error) : "the file is full");
+    }
+}
+
 int log_trimmer_run(struct log_trimmer *t,
                     size_t appended,
                     bool refusing,
@@ -125,6 +168,9 @@ int log_trimmer_run(struct log_trimmer *t,
     if (log_inbox_is_behind(t->inbox) && (t->joining || !refusing)) {
         return 0;
     }
+    if (log_inbox_is_behind(t->inbox)) {
+        log_removed_lose(t->log);
+    }
     if (count_trimmed(t, log_latest_sweep(t->log, why)) == RC_IO ||
         give_up(t, why) == RC_IO) {
         return RC_IO;
@@ -133,5 +179,6 @@ int log_trimmer_run(struct log_trimmer *t,
         count =
             count_trimmed(t, log_trim(t->log, before_ms, TRIM_EVENTS_MAX, why));
     } while (count == TRIM_EVENTS_MAX && --rounds > 0);
+    report_lost_keys(t);
     return count == RC_IO ? RC_IO : 0;
 }

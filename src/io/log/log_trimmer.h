@@ -38,4 +38,7 @@ int log_trimmer_run(struct log_trimmer *t,
                     bool refusing,
                     struct why *why);
 
+/* Drop the values in `work->stale`, and return whether any was dropped. */
+bool log_trimmer_drop_stale(struct log_trimmer *t, struct log_work *work);
+
 #endif

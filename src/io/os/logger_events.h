@@ -146,8 +146,9 @@
     X(CLUSTER_STALE,                                                           \
       WARN,                                                                    \
       "cluster.stale",                                                         \
-      "A forgotten member or an old backup has joined, and may serve values "  \
-      "that were removed meanwhile. Restart it with an empty data directory.") \
+      "A forgotten member or an old backup has joined, and drops the values "  \
+      "that were removed meanwhile. If it runs a release before 0.18, "        \
+      "restart it with an empty data directory.")                              \
     X(CLUSTER_REFUSES,                                                         \
       WARN,                                                                    \
       "cluster.refuses",                                                       \

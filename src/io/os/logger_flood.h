@@ -38,6 +38,8 @@ enum logger_flood_kind {
     LOGGER_FLOOD_RESUME_FULL, /* subscriptions over the resume limits */
     LOGGER_FLOOD_RESUME_FILE, /* failed writes of the resume file */
     LOGGER_FLOOD_AWS,         /* failed requests for AWS credentials */
+    LOGGER_FLOOD_STALE,       /* failures to drop removed values */
+    LOGGER_FLOOD_RETRIES,     /* idempotency keys that are forgotten early */
     LOGGER_FLOOD_COUNT,
 };
 

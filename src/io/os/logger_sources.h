@@ -141,6 +141,12 @@
       "because the disk is full. Free disk space; log.accepts confirms the "   \
       "recovery.")                                                             \
     X(LOG_REPAIRED, INFO, "log.repaired", "Corrupt records were repaired.")    \
+    X(LOG_RETRIES,                                                             \
+      WARN,                                                                    \
+      "log.retries",                                                           \
+      "Idempotency keys of superseded values were forgotten early, because "   \
+      "the file retries is full or cannot be written. A late retry can "       \
+      "then replace a newer value.")                                           \
     X(LOG_SCANNING,                                                            \
       INFO,                                                                    \
       "log.scanning",                                                          \

@@ -132,6 +132,11 @@ static struct fault find_fault(const struct client *client, bool publishes)
                               "This node is configured to join a cluster but "
                               "has not reached any member yet"};
     }
+    if (readiness(client) == SHARD_STALE) {
+        return (struct fault){"stale",
+                              "This node may have values that the cluster has "
+                              "removed, and is comparing them with its peers"};
+    }
     if (lacks_javascript(o)) {
         return (struct fault){"javascript",
                               "A namespace has JavaScript handlers, which this "

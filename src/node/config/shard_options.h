@@ -154,6 +154,7 @@ enum shard_readiness {
     SHARD_READY,
     SHARD_ALONE,        /* it must join a cluster and has never met a member */
     SHARD_INCOMPATIBLE, /* its peers speak another protocol version */
+    SHARD_STALE,        /* it may have values that the cluster has removed */
 };
 
 struct shard_cluster {

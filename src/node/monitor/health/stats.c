@@ -158,6 +158,9 @@ static const char *readiness(const struct shard_options *o)
 {
     enum shard_readiness state = o->cluster.readiness(o->cluster.context);
 
+    if (state == SHARD_STALE) {
+        return "stale";
+    }
     if (state != SHARD_READY) {
         return state == SHARD_ALONE ? "alone" : "version";
     }
