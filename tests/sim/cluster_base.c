@@ -4,8 +4,10 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "base/splitmix.h"
 #include "storage/index/index_latest.h"
+#include "storage/upkeep/log_stale.h"
 
 #include <stdlib.h>
 
@@ -111,6 +113,7 @@ void base_keep(struct disk *d, struct disk_record *r)
 void base_forget(struct disk *d, const struct disk_record *r)
 {
     check(vector_raise(&d->base.forgotten, r->origin, r->sequence));
+    check(vector_raise(&d->base.removed, r->origin, r->sequence));
     index_latest_forget(d->index, channel_of(r), r->place);
     d->base.forgets(d->base.context, r);
 }
@@ -210,6 +213,54 @@ bool base_is_removed(struct disk *d, uint64_t place, const struct record *r)
     }
     (void)index_latest_usage(d->index, r->channel, &value_bytes);
     return value_bytes == 0;
+}
+
+void base_forgotten(struct disk *d,
+                    const struct vector *heard,
+                    struct vector *ret)
+{
+    for (size_t i = 0; i < heard->count; i++) {
+        const struct vector_entry *e = &heard->entries[i];
+        uint64_t had = smaller(e->sequence, vector_get(&d->have, e->origin));
+
+        check(had == 0 || vector_raise(&d->base.removed, e->origin, had));
+    }
+    vector_copy(ret, &d->base.removed);
+}
+
+/* By index over the base and then the other records. */
+static struct disk_record *record_at(const struct disk *d, size_t i)
+{
+    return i < d->base.count ? &d->base.records[i]
+                             : &d->records[i - d->base.count];
+}
+
+void base_judge(const struct disk *d,
+                struct bytes question,
+                struct buffer *verdicts)
+{
+    struct log_stale_view view = {.index = d->index, .lost = d->base.lost};
+    struct log_visible visible;
+
+    disk_show_now(d, &visible);
+    vector_copy(&view.visible, &visible.vector);
+    for (size_t i = 0; i < d->base.count + d->count; i++) {
+        view.damaged |= record_at(d, i)->nameless;
+    }
+    log_stale_judge(&view, question, verdicts);
+}
+
+void base_drop_stale(struct disk *d, uint64_t place)
+{
+    for (size_t i = 0; i < d->base.count + d->count; i++) {
+        struct disk_record *r = record_at(d, i);
+
+        if (r->place == place && !r->damaged && d->fault == DISK_GOOD &&
+            index_latest_role(d->index, channel_of(r), place) == INDEX_VALUE) {
+            disk_blank(r, EVENT_BLANK_EXPIRED);
+            index_latest_release(d->index, channel_of(r), place, 0);
+        }
+    }
 }
 
 const struct disk_record *base_find(const struct disk *d, uint64_t place)

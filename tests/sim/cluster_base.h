@@ -41,6 +41,15 @@ void base_vector(const struct disk *d, struct vector *ret);
  * from src/io/cluster/cluster_log. */
 bool base_is_removed(struct disk *d, uint64_t place, const struct record *r);
 
+/* As log_removed_forgotten(), log_stale_judge() and log_stale_drop(). */
+void base_forgotten(struct disk *d,
+                    const struct vector *heard,
+                    struct vector *ret);
+void base_judge(const struct disk *d,
+                struct bytes question,
+                struct buffer *verdicts);
+void base_drop_stale(struct disk *d, uint64_t place);
+
 /* NULL: the base has no record there. */
 const struct disk_record *base_find(const struct disk *d, uint64_t place);
 

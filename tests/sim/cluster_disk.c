@@ -682,6 +682,9 @@ void disk_trim(struct disk *d)
             }
             set(&d->low, r->origin, r->sequence);
         }
+        if (r->nameless) {
+            vector_copy(&d->base.lost, &d->have);
+        }
         if (need == LOG_LATEST_FORGET) {
             base_forget(d, r);
         }

@@ -40,8 +40,10 @@ struct disk_record {
 struct disk_base {
     struct disk_record *records; /* by place */
     size_t count;
-    uint64_t version; /* index_latest_version(), as saved */
-    bool any_gone;    /* the disk has had a stand-in */
+    uint64_t version;      /* index_latest_version(), as saved */
+    bool any_gone;         /* the disk has had a stand-in */
+    struct vector removed; /* as log_removed_forgotten() */
+    struct vector lost;    /* as log_removed_lost() */
 
     /* Of who has it open. */
     void (*forgets)(void *context, const struct disk_record *removal);

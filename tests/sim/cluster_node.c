@@ -14,6 +14,7 @@
 #include "cluster/shared/roster.h"
 #include "proto/appsync/cursor.h"
 #include "src/io/log/peer_batch.h"
+#include "storage/upkeep/log_stale.h"
 #include "tests/lib/hub_check.h"
 #include "tests/sim/cluster_base.h"
 #include "tests/sim/cluster_mend.h"
@@ -121,6 +122,41 @@ static struct bytes stand_in(void *context,
 static void base(void *context, struct vector *ret)
 {
     base_vector(&((const struct world_node *)context)->disk, ret);
+}
+
+static void forgotten(void *context,
+                      const struct vector *heard,
+                      struct vector *ret)
+{
+    base_forgotten(&((struct world_node *)context)->disk, heard, ret);
+}
+
+static bool describe(void *context,
+                     const struct replication_record *r,
+                     bool pending,
+                     struct buffer *question)
+{
+    const struct world_node *n = context;
+
+    log_stale_describe(n->disk.index, r->place, r->bytes, pending, question);
+    return true;
+}
+
+static bool judge(void *context, struct bytes question, struct buffer *verdicts)
+{
+    base_judge(&((struct world_node *)context)->disk, question, verdicts);
+    return true;
+}
+
+static void drop(void *context, const uint64_t *places, size_t count)
+{
+    struct world_node *n = context;
+
+    n->world->watcher.told(
+        n->world->watcher.context, n->index, "drops removed values");
+    for (size_t i = 0; i < count; i++) {
+        base_drop_stale(&n->disk, places[i]);
+    }
 }
 
 static void take_batch(struct world_node *n, struct batch *batch)
@@ -255,6 +291,10 @@ static void begin_hub(struct world *w, struct world_node *n, bool joins)
                         .request = request,
                         .skip = skip,
                         .forked = forked,
+                        .forgotten = forgotten,
+                        .describe = describe,
+                        .judge = judge,
+                        .drop = drop,
                         .holes = holes,
                         .repair = repair},
         .context = n,
