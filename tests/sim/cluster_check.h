@@ -119,9 +119,12 @@ struct check {
 
     /* For cluster_latest.h. */
     const struct check_event *winners[WORLD_ALL_CHANNELS]; /* on any disk */
-    uint64_t lost_versions[WORLD_ALL_CHANNELS]; /* the highest of each */
-    size_t versions_given;                      /* that are no sequences */
-    size_t forgotten;                           /* removals */
+    uint64_t lost_versions[WORLD_ALL_CHANNELS];   /* the highest of each */
+    size_t versions_given;                        /* that are no sequences */
+    size_t forgotten;                             /* removals */
+    uint64_t late_versions[WORLD_ALL_CHANNELS];   /* forgotten before a write */
+    uint64_t missed_versions[WORLD_ALL_CHANNELS]; /* by an unowed node */
+    bool flipped;                                 /* a bit, on any disk */
     bool unowed[WORLD_NODES_MAX]; /* it was set back, or forgotten by others */
     size_t folded;                /* events, into maps */
 };

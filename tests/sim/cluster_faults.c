@@ -151,6 +151,7 @@ static void flip(struct faults *f, size_t node, uint64_t random)
         disk_flip(&f->world->nodes[node].disk, random);
 
     if (r != NULL) {
+        f->check->flipped = true;
         check_damaged(f->check, node);
         tell(f,
              node,

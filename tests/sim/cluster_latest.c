@@ -67,9 +67,16 @@ static bool beats(const struct check_event *a, const struct check_event *b)
 
 static bool is_excused(const struct check *c, const struct check_event *e)
 {
-    return excused(e != NULL &&
-                       e->version <= c->lost_versions[channel_of(c, e)],
-                   "A value of which no node has an intact copy is lost");
+    size_t i = e != NULL ? channel_of(c, e) : 0;
+
+    return e != NULL &&
+           (excused(e->version <= c->lost_versions[i],
+                    "A value of which no node has an intact copy is lost") ||
+            excused(
+                e->version <= c->late_versions[i],
+                "a write that no member had when the removal was forgotten") ||
+            excused(c->flipped && e->version <= c->missed_versions[i],
+                    "keeps a removed value if a peer may have lost values"));
 }
 
 /* Until it is repaired, its node serves what it has instead. */
@@ -131,6 +138,11 @@ static void check_wins(struct check *c,
     }
 }
 
+static void raise_to(uint64_t *version, const struct check_event *e)
+{
+    *version = larger(*version, e->version);
+}
+
 void latest_stored(struct check *c,
                    size_t node,
                    struct check_event *e,
@@ -158,15 +170,16 @@ void latest_stored(struct check *c,
         const struct check_event **winner = &c->winners[channel_of(c, e)];
 
         check_wins(c, node, e);
+        if (beats(*winner, e) && (*winner)->forgotten && c->unowed[node]) {
+            raise_to(&c->late_versions[channel_of(c, e)], *winner);
+        }
         *winner = beats(e, *winner) ? e : *winner;
     }
 }
 
 static void excuse(struct check *c, const struct check_event *e)
 {
-    uint64_t *version = &c->lost_versions[channel_of(c, e)];
-
-    *version = larger(*version, e->version);
+    raise_to(&c->lost_versions[channel_of(c, e)], e);
 }
 
 void latest_lost(struct check *c,
@@ -178,16 +191,49 @@ void latest_lost(struct check *c,
     if ((damaged || e->had == 0 || !e->forgotten) &&
         !is_on_a_disk(c, e, false)) {
         excuse(c, e);
+    } else if (e->forgotten && c->unowed[node]) {
+        raise_to(&c->missed_versions[channel_of(c, e)], e);
     }
+}
+
+/* Whether `other` has a write that loses against `e` and that `d` never got. */
+static bool has_late_write(const struct check *c,
+                           size_t other,
+                           const struct disk *d,
+                           const struct check_event *e)
+{
+    for (size_t i = 0; i < c->event_count; i++) {
+        const struct check_event *w = &c->events[i];
+
+        if (is_known(w, other) && channel_of(c, w) == channel_of(c, e) &&
+            beats(e, w) && w->sequence > vector_get(&d->have, w->origin)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void latest_forgot(struct check *c, size_t node, const struct disk_record *r)
 {
+    const struct world_node *nodes = c->world->nodes;
+    const struct disk *d = &nodes[node].disk;
     struct check_event *e = check_find(c, r->origin, r->sequence);
 
     check_tell(c, node, "forgets event %" PRIu64, e->number);
     e->forgotten = true;
     c->forgotten++;
+    for (size_t i = 0; i < c->world->count; i++) {
+        bool unowed = c->unowed[i] || c->unowed[node];
+
+        if (unowed &&
+            vector_get(&nodes[i].disk.have, e->origin) < e->sequence) {
+            raise_to(&c->missed_versions[channel_of(c, e)], e);
+        }
+        if ((unowed || !vector_knows(&d->base.members, nodes[i].identity)) &&
+            has_late_write(c, i, d, e)) {
+            raise_to(&c->late_versions[channel_of(c, e)], e);
+        }
+    }
 }
 
 static bool matches(const struct latest_map *m, size_t channel)
