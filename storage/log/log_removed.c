@@ -8,7 +8,7 @@
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
-#define KEY_REMOVED "removed"
+#define KEY_REMOVED "forgotten"
 
 void log_removed_forgotten(struct log *log,
                            const struct vector *heard,

@@ -126,7 +126,7 @@ static int make_blank(struct log *log, uint64_t *places, size_t *count)
 
 static bool release(uint64_t place, const struct record *record, void *context)
 {
-    index_latest_release(context, record->channel, place, 0);
+    index_latest_release(context, record->channel, place, record->sequence, 0);
     return true;
 }
 
