@@ -56,6 +56,7 @@ libcluster_a_SOURCES = \
 	%D%/replication/replication_promise.c \
 	%D%/replication/replication_prune.c \
 	%D%/replication/replication_repair.c \
+	%D%/replication/replication_round.c \
 	%D%/replication/replication_safe.c \
 	%D%/replication/replication_source.c \
 	%D%/replication/replication_stale.c \

@@ -5,7 +5,10 @@
  * A node may name an event that needs copies only when its log has every event
  * that was acknowledged, anywhere, before that publish arrived. Replication
  * knows which events those may be while it holds a lease from all peers.
- * Without a lease it finds out in a round: one request to each peer. */
+ * Without a lease it finds out in a round: one request to each peer.
+ *
+ * Either counts only if `copies - 1` peers take part. Where `copies` is a
+ * majority, one of them or this node then has each acknowledged event. */
 #ifndef BASE_EVENT_ORDER_H
 #define BASE_EVENT_ORDER_H
 
@@ -29,10 +32,13 @@
 #define ORDER_PATIENCE_MS 20
 
 /* From replication. `needed` covers all acknowledged events: at any moment
- * before `lease_until_ms`, and at the moment when `round` was asked for. */
+ * before `lease_until_ms`, and at the moment when the round that
+ * order_round() returns was asked for. */
 struct order_state {
     uint64_t lease_until_ms; /* on the monotonic clock */
     uint64_t round;          /* the last that is complete */
+    uint64_t round_of_all;   /* the same for events that need all `peers` */
+    size_t peers;            /* linked, and not cut off */
     bool distant; /* rounds may overlap, and peers may hold long leases */
     struct vector needed;
 };
@@ -43,11 +49,27 @@ struct order_request {
     uint64_t missing; /* an origin whose next event is overdue; 0: none */
 };
 
+static inline bool order_has_peers(const struct order_state *s, unsigned copies)
+{
+    return s->peers + 1 >= copies;
+}
+
+/* The last round that is complete for so many copies; 0: there is none. */
+static inline uint64_t order_round(const struct order_state *s, unsigned copies)
+{
+    if (!order_has_peers(s, copies)) {
+        return 0;
+    }
+    return s->peers >= copies ? s->round : s->round_of_all;
+}
+
 static inline void order_state_copy(struct order_state *to,
                                     const struct order_state *from)
 {
     to->lease_until_ms = from->lease_until_ms;
     to->round = from->round;
+    to->round_of_all = from->round_of_all;
+    to->peers = from->peers;
     to->distant = from->distant;
     vector_copy(&to->needed, &from->needed);
 }

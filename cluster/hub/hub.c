@@ -376,9 +376,12 @@ bool hub_next_state(struct hub *h, struct hub_state *ret)
 
 bool hub_next_order(struct hub *h, struct order_state *ret)
 {
-    replication_lease_state(h->replication, ret);
+    replication_lease_state(
+        h->replication, membership_size(h->membership), ret);
     if (h->order_told && ret->lease_until_ms == h->order.lease_until_ms &&
         ret->round == h->order.round && ret->distant == h->order.distant &&
+        ret->round_of_all == h->order.round_of_all &&
+        ret->peers == h->order.peers &&
         vector_equal(&ret->needed, &h->order.needed)) {
         return false;
     }

@@ -238,8 +238,10 @@ void replication_tick(struct replication *r, uint64_t now_ms);
 void replication_expire(struct replication *r, uint64_t now_ms);
 uint64_t replication_promise_deadline_ms(const struct replication *r);
 
-/* What the committer must store before it names an event. */
+/* What the committer must store before it names an event. `members` counts this
+ * node and those without a link. */
 void replication_lease_state(const struct replication *r,
+                             size_t members,
                              struct order_state *ret);
 
 /* What a peer was last heard to have on disk. Valid until the next call that is

@@ -47,8 +47,8 @@ static bool was_paused(const struct replication *r,
     return r->now_ms >= l->counted_ms + PAUSE_MS;
 }
 
-static bool is_silent(const struct replication *r,
-                      const struct replication_lease *l)
+bool replication_lease_is_silent(const struct replication *r,
+                                 const struct replication_lease *l)
 {
     return l->waited_ms >= SILENT_MS && !was_paused(r, l);
 }
@@ -107,7 +107,7 @@ void replication_lease_introduce(const struct replication *r,
         const struct replication_lease *l = &replication_peer_of(entry)->lease;
 
         if (l->granted_epoch != 0 && l->granted_epoch < opened &&
-            l->epoch < opened && !is_silent(r, l)) {
+            l->epoch < opened && !replication_lease_is_silent(r, l)) {
             return;
         }
     }
@@ -391,11 +391,11 @@ void replication_lease_tick(struct replication *r)
     r->ticked_ms = r->now_ms;
 }
 
-/* The end of the lease that all peers have granted; 0: there is none. A peer
- * with other links may store events of a node that has promised us nothing.
- * One that granted no long lease waits only for short ones to end before it
- * acknowledges a retry of another's event, so then all count as short. */
-static uint64_t lease_until_ms(const struct replication *r)
+/* A peer with other links may store events of a node that has promised us
+ * nothing. One that granted no long lease waits only for short ones to end
+ * before it acknowledges a retry of another's event, so then all count as
+ * short. */
+uint64_t replication_lease_until_ms(const struct replication *r)
 {
     uint64_t until_ms = list_empty(&r->peers) ? 0 : MOMENT_NEVER;
     uint64_t short_until_ms = MOMENT_NEVER;
@@ -418,80 +418,9 @@ static uint64_t lease_until_ms(const struct replication *r)
     return all_long ? until_ms : smaller(until_ms, short_until_ms);
 }
 
-/* Whether the peer is certain to exchange events only with our own peers. */
-static bool shares_links(const struct replication *r,
-                         const struct replication_lease *l)
+bool replication_lease_shares_links(const struct replication *r,
+                                    const struct replication_lease *l)
 {
     return l->reports_links && l->links_check == 0 && !missed_tick(r) &&
            l->links == links_digest(r);
-}
-
-/* An acknowledged event is on two nodes, so a round is complete without one
- * peer if all nodes to which it has links have responded. A count of members
- * cannot tell that, as nodes have links before they join and after they leave.
- * That peer must have nothing from before the links last changed that we lack,
- * as the other copy may have gone with a former member. A round cannot wait for
- * those that are cut off. */
-static uint64_t round_done(const struct replication *r)
-{
-    uint64_t lowest = r->round;
-    uint64_t second = r->round;
-    const struct replication_lease *slowest = NULL;
-    size_t heard = 0;
-    size_t linked = 0;
-
-    list_each(entry, &r->peers)
-    {
-        const struct replication_lease *l = &replication_peer_of(entry)->lease;
-
-        linked++;
-        if (l->supported && !is_silent(r, l)) {
-            heard++;
-            second = smaller(second, larger(lowest, l->round));
-            slowest = l->round < lowest ? l : slowest;
-            lowest = smaller(lowest, l->round);
-        }
-    }
-    if (list_empty(&r->peers)) {
-        return 0;
-    }
-    return heard > 1 && heard == linked && slowest != NULL &&
-                   shares_links(r, slowest) && slowest->epoch == r->epoch &&
-                   vector_covers_nodes(&r->have, &slowest->had)
-               ? second
-               : lowest;
-}
-
-void replication_lease_state(const struct replication *r,
-                             struct order_state *ret)
-{
-    bool leased;
-
-    ret->lease_until_ms = lease_until_ms(r);
-    leased = r->now_ms < ret->lease_until_ms;
-    if (!leased) {
-        ret->lease_until_ms = 0;
-    }
-    ret->round = round_done(r);
-    ret->distant = r->has_distant || r->now_ms < r->long_until_ms;
-    ret->needed.count = 0;
-    list_each(entry, &r->peers)
-    {
-        const struct replication_peer *peer = replication_peer_of(entry);
-
-        if (!peer->lease.supported ||
-            (!leased &&
-             (is_silent(r, &peer->lease) || peer->lease.round < ret->round))) {
-            continue;
-        }
-        for (size_t i = 0; i < peer->have.count; i++) {
-            const struct vector_entry *e = &peer->have.entries[i];
-
-            if (event_origin_copies(e->origin) > 1 &&
-                e->sequence > vector_get(&r->have, e->origin) &&
-                replication_takes(&r->have, e->origin)) {
-                (void)vector_raise(&ret->needed, e->origin, e->sequence);
-            }
-        }
-    }
 }

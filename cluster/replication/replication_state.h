@@ -252,6 +252,17 @@ void replication_lease_ask(struct replication *r,
 void replication_lease_committed(struct replication *r);
 void replication_lease_tick(struct replication *r);
 
+/* Whether the peer counts as cut off. */
+bool replication_lease_is_silent(const struct replication *r,
+                                 const struct replication_lease *l);
+
+/* Whether the peer is certain to exchange events only with our own peers. */
+bool replication_lease_shares_links(const struct replication *r,
+                                    const struct replication_lease *l);
+
+/* The end of the lease that all peers have granted; 0: there is none. */
+uint64_t replication_lease_until_ms(const struct replication *r);
+
 /* replication_promise.c: what the leases of peers hold back. */
 
 /* Of an own origin, up to where all who hold a lease know of its events. */

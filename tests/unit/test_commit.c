@@ -539,6 +539,7 @@ static void order_is(uint64_t lease_until_ms, uint64_t round, uint64_t of_peer)
                  &(struct order_state){
                      .lease_until_ms = lease_until_ms,
                      .round = round,
+                     .peers = 2,
                      .needed = {.count = 1, .entries = {{PEER, of_peer}}}});
 }
 
@@ -561,10 +562,83 @@ TAP_CASE(without_a_lease_a_publish_waits_for_a_round_and_for_what_it_finds)
     end();
 }
 
-static void distant_round_is(uint64_t round)
+static void peers_are(size_t peers, uint64_t round, uint64_t round_of_all)
 {
     commit_order(w.commit,
-                 &(struct order_state){.round = round, .distant = true});
+                 &(struct order_state){.round = round,
+                                       .round_of_all = round_of_all,
+                                       .peers = peers});
+}
+
+TAP_CASE(a_node_that_hears_too_few_peers_stores_nothing_and_says_so)
+{
+    begin_clustered(3);
+    peers_are(2, 0, 0);
+    publish("b", COPIES_2);
+    expect_after(0, "", "");
+    peers_are(0, 1, 1);
+    publish("local", DISK);
+    expect_after(TIMEOUT_MS / 2, "local", "local");
+    expect_after(TIMEOUT_MS - 1, "", "");
+    expect_after(1, "", "b:unreachable");
+    tap_equal(had(OWN), 0);
+    end();
+}
+
+TAP_CASE(a_publish_that_waited_for_peers_follows_what_they_acknowledged)
+{
+    begin_clustered(3);
+    copies_are_there(OWN, UINT64_MAX);
+    copies_are_there(PEER, 10);
+    peers_are(0, 1, 1);
+    publish("b", COPIES_2);
+    expect_after(0, "", "");
+    order_is(0, 1, 10);
+    expect_after(TIMEOUT_MS - 1, "", "");
+    from_peer("a", 0, 10);
+    expect_after(0, "a b", "b");
+    end();
+}
+
+TAP_CASE(each_number_of_copies_needs_its_own_number_of_responses)
+{
+    const uint64_t triple = event_origin_of(IDENTITY, 3);
+
+    begin_clustered(3);
+    peers_are(2, 0, 0);
+    publish("a", COPIES_2);
+    publish("b", COPIES_3);
+    expect_after(0, "", "");
+    peers_are(2, 2, 0);
+    expect_after(0, "", "");
+    tap_check(had(OWN) > 0);
+    peers_are(1, 2, 2);
+    expect_after(0, "", "");
+    tap_equal(had(triple), 0);
+    peers_are(2, 2, 2);
+    expect_after(0, "", "");
+    tap_check(had(triple) > 0);
+    end();
+}
+
+/* The committer hears of a closed link's lease before it hears of the reach. */
+TAP_CASE(a_lease_from_too_few_peers_lets_nothing_pass)
+{
+    begin_clustered(3);
+    commit_order(
+        w.commit,
+        &(struct order_state){.lease_until_ms = MOMENT_NEVER, .peers = 1});
+    publish("b", COPIES_3);
+    expect_after(0, "", "");
+    tap_equal(had(event_origin_of(IDENTITY, 3)), 0);
+    end();
+}
+
+static void distant_round_is(uint64_t round)
+{
+    commit_order(
+        w.commit,
+        &(struct order_state){.round = round, .peers = 2, .distant = true});
 }
 
 TAP_CASE(between_distant_nodes_a_publish_starts_its_round_during_another)

@@ -13,8 +13,15 @@ static struct order_state order_of(const struct world *w, size_t node)
 {
     struct order_state order;
 
-    replication_lease_state(w->nodes[node].replication, &order);
+    replication_lease_state(w->nodes[node].replication, w->count, &order);
     return order;
+}
+
+static uint64_t round_of(const struct world *w, size_t node, unsigned copies)
+{
+    struct order_state order = order_of(w, node);
+
+    return order_round(&order, copies);
 }
 
 static uint64_t releasable(const struct world *w, size_t node)
@@ -168,6 +175,58 @@ TAP_CASE(a_round_is_complete_without_one_member_and_finds_its_events)
     tap_equal(order_of(&w, 2).round, 1);
     tap_equal(order_of(&w, 2).lease_until_ms, 0);
     tap_equal(order_of(&w, 2).needed.entries[0].sequence, 10);
+    end(&w);
+}
+
+TAP_CASE(a_round_counts_for_no_event_while_all_peers_are_silent)
+{
+    struct world w;
+
+    begin_linked(&w);
+    ask_round(&w, 0);
+    publish(&w, 1, 10);
+    exchange(&w, 1, 2);
+    tick_after(&w, 500);
+    tick_after(&w, 500);
+    tap_equal(order_of(&w, 0).peers, 0);
+    tap_equal(round_of(&w, 0, 2), 0);
+    w.nodes[0].refused = origin_of(1);
+    exchange(&w, 0, 2);
+    tap_equal(round_of(&w, 0, 2), 1);
+    tap_equal(round_of(&w, 0, 3), 0);
+    tap_equal(order_of(&w, 0).needed.entries[0].sequence, 10);
+    end(&w);
+}
+
+TAP_CASE(three_copies_need_two_responses_and_the_events_that_both_report)
+{
+    const uint64_t origin = event_origin_of(id(2), 3);
+    struct order_state order;
+    struct world w;
+
+    begin_members(&w, MEMBERS + 1);
+    w.nodes[0].refused = w.nodes[1].refused = origin;
+    append(&w.nodes[2], origin, 10, 0);
+    replication_committed(w.nodes[2].replication, w.now_ms);
+    tap_check(ends_without_node_2(&w));
+    tap_equal(round_of(&w, 0, 2), 1);
+    tap_equal(round_of(&w, 0, 3), 0);
+    exchange(&w, 0, 2);
+    later(&w, ORDER_PROMISE_MS);
+    tap_check(ends_without_node_2(&w)); /* a later round, for two copies */
+    order = order_of(&w, 0);
+    tap_equal(order_round(&order, 3), 1);
+    tap_equal(vector_get(&order.needed, origin), 10);
+    end(&w);
+}
+
+TAP_CASE(copies_on_all_members_do_not_make_a_round_wait_for_the_slowest)
+{
+    struct world w;
+
+    begin_linked(&w);
+    tap_check(ends_without_node_2(&w));
+    tap_equal(round_of(&w, 0, MEMBERS), 1);
     end(&w);
 }
 
@@ -390,6 +449,7 @@ TAP_CASE(peers_of_an_earlier_release_are_not_waited_for)
     begin(&w, 2);
     join(&w, 0, 1);
     tap_check(order_of(&w, 0).lease_until_ms == MOMENT_NEVER);
+    tap_equal(order_of(&w, 0).peers, 1);
     end(&w);
 }
 

@@ -17,6 +17,7 @@ struct commit *commit_new(const struct commit_options *options)
     c->options = *options;
     c->reach = 1;
     c->order.lease_until_ms = MOMENT_NEVER;
+    c->order.peers = EVENT_COPIES_MAX;
     visibility_init(&c->visibility,
                     options->identity,
                     &options->visible,

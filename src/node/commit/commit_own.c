@@ -109,6 +109,14 @@ static void refuse(struct commit *c,
     }
 }
 
+static enum problem timeout_problem(const struct gate *gate)
+{
+    if (gate->missing != 0) {
+        return PROBLEM_BEHIND;
+    }
+    return gate->cut_off ? PROBLEM_QUORUM : PROBLEM_QUORUM_TIMEOUT;
+}
+
 /* A log that is full cannot get what the publishes wait for. */
 static void pass_gate(struct commit *c,
                       const struct gate_turn *turn,
@@ -128,8 +136,7 @@ static void pass_gate(struct commit *c,
         refuse(c, &given_up, PROBLEM_STORAGE);
     } else if (gate_waits(gate) &&
                turn->now_ms - gate->since_ms >= c->options.quorum_timeout_ms) {
-        enum problem problem =
-            gate->missing != 0 ? PROBLEM_BEHIND : PROBLEM_QUORUM_TIMEOUT;
+        enum problem problem = timeout_problem(gate);
 
         gate_remove(gate, true, &given_up);
         refuse(c, &given_up, problem);

@@ -39,6 +39,7 @@ void gate_remove(struct gate *g, bool all, struct list *ret)
     g->needed = NULL;
     g->round = 0;
     g->missing = 0;
+    g->cut_off = false;
 }
 
 void gate_return(struct gate *g, struct list *publishes)
@@ -52,17 +53,23 @@ void gate_return(struct gate *g, struct list *publishes)
 static bool group_passes(struct gate *g, const struct gate_turn *turn)
 {
     const struct order_state *order = turn->order;
-    bool leased = turn->now_ms < order->lease_until_ms;
+    bool has_peers = order_has_peers(order, g->copies);
+    bool leased = has_peers && turn->now_ms < order->lease_until_ms;
 
     g->missing = 0;
     if (g->needed != NULL && lacking(g, g->needed, turn->log) == 0) {
         return true;
     }
+    /* Stalled peers get the whole timeout to return, as they do for copies. */
+    if (!has_peers && !g->cut_off) {
+        g->cut_off = true;
+        g->since_ms = turn->now_ms;
+    }
     if (!leased && g->round == 0) {
         g->round = ++*turn->round;
         g->asked_ms = turn->now_ms;
     }
-    if (!leased && order->round < g->round) {
+    if (!leased && order_round(order, g->copies) < g->round) {
         return false;
     }
     g->missing = lacking(g, &order->needed, turn->log);
@@ -82,6 +89,7 @@ static struct publish *publish_of(struct list *node)
 static void form_group(struct gate *g, const struct gate_turn *turn)
 {
     uint64_t first = publish_of(g->arrived.next)->round;
+    uint64_t done = order_round(turn->order, g->copies);
 
     g->since_ms = turn->now_ms;
     if (first == 0) {
@@ -90,7 +98,7 @@ static void form_group(struct gate *g, const struct gate_turn *turn)
     while (!list_empty(&g->arrived)) {
         uint64_t round = publish_of(g->arrived.next)->round;
 
-        if (round == 0 || round > larger(first, turn->order->round)) {
+        if (round == 0 || round > larger(first, done)) {
             return;
         }
         g->round = larger(g->round, round);

@@ -3,7 +3,8 @@
  * has every event that was acknowledged before they arrived
  * (base/event/order.h). Under a lease, and with a log that is up to date, they
  * pass in the turn in which they come. Between distant nodes, those that arrive
- * during a round start their own instead of waiting for its end.
+ * during a round start their own instead of waiting for its end. None passes
+ * while too few peers respond, because the others may acknowledge events then.
  *
  * One gate serves one number of copies. Pure. Belongs to the log thread. */
 #ifndef NODE_COMMIT_GATE_H
@@ -24,6 +25,7 @@ struct gate {
     uint64_t round;        /* that the group waits for; 0: none asked for */
     struct vector *needed; /* NULL: not known yet */
     uint64_t missing;      /* an origin that the log lacks; 0: none */
+    bool cut_off;          /* it has found too few peers that respond */
 };
 
 /* What a gate decides by. */
