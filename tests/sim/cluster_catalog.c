@@ -12,6 +12,7 @@
 #include "proto/json/json_value.h"
 #include "src/config/template/stack.h"
 #include "tests/lib/snapshot_text.h"
+#include "tests/sim/cluster_excuse.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -521,8 +522,9 @@ void sim_catalog_step(struct sim_catalog *c)
     }
 }
 
-/* Which deletion it was does not show, so any may have been it. */
-static bool may_hold(const struct sim_stack *s, size_t has)
+/* Which deletion it was does not show, so any may have been it. With `losses`,
+ * only a generation that is on its node's disk replaces others. */
+static bool may_hold(const struct sim_stack *s, size_t has, bool losses)
 {
     uint64_t replaced = 0;
     uint64_t may_be = 0;
@@ -530,7 +532,8 @@ static bool may_hold(const struct sim_stack *s, size_t has)
     for (size_t i = 0; i < s->count; i++) {
         const struct sim_generation *g = &s->generations[i];
 
-        replaced |= g->kept_bytes > 0 ? g->replaces | bit(0) : 0;
+        replaced |=
+            g->kept_bytes > 0 || (!losses && i > 0) ? g->replaces | bit(0) : 0;
         may_be |= (has == 0 ? is_deleted(g) : i == has) ? bit(i) : 0;
     }
     return (may_be & ~replaced) != 0;
@@ -549,7 +552,9 @@ bool sim_catalog_settled(const struct sim_catalog *c,
         }
     }
     for (size_t i = 0; i < SIM_CATALOG_STACKS; i++) {
-        if (!may_hold(&c->stacks[i], first->has[i])) {
+        if (!may_hold(&c->stacks[i], first->has[i], false) &&
+            !excused(may_hold(&c->stacks[i], first->has[i], true),
+                     "until then it is lost with the disks that have it")) {
             return UNSETTLED("stack %s is at generation %zu, which is replaced",
                              c->stacks[i].name,
                              first->has[i]);

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/event/vector.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_latest.h"
 #include "tests/sim/cluster_order.h"
@@ -448,13 +449,48 @@ void check_started(struct check *c, size_t node)
     scan(c, node);
 }
 
+static void raise_left(struct check *c, size_t node, const struct vector *low)
+{
+    size_t at = 0;
+
+    for (size_t i = 0; i < low->count; i++) {
+        const struct vector_entry *to = &low->entries[i];
+        size_t first;
+        size_t end;
+        const struct check_origin *o =
+            check_between(c,
+                          to->origin,
+                          vector_get_next(&c->left[node], &at, to->origin),
+                          to->sequence,
+                          &first,
+                          &end);
+
+        for (; first < end; first++) {
+            struct check_event *e = &c->events[o->events[first]];
+
+            e->left |= 1u << node;
+            e->skipped |= ~e->had & 1u << node;
+        }
+    }
+    vector_merge(&c->left[node], low);
+}
+
 /* What leaves a log while it is pending may be there again once it is safe; who
  * was told in between was told the truth. */
 static void note_left(struct check *c, size_t node)
 {
-    vector_merge(&c->left[node], &c->world->nodes[node].disk.low);
-    vector_merge(&c->left[node], &c->world->nodes[node].disk.base.evicted);
+    raise_left(c, node, &c->world->nodes[node].disk.low);
+    raise_left(c, node, &c->world->nodes[node].disk.base.evicted);
     vector_merge(&c->left_ever, &c->left[node]);
+}
+
+bool check_has_left(const struct check *c,
+                    size_t node,
+                    const struct check_event *e)
+{
+    return (e->left >> node & 1) != 0 ||
+           e->sequence <=
+               vector_get(&c->world->nodes[node].disk.low, e->origin);
 }
 
 void check_stopped(struct check *c, size_t node)
@@ -740,14 +776,17 @@ void check_skipped(
     for (; first < end; first++) {
         const struct check_event *e = &c->events[o->events[first]];
 
-        for (size_t i = 0; !e->broken && i < c->world->count; i++) {
+        for (size_t i = 0; i < c->world->count; i++) {
             struct hub_link_stat stat;
 
             hub_link_stat(
                 c->world->nodes[node].hub, c->world->nodes[i].identity, &stat);
             if (vector_get(&stat.have, origin) >= e->sequence &&
                 vector_get(&c->left[i], origin) < e->sequence &&
-                disk_holds(&c->world->nodes[i].disk, origin, e->sequence)) {
+                disk_holds(&c->world->nodes[i].disk, origin, e->sequence) &&
+                !excused((e->damaged >> i & 1) != 0,
+                         "A node can give up an event that a peer has just "
+                         "repaired")) {
                 check_wrong(c,
                             "node %zu gives up event %" PRIu64 ", %" PRIx64
                             "/%" PRIx64 ", which node %zu has",
@@ -763,8 +802,7 @@ void check_skipped(
 
 void check_damaged(struct check *c, size_t node)
 {
-    const struct world_node *n = &c->world->nodes[node];
-    const struct disk *d = &n->disk;
+    const struct disk *d = &c->world->nodes[node].disk;
 
     c->damages++;
     for (size_t i = 0; i < c->event_count; i++) {
@@ -777,7 +815,7 @@ void check_damaged(struct check *c, size_t node)
         if (back || (kept && !disk_holds(d, e->origin, e->sequence))) {
             e->holders &= ~(1u << node);
             e->broken |= (e->had >> node & 1) != 0;
-            e->not_visible |= e->sequence > vector_get(&n->walked, e->origin);
+            e->damaged |= (unsigned)!back << node;
         }
         if (back) {
             e->had &= ~(1u << node);
@@ -797,6 +835,7 @@ void check_replaced(struct check *c, size_t node)
     c->lost_ever[c->lost_count++] = c->ever[node];
     c->ever[node] = (struct vector){0};
     c->left[node] = (struct vector){0};
+    c->replaced_ms[node] = c->world->now_ms;
 }
 
 /* Whether `node` has the event, or must not be asked for it any more. */
@@ -820,8 +859,9 @@ void check_nothing_lost(struct check *c)
     for (size_t n = 0; n < c->event_count; n++) {
         const struct check_event *e = &c->events[n];
 
-        for (size_t i = 0; e->holders != 0 && i < c->world->count; i++) {
-            if (world_runs(c->world, i) && !has(c, i, e)) {
+        for (size_t i = 0; e->safe && i < c->world->count; i++) {
+            if (world_runs(c->world, i) && !has(c, i, e) &&
+                !excused(e->holders == 0, "Can be lost with")) {
                 check_wrong(c,
                             "node %zu has lost event %" PRIu64 ", %" PRIx64
                             "/%" PRIx64 ", which was safe",

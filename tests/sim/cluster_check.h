@@ -56,9 +56,13 @@ struct check_event {
     size_t scan;                        /* that found it there first */
     bool safe;        /* its publisher's answer was under way */
     bool broken;      /* a disk has lost it, but not by its window */
-    bool not_visible; /* and had not shown it */
     unsigned had;     /* of disks, a bit each: have had it, or have it */
     unsigned holders; /* had it when it was safe, and have not lost it since */
+
+    /* The nodes, a bit each, on whose disks it has ever been: */
+    unsigned damaged;
+    unsigned left;    /* below the low-water mark */
+    unsigned skipped; /* that, without having been stored there */
 
     /* For cluster_latest.h. */
     uint64_t version; /* 0: its namespace keeps no values */
@@ -104,6 +108,7 @@ struct check {
     uint64_t clock;          /* counts publishes and acknowledgements */
     uint64_t cut_until_ms[WORLD_NODES_MAX][WORLD_NODES_MAX]; /* node, peer */
     bool linked[WORLD_NODES_MAX][WORLD_NODES_MAX];
+    uint64_t replaced_ms[WORLD_NODES_MAX]; /* last; 0: never */
     uint64_t scanned_place[WORLD_NODES_MAX];
     size_t scan_count;            /* of disks, so far */
     struct check_view *views;     /* CHECK_VIEWS of them */
@@ -174,6 +179,11 @@ const struct check_origin *check_between(const struct check *c,
 struct check_event *check_find(struct check *c,
                                uint64_t origin,
                                uint64_t sequence);
+
+/* Whether the node's low-water mark has ever passed the event. */
+bool check_has_left(const struct check *c,
+                    size_t node,
+                    const struct check_event *e);
 
 /* What the world's watcher hears. */
 void check_started(struct check *c, size_t node);

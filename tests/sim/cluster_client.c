@@ -6,6 +6,7 @@
 #include "base/event/event.h"
 #include "base/splitmix.h"
 #include "proto/ws/ws_deflate.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_latest.h"
 
 #include <inttypes.h>
@@ -299,7 +300,8 @@ void sim_client_refused(struct sim_client *c,
                         struct sim_subscription *s,
                         const struct message *m)
 {
-    if (!bytes_equal_text(m->error_type, "UnknownCursorError") || s->known) {
+    if (!bytes_equal_text(m->error_type, "UnknownCursorError") ||
+        !excused(!s->known, "or from lost data with `UnknownCursorError`")) {
         sim_client_wrong(c, "a subscribe is refused", m->text);
         return;
     }

@@ -2,12 +2,28 @@
 /* The part of cluster_gone.h that is about windows and blank records. */
 #include "base/check.h"
 #include "base/larger.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_gone.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 #define WINDOW_CHANNEL "/short/a"
+
+uint64_t gone_least_window(const struct check *c,
+                           size_t node,
+                           const char *channel)
+{
+    uint64_t window =
+        world_rules_at(&c->world->nodes[node], channel)->window_max;
+
+    if (c->gone != NULL && strcmp(channel, WINDOW_CHANNEL) == 0) {
+        for (size_t i = 0; i < c->gone->change_count; i++) {
+            window = smaller(window, c->gone->changes[i].change.after);
+        }
+    }
+    return window;
+}
 
 /* Its key follows the floor and the window, so a node with it has those. */
 void gone_changed(struct check *c, const struct gone_change *change)
@@ -65,16 +81,19 @@ static size_t floor_end(const struct disk *d, uint64_t until_ms)
     return end;
 }
 
-/* How many events of the first `end` records follow `r` in its channel. The
- * index may not count one that is or was damaged. */
+/* How many events of the first `end` records follow `r` in its channel, and
+ * are older than `until_ms`. The index may not count one that is or was
+ * damaged. */
 static uint64_t count_later(const struct disk *d,
                             const struct disk_record *r,
-                            size_t end)
+                            size_t end,
+                            uint64_t until_ms)
 {
     uint64_t count = 0;
 
     while (++r < d->records + end) {
-        count += has_window(r) && !r->damaged && r->mended_after == 0;
+        count += has_window(r) && !r->damaged && r->mended_after == 0 &&
+                 !may_be_from(r->sequence, until_ms);
     }
     return count;
 }
@@ -85,15 +104,21 @@ static void check_retained(struct check *c,
 {
     const struct disk *d = &n->disk;
     bool followed = n->scrub.floors_edition == registry_edition(n->registry);
-    bool expired = count_later(d, r, d->count) >= n->scrub.window_max;
+    bool expired =
+        count_later(d, r, d->count, UINT64_MAX) >= n->scrub.window_max;
 
     for (size_t i = 0; followed && i < c->gone->change_count; i++) {
         const struct gone_window *k = &c->gone->changes[i];
 
         expired |=
-            k->change.before < k->change.after && !k->contested &&
+            k->change.before < k->change.after &&
             gone_known_ms(c, &k->known, n->index) != 0 &&
-            count_later(d, r, floor_end(d, k->wall_ms)) >= k->change.before;
+            count_later(d, r, d->count, k->wall_ms) >= k->change.before &&
+            !excused(count_later(d, r, floor_end(d, k->wall_ms), k->wall_ms) <
+                         k->change.before,
+                     "A node was away during the change") &&
+            !excused(k->contested,
+                     "Two nodes change one window at the same moment");
     }
     if (expired) {
         check_wrong(c,
@@ -144,18 +169,17 @@ void gone_blank(struct check *c,
     }
 }
 
-/* The shortest window that the event may have left. Without a wrong clock, a
- * former window holds only for what was published before it changed. */
+/* The shortest window that the channel has had since that time. */
 static uint64_t shortest_window(const struct check *c,
                                 size_t node,
-                                const struct check_event *e)
+                                uint64_t since_ms)
 {
     uint64_t window = c->world->nodes[node].scrub.window_max;
 
     for (size_t i = 0; i < c->gone->change_count; i++) {
         const struct gone_window *k = &c->gone->changes[i];
 
-        if (c->gone->skewed || c->facts[e->number].sent_ms <= k->at_ms) {
+        if (since_ms <= k->at_ms) {
             window = smaller(window, k->change.before);
         }
     }
@@ -180,7 +204,9 @@ void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
          at++) {
         later += has_window(at);
     }
-    if (later < shortest_window(c, node, e)) {
+    if (later < shortest_window(c, node, c->facts[e->number].sent_ms) &&
+        !excused(c->gone->skewed && later >= shortest_window(c, node, 0),
+                 "at a time on the clock of the node that made it")) {
         check_wrong(c,
                     "node %zu scrubs event %" PRIu64 ", which is in its window",
                     node,

@@ -114,6 +114,7 @@ void gone_surveyed(struct check *c, size_t node, const struct survey_tally *t)
     r->time_ms =
         erasure_decode(bytes_text(r->known.key), buffer_view(&value)).time_ms;
     r->surveyed_at = ++c->clock;
+    r->surveyed_ms = c->world->now_ms;
     for (size_t i = 0; i < t->count; i++) {
         if (t->nodes[i].outcome == PEER_OUTCOME_RESPONDED) {
             r->responded[r->responded_count++] = t->nodes[i].node;
@@ -170,23 +171,26 @@ static void look(struct gone_key *k, const struct world_node *n, bool started)
 }
 
 /* It waits for a peer only for twice the join timeout, on a drifting clock. */
+static bool has_awaited(const struct world_node *n, size_t peer)
+{
+    const struct world *w = n->world;
+    struct hub_link_stat stat;
+
+    hub_link_stat(n->hub, w->nodes[peer].identity, &stat);
+    return stat.open && n->linked_ms[peer] < n->ready_ms &&
+           n->ready_ms - n->started_ms <
+               2 * w->settings.join_timeout_ms * 98 / 100;
+}
+
 static void check_informed(struct check *c, const struct world_node *n)
 {
-    const struct world *w = c->world;
-
-    for (size_t peer = 0; peer < w->count; peer++) {
-        struct hub_link_stat stat;
-
-        hub_link_stat(n->hub, w->nodes[peer].identity, &stat);
-        if (!stat.open || n->linked_ms[peer] >= n->ready_ms ||
-            n->ready_ms - n->started_ms >=
-                2 * w->settings.join_timeout_ms * 98 / 100) {
-            continue;
-        }
+    for (size_t peer = 0; peer < c->world->count; peer++) {
         for (size_t i = 0; i < c->gone->erasure_count; i++) {
             const uint64_t *ms = c->gone->erasures[i].known.ms;
 
-            if (ms[peer] != 0 && ms[peer] < n->started_ms && !ms[n->index]) {
+            if (ms[peer] != 0 && ms[peer] < n->started_ms && !ms[n->index] &&
+                !excused(!has_awaited(n, peer),
+                         "A starting node that reaches no peer")) {
                 check_wrong(c,
                             "node %zu is ready without erasure %zu of node %zu",
                             n->index,
@@ -263,7 +267,8 @@ static bool must_cover(const struct check *c,
         return false;
     }
     if (!has_responded(r, event_origin_node(e->origin))) {
-        return event_sequence_ms(e->sequence) <= r->time_ms;
+        return !excused(event_sequence_ms(e->sequence) > r->time_ms,
+                        "A member that does not respond goes by its own clock");
     }
     return fact->acknowledged_at != 0 && fact->acknowledged_at < r->sent_at &&
            e->met_at < r->sent_at;
@@ -294,7 +299,7 @@ bool gone_may_lack(const struct check *c, uint64_t number)
     return false;
 }
 
-/* Whether the node knew before `ms` that the event is erased. */
+/* Whether the event was erased before `ms`, and the node had to know that. */
 static bool is_hidden(const struct check *c,
                       size_t node,
                       const struct check_event *e,
@@ -304,7 +309,9 @@ static bool is_hidden(const struct check *c,
         const struct gone_erasure *r = &c->gone->erasures[i];
         uint64_t since_ms = gone_known_ms(c, &r->known, node);
 
-        if (since_ms != 0 && since_ms < ms && must_cover(c, r, e)) {
+        if (r->surveyed_ms < ms && must_cover(c, r, e) &&
+            !excused(since_ms == 0 || since_ms >= ms,
+                     "A node that is cut off serves an erased event")) {
             return true;
         }
     }

@@ -52,6 +52,7 @@ struct gone_erasure {
     uint64_t runs[WORLD_NODES_MAX]; /* when it was sent */
     uint64_t sent_at;               /* by the check's clock, as is the next */
     uint64_t surveyed_at;
+    uint64_t surveyed_ms;
     uint64_t time_ms;
     uint64_t responded[WORLD_NODES_MAX + WORLD_LOST_MAX];
     size_t responded_count;
@@ -124,6 +125,12 @@ void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r);
 void gone_check_window(struct check *c,
                        size_t node,
                        const struct log_page *page);
+
+/* The shortest window, in events, that the node's process may have had for a
+ * channel. This one also works in a seed that does not erase. */
+uint64_t gone_least_window(const struct check *c,
+                           size_t node,
+                           const char *channel);
 
 /* As check_settled(). */
 bool gone_settled(struct check *c, char ret[CHECK_TEXT_BYTES]);

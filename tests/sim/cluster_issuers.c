@@ -2,6 +2,7 @@
 /* Whose keys the nodes believe. All are started with one issuer that stays, one
  * that is stolen, and one that no other node names. At some start a node's
  * configuration is without the stolen one, and stays so. */
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_world.h"
 
 #include <stdio.h>
@@ -80,13 +81,17 @@ static bool is_withdrawn(const struct world *w)
  * knows any more who withdrew or named the stolen one: then it is the same. */
 static enum issuer_set_state right_state(const struct world *w, size_t issuer)
 {
-    if (issuer != STOLEN) {
-        return ISSUER_SET_BELIEVED;
-    }
-    if (w->lost_count > 0) {
-        return issuer_set_state(hub_issuers(w->nodes[0].hub), key_of(STOLEN));
-    }
-    return is_withdrawn(w) ? ISSUER_SET_WITHDRAWN : ISSUER_SET_BELIEVED;
+    enum issuer_set_state right = issuer == STOLEN && is_withdrawn(w)
+                                      ? ISSUER_SET_WITHDRAWN
+                                      : ISSUER_SET_BELIEVED;
+    enum issuer_set_state first =
+        issuer_set_state(hub_issuers(w->nodes[0].hub), key_of(issuer));
+
+    return first != right &&
+                   excused(issuer == STOLEN && w->lost_count > 0,
+                           "until then it is lost with the disks that have it")
+               ? first
+               : right;
 }
 
 bool world_issuers_agree(const struct world *w, char *ret, size_t ret_bytes)

@@ -3,6 +3,8 @@
  * excused. */
 #include "tests/sim/cluster_order.h"
 
+#include "tests/sim/cluster_excuse.h"
+
 #include <inttypes.h>
 
 /* A node that hears nothing of a peer for most of a second takes itself to be
@@ -10,6 +12,9 @@
 #define SLOW_DELAY_MS 50
 #define SLOW_SOCKET_BYTES 4096
 #define RECOVERY_MS 3000
+
+/* A lost machine's last lease is over after this time. */
+#define LEASE_MS 1000
 
 static bool is_disturbed(const struct world *w, size_t node, size_t peer)
 {
@@ -52,6 +57,14 @@ void order_look(struct check *c)
     }
 }
 
+bool order_hears(const struct check *c,
+                 size_t node,
+                 size_t peer,
+                 uint64_t since_ms)
+{
+    return c->cut_until_ms[node][peer] < since_ms;
+}
+
 /* No node can place other events relative to one that it no longer has. */
 static bool is_incomplete(const struct check *c, const struct check_event *e)
 {
@@ -70,29 +83,54 @@ static bool hears_a_holder(const struct check *c,
                            uint64_t since_ms)
 {
     for (size_t i = 0; i < c->world->count; i++) {
-        if ((e->holders >> i & 1) != 0 && c->cut_until_ms[node][i] < since_ms) {
+        if ((e->holders >> i & 1) != 0 && order_hears(c, node, i, since_ms)) {
             return true;
         }
     }
     return false;
 }
 
-/* The event that `earlier` was acknowledged as, if `later` must follow it. */
-static const struct check_event *must_precede(const struct check *c,
-                                              const struct check_fact *earlier,
-                                              const struct check_event *later)
+/* Whether nodes that lack the event can be enough to store another one. If
+ * `copies` is a majority, that takes a lost copy. A machine that was just
+ * replaced counts beside its successor. */
+static bool has_other_quorum(const struct check *c,
+                             const struct check_event *e,
+                             uint64_t since_ms)
+{
+    size_t copies = event_origin_copies(e->origin);
+    size_t others = 0;
+
+    for (size_t i = 0; i < c->world->count; i++) {
+        others +=
+            (e->holders >> i & 1) == 0 ||
+            (c->replaced_ms[i] != 0 && c->replaced_ms[i] + LEASE_MS > since_ms);
+    }
+    return 2 * copies <= c->world->count || others >= copies;
+}
+
+/* The event that `earlier` was acknowledged as, if that was on the channel of
+ * `later` and before it was sent; else NULL. */
+static const struct check_event *precedes(const struct check *c,
+                                          const struct check_fact *earlier,
+                                          const struct check_event *later)
 {
     const struct check_fact *fact = &c->facts[later->number];
-    const struct check_event *e = &c->events[earlier->acknowledged_as];
 
     return earlier->acknowledged_at != 0 &&
                    earlier->acknowledged_at < fact->sent_at &&
-                   earlier->channel == fact->channel &&
-                   event_origin_copies(e->origin) > 1 &&
-                   event_origin_copies(e->origin) ==
-                       event_origin_copies(later->origin)
-               ? e
+                   earlier->channel == fact->channel
+               ? &c->events[earlier->acknowledged_as]
                : NULL;
+}
+
+static bool is_unordered(const struct check_event *a,
+                         const struct check_event *b)
+{
+    return excused(event_origin_copies(a->origin) !=
+                       event_origin_copies(b->origin),
+                   "The namespace's number of copies changed") ||
+           excused(event_origin_copies(a->origin) == 1,
+                   "The namespace acknowledges after one copy");
 }
 
 void order_named(struct check *c, size_t node, const struct check_event *e)
@@ -102,14 +140,20 @@ void order_named(struct check *c, size_t node, const struct check_event *e)
 
     order_look(c);
     for (uint64_t n = 1; n < e->number; n++) {
-        const struct check_event *before = must_precede(c, &c->facts[n], e);
+        const struct check_event *before = precedes(c, &c->facts[n], e);
 
         if (before == NULL ||
-            before->sequence <= vector_get(&d->have, before->origin)) {
+            before->sequence <= vector_get(&d->have, before->origin) ||
+            is_unordered(before, e)) {
             continue;
         }
         fact->cut_off = true;
-        if (!before->broken && hears_a_holder(c, node, before, fact->sent_ms)) {
+        if (!excused(before->broken &&
+                         has_other_quorum(c, before, fact->sent_ms),
+                     "A is no longer in some node's log") &&
+            !excused(has_other_quorum(c, before, fact->sent_ms) &&
+                         !hears_a_holder(c, node, before, fact->sent_ms),
+                     "B was accepted by a node that was cut off")) {
             check_wrong(c,
                         "node %zu names event %" PRIu64
                         " without event %" PRIu64
@@ -143,7 +187,9 @@ static void check_once(struct check_view *v, const struct check_event *e)
         const struct check_event *other = &c->events[fact->names[i]];
 
         if (other != e && v->seen[fact->names[i]] == SEEN &&
-            knows_of(v, other) && (v->begin != VIEW_PLAIN || knows_of(v, e))) {
+            !excused(!knows_of(v, other) ||
+                         (v->begin == VIEW_PLAIN && !knows_of(v, e)),
+                     "A reader can get both of those events")) {
             check_wrong(c,
                         "subscriber %zu at node %zu gets event %" PRIu64
                         " and its retry",
@@ -171,11 +217,16 @@ void order_seen(struct check_view *v, const struct check_event *e)
     const struct check_event **newest =
         &v->newest[fact->channel][event_origin_copies(e->origin) - 1];
     const struct check_event *before =
-        *newest == NULL ? NULL : must_precede(c, fact, *newest);
+        *newest == NULL ? NULL : precedes(c, fact, *newest);
 
     check_once(v, e);
-    if (before != NULL && !is_repeat(v, e, before) &&
-        !c->facts[(*newest)->number].cut_off && !is_incomplete(c, before)) {
+    if (before != NULL && !is_unordered(before, *newest) &&
+        !excused(is_repeat(v, e, before),
+                 "A reader can get both of those events") &&
+        !excused(c->facts[(*newest)->number].cut_off,
+                 "B was accepted by a node that was cut off") &&
+        !excused(is_incomplete(c, before),
+                 "A is no longer in some node's log")) {
         check_wrong(c,
                     "subscriber %zu at node %zu gets event %" PRIu64
                     " after %" PRIu64

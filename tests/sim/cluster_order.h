@@ -3,6 +3,7 @@
  * by what publishers were told and by the state of the simulated network.
  *
  * Order: no reader sees B before A if A was acknowledged before B was sent.
+ * A partition excuses a wrong order only if `copies` nodes can lack A.
  * Retries: a reader gets one event for each key. */
 #ifndef TESTS_SIM_CLUSTER_ORDER_H
 #define TESTS_SIM_CLUSTER_ORDER_H
@@ -11,6 +12,12 @@
 
 /* Note which nodes cannot hear each other now. */
 void order_look(struct check *c);
+
+/* Whether `node` has had a working link to `peer` ever since that time. */
+bool order_hears(const struct check *c,
+                 size_t node,
+                 size_t peer,
+                 uint64_t since_ms);
 
 /* `node` has named `e`: it must have what was acknowledged before. */
 void order_named(struct check *c, size_t node, const struct check_event *e);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/splitmix.h"
+#include "tests/sim/cluster_excuse.h"
 
 #include <inttypes.h>
 
@@ -63,7 +64,8 @@ static void check_span(struct sim_reader *r,
             given |= n->list[k] == e->number;
         }
         found += given;
-        if (!given && !has_gap && view_is_owed(&r->view, e)) {
+        if (!given && view_is_owed(&r->view, e) &&
+            !excused(has_gap, "has one gap for everything that is missing")) {
             check_wrong(c,
                         "reader %zu (%s) at node %zu missed event %" PRIu64,
                         r->client.index,
@@ -198,9 +200,13 @@ static void take_refusal(struct sim_reader *r, struct bytes body)
     struct message m;
 
     message_read(body, &m);
-    if (!bytes_equal_text(m.error_type, "UnknownCursorError") &&
-        !bytes_equal_text(m.error_type, "ServiceUnavailable") &&
-        r->view.check->world->mended == r->mended) {
+    if (!excused(bytes_equal_text(m.error_type, "UnknownCursorError") &&
+                     !r->known,
+                 "or from lost data with `UnknownCursorError`") &&
+        !excused(bytes_equal_text(m.error_type, "ServiceUnavailable"),
+                 "A lagging node responds with 503") &&
+        !excused(r->view.check->world->mended != r->mended,
+                 "can get 429 if the node repairs an event of that page")) {
         sim_client_wrong(&r->client, "a read is refused", body);
     }
 }
@@ -293,8 +299,10 @@ static void connect(struct sim_reader *r)
     client->state = SIM_CLIENT_BEGINS;
     client->heard_ms = w->now_ms;
     r->view.node = client->node;
+    r->view.asked_ms = w->now_ms;
     r->shown = w->nodes[client->node].walked;
     r->mended = w->mended;
+    r->known = view_knows(&r->view, client->node);
     r->live = r->ended = false;
     send_request(r);
 }

@@ -24,6 +24,7 @@ struct sim_reader {
     struct vector shown;    /* by the node when the reader connected */
     size_t mended;          /* by then, in the whole cluster */
     size_t limit;
+    bool known; /* its node had to know its cursor */
     bool live;  /* this connection was told so */
     bool ended; /* its last event was an end */
     size_t cursor_len;

@@ -5,12 +5,12 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "base/hash.h"
 #include "base/splitmix.h"
-#include "cluster/shared/registry.h"
 #include "proto/ws/ws_frame.h"
 #include "tests/lib/user_token.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_gone.h"
+#include "tests/sim/cluster_order.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -23,7 +23,9 @@
 #define SAVE_ONE_IN 3
 
 #define QUIET_MS 5000
-#define EXCUSED UINT64_MAX /* in `seen`: it was counted as lost */
+
+/* Steps of 10 ms in which news must reach a disk, or cross a working link. */
+#define NEWS_STEPS 150
 
 static uint64_t below(struct sim_resume *r, uint64_t bound)
 {
@@ -32,10 +34,15 @@ static uint64_t below(struct sim_resume *r, uint64_t bound)
 
 static void forget(struct sim_resume_client *c)
 {
+    size_t count = c->all->clients->check->fact_max + 1;
+
     c->due_after = UINT64_MAX;
-    memset(c->seen,
-           0,
-           (c->all->clients->check->fact_max + 1) * sizeof(c->seen[0]));
+    c->at.count = 0;
+    c->visited = c->abandoned = 0;
+    c->asked = c->subscribed = false;
+    memset(c->seen, 0, count * sizeof(c->seen[0]));
+    memset(c->losses, SIM_RESUME_OWED, count);
+    memset(c->news, 0, sizeof(c->news));
 }
 
 /* It becomes another client, and so does its other tab. */
@@ -53,7 +60,6 @@ static void choose(struct sim_resume_client *c)
         if (c->tab->client.state != SIM_CLIENT_AWAY) {
             sim_client_disconnect(&c->tab->client, false);
         }
-        c->tab->asked = false;
         memcpy(c->tab->id, c->id, sizeof(c->id));
         c->tab->pattern = c->pattern;
         forget(c->tab);
@@ -68,42 +74,172 @@ static bool matches(const struct sim_resume_client *c, uint64_t number)
     return strncmp(channel, c->pattern, strcspn(c->pattern, "*")) == 0;
 }
 
-/* As resume.c derives it. Such a user has only one channel. */
-static uint64_t principal_of(const struct sim_resume_client *c)
+static bool must_know(const struct sim_resume_client *c, size_t node)
 {
-    const struct shard_rules *api =
-        c->all->clients->world->nodes[c->client.node].compiled->apis;
-    CLEANUP(buffer_done) struct buffer text = {.cap = 24};
+    const struct world_node *n = &c->all->clients->world->nodes[node];
+    const struct sim_resume_news *news = &c->news[node];
 
-    buffer_u64(&text, api->api.mark);
-    buffer_u64(&text, AUTH_OPENID_CONNECT);
-    buffer_u64(&text,
-               api->auth->providers[0].source ^ hash_name(bytes_text(c->id)));
-    return hash_name(buffer_view(&text));
+    return news->known && news->identity == n->identity &&
+           (news->run == n->run || news->saving >= NEWS_STEPS);
 }
 
-static bool has_record(const struct sim_resume_client *c)
+static void learn(struct sim_resume_client *c, size_t node)
 {
-    const struct world *w = c->all->clients->world;
-    char name[REGISTRY_KEY_BYTES_MAX] = "";
-    char text[REGISTRY_KEY_BYTES_MAX];
+    const struct world_node *n = &c->all->clients->world->nodes[node];
 
-    snprintf(text, sizeof(text), "%s%s", c->id, c->pattern);
-    snprintf(text, sizeof(text), "%016" PRIx64, hash_name(bytes_text(text)));
-    if (c->by == SIM_RESUME_BY_USER) {
-        snprintf(text,
-                 sizeof(text),
-                 "%016" PRIx64 "%010" PRIx64,
-                 principal_of(c),
-                 hash_name(bytes_text(c->pattern)) >> 24);
+    if (!must_know(c, node)) {
+        c->news[node] = (struct sim_resume_news){
+            .identity = n->identity, .run = n->run, .known = true};
     }
-    while (world_runs(w, c->client.node) &&
-           registry_next(w->nodes[c->client.node].resumes, "=s", name)) {
-        if (strstr(name, text) != NULL) {
+}
+
+/* Whether the peer has more for the node than their socket takes. */
+static bool is_congested(const struct world *w, size_t node, size_t peer)
+{
+    list_each(entry, &w->sockets)
+    {
+        const struct net_socket *s =
+            list_entry(entry, struct net_socket, entry);
+
+        if (s->role == NET_HUB && s->open && s->wants_room && s->node == peer &&
+            s->run == w->nodes[peer].run && s->other->node == node) {
             return true;
         }
     }
     return false;
+}
+
+/* A node must know the client once it has heard a peer that does for long
+ * enough. Any interruption starts that time again. */
+static void listen_to(struct sim_resume_client *c, size_t node, size_t peer)
+{
+    struct check *check = c->all->clients->check;
+    unsigned *steps = &c->news[node].hearing[peer];
+
+    if (!must_know(c, peer) ||
+        !order_hears(check, node, peer, c->all->stepped_ms) ||
+        !order_hears(check, peer, node, c->all->stepped_ms)) {
+        *steps = 0;
+    } else if (!is_congested(check->world, node, peer) &&
+               ++*steps >= NEWS_STEPS) {
+        learn(c, node);
+    }
+}
+
+static void spread_news(struct sim_resume_client *c)
+{
+    const struct world *w = c->all->clients->world;
+
+    for (size_t node = 0; node < w->count; node++) {
+        const struct world_node *n = &w->nodes[node];
+
+        for (size_t peer = 0; peer < w->count && !must_know(c, node); peer++) {
+            listen_to(c, node, peer);
+        }
+        c->news[node].saving += must_know(c, node) && world_runs(w, node) &&
+                                n->paused_until_ms <= w->now_ms &&
+                                n->disk.fault == DISK_GOOD;
+    }
+}
+
+static bool is_lost_at(const struct check *check,
+                       unsigned nodes,
+                       const struct check_event *e)
+{
+    for (size_t i = 0; i < check->world->count; i++) {
+        if ((nodes >> i & 1) != 0 && check_has_left(check, i, e)) {
+            return true;
+        }
+    }
+    return (e->damaged & nodes) != 0;
+}
+
+/* Whether the event is gone from a node that may have moved the client past it.
+ * An earlier node can still run an abandoned subscribe, and a subscription that
+ * seems connected passes the events that its node skips. A lost event also
+ * hides its retries. */
+static bool is_gone(const struct sim_resume_client *c, uint64_t number)
+{
+    const struct check *check = c->all->clients->check;
+    const struct check_fact *fact = &check->facts[number];
+
+    for (size_t i = 0; i < fact->name_count; i++) {
+        const struct check_event *e = &check->events[fact->names[i]];
+
+        if (is_lost_at(check, c->abandoned | 1u << c->client.node, e) ||
+            (e->skipped & c->visited) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_owed(const struct sim_resume_client *c, uint64_t number)
+{
+    return number > c->due_after && c->seen[number] == 0 &&
+           c->losses[number] == SIM_RESUME_OWED && matches(c, number);
+}
+
+/* Whether the client has got a later event from the origin of each copy. What
+ * happens afterwards cannot be the reason why it lacks this one. */
+static bool has_passed(const struct sim_resume_client *c, uint64_t number)
+{
+    const struct check *check = c->all->clients->check;
+    const struct check_fact *fact = &check->facts[number];
+
+    for (size_t i = 0; i < fact->name_count; i++) {
+        const struct check_event *e = &check->events[fact->names[i]];
+
+        if (e->sequence > vector_get(&c->at, e->origin)) {
+            return false;
+        }
+    }
+    return fact->name_count > 0;
+}
+
+/* Call it before the client passes the event or leaves its node. */
+static void note_gone(struct sim_resume_client *c, uint64_t number)
+{
+    if (is_owed(c, number) && !has_passed(c, number) && is_gone(c, number)) {
+        c->losses[number] = SIM_RESUME_GONE;
+    }
+}
+
+static void pass_to(struct sim_resume_client *c, const struct check_event *e)
+{
+    const struct check *check = c->all->clients->check;
+    size_t first;
+    size_t end;
+    const struct check_origin *o = check_between(check,
+                                                 e->origin,
+                                                 vector_get(&c->at, e->origin),
+                                                 e->sequence,
+                                                 &first,
+                                                 &end);
+
+    for (; first < end; first++) {
+        note_gone(c, check->events[o->events[first]].number);
+    }
+    (void)vector_raise(&c->at, e->origin, e->sequence);
+}
+
+/* The client or its other tab, `asker`, has got subscribe_success. */
+static void begin_at(struct sim_resume_client *c,
+                     const struct sim_resume_client *asker)
+{
+    const struct check *check = c->all->clients->check;
+
+    if (c->due_after == UINT64_MAX) {
+        c->due_after = check->fact_count;
+    }
+    for (uint64_t n = 1; !asker->known && n <= check->fact_count; n++) {
+        if (is_owed(c, n) && !has_passed(c, n)) {
+            c->losses[n] = SIM_RESUME_UNKNOWN;
+        }
+    }
+    if (check->world->nodes[asker->client.node].run == asker->run) {
+        learn(c, asker->client.node);
+    }
 }
 
 static void send_frame(struct sim_resume_client *c,
@@ -139,12 +275,10 @@ static void subscribe(struct sim_resume_client *c)
         buffer_printf(&out, "\"x-api-key\":\"%s", c->client.all->world->key);
     }
     buffer_text(&out, "\"}}");
-    c->known = has_record(c);
+    c->known = must_know(c, c->client.node);
+    c->visited |= 1u << c->client.node;
     c->asked = true;
     c->asked_ms = c->client.all->world->now_ms;
-    if (!c->known && c->phase == SIM_RESUME_EXACT) {
-        sim_client_wrong(&c->client, "no resume record", bytes_text(c->id));
-    }
     send_frame(c, WS_FRAME_TEXT, buffer_view(&out));
 }
 
@@ -157,12 +291,10 @@ static void take_success(struct sim_resume_client *c)
                "client %zu (%s) %s",
                c->client.index,
                c->pattern,
-               c->known ? "resumes" : "starts with new events");
-    if (!c->known || c->due_after == UINT64_MAX) {
-        c->due_after = check->fact_count;
-        if (c->tab != NULL) {
-            c->tab->due_after = c->due_after;
-        }
+               c->known ? "resumes" : "may start with new events");
+    begin_at(c, c);
+    if (c->tab != NULL) {
+        begin_at(c->tab, c);
     }
     c->all->resumed += c->known;
     c->asked = false;
@@ -182,10 +314,12 @@ static void take_event(struct sim_resume_client *c, const struct message *m)
         return;
     }
     gone_delivered(check, c->client.node, number, NULL, c->asked_ms);
-    again = c->seen[number] != 0 && c->seen[number] != EXCUSED &&
-            check->facts[number].name_count == 1;
-    if (again && (c->seen[number] == c->client.connection ||
-                  c->phase == SIM_RESUME_EXACT)) {
+    again = c->seen[number] != 0 &&
+            !excused(check->facts[number].name_count > 1,
+                     "A reader can get both of those events");
+    if (again && !excused(c->seen[number] != c->client.connection &&
+                              c->phase != SIM_RESUME_EXACT,
+                          "they can get events twice")) {
         sim_client_wrong(&c->client, "a resumed event twice", m->text);
     }
     check_tell(check,
@@ -195,6 +329,9 @@ static void take_event(struct sim_resume_client *c, const struct message *m)
                number);
     c->all->repeated += again;
     c->seen[number] = c->client.connection;
+    if (check->facts[number].name_count == 1) {
+        pass_to(c, &check->events[check->facts[number].names[0]]);
+    }
     c->event_ms = check->world->now_ms;
 }
 
@@ -260,6 +397,7 @@ void sim_resume_init(struct sim_resume *r,
         buffer_init(&c->client.in, CLIENT_IN_BYTES_MAX);
         c->seen =
             alloc_zero((clients->check->fact_max + 1) * sizeof(c->seen[0]));
+        c->losses = alloc_zero(clients->check->fact_max + 1);
         if (i == SIM_RESUME_CLIENTS - 1 && below(r, 2) == 0) {
             c->tab = c - 1;
             c->tab->tab = c;
@@ -273,6 +411,21 @@ void sim_resume_done(struct sim_resume *r)
     for (size_t i = 0; i < SIM_RESUME_CLIENTS; i++) {
         buffer_done(&r->list[i].client.in);
         free(r->list[i].seen);
+        free(r->list[i].losses);
+    }
+}
+
+/* The client has lost its connection after it has asked to subscribe. */
+static void leave(struct sim_resume_client *c)
+{
+    /* The old node may still start that subscription, at any time. */
+    if (c->asked && !c->known) {
+        choose(c);
+    }
+    c->abandoned |= (unsigned)c->asked << c->client.node;
+    c->asked = c->subscribed = false;
+    for (uint64_t n = 1; n <= c->all->clients->check->fact_count; n++) {
+        note_gone(c, n);
     }
 }
 
@@ -282,17 +435,14 @@ static void connect(struct sim_resume_client *c)
     struct world *w = client->all->world;
     size_t node = below(c->all, w->count);
 
-    /* The old node may still start that subscription, at any time. */
-    if (c->asked && !c->known) {
-        choose(c);
-    }
-    c->asked = c->subscribed = c->swallows = false;
+    c->swallows = false;
     c->shard = below(c->all, WORLD_SHARDS);
     client->socket = world_connect(w, node, c->shard, client);
     if (client->socket == NULL) {
         client->next_ms = w->now_ms + 1 + below(c->all, 500);
         return;
     }
+    c->run = w->nodes[node].run;
     client->node = node;
     client->connection = ++client->all->connections;
     client->state = SIM_CLIENT_BEGINS;
@@ -306,7 +456,11 @@ static void step_client(struct sim_resume_client *c)
     struct sim_client *client = &c->client;
     uint64_t now_ms = client->all->world->now_ms;
 
+    spread_news(c);
     if (client->state == SIM_CLIENT_AWAY) {
+        if (c->asked || c->subscribed) {
+            leave(c);
+        }
         if (now_ms >= client->next_ms) {
             connect(c);
         }
@@ -327,40 +481,8 @@ static void step_client(struct sim_resume_client *c)
     }
 }
 
-/* A node has counted a loss: that excuses the events that it no longer has or
- * that were damaged. Their retries are hidden from a reader that is past them.
- */
-static void excuse(struct sim_resume *r, size_t node)
-{
-    const struct check *check = r->clients->check;
-    const struct disk *d = &check->world->nodes[node].disk;
-
-    for (size_t i = 0; i < check->event_count; i++) {
-        const struct check_event *e = &check->events[i];
-
-        if (!e->broken && e->sequence > vector_get(&d->low, e->origin) &&
-            e->sequence > vector_get(&check->left[node], e->origin)) {
-            continue;
-        }
-        for (size_t k = 0; k < SIM_RESUME_CLIENTS; k++) {
-            if (r->list[k].client.node == node &&
-                r->list[k].seen[e->number] == 0) {
-                r->list[k].seen[e->number] = EXCUSED;
-            }
-        }
-    }
-}
-
 static void step_node(struct sim_resume *r, struct world_node *n)
 {
-    for (size_t i = 0; i < WORLD_SHARDS; i++) {
-        uint64_t losses = n->shards[i].metrics.resumes_lost;
-
-        if (losses > r->losses[n->index][i]) {
-            excuse(r, n->index);
-        }
-        r->losses[n->index][i] = losses;
-    }
     if (!world_runs(n->world, n->index) ||
         n->paused_until_ms > n->world->now_ms) {
         return;
@@ -382,13 +504,39 @@ void sim_resume_step(struct sim_resume *r)
     for (size_t i = 0; i < r->clients->world->count; i++) {
         step_node(r, &r->clients->world->nodes[i]);
     }
+    order_look(r->clients->check);
     for (size_t i = 0; i < SIM_RESUME_CLIENTS; i++) {
         step_client(&r->list[i]);
     }
+    r->stepped_ms = r->clients->world->now_ms;
+}
+
+static bool may_lack(struct sim_resume_client *c, const struct check_event *e)
+{
+    uint8_t *loss = &c->losses[e->number];
+
+    note_gone(c, e->number);
+    if (excused(gone_may_lack(c->all->clients->check, e->number),
+                "It stays connected if the events were erased") ||
+        excused(e->had == 0, "Can be lost with") ||
+        excused(*loss == SIM_RESUME_GONE,
+                "continues with the events that are left") ||
+        excused(*loss == SIM_RESUME_UNKNOWN,
+                "A resuming client starts with new events at a node that has "
+                "not heard of it")) {
+        *loss = SIM_RESUME_COUNTED;
+    }
+    return *loss == SIM_RESUME_COUNTED;
+}
+
+static bool is_pending(const struct sim_resume_client *c, uint64_t number)
+{
+    return c == NULL ||
+           (c->seen[number] == 0 && c->losses[number] != SIM_RESUME_COUNTED);
 }
 
 /* The number of an event that the client is due and lacks; 0: none. */
-static uint64_t lacks(const struct sim_resume_client *c)
+static uint64_t lacks(struct sim_resume_client *c)
 {
     const struct check *check = c->client.all->check;
     const struct disk *d = &check->world->nodes[c->client.node].disk;
@@ -396,11 +544,11 @@ static uint64_t lacks(const struct sim_resume_client *c)
     for (size_t i = 0; i < check->event_count; i++) {
         const struct check_event *e = &check->events[i];
 
-        if (e->number > c->due_after && c->seen[e->number] == 0 &&
-            (c->tab == NULL || c->tab->seen[e->number] == 0) && e->stored &&
-            !e->broken && !e->not_visible && matches(c, e->number) &&
+        if (e->number > c->due_after && is_pending(c, e->number) &&
+            is_pending(c->tab, e->number) && e->stored &&
+            matches(c, e->number) &&
             (e->safe || disk_holds(d, e->origin, e->sequence)) &&
-            !gone_may_lack(check, e->number)) {
+            !may_lack(c, e) && (c->tab == NULL || !may_lack(c->tab, e))) {
             return e->number;
         }
     }

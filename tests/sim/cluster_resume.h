@@ -4,10 +4,13 @@
  * and reconnect to any node.
  *
  * Under faults, such a client must get every event published after its first
- * subscribe_success. The exceptions are events that a node has lost and counted
- * as lost, and a reconnect to a node without its record. After the faults,
- * every node must have the record, and a client that has been quiet for five
- * seconds must get no event twice.
+ * subscribe_success. It may miss an event that its node no longer had when the
+ * client came to it, and the events before a subscribe at a node that may not
+ * have heard of the client. After the faults, a client that has been quiet for
+ * five seconds must get no event twice.
+ *
+ * What a node has heard follows from the simulated network and disks, so these
+ * checks do not depend on how nodes store or share their resume state.
  *
  * In some seeds the last two clients are tabs of one user on one channel. Each
  * event must then reach at least one of them. */
@@ -31,6 +34,24 @@ enum sim_resume_phase {
     SIM_RESUME_EXACT, /* it has reconnected, and must get nothing twice */
 };
 
+/* Why a client may lack an event. */
+enum sim_resume_loss {
+    SIM_RESUME_OWED,
+    SIM_RESUME_GONE,    /* from its node */
+    SIM_RESUME_UNKNOWN, /* it subscribed where it may have been unknown */
+    SIM_RESUME_COUNTED, /* the excuse has been used */
+};
+
+/* What one node must know of a client. Times count steps, because the nodes
+ * neither save nor share their resume state between those. */
+struct sim_resume_news {
+    uint64_t identity;
+    uint64_t run;
+    bool known;
+    unsigned saving;                   /* with it, and with a working disk */
+    unsigned hearing[WORLD_NODES_MAX]; /* of each peer that knows it */
+};
+
 struct sim_resume_client {
     struct sim_client client; /* first: the world's callbacks get this */
     struct sim_resume *all;
@@ -40,7 +61,8 @@ struct sim_resume_client {
     struct sim_resume_client *tab; /* the other one; NULL: it is alone */
     const char *pattern;
     size_t shard;
-    bool known;      /* the node had its record when it subscribed */
+    uint64_t run;    /* of its node when it connected */
+    bool known;      /* that node had to know it when it subscribed */
     bool asked;      /* and has not responded yet */
     bool subscribed; /* on this connection */
     bool swallows;   /* its proxy drops all traffic */
@@ -48,12 +70,17 @@ struct sim_resume_client {
     uint64_t due_after; /* the number of the last event that it need not get */
     uint64_t event_ms;  /* when it was last subscribed or sent an event */
     uint64_t *seen;     /* by event number: on which connection; 0: not yet */
+    uint8_t *losses;    /* by event number: enum sim_resume_loss */
+    struct vector at;   /* the last event that it got from each origin */
+    unsigned visited;   /* nodes that it has asked, a bit each */
+    unsigned abandoned; /* of those, left before they responded */
+    struct sim_resume_news news[WORLD_NODES_MAX];
 };
 
 struct sim_resume {
     struct sim_clients *clients; /* NULL: this seed has no such clients */
     uint64_t random;
-    uint64_t losses[WORLD_NODES_MAX][WORLD_SHARDS]; /* as last counted */
+    uint64_t stepped_ms;
     size_t resumed;
     size_t repeated;
     struct sim_resume_client list[SIM_RESUME_CLIENTS];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether all have come to rest, and have the same. */
 #include "tests/sim/cluster_base.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_mend.h"
 #include "tests/sim/cluster_view.h"
 
@@ -50,7 +51,7 @@ static bool members_agree(struct check *c, char ret[CHECK_TEXT_BYTES])
 /* The first record of `a` that is not on `b` and has not left it; NULL. */
 static const struct disk_record *missing(const struct disk *a,
                                          const struct disk *b,
-                                         bool engine)
+                                         bool fails_over)
 {
     size_t k = 0;
 
@@ -60,7 +61,7 @@ static const struct disk_record *missing(const struct disk *a,
 
         if (vector_get(&b->low, r->origin) >= r->sequence ||
             vector_get(&b->damaged, r->origin) >= r->sequence || r->damaged ||
-            r->gone || (!engine && event_is_engine(r->sequence))) {
+            r->gone) {
             continue;
         }
         /* They are in nearly the same order. */
@@ -69,7 +70,9 @@ static const struct disk_record *missing(const struct disk *a,
             k = k + 1 < b->count ? k + 1 : 0;
             tried++;
         }
-        if (tried == b->count && !disk_stands_in(b, r->origin, r->sequence)) {
+        if (tried == b->count && !disk_stands_in(b, r->origin, r->sequence) &&
+            !excused(fails_over && event_is_engine(r->sequence),
+                     "A cell keeps the lost events that it had read")) {
             return r;
         }
     }
@@ -90,7 +93,8 @@ static bool can_fill(struct disk *d, const struct hole *hole, struct disk *from)
 {
     for (size_t i = 0; i < from->count; i++) {
         if (mend_fits(d, hole, &from->records[i]) &&
-            !is_sent_blank(from, &from->records[i])) {
+            !excused(is_sent_blank(from, &from->records[i]),
+                     "A damaged record keeps its text")) {
             return true;
         }
     }
@@ -160,9 +164,8 @@ static bool records_agree(struct check *c, char ret[CHECK_TEXT_BYTES])
 
     for (size_t i = 0; i < c->world->count; i++) {
         for (size_t k = 0; k < c->world->count; k++) {
-            /* A node keeps the records that it read before they were lost. */
             const struct disk_record *r =
-                missing(&nodes[i].disk, &nodes[k].disk, !c->world->fails_over);
+                missing(&nodes[i].disk, &nodes[k].disk, c->world->fails_over);
 
             if (r != NULL) {
                 return UNSETTLED("node %zu has %" PRIx64 "/%" PRIx64

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "proto/appsync/cursor.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_order.h"
 
@@ -19,6 +20,7 @@ void view_init(struct check_view *v, struct check *c, size_t index)
     v->check = c;
     v->index = index;
     v->seen = alloc_zero(c->event_max);
+    v->spared = alloc_zero(c->event_max * sizeof(v->spared[0]));
     v->last =
         alloc_zero(CHECK_CONNECTIONS_MAX * WORLD_CHANNELS * sizeof(v->last[0]));
 }
@@ -26,12 +28,14 @@ void view_init(struct check_view *v, struct check *c, size_t index)
 void view_done(struct check_view *v)
 {
     free(v->seen);
+    free(v->spared);
     free(v->last);
 }
 
 static void forget(struct check_view *v)
 {
     memset(v->seen, UNSEEN, v->check->event_max);
+    memset(v->spared, 0, v->check->event_max * sizeof(v->spared[0]));
     memset(v->last,
            0,
            CHECK_CONNECTIONS_MAX * WORLD_CHANNELS * sizeof(v->last[0]));
@@ -75,28 +79,59 @@ static bool holds(const struct check_view *v,
         &v->check->world->nodes[node].disk, e->origin, e->sequence);
 }
 
-/* Who asked for what is kept, or the last of it, has no right to what had left
- * its window when it began, nor to what was damaged right before. */
+static const char *channel_of(const struct check_view *v,
+                              const struct check_event *e)
+{
+    return world_channels[fact_of(v, e)->channel];
+}
+
+static bool has_window(const struct check_view *v, const struct check_event *e)
+{
+    return world_rules_of(channel_of(v, e))->window_max != INDEX_UNLIMITED;
+}
+
+static bool is_damaged(const struct check_view *v, const struct check_event *e)
+{
+    return (e->damaged >> v->node & 1) != 0;
+}
+
+/* Whether the event may have been outside its window when the node wrote to the
+ * subscriber. A later process may have another window, and its disk another
+ * order. A record that was damaged may have been of any channel. */
+static bool may_have_expired(const struct check_view *v,
+                             const struct check_event *e)
+{
+    const struct world_node *n = &v->check->world->nodes[v->node];
+    const struct disk *d = &n->disk;
+    const char *channel = channel_of(v, e);
+    uint64_t later = 0;
+    size_t at;
+
+    if (!has_window(v, e)) {
+        return false;
+    }
+    if (n->started_ms >= v->asked_ms || !holds(v, v->node, e)) {
+        return true;
+    }
+    at = disk_find_place(d, disk_place(d, e->origin, e->sequence));
+    for (size_t i = at + 1; i < d->count; i++) {
+        const struct disk_record *r = &d->records[i];
+
+        later += r->damaged || r->mended_after != 0 ||
+                 strcmp(r->channel, channel) == 0;
+    }
+    return d->records[at].blank != EVENT_NOT_BLANK ||
+           later >= gone_least_window(v->check, v->node, channel);
+}
+
+/* A subscriber that asked for what is kept, or the last of it, has no right to
+ * an earlier event that its own node has expired or damaged. */
 static bool is_past(const struct check_view *v,
                     size_t index,
                     const struct check_event *e)
 {
-    const char *channel = world_channels[fact_of(v, e)->channel];
-
     return v->begin == VIEW_PAST && index < v->event_then &&
-           (e->broken ||
-            world_rules_of(channel)->window_max != INDEX_UNLIMITED);
-}
-
-/* Not told of, or not where it was, is what was damaged before it was visible,
- * or out of its window. */
-static bool is_untold(const struct check_view *v, const struct check_event *e)
-{
-    const char *channel = world_channels[fact_of(v, e)->channel];
-
-    return e->not_visible ||
-           (e->broken &&
-            world_rules_of(channel)->window_max != INDEX_UNLIMITED);
+           (is_damaged(v, e) || may_have_expired(v, e));
 }
 
 /* Of an event and its retries it gets one: another has had that turn. */
@@ -110,31 +145,40 @@ static bool is_replaced(const struct check_view *v, size_t index)
 
         if (other != index && v->seen[other] != PASSED &&
             (v->seen[other] != UNSEEN || is_past(v, other, e) ||
-             is_untold(v, e) || e->sequence <= vector_get(&v->at, e->origin))) {
+             e->sequence <= vector_get(&v->at, e->origin))) {
             return true;
         }
     }
     return false;
 }
 
-/* Whether it is for it, and it is to see it or be told of it. */
+/* Whether the subscriber has yet to get the event, or a gap for it. */
 static bool is_wanted(const struct check_view *v, size_t index)
 {
     const struct check_event *e = &v->check->events[index];
 
-    return v->seen[index] == UNSEEN && e->stored &&
-           matches(v, fact_of(v, e)->channel) && !is_past(v, index, e) &&
-           !is_untold(v, e) && !is_replaced(v, index) &&
-           !(v->begin == VIEW_PLAIN && gone_may_lack(v->check, e->number));
+    return v->seen[index] == UNSEEN && !v->spared[index] && e->stored &&
+           matches(v, fact_of(v, e)->channel);
 }
 
-/* Whether it misses one that its node says is behind it. What a node lost with
- * its disk, and nobody else had, nobody can tell of. */
-static bool misses(const struct check_view *v, size_t index)
+/* Whether it may get neither from its present node. */
+static bool may_miss(const struct check_view *v, size_t index)
 {
     const struct check_event *e = &v->check->events[index];
 
-    return is_wanted(v, index) && (!e->broken || (e->had >> v->node & 1) != 0);
+    return excused(is_replaced(v, index), "Readers still get only one") ||
+           excused(v->begin == VIEW_PLAIN && gone_may_lack(v->check, e->number),
+                   "It stays connected if the events were erased") ||
+           excused(is_past(v, index, e),
+                   "so they do not start with a `retention` gap") ||
+           excused(e->had == 0, "Can be lost with");
+}
+
+/* The excuse holds also after the subscriber has moved to another node. */
+static bool spare(const struct check_view *v, size_t index)
+{
+    v->spared[index] = may_miss(v, index);
+    return v->spared[index];
 }
 
 /* Whether it is told to be where it was before: behind an event for it that its
@@ -175,8 +219,8 @@ static bool repeats_damaged(const struct check_view *v, size_t index)
     for (size_t i = 0; i < fact->name_count; i++) {
         size_t other = fact->names[i];
 
-        if (other != index && v->check->events[other].broken &&
-            misses(v, other)) {
+        if (other != index && is_damaged(v, &v->check->events[other]) &&
+            is_wanted(v, other)) {
             return true;
         }
     }
@@ -205,10 +249,12 @@ static void advance(struct check_view *v,
         for (; first < end; first++) {
             const struct check_event *e = &v->check->events[o->events[first]];
 
-            if (e == event || !misses(v, o->events[first])) {
+            if (e == event || !is_wanted(v, o->events[first]) ||
+                spare(v, o->events[first])) {
                 continue;
             }
-            if (repeats_damaged(v, o->events[first])) {
+            if (excused(repeats_damaged(v, o->events[first]),
+                        "Readers still get only one")) {
                 v->seen[o->events[first]] = PASSED;
             } else {
                 check_wrong(v->check,
@@ -379,23 +425,19 @@ void view_data(struct check_view *v,
     c->seen++;
 }
 
-/* What is told to be gone, and is not for reasons that are known, must not lie
- * whole on the node's disk. */
+/* Whether the node has the event intact and within its window. */
 static bool is_there(const struct check_view *v, const struct check_event *e)
 {
-    const struct check *c = v->check;
-    const struct disk *d = &c->world->nodes[v->node].disk;
-    const char *channel = world_channels[fact_of(v, e)->channel];
-
-    return world_rules_of(channel)->window_max == INDEX_UNLIMITED &&
-           !e->broken && e->sequence > vector_get(&d->low, e->origin) &&
-           e->sequence > vector_get(&c->left[v->node], e->origin) &&
-           holds(v, v->node, e) && !gone_may_lack(c, e->number);
+    return holds(v, v->node, e) && !is_damaged(v, e) &&
+           !may_have_expired(v, e) && !gone_may_lack(v->check, e->number) &&
+           !excused(check_has_left(v->check, v->node, e),
+                    "A gap can cover events that the node still has");
 }
 
 bool view_is_owed(const struct check_view *v, const struct check_event *e)
 {
-    return is_there(v, e) && !is_untold(v, e) && fact_of(v, e)->name_count == 1;
+    return is_there(v, e) && !excused(fact_of(v, e)->name_count > 1,
+                                      "Readers still get only one");
 }
 
 /* A copy is hidden from a subscriber that got another one, or a gap for it. A
@@ -417,8 +459,8 @@ static bool is_past_a_copy(const struct check_view *v,
 /* How many of its events a gap holds. */
 struct told {
     uint64_t most;
-    uint64_t past; /* of them, it may have no right to */
-    bool broken;   /* some were damaged */
+    uint64_t past;    /* of them, it may have no right to */
+    uint64_t damaged; /* of them, on its node */
 };
 
 /* All between is told of. */
@@ -443,7 +485,8 @@ static void tell(struct check_view *v,
         if (v->seen[index] == SEEN || !matches(v, fact_of(v, e)->channel)) {
             continue;
         }
-        if (is_there(v, e) && !is_past_a_copy(v, e)) {
+        if (is_there(v, e) &&
+            !excused(is_past_a_copy(v, e), "Readers still get only one")) {
             check_wrong(c,
                         "subscriber %zu (%s) is told that event %" PRIu64
                         " is gone, which node %zu has",
@@ -454,6 +497,7 @@ static void tell(struct check_view *v,
         }
         if ((e->had >> v->node & 1) != 0) {
             told->most++;
+            told->damaged += is_damaged(v, e);
             /* An event and its retry count as one or as two. */
             told->past += is_past(v, index, e) || v->seen[index] == TOLD ||
                           fact_of(v, e)->name_count > 1;
@@ -466,27 +510,27 @@ static void tell(struct check_view *v,
                    e->number,
                    e->origin,
                    e->sequence);
-        told->broken |= e->broken;
         v->seen[index] = TOLD;
     }
 }
 
 /* A damaged record says nothing of its origin, so the cursor that it is told
  * with may be short of it. It may have been mended while that was on its way,
- * or its machine replaced.
- */
-static void tell_damaged(struct check_view *v)
+ * or its machine replaced. One that has expired too can have any reason. */
+static void tell_damaged(struct check_view *v, bool corrupt)
 {
     const struct check *c = v->check;
     const struct disk *d = &c->world->nodes[v->node].disk;
 
-    for (size_t i = 0; i < c->event_count; i++) {
+    for (size_t i = 0; c->damages > 0 && i < c->event_count; i++) {
         const struct check_event *e = &c->events[i];
 
-        if (e->broken && v->seen[i] == UNSEEN && (e->had >> v->node & 1) != 0 &&
+        if (is_damaged(v, e) && v->seen[i] == UNSEEN &&
             matches(v, fact_of(v, e)->channel) &&
             (d->identity != v->asked_identity ||
-             !disk_held_at(d, e->origin, e->sequence, v->asked_place))) {
+             !disk_held_at(d, e->origin, e->sequence, v->asked_place)) &&
+            excused(corrupt || may_have_expired(v, e),
+                    "A gap can end before the damaged event that it reports")) {
             v->seen[i] = TOLD;
         }
     }
@@ -536,6 +580,20 @@ void view_erased(struct check_view *v, const struct view_gap *gap)
     c->gaps++;
 }
 
+/* A lost machine's count cannot be judged by its successor's disk. */
+static bool is_miscounted(const struct check_view *v,
+                          const struct told *told,
+                          uint64_t missed)
+{
+    uint64_t most = missed + told->past;
+
+    return v->check->world->nodes[v->node].disk.identity == v->asked_identity &&
+           (missed > told->most ||
+            (most < told->most &&
+             !excused(most + told->damaged >= told->most,
+                      "`missed` can leave out damaged events")));
+}
+
 void view_gap(struct check_view *v, const struct view_gap *gap)
 {
     struct check *c = v->check;
@@ -567,8 +625,7 @@ void view_gap(struct check_view *v, const struct view_gap *gap)
     for (size_t i = 0; i < to.count; i++) {
         tell(v, &to.entries[i], &told);
     }
-    if (gap->missed.len > 0 && !told.broken &&
-        (missed > told.most || missed + told.past < told.most)) {
+    if (gap->missed.len > 0 && is_miscounted(v, &told, missed)) {
         check_wrong(c,
                     "subscriber %zu (%s) at node %zu is told of %" PRIu64
                     " missed events, which are %" PRIu64,
@@ -578,9 +635,7 @@ void view_gap(struct check_view *v, const struct view_gap *gap)
                     missed,
                     told.most);
     }
-    if (bytes_equal(gap->reason, bytes_text("corrupt"))) {
-        tell_damaged(v);
-    }
+    tell_damaged(v, bytes_equal_text(gap->reason, "corrupt"));
     vector_merge(&v->at, &to);
     c->gaps++;
 }
@@ -637,7 +692,7 @@ uint64_t view_lacks(const struct check_view *v)
         const struct check_event *e = &v->check->events[i];
 
         if (is_wanted(v, i) && is_due(v, e) &&
-            (holds(v, v->node, e) || (e->safe && !e->broken))) {
+            (e->safe || holds(v, v->node, e)) && !spare(v, i)) {
             return e->number;
         }
     }

@@ -36,6 +36,7 @@ struct check_view {
     /* By channel and copies: of all that it has seen, the last to be sent. */
     const struct check_event *newest[WORLD_CHANNELS][EVENT_COPIES_MAX];
     uint8_t *seen;  /* by event: seen, or told that it is gone */
+    bool *spared;   /* by event: passed without either, under an excuse */
     uint32_t *last; /* by connection and channel: the last number */
 };
 

@@ -5,6 +5,7 @@
 #include "proto/ws/ws_deflate.h"
 #include "proto/ws/ws_frame.h"
 #include "tests/sim/cluster_client.h"
+#include "tests/sim/cluster_excuse.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -233,7 +234,9 @@ static void take_close(struct sim_client *c, struct bytes reason)
     unsigned code =
         reason.len < 2 ? 0 : (unsigned)reason.data[0] << 8 | reason.data[1];
 
-    if (code != 1001 && code != 1013) {
+    if (code != 1001 &&
+        !excused(code == 1013,
+                 "A subscription without cursors cannot receive a gap")) {
         sim_client_wrong(
             c, "is closed", bytes_from(reason, reason.len < 2 ? 0 : 2));
     }
