@@ -24,6 +24,7 @@ struct model_partition {
     uint8_t records[MODEL_RECORDS_MAX + 1]; /* by number */
     uint16_t writes[MODEL_RECORDS_MAX + 1]; /* which write each was */
     uint64_t times[MODEL_RECORDS_MAX + 1];
+    bool lost[MODEL_RECORDS_MAX + 1]; /* a failover has freed that number */
     uint16_t write_count;
     unsigned failovers;
 };

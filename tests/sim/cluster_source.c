@@ -6,6 +6,7 @@
 #include "base/larger.h"
 #include "base/splitmix.h"
 #include "src/node/source/source_due.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_pages.h"
 
 #include <inttypes.h>
@@ -320,10 +321,14 @@ void sim_source_fail_over(struct sim_source *s,
                           uint64_t last)
 {
     const struct world *w = s->clients->world;
+    uint64_t had = p->last;
 
     p->failovers++;
     p->last = last;
     p->first = smaller(p->first, last + 1);
+    while (had > last) {
+        p->lost[had--] = true;
+    }
     check_tell(s->clients->check,
                0,
                "source: partition %d fails over, and ends at %" PRIu64,
@@ -380,7 +385,8 @@ static void end_waits(struct sim_source *s, size_t index)
         uint64_t number = event_number(s->list[i].position[index]);
 
         if (s->list[i].checked[index] && number > end_of(p) &&
-            number <= p->last && p->write_count < MODEL_RECORDS_MAX) {
+            p->write_count < MODEL_RECORDS_MAX &&
+            excused(number <= p->last, "the gap comes with its next one")) {
             write_record(s, p, MODEL_A);
         }
     }

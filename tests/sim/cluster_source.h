@@ -48,7 +48,11 @@ struct sim_source_client {
 
     /* With failovers, by write: 0, or one more than `gaps` when it came. */
     unsigned got[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1];
-    bool excused[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1];
+    bool covered[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1]; /* by a gap */
+    bool told_late[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1];
+
+    /* By number: a cursor without a check has passed it in a lost history. */
+    bool unverified[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1];
     size_t cursor_len; /* 0: it has none yet */
     char cursor[CURSOR_TEXT_MAX];
 };
@@ -62,6 +66,7 @@ struct sim_source {
     struct model_partition topic[MODEL_PARTITIONS];
     bool damaged[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1]; /* on some disk */
     size_t damages;                                        /* looked at */
+    bool delivered[MODEL_PARTITIONS]; /* with failovers: to any client */
     struct sim_source_node nodes[WORLD_NODES_MAX];
     struct sim_source_client list[SIM_SOURCE_CLIENTS];
     size_t seen;

@@ -2,6 +2,7 @@
 /* An event stream of the namespace "engine", checked against the model. */
 #include "base/larger.h"
 #include "base/splitmix.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_source.h"
 
 #include <inttypes.h>
@@ -9,6 +10,7 @@
 #define LEAVE_ONE_IN 300 /* steps */
 #define DEAF_MS 20000
 #define CHECK_BITS 31
+#define CHECK_MASK ((UINT64_C(1) << CHECK_BITS) - 1)
 
 static uint64_t below(struct sim_source_client *c, uint64_t bound)
 {
@@ -31,37 +33,51 @@ static uint64_t check_in(const struct vector *cursor, uint64_t origin)
         if (cursor->entries[i].origin == origin) {
             return vector_get(cursor, CURSOR_CHECKS + i / 2) >>
                        i % 2 * CHECK_BITS &
-                   ((UINT64_C(1) << CHECK_BITS) - 1);
+                   CHECK_MASK;
         }
     }
     return 0;
 }
 
-/* The gap for a damaged record may have a cursor that is short of it. */
+/* Without a gap, a client can miss only a damaged record, or one that has the
+ * number of a lost record. */
+static bool may_miss(const struct sim_source_client *c,
+                     size_t partition,
+                     uint64_t number)
+{
+    const struct model_partition *p = &c->all->topic[partition];
+
+    return excused(c->told_late[partition][p->writes[number]],
+                   "the gap can come late") ||
+           excused(p->lost[number] && number < p->first,
+                   "The engine cannot serve the record to compare, or has "
+                   "deleted it") ||
+           excused(c->unverified[partition][number],
+                   "A cursor names a record that its cell never had") ||
+           excused(c->all->damaged[partition][number],
+                   "The gap for a damaged record can end before that record");
+}
+
 uint64_t sim_source_client_lacks(const struct sim_source_client *c,
                                  size_t partition,
                                  uint64_t until)
 {
-    /* A loss goes unnoticed if the engine trims the record to compare. */
-    uint64_t from = c->all->fails_over ? c->all->topic[partition].first : 0;
-
-    from = larger(from, c->at[partition] + 1);
-    for (uint64_t n = from; n <= until; n++) {
+    for (uint64_t n = c->at[partition] + 1; n <= until; n++) {
         uint16_t write = c->all->topic[partition].writes[n];
 
-        if (matches(c, partition, n) && !c->all->damaged[partition][n] &&
-            c->got[partition][write] == 0 && !c->excused[partition][write]) {
+        if (matches(c, partition, n) && c->got[partition][write] == 0 &&
+            !c->covered[partition][write] && !may_miss(c, partition, n)) {
             return n;
         }
     }
     return 0;
 }
 
-/* Moves to a cursor. Unless that is `excused`, it must pass no record but the
- * one with this value. */
+/* Moves to a cursor. Unless it `skips`, it must pass no record but the one with
+ * this value. */
 static void advance(struct sim_source_client *c,
                     struct bytes cursor,
-                    bool excused,
+                    bool skips,
                     uint64_t value)
 {
     struct vector to;
@@ -73,9 +89,10 @@ static void advance(struct sim_source_client *c,
     for (size_t i = 0; i < MODEL_PARTITIONS && !c->all->fails_over; i++) {
         uint64_t at = vector_get(&to, c->all->origins[i]) & ~EVENT_ENGINE_BIT;
         bool is_event = at * MODEL_PARTITIONS + i == value && at > 0;
-        uint64_t missed = sim_source_client_lacks(c, i, at - is_event);
+        uint64_t missed =
+            skips ? 0 : sim_source_client_lacks(c, i, at - is_event);
 
-        if (missed > 0 && !excused) {
+        if (missed > 0) {
             check_wrong(c->client.all->check,
                         "client %zu at node %zu missed record %zu/%" PRIu64,
                         c->client.index,
@@ -88,6 +105,12 @@ static void advance(struct sim_source_client *c,
     for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
         uint64_t origin = c->all->origins[i];
 
+        /* Another epoch shows that the cursor or the node knows of a loss. */
+        if (!c->checked[i] && !skips &&
+            event_epoch(vector_get(&to, origin)) !=
+                event_epoch(c->position[i])) {
+            memset(c->unverified[i], 0, sizeof(c->unverified[i]));
+        }
         c->position[i] = vector_get(&to, origin);
         c->checked[i] = check_in(&to, origin) != 0;
     }
@@ -95,11 +118,35 @@ static void advance(struct sim_source_client *c,
     memcpy(c->cursor, cursor.data, cursor.len);
 }
 
+/* The highest number up to this one that no failover has taken. */
+static uint64_t last_common(const struct model_partition *p, uint64_t number)
+{
+    while (p->lost[number]) {
+        number--;
+    }
+    return number;
+}
+
+/* A node that lacks the lost records can append the new history to those of a
+ * peer. The next epoch then begins after all that it has appended. */
+static void note_late_gap(struct sim_source_client *c,
+                          size_t partition,
+                          uint64_t until)
+{
+    const struct model_partition *p = &c->all->topic[partition];
+
+    for (uint64_t n = 1; n <= until && c->client.all->world->count > 1; n++) {
+        c->told_late[partition][p->writes[n]] |= p->lost[n];
+    }
+}
+
 /* With failovers, numbers do not say which records a cursor has passed. So the
- * records are ticked off, and those that are left are looked for at the end. */
-static void excuse(struct sim_source_client *c,
-                   struct bytes from_text,
-                   struct bytes to_text)
+ * records are ticked off, and those that are left are looked for at the end.
+ * A gap covers the records after its `from`. If that may be in a lost history,
+ * they begin where the histories part. */
+static void cover(struct sim_source_client *c,
+                  struct bytes from_text,
+                  struct bytes to_text)
 {
     struct vector from = {0};
     struct vector to = {0};
@@ -109,16 +156,33 @@ static void excuse(struct sim_source_client *c,
     for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
         const struct model_partition *p = &c->all->topic[i];
         uint64_t origin = c->all->origins[i];
+        uint64_t begin = vector_get(&from, origin);
         uint64_t end = vector_get(&to, origin);
         uint64_t check = check_in(&from, origin);
+        uint64_t n = event_number(begin);
 
         /* The gap for a lost record can end at the same number. */
-        if (end != vector_get(&from, origin) ||
-            (check != 0 && check != check_in(&to, origin))) {
-            c->gaps[i]++;
-            for (uint64_t n = 1; n <= event_number(end); n++) {
-                c->excused[i][p->writes[n]] = true;
-            }
+        if (end == begin && (check == 0 || check == check_in(&to, origin))) {
+            continue;
+        }
+        check_tell(c->client.all->check,
+                   c->client.node,
+                   "client %zu has a gap in partition %zu from %" PRIx64
+                   " to %" PRIx64,
+                   c->client.index,
+                   i,
+                   begin,
+                   end);
+        if (event_epoch(begin) != event_epoch(end) || n > p->last ||
+            check != (p->times[n] & CHECK_MASK)) {
+            n = last_common(p, n);
+        }
+        c->gaps[i]++;
+        if (event_epoch(begin) != event_epoch(end)) {
+            note_late_gap(c, i, smaller(n, event_number(end)));
+        }
+        while (++n <= event_number(end)) {
+            c->covered[i][p->writes[n]] = true;
         }
     }
 }
@@ -132,11 +196,15 @@ static void take_event(struct sim_source_client *c,
     uint64_t number = value / MODEL_PARTITIONS;
 
     if (c->all->fails_over) {
-        if (c->got[partition][number] == c->gaps[partition] + 1) {
+        unsigned got = c->got[partition][number];
+
+        if (got != 0 && !excused(got <= c->gaps[partition],
+                                 "Some events can come again after the gap")) {
             sim_client_wrong(&c->client, "repeated without a gap", m->text);
         }
-        c->all->repeats += c->got[partition][number] != 0;
+        c->all->repeats += got != 0;
         c->got[partition][number] = c->gaps[partition] + 1;
+        c->all->delivered[partition] = true;
         advance(c, cursor, false, value);
         c->all->seen++;
         return;
@@ -178,11 +246,11 @@ static void take_message(struct sim_source_client *c, struct bytes text)
     } else if (m.gap.reason.len > 0) {
         advance(c, m.gap.from, false, 0);
         advance(c, id, true, 0);
-        excuse(c, m.gap.from, id);
+        cover(c, m.gap.from, id);
         c->all->gaps++;
     } else {
         if (c->cursor_len == 0) {
-            excuse(c, bytes_of(NULL, 0), id);
+            cover(c, bytes_of(NULL, 0), id);
         }
         advance(c, id, c->cursor_len == 0, 0);
     }
@@ -251,20 +319,34 @@ static void connect(struct sim_source_client *c)
     sim_client_write(client);
 }
 
-/* A cursor has no check if its record had left the log. Once no disk reaches
- * its position either, nothing tells which history that number is of. */
-static void note_forgotten(struct sim_source_client *c, size_t partition)
+static bool is_on_a_disk(const struct sim_source_client *c, size_t partition)
 {
     const struct world *w = c->client.all->world;
-    uint64_t sequence = c->position[partition];
 
     for (size_t i = 0; i < w->count; i++) {
         if (vector_get(&w->nodes[i].disk.have, c->all->origins[partition]) >=
-            sequence) {
-            return;
+            c->position[partition]) {
+            return true;
         }
     }
-    c->at[partition] = larger(c->at[partition], event_number(sequence));
+    return false;
+}
+
+/* The client's cursor has no check, and its record may be lost. The cluster
+ * still notices that loss, unless the disks that reached the position are gone,
+ * or it has never had an event of the partition. */
+static void note_unverified(struct sim_source_client *c, size_t partition)
+{
+    uint64_t number = event_number(c->position[partition]);
+    uint64_t common = last_common(&c->all->topic[partition], number);
+
+    if (!is_on_a_disk(c, partition) ||
+        (event_epoch(c->position[partition]) == 0 &&
+         !c->all->delivered[partition])) {
+        while (number > common) {
+            c->unverified[partition][number--] = true;
+        }
+    }
 }
 
 void sim_source_client_step(struct sim_source_client *c)
@@ -274,7 +356,7 @@ void sim_source_client_step(struct sim_source_client *c)
 
     for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
         if (!c->checked[i]) {
-            note_forgotten(c, i);
+            note_unverified(c, i);
         }
     }
     if (client->state == SIM_CLIENT_AWAY) {
