@@ -13,6 +13,7 @@
 #include "src/node/config/source_rules.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/resume/resume_table.h"
+#include "src/node/source/source_digest.h"
 #include "tests/lib/replay_told.h"
 
 #define ID "0f8fad5b-d9cb-469f-a165-70867728950e"
@@ -541,6 +542,58 @@ TAP_CASE(a_cursor_at_the_start_of_an_epoch_checks_the_common_record)
     scope_check_read(&options, &scope, &have, &at);
     tap_equal(at.count, 1);
     tap_equal(vector_get(&at, epoch_origin), start); /* so no second gap */
+}
+
+/* The cell has never heard of the failover that began the cursor's epoch. */
+CELL_CASE(a_cursor_of_a_later_epoch_gets_a_gap_if_it_cannot_be_checked)
+{
+    uint64_t origin = chat_origin(c, "/chat/a");
+    struct vector unchecked = only(origin, event_engine_sequence(1, 11));
+    struct vector trimmed = only(origin, event_engine_sequence(1, 10));
+    struct shard_peer *early;
+
+    (void)vector_set(&trimmed, CURSOR_CHECKS, EVENT_ENGINE_BIT | 7);
+    early = after(w, "/chat/a", trimmed);
+    skip(c, origin, NUMBER(10));
+    chat(c, "/chat/a", 11);
+    chat(c, "/chat/a", 12);
+    replay_is_told(after(w, "/chat/a", unchecked), "retention 12");
+    replay_is_told(after(w, "/chat/a", trimmed), "retention 11-12");
+    replay_is_told(early, "retention 11-12");
+
+    /* Nothing shows a loss to these. */
+    (void)vector_set(&unchecked, origin, NUMBER(11));
+    (void)vector_set(&trimmed, origin, NUMBER(10));
+    replay_is_told(after(w, "/chat/a", unchecked), "12");
+    replay_is_told(after(w, "/chat/a", trimmed), "11-12");
+}
+
+TAP_CASE(a_cursor_has_a_check_after_its_record_has_left_the_log)
+{
+    uint64_t last = NUMBER(3);
+    static struct config_snapshot config;
+    const struct shard_options options = {
+        .config = &config,
+        .registry = registry_new(8, (struct guard){0}),
+        .lookup = {.context = &last, .vector = epoch_vector}};
+    const struct source_reader_options reader = {.registry = options.registry};
+    AUTO_FREE struct source_reader *r = alloc_zero(sizeof(*r));
+    const struct scope scope = {.count = 1, .partitions = &epoch_origin};
+    const struct vector have = only(epoch_origin, last);
+    struct scope_check_cache *cache = NULL;
+    struct vector at = have;
+
+    r->options = reader;
+    source_digest_start(r, have.entries[0], 99, 5);
+    scope_check_add(&cache, &options, &scope, &at);
+    free(cache);
+    tap_equal(vector_get(&at, CURSOR_CHECKS), EVENT_ENGINE_BIT | 5);
+
+    /* That check is also good in a cell whose epoch is behind. */
+    (void)vector_set(&at, epoch_origin, event_engine_sequence(1, 3));
+    scope_check_read(&options, &scope, &have, &at);
+    tap_check(vector_equal(&at, &have));
+    registry_free(options.registry);
 }
 
 CELL_CASE(a_cursor_from_before_the_start_of_the_cell_gets_a_gap)

@@ -8,10 +8,12 @@
 #include "base/larger.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/config/shard_options.h"
+#include "src/node/source/source_digest.h"
 
 #define CHECK_BITS 31
 #define CHECK_MASK ((UINT64_C(1) << CHECK_BITS) - 1)
-#define OWED_INDEX 510 /* of a pending check that only stands for a gap */
+#define OWED_INDEX 510       /* of a pending check that only stands for a gap */
+#define UNCHECKED CHECK_MASK /* pending, for a position that has no check */
 #define CACHE_PARTITIONS 1024
 #define CACHE_WAYS 4
 #define EPOCHS_MAX 8 /* in which a cursor's record is looked for */
@@ -165,6 +167,14 @@ static uint64_t time_at(const struct shard_options *options,
     return found.time_ms;
 }
 
+/* The last record of an idle partition leaves the log, but not the registry. */
+static uint64_t saved_time(const struct shard_options *options,
+                           struct vector_entry e)
+{
+    return options->registry != NULL ? source_digest_time(options->registry, e)
+                                     : 0;
+}
+
 static struct scope_check_row *row_of(struct scope_check_cache **cache,
                                       uint64_t origin)
 {
@@ -221,6 +231,7 @@ static uint64_t check_of(struct scope_check_cache **cache,
         if (vector_get(&have, name.origin) < name.sequence) {
             return 0; /* the event can still come */
         }
+        time_ms = saved_time(options, name);
     }
     remember(row, name.sequence, time_ms);
     return time_ms & CHECK_MASK;
@@ -251,7 +262,9 @@ void scope_check_add(struct scope_check_cache **cache,
         uint64_t check =
             pending ? get_check(&position, index_in(scope, e.origin)) : 0;
 
-        if (check == 0 && event_number(e.sequence) > 0) {
+        if (check == UNCHECKED) {
+            check = 0;
+        } else if (check == 0 && event_number(e.sequence) > 0) {
             check = check_of(cache, options, e);
         }
         both |= check << i % 2 * CHECK_BITS;
@@ -290,7 +303,7 @@ static bool has_record(const struct shard_options *options,
 enum verdict {
     VERDICT_VALID, /* or there is nothing to compare with */
     VERDICT_AHEAD,
-    VERDICT_OTHER, /* the log has another record there */
+    VERDICT_OTHER, /* the log has another record there, or may have */
 };
 
 /* Moves `e` to this cluster's epochs. `have` is the partition's last sequence.
@@ -301,12 +314,16 @@ static enum verdict place(const struct shard_options *options,
                           struct vector_entry *e)
 {
     uint64_t last = event_epoch(have);
-    uint64_t own = smaller(event_epoch(e->sequence), last);
+    uint64_t epoch = event_epoch(e->sequence);
+    uint64_t own = smaller(epoch, last);
     uint64_t number = event_number(e->sequence);
     struct lookup_result found;
     uint64_t before_ms;
 
-    if (check == 0) {
+    if (check == UNCHECKED && epoch > last && number > 0) {
+        return VERDICT_OTHER;
+    }
+    if (check == 0 || check == UNCHECKED) {
         e->sequence = position_of(options, e->origin, own, number);
         return VERDICT_VALID;
     }
@@ -328,7 +345,7 @@ static enum verdict place(const struct shard_options *options,
         }
     }
     if (number > event_number(have)) {
-        e->sequence = event_engine_sequence(last, number);
+        e->sequence = event_engine_sequence(larger(epoch, last), number);
         return VERDICT_AHEAD;
     }
     found =
@@ -336,7 +353,8 @@ static enum verdict place(const struct shard_options *options,
     before_ms =
         found.before != 0 ? look(options, e->origin, found.before).time_ms : 0;
     if (found.time_ms != 0 || before_ms > time_of(check, before_ms) ||
-        (found.before != 0 && last > 0)) {
+        (found.before != 0 && last > 0) ||
+        (epoch > last && (saved_time(options, *e) & CHECK_MASK) != check)) {
         e->sequence = event_engine_sequence(last + 1, number);
         return VERDICT_OTHER;
     }
@@ -355,9 +373,12 @@ void scope_check_read(const struct shard_options *options,
     for (size_t i = 0; scope != NULL && i < cursor->count; i++) {
         struct vector_entry *in = &cursor->entries[i];
         struct vector_entry e = {in->origin & ~CURSOR_SNAPSHOT, in->sequence};
-        uint64_t check =
-            in->origin == e.origin && !scope->nodes ? get_check(cursor, i) : 0;
+        uint64_t check = 0;
 
+        if (in->origin == e.origin && !scope->nodes) {
+            check = get_check(cursor, i);
+            check = check != 0 ? check : UNCHECKED;
+        }
         if (event_is_engine(e.sequence) &&
             scope_has_partition(scope, e.origin)) {
             if (place(options, vector_get(have, e.origin), check, &e) !=
@@ -449,6 +470,8 @@ bool scope_check_decide(const struct scope_check_reader *reader,
             uint64_t time_ms =
                 time_of(check, last_ms != 0 ? last_ms : reader->now.wall_ms);
 
+            /* Without a time, the reader continues from the same number. */
+            time_ms = check != UNCHECKED ? time_ms : UINT64_MAX - 1;
             if (verdict == VERDICT_AHEAD || last_ms == 0 ||
                 !is_outdated(reader, origin, time_ms, last_ms)) {
                 e.sequence =

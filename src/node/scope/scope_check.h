@@ -5,6 +5,11 @@
  * event. That tells in which epoch of this cluster the position is, or that it
  * is from a history which the engine has lost.
  *
+ * A cursor has no check if its cell does not know that time, and a check is of
+ * no use where the log has nothing to compare. Such a position counts as lost
+ * if its epoch shows a loss that this node does not know of. The reader of an
+ * earlier epoch gets its gap when it passes the start of the next.
+ *
  * An entry of the cursor holds two checks; 0 is none. For a client they are in
  * the order of the cursor's partitions. In a replay's position they are in the
  * order of the scope, and only the *pending* ones are left: those of records

@@ -95,22 +95,47 @@ static void take_from_log(struct source_reader *r, struct source_part *p)
     event_unref(event);
 }
 
+/* Missing words are 0. */
+static void get(struct registry *registry,
+                const char *kind,
+                uint64_t origin,
+                uint64_t ret[VALUE_WORDS])
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = VALUE_BYTES};
+    char key[REGISTRY_KEY_BYTES_MAX];
+    struct bytes rest;
+
+    make_key(kind, origin, key);
+    (void)registry_get(registry, key, &value);
+    rest = buffer_view(&value);
+    for (size_t i = 0; i < VALUE_WORDS; i++) {
+        ret[i] = 0;
+        (void)bytes_take_u64(&rest, &ret[i]);
+    }
+}
+
+uint64_t source_digest_time(struct registry *registry,
+                            struct vector_entry position)
+{
+    uint64_t words[VALUE_WORDS];
+
+    for (size_t i = 0; i < 2; i++) {
+        get(registry, i == 0 ? LAST_KEY : START_KEY, position.origin, words);
+        if ((EVENT_ENGINE_BIT | words[0]) == position.sequence) {
+            return words[2];
+        }
+    }
+    return 0;
+}
+
 static void take_from_registry(const struct source_reader *r,
                                struct source_part *p,
                                const char *kind)
 {
-    CLEANUP(buffer_done) struct buffer value = {.cap = VALUE_BYTES};
-    char key[REGISTRY_KEY_BYTES_MAX];
-    uint64_t words[VALUE_WORDS] = {0};
-    struct bytes rest;
+    uint64_t words[VALUE_WORDS];
     uint64_t number;
 
-    make_key(kind, p->origin, key);
-    (void)registry_get(r->options.registry, key, &value);
-    rest = buffer_view(&value);
-    for (size_t i = 0; i < VALUE_WORDS; i++) {
-        (void)bytes_take_u64(&rest, &words[i]);
-    }
+    get(r->options.registry, kind, p->origin, words);
     number = event_epoch(EVENT_ENGINE_BIT | words[0]) == p->epoch
                  ? event_number(EVENT_ENGINE_BIT | words[0])
                  : 0;

@@ -29,6 +29,11 @@ enum source_digest_match source_digest_compare(const struct source_reader *r,
  * records behind that position are known to be no events. */
 void source_digest_find(struct source_reader *r, struct source_part *p);
 
+/* The engine's time of the record at a position, if the registry has its
+ * digest; otherwise 0. For any thread. */
+uint64_t source_digest_time(struct registry *registry,
+                            struct vector_entry position);
+
 /* Notes the record from which an epoch continues. If the engine has trimmed it,
  * `digest` and `time_ms` are 0, so any record there shows another history. */
 void source_digest_start(const struct source_reader *r,
