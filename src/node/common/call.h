@@ -37,6 +37,7 @@ struct call {
     struct buffer fields; /* "name: value\n" each */
     struct buffer body;
     uint32_t record_count; /* in the body, for an engine (engine_call.h) */
+    bool of_values;        /* of those, only the last of each key matters */
 
     /* See call_share(). */
     bool shared;

@@ -145,6 +145,7 @@ static void add_event(const struct sink_record *r,
     if (event->channel.len > 0) {
         channel_name_of(event->channel, &scoped);
         record.key = channel_name_view(channel_name_unscoped(&scoped, &room));
+        call->of_values = is_value(r, event);
         engine_record_add_header(
             headers, bytes_text(ENGINE_RECORD_CHANNEL), record.key);
     } else {
