@@ -1496,6 +1496,10 @@ components:
             from before this node's start, since which they have had no link
             (`start`). A member that has left is not behind.
         sources: {type: array, items: {type: object}}
+        topic_warning:
+          type: string
+          description: Names an engine's topic that loses events to compaction.
+            It is absent if there is none.
         issuers: {type: array, items: {type: string}}
     Stats:
       allOf:

@@ -66,8 +66,8 @@ enum engine_frame_kind {
     ENGINE_FRAME_FOUND = 'f',
 
     /* The record `number`; the body is an engine_record (engine_record.h). A
-     * program passes over a number only if that is a hole, such as a marker or
-     * a compacted record. It never passes over trimmed records. */
+     * program passes over a number only if that is a hole, such as a marker, or
+     * after a PASSED for it. It never passes over trimmed records. */
     ENGINE_FRAME_RECORD = 'r',
 
     /* Up to `number`, nothing remains but the records that were sent. `last`
@@ -85,6 +85,11 @@ enum engine_frame_kind {
     /* The body is the outcome of a WRITE (engine_write.h). */
     ENGINE_FRAME_WRITTEN = 'w',
 
+    /* The topic of the ASK or WRITE with this `serial` keeps only the last of
+     * similar records, and `number` is an engine_frame_compaction. It precedes
+     * each response for as long as that is so. */
+    ENGINE_FRAME_COMPACTED = 'k',
+
     /* The body is a sentence for the log, without passwords or payloads.
      * `partition` may be ENGINE_FRAME_NO_PARTITION. */
     ENGINE_FRAME_TROUBLE = 't',
@@ -101,6 +106,11 @@ enum engine_frame_passed {
 
     /* The same, in a topic where a newer record can delete older ones. */
     ENGINE_FRAME_SUPERSEDED,
+};
+
+enum engine_frame_compaction {
+    ENGINE_FRAME_BY_KEY,
+    ENGINE_FRAME_BY_SUBJECT, /* weir writes all records on one subject */
 };
 
 /* Fields that a kind does not use are zero. */

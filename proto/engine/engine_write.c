@@ -6,7 +6,7 @@ void engine_write_put(struct buffer *out, const struct engine_write *write)
 {
     buffer_blob(out, write->topic);
     buffer_u32(out, write->partition_count);
-    buffer_u8(out, write->create);
+    buffer_u8(out, write->create ? 1 + write->may_compact : 0);
     buffer_u64(out, write->retention_ms);
     buffer_u64(out, write->timeout_ms);
     buffer_u32(out, write->count);
@@ -27,6 +27,7 @@ bool engine_write_parse(struct bytes body, struct engine_write *ret)
         return false;
     }
     ret->create = create != 0;
+    ret->may_compact = create == 2;
     ret->records = body;
     for (uint32_t i = 0; i < ret->count; i++) {
         if (!engine_record_take(&body, &record)) {

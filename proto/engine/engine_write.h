@@ -15,6 +15,7 @@ struct engine_write {
     struct bytes topic;
     uint32_t partition_count; /* the topic must have that many; 0: any number */
     bool create;              /* create a missing topic, with at least one */
+    bool may_compact;         /* a new topic has the broker's cleanup policy */
     uint64_t retention_ms;    /* of a topic that is created */
     uint64_t timeout_ms;      /* WRITTEN follows within this time */
     uint32_t count;

@@ -60,3 +60,17 @@ TAP_CASE(only_the_topic_that_was_read_counts_as_read)
 }
 
 TAP_MAIN()
+
+TAP_CASE(a_warning_is_shown_until_the_latest_of_its_times)
+{
+    CLEANUP(engine_topics_done) struct engine_topics all;
+    CLEANUP(buffer_done) struct buffer out = {.cap = 1024};
+
+    engine_topics_init(&all);
+    engine_topics_compacted(&all, chat, ENGINE_FRAME_BY_KEY, 1000, 60000);
+    engine_topics_compacted(&all, chat, ENGINE_FRAME_BY_KEY, 2000, 5000);
+    engine_topics_show(&all, false, 61000, &out);
+    tap_equal(out.len, 0);
+    engine_topics_show(&all, false, 60999, &out);
+    tap_check(bytes_contain_text(buffer_view(&out), "'chat' is compacted"));
+}

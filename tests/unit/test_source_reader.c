@@ -126,6 +126,28 @@ TAP_CASE(superseded_records_are_no_loss_among_values)
     tap_equal_text(said(&g), "4<2;gap 5;lost 5<4;");
 }
 
+TAP_CASE(superseded_values_are_a_loss_where_channels_share_a_key)
+{
+    for (uint64_t segments = 1; segments <= 2; segments++) {
+        bool shared = segments == 1;
+        RIG(g,
+            .latest = true,
+            .publish = true,
+            .partitions = 1,
+            .segments = segments);
+
+        pass(&g, 600);
+        (void)said(&g);
+        passed(&g, 1, ENGINE_FRAME_SUPERSEDED);
+        tap_check(!source_reader_needs_all(g.reader));
+        record(&g, 2, "2");
+        tap_equal_text(said(&g), shared ? "lost 1<0;2<1;" : "2<0;");
+        passed(&g, 3, ENGINE_FRAME_SUPERSEDED);
+        tap_equal_text(said(&g), shared ? "gap 3;lost 3<2;" : "");
+        tap_equal(source_reader_needs_all(g.reader), shared);
+    }
+}
+
 TAP_CASE(a_reader_gets_ahead_of_an_engine_that_trims_all_the_time)
 {
     RIG(g, 0);

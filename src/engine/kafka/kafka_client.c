@@ -15,6 +15,8 @@
 
 #define SOCKET_TIMEOUT_MS_MIN 2000
 #define MASKED_BYTES_MIN 3
+#define POLICY_MS 10000
+#define POLICY_DENIED_MS 600000      /* a broker logs each denial */
 #define SCRAM_VERSION_MIN 0x02060100 /* of librdkafka, for Kafka 4 */
 
 struct property {
@@ -347,6 +349,66 @@ static void renew_token(struct kafka_client *client)
     }
 }
 
+void kafka_client_check_policy(struct kafka_client *client,
+                               const char *topic,
+                               int32_t broker)
+{
+    rd_kafka_ConfigResource_t *resource;
+    rd_kafka_AdminOptions_t *options;
+    char ignored[WHY_BYTES_MAX];
+
+    if (broker < 0 || engine_program_now_ms() < client->policy_due_ms) {
+        return;
+    }
+    client->policy_due_ms = engine_program_now_ms() + POLICY_MS;
+    resource = rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic);
+    options = rd_kafka_AdminOptions_new(client->handle,
+                                        RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS);
+    (void)rd_kafka_AdminOptions_set_broker(
+        options, broker, ignored, sizeof(ignored));
+    rd_kafka_DescribeConfigs(
+        client->handle, &resource, 1, options, client->events);
+    rd_kafka_AdminOptions_destroy(options);
+    rd_kafka_ConfigResource_destroy(resource);
+}
+
+/* A request that fails otherwise is simply repeated when it is due. */
+static void take_policy(struct kafka_client *client, rd_kafka_event_t *event)
+{
+    size_t count = 0;
+    const rd_kafka_ConfigResource_t **resources =
+        rd_kafka_DescribeConfigs_result_resources(event, &count);
+    const rd_kafka_ConfigEntry_t **entries;
+
+    if (count != 1) {
+        return;
+    }
+    if (rd_kafka_ConfigResource_error(resources[0]) ==
+        RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) {
+        if (!client->policy_denied) {
+            engine_program_tell(ENGINE_FRAME_WARNING,
+                                "weir cannot check whether the topic '%s' is "
+                                "compacted: its user lacks the DescribeConfigs "
+                                "permission",
+                                rd_kafka_ConfigResource_name(resources[0]));
+        }
+        client->policy = KAFKA_POLICY_UNKNOWN;
+        client->policy_denied = true;
+        client->policy_due_ms = engine_program_now_ms() + POLICY_DENIED_MS;
+    }
+    entries = rd_kafka_ConfigResource_configs(resources[0], &count);
+    for (size_t i = 0; i < count; i++) {
+        const char *value = rd_kafka_ConfigEntry_value(entries[i]);
+
+        if (value != NULL && strcmp(rd_kafka_ConfigEntry_name(entries[i]),
+                                    "cleanup.policy") == 0) {
+            client->policy = strstr(value, "compact") != NULL
+                                 ? KAFKA_POLICY_COMPACT
+                                 : KAFKA_POLICY_DELETE;
+        }
+    }
+}
+
 rd_kafka_event_t *kafka_client_poll(struct kafka_client *client)
 {
     rd_kafka_event_t *event;
@@ -361,6 +423,9 @@ rd_kafka_event_t *kafka_client_poll(struct kafka_client *client)
         } else if (rd_kafka_event_type(event) ==
                    RD_KAFKA_EVENT_OAUTHBEARER_TOKEN_REFRESH) {
             renew_token(client);
+        } else if (rd_kafka_event_type(event) ==
+                   RD_KAFKA_EVENT_DESCRIBECONFIGS_RESULT) {
+            take_policy(client, event);
         }
         rd_kafka_event_destroy(event);
     }

@@ -16,6 +16,15 @@ struct kafka_client {
     rd_kafka_queue_t *events; /* wakes kafka_loop_wait() */
     struct why last_error;    /* explains why no broker responds */
     struct why token_error;   /* empty unless token_file is unusable */
+
+    /* See kafka_client_check_policy(). */
+    enum {
+        KAFKA_POLICY_UNKNOWN,
+        KAFKA_POLICY_DELETE,
+        KAFKA_POLICY_COMPACT
+    } policy;
+    uint64_t policy_due_ms;
+    bool policy_denied;
 };
 
 /* The defaults, then `options`, then what weir's promises rest on. NULL: an
@@ -37,6 +46,12 @@ bool kafka_client_start(struct kafka_client *client,
                         rd_kafka_conf_t *conf,
                         rd_kafka_type_t type,
                         struct why *why);
+
+/* Asks a broker for the cleanup policy of the client's one topic, if that is
+ * due. Nothing waits for the response, which kafka_client_poll() takes. */
+void kafka_client_check_policy(struct kafka_client *client,
+                               const char *topic,
+                               int32_t broker);
 
 /* Reports the waiting errors, and returns the next delivery report or NULL. */
 rd_kafka_event_t *kafka_client_poll(struct kafka_client *client);

@@ -43,6 +43,7 @@ static uint32_t active_count;
 static uint64_t handled_interruptions;
 static bool topic_vanished;
 static bool reads_followers;
+static bool met_compaction;
 static uint64_t warn_ms; /* no WARNING is sent earlier */
 static struct buffer headers;
 
@@ -151,6 +152,7 @@ void kafka_fetch_read(const struct engine_frame *frame)
                       .leader = KAFKA_TOPIC_NO_LEADER,
                       .passed = frame->number - 1};
     active_count++;
+    (void)kafka_gate_accounts_for(partition, UINT64_MAX); /* of the last READ */
     if (rd_kafka_consume_start_queue(
             topic, (int32_t)partition, (int64_t)frame->number - 1, queue) !=
         0) {
@@ -161,6 +163,11 @@ void kafka_fetch_read(const struct engine_frame *frame)
 bool kafka_fetch_is_reading(void)
 {
     return active_count > 0;
+}
+
+bool kafka_fetch_met_compaction(void)
+{
+    return met_compaction;
 }
 
 static void check_leader(uint32_t partition, int32_t leader)
@@ -309,13 +316,14 @@ static void end_with_error(const rd_kafka_message_t *message)
     end((uint32_t)message->partition, why.text);
 }
 
-static void send_passed(uint32_t partition)
+static void send_passed(uint32_t partition, enum engine_frame_passed what)
 {
     engine_program_send(
         &(struct engine_frame){.kind = ENGINE_FRAME_PASSED,
                                .partition = partition,
                                .serial = reads[partition].serial,
-                               .number = reads[partition].passed});
+                               .number = reads[partition].passed,
+                               .last = what});
 }
 
 /* The library does not tell how far it has got in an aborted transaction. So
@@ -325,8 +333,22 @@ static void report_aborted(void)
     for (uint32_t p = 0; p < read_count; p++) {
         if (kafka_gate_aborted(p) && reads[p].active) {
             reads[p].blocked_ms = 0;
-            send_passed(p);
+            send_passed(p, ENGINE_FRAME_HOLES);
         }
+    }
+}
+
+/* Kafka leaves out an offset only for a transaction, or after compaction. This
+ * needs no permission, and also holds after the topic's policy has changed. */
+static void pass_holes(uint32_t partition, uint64_t last)
+{
+    struct read *read = &reads[partition];
+
+    if (last > read->passed &&
+        !kafka_gate_accounts_for(partition, last - read->passed)) {
+        met_compaction = true;
+        read->passed = last;
+        send_passed(partition, ENGINE_FRAME_SUPERSEDED);
     }
 }
 
@@ -358,12 +380,13 @@ static void take(const rd_kafka_message_t *message)
         return;
     }
 
-    /* The offset of the end is the number of what precedes it. */
+    /* An offset, also that of the end, is the number of what precedes it. */
+    pass_holes(partition, (uint64_t)message->offset);
     read->at_end = message->err != 0;
     read->passed = (uint64_t)message->offset + !read->at_end;
     read->blocked_ms = 0;
     if (read->at_end) {
-        send_passed(partition);
+        send_passed(partition, ENGINE_FRAME_HOLES);
     } else {
         send_record(message, read->serial);
     }

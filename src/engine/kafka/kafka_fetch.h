@@ -14,6 +14,9 @@ void kafka_fetch_read(const struct engine_frame *frame);
 void kafka_fetch_stop(uint32_t partition);
 bool kafka_fetch_is_reading(void);
 
+/* Whether any READ has passed offsets that no transaction accounts for. */
+bool kafka_fetch_met_compaction(void);
+
 /* Ends the READs whose partition has gone or has another leader. A READ that
  * started after `started_ms`, when the lookup began, is not judged by it. */
 void kafka_fetch_check(const struct kafka_topic_lookup *lookup,

@@ -5,6 +5,7 @@
 #include "src/engine/kafka/kafka_gate.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 #include "src/engine/common/engine_program.h"
 #include "src/engine/kafka/kafka_loop.h"
 
@@ -37,6 +38,9 @@ static atomic_bool seen_brokers[BROKER_SLOTS];
 
 static atomic_bool aborted[PARTITION_SLOTS];
 static atomic_bool any_aborted;
+
+static _Atomic uint64_t hidden[PARTITION_SLOTS]; /* offsets of transactions */
+static atomic_bool counts_markers; /* the library's line was understood */
 
 /* Each broker has its own thread. Set once its connection has fetched. */
 static _Thread_local int32_t fetching_broker = NO_BROKER;
@@ -75,15 +79,43 @@ bool kafka_gate_aborted(uint32_t partition)
     return atomic_exchange(&aborted[partition % PARTITION_SLOTS], false);
 }
 
-/* The line ends with "TOPIC [PARTITION]: Skipping N message(s) in aborted ...".
- */
-static void note_aborted(const char *line)
+bool kafka_gate_accounts_for(uint32_t partition, uint64_t count)
+{
+    uint64_t used = smaller(hidden[partition % PARTITION_SLOTS], count);
+
+    hidden[partition % PARTITION_SLOTS] -= used;
+    return used == count || !counts_markers;
+}
+
+/* Adds the number that precedes `words` in the text. False: they are absent. */
+static bool count_hidden(size_t slot, const char *text, const char *words)
+{
+    const char *end = strstr(text, words);
+    const char *space =
+        end != NULL ? memrchr(text, ' ', (size_t)(end - text)) : NULL;
+
+    if (space != NULL) {
+        hidden[slot] += strtoul(space, NULL, 10);
+    }
+    return space != NULL;
+}
+
+/* The line has "TOPIC [PARTITION]: Skipping N message(s) in aborted ...", or
+ * "TOPIC [PARTITION] fetch queue (..., N ctrl msgs, ...)". */
+static void note_transactions(const char *line)
 {
     const char *bracket = strrchr(line, '[');
+    size_t slot;
 
-    if (bracket != NULL &&
-        strstr(bracket, " in aborted transaction at ") != NULL) {
-        aborted[strtoul(bracket + 1, NULL, 10) % PARTITION_SLOTS] = true;
+    if (bracket == NULL) {
+        return;
+    }
+    slot = strtoul(bracket + 1, NULL, 10) % PARTITION_SLOTS;
+    if (count_hidden(slot, bracket, " ctrl msgs, ")) {
+        counts_markers = true;
+    } else if (count_hidden(
+                   slot, bracket, " message(s) in aborted transaction at ")) {
+        aborted[slot] = true;
         if (!atomic_exchange(&any_aborted, true)) {
             kafka_loop_wake();
         }
@@ -121,7 +153,7 @@ static void on_log(const rd_kafka_t *handle,
         (slash = memrchr(line, '/', (size_t)(words - line))) != NULL) {
         pass((int32_t)strtol(slash + 1, NULL, 10));
     } else {
-        note_aborted(line);
+        note_transactions(line);
     }
 }
 

@@ -31,6 +31,11 @@ bool kafka_gate_watches(int32_t broker);
 bool kafka_gate_any_aborted(void);
 bool kafka_gate_aborted(uint32_t partition);
 
+/* Whether transactions account for `count` offsets without a message. The
+ * library hides markers and aborted records, but logs their number before it
+ * queues a response. The call uses up that many, or all. */
+bool kafka_gate_accounts_for(uint32_t partition, uint64_t count);
+
 /* The number of interruptions so far, and whether this broker had one after
  * that number was `since`. */
 uint64_t kafka_gate_interruptions(void);

@@ -46,12 +46,23 @@ static void trouble(const struct kafka_ask *ask, const struct why *why)
                           why->text);
 }
 
+static bool is_compacted(void)
+{
+    return client.policy == KAFKA_POLICY_UNKNOWN
+               ? kafka_fetch_met_compaction()
+               : client.policy == KAFKA_POLICY_COMPACT;
+}
+
 static void use_lookup(void)
 {
     struct bytes finds = buffer_view(&early_finds);
     struct engine_frame find;
 
     kafka_offsets_update(&lookup, timeout_ms);
+    if (current_ask.present && is_compacted()) {
+        engine_program_send(&(struct engine_frame){
+            .kind = ENGINE_FRAME_COMPACTED, .serial = current_ask.serial});
+    }
     if (current_ask.present) {
         engine_program_send(
             &(struct engine_frame){.kind = ENGINE_FRAME_PARTITIONS,
@@ -76,6 +87,7 @@ static void on_lookup(void *context)
         topic_seen |= opened->partition_count == 0 ||
                       opened->partition_count == lookup.count;
         warned = warned || kafka_topic_warn(&lookup);
+        kafka_client_check_policy(&client, opened->topic, lookup.leaders[0]);
         use_lookup();
     } else {
         if (lookup.silent) {

@@ -137,6 +137,9 @@ static void send_creation(const struct kafka_topic_lookup *lookup,
         (void)snprintf(text, sizeof(text), "%" PRIu64, lookup->retention_ms);
         (void)rd_kafka_NewTopic_set_config(topic, "retention.ms", text);
     }
+    if (!lookup->may_compact) {
+        (void)rd_kafka_NewTopic_set_config(topic, "cleanup.policy", "delete");
+    }
     (void)rd_kafka_AdminOptions_set_request_timeout(
         options, left_ms, text, sizeof(text));
     (void)rd_kafka_AdminOptions_set_operation_timeout(

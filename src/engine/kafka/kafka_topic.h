@@ -15,6 +15,7 @@ struct kafka_topic_lookup {
     uint64_t until_ms;
     uint32_t create_count; /* the partitions of a new topic; 0: create none */
     uint64_t retention_ms; /* 0: the broker's default */
+    bool may_compact;      /* the cleanup policy is the broker's default */
 
     /* The result. */
     uint32_t count;   /* of partitions; 0: `why` has the failure */

@@ -181,6 +181,10 @@ static void on_lookup(void *context)
     struct lane *lane = context;
 
     lane->looking = false;
+    if (lane->lookup.count > 0) {
+        kafka_client_check_policy(
+            &lane->producer->client, lane->name, lane->lookup.leaders[0]);
+    }
     free(lane->lookup.leaders);
     if (lane->lookup.silent) {
         kafka_client_explain(&lane->producer->client, &lane->lookup.why);
@@ -208,7 +212,8 @@ static void look_up(struct lane *lane, const struct engine_write *request)
         .handle = lane->producer->client.handle,
         .topic = lane->producer->topic,
         .until_ms = lane->looked_ms + library_timeout_ms(),
-        .retention_ms = request->retention_ms};
+        .retention_ms = request->retention_ms,
+        .may_compact = request->may_compact};
     if (request->create) {
         lane->lookup.create_count =
             request->partition_count > 0 ? request->partition_count : 1;
@@ -338,6 +343,16 @@ static void retire_if_drained(struct lane *lane)
     }
 }
 
+static void respond(const struct lane *lane, struct kafka_write *write)
+{
+    if (lane->producer != NULL &&
+        lane->producer->client.policy == KAFKA_POLICY_COMPACT) {
+        engine_program_send(&(struct engine_frame){
+            .kind = ENGINE_FRAME_COMPACTED, .serial = write->serial});
+    }
+    kafka_write_respond(write, timeout_cause(lane));
+}
+
 static void expire(const struct lane *lane, struct kafka_write *write)
 {
     struct why why;
@@ -373,7 +388,7 @@ static uint64_t serve(struct lane *lane)
             open = advance(lane, write, now_ms);
         }
         if (!write->responded && write->waiting + write->sent == 0) {
-            kafka_write_respond(write, timeout_cause(lane));
+            respond(lane, write);
         } else if (!write->responded && now_ms >= write->until_ms) {
             expire(lane, write);
         }

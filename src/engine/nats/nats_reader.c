@@ -33,6 +33,7 @@ struct partition {
 };
 
 static struct nats_topic *topic;
+static bool takes_publishes;
 static struct partition *partitions[NATS_TOPIC_PARTITIONS_MAX];
 static struct list all = {&all, &all};
 
@@ -76,7 +77,12 @@ static void on_inspected(struct nats_stream *stream,
     const struct ask *ask = &p->asks[inspection % 2];
     bool good = config.len > 0;
 
+    /* All channels then share a subject, so no record stands for another. */
+    if (takes_publishes && stream->state.missing == ENGINE_FRAME_SUPERSEDED) {
+        stream->state.missing = ENGINE_FRAME_DELETED;
+    }
     if (ask->inspection == inspection && good) {
+        nats_stream_tell_compaction(topic, ask->serial);
         engine_program_send(
             &(struct engine_frame){.kind = ENGINE_FRAME_BOUNDS,
                                    .partition = stream->partition,
@@ -190,6 +196,7 @@ void nats_reader_start(const struct engine_open *open,
                            open->create,
                            open->retention_ms,
                            options);
+    takes_publishes = open->outbox.segments > 0;
     list_init(&ask_waiter.link);
     ask_waiter.on_listed = respond_to_ask;
     buffer_init(&ask_body, ENGINE_FRAME_BODY_BYTES_MAX);

@@ -195,6 +195,8 @@ static void on_info(struct nats_call *call, const struct nats_call_response *r)
     s->state = state;
     s->highest = larger(s->highest, state.last);
     s->missing = false;
+    s->topic->compacted =
+        nats_call_number(m[CONFIG], "max_msgs_per_subject") == 1;
     if (json_value_is(json_value_find(m[CONFIG], "retention"), "limits")) {
         check_replicas(s, m[CONFIG]);
         finish(s, m[CONFIG]);
@@ -222,6 +224,17 @@ uint64_t nats_stream_inspect(struct nats_stream *stream)
     }
     begin(stream);
     return stream->inspection;
+}
+
+void nats_stream_tell_compaction(const struct nats_topic *topic,
+                                 uint32_t serial)
+{
+    if (topic->compacted) {
+        engine_program_send(
+            &(struct engine_frame){.kind = ENGINE_FRAME_COMPACTED,
+                                   .serial = serial,
+                                   .number = ENGINE_FRAME_BY_SUBJECT});
+    }
 }
 
 void nats_stream_tick(struct nats_stream *stream)

@@ -53,6 +53,10 @@ void nats_stream_init(struct nats_stream *stream);
 /* Returns the number of an inspection that begins now or later. */
 uint64_t nats_stream_inspect(struct nats_stream *stream);
 
+/* Sends COMPACTED for an ASK or a WRITE, if that applies. */
+void nats_stream_tell_compaction(const struct nats_topic *topic,
+                                 uint32_t serial);
+
 void nats_stream_tick(struct nats_stream *stream);
 
 #endif

@@ -20,10 +20,11 @@ struct nats_topic_waiter {
 };
 
 struct nats_topic {
-    uint32_t count;     /* 0: it cannot be used, and `trouble` says why */
-    uint32_t found;     /* the count, even if it is the wrong one */
-    bool lasting;       /* the trouble is not an outage */
-    bool warned;        /* of a single replica */
+    uint32_t count; /* 0: it cannot be used, and `trouble` says why */
+    uint32_t found; /* the count, even if it is the wrong one */
+    bool lasting;   /* the trouble is not an outage */
+    bool warned;    /* of a single replica */
+    bool compacted; /* the last inspected stream has one message a subject */
     struct why trouble; /* empty if the last listing succeeded */
 };
 

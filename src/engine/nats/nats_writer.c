@@ -66,6 +66,7 @@ static void note_failure(struct write *w, const char *reason)
 /* Records that were never started keep their first outcome, REFUSED. */
 static void finish(struct write *w)
 {
+    nats_stream_tell_compaction(w->destination->topic, w->serial);
     engine_program_written(w->serial, w->reason, w->results, w->count);
     list_remove(&w->link);
     list_remove(&w->waiter.link);

@@ -115,6 +115,16 @@ static void on_frame(void *context, const struct engine_frame *frame)
 {
     const struct cell_feed *f = context;
 
+    /* Entries have distinct keys, but one subject. */
+    if (frame->kind == ENGINE_FRAME_COMPACTED &&
+        frame->number == ENGINE_FRAME_BY_SUBJECT) {
+        engine_topics_compacted(
+            f->shared.topics,
+            (struct engine_topics_name){f->engine.name, f->options.topic},
+            ENGINE_FRAME_BY_SUBJECT,
+            clock_now().mono_ms,
+            ENGINE_TOPICS_CALM_MS);
+    }
     cell_topic_frame(f->topic, frame, clock_now());
 }
 

@@ -5,6 +5,7 @@
 #define IO_ENGINE_CELL_FEED_H
 
 #include "src/io/engine/engine_link.h"
+#include "src/io/engine/engine_topics.h"
 #include "src/node/cell/cell_report.h"
 #include "src/node/cell/cell_topic.h"
 
@@ -14,6 +15,7 @@ struct cell_feed;
 struct cell_feed_shared {
     uv_loop_t *uv;
     struct registry *registry;
+    struct engine_topics *topics;
     const struct source_members *members;
 };
 

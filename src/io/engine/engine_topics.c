@@ -4,9 +4,14 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
+#include "proto/json/json_edit.h"
+#include "src/io/os/logger.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+
+#define LOG_MS 3600000
 
 struct engine_topic {
     struct list node;
@@ -16,6 +21,9 @@ struct engine_topic {
     uint64_t failed_ms;
     uint64_t failing_until_ms;
     char failure[CALL_FAILURE_BYTES_MAX];
+    uint64_t warning_until_ms;
+    uint64_t log_ms; /* the warning is not logged earlier */
+    char warning[CALL_FAILURE_BYTES_MAX];
 };
 
 void engine_topics_init(struct engine_topics *all)
@@ -119,5 +127,61 @@ void engine_topics_failure(struct engine_topics *all,
                    CALL_FAILURE_BYTES_MAX,
                    "%s",
                    now_ms < t->failing_until_ms ? t->failure : "");
+    pthread_mutex_unlock(&all->lock);
+}
+
+void engine_topics_compacted(struct engine_topics *all,
+                             struct engine_topics_name name,
+                             enum engine_frame_compaction how,
+                             uint64_t now_ms,
+                             uint64_t for_ms)
+{
+    struct engine_topic *t;
+
+    pthread_mutex_lock(&all->lock);
+    t = find_or_add(all, name);
+    t->warning_until_ms = larger(t->warning_until_ms, now_ms + for_ms);
+    if (now_ms >= t->log_ms) {
+        t->log_ms = now_ms + LOG_MS;
+        (void)snprintf(t->warning,
+                       sizeof(t->warning),
+                       "the topic '%.100s' is compacted, so a reader that is "
+                       "behind loses events: %s",
+                       name.topic,
+                       how == ENGINE_FRAME_BY_KEY
+                           ? "set its cleanup.policy to delete"
+                           : "remove its max_msgs_per_subject");
+        logger_line(LOGGER_ENGINE_WARNING,
+                    "engine=%s reason=\"%s\"",
+                    name.engine,
+                    t->warning);
+    }
+    pthread_mutex_unlock(&all->lock);
+}
+
+void engine_topics_show(struct engine_topics *all,
+                        bool json,
+                        uint64_t now_ms,
+                        struct buffer *out)
+{
+    const char *warning = NULL;
+
+    pthread_mutex_lock(&all->lock);
+    list_each(node, &all->topics)
+    {
+        struct engine_topic *t = list_entry(node, struct engine_topic, node);
+
+        if (warning == NULL && now_ms < t->warning_until_ms) {
+            warning = t->warning;
+        }
+    }
+    if (warning != NULL && !json) {
+        buffer_printf(out, "warning: %s\n", warning);
+    } else if (warning != NULL &&
+               bytes_ends_with(buffer_view(out), bytes_text("}"))) {
+        out->len--;
+        json_edit_text(out, "topic_warning", warning);
+        buffer_u8(out, '}');
+    }
     pthread_mutex_unlock(&all->lock);
 }

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a node's sources and writers, which have different threads, tell each
- * other about a topic: whether the cluster has read it, and whether writes to
- * it fail. Only topics that a source has read or asked about are kept. */
+ * other about a topic: whether the cluster has read it, whether writes to it
+ * fail, and whether its compaction loses events. Only topics that a source has
+ * read or asked about, and those with such a warning, are kept. */
 #ifndef IO_ENGINE_ENGINE_TOPICS_H
 #define IO_ENGINE_ENGINE_TOPICS_H
 
 #include "base/container/list.h"
+#include "proto/engine/engine_frame.h"
 #include "src/node/common/call.h"
 
 #include <pthread.h>
@@ -47,5 +49,20 @@ void engine_topics_failure(struct engine_topics *all,
                            struct engine_topics_name name,
                            uint64_t now_ms,
                            char ret[CALL_FAILURE_BYTES_MAX]);
+
+/* Notes that the topic compacts records that are all needed. That is logged at
+ * most once an hour, and counts for `for_ms`. */
+void engine_topics_compacted(struct engine_topics *all,
+                             struct engine_topics_name name,
+                             enum engine_frame_compaction how,
+                             uint64_t now_ms,
+                             uint64_t for_ms);
+
+/* Adds the first such warning that still counts to the cluster's status, which
+ * ends `out` as JSON or as text. */
+void engine_topics_show(struct engine_topics *all,
+                        bool json,
+                        uint64_t now_ms,
+                        struct buffer *out);
 
 #endif

@@ -9,6 +9,7 @@
 #include "base/larger.h"
 #include "base/moment.h"
 #include "src/io/engine/engine_link.h"
+#include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/common/engine_call.h"
 
@@ -231,6 +232,30 @@ static bool take_written(struct engine_writer *w,
     return false;
 }
 
+/* Only a sink's topic may have any number of partitions. A source's reader
+ * reports on its own topic. */
+static void take_compacted(struct engine_writer *w,
+                           const struct engine_frame *frame)
+{
+    list_each(node, &w->sent)
+    {
+        const struct call *call = list_entry(node, struct call, node);
+
+        if (call->write_serial != frame->serial) {
+            continue;
+        }
+        if (call->backend->options.partition_count == 0 &&
+            (!call->of_values || frame->number == ENGINE_FRAME_BY_SUBJECT)) {
+            engine_topics_compacted(w->all->topics,
+                                    topic_of(call),
+                                    frame->number,
+                                    clock_now().mono_ms,
+                                    ENGINE_TOPICS_IDLE_MS);
+        }
+        return;
+    }
+}
+
 static void on_frame(void *context, const struct engine_frame *frame)
 {
     struct engine_writer *w = context;
@@ -239,6 +264,8 @@ static void on_frame(void *context, const struct engine_frame *frame)
     if (frame->kind == ENGINE_FRAME_TROUBLE) {
         engine_call_clean(frame->body, reason);
         log_failure(w, NULL, reason);
+    } else if (frame->kind == ENGINE_FRAME_COMPACTED) {
+        take_compacted(w, frame);
     } else if (frame->kind == ENGINE_FRAME_WRITTEN && !take_written(w, frame)) {
         on_lost(w, "the engine's program sent an invalid response");
     }

@@ -93,10 +93,31 @@ static void end_program(struct source_feed *f, const char *reason)
     f->start_ms = now_ms + f->pause_ms;
 }
 
+static struct engine_topics_name topic_of(const struct source_feed *f)
+{
+    return (struct engine_topics_name){f->lines.source->options.engine,
+                                       f->lines.source->options.topic};
+}
+
+/* Clients' publishes all have one subject, whatever their channels. */
+static bool suffers(const struct source_feed *f, uint64_t compaction)
+{
+    return source_reader_needs_all(f->reader) ||
+           (compaction == ENGINE_FRAME_BY_SUBJECT &&
+            f->lines.source->options.publish);
+}
+
 static void on_frame(void *context, const struct engine_frame *frame)
 {
     struct source_feed *f = context;
 
+    if (frame->kind == ENGINE_FRAME_COMPACTED && suffers(f, frame->number)) {
+        engine_topics_compacted(&f->shared->topics,
+                                topic_of(f),
+                                frame->number,
+                                clock_now().mono_ms,
+                                ENGINE_TOPICS_CALM_MS);
+    }
     source_reader_frame(f->reader, frame);
 }
 
@@ -139,12 +160,6 @@ static void on_pause(void *context)
 static void on_lost(void *context, const char *reason)
 {
     end_program(context, reason);
-}
-
-static struct engine_topics_name topic_of(const struct source_feed *f)
-{
-    return (struct engine_topics_name){f->lines.source->options.engine,
-                                       f->lines.source->options.topic};
 }
 
 static bool has_read(const struct source_feed *f)

@@ -114,11 +114,13 @@ static void follow_cell(struct source_loop *loop, const struct plan *plan)
         loop->cell = NULL;
     }
     if (loop->cell == NULL && engine != NULL) {
-        loop->cell = cell_feed_new(
-            (struct cell_feed_shared){
-                &loop->shared.uv, loop->shared.registry, &loop->shared.members},
-            &plan->cell,
-            engine);
+        loop->cell =
+            cell_feed_new((struct cell_feed_shared){&loop->shared.uv,
+                                                    loop->shared.registry,
+                                                    &loop->shared.topics,
+                                                    &loop->shared.members},
+                          &plan->cell,
+                          engine);
     }
     loop->describe_ms = 0;
 }
@@ -414,5 +416,10 @@ void source_loop_show_cells(struct source_loop *loop,
         struct cell_list list = cell_list_read(loop->options.registry, wall_ms);
 
         cell_report_json(&status, &list, wall_ms, out);
+    } else if (form == SHARD_CLUSTER_JSON || form == SHARD_CLUSTER_TEXT) {
+        engine_topics_show(&loop->shared.topics,
+                           form == SHARD_CLUSTER_JSON,
+                           clock_now().mono_ms,
+                           out);
     }
 }

@@ -52,7 +52,8 @@ void source_loop_stop(struct source_loop *loop);
 struct source_board *source_loop_board(struct source_loop *loop);
 struct engine_topics *source_loop_topics(struct source_loop *loop);
 
-/* Appends what that form says of the control topic. For any thread, too. */
+/* Appends what that form says of the control topic, and the warning about any
+ * topic. For any thread, too. */
 void source_loop_show_cells(struct source_loop *loop,
                             enum shard_cluster_form form,
                             struct buffer *out);

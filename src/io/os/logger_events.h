@@ -258,7 +258,8 @@
       "engine.warning",                                                        \
       "An engine works, but a topic has too few replicas, an open "            \
       "transaction delays its records, a token cannot be read, or an "         \
-      "outbox has a constraint for other settings.")                           \
+      "outbox has a constraint for other settings. Or a topic is compacted "   \
+      "although all its records are needed, or its policy cannot be read.")    \
     X(ENGINE_WRITE_FAILED,                                                     \
       WARN,                                                                    \
       "engine.write_failed",                                                   \

@@ -144,7 +144,8 @@ static bool is_loss(const struct source_reader *r,
 {
     return frame->kind == ENGINE_FRAME_PASSED &&
            frame->last != ENGINE_FRAME_HOLES &&
-           (frame->last == ENGINE_FRAME_DELETED || !r->source->options.latest);
+           (frame->last == ENGINE_FRAME_DELETED || !r->source->options.latest ||
+            r->shares_keys);
 }
 
 void source_read_start(struct source_reader *r, struct source_part *p)
@@ -328,6 +329,36 @@ static bool was_erased(struct source_reader *r,
     return false;
 }
 
+/* A skip would also end the history before it. A blank stand-in does not. */
+static void take_loss(struct source_reader *r,
+                      struct source_part *p,
+                      uint64_t to)
+{
+    CLEANUP(buffer_done) struct buffer names = {.cap = UINT8_MAX};
+    struct event *event;
+
+    buffer_printf(&names, "/%s" EVENT_GONE_UNREAD, r->source->name_space);
+    event = event_new(buffer_view(&names), bytes_of(NULL, 0));
+    event->gone = true;
+    event->blank = EVENT_BLANK_EXPIRED;
+    tell_unread(r, p, to);
+    add_event(r, p, event, to);
+}
+
+/* Compaction keeps the last record of a key, so the first record that shows a
+ * shared key can come right after the values that were lost to it. */
+static void check_key(struct source_reader *r,
+                      struct source_part *p,
+                      const struct event *event,
+                      uint64_t number)
+{
+    r->shares_keys =
+        r->shares_keys || source_record_shares_key(r->source, event);
+    if (r->shares_keys && p->replaced > p->sent && p->replaced < number) {
+        take_loss(r, p, p->replaced);
+    }
+}
+
 static void take_record(struct source_reader *r,
                         struct source_part *p,
                         const struct engine_frame *frame)
@@ -354,6 +385,9 @@ static void take_record(struct source_reader *r,
         event_unref(event);
         return;
     }
+    if (event != NULL && r->source->options.latest) {
+        check_key(r, p, event, frame->number);
+    }
     if (event != NULL && was_erased(r, event, frame)) {
         event_make_blank(event, EVENT_BLANK_ERASED);
     }
@@ -372,22 +406,6 @@ static void take_record(struct source_reader *r,
                                                .number = frame->number,
                                                .reason = bytes_text(reason)});
     }
-}
-
-/* A skip would also end the history before it. A blank stand-in does not. */
-static void take_loss(struct source_reader *r,
-                      struct source_part *p,
-                      uint64_t to)
-{
-    CLEANUP(buffer_done) struct buffer names = {.cap = UINT8_MAX};
-    struct event *event;
-
-    buffer_printf(&names, "/%s" EVENT_GONE_UNREAD, r->source->name_space);
-    event = event_new(buffer_view(&names), bytes_of(NULL, 0));
-    event->gone = true;
-    event->blank = EVENT_BLANK_EXPIRED;
-    tell_unread(r, p, to);
-    add_event(r, p, event, to);
 }
 
 void source_read_frame(struct source_reader *r,
@@ -420,6 +438,9 @@ void source_read_frame(struct source_reader *r,
         take_record(r, p, frame);
     } else if (is_loss(r, frame) && frame->number > p->passed) {
         take_loss(r, p, frame->number);
+    } else if (frame->last == ENGINE_FRAME_SUPERSEDED &&
+               frame->number > p->passed) {
+        p->replaced = frame->number;
     }
     if (frame->number > p->passed) {
         p->passed = frame->number;

@@ -442,6 +442,11 @@ bool source_reader_ready(const struct source_reader *r)
     return !awaited || r->clock_ms - r->progress_ms >= RESPONSE_MS;
 }
 
+bool source_reader_needs_all(const struct source_reader *r)
+{
+    return !r->source->options.latest || r->shares_keys;
+}
+
 void source_reader_stat(const struct source_reader *r, struct source_stat *ret)
 {
     *ret = r->stat;

@@ -130,6 +130,11 @@ bool source_reader_hung(const struct source_reader *r);
  * engine nor a peer has brought it closer for five seconds. */
 bool source_reader_ready(const struct source_reader *r);
 
+/* Whether compaction of the topic would lose events or values. For values that
+ * clients publish, this shows only with a record whose key is not its channel.
+ */
+bool source_reader_needs_all(const struct source_reader *r);
+
 void source_reader_stat(const struct source_reader *r, struct source_stat *ret);
 
 /* Writes one for each partition; the stat has their count. */

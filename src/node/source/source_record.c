@@ -144,6 +144,21 @@ bool source_record_misplaced(const struct source_rules *rules,
                                       &channel, &room))) != partition;
 }
 
+bool source_record_shares_key(const struct source_rules *rules,
+                              const struct event *event)
+{
+    struct channel_name scoped;
+    struct channel_name room;
+    struct bytes channel;
+
+    if (!rules->options.publish) {
+        return false;
+    }
+    channel_name_of(event->channel, &scoped);
+    channel = channel_name_view(channel_name_unscoped(&scoped, &room));
+    return source_rules_key(rules, channel).len < channel.len;
+}
+
 uint64_t source_record_digest(const struct event *event)
 {
     uint64_t digest = hash_seeded(event->channel, event->time_ms);

@@ -19,6 +19,10 @@ bool source_record_misplaced(const struct source_rules *rules,
                              const struct event *event,
                              uint32_t partition);
 
+/* With `publish`, whether the record's key is only a part of the channel. */
+bool source_record_shares_key(const struct source_rules *rules,
+                              const struct event *event);
+
 /* A hash of all that an event takes from its record, except the end mark. An
  * older release stores the event without it, and the partition must not stop
  * when a newer one compares that event with the record. */

@@ -70,6 +70,7 @@ struct source_part {
     bool supplied;     /* it has yielded an event */
     unsigned failures; /* READs in a row that ended without a new record */
     uint64_t missed;   /* `first` at the last skip, if nothing came since */
+    uint64_t replaced; /* the end of the last superseded records; or 0 */
     bool stopped;
 
     struct source_search search;
@@ -119,6 +120,8 @@ struct source_reader {
     uint64_t asked_ms;
     uint64_t asked_mono_ms;
     bool counted; /* PARTITIONS has come for it */
+
+    bool shares_keys; /* the key of a value was only a part of its channel */
 
     bool paused; /* no READ starts */
     bool failing;

@@ -489,6 +489,7 @@ void health_write(struct bytes stats,
     check_shared(h);
     check_config(h, stats);
     health_flows_sources(&h->list, sources, responded, behind_ms_max);
+    health_flows_topics(&h->list, is[1]);
     health_flows_sinks(&h->list, is[3], behind_ms_max);
     health_list_end(&h->list, out);
 }

@@ -138,6 +138,26 @@ void health_flows_sources(struct health_list *list,
     }
 }
 
+void health_flows_topics(struct health_list *list, struct bytes nodes)
+{
+    struct bytes node;
+    struct json j;
+
+    for (json_value_items(&j, nodes); json_value_item(&j, &node);) {
+        struct bytes warning = json_value_find(node, "topic_warning");
+
+        if (json_value_given(warning)) {
+            health_list_add(list,
+                            HEALTH_WARNING,
+                            "topic_compacted",
+                            (struct health_about){0},
+                            "In an engine, %.*s.",
+                            HEALTH_NAME(warning));
+            return;
+        }
+    }
+}
+
 static void check_sink(struct health_list *list,
                        struct bytes json,
                        uint64_t behind_ms_max)

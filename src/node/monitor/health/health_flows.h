@@ -11,6 +11,9 @@ void health_flows_sources(struct health_list *list,
                           size_t node_count,
                           uint64_t behind_ms_max);
 
+/* `nodes` is the array of all nodes' reports. */
+void health_flows_topics(struct health_list *list, struct bytes nodes);
+
 void health_flows_sinks(struct health_list *list,
                         struct bytes sinks,
                         uint64_t behind_ms_max);

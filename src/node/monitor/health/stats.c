@@ -219,8 +219,13 @@ void stats_write_view(struct bytes cluster,
                       size_t bytes_max,
                       struct buffer *out)
 {
-    static const char *const names[] = {
-        "node", "host", "version", "started_ms", "uptime_ms", NULL};
+    static const char *const names[] = {"node",
+                                        "host",
+                                        "version",
+                                        "started_ms",
+                                        "uptime_ms",
+                                        "topic_warning",
+                                        NULL};
     struct bytes sources = json_value_find(cluster, "sources");
     uint64_t omitted;
 
