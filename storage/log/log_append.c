@@ -260,13 +260,13 @@ int log_append_skip(struct log *log,
         return log_error_before(log, why);
     }
     log_start_skip(log, origin, sequence);
+    log_table_missed(log, sequence); /* first, so that it is saved too */
     error = log_flush_origins(log, &skip);
     if (error != 0) {
         return log_append_failed(log, error, 0, why);
     }
     log_seek_skip(log, origin, sequence);
     log_origin_raise(log, origin, sequence);
-    log_table_missed(log, sequence);
     show_skipped(log, origin, sequence);
     return 0;
 }

@@ -175,7 +175,12 @@ int log_flush_begin(struct log *log, MDB_txn **ret_txn)
     int error =
         journal_count(&log->journal) > 0 ? flush_journal(log, false) : 0;
 
-    return error != 0 ? error : mdb_txn_begin(log->env, NULL, 0, ret_txn);
+    error = error != 0 ? error : mdb_txn_begin(log->env, NULL, 0, ret_txn);
+    if (error != 0 || !log->visible_ahead) {
+        return error;
+    }
+    error = log_meta_save_visible(log, *ret_txn);
+    return error != 0 ? log_txn_end(*ret_txn, error) : 0;
 }
 
 int log_flush_origins(struct log *log, const struct vector_entry *skip)

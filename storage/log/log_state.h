@@ -305,7 +305,9 @@ int log_flush_state(struct log *log, MDB_txn *txn);
 /* log_flush() of the journal alone. It commits even if that is empty. */
 int log_flush_journal(struct log *log);
 
-/* Begin any other transaction that writes. It finds all records in LMDB. */
+/* Begin any other transaction that writes. It finds all records in LMDB. It
+ * saves what is visible, because it may delete a superseded value, whose
+ * successor must then not be pending after a crash. */
 int log_flush_begin(struct log *log, MDB_txn **ret_txn);
 
 /* log_meta_save_origins() in a transaction of its own. */

@@ -31,7 +31,7 @@ int log_visible_save(struct log *log, struct why *why)
     }
     error = log_flush_begin(log, &txn);
     if (error == 0) {
-        error = log_txn_end(txn, log_meta_save_visible(log, txn));
+        error = log_txn_end(txn, 0); /* log_flush_begin() has written it */
     }
     if (error != 0) {
         return log_error_end(log, error, "cannot write to the log", why);

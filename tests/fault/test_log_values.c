@@ -135,4 +135,51 @@ TAP_CASE(a_late_report_of_damage_deletes_no_intact_value)
     log_close(log);
 }
 
+static struct log *crash(struct log *log, const char *dir)
+{
+    log->failed = true; /* so closing writes nothing */
+    log_close(log);
+    keep_values(log = fixture_open(dir));
+    return log;
+}
+
+static void show(struct log *log, uint64_t origin, uint64_t sequence)
+{
+    struct log_visible visible = {.place = log->last_place};
+
+    tap_check(vector_set(&visible.vector, FIXTURE_ORIGIN, 5));
+    tap_check(vector_set(&visible.vector, origin, sequence));
+    log_visible_set(log, &visible);
+}
+
+TAP_CASE(a_crash_does_not_hide_the_successor_of_a_deleted_value)
+{
+    const uint64_t origin = event_origin_of(FIXTURE_ORIGIN, 2);
+    const char *dir = fixture_dir();
+    struct log *log = with_base(dir);
+    struct event *event = event_new(bytes_text("/v/b"), bytes_text("3"));
+
+    show(log, origin, 0);
+    event->origin = origin;
+    event->sequence = 6;
+    fixture_put(log, event);
+    tap_equal(log_flush_journal(log), 0);
+    show(log, origin, 6);
+    tap_equal(log_latest_sweep(log, NULL), 1);
+    log = crash(log, dir);
+    tap_equal(value_count(log), 3);
+    log_close(log);
+}
+
+TAP_CASE(new_values_beat_skipped_events_after_a_crash)
+{
+    const char *dir = fixture_dir();
+    struct log *log = with_base(dir);
+
+    tap_equal(log_append_skip(log, FIXTURE_ORIGIN + 8, 1000, NULL), 0);
+    log = crash(log, dir);
+    tap_equal(index_latest_version(log_index(log), 0), 1000);
+    log_close(log);
+}
+
 TAP_MAIN()
