@@ -48,6 +48,14 @@ void log_corrupt_forget(struct log *log, uint64_t place)
     }
 }
 
+void log_corrupt_left(struct log *log, uint64_t place)
+{
+    HOLD(&log->known_lock);
+
+    log->damage.left_count++;
+    duplicates_leave(&log->duplicates, place);
+}
+
 bool log_corrupt_between(const struct log *log, uint64_t after, uint64_t before)
 {
     size_t rank = rank_of(log, after + 1);

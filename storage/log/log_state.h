@@ -94,6 +94,9 @@ void log_corrupt_note(struct log *log, uint64_t place);
 /* It has gone, or is whole again. */
 void log_corrupt_forget(struct log *log, uint64_t place);
 
+/* It was deleted while it was damaged, so it hides no retry any more. */
+void log_corrupt_left(struct log *log, uint64_t place);
+
 /* Whether one is between two places: what is missing there is not gone, it may
  * be whole again. Under known_lock. */
 bool log_corrupt_between(const struct log *log,

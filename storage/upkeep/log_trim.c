@@ -85,7 +85,7 @@ static void forget_gone(struct log *log, const struct step *step)
             }
             log_find_forget(log, digest, place);
         } else {
-            log->damage.left_count++;
+            log_corrupt_left(log, place);
         }
         log_corrupt_forget(log, place);
     }

@@ -513,4 +513,27 @@ TAP_CASE(log_in_a_read_only_directory_is_refused_with_a_sentence)
     log_close(fixture_open(dir));
 }
 
+TAP_CASE(a_damaged_event_that_is_trimmed_no_longer_hides_its_retry)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+
+    for (uint64_t n = 0; n < 2; n++) {
+        struct event *event =
+            event_new_keyed(bytes_text("/default/a"),
+                            bytes_text(n == 0 ? "\"first\"" : "\"retry\""),
+                            bytes_text("key"));
+
+        event->origin = FIXTURE_ORIGIN + 8 * n;
+        event->sequence = 1001 + n;
+        fixture_put(log, event);
+    }
+    tap_equal(log_finish(log, NULL), 0);
+    tap_check(log_find_is_duplicate(log, 2, NULL));
+    tap_check(damage_flip(dir, "first", 1) > 0);
+    tap_equal(log_trim(log, UINT64_MAX, 1, NULL), 1);
+    tap_check(!log_find_is_duplicate(log, 2, &(struct vector){0}));
+    fixture_close(log);
+}
+
 TAP_MAIN()
