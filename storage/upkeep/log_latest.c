@@ -369,6 +369,7 @@ static void forget_damaged(struct log *log, struct garbage *g)
                      g->record.removed_bytes);
     }
     leave_base(log, g->place);
+    log_corrupt_left(log, g->place);
     log_corrupt_forget(log, g->place);
 }
 
