@@ -477,7 +477,9 @@ void index_channel_check(struct index_channel *c)
 
     check(c->count > 0 && c->count <= c->capacity);
     check(c->capacity >= own_capacity(c));
-    check(index_channel_place(c, 0) >= s->first_place);
+    /* An eviction passes over a damaged record, and lets it expire. */
+    check(index_channel_place(c, 0) >= s->first_place ||
+          index_channel_place(c, 0) < s->expired_before);
     for (uint32_t n = 1; n < c->count; n++) {
         check(index_channel_place(c, n - 1) < index_channel_place(c, n));
     }
