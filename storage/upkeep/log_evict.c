@@ -283,6 +283,7 @@ static int put_run(const struct log_evict *e,
     MDB_val value = {.mv_data = bytes};
     int error;
 
+    check(run->predecessor < run->sequence && run->names_len > 0);
     event->gone = true;
     event->blank =
         e->expired_until != 0 ? EVENT_BLANK_EXPIRED : EVENT_NOT_BLANK;
@@ -424,6 +425,7 @@ static void end(struct log_evict *e)
         }
     }
     check(!e->places.overflowed && !e->kept.overflowed);
+    check(e->count <= e->count_max && (e->count == 0 || e->run_count > 0));
 }
 
 int log_evict(struct log *log, MDB_cursor *cursor, struct log_evict *e)

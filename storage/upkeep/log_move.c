@@ -28,9 +28,12 @@ int log_move(struct log *log,
         const struct record record = record_of(events[n]);
 
         if (!vector_knows(&rewound, record.origin)) {
-            (void)vector_set(&rewound, record.origin, 0);
             log_origin_rewind(log, events[n]);
         }
+        /* Each origin keeps its order, and each event gets a later place. */
+        check(record.sequence > vector_get(&rewound, record.origin));
+        check(events[n]->place <= log->last_place);
+        (void)vector_set(&rewound, record.origin, record.sequence);
         log_table_remove(log, events[n]->place, &record);
         log_corrupt_forget(log, events[n]->place);
     }

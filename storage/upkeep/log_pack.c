@@ -2,6 +2,7 @@
 /* LMDB joins two pages only when they are a quarter full, so the records that
  * stay between deleted ones would take four times their size. Records that are
  * written again in ascending order fill their pages by half or more. */
+#include "base/check.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 #include "storage/upkeep/log_latest.h"
@@ -47,6 +48,7 @@ static int read_part(struct log *log, MDB_cursor *cursor, void *context)
             buffer_blob(&p->records, bytes_of(value.mv_data, value.mv_size));
         }
     }
+    check(!p->records.overflowed);
     p->next = error == 0 ? p->next : UINT64_MAX;
     return error == MDB_NOTFOUND ? 0 : error;
 }
@@ -82,6 +84,7 @@ int log_pack(struct log *log, uint64_t from, uint64_t until, struct why *why)
     struct packed_part p = {.next = from, .until = until};
     int error = 0;
 
+    check(!log->read_only && until <= log->base_end);
     buffer_init(&p.records, 2 * PART_BYTES);
     while (error == 0 && p.next < until) {
         from = p.next;

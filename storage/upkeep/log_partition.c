@@ -167,6 +167,7 @@ static int delete_step(struct log *log,
     int error;
 
     for (size_t n = 0; n < s->count; n++) {
+        check(!log_partition_is_configured(log, s->events[n]->origin));
         log_origin_lose(log, s->events[n]->origin, s->events[n]->sequence);
     }
     error = delete_records(log, s);
@@ -220,6 +221,8 @@ static size_t forget(struct log *log,
 
         if (retired->entries[n].sequence < place &&
             (o->base.count == 0 || log->retire_place >= log->base_end)) {
+            /* A configured partition's sequence is its read position. */
+            check(!log_origin_is_configured(log, o->origin));
             log_thin_forget(log, o->origin);
             log_origin_remove(log, o);
             count++;

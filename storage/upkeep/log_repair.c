@@ -144,10 +144,12 @@ static int set_aside(const struct repairing *r, uint64_t place)
     MDB_val value;
     MDB_stat stat;
     MDB_cursor *cursor;
+    struct record intact;
     uint8_t *copy;
     int error;
 
     check(get(r, place, &value));
+    check(log_read_record(value, &intact) != 0);
     copy = alloc_raw(value.mv_size);
     memcpy(copy, value.mv_data, value.mv_size);
     value.mv_data = copy;
@@ -245,6 +247,7 @@ static int mend_all(struct repairing *r,
         if (at != 0 &&
             log_origin_fits(r->log, record.origin, record.sequence, at) &&
             !is_anothers(r, at, &record, records + n + 1, count - n - 1)) {
+            check(at > place && at < r->hole->until_place);
             error = mend(r, at, &record);
             place = at;
             sequence = record.sequence;

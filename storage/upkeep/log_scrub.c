@@ -3,6 +3,7 @@
  * in memory changes but the marks. */
 #include "storage/upkeep/log_scrub.h"
 
+#include "base/check.h"
 #include "base/larger.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
@@ -62,6 +63,25 @@ static enum event_blank choose(const struct scrub_step *s,
     return EVENT_NOT_BLANK;
 }
 
+/* A blank record keeps its origin, sequence and predecessor. Only an erasure
+ * takes the content of a value. */
+static MDB_val make_blank(struct log *log,
+                          uint64_t place,
+                          const struct record *record,
+                          enum event_blank blank,
+                          uint8_t bytes[RECORD_BLANK_BYTES_MAX])
+{
+    size_t len = record_encode_blank(record, blank, bytes).len;
+
+    check(len <= RECORD_BLANK_BYTES_MAX &&
+          memcmp(bytes + RECORD_NAME_OFFSET,
+                 record->whole.data + RECORD_NAME_OFFSET,
+                 RECORD_HEAD_BYTES - RECORD_NAME_OFFSET) == 0);
+    check(!log->spaces.latest || blank == EVENT_BLANK_ERASED ||
+          index_latest_role(log->index, record->channel, place) != INDEX_VALUE);
+    return (MDB_val){.mv_size = len, .mv_data = bytes};
+}
+
 static int scrub_block(struct scrub_step *s, MDB_cursor *cursor, uint64_t first)
 {
     uint64_t place = first;
@@ -78,12 +98,11 @@ static int scrub_block(struct scrub_step *s, MDB_cursor *cursor, uint64_t first)
 
         s->bytes += value.mv_size;
         if (blank != EVENT_NOT_BLANK) {
+            value = make_blank(s->log, place, &record, blank, bytes);
             if (s->log->spaces.latest) {
                 index_latest_release(
                     s->log->index, record.channel, place, record.sequence, 0);
             }
-            value.mv_size = record_encode_blank(&record, blank, bytes).len;
-            value.mv_data = bytes;
             error = log_txn_put(cursor, place, &value, MDB_CURRENT);
             if (s->count++ == 0) {
                 log_residue_note(s->log, place);

@@ -47,6 +47,9 @@ static void gone_add(struct step *step,
                      uint64_t place,
                      const struct record *record)
 {
+    check(!step->log->spaces.latest || record->channel.len == 0 ||
+          index_latest_role(step->log->index, record->channel, place) !=
+              INDEX_VALUE);
     buffer_u64(&step->gone, place);
     buffer_u64(&step->gone, record_weight(record));
     buffer_u64(&step->gone, record->origin);
@@ -203,6 +206,9 @@ static int delete_head(struct log *log, MDB_cursor *cursor, struct step *step)
     }
     step->count++;
     step->head = place + 1;
+    if (need == LOG_LATEST_KEEP && place < step->kept.base_end) {
+        return MDB_CORRUPTED; /* LMDB's keys are out of order */
+    }
     if (need == LOG_LATEST_KEEP) {
         log_latest_keep(&step->kept, place, &record);
         return 0;
@@ -288,6 +294,7 @@ static int delete_events(struct log *log, MDB_txn *txn, struct step *step)
     if (error == 0 && step->spared) {
         error = evict(log, txn, cursor, step);
     }
+    check(step->count <= step->count_max && !step->left.overflowed);
     log_origin_leave(log, buffer_view(&step->left));
     if (error == 0 && step->lost) {
         error = log_lost_left(log, cursor, step->kept.base_end);

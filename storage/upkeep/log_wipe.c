@@ -4,6 +4,7 @@
  * so the free pages come last. */
 #include "storage/upkeep/log_wipe.h"
 
+#include "base/check.h"
 #include "base/larger.h"
 #include "storage/log/log_readers.h"
 #include "storage/log/log_state.h"
@@ -62,6 +63,7 @@ static int wipe_buffers(struct log *log, struct log_wipe *w, struct why *why)
     int error = drop_damaged(log);
 
     error = error != 0 ? error : log_flush_journal(log);
+    check(error != 0 || !log_append_waits(log));
     error = error != 0 ? error : log_journal_wipe(log);
     if (error != 0) {
         return log_error_end(log, error, "cannot wipe the log", why);
@@ -69,6 +71,7 @@ static int wipe_buffers(struct log *log, struct log_wipe *w, struct why *why)
     if (log_readers_reopen(log, why) != 0) {
         return RC_AGAIN;
     }
+    check(log->last_place >= w->last_place); /* places never go back */
     w->last_place = log->last_place;
     w->phase = LOG_WIPE_EVENTS;
     return 0;
