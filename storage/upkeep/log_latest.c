@@ -3,6 +3,7 @@
 #include "storage/upkeep/log_latest.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/event/rank.h"
 #include "base/larger.h"
 #include "storage/hold.h"
@@ -135,6 +136,8 @@ void log_latest_forget(struct log *log,
                        uint64_t place,
                        const struct record *record)
 {
+    check(index_latest_role(log->index, record->channel, place) ==
+          INDEX_LAST_REMOVAL);
     log_thin_removed(log, record);
     index_latest_forget(log->index, record->channel, place);
     HOLD(&log->known_lock);
@@ -203,6 +206,7 @@ static int delete_records(struct log *log, const struct sweep *s)
     }
     error = mdb_cursor_open(txn, log->events, &cursor);
     for (size_t n = 0; error == 0 && n < s->count; n++) {
+        check(s->list[n].place < log->base_end);
         error = log_txn_delete(cursor, s->list[n].place);
     }
     return log_txn_end(txn, error != 0 ? error : log_meta_save(log, txn));
@@ -287,6 +291,7 @@ void log_latest_extend(struct log *log, const struct log_latest_kept *kept)
     struct bytes one;
     uint64_t words[3];
 
+    check(kept->base_end >= log->base_end && !kept->names.overflowed);
     while (bytes_take(&rest, sizeof(words), &one)) {
         memcpy(words, one.data, sizeof(words));
         log_origin_base(log, words[0], words[1], words[2]);
