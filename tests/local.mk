@@ -202,6 +202,7 @@ SIM_CLUSTER = %D%/sim/weir_sim
 EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/swarm %D%/sim/tuned
 tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_base.c %D%/sim/cluster_base.h \
+	%D%/sim/cluster_blank.c %D%/sim/cluster_blank.h \
 	%D%/sim/cluster_bridge.c %D%/sim/cluster_bridge.h \
 	%D%/sim/cluster_catalog.c %D%/sim/cluster_catalog.h \
 	%D%/sim/cluster_copies.c %D%/sim/cluster_copies.h \

@@ -5,13 +5,10 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/larger.h"
-#include "base/splitmix.h"
 #include "storage/index/index_latest.h"
 #include "storage/upkeep/log_stale.h"
 
 #include <stdlib.h>
-
-#define SWEEP_ONE_IN 8 /* trims */
 
 static struct bytes channel_of(const struct disk_record *r)
 {
@@ -50,12 +47,12 @@ void base_index(struct disk *d, const struct disk_record *r)
               vector_raise(&d->base.evicted, r->origin, r->sequence));
         return;
     }
-    index_add(d->index, channel_of(r), r->place, r->len);
+    index_add(d->index, channel_of(r), r->place, r->weight);
     if (index_latest_any(d->index)) {
         check(record_decode(bytes_of(r->bytes, r->len), &record) == 0);
         event = record_event_new(&record);
         event->place = r->place;
-        index_latest_add(d->index, event, r->len, false);
+        index_latest_add(d->index, event, r->weight, false);
         event_unref(event);
     }
 }
@@ -123,9 +120,6 @@ void base_sweep(struct disk *d)
     struct disk_base *b = &d->base;
     size_t left = 0;
 
-    if (b->count == 0 || splitmix_below(&d->random, SWEEP_ONE_IN) != 0) {
-        return;
-    }
     for (size_t i = 0; i < b->count; i++) {
         const struct disk_record *r = &b->records[i];
         enum log_latest_need need =
@@ -138,7 +132,7 @@ void base_sweep(struct disk *d)
         if (need == LOG_LATEST_FORGET) {
             base_forget(d, r);
         }
-        index_remove(d->index, channel_of(r), r->place, r->len);
+        index_remove(d->index, channel_of(r), r->place, r->weight);
         free(r->bytes);
     }
     b->count = left;
@@ -154,7 +148,7 @@ void base_drop(struct disk *d, struct disk_record *r)
                                .blank = EVENT_BLANK_EXPIRED,
                                .gone = true};
 
-    index_remove(d->index, channel_of(r), r->place, r->len);
+    index_remove(d->index, channel_of(r), r->place, r->weight);
     duplicates_leave(&d->duplicates, r->place);
     r->len = record_len(&gone);
     r->bytes = alloc_resize(r->bytes, r->len);

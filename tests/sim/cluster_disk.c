@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/event/event.h"
 #include "base/event/vector.h"
+#include "base/larger.h"
 #include "base/splitmix.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
@@ -19,6 +20,8 @@
 /* A seek remembers so many entries of its cursor: looking each up again would
  * take a sixth of the simulator's time. */
 #define SEEK_KNOWN 61
+
+#define SWEEP_ONE_IN 8 /* trims */
 
 static void set(struct vector *v, uint64_t origin, uint64_t sequence)
 {
@@ -156,7 +159,7 @@ static bool is_damaged_between(const struct disk *d, size_t from, size_t to)
 /* The marks of one origin, as the real log's scan finds them. */
 static void find_low(struct disk *d, uint64_t origin)
 {
-    uint64_t last = 0;
+    uint64_t last = vector_get(&d->low, origin);
     size_t next = 0;
 
     for (size_t i = 0; i < d->count; i++) {
@@ -169,13 +172,22 @@ static void find_low(struct disk *d, uint64_t origin)
             (r->predecessor > last && !is_damaged_between(d, next, i))) {
             know_low(d, origin, r->predecessor);
         }
-        last = r->sequence;
+        last = larger(last, r->sequence);
         next = i + 1;
     }
     if (!vector_knows(&d->low, origin) ||
         (vector_get(&d->have, origin) > last &&
          !is_damaged_between(d, next, d->count))) {
         know_low(d, origin, vector_get(&d->have, origin));
+    }
+}
+
+/* As log_origin_settle(). A restart forgets a skip beside a damaged record,
+ * until that is repaired. */
+static void find_lows(struct disk *d)
+{
+    for (size_t i = 0; i < d->have.count; i++) {
+        find_low(d, d->have.entries[i].origin);
     }
 }
 
@@ -206,13 +218,7 @@ void disk_open(struct disk *d)
     d->nameless = (struct vector){0};
     d->expected = (struct vector){0};
     open_index(d);
-    for (size_t i = 0; i < d->have.count; i++) {
-        find_low(d, d->have.entries[i].origin);
-    }
-    for (size_t i = 0; i < d->skipped.count; i++) {
-        know_low(
-            d, d->skipped.entries[i].origin, d->skipped.entries[i].sequence);
-    }
+    find_lows(d);
     disk_expect(d, d->identity);
     d->visible = (struct log_visible){
         .all = !d->visible_saved, .place = d->last_place, .vector = d->kept};
@@ -239,6 +245,7 @@ static void keep_text(struct disk_record *r, const struct record *record)
     r->channel_len = (uint8_t)record->channel.len;
     memcpy(r->channel, record->channel.data, r->channel_len);
     r->channel[r->channel_len] = '\0';
+    r->weight = record_weight(record);
     r->key_digest = record_key_digest(record);
     r->blank = record->blank;
     r->end = record->end;
@@ -361,6 +368,20 @@ static void drop(struct disk *d, size_t at, size_t count)
     }
 }
 
+/* Events that were trimmed while they were pending are back. */
+static void rewind_low(struct disk *d, const struct event *first)
+{
+    uint64_t low = vector_get(&d->low, first->origin);
+
+    if (low >= first->sequence) {
+        low = first->predecessor;
+        vector_set(&d->low, first->origin, low);
+    }
+    if (vector_get(&d->nameless, first->origin) > low) {
+        vector_set(&d->nameless, first->origin, low);
+    }
+}
+
 static int move(void *context,
                 struct event *const *events,
                 size_t count,
@@ -377,13 +398,16 @@ static int move(void *context,
         size_t at = disk_find_place(d, events[i]->place);
 
         check(events[i]->sequence > vector_get(&moved, events[i]->origin));
+        if (!vector_knows(&moved, events[i]->origin)) {
+            rewind_low(d, events[i]);
+        }
         set(&moved, events[i]->origin, events[i]->sequence);
         if (at < d->count && d->records[at].place == events[i]->place) {
             check(d->records[at].sequence == events[i]->sequence);
             index_remove(d->index,
                          channel_of(&d->records[at]),
                          d->records[at].place,
-                         d->records[at].len);
+                         d->records[at].weight);
             drop(d, at, 1);
         }
         add(d, events[i]);
@@ -409,7 +433,6 @@ static int skip(void *context, const struct batch *skip, struct why *why)
     }
     set(&d->have, skip->origin, skip->skip_to);
     know_low(d, skip->origin, skip->skip_to);
-    set(&d->skipped, skip->origin, skip->skip_to);
     return synced(d, why);
 }
 
@@ -661,14 +684,16 @@ static void note_lost(struct disk *d, bool left)
     }
 }
 
-void disk_trim(struct disk *d)
+void disk_trim_head(struct disk *d, size_t count)
 {
     size_t gone = 0;
     bool lost = false;
 
-    for (; d->count - gone > d->window_max; gone++) {
+    for (; gone < count; gone++) {
         struct disk_record *r = &d->records[gone];
-        enum log_latest_need need = base_need(d, r);
+        enum log_latest_need need = r->nameless && d->keeps_nameless
+                                        ? LOG_LATEST_KEEP
+                                        : base_need(d, r);
 
         if (need == LOG_LATEST_PENDING) {
             break;
@@ -692,17 +717,73 @@ void disk_trim(struct disk *d)
             base_keep(d, r);
         } else if (!r->damaged && !r->gone) {
             index_leave(d->index, channel_of(r), r->origin, r->sequence);
-            index_drop_first(d->index, channel_of(r), r->place, r->len);
+            index_drop_first(d->index, channel_of(r), r->place, r->weight);
         }
     }
     drop(d, 0, gone);
     if (lost) {
         note_lost(d, true);
     }
+}
+
+void disk_trim(struct disk *d)
+{
+    disk_trim_head(d, d->count > d->window_max ? d->count - d->window_max : 0);
     if (index_latest_any(d->index)) {
-        base_sweep(d);
+        if (d->base.count > 0 &&
+            splitmix_below(&d->random, SWEEP_ONE_IN) == 0) {
+            base_sweep(d);
+        }
         keep_visible(d); /* so no deleted event wins after a restart */
     }
+}
+
+static bool is_in_base(const struct disk *d, const struct disk_record *r)
+{
+    return d->count == 0 || r->place < d->records[0].place;
+}
+
+static void unlist(struct disk *d, const struct disk_record *r)
+{
+    if (!r->nameless && !r->gone) {
+        index_remove(d->index, channel_of(r), r->place, r->weight);
+    }
+    duplicates_leave(&d->duplicates, r->place);
+}
+
+void disk_delete(struct disk *d, struct disk_record *r)
+{
+    struct disk_base *b = &d->base;
+
+    unlist(d, r);
+    if (is_in_base(d, r)) {
+        free(r->bytes);
+        b->count--;
+        memmove(r, r + 1, (size_t)(b->records + b->count - r) * sizeof(*r));
+    } else {
+        drop(d, (size_t)(r - d->records), 1);
+    }
+}
+
+static void rewrite(struct disk_record *r, const struct record *record)
+{
+    r->origin = record->origin;
+    r->sequence = record->sequence;
+    r->predecessor = record->predecessor;
+    r->len = record->whole.len;
+    r->bytes = alloc_resize(r->bytes, r->len);
+    memcpy(r->bytes, record->whole.data, r->len);
+    keep_text(r, record);
+}
+
+void disk_replace(struct disk *d,
+                  struct disk_record *r,
+                  const struct record *stand_in)
+{
+    check(stand_in->gone && !r->damaged);
+    unlist(d, r);
+    rewrite(r, stand_in);
+    base_index(d, r);
 }
 
 static void lower(struct vector *v, const struct record *record)
@@ -718,16 +799,10 @@ void disk_mend(struct disk *d,
 {
     check(r->damaged);
     if (!r->nameless && !bytes_equal(record->channel, channel_of(r))) {
-        index_remove(d->index, channel_of(r), r->place, r->len);
+        index_remove(d->index, channel_of(r), r->place, r->weight);
         r->nameless = true;
     }
-    r->origin = record->origin;
-    r->sequence = record->sequence;
-    r->predecessor = record->predecessor;
-    r->len = record->whole.len;
-    r->bytes = alloc_resize(r->bytes, r->len);
-    memcpy(r->bytes, record->whole.data, r->len);
-    keep_text(r, record);
+    rewrite(r, record);
     if (r->nameless) {
         base_index(d, r);
         elect(d);
@@ -738,8 +813,11 @@ void disk_mend(struct disk *d,
     r->mended_after = d->last_place;
     duplicates_leave(&d->duplicates, r->place);
     link_duplicates(d, r, d->count);
-    lower(&d->nameless, record);
-    lower(&d->low, record);
+    if (!is_in_base(d, r)) {
+        lower(&d->nameless, record);
+        lower(&d->low, record);
+    }
+    find_lows(d);
     note_lost(d, false);
 }
 
@@ -768,11 +846,21 @@ struct bytes disk_content(const struct disk_record *r)
                     r->blank == EVENT_NOT_BLANK ? len : 0);
 }
 
+void disk_damage(struct disk_record *r, uint64_t random)
+{
+    size_t at = (random >> 20) % r->len;
+    struct record record;
+
+    r->damaged = true;
+    r->named =
+        at < RECORD_NAME_OFFSET || at >= RECORD_NAME_OFFSET + RECORD_NAME_BYTES;
+    r->bytes[at] ^= (uint8_t)(1u << (random >> 40) % 8);
+    check(record_decode(bytes_of(r->bytes, r->len), &record) != 0);
+}
+
 const struct disk_record *disk_flip(struct disk *d, uint64_t random)
 {
     struct disk_record *r;
-    struct record record;
-    size_t at;
 
     if (d->count == 0) {
         return NULL;
@@ -781,11 +869,6 @@ const struct disk_record *disk_flip(struct disk *d, uint64_t random)
     if (r->damaged) {
         return NULL;
     }
-    at = (random >> 20) % r->len;
-    r->damaged = true;
-    r->named =
-        at < RECORD_NAME_OFFSET || at >= RECORD_NAME_OFFSET + RECORD_NAME_BYTES;
-    r->bytes[at] ^= (uint8_t)(1u << (random >> 40) % 8);
-    check(record_decode(bytes_of(r->bytes, r->len), &record) != 0);
+    disk_damage(r, random);
     return r;
 }

@@ -3,7 +3,8 @@
  * answers, in memory. It can be full, fail a sync, flip bits, and be set back
  * to a copy of it. What was appended is on it; what is visible is kept with the
  * next append only, and the low-water marks are found anew when it is opened,
- * as by the real one. */
+ * as by the real one. tests/fault/storm_pair.h compares the two, and lists
+ * where they differ. */
 #ifndef TESTS_SIM_CLUSTER_DISK_H
 #define TESTS_SIM_CLUSTER_DISK_H
 
@@ -23,6 +24,7 @@ struct disk_record {
     uint64_t sequence;
     uint64_t predecessor;
     size_t len;
+    size_t weight;  /* record_weight(), which the index counts */
     uint8_t *bytes; /* as storage/log/record has it */
     bool damaged;
     bool nameless;         /* and was when the disk was opened */
@@ -72,7 +74,6 @@ struct disk {
     struct vector have;
     bool visible_saved;
     struct vector kept; /* what was visible */
-    struct vector skipped;
     struct log_taken taken;
     uint64_t reserved;      /* names that may have been given away */
     struct vector damaged;  /* up to there, damaged records have left */
@@ -94,6 +95,10 @@ struct disk {
     const struct log_window *windows; /* of channels */
     size_t window_count;
     uint64_t random;
+
+    /* A trim moves nameless records to the base, as the real log's does. The
+     * simulator leaves this off, because it cannot repair the base. */
+    bool keeps_nameless;
 };
 
 /* `windows` stay the caller's. */
@@ -152,6 +157,16 @@ bool disk_stands_in(const struct disk *d, uint64_t origin, uint64_t sequence);
 /* Drop the oldest beyond the window, or move them to the base. */
 void disk_trim(struct disk *d);
 
+/* The same with the oldest `count` records, and without a sweep. */
+void disk_trim_head(struct disk *d, size_t count);
+
+/* Delete a record, or replace it with a stand-in. They let a test follow the
+ * real log where the simulator has no such mechanism. */
+void disk_delete(struct disk *d, struct disk_record *r);
+void disk_replace(struct disk *d,
+                  struct disk_record *r,
+                  const struct record *stand_in);
+
 /* `r`, which is damaged, is that record from now on. */
 void disk_mend(struct disk *d,
                struct disk_record *r,
@@ -163,7 +178,10 @@ void disk_blank(struct disk_record *r, enum event_blank blank);
 /* Of a whole record, whose checksum cluster_check has looked at once. */
 struct bytes disk_content(const struct disk_record *r);
 
-/* Flip a bit of one record; NULL when there is none. */
+/* Flip a bit of an intact record. */
+void disk_damage(struct disk_record *r, uint64_t random);
+
+/* The same with a random one behind the base; NULL when there is none. */
 const struct disk_record *disk_flip(struct disk *d, uint64_t random);
 
 #endif

@@ -172,7 +172,7 @@ bool mend_fits(struct disk *d,
     struct record record;
 
     return r->origin == hole->origin && r->sequence > hole->after &&
-           r->sequence <= hole->until && !r->damaged &&
+           r->sequence <= hole->until && !r->damaged && !r->gone &&
            record_decode(bytes_of(r->bytes, r->len), &record) == 0 &&
            find_room(d, &there, hole->after_place, &record) != NULL;
 }
@@ -182,8 +182,9 @@ static bool is_missed(const struct hole *hole,
                       uint64_t sequence,
                       struct record *ret)
 {
-    return record_decode(bytes, ret) == 0 && ret->origin == hole->origin &&
-           ret->sequence > sequence && ret->sequence <= hole->until;
+    return record_decode(bytes, ret) == 0 && !ret->gone &&
+           ret->origin == hole->origin && ret->sequence > sequence &&
+           ret->sequence <= hole->until;
 }
 
 /* Whether one that comes later is more like what is damaged there. */

@@ -230,6 +230,15 @@ static size_t copies(void *context,
     return 0;
 }
 
+static const struct disk_record *find_record(const struct disk *d,
+                                             uint64_t place)
+{
+    size_t i = disk_find_place(d, place);
+
+    return i < d->count && d->records[i].place == place ? &d->records[i]
+                                                        : base_find(d, place);
+}
+
 /* As log_newest(). */
 static int newest(void *context,
                   struct bytes channel,
@@ -237,18 +246,22 @@ static int newest(void *context,
                   bool *ret_end)
 {
     const struct disk *d = context;
-    const struct disk_record *r;
     struct log_visible visible;
 
     disk_show_now(d, &visible);
     *ret_place = visible.place + 1;
     *ret_end = false;
     while ((*ret_place = index_before(d->index, channel, *ret_place)) > 0) {
-        r = &d->records[disk_find_place(d, *ret_place)];
-        if (r->damaged ||
-            (log_visible_covers(&visible, r->place, r->origin, r->sequence) &&
-             !disk_is_duplicate(d, r->place, NULL))) {
-            *ret_end = r->end && !r->damaged;
+        enum index_role role = index_latest_role(d->index, channel, *ret_place);
+        const struct disk_record *r = find_record(d, *ret_place);
+
+        if (r == NULL || r->damaged) {
+            break;
+        }
+        if (log_visible_covers(&visible, r->place, r->origin, r->sequence) &&
+            role != INDEX_OUTDATED &&
+            (role != INDEX_ORDINARY || !disk_is_duplicate(d, r->place, NULL))) {
+            *ret_end = r->end;
             break;
         }
     }
@@ -395,11 +408,7 @@ static int read_places(void *context,
     const struct disk *d = source->disk;
 
     for (size_t n = 0; n < places->count; n++) {
-        size_t i = disk_find_place(d, places->list[n]);
-        const struct disk_record *r =
-            i < d->count && d->records[i].place == places->list[n]
-                ? &d->records[i]
-                : base_find(d, places->list[n]);
+        const struct disk_record *r = find_record(d, places->list[n]);
 
         if (r != NULL && !r->damaged && !take(source, r, reading)) {
             break;

@@ -11,6 +11,7 @@
 #include "storage/index/index_window.h"
 #include "tests/sim/cluster_base.h"
 #include "tests/sim/cluster_pages.h"
+#include "tests/sim/cluster_blank.h"
 #include "tests/sim/cluster_world.h"
 
 #define PASS_MS_MAX 6000 /* between two regular passes */
@@ -134,22 +135,15 @@ void scrub_repairing(struct world_node *n)
     }
 }
 
-/* As log_scrub.c chooses, where nobody is owed an expired event. False: the
- * record is left to a later pass. */
-static bool scrub_record(struct world_node *n, struct disk_record *r)
+static bool is_erased(void *node, const struct disk_record *r)
 {
     const struct erasure_event event = {bytes_of(r->channel, r->channel_len),
                                         r->origin,
                                         r->sequence,
                                         r->key_digest,
                                         0};
-    const struct world_watcher *watcher = &n->world->watcher;
-    struct disk *d = &n->disk;
-    enum event_state state = index_state(d->index, event.channel, r->place, 0);
+    struct world_node *n = node;
 
-    if (r->damaged || r->gone || r->blank != EVENT_NOT_BLANK) {
-        return true;
-    }
     n->has_news |=
         erasure_copies_erase(&n->scrub.copies,
                              &(struct event){.channel = event.channel,
@@ -157,20 +151,25 @@ static bool scrub_record(struct world_node *n, struct disk_record *r)
                                              .sequence = r->sequence,
                                              .key_digest = r->key_digest},
                              world_moment(n->world, n->index).wall_ms);
-    if (erasure_table_covers(n->scrub.erasures, &event)) {
-        index_latest_release(d->index, event.channel, r->place, r->sequence, 0);
-        disk_blank(r, EVENT_BLANK_ERASED);
-    } else if (state == EVENT_RETAINED || state == EVENT_OUTDATED) {
-        return true; /* see scrub_values() for the latter */
-    } else if (since_ms(d, r) + GRACE_MS <
-                   world_moment(n->world, n->index).wall_ms &&
-               r->sequence <= vector_get(&n->walked, r->origin)) {
-        disk_blank(r, EVENT_BLANK_EXPIRED);
-    } else {
-        return false;
-    }
+    return erasure_table_covers(n->scrub.erasures, &event);
+}
+
+/* Nobody is owed an expired event. */
+static bool is_due(void *node, const struct disk_record *r)
+{
+    struct world_node *n = node;
+
+    return since_ms(&n->disk, r) + GRACE_MS <
+               world_moment(n->world, n->index).wall_ms &&
+           r->sequence <= vector_get(&n->walked, r->origin);
+}
+
+static void blanked(void *node, const struct disk_record *r)
+{
+    const struct world_node *n = node;
+    const struct world_watcher *watcher = &n->world->watcher;
+
     watcher->scrubbed(watcher->context, n->index, r);
-    return true;
 }
 
 static void mark_pattern(void *index, struct bytes prefix)
@@ -182,30 +181,14 @@ static void pass(struct world_node *n)
 {
     struct scrub *s = &n->scrub;
     struct disk *d = &n->disk;
-    uint64_t end = 0;
-    uint64_t block;
 
     erasure_table_patterns(s->erasures, s->begun, mark_pattern, d->index);
     s->begun = s->blanked = s->erasures->edition;
-    while ((block = index_window_marked(d->index, INDEX_TO_SCRUB, end)) !=
-           UINT64_MAX) {
-        bool done = true;
-
-        end = block + BLOCK_SET_PLACES;
-        for (size_t i = 0; i < d->base.count; i++) {
-            struct disk_record *r = &d->base.records[i];
-
-            done &= r->place < block || r->place >= end || scrub_record(n, r);
-        }
-        for (size_t i = disk_find_place(d, block);
-             i < d->count && d->records[i].place < end;
-             i++) {
-            done &= scrub_record(n, &d->records[i]);
-        }
-        if (done) {
-            index_window_unmark(d->index, INDEX_TO_SCRUB, block, end);
-        }
-    }
+    blank_marked(d,
+                 &(struct blank_rules){.is_erased = is_erased,
+                                       .is_due = is_due,
+                                       .blanked = blanked,
+                                       .context = n});
     s->pass_ms = n->world->now_ms + world_below(n->world, PASS_MS_MAX);
     tell_progress(s);
 }
