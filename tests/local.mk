@@ -131,7 +131,6 @@ UNIT_STORAGE = \
 	%D%/fault/test_log_repair \
 	%D%/fault/test_log_scrub \
 	%D%/fault/test_log_values \
-	%D%/fault/test_log_storm \
 	%D%/unit/test_index \
 	%D%/unit/test_block_set \
 	%D%/unit/test_key_table \
@@ -161,6 +160,12 @@ tests_fault_test_log_journal_SOURCES = %D%/fault/test_log_journal.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
 tests_fault_test_log_scrub_SOURCES = %D%/fault/test_log_scrub.c \
 	%D%/lib/log_scrubbing.h
+tests_fault_test_log_storm_SOURCES = %D%/fault/test_log_storm.c \
+	%D%/fault/storm_compare.c %D%/fault/storm_files.c \
+	%D%/fault/storm_pair.c %D%/fault/storm_pair.h \
+	%D%/fault/storm_upkeep.c %D%/sim/cluster_base.c \
+	%D%/sim/cluster_blank.c %D%/sim/cluster_disk.c \
+	%D%/sim/cluster_mend.c %D%/sim/cluster_pages.c
 tests_fault_test_log_power_SOURCES = %D%/fault/test_log_power.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
 
@@ -339,6 +344,7 @@ UNIT_NODE = \
 	%D%/unit/test_ws_session
 
 UNIT_IO = \
+	%D%/fault/test_log_storm \
 	%D%/unit/test_acceptor \
 	%D%/unit/test_backend_fields \
 	%D%/unit/test_backend_reach \

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The real log under all that a node of a cluster does to it, in an order that
- * a seed chooses: appends, moves, damage, repairs, trimming and starts. The
- * simulator's disk is a model, and finds the faults of that. STORMS=N runs more
- * seeds, STORM=N one, and tells its steps. */
+/* The real log under random operations, in an order that a seed chooses.
+ *
+ * The first case damages and repairs events, also while they wait for copies,
+ * and looks for silent gaps. The second compares the log with the simulator's
+ * model of it (storm_pair.h).
+ *
+ * STORMS=N runs N seeds of each case. STORM=N runs one and prints its steps;
+ * with both, the seeds begin at STORM. */
 #include "base/event/event.h"
 #include "base/event/hole.h"
 #include "base/event/vector.h"
@@ -16,6 +20,7 @@
 #include "storage/log/log_window.h"
 #include "storage/log/record.h"
 #include "storage/upkeep/log_repair.h"
+#include "tests/fault/storm_pair.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/log_check.h"
 #include "tests/lib/log_fixture.h"
@@ -27,6 +32,7 @@
 #include <string.h>
 
 #define STORMS 100
+#define PAIR_STORMS 40
 #define STEPS 60
 #define ORIGINS 2
 #define HOLES_MAX 8
@@ -336,21 +342,37 @@ static void storm(uint64_t seed, bool tells)
     tap_equal(unlink(path), 0);
 }
 
-TAP_CASE(each_origin_stays_in_order_and_no_gap_is_silent)
+/* False: the environment has chosen the seeds. */
+static bool run_seeds(void (*run)(uint64_t seed, bool tells), uint64_t count)
 {
     const char *one = getenv("STORM");
     const char *many = getenv("STORMS");
-    uint64_t last = many != NULL ? strtoul(many, NULL, 10) : STORMS;
+    uint64_t first = one != NULL ? strtoul(one, NULL, 10) : 1;
 
-    if (one != NULL) {
-        storm(strtoul(one, NULL, 10), true);
-        return;
+    if (one != NULL && many == NULL) {
+        run(first, true);
+        return false;
     }
-    for (uint64_t seed = 1; seed <= last; seed++) {
+    count = many != NULL ? strtoul(many, NULL, 10) : count;
+    for (uint64_t seed = first; seed < first + count; seed++) {
         printf("# STORM=%" PRIu64 "\n", seed);
         fflush(stdout);
-        storm(seed, false);
+        run(seed, false);
     }
+    return many == NULL;
+}
+
+TAP_CASE(each_origin_stays_in_order_and_no_gap_is_silent)
+{
+    (void)run_seeds(storm, STORMS);
+}
+
+TAP_CASE(the_log_agrees_with_its_model)
+{
+    bool regular = run_seeds(pair_storm, PAIR_STORMS);
+    bool all_ran = pair_report();
+
+    tap_check(all_ran || !regular);
 }
 
 TAP_MAIN()
