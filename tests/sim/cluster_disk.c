@@ -433,6 +433,7 @@ static int skip(void *context, const struct batch *skip, struct why *why)
     }
     set(&d->have, skip->origin, skip->skip_to);
     know_low(d, skip->origin, skip->skip_to);
+    set(&d->damaged, skip->origin, skip->skip_to);
     return synced(d, why);
 }
 

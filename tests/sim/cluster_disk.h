@@ -76,7 +76,7 @@ struct disk {
     struct vector kept; /* what was visible */
     struct log_taken taken;
     uint64_t reserved;      /* names that may have been given away */
-    struct vector damaged;  /* up to there, damaged records have left */
+    struct vector damaged;  /* up to there, events left damaged or skipped */
     struct buffer registry; /* its news */
     struct issuer_set issuers;
     bool names_stolen;    /* the configuration that was there last; see */
