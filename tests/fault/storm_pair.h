@@ -30,9 +30,9 @@
  *     after a transaction.
  *   - After a restart, the log may show more, because it saves what is visible
  *     more often.
- *   - The log may remember the name of a damaged record, or count it as gone
- *     when an earlier one is trimmed. The model always knows that name, so the
- *     test damages no event that a restart would forget.
+ *   - The model knows the name of every damaged record. The log may not, so it
+ *     may count one as gone earlier or later. The test damages no event that a
+ *     restart would forget.
  *   - The model tracks evicted events and forgotten removals for all namespaces
  *     together. There the test checks that the log reports each loss.
  *

@@ -158,6 +158,15 @@ static void follow_losses(struct pair *p)
         uint64_t origin = d->have.entries[n].origin;
         uint64_t low = log_origin_low(p->log, origin);
 
+        if (low < vector_get(&d->low, origin) &&
+            log_corrupt_next(p->log, log_latest_base_end(p->log), false) !=
+                UINT64_MAX) {
+            /* The origin's last event may be a damaged record that is left. */
+            tap_check(vector_set(&d->low, origin, low) &&
+                      vector_set(&d->nameless,
+                                 origin,
+                                 log_origin_find(p->log, origin)->nameless));
+        }
         if (low <= vector_get(&d->low, origin)) {
             continue;
         }
