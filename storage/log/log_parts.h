@@ -134,7 +134,7 @@ struct log_corrupt {
 struct log_damage {
     struct log_corrupt *records; /* ascending places */
     size_t count;
-    size_t left_count; /* that were trimmed; the log thread's */
+    size_t left_count; /* that were deleted; the log thread's */
 };
 
 /* What has left the middle of the log, under known_lock (log_thin.c). */
@@ -142,6 +142,10 @@ struct log_thinning {
     struct log_thin *entries;
     size_t count;
     uint64_t evicted_count;
+
+    /* An eviction has left a damaged record behind, so the events that it takes
+     * need not be their channels' oldest. The log thread's. */
+    bool passed_damaged;
 };
 
 /* How much of the deleted events' summary is stored (log_start.c). */

@@ -261,8 +261,9 @@ static int walk(struct log *log, MDB_cursor *cursor, struct log_evict *e)
     for (size_t n = 0; error == 0 && n < LOOK_MAX; n++) {
         struct record record;
 
-        if (log_read_record(value, &record) == 0 &&
-            !pass(log, e, &visible, place, &record)) {
+        if (log_read_record(value, &record) != 0) {
+            log->thinning.passed_damaged = true;
+        } else if (!pass(log, e, &visible, place, &record)) {
             e->end = e->expired_until != 0 ? place : e->end;
             return 0;
         }

@@ -80,7 +80,8 @@ static void forget_gone(struct log *log, const struct step *step)
         check(bytes_take_u64(&rest, &digest));
         if (channel_len > 0) {
             /* A dropped event need not be its namespace's oldest. */
-            (head || step->evict.expired_until == 0
+            (head || (step->evict.expired_until == 0 &&
+                      !log->thinning.passed_damaged)
                  ? index_drop_first
                  : index_remove)(log->index, channel, place, record_bytes);
             if (head) {

@@ -728,4 +728,29 @@ TAP_CASE(a_repair_that_brings_the_first_end_mark_raises_the_format)
     fixture_close(log);
 }
 
+static void evict_one(struct log *log)
+{
+    uint64_t before = fixture_stat(log).evicted_count;
+
+    log->budget.bytes_max = 1;
+    tap_equal(log_trim(log, 0, 1, NULL), 1);
+    tap_equal(fixture_stat(log).evicted_count, before + 1);
+}
+
+TAP_CASE(an_eviction_keeps_a_damaged_event_that_it_passes_in_the_index)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+
+    /* 1001 is another namespace's. 1002 and 1005 share a channel. */
+    fixture_append(log, 1001, 30, 100);
+    tap_equal(log_finish(log, NULL), 0);
+    tap_check(damage_flip(dir, "\"1002:", 8) > 0);
+    evict_one(log);
+    evict_one(log);
+    tap_check(!index_has(log_index(log), fixture_channel(1005), 5));
+    tap_check(index_has(log_index(log), fixture_channel(1002), 2));
+    fixture_close(log);
+}
+
 TAP_MAIN()
