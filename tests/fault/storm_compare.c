@@ -274,6 +274,7 @@ struct reading {
     struct buffer records;
     uint64_t missed;
     uint64_t forgotten; /* as in struct latest_marks */
+    bool at_most;       /* `missed` is not exact */
     bool stand_in;
     bool corrupt;
 };
@@ -289,6 +290,7 @@ static void add_page(const struct pair *p,
 {
     tap_check(!page->failed);
     r->missed += page->missed.count;
+    r->at_most |= page->missed.count > 0 && !page->missed.exact;
     r->forgotten = larger(r->forgotten, page->marks.forgotten);
     r->corrupt |= page->corrupt;
     for (size_t n = 0; n < page->count; n++) {
@@ -390,7 +392,8 @@ static void compare_pages(struct pair *p, const struct reader *reader)
                 scans || real.corrupt == model.corrupt,
                 "a reader is told of different damage");
     pair_expect(p,
-                p->evicted || real.missed == model.missed,
+                p->evicted || real.missed == model.missed ||
+                    (real.at_most && real.missed > model.missed),
                 "a reader is told of different expired events");
     pair_expect(p,
                 reader->values || real.missed > 0 || real.stand_in ||
@@ -432,6 +435,8 @@ static void compare_forgotten(struct pair *p,
     pair_expect(p,
                 told || pattern.data[1] != 'v' ||
                     vector_covers(&reader->at, &p->forgotten) ||
+                    log_corrupt_next(p->log, reader->from, true) !=
+                        UINT64_MAX ||
                     index_latest_has_winner(p->disk.index, pattern),
                 "a reader is not told of a forgotten removal");
     pair_expect(p,

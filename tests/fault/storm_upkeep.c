@@ -115,7 +115,7 @@ static void follow_eviction(struct pair *p,
         if (base_need(d, r) == LOG_LATEST_FORGET) {
             base_forget(d, r);
         }
-        if (!drops) {
+        if (!drops && !p->log->thinning.passed_damaged) {
             index_drop_first(d->index, pair_channel(r), r->place, r->weight);
         }
     }
