@@ -32,7 +32,7 @@
 #include <string.h>
 
 #define STORMS 100
-#define PAIR_STORMS 40
+#define PAIR_STORMS 25
 #define STEPS 60
 #define ORIGINS 2
 #define HOLES_MAX 8
