@@ -253,7 +253,8 @@ void base_drop_stale(struct disk *d, uint64_t place)
         if (r->place == place && !r->damaged && d->fault == DISK_GOOD &&
             index_latest_role(d->index, channel_of(r), place) == INDEX_VALUE) {
             disk_blank(r, EVENT_BLANK_EXPIRED);
-            index_latest_release(d->index, channel_of(r), place, r->sequence, 0);
+            index_latest_release(
+                d->index, channel_of(r), place, r->sequence, 0);
         }
     }
 }

@@ -10,8 +10,8 @@
 #include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
 #include "tests/sim/cluster_base.h"
-#include "tests/sim/cluster_pages.h"
 #include "tests/sim/cluster_blank.h"
+#include "tests/sim/cluster_pages.h"
 #include "tests/sim/cluster_world.h"
 
 #define PASS_MS_MAX 6000 /* between two regular passes */
