@@ -125,6 +125,7 @@ int log_window_missed(struct log *log,
     size_t count = index_on_disk(
         log->index, reader->channel, reader->from - 1, places, LOOK_MAX);
     struct vector at;
+    bool pending;
     int rc;
 
     while (count > 0 && places[count - 1] > lost->place) {
@@ -137,12 +138,15 @@ int log_window_missed(struct log *log,
         return rc;
     }
     rc = log_seek_vector_at(log, lost->place, &at, why);
+    pending = rc == 0 && !look.visible.all &&
+              !vector_covers(&look.visible.vector, &at);
     vector_limit(&at, &look.visible.vector);
     vector_merge(&ret->to, &at);
     ret->count = lost->count - look.covered;
     ret->exact = look.whole == count &&
                  (count == lost->count ||
-                  log_seek_uncovered(log, reader->after) <= places[count - 1]);
+                  (!pending && log_seek_uncovered(log, reader->after) <=
+                                   places[count - 1]));
     return rc;
 }
 

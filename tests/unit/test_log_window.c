@@ -521,4 +521,34 @@ TAP_CASE(the_last_event_of_an_origin_is_gone_when_it_was_damaged_and_is_trimmed)
     }
 }
 
+TAP_CASE(a_count_is_not_exact_if_it_may_include_pending_events)
+{
+    const struct log_window window = {
+        .name_space = bytes_text("other"),
+        .channel = {.events_max = 1, .bytes_max = INDEX_UNLIMITED},
+        .age_max_ms = INDEX_UNLIMITED};
+    const struct vector none = {0};
+    const struct log_reader reader = {fixture_channel(2), 1, &none};
+    struct log *log = fixture_open(fixture_dir());
+
+    tap_equal(log_window_change(log, &window, 1, 0, NULL), 0);
+    for (uint64_t first = 1; first < 900; first += 60) {
+        fixture_append(log, first, 60, 10);
+    }
+    for (uint64_t shown = 850; shown <= 900; shown += 50) {
+        struct log_visible visible = {.place = 900};
+        struct log_missed missed;
+
+        tap_check(vector_set(&visible.vector, FIXTURE_ORIGIN, shown));
+        log_visible_set(log, &visible);
+        tap_equal(
+            log_window_missed(
+                log, &reader, &(struct index_lost){896, 299}, &missed, NULL),
+            0);
+        tap_equal(missed.count, 299);
+        tap_equal(missed.exact, shown == 900);
+    }
+    fixture_close(log);
+}
+
 TAP_MAIN()
