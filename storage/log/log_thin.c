@@ -133,6 +133,24 @@ void log_thin_drop(struct log *log,
     t->dropped_since = larger(t->dropped_since, since);
 }
 
+void log_thin_join(struct log *log,
+                   uint64_t origin,
+                   struct bytes names,
+                   uint64_t place)
+{
+    HOLD(&log->known_lock);
+    struct bytes rest = bytes_from(names, 1);
+    struct bytes name_space = bytes_of(NULL, 0);
+
+    do {
+        struct log_thin *t;
+
+        (void)bytes_split(&rest, '/', &name_space);
+        t = raise(log, name_space, origin, 0);
+        t->dropped_place = larger(t->dropped_place, place);
+    } while (rest.len > 0);
+}
+
 void log_thin_removed(struct log *log, const struct record *record)
 {
     HOLD(&log->known_lock);

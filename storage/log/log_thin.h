@@ -50,6 +50,13 @@ void log_thin_drop(struct log *log,
                    uint64_t place,
                    uint64_t since);
 
+/* A blank stand-in for the namespaces `names` is about to be written at
+ * `place`. It may take over earlier stand-ins, which then move there. */
+void log_thin_join(struct log *log,
+                   uint64_t origin,
+                   struct bytes names,
+                   uint64_t place);
+
 /* A removal is about to be forgotten (storage/upkeep/log_latest.h). */
 void log_thin_removed(struct log *log, const struct record *record);
 

@@ -443,6 +443,12 @@ int log_evict(struct log *log, MDB_cursor *cursor, struct log_evict *e)
     if (e->expired_until == 0) {
         log_thin_evicted(log, e->heavy.name_space, &e->last);
     }
+    for (size_t n = 0; e->expired_until != 0 && n < e->run_count; n++) {
+        const struct log_evict_run *r = &e->runs[n];
+
+        log_thin_join(
+            log, r->origin, bytes_of(r->names, r->names_len), r->place);
+    }
     error = e->expired_until != 0
                 ? log_meta_allow(log, mdb_cursor_txn(cursor), LOG_FORMAT_BLANK)
                 : 0;

@@ -3,9 +3,9 @@
  * left them, and who misses it. */
 #include "base/larger.h"
 #include "base/splitmix.h"
+#include "storage/log/log_state.h"
+#include "storage/upkeep/log_dropped.h"
 #include "tests/lib/damage.h"
-#include "tests/lib/index_check.h"
-#include "tests/lib/log_check.h"
 #include "tests/lib/log_fixture.h"
 
 static uint64_t at_ms(uint64_t ms)
@@ -548,6 +548,41 @@ TAP_CASE(a_count_is_not_exact_if_it_may_include_pending_events)
         tap_equal(missed.count, 299);
         tap_equal(missed.exact, shown == 900);
     }
+    fixture_close(log);
+}
+
+TAP_CASE(dropped_events_are_found_where_their_stand_in_has_moved)
+{
+    static const char *const names[] = {"/k/a", "/x/a", "/y/a", "/x/a", "/y/a"};
+    const struct index_window one = {.events_max = 1,
+                                     .bytes_max = INDEX_UNLIMITED};
+    const struct log_window windows[] = {
+        {bytes_text("x"), one, INDEX_UNLIMITED},
+        {bytes_text("y"), one, INDEX_UNLIMITED}};
+    struct log_options options = fixture_options(fixture_dir());
+    struct log *log;
+    uint64_t since;
+
+    options.windows = windows;
+    options.window_count = 2;
+    log = fixture_open_with(&options);
+    for (uint64_t n = 0; n < 5; n++) {
+        struct event *event = event_new(bytes_text(names[n]), bytes_text("1"));
+
+        event->origin = FIXTURE_ORIGIN;
+        event->predecessor = n;
+        event->sequence = n + 1;
+        fixture_put(log, event);
+    }
+    fixture_append(log, 6, 40, 10);
+    /* The event at place 2 is dropped, and then joined with that at 3. */
+    for (int round = 0; round < 2; round++) {
+        fixture_close(log);
+        log = fixture_open_with(&options);
+        log->budget.bytes_max = 1;
+        tap_equal(log_trim(log, 0, 1, NULL), 1);
+    }
+    tap_equal(log_dropped_until(log, bytes_text("/x/a"), &since), 3);
     fixture_close(log);
 }
 
