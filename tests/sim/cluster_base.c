@@ -132,6 +132,7 @@ void base_sweep(struct disk *d)
         if (need == LOG_LATEST_FORGET) {
             base_forget(d, r);
         }
+        duplicates_leave(&d->duplicates, r->place);
         index_leave(d->index, channel_of(r), r->origin, r->sequence);
         index_remove(d->index, channel_of(r), r->place, r->weight);
         free(r->bytes);

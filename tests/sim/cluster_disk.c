@@ -410,6 +410,8 @@ static int move(void *context,
                          d->records[at].weight);
             drop(d, at, 1);
         }
+    }
+    for (size_t i = 0; i < count; i++) {
         add(d, events[i]);
     }
     for (size_t i = 0; i < moved.count; i++) {
