@@ -304,6 +304,7 @@ static void open_log(struct pair *p)
     struct log_options options = fixture_options(p->dir);
 
     options.bytes_max = LOG_BYTES_MIN;
+    options.index_seed = FIXTURE_ORIGIN; /* the model's, for the same hashes */
     options.windows = windows;
     options.window_count = COUNT_OF(windows);
     p->log = fixture_open_with(&options);
