@@ -6,6 +6,8 @@
 #include "storage/log/log_state.h"
 #include "storage/upkeep/log_dropped.h"
 #include "tests/lib/damage.h"
+#include "tests/lib/index_check.h"
+#include "tests/lib/log_check.h"
 #include "tests/lib/log_fixture.h"
 
 static uint64_t at_ms(uint64_t ms)
