@@ -73,6 +73,7 @@ libstorage_a_SOURCES = \
 	%D%/log/log_start.c \
 	%D%/log/log_start.h \
 	%D%/log/log_state.h \
+	%D%/log/log_summary.c \
 	%D%/log/log_table.c \
 	%D%/log/log_thin.c \
 	%D%/log/log_thin.h \

@@ -376,7 +376,7 @@ bool hub_next_state(struct hub *h, struct hub_state *ret)
 
 bool hub_next_order(struct hub *h, struct order_state *ret)
 {
-    replication_lease_state(
+    replication_round_state(
         h->replication, membership_size(h->membership), ret);
     if (h->order_told && ret->lease_until_ms == h->order.lease_until_ms &&
         ret->round == h->order.round && ret->distant == h->order.distant &&

@@ -132,13 +132,14 @@ bool hub_values_complete(const struct hub *h)
 
 bool hub_values_stale(const struct hub *h)
 {
-    return replication_is_stale(h->replication);
+    return replication_stale_is_active(h->replication);
 }
 
 void hub_values_check(struct hub *h, uint64_t now_ms)
 {
     if (hub_values_stale(h)) {
-        replication_stale_step(h->replication, now_ms, !hub_links_with_all(h));
+        replication_check_values(
+            h->replication, now_ms, !hub_links_with_all(h));
     }
 }
 

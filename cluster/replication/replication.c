@@ -317,6 +317,19 @@ void replication_pump(struct replication *r, struct replication_peer *peer)
     replication_stream(r, peer);
 }
 
+void replication_check_values(struct replication *r,
+                              uint64_t now_ms,
+                              bool awaits)
+{
+    if (replication_stale_step(r, now_ms, awaits)) {
+        list_each(node, &r->peers)
+        {
+            replication_pump(r, replication_peer_of(node));
+        }
+        replication_want_again(r, now_ms);
+    }
+}
+
 static void take_request(struct replication *r)
 {
     struct order_request request = r->options.request(r->options.context);

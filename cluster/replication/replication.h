@@ -240,7 +240,7 @@ uint64_t replication_promise_deadline_ms(const struct replication *r);
 
 /* What the committer must store before it names an event. `members` counts this
  * node and those without a link. */
-void replication_lease_state(const struct replication *r,
+void replication_round_state(const struct replication *r,
                              size_t members,
                              struct order_state *ret);
 
@@ -262,10 +262,10 @@ void replication_releasable(const struct replication *r, struct vector *ret);
 /* Whether this node may have values whose removals its peers have forgotten.
  * While it does, call the second after every input. `awaits`: a live member has
  * no link yet. */
-bool replication_is_stale(const struct replication *r);
-void replication_stale_step(struct replication *r,
-                            uint64_t now_ms,
-                            bool awaits);
+bool replication_stale_is_active(const struct replication *r);
+void replication_check_values(struct replication *r,
+                              uint64_t now_ms,
+                              bool awaits);
 
 /* Whether we have all that the peers had when their links opened, except for
  * partitions that we do not want, and are not stale. */

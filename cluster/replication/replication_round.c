@@ -72,7 +72,7 @@ static void add_needed(const struct replication *r,
     }
 }
 
-void replication_lease_state(const struct replication *r,
+void replication_round_state(const struct replication *r,
                              size_t members,
                              struct order_state *ret)
 {

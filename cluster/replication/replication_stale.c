@@ -30,7 +30,7 @@ void replication_stale_done(struct replication_stale *s)
     s->active = s->open = false;
 }
 
-bool replication_is_stale(const struct replication *r)
+bool replication_stale_is_active(const struct replication *r)
 {
     return r->stale.active;
 }
@@ -316,12 +316,10 @@ static void finish(struct replication *r)
     list_each(node, &r->peers)
     {
         replication_peer_of(node)->stale.lacked.count = 0;
-        replication_pump(r, replication_peer_of(node));
     }
-    replication_want_again(r, r->now_ms);
 }
 
-void replication_stale_step(struct replication *r, uint64_t now_ms, bool awaits)
+bool replication_stale_step(struct replication *r, uint64_t now_ms, bool awaits)
 {
     struct replication_stale *s = &r->stale;
     bool lacks = false;
@@ -354,4 +352,5 @@ void replication_stale_step(struct replication *r, uint64_t now_ms, bool awaits)
             send_check(r);
         }
     }
+    return !lacks;
 }

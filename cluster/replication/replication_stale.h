@@ -56,6 +56,11 @@ void replication_stale_frame(struct replication *r,
                              struct replication_peer *peer,
                              const struct peer_frame *frame);
 
+/* For replication_check_values(). True: the check has ended. */
+bool replication_stale_step(struct replication *r,
+                            uint64_t now_ms,
+                            bool awaits);
+
 void replication_stale_done(struct replication_stale *s);
 
 #endif

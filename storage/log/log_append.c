@@ -259,7 +259,7 @@ int log_append_skip(struct log *log,
     if (log->failed) {
         return log_error_before(log, why);
     }
-    log_start_skip(log, origin, sequence);
+    log_summary_skip(log, origin, sequence);
     log_table_missed(log, sequence); /* first, so that it is saved too */
     error = log_flush_origins(log, &skip);
     if (error != 0) {

@@ -160,12 +160,26 @@ static void mark(struct log_origin *o, struct log_mark event)
     }
 }
 
+void log_origin_unseen(const struct log *log,
+                       struct log_origin *o,
+                       uint64_t sequence)
+{
+    struct log_unseen *u = &o->unseen;
+
+    /* A partition's first record follows EVENT_ENGINE_BIT, which is none. */
+    if (sequence > u->sequence && sequence != EVENT_ENGINE_BIT) {
+        u->sequence = sequence;
+        u->earlier_ms = u->ms;
+        u->ms = larger(log->taken.clock_ms, log_taken_last_ms(&log->taken));
+    }
+}
+
 void log_origin_miss(const struct log *log,
                      struct log_origin *o,
                      uint64_t sequence)
 {
     if (sequence > larger(o->low, o->unseen.saved_low)) {
-        log_start_miss(log, o, sequence);
+        log_origin_unseen(log, o, sequence);
     }
     o->low = larger(o->low, sequence);
     o->nameless = larger(o->nameless, sequence);

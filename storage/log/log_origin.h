@@ -88,6 +88,11 @@ const struct log_mark *log_origin_mark(const struct log_origin *o,
                                        uint64_t limit,
                                        bool by_place);
 
+/* The origin's events up to `sequence` are unseen (log_start.h). */
+void log_origin_unseen(const struct log *log,
+                       struct log_origin *o,
+                       uint64_t sequence);
+
 /* Events up to `sequence` may be missing, and it is not known of which channels
  * they were. */
 void log_origin_miss(const struct log *log,

@@ -148,7 +148,7 @@ struct log_thinning {
     bool passed_damaged;
 };
 
-/* How much of the deleted events' summary is stored (log_start.c). */
+/* How much of the deleted events' summary is stored (log_summary.c). */
 struct log_starts {
     uint64_t saved_place; /* it has the stand-ins that were up to here */
     bool postponed;       /* the disk is too full to store it with this trim */

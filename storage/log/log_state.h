@@ -200,24 +200,20 @@ void log_removed_load(struct log *log, MDB_txn *txn);
 /* Write when this node took what is in the log. */
 int log_meta_save_taken(struct log *log, MDB_txn *txn);
 
-/* The summary of deleted events (log_start.c). */
+/* The summary of deleted events (log_summary.c). */
 
 /* Read it after `place` and `vector`. Without it, all are unseen. */
-void log_start_load(struct log *log, MDB_txn *txn);
-int log_start_save(struct log *log, MDB_txn *txn);
+void log_summary_load(struct log *log, MDB_txn *txn);
+int log_summary_save(struct log *log, MDB_txn *txn);
 
 /* Commit a trim, whose log_meta_save() has written it. */
-int log_start_commit(struct log *log, MDB_txn *txn);
+int log_summary_commit(struct log *log, MDB_txn *txn);
 
 /* Tell the index that an event is about to leave the disk. */
-void log_start_leave(struct log *log, const struct record *record);
+void log_summary_leave(struct log *log, const struct record *record);
 
-/* Events of an origin up to `sequence` are unseen. The first function is called
- * under known_lock, and the second takes it. */
-void log_start_miss(const struct log *log,
-                    struct log_origin *o,
-                    uint64_t sequence);
-void log_start_skip(struct log *log, uint64_t origin, uint64_t sequence);
+/* Events of an origin up to `sequence` are unseen. It takes known_lock. */
+void log_summary_skip(struct log *log, uint64_t origin, uint64_t sequence);
 
 /* After the scan (log_migrate.c): bring a log of an older format to the current
  * one, in memory only if it is read-only. RC_NO_SPACE, RC_IO, with a sentence.

@@ -73,7 +73,7 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
         log_thin_note(log, place, record);
         log_table_missed(log, record->sequence);
         if (place > log->start.saved_place) { /* this log did not make it */
-            log_start_skip(log, record->origin, record->sequence);
+            log_summary_skip(log, record->origin, record->sequence);
         }
     } else {
         index_add(log->index, record->channel, place, record_weight(record));

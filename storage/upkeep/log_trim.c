@@ -218,7 +218,7 @@ static int delete_head(struct log *log, MDB_cursor *cursor, struct step *step)
         log_latest_forget(log, place, &record);
     }
     if (record.channel.len > 0 && !record.gone) {
-        log_start_leave(log, &record);
+        log_summary_leave(log, &record);
     }
     gone_add(step, place, &record);
     return mdb_cursor_del(cursor, 0);
@@ -228,7 +228,7 @@ static void on_evict(void *context, uint64_t place, const struct record *record)
 {
     struct step *step = context;
 
-    log_start_leave(step->log, record);
+    log_summary_leave(step->log, record);
     gone_add(step, place, record);
 }
 
@@ -373,7 +373,7 @@ static int trim(struct log *log, struct step *step)
         mdb_txn_abort(txn);
         return error;
     }
-    return log_start_commit(log, txn);
+    return log_summary_commit(log, txn);
 }
 
 /* Pages that a transaction frees can be used by the second one after it, once

@@ -13,7 +13,7 @@ static struct order_state order_of(const struct world *w, size_t node)
 {
     struct order_state order;
 
-    replication_lease_state(w->nodes[node].replication, w->count, &order);
+    replication_round_state(w->nodes[node].replication, w->count, &order);
     return order;
 }
 
