@@ -26,8 +26,10 @@ struct ended_state {
     uint64_t opened_ms; /* when the stamps began */
     uint64_t keep_ms;   /* the two limits above, as they apply to this log */
     uint64_t lag_ms;
-    bool any;     /* a value has ended in this process */
-    bool damaged; /* a damaged record may hide a value */
+
+    /* 0: no damaged record may hide a value. It changes with each repair. */
+    uint64_t damage;
+    bool any; /* a value has ended in this process */
 };
 
 struct ended_query {

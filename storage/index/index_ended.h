@@ -44,7 +44,7 @@ struct index_ended_time {
  * record has to stay. */
 void index_ended_tick(struct index *i, struct index_ended_time time);
 
-/* For any thread. It leaves `state.damaged` false. */
+/* For any thread. It leaves `state.damage` at 0. */
 void index_ended_find(struct index *i, struct ended_query *query);
 
 /* For storage/index, under its lock. */

@@ -132,14 +132,21 @@ static bool forgot(void *disk, struct bytes channel, const struct vector *after)
 static void ended(void *disk, struct ended_query *query)
 {
     const struct disk *d = disk;
+    bool hides = false;
+    uint64_t sum = 0;
 
     index_ended_find(d->index, query);
-    for (size_t i = 0; i < d->base.count; i++) {
-        query->state.damaged |= d->base.records[i].damaged;
+    for (size_t i = 0; i < d->base.count + d->count; i++) {
+        const struct disk_record *r = i < d->base.count
+                                          ? &d->base.records[i]
+                                          : &d->records[i - d->base.count];
+
+        if (r->damaged) {
+            hides |= r->nameless || index_latest_has(d->index, r->place);
+            sum += r->place;
+        }
     }
-    for (size_t i = 0; i < d->count; i++) {
-        query->state.damaged |= d->records[i].damaged;
-    }
+    query->state.damage = hides ? sum : 0;
 }
 
 static uint64_t retained_from(void *context,

@@ -6,6 +6,9 @@
 #include "storage/index/index_latest.h"
 #include "storage/upkeep/log_latest.h"
 
+/* With so many damaged records, one is taken to hide a value. */
+#define DAMAGED_CHECKED_MAX 64
+
 void log_view_latest_places(struct index *index,
                             const struct log_page_request *request,
                             struct log_page_places *ret)
@@ -52,6 +55,19 @@ bool log_view_latest_forgot(void *log,
 
 void log_view_latest_ended(void *log, struct ended_query *query)
 {
+    uint64_t place = 0;
+    struct log_stat stat;
+
     index_ended_find(log_index(log), query);
-    query->state.damaged = log_corrupt_next(log, 1, false) != UINT64_MAX;
+    for (size_t n = 1;
+         (place = log_corrupt_next(log, place + 1, false)) != UINT64_MAX;
+         n++) {
+        if (n == DAMAGED_CHECKED_MAX ||
+            log_corrupt_next(log, place, true) == place ||
+            index_latest_has(log_index(log), place)) {
+            log_stat(log, &stat);
+            query->state.damage = place + stat.corrupt_count * 257;
+            return;
+        }
+    }
 }

@@ -32,7 +32,7 @@ void replay_ended_follow(struct shard *shard, const struct ended_state *log)
     uint64_t process = (o->node ^ log->opened_ms << 8) & EVENT_ORIGIN_MAX;
 
     e->log = *log;
-    e->marks |= log->any || log->damaged;
+    e->marks |= log->any || log->damage != 0;
     e->process =
         o->registry == NULL || rollout_formats(o->registry) >= RELEASE_0_18
             ? larger(process, CURSOR_MARK_TIME + 1)
@@ -62,6 +62,12 @@ uint64_t replay_ended_due_ms(const struct shard *shard)
     const struct replay_ended *e = &shard->fanout->ended;
 
     return e->reader_count > 0 ? e->due_ms : MOMENT_NEVER;
+}
+
+/* It is 0 or above 1, and in a mark its time is 0. */
+static uint64_t damage_of(const struct replay_ended *e)
+{
+    return e->log.damage != 0 ? 2 + (e->process ^ e->log.damage) % 65521 : 0;
 }
 
 static uint64_t newest_ms(const struct vector *v)
@@ -96,7 +102,7 @@ void replay_ended_start(const struct subscription *s,
     bool polls = !s->format->live && !s->format->unscoped;
     uint64_t told_ms = 0;
 
-    latest->incomplete = s->incomplete;
+    latest->incomplete = s->incomplete ? larger(damage_of(e), 1) : 0;
 
     /* A plain `null` names no channel, and a poll without a mark would get it
      * again at once. */
@@ -109,6 +115,9 @@ void replay_ended_start(const struct subscription *s,
         struct vector_entry m = marks->entries[i];
 
         latest->ended = m.origin == e->process ? m.sequence : latest->ended;
+        if (m.origin == CURSOR_MARK_INCOMPLETE) {
+            latest->incomplete = m.sequence;
+        }
         told_ms = larger(told_ms, event_sequence_ms(m.sequence));
     }
     told_ms = told_ms > 0 ? told_ms : cursor_ms(shard, &start->at);
@@ -121,7 +130,7 @@ static void own_marks(const struct replay_ended *e,
                       struct cursor_marks *marks)
 {
     const struct replay_latest live = {.ended = e->log.stamp,
-                                       .incomplete = e->log.damaged};
+                                       .incomplete = damage_of(e)};
 
     latest = latest != NULL ? latest : &live;
     if (!e->marks || e->process == 0) {
@@ -168,7 +177,8 @@ void replay_ended_update(const struct replay_ended *e,
                          const struct replay_page *page,
                          struct cursor_marks *marks)
 {
-    for (size_t i = marks->count; page != NULL && i-- > 0;) {
+    for (size_t i = marks->count;
+         page != NULL && !page->nulls_left && i-- > 0;) {
         struct vector_entry m = marks->entries[i];
 
         if (event_sequence_ms(m.sequence) > page->oldest_ms) {
@@ -216,19 +226,26 @@ bool replay_ended_lost(struct shard *shard,
     struct replay_ended *e = &shard->fanout->ended;
     struct replay_latest *l = &page->next.latest;
     struct ended_query query = query_of(shard, page);
+    const struct format *format = page->representative->subscription->format;
+    bool polls = !format->live && !format->unscoped;
     bool lost;
 
     /* The read of this page may have found the damage. */
     replay_ended_find(shard, &query);
-    e->log.damaged |= query.state.damaged;
-    l->incomplete |= e->log.damaged;
-    lost = (l->incomplete && !e->log.damaged) ||
+    e->log.damage = e->log.damage != 0 ? e->log.damage : query.state.damage;
+
+    /* Polls that alternate between nodes must still complete a snapshot, and
+     * are not affected by damage while they get only new events. */
+    if (l->incomplete == 0 && (!polls || page->oldest_ms < e->log.opened_ms)) {
+        l->incomplete = damage_of(e);
+    }
+    lost = (l->incomplete != 0 && l->incomplete != damage_of(e) &&
+            !(polls && cursor_first_count(&page->at) < page->at.count)) ||
            (marks->ended > l->ended &&
             marks->ended_ms + e->log.lag_ms > l->told_ms) ||
            (has_deleted && predates_process(shard, page, marks)) ||
-           (l->from_cursor && query.count > REPEATS_MAX &&
-            page->representative->subscription->format->live);
-    e->marks |= lost || e->log.damaged;
+           (l->from_cursor && query.count > REPEATS_MAX && format->live);
+    e->marks |= lost || e->log.damage != 0;
     return lost;
 }
 

@@ -13,8 +13,8 @@
  * the log has forgotten one of them, the reader is reset.
  *
  * A damaged record may hide a channel's value. A reader that reads while the
- * log has one is *incomplete*, and its cursors say so. It is reset as soon as
- * it is on a node without damage. */
+ * log has one is *incomplete*, and its cursors say so. It is reset after each
+ * repair, and when it comes to another node. */
 #ifndef NODE_FANOUT_REPLAY_ENDED_H
 #define NODE_FANOUT_REPLAY_ENDED_H
 

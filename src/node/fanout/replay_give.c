@@ -102,7 +102,7 @@ static void give_one(struct replay *replay,
     delivery_page_give(s, page->mark, page->bytes);
     if (s->latest) {
         replay->position.latest = page->next.latest;
-        s->incomplete = page->next.latest.incomplete;
+        s->incomplete = page->next.latest.incomplete != 0;
         replay->stored_place =
             larger(replay->stored_place, page->complete_place);
         present = live =

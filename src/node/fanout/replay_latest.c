@@ -60,7 +60,7 @@ static void reset(struct shard *shard, struct replay_page *page)
     }
     page->next.latest.ended = f->ended.log.stamp;
     page->next.latest.told_ms = 0;
-    page->next.latest.incomplete = f->ended.log.damaged;
+    page->next.latest.incomplete = 0;
     if (s->format->unscoped) {
         return;
     }
@@ -130,11 +130,28 @@ static bool must_reset(struct shard *shard,
             replay_queue_is_ahead(page->representative));
 }
 
+static uint64_t oldest_ms(const struct log_page *read)
+{
+    uint64_t ms = read->corrupt ? 0 : UINT64_MAX;
+
+    for (size_t i = 0; i < read->count; i++) {
+        const struct log_page_record *r = &read->records[i];
+
+        if (r->after_corrupt) {
+            ms = 0;
+        } else if (r->state == EVENT_RETAINED) {
+            ms = smaller(ms, event_time_ms(r->sequence, r->time_ms));
+        }
+    }
+    return ms;
+}
+
 bool replay_latest_accept(struct shard *shard,
                           struct replay_page *page,
                           const struct log_page *read)
 {
     page->waits = read->marks.unready;
+    page->oldest_ms = oldest_ms(read);
     if (!page->waits && must_reset(shard, page, &read->marks)) {
         reset(shard, page);
     }
@@ -167,14 +184,6 @@ void replay_latest_end(const struct shard *shard,
                        struct replay_page *page,
                        const struct log_page *read)
 {
-    for (size_t i = 0; i < read->count; i++) {
-        const struct log_page_record *r = &read->records[i];
-
-        if (r->state == EVENT_RETAINED) {
-            page->oldest_ms = smaller(page->oldest_ms,
-                                      event_time_ms(r->sequence, r->time_ms));
-        }
-    }
     page->corrupt |= read->corrupt;
     if (page->corrupt && !page->ended) {
         page->ended = !replay_gap_fits(page);

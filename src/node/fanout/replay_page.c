@@ -72,7 +72,6 @@ static void begin(struct shard *shard,
     page->until_at = &shard->fanout->vector;
     begin_back(shard, page);
     page->waits = page->nulls_left = false;
-    page->oldest_ms = UINT64_MAX;
     if (s->scope != NULL && !replay_mode_is_back(page->mode) &&
         scope_check_pending(s->scope, &page->at, 0)) {
         replay_gap_check(shard, page);

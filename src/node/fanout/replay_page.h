@@ -44,8 +44,8 @@ struct replay_page {
     uint64_t complete_place; /* its members lack values until they pass it */
     bool waits;              /* the log has yet to find the values */
     bool nulls_left;         /* replay_ended.h has more for the next page */
-    uint64_t oldest_ms;      /* the lowest time of its values */
-    struct vector known;     /* they need no removal that this covers */
+    uint64_t oldest_ms;  /* the lowest time of its values; 0 if it has damage */
+    struct vector known; /* they need no removal that this covers */
 
     struct replay_trace_passes passes;
     uint64_t passed_count; /* `count` at the last of those */

@@ -45,7 +45,7 @@ struct replay_latest {
     /* For replay_ended.h. */
     uint64_t ended;      /* it has had the `null`s up to this stamp, */
     uint64_t told_ms;    /* and those that any node had by then; 0: none */
-    uint64_t incomplete; /* it may lack a value that was damaged */
+    uint64_t incomplete; /* the damage that may hide a value from it, or 0 */
 };
 
 struct replay_position {

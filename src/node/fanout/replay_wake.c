@@ -84,7 +84,8 @@ void replay_wake_tick(struct shard *shard)
 
     /* The channel of a value that the log has forgotten is not known. */
     w.only_incomplete = query.state.forgotten <= query.after;
-    if (!w.only_incomplete || (f->ended.log.damaged && !query.state.damaged)) {
+    if (!w.only_incomplete || (f->ended.log.damage != 0 &&
+                               f->ended.log.damage != query.state.damage)) {
         map_each(&f->subscriptions.exact, wake_node, &w);
         map_each(&f->subscriptions.wildcard, wake_node, &w);
     }
