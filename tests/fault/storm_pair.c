@@ -473,7 +473,6 @@ static struct pair *begin(uint64_t seed)
     choose_mix(p);
     open_log(p);
     disk_init(&p->disk, FIXTURE_ORIGIN, 0, windows, COUNT_OF(windows));
-    p->disk.keeps_nameless = true;
     p->disk.base.forgets = note_forgotten;
     p->disk.base.context = p;
     set_visible(p);

@@ -78,8 +78,9 @@ enum log_latest_need base_need(struct disk *d, const struct disk_record *r)
         return LOG_LATEST_NONE;
     }
     if (r->damaged) {
-        return index_latest_has(d->index, r->place) ? LOG_LATEST_KEEP
-                                                    : LOG_LATEST_NONE;
+        return r->nameless || index_latest_has(d->index, r->place)
+                   ? LOG_LATEST_KEEP
+                   : LOG_LATEST_NONE;
     }
     switch (index_latest_role(d->index, channel_of(r), r->place)) {
     case INDEX_ORDINARY:
@@ -229,6 +230,33 @@ static struct disk_record *record_at(const struct disk *d, size_t i)
 {
     return i < d->base.count ? &d->base.records[i]
                              : &d->records[i - d->base.count];
+}
+
+static const struct disk_record *find_named(const struct disk *d,
+                                            struct vector_entry name,
+                                            bool damaged)
+{
+    for (size_t i = 0; i < d->base.count + d->count; i++) {
+        const struct disk_record *r = record_at(d, i);
+
+        if (r->sequence == name.sequence && r->origin == name.origin &&
+            r->damaged == damaged && !r->gone) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+const struct disk_record *base_intact(const struct disk *d,
+                                      uint64_t origin,
+                                      uint64_t sequence)
+{
+    return find_named(d, (struct vector_entry){origin, sequence}, false);
+}
+
+bool base_has_damaged(const struct disk *d, uint64_t origin, uint64_t sequence)
+{
+    return find_named(d, (struct vector_entry){origin, sequence}, true) != NULL;
 }
 
 void base_judge(const struct disk *d,

@@ -53,4 +53,12 @@ void base_drop_stale(struct disk *d, uint64_t place);
 /* NULL: the base has no record there. */
 const struct disk_record *base_find(const struct disk *d, uint64_t place);
 
+/* The event's undamaged record, in the base or behind it; or NULL. */
+const struct disk_record *base_intact(const struct disk *d,
+                                      uint64_t origin,
+                                      uint64_t sequence);
+
+/* Whether it has a damaged one. */
+bool base_has_damaged(const struct disk *d, uint64_t origin, uint64_t sequence);
+
 #endif

@@ -477,7 +477,7 @@ static void raise_left(struct check *c, size_t node, const struct vector *low)
 
 /* What leaves a log while it is pending may be there again once it is safe; who
  * was told in between was told the truth. */
-static void note_left(struct check *c, size_t node)
+void check_trimmed(struct check *c, size_t node)
 {
     raise_left(c, node, &c->world->nodes[node].disk.low);
     raise_left(c, node, &c->world->nodes[node].disk.base.evicted);
@@ -496,7 +496,7 @@ bool check_has_left(const struct check *c,
 void check_stopped(struct check *c, size_t node)
 {
     scan(c, node);
-    note_left(c, node);
+    check_trimmed(c, node);
     order_look(c);
     if (atomic_load(&c->world->nodes[node].intake.bytes) != 0) {
         check_wrong(c, "node %zu: the intake leaks", node);
@@ -608,7 +608,7 @@ void check_stored(struct check *c, size_t node)
 
     order_look(c);
     scan(c, node);
-    note_left(c, node);
+    check_trimmed(c, node);
     check_bounds(c, node);
     vector_merge(&c->safe[node], &n->told.safe);
 }

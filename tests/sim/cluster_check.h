@@ -191,6 +191,7 @@ void check_stopped(struct check *c, size_t node);
 void check_state(struct check *c, size_t node);
 void check_requests(struct check *c, const struct list *publishes);
 void check_stored(struct check *c, size_t node);
+void check_trimmed(struct check *c, size_t node);
 void check_batch(struct check *c, size_t node, struct batch *batch);
 
 /* It gives up events that nobody in its reach has, as it says. */

@@ -694,9 +694,7 @@ void disk_trim_head(struct disk *d, size_t count)
 
     for (; gone < count; gone++) {
         struct disk_record *r = &d->records[gone];
-        enum log_latest_need need = r->nameless && d->keeps_nameless
-                                        ? LOG_LATEST_KEEP
-                                        : base_need(d, r);
+        enum log_latest_need need = base_need(d, r);
 
         if (need == LOG_LATEST_PENDING) {
             break;

@@ -95,10 +95,6 @@ struct disk {
     const struct log_window *windows; /* of channels */
     size_t window_count;
     uint64_t random;
-
-    /* A trim moves nameless records to the base, as the real log's does. The
-     * simulator leaves this off, because it cannot repair the base. */
-    bool keeps_nameless;
 };
 
 /* `windows` stay the caller's. */

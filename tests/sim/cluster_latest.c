@@ -80,9 +80,17 @@ static bool is_excused(const struct check *c, const struct check_event *e)
 }
 
 /* Until it is repaired, its node serves what it has instead. */
-static bool was_damaged(const struct check_event *e)
+static bool was_damaged(const struct check *c, const struct check_event *e)
 {
-    return excused(e != NULL && e->broken,
+    bool any = false;
+
+    for (size_t i = 0; e != NULL && i < c->event_count; i++) {
+        const struct check_event *other = &c->events[i];
+
+        any |= other->damaged != 0 &&
+               channel_of(c, other) == channel_of(c, e) && !beats(e, other);
+    }
+    return excused(any,
                    "A node with a damaged value can give its readers an older "
                    "one until the repair");
 }
@@ -94,15 +102,10 @@ static bool is_on_a_disk(const struct check *c,
                          bool content)
 {
     for (size_t i = 0; i < c->world->count; i++) {
-        const struct disk *d = &c->world->nodes[i].disk;
-        uint64_t place = disk_place(d, e->origin, e->sequence);
-        const struct disk_record *r = base_find(d, place);
+        const struct disk_record *r =
+            base_intact(&c->world->nodes[i].disk, e->origin, e->sequence);
 
-        if (place > 0 && r == NULL) {
-            r = &d->records[disk_find_place(d, place)];
-        }
-        if (r != NULL && !r->damaged && !r->gone &&
-            (!content || r->blank == EVENT_NOT_BLANK)) {
+        if (r != NULL && (!content || r->blank == EVENT_NOT_BLANK)) {
             return true;
         }
     }
@@ -236,6 +239,25 @@ void latest_forgot(struct check *c, size_t node, const struct disk_record *r)
     }
 }
 
+bool latest_awaits_repair(const struct check *c)
+{
+    for (size_t i = WORLD_CHANNELS; i < WORLD_ALL_CHANNELS; i++) {
+        const struct check_event *e = c->winners[i];
+
+        for (size_t n = 0; e != NULL && n < c->world->count; n++) {
+            const struct disk *d = &c->world->nodes[n].disk;
+
+            if ((e->damaged >> n & 1) != 0 &&
+                base_has_damaged(d, e->origin, e->sequence) &&
+                base_intact(d, e->origin, e->sequence) == NULL &&
+                is_on_a_disk(c, e, false)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static bool matches(const struct latest_map *m, size_t channel)
 {
     size_t len = strcspn(m->pattern, "*");
@@ -367,7 +389,7 @@ static bool may_go_back(const struct latest_map *m, const struct check_event *e)
                    e->sequence <=
                        vector_get(&c->world->nodes[m->node].walked, e->origin),
                "can give its readers an older value for a time") ||
-           is_excused(c, e) || was_damaged(e);
+           is_excused(c, e) || was_damaged(c, e);
 }
 
 static bool is_plain_wildcard(const struct latest_map *m)
@@ -423,7 +445,8 @@ void latest_live(struct latest_map *m)
 
         if (entry->shown != NULL && matches(m, i) &&
             find(m->check, i, number, entry->shown) == NULL &&
-            !is_excused(m->check, entry->shown) && !was_damaged(entry->shown)) {
+            !is_excused(m->check, entry->shown) &&
+            !was_damaged(m->check, entry->shown)) {
             wrong(m, i, "is behind at live", number, entry->shown);
         }
     }
@@ -471,4 +494,18 @@ bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
         }
     }
     return true;
+}
+
+bool latest_may_await_scrub(const struct latest_map *m)
+{
+    for (size_t i = WORLD_CHANNELS; i < WORLD_ALL_CHANNELS; i++) {
+        const struct check_event *e = m->check->winners[i];
+
+        if (e != NULL && matches(m, i) && !m->entries[i].has_value &&
+            !removes(m->check, e) && gone_may_be_erased(m->check, e) &&
+            is_on_a_disk(m->check, e, true)) {
+            return true;
+        }
+    }
+    return false;
 }

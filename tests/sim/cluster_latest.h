@@ -43,6 +43,9 @@ void latest_lost(struct check *c,
 /* The node forgets a removal. */
 void latest_forgot(struct check *c, size_t node, const struct disk_record *r);
 
+/* Whether a node has yet to repair a winner of which another has a copy. */
+bool latest_awaits_repair(const struct check *c);
+
 /* Readers. */
 
 struct latest_entry {
@@ -81,5 +84,9 @@ void latest_live(struct latest_map *m);
 
 /* Whether it has each channel's winner; otherwise `ret` says what it lacks. */
 bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES]);
+
+/* Whether it lacks a winner that may be erased. Nodes hide that before their
+ * disks show it. */
+bool latest_may_await_scrub(const struct latest_map *m);
 
 #endif

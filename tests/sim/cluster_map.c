@@ -460,12 +460,19 @@ static bool audit(struct sim_maps *all, char ret[CHECK_TEXT_BYTES])
     struct sim_map *r = &all->list[0];
     struct check *c = r->map.check;
 
+    if (latest_awaits_repair(c)) {
+        snprintf(ret, CHECK_TEXT_BYTES, "a damaged value is not repaired");
+        return false;
+    }
     if (all->audited_count != c->fact_count) {
         all->audited_count = c->fact_count;
         all->audits = 0;
     }
     if (r->client.state != SIM_CLIENT_AWAY && r->live) {
         if (!latest_is_final(&r->map, ret)) {
+            if (latest_may_await_scrub(&r->map)) {
+                return false;
+            }
             check_wrong(c, "in a new snapshot, %s", ret);
         }
         leave(r, false, 1);

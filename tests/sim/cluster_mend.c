@@ -117,6 +117,30 @@ static bool is_in_order(const struct disk *d,
     return true;
 }
 
+bool mend_overlooks(const struct disk *d, const struct disk_record *r)
+{
+    const struct record name = {.origin = r->origin, .sequence = r->sequence};
+    struct hole holes[64];
+    size_t count;
+
+    if (!r->damaged || r->gone ||
+        r->sequence > vector_get(&d->have, r->origin) ||
+        is_pending(d,
+                   &(struct hole){.origin = r->origin, .until = r->sequence}) ||
+        disk_holds(d, r->origin, r->sequence) ||
+        !is_in_order(d, r->place, &name)) {
+        return false;
+    }
+    count = mend_holes(d, holes, sizeof(holes) / sizeof(holes[0]));
+    for (size_t i = 0; i < count; i++) {
+        if (holes[i].origin == r->origin && holes[i].after < r->sequence &&
+            r->sequence <= holes[i].until) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* As log_repair.c compares: a peer may have made its copy blank. */
 static bool may_have_been(const struct disk_record *r,
                           const struct record *record)

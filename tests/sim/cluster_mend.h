@@ -18,4 +18,9 @@ bool mend_fits(struct disk *d,
 /* Put what fits into the hole; returns how many are whole again. */
 size_t mend_fill(struct disk *d, const struct log_mend *m);
 
+/* Whether `r` is damaged, visible and in its origin's order, but in none of the
+ * holes that the model finds. The real log also finds those at an origin's end,
+ * and among its values. */
+bool mend_overlooks(const struct disk *d, const struct disk_record *r);
+
 #endif

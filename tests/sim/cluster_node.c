@@ -820,6 +820,7 @@ void world_node_stored(struct world *w, size_t node)
     }
     scrub_values(n);
     disk_trim(&n->disk);
+    w->watcher.trimmed(w->watcher.context, node);
     scrub_step(n);
     (void)commit_take_appended(n->commit);
     world_node_step(w, node, &in);

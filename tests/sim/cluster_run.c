@@ -87,6 +87,11 @@ static void on_stored(void *context, size_t node, int rc)
     check_stored(&sim->check, node);
 }
 
+static void on_trimmed(void *context, size_t node)
+{
+    check_trimmed(&((struct sim *)context)->check, node);
+}
+
 static void on_batch(void *context, size_t node, struct batch *batch)
 {
     struct sim *sim = context;
@@ -326,6 +331,7 @@ struct sim *sim_new(uint64_t seed, const struct sim_options *options)
                                     .state = on_state,
                                     .taken = on_taken,
                                     .stored = on_stored,
+                                    .trimmed = on_trimmed,
                                     .batch = on_batch,
                                     .skipped = on_skipped,
                                     .page = on_page,

@@ -11,6 +11,7 @@
 #include "storage/index/index_window.h"
 #include "tests/sim/cluster_base.h"
 #include "tests/sim/cluster_blank.h"
+#include "tests/sim/cluster_mend.h"
 #include "tests/sim/cluster_pages.h"
 #include "tests/sim/cluster_world.h"
 
@@ -210,6 +211,60 @@ static uint64_t first_lacked(struct world_node *n, bool linked)
     return place;
 }
 
+/* From a linked peer's disk, without the protocol. False: none has it. */
+static bool mend_directly(struct world_node *n, struct disk_record *r)
+{
+    for (size_t i = 0; i < n->world->count; i++) {
+        const struct world_node *peer = &n->world->nodes[i];
+        const struct disk_record *copy =
+            base_intact(&peer->disk, r->origin, r->sequence);
+        struct hub_link_stat stat;
+        struct record record;
+
+        hub_link_stat(n->hub, peer->identity, &stat);
+        if (copy != NULL && stat.open) {
+            check(record_decode(bytes_of(copy->bytes, copy->len), &record) ==
+                  0);
+            scrub_repairing(n);
+            disk_mend(&n->disk, r, &record);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_value(const struct disk_record *r)
+{
+    for (size_t i = WORLD_CHANNELS; i < WORLD_ALL_CHANNELS; i++) {
+        if (bytes_equal_text(bytes_of(r->channel, r->channel_len),
+                             world_channels[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A damaged record of the base that no member has is given up. */
+static void mend_values(struct world_node *n)
+{
+    struct disk *d = &n->disk;
+
+    for (size_t i = d->base.count; i-- > 0;) {
+        struct disk_record *r = &d->base.records[i];
+
+        if (r->damaged && !mend_directly(n, r) && hub_values_complete(n->hub)) {
+            disk_delete(d, r);
+        }
+    }
+    for (size_t i = 0; i < d->count; i++) {
+        struct disk_record *r = &d->records[i];
+
+        if (r->damaged && is_value(r) && mend_overlooks(d, r)) {
+            (void)mend_directly(n, r);
+        }
+    }
+}
+
 void scrub_values(struct world_node *n)
 {
     struct disk *d = &n->disk;
@@ -229,6 +284,7 @@ void scrub_values(struct world_node *n)
         world_below(n->world, THIN_ONE_IN) != 0) {
         return;
     }
+    mend_values(n);
     hub_values_settled(n->hub, &settled);
     d->base.removals_from = disk_seek(d, &settled);
     vector_copy(&d->base.members, &d->expected);

@@ -44,6 +44,7 @@ struct sim_source_client {
     uint64_t at[MODEL_PARTITIONS];       /* no record up to here is due */
     uint64_t position[MODEL_PARTITIONS]; /* with failovers: its cursor's */
     bool checked[MODEL_PARTITIONS];      /* that has a check */
+    bool at_gap[MODEL_PARTITIONS];       /* no event has followed a gap */
     unsigned gaps[MODEL_PARTITIONS];
 
     /* With failovers, by write: 0, or one more than `gaps` when it came. */

@@ -55,7 +55,7 @@ static bool may_miss(const struct sim_source_client *c,
            excused(c->unverified[partition][number],
                    "A cursor names a record that its cell never had") ||
            excused(c->all->damaged[partition][number],
-                   "The gap for a damaged record can end before that record");
+                   "A gap can end before the damaged event that it reports");
 }
 
 uint64_t sim_source_client_lacks(const struct sim_source_client *c,
@@ -178,6 +178,7 @@ static void cover(struct sim_source_client *c,
             n = last_common(p, n);
         }
         c->gaps[i]++;
+        c->at_gap[i] = true;
         if (event_epoch(begin) != event_epoch(end)) {
             note_late_gap(c, i, smaller(n, event_number(end)));
         }
@@ -205,6 +206,7 @@ static void take_event(struct sim_source_client *c,
         c->all->repeats += got != 0;
         c->got[partition][number] = c->gaps[partition] + 1;
         c->all->delivered[partition] = true;
+        c->at_gap[partition] = false;
         advance(c, cursor, false, value);
         c->all->seen++;
         return;
@@ -332,7 +334,8 @@ static bool is_on_a_disk(const struct sim_source_client *c, size_t partition)
     return false;
 }
 
-/* The client's cursor has no check, and its record may be lost. The cluster
+/* The client's cursor has no check, or is at a gap's end, which no log has a
+ * record to compare with. Its record may be lost. The cluster
  * still notices that loss, unless the disks that reached the position are gone,
  * or it has never had an event of the partition. */
 static void note_unverified(struct sim_source_client *c, size_t partition)
@@ -355,7 +358,7 @@ void sim_source_client_step(struct sim_source_client *c)
     uint64_t now_ms = client->all->world->now_ms;
 
     for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
-        if (!c->checked[i]) {
+        if (!c->checked[i] || c->at_gap[i]) {
             note_unverified(c, i);
         }
     }

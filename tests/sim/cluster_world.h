@@ -154,6 +154,7 @@ struct world_watcher {
     void (*state)(void *context, size_t node);
     void (*taken)(void *context, const struct list *publishes);
     void (*stored)(void *context, size_t node, int rc);
+    void (*trimmed)(void *context, size_t node);
     void (*batch)(void *context, size_t node, struct batch *batch);
     void (*skipped)(void *context,
                     size_t node,

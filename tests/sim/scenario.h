@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Regression tests as scripts, on the same world and checker as random runs.
  *
- *     SCENARIO(a_node_fetches_what_it_has_missed, .nodes = 3)
+ *     SCENARIO(example, .nodes = 3)
  *     {
  *         const struct check_event *e;
  *

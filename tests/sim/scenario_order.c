@@ -150,3 +150,16 @@ SCENARIO(a_publish_that_arrives_during_a_round_waits_for_its_own,
     EXPECT(!scenario_holds(sim, 0, e));
     (void)scenario_commit(sim, far, ON_QUORUM);
 }
+
+SCENARIO(a_node_that_is_cut_off_stores_no_publish, .nodes = 3)
+{
+    struct sim_client *alone = scenario_client(sim, 0, 0);
+    struct sim_client *other = scenario_client(sim, 1, 1);
+    uint64_t number;
+
+    scenario_fault(sim, "isolate", 0);
+    (void)scenario_commit(sim, other, ON_QUORUM);
+    number = scenario_publish(sim, alone, ON_QUORUM);
+    scenario_idle(sim, 3 * WORLD_QUORUM_TIMEOUT_MS);
+    EXPECT(sim->check.facts[number].name_count == 0);
+}

@@ -184,8 +184,8 @@ static void move_reader(struct sim *sim, struct sim_map *r, size_t node)
     AWAIT(r->live);
 }
 
-/* A reader with cursors that has got this value of ON_STATE at node 0. */
-static struct sim_map *reader_with(struct sim *sim, const struct check_event *e)
+/* A reader with cursors that has got a snapshot with ON_STATE at node 0. */
+static struct sim_map *reader_of_states(struct sim *sim)
 {
     struct sim_map *r = sim->maps.list;
 
@@ -197,6 +197,13 @@ static struct sim_map *reader_with(struct sim *sim, const struct check_event *e)
     r->map.pattern = "/states/*";
     r->cursor_len = 0;
     move_reader(sim, r, 0);
+    return r;
+}
+
+static struct sim_map *reader_with(struct sim *sim, const struct check_event *e)
+{
+    struct sim_map *r = reader_of_states(sim);
+
     EXPECT(r->map.entries[ON_STATE].event == e);
     return r;
 }
@@ -269,4 +276,76 @@ SCENARIO(a_reader_that_moves_to_a_node_with_an_older_value_is_reset,
     r = reader_with(sim, scenario_commit(sim, at_0, ON_STATE));
     move_reader(sim, r, 1);
     EXPECT(r->map.entries[ON_STATE].event == older);
+}
+
+SCENARIO(a_live_reader_gets_null_for_an_erased_value,
+         .nodes = 1,
+         .with = FAULTS_BIT(VALUES) | FAULTS_BIT(ERASE))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_map *r = reader_with(sim, scenario_commit(sim, c, ON_STATE));
+
+    erase(sim, (struct gone_request){.pattern = world_channels[ON_STATE]});
+    AWAIT(!r->map.entries[ON_STATE].has_value);
+    EXPECT(sim->maps.resets == 0);
+}
+
+SCENARIO(a_reader_gets_null_for_an_erased_value_at_another_node,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES) | FAULTS_BIT(ERASE))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *e = scenario_commit(sim, c, ON_STATE);
+    struct sim_map *r = reader_with(sim, e);
+
+    AWAIT(scenario_holds(sim, 1, e));
+    drop_reader(r);
+    erase(sim, (struct gone_request){.pattern = world_channels[ON_STATE]});
+    AWAIT(is_blank(&sim->world.nodes[1].disk, e));
+    move_reader(sim, r, 1);
+    AWAIT(!r->map.entries[ON_STATE].has_value);
+}
+
+/* Node 0 runs alone with a damaged value, and has a reader that lacks it. */
+static struct sim_map *reader_beside_damage(struct sim *sim,
+                                            const struct check_event **ret)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *last;
+    struct sim_map *r;
+
+    (void)scenario_commit(sim, c, ON_STATE);
+    *ret = scenario_commit(sim, c, ON_STATE);
+    last = scenario_commit(sim, c, ON_DISK);
+    AWAIT(scenario_holds(sim, 1, last));
+    scenario_fault(sim, "isolate", 1);
+    scenario_fault(sim, "crash", 0);
+    scenario_damage(sim, 0, *ret);
+    scenario_fault(sim, "start", 0);
+    AWAIT(sim->world.nodes[0].ready);
+    r = reader_of_states(sim);
+    EXPECT(r->map.entries[ON_STATE].event != *ret);
+    return r;
+}
+
+SCENARIO(a_repaired_value_reaches_a_live_reader,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES))
+{
+    const struct check_event *e;
+    struct sim_map *r = reader_beside_damage(sim, &e);
+
+    scenario_fault(sim, "mend", 1);
+    AWAIT(r->map.entries[ON_STATE].event == e);
+}
+
+SCENARIO(a_reader_that_leaves_a_damaged_node_gets_the_value,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES))
+{
+    const struct check_event *e;
+    struct sim_map *r = reader_beside_damage(sim, &e);
+
+    move_reader(sim, r, 1);
+    EXPECT(r->map.entries[ON_STATE].event == e);
 }
