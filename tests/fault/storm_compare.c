@@ -416,8 +416,10 @@ static void compare_channel(struct pair *p,
     for (size_t n = 0; n < 2; n++) {
         tap_equal(l[n].newest(l[n].context, channel, &places[n], &ends[n]), 0);
     }
+    /* Only the real log remembers the mark of a deleted event (log_start.h). */
     pair_expect(p,
-                places[0] == places[1] && ends[0] == ends[1],
+                places[0] == places[1] &&
+                    (places[0] == 0 || ends[0] == ends[1]),
                 "a channel's newest event differs");
     pair_expect(p,
                 reader->values || l[0].last(l[0].context, channel, count) ==

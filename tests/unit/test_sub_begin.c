@@ -10,6 +10,7 @@ static const struct options_entry entries[] = {
     {"seconds", "N", "", false},
     {"since", "TIME", "", false},
     {"all", NULL, "", false},
+    {"complete", NULL, "", false},
 };
 
 static const struct command command = {
