@@ -74,7 +74,7 @@ void base_open(struct disk *d)
 
 enum log_latest_need base_need(struct disk *d, const struct disk_record *r)
 {
-    if (r->gone || !index_latest_any(d->index)) {
+    if ((r->gone && !r->nameless) || !index_latest_any(d->index)) {
         return LOG_LATEST_NONE;
     }
     if (r->damaged) {
