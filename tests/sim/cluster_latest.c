@@ -461,7 +461,7 @@ static bool may_keep(const struct latest_map *m,
     return m->plain &&
            (excused(entry->moved, "it learns of removals only if it") ||
             excused(is_plain_wildcard(m) && erased, "names no channel") ||
-            excused(is_plain_wildcard(m) && e->forgotten,
+            excused(is_plain_wildcard(m) && e != NULL && e->forgotten,
                     "A subscription without cursors cannot be reset"));
 }
 
