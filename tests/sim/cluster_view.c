@@ -174,10 +174,20 @@ static bool may_miss(const struct check_view *v, size_t index)
            excused(e->had == 0, "Can be lost with");
 }
 
+/* Its only copy was damaged while it waited for the others. */
+static bool was_never_safe(const struct check_view *v, size_t index)
+{
+    const struct check_event *e = &v->check->events[index];
+
+    return excused(!e->safe && event_origin_copies(e->origin) > 1 &&
+                       e->had == 1u << v->node && (e->damaged & e->had) != 0,
+                   "An unacknowledged event can be lost without a gap");
+}
+
 /* The excuse holds also after the subscriber has moved to another node. */
 static bool spare(const struct check_view *v, size_t index)
 {
-    v->spared[index] = may_miss(v, index);
+    v->spared[index] = may_miss(v, index) || was_never_safe(v, index);
     return v->spared[index];
 }
 
