@@ -248,7 +248,7 @@ static void take_compacted(struct engine_writer *w,
             (!call->of_values || frame->number == ENGINE_FRAME_BY_SUBJECT)) {
             engine_topics_compacted(w->all->topics,
                                     topic_of(call),
-                                    frame->number,
+                                    (enum engine_frame_compaction)frame->number,
                                     clock_now().mono_ms,
                                     ENGINE_TOPICS_IDLE_MS);
         }

@@ -114,7 +114,7 @@ static void on_frame(void *context, const struct engine_frame *frame)
     if (frame->kind == ENGINE_FRAME_COMPACTED && suffers(f, frame->number)) {
         engine_topics_compacted(&f->shared->topics,
                                 topic_of(f),
-                                frame->number,
+                                (enum engine_frame_compaction)frame->number,
                                 clock_now().mono_ms,
                                 ENGINE_TOPICS_CALM_MS);
     }
