@@ -478,7 +478,11 @@ bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
         uint64_t due = e != NULL && !removes(c, e) && !erased ? e->number : 0;
 
         if (has != due && matches(m, i) &&
-            !(due == 0 && may_keep(m, entry, e, erased)) && !is_excused(c, e)) {
+            !(due == 0 && may_keep(m, entry, e, erased)) &&
+            !excused(has == 0 && e != NULL && entry->event != NULL &&
+                         gone_may_be_erased(c, e),
+                     "A crash can undo an erasure before its response") &&
+            !is_excused(c, e)) {
             snprintf(ret,
                      CHECK_TEXT_BYTES,
                      "map %zu (%s) at node %zu has %" PRIu64 " for %s, where "
