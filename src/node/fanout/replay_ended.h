@@ -3,8 +3,8 @@
  *
  * A value that expires or is erased gets a *stamp* in the node's index. A page
  * of values begins with `null` for each such value that the reader's cursor
- * covers and whose stamp is above its position's. Live readers
- * get theirs through replay_wake.h.
+ * covers and whose stamp is above its position's. Live readers get theirs
+ * through replay_wake.h.
  *
  * Stamps mean something only to the process that gave them. A cursor therefore
  * has a *mark* with that process and its stamp (proto/appsync/cursor.h). Any
@@ -41,7 +41,8 @@ struct replay_ended {
 void replay_ended_enter(struct subscription *s,
                         const struct cursor_marks *marks);
 
-/* When replay_wake.h must look again, ask the log, and follow its answer. */
+/* For replay_wake.h: the time of the next query, the query itself, and the
+ * update of the shard's state with its result. */
 uint64_t replay_ended_due_ms(const struct shard *shard);
 void replay_ended_find(const struct shard *shard, struct ended_query *query);
 void replay_ended_follow(struct shard *shard, const struct ended_state *log);

@@ -45,7 +45,7 @@ static bool is_plain_channel(const struct subscription *s)
 }
 
 /* A reader without cursors keeps its state, so it gets the removals that are
- * left. A sink cannot go back, and is only told. */
+ * left. A sink gets only the gap here, and then restarts (sink_values.h). */
 static void reset(struct shard *shard, struct replay_page *page)
 {
     const struct subscription *s = page->representative->subscription;
