@@ -21,6 +21,7 @@ struct seats_member {
     struct map_node node;
     struct seats_channel *channel;
     struct list seats;
+    struct seat *finger; /* the last that arrived out of order, or NULL */
 };
 
 size_t seats_bytes(const struct roster_claim *claim)
@@ -95,22 +96,37 @@ static bool is_newer(const struct seat *a, const struct seat *b)
                                       : bytes_compare(a->text, b->text) > 0;
 }
 
+/* A new link delivers a node's seats oldest first, so the search for a seat
+ * that is not the newest starts where the previous search ended. */
+static void insert(struct seats_member *member, struct seat *seat)
+{
+    struct list *head = &member->seats;
+    struct list *next = head;
+
+    if (!list_empty(head) && is_newer(seat_at(head->prev), seat)) {
+        next = member->finger != NULL ? &member->finger->in_member : head->prev;
+        while (is_newer(seat, seat_at(next))) {
+            next = next->next;
+        }
+        while (next->prev != head && is_newer(seat_at(next->prev), seat)) {
+            next = next->prev;
+        }
+        member->finger = seat;
+    }
+    list_push_back(next, &seat->in_member);
+}
+
 struct seat *seats_add(struct seats *all, const struct roster_claim *claim)
 {
     struct seat *seat = alloc_zero(sizeof(*seat) + claim->text.len);
     struct seats_member *member = member_of(all, claim);
     struct bytes before = text_of(member);
-    struct list *next = &member->seats;
     uint8_t *behind = (uint8_t *)(seat + 1);
 
     seat->member = member;
     seat->since_ms = claim->since_ms;
     seat->text = bytes_keep(&behind, claim->text);
-    while (next->prev != &member->seats &&
-           is_newer(seat_at(next->prev), seat)) {
-        next = next->prev;
-    }
-    list_push_back(next, &seat->in_member);
+    insert(member, seat);
     note_change(all, member, before);
     return seat;
 }
@@ -121,6 +137,9 @@ void seats_remove(struct seats *all, struct seat *seat)
     struct seats_channel *channel = member->channel;
     struct bytes before = text_of(member);
 
+    if (member->finger == seat) {
+        member->finger = NULL;
+    }
     list_remove(&seat->in_member);
     note_change(all, member, before);
     free(seat);

@@ -5,6 +5,7 @@
 #include "base/guard.h"
 #include "base/splitmix.h"
 #include "cluster/shared/roster.h"
+#include "cluster/shared/seats.h"
 #include "tests/lib/tap.h"
 
 enum { HERE = 8, THERE = 16 };
@@ -116,6 +117,63 @@ TAP_CASE(seats_outlast_their_link_for_a_while)
     tap_equal(count(there), 1);
     roster_expire(there, 50);
     tap_equal(count(there), 0);
+}
+
+static struct seat *add_since(struct seats *all, uint64_t since_ms)
+{
+    return seats_add(all,
+                     &(struct roster_claim){.channel = bytes_text("/a"),
+                                            .member = bytes_text("m"),
+                                            .text = bytes_text("t"),
+                                            .since_ms = since_ms});
+}
+
+TAP_CASE(a_run_of_old_seats_does_not_walk_over_the_newer_ones_again)
+{
+    struct seats all = {0};
+    struct seat *seats[5];
+
+    map_init(&all.channels, 1);
+    for (size_t i = 0; i < 3; i++) {
+        seats[i] = add_since(&all, 100 + i);
+    }
+    seats[3] = add_since(&all, 1);
+    seats[1]->since_ms = 0; /* a walk from the newest seat would stop here */
+    seats[4] = add_since(&all, 2);
+    tap_check(seats[3]->in_member.next == &seats[4]->in_member);
+    for (size_t i = 0; i < 5; i++) {
+        seats_remove(&all, seats[i]);
+    }
+    map_done(&all.channels);
+}
+
+TAP_CASE(a_member_has_the_text_of_its_newest_seat_in_any_order_of_arrival)
+{
+    struct roster_view view = {.members.cap = 100};
+    uint64_t seats[12] = {0};
+    uint64_t random = 1;
+
+    begin();
+    for (size_t i = 0; i < 5000; i++) {
+        uint8_t n = (uint8_t)splitmix_below(&random, 12);
+        const struct roster_claim claim = {.channel = bytes_text("/a"),
+                                           .member = bytes_text("m"),
+                                           .text = bytes_of(&n, 1),
+                                           .since_ms = n / 2};
+        size_t newest = 11;
+
+        if (seats[n] != 0) {
+            roster_leave(here, seats[n]);
+        }
+        seats[n] = seats[n] == 0 ? roster_enter(here, &claim, SIZE_MAX) : 0;
+        if (roster_look(here, claim.channel, 0, 1, &view)) {
+            while (newest > 0 && seats[newest] == 0) {
+                newest--;
+            }
+            tap_equal(view.members.data[view.members.len - 1], newest);
+        }
+    }
+    buffer_done(&view.members);
 }
 
 TAP_MAIN()
