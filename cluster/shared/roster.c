@@ -211,9 +211,36 @@ size_t roster_bytes(struct roster *r)
     return bytes;
 }
 
-uint64_t roster_edition(const struct roster *r)
+void roster_watch(struct roster *r,
+                  struct bytes channel,
+                  struct list *changed,
+                  struct roster_watch *w)
 {
-    return r->seats.edition;
+    w->changed = changed;
+    guard_lock(&r->guard);
+    seats_watch(&r->seats, channel, w);
+    guard_unlock(&r->guard, false);
+}
+
+void roster_unwatch(struct roster *r, struct roster_watch *w)
+{
+    guard_lock(&r->guard);
+    seats_unwatch(&r->seats, w);
+    guard_unlock(&r->guard, false);
+}
+
+void roster_take_changed(struct roster *r,
+                         struct list *changed,
+                         void (*visit)(struct roster_watch *w, void *context),
+                         void *context)
+{
+    struct list *node;
+
+    guard_lock(&r->guard);
+    while ((node = list_pop_front(changed)) != NULL) {
+        visit(list_entry(node, struct roster_watch, in_changed), context);
+    }
+    guard_unlock(&r->guard, false);
 }
 
 bool roster_look(struct roster *r,

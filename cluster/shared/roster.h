@@ -12,6 +12,7 @@
 #define CLUSTER_SHARED_ROSTER_H
 
 #include "base/buffer.h"
+#include "base/container/list.h"
 #include "base/guard.h"
 
 #define ROSTER_TEXT_BYTES_MAX 2048 /* each of a seat's three */
@@ -47,8 +48,28 @@ void roster_read(struct roster *r,
 /* What this node's seats take. */
 size_t roster_bytes(struct roster *r);
 
-/* Grows when the members of any channel change. */
-uint64_t roster_edition(const struct roster *r);
+/* One reader's interest in a channel. Only the roster uses its members. */
+struct roster_watch {
+    struct seats_channel *channel;
+    struct list in_channel;
+    struct list *changed;
+    struct list in_changed;
+};
+
+/* Until roster_unwatch(), a change of the channel's members puts `w` on the
+ * list `changed`, which the caller may read only with roster_take_changed(). */
+void roster_watch(struct roster *r,
+                  struct bytes channel,
+                  struct list *changed,
+                  struct roster_watch *w);
+void roster_unwatch(struct roster *r, struct roster_watch *w);
+
+/* Empties the list. `visit` runs under the lock, and must not call the roster.
+ */
+void roster_take_changed(struct roster *r,
+                         struct list *changed,
+                         void (*visit)(struct roster_watch *w, void *context),
+                         void *context);
 
 struct roster_view {
     uint64_t edition; /* of the channel's last change; 0: it is empty */

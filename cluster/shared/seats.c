@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Channels and members are there as long as they have a seat. */
+/* A member exists while it has a seat, and a channel while it has a member or a
+ * watch. */
 #include "cluster/shared/seats.h"
 
 #include "base/alloc.h"
@@ -14,6 +15,7 @@
 struct seats_channel {
     struct map_node node;
     struct map members;
+    struct list watches;
     uint64_t edition;
 };
 
@@ -31,18 +33,63 @@ size_t seats_bytes(const struct roster_claim *claim)
            claim->member.len + claim->text.len;
 }
 
+static struct seats_channel *channel_of(struct seats *all, struct bytes name)
+{
+    struct seats_channel *channel = (void *)map_find(&all->channels, name);
+
+    if (channel == NULL) {
+        channel = map_add(&all->channels, sizeof(*channel), name);
+        map_init(&channel->members, all->channels.seed);
+        list_init(&channel->watches);
+    }
+    return channel;
+}
+
+static void free_if_unused(struct seats *all, struct seats_channel *channel)
+{
+    if (channel->members.count == 0 && list_empty(&channel->watches)) {
+        map_done(&channel->members);
+        map_remove(&all->channels, &channel->node);
+        free(channel);
+    }
+}
+
+void seats_watch(struct seats *all,
+                 struct bytes channel,
+                 struct roster_watch *w)
+{
+    w->channel = channel_of(all, channel);
+    list_push_back(&w->channel->watches, &w->in_channel);
+    list_init(&w->in_changed);
+}
+
+void seats_unwatch(struct seats *all, struct roster_watch *w)
+{
+    list_remove(&w->in_channel);
+    list_remove(&w->in_changed);
+    free_if_unused(all, w->channel);
+}
+
+static void mark_watches(struct seats_channel *channel)
+{
+    list_each(node, &channel->watches)
+    {
+        struct roster_watch *w =
+            list_entry(node, struct roster_watch, in_channel);
+
+        if (list_empty(&w->in_changed)) {
+            list_push_back(w->changed, &w->in_changed);
+        }
+    }
+}
+
 static struct seats_member *member_of(struct seats *all,
                                       const struct roster_claim *claim)
 {
-    struct seats_channel *channel =
-        (void *)map_find(&all->channels, claim->channel);
-    struct seats_member *member;
+    struct seats_channel *channel = channel_of(all, claim->channel);
+    struct seats_member *member =
+        (void *)map_find(&channel->members, claim->member);
 
-    if (channel == NULL) {
-        channel = map_add(&all->channels, sizeof(*channel), claim->channel);
-        map_init(&channel->members, all->channels.seed);
-    }
-    member = (void *)map_find(&channel->members, claim->member);
     if (member == NULL) {
         member = map_add(&channel->members, sizeof(*member), claim->member);
         member->channel = channel;
@@ -81,6 +128,7 @@ static void note_change(struct seats *all,
 
     if (!bytes_equal(text_before, text)) {
         member->channel->edition = ++all->edition;
+        mark_watches(member->channel);
     }
     if (all->journals && text_before.len == 0) {
         print_change(member, '+', text, &all->journal);
@@ -147,11 +195,7 @@ void seats_remove(struct seats *all, struct seat *seat)
         map_remove(&channel->members, &member->node);
         free(member);
     }
-    if (channel->members.count == 0) {
-        map_done(&channel->members);
-        map_remove(&all->channels, &channel->node);
-        free(channel);
-    }
+    free_if_unused(all, channel);
 }
 
 void seats_claim(const struct seat *seat, struct roster_claim *ret)
@@ -239,7 +283,7 @@ bool seats_look(const struct seats *all,
     const struct seats_channel *found =
         (void *)map_find(&all->channels, channel);
 
-    found = found != NULL ? found : &empty;
+    found = found != NULL && found->members.count > 0 ? found : &empty;
     if (found->edition == edition) {
         return false;
     }

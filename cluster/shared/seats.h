@@ -7,10 +7,9 @@
 #include "base/container/list.h"
 #include "base/container/map.h"
 
-#include <stdatomic.h>
-
 struct roster_claim;
 struct roster_view;
+struct roster_watch;
 struct seats_member;
 
 struct seat {
@@ -25,7 +24,7 @@ struct seat {
 
 struct seats {
     struct map channels;
-    atomic_uint_least64_t edition;
+    uint64_t edition;
     bool journals;
     struct buffer journal;
 };
@@ -42,6 +41,12 @@ void seats_claim(const struct seat *seat, struct roster_claim *ret);
 /* As roster_changes() and roster_stop_changes(). */
 void seats_changes(struct seats *all, struct buffer *ret);
 void seats_stop_journal(struct seats *all);
+
+/* As roster_watch() and roster_unwatch(); the caller sets `w->changed`. */
+void seats_watch(struct seats *all,
+                 struct bytes channel,
+                 struct roster_watch *w);
+void seats_unwatch(struct seats *all, struct roster_watch *w);
 
 /* As roster_look(). */
 bool seats_look(const struct seats *all,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What needs a socket that is full, or a log that refuses. */
+/* Cases that need a full socket, a log that refuses, or an exact clock. */
 #include "cluster/shared/roster.h"
+#include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
 #include "src/node/presence/presence.h"
 #include "tests/lib/shard_talk.h"
@@ -79,6 +80,125 @@ WS_CASE(a_member_that_moves_to_an_upgraded_node_stays_one_member)
     roster_leave(w->roster, seat);
     shard_world_wait(w, PRESENCE_LOOK_MS);
     heard(p, "");
+}
+
+static uint64_t add_member(struct shard_world *w, int number)
+{
+    char member[32];
+
+    (void)snprintf(member, sizeof(member), "{\"id\":\"m%d\"", number);
+    return enter_without_user(w, bytes_text(member));
+}
+
+static void watch(struct shard_peer *p, const char *id, const char *channel)
+{
+    shard_peer_say(p,
+                   "{\"type\":\"subscribe\",\"id\":\"%s\",\"channel\":\"%s\","
+                   "\"presence\":true,"
+                   "\"authorization\":{\"x-api-key\":\"%s\"}}",
+                   id,
+                   channel,
+                   p->world->key);
+}
+
+/* The watcher is the last of `count` members. */
+static void watch_room_of(struct shard_peer *p, int count)
+{
+    p->world->options.limits.presence_bytes_max = SIZE_MAX;
+    add_namespace(p->world, "room");
+    for (int i = 1; i < count; i++) {
+        (void)add_member(p->world, i);
+    }
+    watch(p, "s", "/room");
+    answered_with(p, "subscribe_success");
+}
+
+/* One member joins in each tick, and only the last tick sends a count. */
+static void check_count_interval(struct shard_peer *p, int count, int ticks)
+{
+    char expected[32];
+
+    watch_room_of(p, count);
+    for (int i = 1; i <= 2 * ticks; i++) {
+        (void)add_member(p->world, count++);
+        shard_world_wait(p->world, PRESENCE_LOOK_MS);
+        (void)snprintf(expected, sizeof(expected), "\"count\":%d}", count);
+        tap_equal(times_heard(p, expected), i % ticks == 0);
+    }
+}
+
+WS_CASE(a_count_is_sent_once_a_second)
+{
+    check_count_interval(p, 10, 10);
+}
+
+WS_CASE(a_room_of_3000_gets_a_count_every_three_seconds)
+{
+    check_count_interval(p, 2940, 30);
+}
+
+WS_CASE(the_largest_rooms_get_a_count_every_ten_seconds)
+{
+    check_count_interval(p, 12000, 100);
+}
+
+WS_CASE(a_new_watcher_gets_the_current_count_and_only_it_needs_a_correction)
+{
+    struct shard_peer *late = shard_world_websocket(w);
+    uint64_t seat = add_member(w, 0);
+
+    watch_room_of(p, 19);
+    watch(late, "s", "/room");
+    answered_with(late, "\"count\":21}");
+    roster_leave(w->roster, seat);
+    shard_world_wait(w, PRESENCE_LOOK_MS);
+    heard(late, "");
+    shard_world_wait(w, 1000);
+    heard_of(late, "\"count\":20}");
+    heard(p, "");
+}
+
+WS_CASE(a_room_that_keeps_crossing_the_list_limit_gets_one_count_a_second)
+{
+    watch_room_of(p, 9);
+    shard_world_wait(w, PRESENCE_LOOK_MS);
+    for (int i = 0; i < 5; i++) {
+        uint64_t seat = add_member(w, 0);
+
+        shard_world_wait(w, PRESENCE_LOOK_MS);
+        roster_leave(w->roster, seat);
+        shard_world_wait(w, PRESENCE_LOOK_MS);
+    }
+    tap_equal(times_heard(p, "\"count\""), 1);
+    shard_world_wait(w, PRESENCE_LOOK_MS);
+    heard_of(p, "\"count\":9,\"members\"");
+}
+
+static void count_lock(void *count)
+{
+    ++*(int *)count;
+}
+
+WS_CASE(a_tick_reads_only_the_rooms_that_changed)
+{
+    static int locks;
+    char channel[32];
+
+    roster_free(w->roster);
+    w->shard->options.roster = w->roster =
+        roster_new(1, 1, (struct guard){&locks, count_lock, NULL});
+    watch_room_of(p, 1);
+    for (int i = 0; i < 50; i++) {
+        (void)snprintf(channel, sizeof(channel), "/room/%d", i);
+        watch(p, channel + strlen("/room/"), channel);
+        answered_with(p, "subscribe_success");
+    }
+    shard_world_wait(w, PRESENCE_LOOK_MS);
+    (void)add_member(w, 0);
+    locks = 0;
+    shard_world_wait(w, PRESENCE_LOOK_MS);
+    heard_of(p, "\"count\":2,\"joined\"");
+    tap_check(locks <= 3);
 }
 
 SHARD_CASE(connection_events_that_are_lost_are_told_of_by_the_next)

@@ -87,20 +87,59 @@ TAP_CASE(seats_come_and_go_before_behind_and_at_what_is_being_told)
     }
 }
 
+static void count_watch(struct roster_watch *w, void *total)
+{
+    (void)w;
+    ++*(int *)total;
+}
+
+static int take_changed(struct list *changed)
+{
+    int total = 0;
+
+    roster_take_changed(there, changed, count_watch, &total);
+    return total;
+}
+
+TAP_CASE(each_watch_of_a_channel_is_marked_once_and_outlasts_its_members)
+{
+    struct roster_watch watches[3];
+    struct list changed;
+
+    begin();
+    list_init(&changed);
+    for (size_t i = 0; i < 3; i++) {
+        roster_watch(
+            there, bytes_text(i < 2 ? "/a" : "/b"), &changed, &watches[i]);
+    }
+    roster_leave(there, enter(there, 1));
+    tap_equal(take_changed(&changed), 2);
+    tap_equal(take_changed(&changed), 0);
+    (void)enter(here, 1);
+    (void)tell_some();
+    roster_unwatch(there, &watches[0]);
+    tap_equal(take_changed(&changed), 1);
+    roster_unwatch(there, &watches[1]);
+    roster_unwatch(there, &watches[2]);
+}
+
 TAP_CASE(neither_a_new_link_nor_another_node_is_a_change_of_members)
 {
-    uint64_t edition;
+    struct roster_watch watch;
+    struct list changed;
     uint64_t seat;
 
     begin();
     seat = enter(here, 1);
     (void)tell_some();
-    edition = roster_edition(there);
+    list_init(&changed);
+    roster_watch(there, bytes_text("/a"), &changed, &watch);
     link_anew();
     (void)enter(there, 1);
     roster_leave(here, seat);
     (void)tell_some();
-    tap_equal(roster_edition(there), edition);
+    tap_equal(take_changed(&changed), 0);
+    roster_unwatch(there, &watch);
     tap_equal(roster_bytes(here), 0);
 }
 

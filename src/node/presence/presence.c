@@ -17,11 +17,18 @@
 
 #include <stdlib.h>
 
+/* Two counts are a millisecond apart for each member, within these bounds. */
+#define COUNT_MS_MIN 1000
+#define COUNT_MS_MAX 10000
+
 struct presence_watch {
     struct map_node node; /* by channel */
+    struct roster_watch changes;
+    struct list in_pending;
     struct roster_view view;
-    struct list watchers;
-    bool behind; /* one of them is */
+    uint64_t sent_ms;     /* when the watchers were last brought up to date */
+    struct list watchers; /* who receive changes */
+    struct list behind;   /* who need the whole view first */
 };
 
 /* One seat. */
@@ -34,16 +41,16 @@ struct presence {
     struct heap_node grace;
     struct presence_watch *watch; /* NULL: it does not */
     struct list watcher;
-    bool behind;   /* is to be told the whole */
-    bool by_token; /* its namespace's presence_by_token when it joined */
+    uint32_t count; /* the last that it received */
+    bool by_token;  /* its namespace's presence_by_token when it joined */
 };
 
 struct presences {
     struct map watches;
     struct heap graces;
     uint64_t look_ms;
-    uint64_t edition; /* of the roster, at the last look */
-    bool behind;
+    struct list changed; /* see roster_watch() */
+    struct list pending; /* watches that the next tick visits */
     struct buffer text;
 };
 
@@ -53,6 +60,8 @@ struct presences *presence_table_new(uint64_t seed)
 
     map_init(&all->watches, seed);
     heap_init(&all->graces);
+    list_init(&all->changed);
+    list_init(&all->pending);
     buffer_init(&all->text, PRESENCE_TEXT_BYTES_MAX);
     return all;
 }
@@ -95,62 +104,121 @@ void presence_table_free(struct shard *shard)
     free(all);
 }
 
-static void fall_behind(struct presences *all, struct presence *p)
+static void schedule(struct presences *all, struct presence_watch *w)
 {
-    p->behind = p->watch->behind = all->behind = true;
+    if (list_empty(&w->in_pending)) {
+        list_push_back(&all->pending, &w->in_pending);
+    }
 }
 
-/* Tell the table's text to those who are behind, or to the others. */
-static void tell(struct shard *shard, struct presence_watch *w, bool behind)
+static void fall_behind(struct presences *all, struct presence *p)
 {
-    list_each(node, &w->watchers)
+    list_remove(&p->watcher);
+    list_push_back(&p->watch->behind, &p->watcher);
+    schedule(all, p->watch);
+}
+
+/* Returns the whole view, which the caller must send to the watcher. */
+static struct bytes catch_up(struct presences *all, struct presence *p)
+{
+    struct presence_watch *w = p->watch;
+
+    list_remove(&p->watcher);
+    list_push_back(&w->watchers, &p->watcher);
+    p->count = (uint32_t)w->view.count;
+    presence_text_whole(w->node.key, &w->view, &all->text);
+    return buffer_view(&all->text);
+}
+
+static bool can_receive(const struct client *c)
+{
+    return client_subscribes(c) &&
+           c->out.len <= c->shard->options.rules.limits->send_buffer_max;
+}
+
+/* Sends the table's text. A mere count skips the watchers that have it. */
+static void tell(struct presences *all,
+                 struct presence_watch *w,
+                 bool mere_count)
+{
+    list_each_safe(node, &w->watchers)
     {
         struct presence *p = list_entry(node, struct presence, watcher);
         struct subscription *s = p->subscription;
 
-        if (p->behind != behind || !client_subscribes(s->client)) {
+        if (mere_count && p->count == w->view.count) {
             continue;
         }
-        p->behind = false;
-        if (s->client->out.len > shard->options.rules.limits->send_buffer_max) {
-            fall_behind(shard->presences, p);
+        if (can_receive(s->client)) {
+            p->count = (uint32_t)w->view.count;
+            s->format->presence(s, buffer_view(&all->text));
         } else {
-            s->format->presence(s, buffer_view(&shard->presences->text));
+            fall_behind(all, p);
         }
     }
 }
 
+/* Any message that follows a count waits, so a room that hovers around the
+ * list's limit is paced too. Meanwhile, new watchers get the current count. */
 static void refresh(struct shard *shard, struct presence_watch *w)
 {
+    struct presences *all = shard->presences;
+    bool counted = !presence_text_listed(&w->view);
     struct roster_view view;
+    bool mere_count;
+    bool changed;
 
     if (!presence_text_look(
             &shard->options, w->node.key, w->view.edition, &view)) {
         return;
     }
-    if (presence_text_change(
-            w->node.key, &w->view, &view, &shard->presences->text)) {
-        tell(shard, w, false);
+    if (counted && view.count > 0 &&
+        shard->now.mono_ms - w->sent_ms <
+            smaller(larger(view.count, COUNT_MS_MIN), COUNT_MS_MAX)) {
+        w->view.count = view.count;
+        buffer_done(&view.members);
+        schedule(all, w);
+        return;
     }
+    mere_count = counted && !presence_text_listed(&view);
+    changed = presence_text_change(w->node.key, &w->view, &view, &all->text);
     buffer_done(&w->view.members);
     w->view = view;
+    w->sent_ms = shard->now.mono_ms;
+    if (changed || mere_count) {
+        tell(all, w, mere_count);
+    }
 }
 
 static void watch(struct shard *shard, struct presence *p, struct bytes channel)
 {
-    struct map *watches = &shard->presences->watches;
+    struct presences *all = shard->presences;
+    struct presence_watch *w = (void *)map_find(&all->watches, channel);
 
-    p->watch = (void *)map_find(watches, channel);
-    if (p->watch == NULL) {
-        p->watch = map_add(watches, sizeof(*p->watch), channel);
-        list_init(&p->watch->watchers);
+    if (w == NULL) {
+        w = map_add(&all->watches, sizeof(*w), channel);
+        list_init(&w->in_pending);
+        list_init(&w->watchers);
+        list_init(&w->behind);
+        roster_watch(
+            shard->options.roster, channel, &all->changed, &w->changes);
     }
-    list_push_back(&p->watch->watchers, &p->watcher);
-    fall_behind(shard->presences, p);
-    /* It is to find itself; in a crowd that would be a frame to all for each.
-     */
-    if (presence_text_listed(&p->watch->view)) {
-        refresh(shard, p->watch);
+    p->watch = w;
+    fall_behind(all, p);
+    refresh(shard, w); /* the watcher's first view includes itself */
+}
+
+static void unwatch(struct shard *shard, struct presence *p)
+{
+    struct presence_watch *w = p->watch;
+
+    list_remove(&p->watcher);
+    if (w != NULL && list_empty(&w->watchers) && list_empty(&w->behind)) {
+        roster_unwatch(shard->options.roster, &w->changes);
+        list_remove(&w->in_pending);
+        map_remove(&shard->presences->watches, &w->node);
+        buffer_done(&w->view.members);
+        free(w);
     }
 }
 
@@ -158,12 +226,7 @@ static void leave(struct shard *shard, struct presence *p, bool with_grace)
 {
     for (struct presence *next; p != NULL; p = next) {
         next = p->next;
-        list_remove(&p->watcher);
-        if (p->watch != NULL && list_empty(&p->watch->watchers)) {
-            map_remove(&shard->presences->watches, &p->watch->node);
-            buffer_done(&p->watch->view.members);
-            free(p->watch);
-        }
+        unwatch(shard, p);
         p->subscription = NULL;
         if (with_grace && p->grace_ms > 0 && p->seat != 0) {
             heap_insert(&shard->presences->graces,
@@ -262,15 +325,12 @@ void presence_attach(struct subscription *s, struct presence *p)
 
 struct bytes presence_greeting(struct subscription *s)
 {
-    struct buffer *text = &s->client->shard->presences->text;
     struct presence *p = s->presence;
 
     if (p == NULL || p->watch == NULL) {
         return bytes_of(NULL, 0);
     }
-    p->behind = false;
-    presence_text_whole(p->watch->node.key, &p->watch->view, text);
-    return buffer_view(text);
+    return catch_up(s->client->shard->presences, p);
 }
 
 /* The new seat comes first, so that the channel is never empty in between. It
@@ -339,34 +399,43 @@ void presence_leave(struct subscription *s)
     s->presence = NULL;
 }
 
-static void look(struct map_node *node, void *context)
+static void on_changed(struct roster_watch *changes, void *all)
 {
-    struct presence_watch *w = map_entry(node, struct presence_watch, node);
-    struct shard *shard = context;
+    schedule(all, list_entry(changes, struct presence_watch, changes));
+}
 
+static void look(struct shard *shard, struct presence_watch *w)
+{
     refresh(shard, w);
-    if (w->behind) {
-        w->behind = false;
-        presence_text_whole(node->key, &w->view, &shard->presences->text);
-        tell(shard, w, true);
+    list_each_safe(node, &w->behind)
+    {
+        struct presence *p = list_entry(node, struct presence, watcher);
+        struct subscription *s = p->subscription;
+
+        if (can_receive(s->client)) {
+            s->format->presence(s, catch_up(shard->presences, p));
+        } else {
+            schedule(shard->presences, w);
+        }
     }
 }
 
 void presence_tick(struct shard *shard)
 {
     struct presences *all = shard->presences;
-    uint64_t edition;
+    struct list due;
+    struct list *node;
 
     end_graces(shard, shard->now.mono_ms);
     if (all->watches.count == 0 || shard->now.mono_ms < all->look_ms) {
         return;
     }
     all->look_ms = shard->now.mono_ms + PRESENCE_LOOK_MS;
-    edition = roster_edition(shard->options.roster);
-    if (edition != all->edition || all->behind) {
-        all->edition = edition;
-        all->behind = false;
-        map_each(&all->watches, look, shard);
+    roster_take_changed(shard->options.roster, &all->changed, on_changed, all);
+    list_init(&due);
+    list_splice_back(&due, &all->pending);
+    while ((node = list_pop_front(&due)) != NULL) {
+        look(shard, list_entry(node, struct presence_watch, in_pending));
     }
 }
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Presence at a shard: its subscriptions have seats in the roster, and those
- * who asked are told who else has (doc/reference/presence.md). The roster is
- * looked at every PRESENCE_LOOK_MS while somebody watches, so a crowd that
- * comes is few frames; and who is slow is told the whole when it has room
- * again, so nothing queues.
+ * who asked are told who else has (doc/reference/presence.md). Every
+ * PRESENCE_LOOK_MS, the shard visits the watched channels that have changed. A
+ * channel that has only a count sends it less often. A slow watcher gets the
+ * whole view once it has room again, so nothing queues.
  */
 #ifndef NODE_PRESENCE_PRESENCE_H
 #define NODE_PRESENCE_PRESENCE_H
