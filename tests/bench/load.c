@@ -8,6 +8,7 @@
  *     fanout    a delivery from one publisher to one of `subscribers`
  *     replay    a delivery of one of `events` stored events to a new reader
  *     idle      a connection with a subscription to a channel of its own
+ *     crowd     none; see load_crowd.h
  *
  * Other names:
  *     publish_port, ports   loopback ports; subscribers are spread over `ports`
@@ -22,12 +23,19 @@
  *     patience_ms           the run fails after this long without progress
  *     websocket=1           publishers use WebSockets
  *     tls=1                 connections use TLS 1.3
- *     resumable=1           subscribers ask for resume or recovery */
+ *     resumable=1           subscribers ask for resume or recovery
+ *
+ * For a crowd of `subscribers` users:
+ *     first_user            the number of the first user in this process
+ *     rooms, room_size      the rooms of a user, and the users of a room
+ *     presence=1, watch=1   the first room has presence, and users watch it
+ *     cursors=1             users reconnect with cursors */
 #include "tests/bench/load.h"
 
 #include "base/alloc.h"
 #include "base/check.h"
 #include "src/cli/bench/bench_event.h"
+#include "tests/bench/load_crowd.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -368,6 +376,22 @@ static void run_idle(struct run *r, struct sample ret[2])
     ret[1].wall_ns = connected_ns;
 }
 
+static _Noreturn void run_crowd(const struct run *r)
+{
+    static struct crowd all;
+
+    all.load = r->load;
+    all.ports = r->ports.values;
+    all.port_count = r->ports.count;
+    all.first_user = option(r, "first_user", 0);
+    all.rooms = option(r, "rooms", 3);
+    all.room_size = option(r, "room_size", 10);
+    all.presence = option(r, "presence", 0) != 0;
+    all.watch = option(r, "watch", 0) != 0;
+    all.cursors = option(r, "cursors", 0) != 0;
+    load_crowd_run(&all);
+}
+
 static void configure(struct run *r)
 {
     static const struct load_protocol *const protocols[] = {
@@ -452,6 +476,8 @@ int main(int argc, char **argv)
         run_replay(&r, samples);
     } else if (strcmp(mode, "idle") == 0) {
         run_idle(&r, samples);
+    } else if (strcmp(mode, "crowd") == 0) {
+        run_crowd(&r);
     } else {
         load_socket_fail("unknown mode '%s'", mode);
     }

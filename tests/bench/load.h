@@ -6,10 +6,11 @@
  *     load.c         options, the phases of a run, and the report
  *     load_traffic   publishes, and checks what is acknowledged and delivered
  *     load_socket    TCP, TLS, WebSocket frames and HTTP responses
+ *     load_crowd     the mode of tests/bench/crowd, with load_user
  *     the others     one protocol each
  *
- * Each channel has one publisher, and its events are numbered. Any rejected,
- * missing, repeated or misrouted event ends the program with status 1. */
+ * Except in a crowd, each channel has one publisher, and any rejected, missing,
+ * repeated or misrouted event ends the program with status 1. */
 #ifndef TESTS_BENCH_LOAD_H
 #define TESTS_BENCH_LOAD_H
 
@@ -42,6 +43,8 @@ struct load_client {
     bool upgrading;
     bool websocket;
     bool blocked;
+    bool closing; /* it has sent a close frame, and ignores further frames */
+    bool ended;   /* the caller of load_socket_serve() must close it */
     struct buffer in;
     struct buffer out;
     struct bench_frames frames;
@@ -64,6 +67,7 @@ struct load_protocol {
     bool escapes_events;    /* an event is sent inside a JSON string */
     bool binds_channel;     /* a WebSocket can publish to one channel only */
     bool greets_publishers; /* over TCP, a line precedes the TLS handshake */
+    bool reconnects; /* a lost connection sets `ended`, and is no failure */
 
     /* The socket is connected; and, later, a WebSocket is upgraded. */
     void (*on_open)(struct load_client *c);
@@ -120,6 +124,13 @@ struct load {
     struct histogram delivery_ns;
 };
 
+/* load_appsync.c */
+
+/* These queue `load->message`. The first adds the authorization and the closing
+ * brace, and the second a request's head with further header lines. */
+void load_appsync_send(struct load_client *c);
+void load_appsync_post(struct load_client *c, const char *fields);
+
 /* load_socket.c */
 
 _Noreturn void load_socket_fail(const char *format, ...)
@@ -127,6 +138,14 @@ _Noreturn void load_socket_fail(const char *format, ...)
 _Noreturn void load_socket_unexpected(struct bytes response);
 uint64_t load_socket_now_ns(void);
 void load_socket_connect(struct load_client *c);
+void load_socket_close(struct load_client *c); /* it may connect again */
+
+/* Queues a close frame, as a browser does for a closed tab. */
+void load_socket_goodbye(struct load_client *c);
+
+/* If the protocol reconnects and the response is a 429 or 5xx, sets `ended` and
+ * returns true. */
+bool load_socket_retries(struct load_client *c, struct bytes response);
 
 /* Handles what epoll reported. */
 void load_socket_serve(struct load_client *c);

@@ -42,7 +42,7 @@ static void on_upgrade(struct load_client *c)
     load_socket_send(c);
 }
 
-static void send_authorized(struct load_client *c)
+void load_appsync_send(struct load_client *c)
 {
     struct buffer *m = &c->load->message;
 
@@ -67,7 +67,7 @@ static void subscribe(struct load_client *c)
     if (c->role == LOAD_READER) {
         buffer_text(m, ",\"replay\":{\"all\":true}");
     }
-    send_authorized(c);
+    load_appsync_send(c);
 }
 
 static void on_result(struct load_client *c, struct bytes result)
@@ -111,6 +111,19 @@ static bool parse(struct load_client *c, struct bytes *rest)
     return true;
 }
 
+void load_appsync_post(struct load_client *c, const char *fields)
+{
+    buffer_printf(&c->out,
+                  "POST /event HTTP/1.1\r\nHost: 127.0.0.1:%u\r\n"
+                  "Content-Type: application/json\r\nx-api-key: %s\r\n"
+                  "Content-Length: %zu\r\n%s\r\n",
+                  c->port,
+                  c->load->key,
+                  c->load->message.len,
+                  fields);
+    load_socket_send(c);
+}
+
 static void publish(struct load_client *c, unsigned channel, struct bytes event)
 {
     struct buffer *m = &c->load->message;
@@ -127,18 +140,11 @@ static void publish(struct load_client *c, unsigned channel, struct bytes event)
     buffer_append(m, event);
     buffer_text(m, "\"]");
     if (c->websocket) {
-        send_authorized(c);
+        load_appsync_send(c);
         return;
     }
     buffer_text(m, "}");
-    buffer_printf(&c->out,
-                  "POST /event HTTP/1.1\r\nHost: 127.0.0.1:%u\r\n"
-                  "Content-Type: application/json\r\nx-api-key: %s\r\n"
-                  "Content-Length: %zu\r\n\r\n",
-                  c->port,
-                  c->load->key,
-                  m->len);
-    load_socket_send(c);
+    load_appsync_post(c, "");
 }
 
 const struct load_protocol load_appsync = {.name = "appsync",

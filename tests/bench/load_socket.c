@@ -19,6 +19,8 @@
 
 #define READ_BYTES (256 * 1024)
 #define QUOTED_BYTES_MAX 300
+#define SOURCE_ADDRESSES 250
+#define CODE_GOING_AWAY 1001
 
 void load_socket_fail(const char *format, ...)
 {
@@ -85,6 +87,21 @@ static void begin_tls(struct load_client *c)
                          c->role == LOAD_PUBLISHER && !l->websocket;
 }
 
+/* One address has too few ephemeral ports for a crowd. */
+static bool bind_source(const struct load_client *c)
+{
+    const struct sockaddr_in source = {
+        .sin_family = AF_INET,
+        .sin_addr.s_addr =
+            htonl(INADDR_LOOPBACK + 1 + c->index % SOURCE_ADDRESSES)};
+    const int on = 1;
+
+    return setsockopt(
+               c->fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on)) ==
+               0 &&
+           bind(c->fd, (const void *)&source, sizeof(source)) == 0;
+}
+
 void load_socket_connect(struct load_client *c)
 {
     const struct sockaddr_in address = {.sin_family = AF_INET,
@@ -102,6 +119,7 @@ void load_socket_connect(struct load_client *c)
     if (c->fd < 0 ||
         setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) != 0 ||
         setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)) != 0 ||
+        (c->load->protocol->reconnects && !bind_source(c)) ||
         (connect(c->fd, (const void *)&address, sizeof(address)) != 0 &&
          errno != EINPROGRESS)) {
         load_socket_fail(
@@ -113,8 +131,38 @@ void load_socket_connect(struct load_client *c)
     watch(c, EPOLL_CTL_ADD, true);
 }
 
+void load_socket_close(struct load_client *c)
+{
+    SSL_free(c->tls);
+    c->tls = NULL;
+    check(close(c->fd) == 0);
+    buffer_done(&c->in);
+    buffer_done(&c->out);
+    bench_frames_done(&c->frames);
+    c->open = c->upgrading = c->websocket = c->closing = c->ended = false;
+}
+
+void load_socket_goodbye(struct load_client *c)
+{
+    if (!c->closing) {
+        ws_frame_append_close(
+            &c->out, CODE_GOING_AWAY, bytes_text(""), &c->load->mask_state);
+    }
+    c->closing = true;
+}
+
+bool load_socket_retries(struct load_client *c, struct bytes response)
+{
+    bool retries = c->load->protocol->reconnects &&
+                   (bytes_starts_with(response, bytes_text("HTTP/1.1 429")) ||
+                    bytes_starts_with(response, bytes_text("HTTP/1.1 5")));
+
+    c->ended |= retries;
+    return retries;
+}
+
 /* The bytes that a read or write moved; 0 if it has to wait. */
-static size_t moved(const struct load_client *c, ssize_t result)
+static size_t moved(struct load_client *c, ssize_t result)
 {
     int error;
 
@@ -125,6 +173,10 @@ static size_t moved(const struct load_client *c, ssize_t result)
     if (c->tls == NULL
             ? result < 0 && errno == EAGAIN
             : error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) {
+        return 0;
+    }
+    if (c->load->protocol->reconnects) {
+        c->ended = true;
         return 0;
     }
     load_socket_fail("a connection to port %u ended: %s",
@@ -260,8 +312,13 @@ static void on_frame(void *context, unsigned opcode, struct bytes payload)
 {
     struct load_client *c = context;
 
+    if (c->closing) {
+        return;
+    }
     if (opcode == WS_FRAME_PING) {
         ws_frame_append(&c->out, WS_FRAME_PONG, payload, &c->load->mask_state);
+    } else if (opcode == WS_FRAME_CLOSE && c->load->protocol->reconnects) {
+        load_socket_goodbye(c);
     } else if (opcode == WS_FRAME_CLOSE) {
         load_socket_fail(
             "the server closed a WebSocket with code %d",
@@ -278,7 +335,7 @@ static struct bytes finish_upgrade(struct load_client *c, struct bytes bytes)
 
     buffer_append(&c->in, bytes);
     rest = buffer_view(&c->in);
-    if (!take_until(&rest, "\r\n\r\n", &head)) {
+    if (load_socket_retries(c, rest) || !take_until(&rest, "\r\n\r\n", &head)) {
         return bytes_of(NULL, 0);
     }
     if (!bytes_starts_with(head, bytes_text("HTTP/1.1 101"))) {

@@ -6,16 +6,20 @@ BENCH_TARGETS = $(BUDGET_TARGETS) %D%/bench_auth %D%/load
 	%D%/load.h \
 	%D%/load_appsync.c \
 	%D%/load_centrifugo.c \
+	%D%/load_crowd.c \
+	%D%/load_crowd.h \
 	%D%/load_nats.c \
 	%D%/load_nchan.c \
 	%D%/load_redis.c \
 	%D%/load_socket.c \
-	%D%/load_traffic.c
+	%D%/load_traffic.c \
+	%D%/load_user.c
 EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/compare %D%/comparison %D%/distance %D%/engine_ratios %D%/hostile \
+	%D%/crowd %D%/crowd_world.py \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
 	%D%/shards %D%/shards_locks.c %D%/slow_subscribers
-E2E_TESTS += tests/e2e/compare.test
+E2E_TESTS += tests/e2e/compare.test tests/e2e/crowd.test
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
 
@@ -50,6 +54,13 @@ COMPARE_OPTIONS =
 compare: all
 	@$(MAKE) $(AM_MAKEFLAGS) -s %D%/load
 	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/compare $(COMPARE_OPTIONS)
+
+# Many users on a cluster; see tests/bench/crowd --help for CROWD_OPTIONS.
+CROWD_OPTIONS = join restart kill
+.PHONY: crowd
+crowd: all
+	@$(MAKE) $(AM_MAKEFLAGS) -s %D%/load
+	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/crowd $(CROWD_OPTIONS)
 
 # What keep = latest costs; LATEST_OPTIONS names parts of tests/bench/latest.
 LATEST_OPTIONS =
