@@ -66,6 +66,8 @@ libcluster_a_SOURCES = \
 	%D%/replication/replication_want.c \
 	%D%/shared/registry.c \
 	%D%/shared/registry.h \
+	%D%/shared/registry_feed.c \
+	%D%/shared/registry_feed.h \
 	%D%/shared/registry_table.c \
 	%D%/shared/registry_table.h \
 	%D%/shared/roster.c \

@@ -20,9 +20,7 @@
 /* Stamps of the clock are above this, those of what is first below. */
 #define FIRST_STAMP (UINT64_C(1) << 48)
 
-static const struct bytes more =
-    BYTES_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
-                  "\5\0\0\0~more\0\0\0\0");
+static const struct bytes more = REGISTRY_TABLE_MORE;
 
 struct registry *registry_new(uint64_t node, struct guard guard)
 {
@@ -45,6 +43,7 @@ void registry_free(struct registry *r)
         free(r->entries[i]);
     }
     free(r->entries);
+    free(r->digests);
     free(r);
 }
 
@@ -274,23 +273,6 @@ bool registry_forgot_since(struct registry *r, const char *key)
     return forgot;
 }
 
-static const struct registry_entry *entry_at(struct list *node)
-{
-    return list_entry(node, struct registry_entry, by_edition);
-}
-
-/* The first entry that changed after `edition`, or the list's head. */
-static struct list *first_after(struct registry *r, uint64_t edition)
-{
-    struct list *node = &r->editions;
-
-    while (node->prev != &r->editions &&
-           entry_at(node->prev)->edition > edition) {
-        node = node->prev;
-    }
-    return node;
-}
-
 bool registry_copy_since(struct registry *r,
                          const char *prefix,
                          uint64_t *edition,
@@ -303,11 +285,12 @@ bool registry_copy_since(struct registry *r,
     guard_lock(&r->guard);
     known = *edition > 0 && *edition >= r->deleted_edition;
     if (known) {
-        for (struct list *node = first_after(r, *edition); node != &r->editions;
+        for (struct list *node = registry_table_after(r, *edition);
+             node != &r->editions;
              node = node->next) {
-            if (bytes_starts_with(entry_at(node)->key, start)) {
-                buffer_blob(out, entry_at(node)->key);
-                buffer_blob(out, entry_at(node)->value);
+            if (bytes_starts_with(registry_table_at(node)->key, start)) {
+                buffer_blob(out, registry_table_at(node)->key);
+                buffer_blob(out, registry_table_at(node)->value);
             }
         }
     } else {
@@ -356,40 +339,29 @@ bool registry_changed(struct registry *r, const char *prefix, uint64_t *edition)
     }
     guard_lock(&r->guard);
     for (struct list *node = r->editions.prev;
-         !changed && node != &r->editions && entry_at(node)->edition > *edition;
+         !changed && node != &r->editions &&
+         registry_table_at(node)->edition > *edition;
          node = node->prev) {
-        changed = bytes_starts_with(entry_at(node)->key, bytes_text(prefix));
+        changed =
+            bytes_starts_with(registry_table_at(node)->key, bytes_text(prefix));
     }
     *edition = r->edition;
     guard_unlock(&r->guard, false);
     return changed;
 }
 
-static bool is_told(const struct registry_entry *e, bool link)
-{
-    return e->key.data[0] != (link ? '.' : '~');
-}
-
 /* The first from `node` on that one piece has no room for. */
 static struct list *piece_end(struct registry *r, struct list *node, bool link)
 {
     for (size_t bytes = more.len; node != &r->editions; node = node->next) {
-        bytes += is_told(entry_at(node), link)
-                     ? registry_table_size_of(entry_at(node))
+        bytes += registry_table_is_told(registry_table_at(node), link)
+                     ? registry_table_size_of(registry_table_at(node))
                      : 0;
         if (bytes > REGISTRY_NEWS_BYTES_MAX) {
             break;
         }
     }
     return node;
-}
-
-static bool has_whole(struct registry *r, struct list *node)
-{
-    while (node != &r->editions && !registry_table_is_whole(entry_at(node))) {
-        node = node->next;
-    }
-    return node != &r->editions;
 }
 
 bool registry_news(struct registry *r,
@@ -405,30 +377,29 @@ bool registry_news(struct registry *r,
         return false;
     }
     guard_lock(&r->guard);
-    node = first_after(r, *edition);
+    node = registry_table_after(r, *edition);
     end = piece_end(r, node, link);
-    if (has_whole(r, end)) {
+    if (end != &r->editions &&
+        registry_table_at(end)->edition <= r->whole_edition) {
         buffer_append(out, more);
     }
     for (; node != end; node = node->next) {
-        const struct registry_entry *e = entry_at(node);
+        const struct registry_entry *e = registry_table_at(node);
 
         *edition = e->edition;
-        if (is_told(e, link)) {
-            buffer_u64(out, e->stamp);
-            buffer_u64(out, e->node);
-            buffer_blob(out, e->key);
-            buffer_blob(out, e->value);
+        if (registry_table_is_told(e, link)) {
+            registry_table_write(e, out);
         }
     }
+    registry_table_bookmark(r, end);
     guard_unlock(&r->guard, false);
     check(!out->overflowed);
     return out->len > 0;
 }
 
-int registry_merge(struct registry *r, struct bytes news)
+static int merge(struct registry *r, uint32_t feed, struct bytes news)
 {
-    struct registry_entry e = {0};
+    struct registry_entry e = {.feed = feed};
     bool changed = false;
     int rc = 0;
 
@@ -452,7 +423,20 @@ int registry_merge(struct registry *r, struct bytes news)
     return rc;
 }
 
+int registry_merge(struct registry *r, struct bytes news)
+{
+    return merge(r, 0, news);
+}
+
 int registry_hear(struct registry *r, struct buffer *held, struct bytes news)
+{
+    return registry_hear_from(r, 0, held, news);
+}
+
+int registry_hear_from(struct registry *r,
+                       uint32_t feed,
+                       struct buffer *held,
+                       struct bytes news)
 {
     int rc;
 
@@ -460,7 +444,7 @@ int registry_hear(struct registry *r, struct buffer *held, struct bytes news)
     if (!held->overflowed && bytes_starts_with(news, more)) {
         return 0;
     }
-    rc = held->overflowed ? RC_TOO_LARGE : registry_merge(r, buffer_view(held));
+    rc = held->overflowed ? RC_TOO_LARGE : merge(r, feed, buffer_view(held));
     buffer_done(held);
     return rc;
 }

@@ -34,6 +34,9 @@
  */
 #define REGISTRY_REMOVALS_MAX 16384
 
+/* Peers compare their keys in so many groups (registry_feed.h). */
+#define REGISTRY_BUCKETS 4096
+
 struct registry;
 
 struct registry *registry_new(uint64_t node, struct guard guard);
@@ -126,6 +129,12 @@ int registry_merge(struct registry *r, struct bytes news);
  * "~more" wait in `held`, a buffer of REGISTRY_HELD_BYTES_MAX, for the one that
  * does not. RC_MALFORMED, RC_TOO_LARGE. */
 int registry_hear(struct registry *r, struct buffer *held, struct bytes news);
+
+/* The same from the peer of the feed with that ID (registry_feed.h). */
+int registry_hear_from(struct registry *r,
+                       uint32_t feed,
+                       struct buffer *held,
+                       struct bytes news);
 
 /* Whoever keeps it says up to which edition it is on disk, and anybody asks. */
 void registry_kept(struct registry *r, uint64_t edition);

@@ -3,6 +3,7 @@
 #include "cluster/shared/registry_table.h"
 
 #include "base/alloc.h"
+#include "base/hash.h"
 #include "base/larger.h"
 #include "cluster/shared/registry.h"
 
@@ -36,8 +37,109 @@ struct registry_entry *registry_table_find(const struct registry *r,
                : NULL;
 }
 
+static struct registry_entry **bookmark_of(struct registry *r, uint64_t edition)
+{
+    return &r->bookmarks[edition % REGISTRY_TABLE_BOOKMARKS];
+}
+
+struct list *registry_table_after(struct registry *r, uint64_t edition)
+{
+    const struct registry_entry *marked = *bookmark_of(r, edition);
+    struct list *node = &r->editions;
+
+    if (edition == 0) {
+        return node->next;
+    }
+    if (marked != NULL && marked->edition == edition) {
+        return marked->by_edition.next;
+    }
+    while (node->prev != &r->editions &&
+           registry_table_at(node->prev)->edition > edition) {
+        node = node->prev;
+    }
+    return node;
+}
+
+void registry_table_bookmark(struct registry *r, struct list *node)
+{
+    if (node->prev != &r->editions) {
+        struct registry_entry *e = registry_table_at(node->prev);
+
+        *bookmark_of(r, e->edition) = e;
+    }
+}
+
+void registry_table_write(const struct registry_entry *e, struct buffer *out)
+{
+    buffer_u64(out, e->stamp);
+    buffer_u64(out, e->node);
+    buffer_blob(out, e->key);
+    buffer_blob(out, e->value);
+}
+
+/* Nodes compare these, so neither this function nor the buckets may change. */
+static uint64_t digest_of(const struct registry_entry *e)
+{
+    return hash_seeded(e->value, hash_seeded(e->key, e->stamp) ^ e->node);
+}
+
+/* Any key may decide what happens to an event, except for fleeting keys and
+ * the progress of sinks (src/node/sink/sink_record.h). */
+static bool is_rule(struct bytes key)
+{
+    static const char *const others[] = {
+        "~", "cursor/", "ledger/", "parked/", "sent/"};
+
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        if (bytes_starts_with(key, bytes_text(others[i]))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_shared(const struct registry *r, const struct registry_entry *e)
+{
+    return r->digests != NULL && registry_table_is_told(e, true);
+}
+
+void registry_table_share(struct registry *r, struct registry_entry *e)
+{
+    if (!is_shared(r, e)) {
+        return;
+    }
+    e->bucket = (uint16_t)(hash_seeded(e->key, 0) % REGISTRY_BUCKETS);
+    r->digests[e->bucket] += digest_of(e);
+    if (e->feed == 0) {
+        r->own_edition = e->edition;
+    }
+    if (is_rule(e->key)) {
+        r->rule_edition = e->edition;
+    }
+}
+
+/* The edition of the last whole key in front of `node`, or 0. */
+static uint64_t whole_before(struct registry *r, struct list *node)
+{
+    while ((node = node->prev) != &r->editions) {
+        if (registry_table_is_whole(registry_table_at(node))) {
+            return registry_table_at(node)->edition;
+        }
+    }
+    return 0;
+}
+
 static void release(struct registry *r, struct registry_entry *e)
 {
+    if (*bookmark_of(r, e->edition) == e) {
+        *bookmark_of(r, e->edition) = NULL;
+    }
+    if (e->edition == r->whole_edition) {
+        r->whole_edition = whole_before(r, &e->by_edition);
+    }
+    if (is_shared(r, e)) {
+        r->digests[e->bucket] -= digest_of(e);
+    }
     r->bytes -= registry_table_size_of(e);
     r->live_bytes -= e->value.len > 0 ? registry_table_size_of(e) : 0;
     r->removals[registry_table_is_whole(e)].count -= e->value.len == 0;
@@ -82,6 +184,10 @@ void registry_table_replace(struct registry *r,
     e->key = bytes_keep(&behind, given->key);
     e->value = bytes_keep(&behind, given->value);
     e->edition = ++r->edition;
+    if (registry_table_is_whole(e)) {
+        r->whole_edition = e->edition;
+    }
+    registry_table_share(r, e);
     if (old != NULL) {
         release(r, old);
     } else {
