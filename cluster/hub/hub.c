@@ -54,6 +54,9 @@ struct hub *hub_new(const struct hub_options *options, struct moment now)
     h->options = *options;
     h->options.replication.identity = options->identity;
     h->options.replication.fixed_leases = options->settings.fixed_leases;
+    h->options.replication.may_stream = hub_share_rules;
+    h->options.replication.owner = h;
+    registry_feed_prepare(options->registry);
     h->random = options->random_seed;
     h->waits_from_ms = now.mono_ms;
     h->urls = alloc_text(options->urls);
@@ -181,6 +184,7 @@ static void tick(struct hub *h, struct moment now)
         replication_tick(h->replication, now.mono_ms);
         hub_clock_look(h, now);
         hub_values_look(h, now.mono_ms);
+        hub_share_tick(h);
         roster_expire(h->options.roster, now.mono_ms);
         h->replication_due_ms = now.mono_ms + HUB_REPLICATION_TICK_MS;
     }
@@ -208,12 +212,12 @@ static bool is_ready(const struct hub *h, struct moment now)
     bool linked = hub_links_open_count(h) > 0 && hub_links_with_all(h);
 
     /* Readers must not get what was erased while this node was away. A peer
-     * whose disk hangs does not respond, but has sent its updates by then. */
+     * whose disk hangs does not respond to SYNC, but still greets. */
     bool informed =
         hub_copies_heard_all(h) ||
         now.mono_ms >= ready_by_ms(h) + h->options.settings.join_timeout_ms;
 
-    return (waited || alone || linked) && informed &&
+    return (waited || alone || linked) && informed && hub_links_greeted(h) &&
            !membership_is_refused(h->membership) &&
            replication_caught_up(h->replication);
 }
@@ -304,7 +308,7 @@ void hub_step(struct hub *h, struct moment now, struct hub_input *in)
         h->dirty = true;
         break;
     case HUB_INPUT_HAND_ON:
-        h->hands_on = true;
+        h->hands_on = h->stopping = true;
         break;
     case HUB_INPUT_LEAVE:
         membership_step(h->membership, now.mono_ms, &leave);

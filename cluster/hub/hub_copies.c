@@ -128,15 +128,29 @@ static void send_edition(struct hub_link *l, enum peer_kind kind, uint64_t e)
           0);
 }
 
+static uint64_t wanted_nonce(const struct hub *h)
+{
+    return larger(h->awaited_edition, h->ready ? 0 : FIRST_NONCE);
+}
+
 /* A link has one SYNC outstanding, which the next cannot overtake. */
+static bool requests(const struct hub *h, const struct hub_sync *s)
+{
+    return s->supported && s->requested == s->confirmed &&
+           s->confirmed < wanted_nonce(h);
+}
+
+bool hub_copies_due(const struct hub *h, const struct hub_link *l)
+{
+    return requests(h, &l->sync) || l->sync.owed != 0;
+}
+
 void hub_copies_send(struct hub *h, struct hub_link *l)
 {
     struct hub_sync *s = &l->sync;
-    uint64_t wanted = larger(h->awaited_edition, h->ready ? 0 : FIRST_NONCE);
 
-    if (s->supported && s->requested == s->confirmed && s->confirmed < wanted &&
-        link_takes_news(l->link)) {
-        s->requested = wanted;
+    if (requests(h, s) && link_takes_news(l->link)) {
+        s->requested = wanted_nonce(h);
         send_edition(l, PEER_SYNC, s->requested);
     }
     if (s->owed != 0 && registry_is_kept(h->options.registry, s->owed_at) &&

@@ -120,7 +120,7 @@ struct hub_link *hub_link_begin(struct hub *h,
     }
     hello.features |= h->options.on_survey != NULL ? PEER_FEATURE_SURVEYS : 0;
     hello.features |= log->judge != NULL ? PEER_FEATURE_CHECKS : 0;
-    hello.features |= settings->features;
+    hello.features |= PEER_FEATURE_COMPARES | settings->features;
     split_urls(h->urls, &hello);
     if (!trial) {
         log->have(log->context, &hello.have);
@@ -157,20 +157,6 @@ void hub_link_gone(struct hub *h, struct moment now, struct hub_link *l)
         end_link(h, now, l);
     }
     hub_link_free(l);
-}
-
-static void send_members(struct hub *h, struct hub_link *l)
-{
-    struct buffer table;
-    struct peer_frame frame = {.kind = PEER_MEMBERS};
-
-    buffer_init(&table, PEER_CONTROL_BYTES_MAX);
-    membership_table_write(h->membership, &table);
-    frame.members = buffer_view(&table);
-    if (!table.overflowed) {
-        (void)link_send(l->link, &frame);
-    }
-    buffer_done(&table);
 }
 
 /* Unless the peer has had them. Without room now, they leave with the next
@@ -256,12 +242,10 @@ static int take_hello(struct feed *f, const struct peer_hello *hello)
     l->release = (hello->features & PEER_FEATURE_RELEASE) != 0;
     l->floor = hello->floor;
     l->opened_ms = f->now.mono_ms;
+    send_issuers(h, l); /* in front of MEMBERS, which a starting peer awaits */
+    hub_share_linked(h, l, hello->features);
     l->peer = replication_open(
         h->replication, f->now.mono_ms, l->link, hello, &l->told);
-    send_issuers(h, l); /* first: who has said whom it knows has said all */
-    roster_linked(h->options.roster, l->member);
-    hub_share_send(h, l);
-    send_members(h, l);
     hub_events_note(h,
                     &(struct hub_event){.kind = HUB_LINKED, .node = l->member});
     hub_clock_look(h, f->now); /* before clients publish by a wrong one */
@@ -280,9 +264,9 @@ static int on_frame(void *context, const struct peer_frame *frame)
     if (frame->kind == PEER_ISSUERS) {
         return issuer_set_merge(&h->issuers, frame->issuers);
     }
-    if (frame->kind == PEER_REGISTRY) {
-        return registry_hear(
-            h->options.registry, &f->link->registry_held, frame->news);
+    if (frame->kind == PEER_REGISTRY || frame->kind == PEER_COMPARE ||
+        frame->kind == PEER_COMPARED) {
+        return hub_share_frame(h, f->link, frame);
     }
     if (frame->kind == PEER_SYNC || frame->kind == PEER_SYNCED) {
         hub_copies_frame(h, f->link, frame);
@@ -303,8 +287,11 @@ static int on_frame(void *context, const struct peer_frame *frame)
     if (frame->kind == PEER_MEMBERS) {
         (void)membership_table_merge(
             h->membership, f->now.mono_ms, frame->members);
+        if (f->link->told_members || !f->link->share.compares) {
+            f->link->share.heard = true;
+            roster_greeted(h->options.roster, f->link->member);
+        }
         f->link->told_members = true;
-        roster_greeted(h->options.roster, f->link->member);
     } else if (frame->kind == PEER_GAP) {
         replication_await(h->replication, !hub_links_with_all(h));
     }
@@ -354,10 +341,13 @@ bool hub_link_next_output(struct hub *h,
         if (l->blocked) {
             continue;
         }
-        if (l->peer != NULL) {
+        /* The peer's handshake does not wait while state is gathered. */
+        if (l->peer != NULL &&
+            (l->hello_left || link_output(l->link).len == 0)) {
             send_issuers(h, l);
             hub_share_send(h, l);
         }
+        l->hello_left = l->peer != NULL;
         output = link_output(l->link);
         if (output.len == 0 && l->peer != NULL && l->drained) {
             l->drained = false;

@@ -50,6 +50,19 @@ bool hub_links_with_all(const struct hub *h)
     return true;
 }
 
+bool hub_links_greeted(const struct hub *h)
+{
+    list_each(node, &h->links)
+    {
+        const struct hub_link *l = list_entry(node, struct hub_link, node);
+
+        if (l->peer != NULL && !l->share.heard) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool hub_links_with_unsuspected(const struct hub *h)
 {
     const struct gossip_member *m;

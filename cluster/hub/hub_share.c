@@ -1,7 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The registry and the roster, over the links. */
+/* Sends the registry, the roster and the resume state in pieces. Only a window
+ * of them is on its way at a time, so other frames never queue behind more.
+ *
+ * These frames wait for state, and no others do:
+ *
+ *     EVENTS, GAP    for the registry's rules (registry_feed.h)
+ *     SYNC, SYNCED   for the whole registry
+ *     the greeting   for all that each source had when the link opened
+ *
+ * The greeting is a MEMBERS frame. A peer must know the members before it
+ * judges a GAP, so it also gets one at once. A release before 0.18 would take
+ * that for the greeting, so its EVENTS and GAP wait for the greeting instead.
+ */
 #include "base/buffer.h"
-#include "base/check.h"
+#include "base/larger.h"
 #include "cluster/hub/hub_state.h"
 #include "cluster/link/link.h"
 #include "cluster/membership/membership.h"
@@ -15,30 +27,198 @@
 #define UNLINKED_MS 30000
 #define LEFT_MS 5000
 
+/* The window grows with the round trip, to allow 16 MB a second. */
+#define WINDOW_BYTES ((size_t)128 << 10)
+#define WINDOW_BYTES_PER_MS ((size_t)16 << 10)
+_Static_assert(WINDOW_BYTES >= LINK_BULK_MARK_BYTES, "the window opens again");
+
+/* So many bytes of doubtful entries cost less than a wait for COMPARED. */
+#define UNASKED_BYTES ((size_t)4 << 10)
+
 static void send_news(struct hub *h, struct hub_link *l, enum peer_kind kind)
 {
-    const struct peer_frame frame = {.kind = kind,
-                                     .news = buffer_view(&h->news)};
+    link_send_bulk(l->link, kind, buffer_view(&h->news));
+}
 
-    check(link_send(l->link, &frame) == 0);
+static bool send_roster(struct hub *h, struct hub_link *l)
+{
+    bool any = roster_news(h->options.roster, l->member, &h->news);
+
+    if (any) {
+        send_news(h, l, PEER_ROSTER);
+    }
+    return any;
+}
+
+static bool send_resumes(struct hub *h, struct hub_link *l)
+{
+    bool any =
+        h->options.resumes != NULL &&
+        registry_news(h->options.resumes, &l->resumes_told, true, &h->news);
+
+    if (any) {
+        send_news(h, l, PEER_RESUMES);
+    }
+    return any;
+}
+
+/* A source sends one piece with link_send_bulk(). False: it has none. */
+static bool (*const sources[])(struct hub *h, struct hub_link *l) = {
+    send_roster,
+    send_resumes,
+};
+#define SOURCE_COUNT (sizeof(sources) / sizeof(sources[0]))
+
+/* A stopping node has no time to wait for its peers' responses. */
+static bool has_room(const struct hub *h,
+                     const struct hub_link *l,
+                     size_t extra)
+{
+    size_t window =
+        WINDOW_BYTES + WINDOW_BYTES_PER_MS * link_distance_ms(l->link);
+
+    return link_takes_news(l->link) &&
+           (h->stopping || link_bulk_bytes(l->link) < window + extra);
+}
+
+/* Doubtful entries wait for the next tick unless something must follow them.
+ * Their author has reached the peer by then, and one question covers many. A
+ * starting node first takes the peer's state, or most buckets would differ. */
+static bool should_ask(const struct hub *h, const struct hub_link *l)
+{
+    const struct hub_share *s = &l->share;
+
+    if (s->feed.state != REGISTRY_FEED_IN_DOUBT || s->feed.asked != 0) {
+        return false;
+    }
+    return !s->informed ||
+           ((h->ready || s->heard) &&
+            (s->due || s->holds_events || registry_feed_owes_own(&s->feed) ||
+             hub_copies_due(h, l)));
+}
+
+/* The registry has room beyond the last pieces of the other sources, so that
+ * they cannot delay a rule and the events behind it. */
+static void send_registry(struct hub *h, struct hub_link *l)
+{
+    struct hub_share *s = &l->share;
+    bool asks = s->compares && !h->stopping;
+
+    if (!has_room(h, l, SOURCE_COUNT * PEER_CONTROL_BYTES_MAX)) {
+        return;
+    }
+    if (registry_feed_next(
+            &s->feed, asks ? s->unasked_max : SIZE_MAX, &h->news)) {
+        send_news(h, l, PEER_REGISTRY);
+    }
+    if (s->feed.state == REGISTRY_FEED_CURRENT) {
+        s->informed = true;
+        s->due = false;
+        s->unasked_max = 0;
+        hub_copies_send(h, l);
+    } else if (should_ask(h, l) && link_takes_news(l->link)) {
+        registry_feed_ask(&s->feed, &h->news);
+        send_news(h, l, PEER_COMPARE);
+    }
+}
+
+static void send_members(struct hub *h, struct hub_link *l)
+{
+    struct buffer table;
+    struct peer_frame frame = {.kind = PEER_MEMBERS};
+
+    buffer_init(&table, PEER_CONTROL_BYTES_MAX);
+    membership_table_write(h->membership, &table);
+    frame.members = buffer_view(&table);
+    if (!table.overflowed) {
+        (void)link_send(l->link, &frame);
+    }
+    buffer_done(&table);
+}
+
+void hub_share_linked(struct hub *h, struct hub_link *l, uint64_t features)
+{
+    l->share.compares = (features & PEER_FEATURE_COMPARES) != 0;
+    registry_feed_begin(&l->share.feed, h->options.registry);
+    roster_linked(h->options.roster, l->member);
+    if (l->share.compares) {
+        send_members(h, l);
+    }
+}
+
+static bool lets_events_pass(const struct hub_share *s)
+{
+    return (s->compares || s->greeted) && !registry_feed_owes_rule(&s->feed);
 }
 
 void hub_share_send(struct hub *h, struct hub_link *l)
 {
-    while (
-        link_takes_news(l->link) &&
-        registry_news(h->options.registry, &l->registry_told, true, &h->news)) {
-        send_news(h, l, PEER_REGISTRY);
+    struct hub_share *s = &l->share;
+    bool room = has_room(h, l, 0); /* for all sources, so that none starves */
+
+    send_registry(h, l);
+    for (size_t i = 0; room && i < SOURCE_COUNT; i++) {
+        if (link_takes_news(l->link) && !sources[i](h, l)) {
+            s->emptied |= 1U << i;
+        }
     }
-    hub_copies_send(h, l);
-    while (link_takes_news(l->link) &&
-           roster_news(h->options.roster, l->member, &h->news)) {
-        send_news(h, l, PEER_ROSTER);
+    if (!s->greeted && s->informed && s->emptied == (1U << SOURCE_COUNT) - 1 &&
+        link_takes_news(l->link)) {
+        s->greeted = true;
+        send_members(h, l);
     }
-    while (
-        h->options.resumes != NULL && link_takes_news(l->link) &&
-        registry_news(h->options.resumes, &l->resumes_told, true, &h->news)) {
-        send_news(h, l, PEER_RESUMES);
+    if (s->holds_events && lets_events_pass(s)) {
+        s->holds_events = false;
+        replication_pump(h->replication, l->peer);
+    }
+}
+
+bool hub_share_rules(void *hub, uint64_t node)
+{
+    struct hub_link *l = hub_links_find(hub, node);
+    struct hub_share *s = &l->share;
+
+    if (registry_feed_owes_rule(&s->feed)) {
+        s->unasked_max = larger(s->unasked_max, UNASKED_BYTES);
+        send_registry(hub, l);
+    }
+    if (lets_events_pass(s)) {
+        return true;
+    }
+    s->holds_events = true;
+    return false;
+}
+
+int hub_share_frame(struct hub *h,
+                    struct hub_link *l,
+                    const struct peer_frame *frame)
+{
+    struct registry *r = h->options.registry;
+    struct hub_share *s = &l->share;
+    struct peer_frame response = {.kind = PEER_COMPARED};
+    int rc;
+
+    if (frame->kind == PEER_REGISTRY) {
+        return registry_hear_from(
+            r, s->feed.id, &l->registry_held, frame->news);
+    }
+    if (frame->kind == PEER_COMPARED) {
+        /* More entries have come meanwhile. The allowance for them doubles, so
+         * that the feed becomes current at any rate of changes. */
+        s->unasked_max =
+            larger(UNASKED_BYTES, 2 * smaller(s->unasked_max, SIZE_MAX / 2));
+        return registry_feed_take_response(&s->feed, frame->news);
+    }
+    rc = registry_feed_respond(r, frame->news, &h->news);
+    response.news = buffer_view(&h->news);
+    return rc != 0 ? rc : link_send(l->link, &response);
+}
+
+void hub_share_tick(struct hub *h)
+{
+    list_each(node, &h->links)
+    {
+        list_entry(node, struct hub_link, node)->share.due = true;
     }
 }
 

@@ -9,6 +9,7 @@
 #include "base/event/vector.h"
 #include "cluster/hub/hub.h"
 #include "cluster/issuers/issuer_set.h"
+#include "cluster/shared/registry_feed.h"
 
 #define HUB_EVENTS_MAX 4096
 #define HUB_REPLICATION_TICK_MS 500
@@ -24,6 +25,19 @@ struct hub_sync {
     uint64_t owed_at;   /* our edition when that SYNC arrived */
 };
 
+/* A link's part in hub_share.c. */
+struct hub_share {
+    struct registry_feed feed;
+    size_t unasked_max; /* for registry_feed_next() */
+    bool compares;      /* the peer responds to COMPARE */
+    bool due;           /* doubtful entries wait no longer */
+    bool holds_events;  /* hub_share_rules() has refused */
+    bool informed;      /* the feed has been current */
+    unsigned emptied;   /* a bit for each source that has run out of pieces */
+    bool greeted;       /* the greeting was sent */
+    bool heard;         /* the peer's greeting has come */
+};
+
 struct hub_link {
     struct list node; /* in `links`, or in `closing` */
     void *socket;
@@ -37,11 +51,12 @@ struct hub_link {
     bool release;                /* it has PEER_FEATURE_RELEASE */
     struct vector told;          /* our vector, as our HELLO has it */
     uint64_t issuers_told;       /* the edition that the peer has had */
-    uint64_t registry_told;      /* likewise */
     struct buffer registry_held; /* of the peer's: registry_hear() */
-    uint64_t resumes_told;       /* the same two for the resume state */
+    uint64_t resumes_told;       /* the edition of the resume state */
     struct buffer resumes_held;
     struct hub_sync sync;
+    struct hub_share share;
+    bool hello_left;   /* output was pulled since the link opened */
     bool trial;        /* it ends after the HELLO, see hub_quarantine.c */
     bool surveys;      /* the peer responds to SURVEY */
     bool told_members; /* has said whom it knows */
@@ -113,6 +128,7 @@ struct hub {
     bool clock_is_wrong;
     bool ready;
     bool met;      /* see hub_met() */
+    bool stopping; /* since HUB_INPUT_HAND_ON */
     bool hands_on; /* HUB_HANDED_ON is to be told */
 };
 
@@ -137,17 +153,36 @@ void hub_link_tick_all(struct hub *h, struct moment now);
 void hub_link_goodbye(struct hub *h);
 void hub_link_free(struct hub_link *l);
 
-/* hub_share.c: send an open link what it has room for; a node's link has ended;
- * something else is believed of it. */
+/* hub_share.c: the state that nodes share besides events. */
+
+void hub_share_linked(struct hub *h, struct hub_link *l, uint64_t features);
+
+/* Send an open link one piece from each source, if it has room. */
 void hub_share_send(struct hub *h, struct hub_link *l);
+
+/* Send the next piece of the registry if the peer may lack a rule
+ * (registry_feed.h). False: events must wait. */
+bool hub_share_rules(void *hub, uint64_t node);
+
+/* Take a REGISTRY, COMPARE or COMPARED frame. An error ends the link. */
+int hub_share_frame(struct hub *h,
+                    struct hub_link *l,
+                    const struct peer_frame *frame);
+
+/* Every HUB_REPLICATION_TICK_MS. */
+void hub_share_tick(struct hub *h);
+
+/* A node's link has ended; its state as a member has changed. */
 void hub_share_unlinked(struct hub *h, uint64_t now_ms, uint64_t node);
 void hub_share_member(struct hub *h, uint64_t now_ms, uint64_t node);
 
 /* hub_survey.c: a node's link has ended. */
 void hub_survey_unlinked(struct hub *h, uint64_t node);
 
-/* hub_copies.c. hub_copies_send() must directly follow the link's registry
- * updates; hub_copies_frame() takes SYNC and SYNCED. */
+/* hub_copies.c. Call hub_copies_send() only while the link's feed is current;
+ * hub_copies_due() tells whether a frame waits for that. hub_copies_frame()
+ * takes SYNC and SYNCED. */
+bool hub_copies_due(const struct hub *h, const struct hub_link *l);
 void hub_copies_send(struct hub *h, struct hub_link *l);
 void hub_copies_frame(struct hub *h,
                       struct hub_link *l,
@@ -205,6 +240,9 @@ bool hub_links_replaced(const struct hub *h, const struct gossip_member *m);
 /* Whether every member that lives is linked, and has said whom it knows; who
  * has been replaced at its address does not live. */
 bool hub_links_with_all(const struct hub *h);
+
+/* Whether each open link has brought the state that its peer had at first. */
+bool hub_links_greeted(const struct hub *h);
 
 /* Whether every member that answers has an open link: one that is suspected as
  * well as not linked is taken to be gone. */

@@ -125,7 +125,7 @@ void hub_values_settled(const struct hub *h, struct vector *ret)
 
 bool hub_values_complete(const struct hub *h)
 {
-    return h->ready && hub_links_with_all(h) &&
+    return h->ready && hub_links_with_all(h) && hub_links_greeted(h) &&
            replication_caught_up(h->replication) &&
            (hub_links_open_count(h) > 0 || membership_size(h->membership) == 1);
 }
@@ -137,7 +137,8 @@ bool hub_values_stale(const struct hub *h)
 
 void hub_values_check(struct hub *h, uint64_t now_ms)
 {
-    if (hub_values_stale(h)) {
+    /* The peers' catalog tells which events are values. */
+    if (hub_values_stale(h) && hub_links_greeted(h)) {
         replication_check_values(
             h->replication, now_ms, !hub_links_with_all(h));
     }

@@ -8,6 +8,9 @@
 
 #include <stdlib.h>
 
+/* In the nonce of a PING: the other bits are `bulk_sent`. */
+#define BULK_MARK (UINT64_C(1) << 63)
+
 const char *link_end_text(enum link_end end)
 {
     switch (end) {
@@ -162,6 +165,11 @@ static void on_pong(struct link *l,
                     const struct peer_frame *pong,
                     struct moment now)
 {
+    uint64_t read = pong->nonce ^ BULK_MARK;
+
+    if (read > l->bulk_read && read <= l->bulk_marked) {
+        l->bulk_read = read;
+    }
     if (l->ping_count != 0 && pong->nonce == l->ping_count) {
         l->lag_ms = now.mono_ms - l->ping_sent_ms;
         if (l->pong_count++ == 0 || l->lag_ms < l->distance_ms) {
@@ -296,6 +304,29 @@ bool link_takes_news(const struct link *l)
                                                       PEER_FRAME_BYTES_MAX / 2;
 }
 
+static void mark_bulk(struct link *l)
+{
+    const struct peer_frame ping = {.kind = PEER_PING,
+                                    .nonce = BULK_MARK | l->bulk_sent};
+
+    l->bulk_marked = l->bulk_sent;
+    (void)link_send(l, &ping); /* link_tick() repeats it */
+}
+
+void link_send_bulk(struct link *l, enum peer_kind kind, struct bytes news)
+{
+    check(link_send(l, &(struct peer_frame){.kind = kind, .news = news}) == 0);
+    l->bulk_sent += news.len;
+    if (l->bulk_sent - l->bulk_marked >= LINK_BULK_MARK_BYTES) {
+        mark_bulk(l);
+    }
+}
+
+size_t link_bulk_bytes(const struct link *l)
+{
+    return (size_t)(l->bulk_sent - l->bulk_read);
+}
+
 size_t link_events_room(const struct link *l)
 {
     size_t output_max = l->settings.output_bytes_max;
@@ -401,6 +432,9 @@ void link_tick(struct link *l, struct moment now)
     if (now.mono_ms >= l->heard_ms + l->settings.silence_timeout_ms) {
         l->end = LINK_END_SILENT;
         return;
+    }
+    if (l->bulk_read < l->bulk_marked) {
+        mark_bulk(l); /* a peer without room drops its PONG */
     }
     ping.nonce = l->ping_count + 1;
     if (link_send(l, &ping) == 0) {

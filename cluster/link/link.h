@@ -111,6 +111,16 @@ size_t link_events_room(const struct link *l);
  * for those that cannot afterwards. Events alone do not keep it false. */
 bool link_takes_news(const struct link *l);
 
+/* Append a frame with `news`; link_takes_news() must hold. A PING follows each
+ * LINK_BULK_MARK_BYTES, so that a peer of any release shows what it has read.
+ */
+#define LINK_BULK_MARK_BYTES ((size_t)48 << 10)
+void link_send_bulk(struct link *l, enum peer_kind kind, struct bytes news);
+
+/* How much of that the peer may not have read, in the kernel's buffers too. It
+ * falls below LINK_BULK_MARK_BYTES when the peer has read everything. */
+size_t link_bulk_bytes(const struct link *l);
+
 /* Bytes in flight. The peer's HAVE frames are counted by link_feed(); what is
  * stopped is taken off here. */
 size_t link_inflight_bytes(const struct link *l);

@@ -29,6 +29,11 @@ struct link {
     struct inflight inflight;
     uint64_t skipped_count; /* frames of unknown kinds */
 
+    /* Totals of link_send_bulk(), in bytes. */
+    uint64_t bulk_sent;
+    uint64_t bulk_marked; /* in front of the last mark */
+    uint64_t bulk_read;   /* by the peer */
+
     uint64_t begun_ms;
     uint64_t heard_ms;
     uint64_t ping_due_ms;

@@ -183,6 +183,11 @@ struct replication_options {
     void (*repair)(void *context,
                    const struct hole *hole,
                    const struct peer_events *events);
+
+    /* Called before each EVENTS or GAP frame for `node`, and may send on its
+     * link. False: the frame waits for replication_pump(). May be NULL. */
+    bool (*may_stream)(void *owner, uint64_t node);
+    void *owner;
 };
 
 struct replication;

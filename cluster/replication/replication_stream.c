@@ -46,6 +46,13 @@ static bool flush(struct stream_walk *w)
     return false;
 }
 
+static bool may_stream(const struct stream_walk *w)
+{
+    const struct replication_options *o = &w->replication->options;
+
+    return o->may_stream == NULL || o->may_stream(o->owner, w->peer->node);
+}
+
 /* What the peer was sent last and `to` stand next to each other here. Whether
  * somebody else has what was between them, is the peer's to find out. */
 static bool send_gap(const struct stream_walk *w, uint64_t origin, uint64_t to)
@@ -57,7 +64,7 @@ static bool send_gap(const struct stream_walk *w, uint64_t origin, uint64_t to)
                 .from = vector_get(&peer->sent, origin),
                 .to = to}};
 
-    if (!replication_stale_tell(w->replication, peer) ||
+    if (!may_stream(w) || !replication_stale_tell(w->replication, peer) ||
         link_send(peer->link, &frame) != 0) {
         return false;
     }
@@ -98,6 +105,9 @@ static bool add(struct stream_walk *w, const struct replication_record *record)
         return false;
     }
     if (!w->writing) {
+        if (!may_stream(w)) {
+            return false;
+        }
         buffer_clear(&w->replication->scratch);
         peer_events_begin(&w->writer, record->origin, &w->replication->scratch);
         write_after(w, record->origin);

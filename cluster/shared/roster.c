@@ -28,6 +28,7 @@ struct roster_node {
                          /* What it has yet to be told. */
     struct list *told;  /* the last of our seats that it knows, or their head */
     struct buffer left; /* numbers */
+    bool told_any;      /* without a seat, the greeting ends the list */
     bool told_all;
 };
 
@@ -287,7 +288,7 @@ static void begin_anew(struct roster *r, uint64_t node, uint64_t until_ms)
     list_splice_back(&n->doubted, &n->seats);
     n->until_ms = until_ms;
     n->told = &r->own.seats;
-    n->told_all = list_empty(&r->own.seats);
+    n->told_any = n->told_all = false;
     n->heard = false;
     buffer_done(&n->left);
     guard_unlock(&r->guard, false);
@@ -345,6 +346,7 @@ static bool put_piece(struct roster *r,
         n->left.len -= sizeof(uint64_t);
     } else if (n->told->next != &r->own.seats) {
         n->told = n->told->next;
+        n->told_any = true;
         seats_claim(seat_at(n->told), &claim);
         buffer_u8(out, '+');
         buffer_u64(out, seat_at(n->told)->number);
@@ -352,7 +354,7 @@ static bool put_piece(struct roster *r,
         buffer_blob(out, claim.channel);
         buffer_blob(out, claim.member);
         buffer_blob(out, claim.text);
-    } else if (!n->told_all) {
+    } else if (n->told_any && !n->told_all) {
         n->told_all = true;
         buffer_u8(out, '.');
     } else {

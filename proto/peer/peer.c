@@ -227,6 +227,8 @@ static const struct kind kinds[PEER_KIND_END] = {
     [PEER_FORGOTTEN] = CONTROL(vector, vector),
     [PEER_CHECK] = CONTROL(survey, survey),
     [PEER_CHECKED] = CONTROL(survey, survey),
+    [PEER_COMPARE] = CONTROL(news, news),
+    [PEER_COMPARED] = CONTROL(news, news),
 };
 
 static const struct kind *kind_of(uint8_t kind)

@@ -71,6 +71,8 @@ enum peer_kind {
     PEER_FORGOTTEN = 26, /* each origin's last removal that was forgotten */
     PEER_CHECK = 27,     /* have these values of mine ended? */
     PEER_CHECKED = 28,   /* the response to CHECK; BUSY: I am catching up */
+    PEER_COMPARE = 29,   /* do these parts of our registries differ? */
+    PEER_COMPARED = 30,  /* the response to COMPARE */
     PEER_KIND_END,       /* not on the wire: behind the last */
 };
 
@@ -99,6 +101,11 @@ enum peer_kind {
 
 /* It responds to CHECK. */
 #define PEER_FEATURE_CHECKS UINT64_C(256)
+
+/* It responds to COMPARE. Two such nodes send MEMBERS twice: when the link
+ * opens, and behind the state that they had then. Others send only the second.
+ */
+#define PEER_FEATURE_COMPARES UINT64_C(512)
 
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
@@ -210,7 +217,7 @@ struct peer_frame {
         struct peer_survey survey; /* SURVEY, PART, CHECK and CHECKED */
         struct bytes issuers;      /* opaque here */
         struct bytes members;      /* opaque here */
-        struct bytes news;         /* REGISTRY, ROSTER, RESUMES: opaque here */
+        struct bytes news;         /* see PeerNews; opaque here */
         struct {
             uint64_t nonce;   /* PING, PONG, SYNC and SYNCED */
             uint64_t wall_ms; /* PONG: the sender's clock */

@@ -231,7 +231,8 @@ static pack_frame *const packers[PEER_KIND_END] = {
     [PEER_SYNCED] = pack_nonce,     [PEER_SURVEY] = pack_survey,
     [PEER_PART] = pack_survey,      [PEER_FETCHED] = pack_fetched,
     [PEER_FORGOTTEN] = pack_vector, [PEER_CHECK] = pack_survey,
-    [PEER_CHECKED] = pack_survey,
+    [PEER_CHECKED] = pack_survey,   [PEER_COMPARE] = pack_news,
+    [PEER_COMPARED] = pack_news,
 };
 
 void peer_encode(const struct peer_frame *frame, struct buffer *out)

@@ -37,10 +37,12 @@ struct node {
     uint64_t starts;
     int64_t clock_ms; /* its clock is so far ahead */
     bool deaf;        /* nothing reaches it, and nothing leaves it */
+    bool no_tcp;      /* connections to it are refused */
     size_t room;      /* of a socket, in one go; 0: all */
     uint32_t version; /* its only peer protocol; 0: the default */
     void (*on_survey)(void *node, uint64_t from, const struct peer_frame *f);
     size_t connects;
+    size_t sent_bytes;                   /* on links */
     size_t counts[HUB_SEEDS_WANTED + 1]; /* of events */
     enum link_end end;                   /* of the last link */
 };
@@ -274,7 +276,8 @@ static inline bool make_connections(struct world *w, size_t node)
                                     .node = expected};
 
         w->nodes[node].connects++;
-        if (w->nodes[other].deaf || w->nodes[node].deaf) {
+        if (w->nodes[other].deaf || w->nodes[node].deaf ||
+            w->nodes[other].no_tcp) {
             step(w, node, &refused);
         } else {
             connect_nodes(w, node, other, expected);
@@ -303,6 +306,7 @@ static inline bool carry_bytes(struct world *w, size_t node)
             !w->nodes[s->other->node].deaf) {
             step(w, s->other->node, &in);
         }
+        w->nodes[node].sent_bytes += taken;
         hub_link_sent(w->nodes[node].hub, link, taken);
         any = true;
     }
@@ -391,6 +395,20 @@ static inline bool linked(const struct world *w, size_t a, size_t b)
 
     hub_link_stat(w->nodes[a].hub, id(b), &stat);
     return stat.open;
+}
+
+/* Break every connection. */
+static inline void cut(struct world *w)
+{
+    for (size_t i = 0; i < w->socket_count; i++) {
+        struct hub_input in = {.kind = HUB_INPUT_CLOSED,
+                               .link = w->sockets[i].link};
+
+        if (w->sockets[i].open) {
+            w->sockets[i].open = false;
+            step(w, w->sockets[i].node, &in);
+        }
+    }
 }
 
 #endif

@@ -39,6 +39,7 @@ struct node {
     struct metrics metrics;
     struct cluster_status status;
     struct cluster_issuers issuers;
+    struct registry *registry;
     struct roster *roster;
     uv_loop_t uv;
     struct mailbox mailbox;
@@ -89,6 +90,7 @@ static void node_prepare(struct node *n, const char *table_file)
     options.log_inbox = log_thread_inbox(n->log_thread);
 
     cluster_status_init(&n->status);
+    options.registry = n->registry = registry_new(8, (struct guard){0});
     options.roster = n->roster = roster_new(1, 1, (struct guard){0});
     tap_equal(uv_loop_init(&n->uv), 0);
     tap_equal(mailbox_init(&n->mailbox, &n->uv, on_mail, n), 0);
@@ -135,6 +137,7 @@ static void node_done(struct node *n)
     await(n, MAIL_STOPPED);
     log_thread_stop(n->log_thread);
     cluster_loop_free(n->cluster);
+    registry_free(n->registry);
     roster_free(n->roster);
     log_close(n->log);
     cluster_status_done(&n->status);

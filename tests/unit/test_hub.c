@@ -203,20 +203,6 @@ TAP_CASE(a_connection_that_opens_ends_all_others_with_that_member)
     end(&w);
 }
 
-/* Node 0's link, as by somebody between the nodes. */
-static void cut(struct world *w)
-{
-    for (size_t i = 0; i < w->socket_count; i++) {
-        struct hub_input in = {.kind = HUB_INPUT_CLOSED,
-                               .link = w->sockets[i].link};
-
-        if (w->sockets[i].open) {
-            w->sockets[i].open = false;
-            step(w, w->sockets[i].node, &in);
-        }
-    }
-}
-
 TAP_CASE(a_link_that_keeps_ending_is_made_again_after_longer_and_longer)
 {
     struct world w;
