@@ -109,6 +109,28 @@ void hub_free(struct hub *h)
     free(h);
 }
 
+/* A member that sends datagrams is alive, whatever the table says. A starting
+ * node without a link keeps waiting for it, unless their versions rule a link
+ * out (hub_version_isolates()). */
+static void await_sender(struct hub *h, struct moment now)
+{
+    struct gossip message;
+
+    if (h->ready || hub_links_open_count(h) > 0 || hub_version_isolates(h, 1) ||
+        gossip_read(buffer_view(&h->plain), &message) != 0 ||
+        message.from == h->options.identity ||
+        membership_find(h->membership, message.from) == NULL) {
+        return;
+    }
+    h->waits_from_ms = now.mono_ms;
+    if (h->no_link_due_ms == 0) {
+        h->no_link_due_ms = now.mono_ms + h->options.settings.join_timeout_ms;
+    } else if (now.mono_ms >= h->no_link_due_ms) {
+        h->no_link_due_ms = MOMENT_NEVER;
+        hub_events_note(h, &(struct hub_event){.kind = HUB_NO_LINK});
+    }
+}
+
 static void take_datagram(struct hub *h,
                           struct moment now,
                           const struct hub_input *in)
@@ -123,6 +145,7 @@ static void take_datagram(struct hub *h,
     input.datagram.bytes = buffer_view(&h->plain);
     input.datagram.source = in->source;
     membership_step(h->membership, now.mono_ms, &input);
+    await_sender(h, now);
 }
 
 static void take_member_event(struct hub *h,

@@ -165,6 +165,7 @@ enum hub_event_kind {
     HUB_STRANGER,     /* a connection ended before it was one */
     HUB_DUPLICATE,    /* another node has our identity and is older: stop */
     HUB_FOREIGN,      /* our data is not of the cluster of `node`: stop */
+    HUB_NO_LINK,      /* not ready: members respond, but none links; once */
     HUB_READY,        /* clients may be served, see hub_ready(); once */
     HUB_HANDED_ON,    /* see hub_handed_on(); once for each HAND_ON */
     HUB_GONE,         /* our goodbye is told */
@@ -226,9 +227,10 @@ void hub_survey_respond(struct hub *h,
                         uint64_t node,
                         const struct peer_survey *part);
 
-/* Whether clients may be served: we have what the others had when their links
- * opened, and all who live are linked or join_timeout_ms have passed, since the
- * start and since the last link that ended; and the others have room for us.
+/* Whether clients may be served: the node has the events and state that its
+ * peers had when their links opened, the cluster has room for it, and all live
+ * members are linked or join_timeout_ms have passed. That time starts again
+ * when a link ends, and with each member's datagram while there is no link.
  * Once true, it stays; HUB_READY says so as well. */
 bool hub_ready(struct hub *h, struct moment now);
 

@@ -575,6 +575,7 @@ static void take_events(struct world *w, struct world_node *n)
             n->gone = true;
             snprintf(text, sizeof(text), "has said goodbye");
             break;
+        case HUB_NO_LINK:
         case HUB_READY:
         case HUB_HANDED_ON:
         case HUB_SEEDS_WANTED:

@@ -481,6 +481,53 @@ TAP_CASE(a_node_that_joins_waits_for_the_others_for_a_time)
     end(&w);
 }
 
+TAP_CASE(a_node_without_a_link_waits_until_its_peer_links_or_falls_silent)
+{
+    uint64_t wait_ms = hub_settings_default().join_timeout_ms;
+    struct world w;
+
+    for (int dies = 0; dies < 2; dies++) {
+        begin(&w, 2);
+        w.nodes[1].no_tcp = true;
+        join(&w);
+        pass(&w, 4 * wait_ms);
+        tap_check(!hub_ready(w.nodes[1].hub, w.now));
+        tap_equal(w.nodes[1].counts[HUB_NO_LINK], 1);
+        w.nodes[1].no_tcp = false;
+        w.nodes[0].deaf = dies;
+        pass(&w, wait_ms);
+        tap_equal(linked(&w, 1, 0), !dies);
+        tap_check(hub_ready(w.nodes[1].hub, w.now));
+        end(&w);
+    }
+}
+
+TAP_CASE(a_node_with_one_link_does_not_wait_for_ever_for_another)
+{
+    struct world w;
+
+    begin(&w, 3);
+    w.nodes[2].no_tcp = true;
+    join(&w);
+    pass(&w, 2 * hub_settings_default().join_timeout_ms);
+    tap_check(!hub_ready(w.nodes[2].hub, w.now));
+    connect_nodes(&w, 1, 2, id(2));
+    pass(&w, hub_settings_default().join_timeout_ms);
+    tap_check(!linked(&w, 2, 0) && hub_ready(w.nodes[2].hub, w.now));
+    end(&w);
+}
+
+TAP_CASE(a_node_does_not_wait_for_links_that_its_version_rules_out)
+{
+    struct world w;
+
+    begin_with_incompatible(&w, 2);
+    pass(&w, hub_settings_default().join_timeout_ms);
+    tap_check(hub_ready(w.nodes[2].hub, w.now));
+    tap_equal(w.nodes[2].counts[HUB_NO_LINK], 0);
+    end(&w);
+}
+
 /* The others still believe in the one before it, which nobody can reach. */
 TAP_CASE(a_node_in_the_place_of_another_does_not_wait_for_it)
 {

@@ -102,6 +102,14 @@ void cluster_events_tell(const struct hub *hub,
                     "running longer\" action=\"this node exits; give it its "
                     "own data directory\"");
         break;
+    case HUB_NO_LINK:
+        logger_line(
+            LOGGER_CLUSTER_ALONE,
+            "members=%zu reason=\"other nodes respond over UDP, but no link "
+            "has opened\" action=\"this node is not ready and keeps trying; "
+            "check TCP on the cluster port, and the load of the nodes\"",
+            membership_size(hub_membership(hub)));
+        break;
     case HUB_READY:
         tell_alone(hub, joins);
         break;

@@ -141,6 +141,7 @@ static void take_event(struct cluster_loop *c, const struct hub_event *event)
     case HUB_LINKED:
     case HUB_UNLINKED:
     case HUB_STRANGER:
+    case HUB_NO_LINK:
         break;
     }
 }

@@ -41,10 +41,12 @@ static uint64_t refused_datagrams(const struct hub *h)
            seal->not_authentic;
 }
 
+/* A handshake that times out says nothing about the secret: the peer may be a
+ * busy member. cluster_events.c logs it with its own reason. */
 static uint64_t refused_links(const struct hub *h)
 {
     return ends(h, LINK_END_FOREIGN) + ends(h, LINK_END_SECRET) +
-           ends(h, LINK_END_HANDSHAKE) + ends(h, LINK_END_CROWDED);
+           ends(h, LINK_END_CROWDED);
 }
 
 void cluster_strangers_count(const struct hub *h,
