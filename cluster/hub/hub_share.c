@@ -35,6 +35,12 @@ _Static_assert(WINDOW_BYTES >= LINK_BULK_MARK_BYTES, "the window opens again");
 /* So many bytes of doubtful entries cost less than a wait for COMPARED. */
 #define UNASKED_BYTES ((size_t)4 << 10)
 
+/* While so much arrives in a tick, the peers are at different places of the
+ * same transfer and most buckets differ. The question then waits a few ticks.
+ */
+#define TRANSFER_BYTES ((size_t)256 << 10)
+#define TRANSFER_TICKS_MAX 4
+
 static void send_news(struct hub *h, struct hub_link *l, enum peer_kind kind)
 {
     link_send_bulk(l->link, kind, buffer_view(&h->news));
@@ -199,6 +205,7 @@ int hub_share_frame(struct hub *h,
     int rc;
 
     if (frame->kind == PEER_REGISTRY) {
+        h->heard_bytes += frame->news.len;
         return registry_hear_from(
             r, s->feed.id, &l->registry_held, frame->news);
     }
@@ -216,9 +223,17 @@ int hub_share_frame(struct hub *h,
 
 void hub_share_tick(struct hub *h)
 {
+    bool waits = h->heard_bytes >= TRANSFER_BYTES &&
+                 h->transfer_ticks < TRANSFER_TICKS_MAX;
+
+    h->transfer_ticks = waits ? h->transfer_ticks + 1 : 0;
+    h->heard_bytes = 0;
     list_each(node, &h->links)
     {
-        list_entry(node, struct hub_link, node)->share.due = true;
+        struct hub_share *s = &list_entry(node, struct hub_link, node)->share;
+
+        s->due =
+            !waits && s->feed.passed < registry_edition(h->options.registry);
     }
 }
 

@@ -110,8 +110,10 @@ struct hub {
     uint64_t awaited_edition; /* of the newest, as a nonce */
     struct list events;
     size_t event_count;
-    struct buffer plain; /* a datagram that is not sealed */
-    struct buffer news;  /* of the registry or the roster, for one frame */
+    struct buffer plain;     /* a datagram that is not sealed */
+    struct buffer news;      /* of the registry or the roster, for one frame */
+    size_t heard_bytes;      /* of the registry, since hub_share_tick() */
+    unsigned transfer_ticks; /* for which that has postponed COMPARE */
     struct issuer_set issuers;
     struct hub_values values;
     struct hub_quarantine quarantine;

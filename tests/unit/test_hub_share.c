@@ -144,10 +144,13 @@ TAP_CASE(a_new_link_carries_only_what_differs)
     end(&w);
 }
 
-TAP_CASE(each_peer_gets_a_change_once)
+TAP_CASE(each_peer_gets_a_change_once_although_the_transfer_spans_a_tick)
 {
     begin_linked(3);
     put(0, "revoked/", COUNT);
+    exchange();
+    (void)carry_bytes(&w, 0);
+    w.now.mono_ms += HUB_REPLICATION_TICK_MS;
     pass(&w, 2000);
     tap_equal(keys(1, "") + keys(2, ""), 2 * COUNT);
     tap_check(take_sent_bytes() < 2 * STATE_BYTES * 11 / 10);
