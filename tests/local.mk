@@ -178,6 +178,7 @@ UNIT_CLUSTER = \
 	%D%/unit/test_hub \
 	%D%/unit/test_hub_clock \
 	%D%/unit/test_hub_copies \
+	%D%/unit/test_hub_share \
 	%D%/unit/test_hub_survey \
 	%D%/unit/test_hub_values \
 	%D%/unit/test_inflight \
@@ -191,6 +192,7 @@ UNIT_CLUSTER = \
 	%D%/unit/test_membership \
 	%D%/unit/test_membership_table \
 	%D%/unit/test_registry \
+	%D%/unit/test_registry_feed \
 	%D%/unit/test_replication_repair \
 	%D%/unit/test_roster \
 	%D%/unit/test_sealed_stream \
@@ -590,6 +592,7 @@ E2E_TESTS = \
 	%D%/e2e/cluster_amplify.test \
 	%D%/e2e/cluster_bad_input.test \
 	%D%/e2e/cluster_life.test \
+	%D%/e2e/cluster_links.test \
 	%D%/e2e/node_mistakes.test \
 	%D%/e2e/config.test \
 	%D%/e2e/connections.test \

@@ -214,6 +214,27 @@ TAP_CASE(events_pass_presence_and_parked_events)
     end(&w);
 }
 
+TAP_CASE(old_seats_go_although_the_first_new_one_comes_before_the_greeting)
+{
+    const struct roster_claim claim = {.channel = bytes_text("/a"),
+                                       .member = bytes_text("m"),
+                                       .text = bytes_text("t")};
+
+    begin_linked(2);
+    fill_roster(1);
+    run(&w);
+    cut(&w);
+    start_again(&w, 1);
+    connect_nodes(&w, 0, 1, id(1));
+    exchange();
+    (void)carry_bytes(&w, 0);
+    tap_check(linked(&w, 1, 0));
+    tap_check(roster_enter(w.nodes[1].roster, &claim, SIZE_MAX) != 0);
+    run(&w);
+    tap_equal(members(0), 1);
+    end(&w);
+}
+
 TAP_CASE(events_wait_for_rules)
 {
     static const char *const rules[] = {"=", "erased/", "floor/", "revoked/"};

@@ -69,9 +69,10 @@
     X(CLUSTER_ALONE,                                                           \
       WARN,                                                                    \
       "cluster.alone",                                                         \
-      "No other node has responded since startup. This node serves clients "   \
-      "alone and keeps trying. Check cluster.join, the cluster secret and "    \
-      "the network.")                                                          \
+      "This node has no link since startup, and keeps trying. If no other "    \
+      "node has responded, it serves clients alone: check cluster.join, the "  \
+      "cluster secret and the network. If others respond over UDP, it is not " \
+      "ready: check TCP on the cluster port, and the load.")                   \
     X(CLUSTER_CLOCK,                                                           \
       ERROR,                                                                   \
       "cluster.clock",                                                         \
