@@ -327,6 +327,7 @@ UNIT_NODE = \
 	%D%/unit/test_shard \
 	%D%/unit/test_shard_leftovers \
 	%D%/unit/test_shard_model \
+	%D%/unit/test_walk_delay \
 	%D%/unit/test_shard_pass \
 	%D%/unit/test_sink_call \
 	%D%/unit/test_sink_fate \
@@ -525,6 +526,7 @@ TESTS_MAIN = \
 	%D%/e2e/protocol.test \
 	%D%/e2e/pub_sub.test \
 	%D%/e2e/resume.test \
+	%D%/e2e/write_delay.test \
 	%D%/e2e/sinks.test
 
 E2E_TESTS = \

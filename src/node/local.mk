@@ -403,6 +403,8 @@ libnode_a_SOURCES = \
 	%D%/shard/shard.h \
 	%D%/shard/timers.c \
 	%D%/shard/timers.h \
+	%D%/shard/walk_delay.c \
+	%D%/shard/walk_delay.h \
 	%D%/shard/walk.c \
 	%D%/shard/walk.h \
 	%D%/sink/sink_admin.c \

@@ -92,6 +92,12 @@ static const struct settings_entry namespace_entries[] = {
              "readers with until=end are told that its stream is abandoned; "
              "at least 1s, or 0 for never.",
              AGAIN),
+    DURATION("write_delay", rules.write_delay_ms, "0", 0,
+             NAMESPACE_WRITE_DELAY_MS_MAX,
+             "Live events that reach a subscriber within this time share one "
+             "write, which saves CPU time; 0 disables it. The first event "
+             "after a pause and acknowledgements are not delayed.",
+             AGAIN),
     MODES("publish_auth", rules.publish_modes, "",
           "Auth modes for publishing and erasing; overrides auth.publish.",
           AGAIN, INSTEAD("publishAuthModes")),

@@ -34,12 +34,14 @@ void client_queues_init(struct client_queues *q)
         list_init(&q->waits[i]);
     }
     heap_init(&q->timers);
+    heap_init(&q->write_delays);
     list_init(&q->unfinished);
 }
 
 void client_queues_done(struct client_queues *q)
 {
     heap_done(&q->timers);
+    heap_done(&q->write_delays);
 }
 
 struct client *client_new(struct shard *shard, uint64_t id, void *socket)
@@ -75,6 +77,7 @@ struct client_rare *client_rare(struct client *c)
         list_init(&c->rare->unfinished_node);
         list_init(&c->rare->close_node);
         list_init(&c->rare->read_node);
+        heap_node_init(&c->rare->delay_node);
     }
     return c->rare;
 }
@@ -85,6 +88,8 @@ static void free_rare(struct client_rare *rare)
         list_remove(&rare->write_node);
         list_remove(&rare->close_node);
         list_remove(&rare->read_node);
+        heap_remove(&rare->client->shard->queues.write_delays,
+                    &rare->delay_node);
         free(rare->delayed);
         free(rare);
     }

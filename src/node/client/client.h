@@ -91,6 +91,10 @@ struct client_rare {
     uint64_t backlog_ms;   /* since when `out` has not drained; 0: it has */
     uint64_t unblocked_ms; /* when its full socket last took bytes */
     struct client_record *record; /* once it ends: connection_record.h */
+
+    /* For write delays (walk_delay.h). */
+    uint64_t event_ms; /* of its last event that had one; 0: none had */
+    struct heap_node delay_node;
 };
 
 /* Bytes that came before they could be used: a buffer at rest. */
@@ -198,7 +202,8 @@ struct client_queues {
     struct list waits[CLIENT_WAIT_COUNT];
     uint64_t inflate_due_ms; /* no CLIENT_WAIT_INFLATE ends before it */
     struct heap timers;
-    struct list unfinished; /* are charged, the newest last */
+    struct heap write_delays; /* by delay_node */
+    struct list unfinished;   /* are charged, the newest last */
 };
 
 void client_queues_init(struct client_queues *q);
@@ -241,6 +246,19 @@ static inline bool client_subscribes(const struct client *c)
 {
     return (c->state == CLIENT_WS_OPEN && c->refusal == PROBLEM_NONE) ||
            c->state == CLIENT_STREAM || c->state == CLIENT_HISTORY;
+}
+
+/* Whether its output may be waiting for a write delay, and not for its socket.
+ */
+static inline bool client_delays_writes(const struct client *c)
+{
+    return c->rare != NULL && c->rare->event_ms != 0 && !c->blocked;
+}
+
+/* Whether older output waits, so that a keep-alive would be of no use. */
+static inline bool client_has_backlog(const struct client *c)
+{
+    return c->out.len > 0 && !client_delays_writes(c);
 }
 
 /* Whether it may be given a page of the log: all that it had to get is out. */

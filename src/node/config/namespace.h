@@ -19,6 +19,8 @@
 
 #define NAMESPACE_RESUME_MS_MAX (UINT64_C(24) * 3600 * 1000)
 
+#define NAMESPACE_WRITE_DELAY_MS_MAX 250 /* a topic stores it in one byte */
+
 /* The node's own: nobody else publishes there, and no star alone opens it. */
 #define NAMESPACE_SYSTEM "weir"
 #define NAMESPACE_PRESENCE_CHANNEL "/" NAMESPACE_SYSTEM "/presence"
@@ -54,7 +56,8 @@ struct namespace_rules {
                            whole seconds of it */
     uint64_t resume_ms; /* how long they can resume; 0: they cannot */
     enum namespace_resume_by resume_by;
-    uint64_t abandon_ms; /* the silence that abandons a stream; 0: none */
+    uint64_t abandon_ms;     /* the silence that abandons a stream; 0: none */
+    uint64_t write_delay_ms; /* see walk_delay.h; 0: none */
     bool presence;
     bool presence_events;   /* only NAMESPACE_SYSTEM has it */
     bool presence_by_token; /* an authorizer's members are tokens, not users */

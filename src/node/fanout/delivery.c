@@ -101,9 +101,10 @@ uint32_t delivery_suffix(struct delivery_arena *a,
     return a->suffix_count++;
 }
 
-static void add_note(struct delivery_arena *a,
-                     struct subscription *subscription,
-                     uint32_t suffix)
+static inline __attribute__((always_inline)) void add_note(
+    struct delivery_arena *a,
+    struct subscription *subscription,
+    uint32_t suffix)
 {
     struct client *c = subscription->client;
 
@@ -145,6 +146,16 @@ void delivery_note(struct delivery_arena *a,
     d->step = suffix - d->last;
     d->last = suffix;
     d->count++;
+}
+
+/* With an empty note, the client is treated like any other of the chunk. */
+void delivery_queue(struct delivery_arena *a, struct client *client)
+{
+    add_note(a,
+             list_entry(
+                 client->subscriptions.next, struct subscription, client_node),
+             0);
+    a->list[a->count - 1].count = 0;
 }
 
 static struct bytes suffix_text(const struct delivery_arena *a,

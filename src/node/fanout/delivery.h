@@ -40,7 +40,7 @@ struct delivery {
     struct subscription *subscription;
     uint32_t last;  /* suffix */
     uint32_t step;  /* from one suffix to the next, modulo 2^32 */
-    uint32_t count; /* at least 1 */
+    uint32_t count; /* 0 only from delivery_queue() */
     uint32_t next;  /* of the same client: index + 1; 0: the last */
 };
 
@@ -105,6 +105,10 @@ uint32_t delivery_suffix(struct delivery_arena *a,
 void delivery_note(struct delivery_arena *a,
                    struct subscription *subscription,
                    uint32_t suffix);
+
+/* Queue the output of a client as part of this chunk, behind all responses. The
+ * client must have a subscription, and must not be queued. */
+void delivery_queue(struct delivery_arena *a, struct client *client);
 
 /* Move a client's notes, rendered, to the end of its output buffer. Nothing
  * happens when it has none. */

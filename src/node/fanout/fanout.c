@@ -198,7 +198,8 @@ static void fall_behind(struct shard *shard,
 }
 
 /* A reader of values skips updates when it falls behind. So a burst that fills
- * its send buffer ends the chunk instead, and its socket decides. */
+ * its send buffer ends the chunk instead, and its socket decides. The same
+ * holds for a send buffer that a write delay has partly filled. */
 static __attribute__((noinline, cold)) bool note_burst(struct shard *shard,
                                                        struct subscription *s,
                                                        struct walked *walked)
@@ -207,7 +208,7 @@ static __attribute__((noinline, cold)) bool note_burst(struct shard *shard,
     struct fanout *f = shard->fanout;
     uint32_t suffix;
 
-    if (!s->latest || s->client->blocked ||
+    if (!(s->latest || client_delays_writes(s->client)) || s->client->blocked ||
         !is_live(s, send_buffer_max + BURST_BYTES_MAX) ||
         s->client->out.len > send_buffer_max ||
         !suffix_of(f, walked, s, &suffix)) {

@@ -18,6 +18,7 @@ struct fanout {
     struct replay_page page;   /* for one group of them */
 
     bool tick_waits; /* until the notes of this chunk are sent */
+    bool delays;     /* a topic has had a write delay */
 
     uint64_t place;       /* of the last event walked */
     struct vector vector; /* what the events up to there come to */

@@ -16,6 +16,19 @@
 
 #define LATEST_UNSENT_BYTES ((size_t)16 << 10)
 
+/* Give a topic the write delay of its namespace, and return the metrics slot of
+ * that namespace. */
+static uint16_t follow_namespace(struct shard *shard, struct topic *topic)
+{
+    const struct namespace_rules *rules =
+        apis_namespace(shard->options.config, event_namespace(topic->node.key));
+
+    topic->write_delay_ms = rules != NULL ? (uint8_t)rules->write_delay_ms : 0;
+    shard->fanout->delays |= topic->write_delay_ms > 0;
+    return rules != NULL ? namespace_metrics_slot(shard->options.metrics, rules)
+                         : 0;
+}
+
 /* A topic remembers its slot, so each gauge returns to 0. */
 static void count_topics(const struct subscription *s, int change)
 {
@@ -25,15 +38,15 @@ static void count_topics(const struct subscription *s, int change)
         struct topic *topic = s->links[i].topic;
 
         if (change > 0 && topic->count == 1) {
-            topic->metrics_slot =
-                namespace_metrics_find(o, event_namespace(topic->node.key));
+            topic->metrics_slot = follow_namespace(s->client->shard, topic);
         }
         namespace_metrics_add(
             o, topic->metrics_slot, namespace_subscriptions_open, change);
     }
 }
 
-/* A reload can give a namespace a slot, or give its slot to another. */
+/* A reload can give a namespace a slot, or give its slot to another. It can
+ * also change the write delay. */
 static void move_topics(const struct subscription *s)
 {
     const struct shard_options *o = &s->client->shard->options;
@@ -41,8 +54,7 @@ static void move_topics(const struct subscription *s)
     for (size_t i = 0; i < s->link_count; i++) {
         struct topic *topic = s->links[i].topic;
         uint16_t from = topic->metrics_slot;
-        uint16_t to =
-            namespace_metrics_find(o, event_namespace(topic->node.key));
+        uint16_t to = follow_namespace(s->client->shard, topic);
 
         if (to != from) {
             namespace_metrics_add(

@@ -28,6 +28,7 @@ struct topic {
     uint32_t capacity;
     uint16_t metrics_slot;     /* see namespace_metrics.h */
     bool latest;               /* it has had a subscription with `latest` */
+    uint8_t write_delay_ms;    /* of its namespace */
     struct topic_link **links; /* otherwise in no order */
     struct topic_link *only;   /* `links` points here while one fits */
     char name[];

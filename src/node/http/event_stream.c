@@ -193,7 +193,7 @@ static size_t receive(struct client *client, struct moment now, struct bytes in)
 /* Time for a comment, which is left out while older output waits. */
 static void keep_alive(struct client *client, struct moment now)
 {
-    if (client->out.len == 0) {
+    if (!client_has_backlog(client)) {
         answer_stream_alive(delivery_output(client));
     }
     shard_keepalive(client, now, KEEPALIVE_MS);

@@ -14,6 +14,7 @@
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/handler/handler_outcome.h"
+#include "src/node/shard/walk_delay.h"
 #include "src/node/sink/sink_table.h"
 
 #include <stdlib.h>
@@ -44,11 +45,15 @@ struct walk {
     size_t ahead_count; /* its batches that are within the bound */
     size_t expected;    /* publishes that the log has */
     uint64_t gather_until_ms;
+    uint64_t delay_due_ms; /* when the first write delay ends */
 };
 
 struct walk *walk_new(void)
 {
-    return alloc_zero(sizeof(struct walk));
+    struct walk *walk = alloc_zero(sizeof(*walk));
+
+    walk->delay_due_ms = MOMENT_NEVER;
+    return walk;
 }
 
 void walk_free(struct walk *walk)
@@ -114,7 +119,7 @@ bool walk_pass(struct shard *shard, const struct batch *batch)
     return batch->event_count <= WALK_PASS_EVENTS_MAX && batch->skip_to == 0 &&
            batch->have == NULL &&
            list_empty(&batch->answers[shard->options.index]) &&
-           walk_due_ms(shard->walk) == MOMENT_NEVER &&
+           !shard->walk->in_round && shard->walk->count == 0 &&
            fanout_pass(shard->fanout, batch->events, batch->event_count);
 }
 
@@ -248,10 +253,11 @@ static void forget_first(struct walk *walk, size_t count)
     walk->count -= count;
     walk->round_count -= count;
     walk->acknowledged -= count;
-    memmove(walk->batches,
-            walk->batches + count,
-            walk->count * sizeof(walk->batches[0]));
-    if (walk->count == 0 && walk->capacity > BATCHES_KEPT_MAX) {
+    if (walk->count > 0) {
+        memmove(walk->batches,
+                walk->batches + count,
+                walk->count * sizeof(walk->batches[0]));
+    } else if (walk->capacity > BATCHES_KEPT_MAX) {
         free(walk->batches);
         walk->batches = NULL;
         walk->capacity = 0;
@@ -284,6 +290,7 @@ static void fill_chunk(struct shard *shard, struct moment now)
     struct delivery_arena *arena = &shard->fanout->deliveries;
     struct walk *walk = shard->walk;
     uint32_t first_count = arena->first_count;
+    uint32_t note_count = arena->count;
     bool timed = walk->timed_safe_ms != 0;
     bool timed_ended = timed && walk->walked >= walk->timed_walked;
     size_t done = 0;
@@ -314,6 +321,10 @@ static void fill_chunk(struct shard *shard, struct moment now)
     walk->round_writes += arena->first_count - first_count;
     if (!timed_ended) {
         walk->timed_notes = arena->count;
+    }
+    if (shard->fanout->delays) {
+        walk->round_writes -= walk_delay_hold(shard, note_count);
+        walk->delay_due_ms = walk_delay_release(shard);
     }
     replay_queue_walked(shard);
 }
@@ -391,7 +402,9 @@ uint64_t walk_due_ms(const struct walk *walk)
         return 0;
     }
     if (walk->count == 0) {
-        return MOMENT_NEVER;
+        return walk->delay_due_ms;
     }
-    return more_likely && !ahead_is_full(walk) ? walk->gather_until_ms : 0;
+    return more_likely && !ahead_is_full(walk)
+               ? smaller(walk->gather_until_ms, walk->delay_due_ms)
+               : 0;
 }

@@ -19,6 +19,9 @@
  * would each get a round. A few late events are not worth the wait: they join
  * the round after.
  *
+ * The end of a write delay (walk_delay.h) begins a round too, even without
+ * batches.
+ *
  * A publisher gets its response before its batch is walked, unless it has
  * subscriptions: then it gets its own events first, and so cannot lose them by
  * leaving on the response. */

@@ -42,7 +42,8 @@ static void send_keepalive(struct client *c, struct moment now)
  * delayed publish, or to end a pause. */
 static void keep_alive(struct client *client, struct moment now)
 {
-    if (!ws_pause_end(client) && client->out.len == 0 && !client->resting) {
+    if (!ws_pause_end(client) && !client_has_backlog(client) &&
+        !client->resting) {
         send_keepalive(client, now);
         return;
     }
@@ -77,7 +78,7 @@ static enum problem pace(struct client *c,
                          enum problem problem)
 {
     problem = pace_delay(c, problem, msg->text);
-    if (c->resting && (c->delays == 1 || c->out.len == 0)) {
+    if (c->resting && (c->delays == 1 || !client_has_backlog(c))) {
         answer_ka_delayed(ws_output_begin(c), msg->id);
         ws_output_send(c);
     }
