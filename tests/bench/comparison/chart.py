@@ -90,7 +90,8 @@ def svg(results: Results) -> str:
             if number % 2 == 0:
                 parts.append(f'<rect class="band" x="6" width="{width - 12}" '
                              f'y="{top + number * ROW}" height="{ROW}"/>')
-            parts.append(text(MARGIN, top + (number + 0.5) * ROW, row.title))
+            parts.append(text(MARGIN, top + (number + 0.5) * ROW,
+                              row.title.replace("`", "")))
         for panel, other in enumerate(results.compared(rows)):
             parts.append(text(position(panel, 1), y, f"weir / {other.title}",
                               "middle", True))

@@ -16,6 +16,7 @@ class Load:
     clustered: bool = False  # a default run also measures three nodes
     settings: tuple[str, ...] = ()  # for weir alone, as --set takes them
     duration: int = 1        # multiplies --seconds
+    write_delay: str = ""    # of weir's namespace
 
     @property
     def deployed(self) -> bool:
@@ -40,6 +41,7 @@ PUBLISHES = "{rate} publishes/s"
 DELIVERIES = "{rate} deliveries/s"
 DELAY = "delivered in {delivery_ms} ms\np99 {delivery_p99_ms} ms"
 BROWSER = {"tls": 1, "resumable": 1}
+ORDINARY = {"subscribers": 100, "window": 64, "websocket": 1, "rate": 500}
 SIZES = {128: "", 2048: ", 2 KB"}
 
 
@@ -89,9 +91,10 @@ LOADS = {
     "fan100": saturated(100),
     "fan1000": saturated(1000),
     "fan5000": saturated(5000),
-    "lone100": Load("500 events/s to 100", "fanout",
-                    {"subscribers": 100, "window": 64, "websocket": 1,
-                     "rate": 500}, ("cpu_us",), DELAY),
+    "lone100": Load("500 events/s to 100", "fanout", ORDINARY, ("cpu_us",),
+                    DELAY),
+    "lone100-delay": Load("500 events/s to 100, `write_delay = 10ms`", "fanout",
+                          ORDINARY, ("cpu_us",), DELAY, write_delay="10ms"),
     "replay": Load("Replay of 1,000 events to 200", "replay",
                    {"subscribers": 200, "events": 1000, "window": 64,
                     "websocket": 1}, ("cpu_us",), DELIVERIES),

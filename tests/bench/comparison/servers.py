@@ -33,6 +33,7 @@ class Site:
     patience_s: float
     settings: tuple[str, ...] = ()  # for weir
     tokens: bool = False  # weir's subscribers have JWTs
+    write_delay: str = ""  # of weir's namespace
 
 
 def find_program(name: str) -> str | None:
@@ -195,12 +196,11 @@ class Weir(Server):
         return ["--cluster-secret-file", secret,
                 "--cluster-listen", peers.pop(node), "--join", ",".join(peers)]
 
-    def token_options(self, secret: str) -> list[object]:
+    def token_config(self, secret: str) -> str:
         path = self.site.directory / "jwt.secret"
         path.touch(0o600)
         path.write_text(secret)
-        configuration = self.site.directory / "weir.conf"
-        configuration.write_text(f"""auth {{
+        return f"""auth {{
             connect = [API_KEY, OPENID_CONNECT]
             subscribe = [API_KEY, OPENID_CONNECT]
             oidc "bench" {{
@@ -208,8 +208,15 @@ class Weir(Server):
                 secret_files = ["{path}"]
                 subscribe = ["/default/*"]
             }}
-        }}\n""")
-        return ["--config", configuration]
+        }}\n"""
+
+    def config_options(self, secret: str) -> list[object]:
+        text = self.token_config(secret) if secret else ""
+        if delay := self.site.write_delay:
+            text += f'namespace "default" {{ write_delay = {delay} }}\n'
+        path = self.site.directory / "weir.conf"
+        path.write_text(text)
+        return ["--config", path] if text else []
 
     def is_ready(self, node: int) -> bool:
         log = self.log(node).read_text()
@@ -224,13 +231,13 @@ class Weir(Server):
 
     def start(self, websocket: bool) -> dict[str, str]:
         secret = secrets.token_hex() if self.site.tokens else ""
-        tokens = self.token_options(secret) if secret else []
+        config = self.config_options(secret)
         for node, ports in enumerate(self.site.ports):
             self.spawn(node, "serve", "--dev", self.home(node), "--replay", 0,
                        "--listen", f"127.0.0.1:{ports[0]}",
                        "--tls-listen", f"127.0.0.1:{ports[1]}",
                        "--set", "limits.connection_publishes_per_second=0",
-                       "--set", "limits.websockets_per_second=0", *tokens,
+                       "--set", "limits.websockets_per_second=0", *config,
                        *(f"--set={each}" for each in self.site.settings),
                        *(self.cluster_options(node) if self.count > 1 else []))
         for node in range(self.count):
