@@ -168,7 +168,8 @@ static int sync_name(const char *path, struct why *why)
 /* Fill a temporary file beside `path`; its name is in `ret`. */
 static int write_temporary(const char *path,
                            unsigned mode,
-                           struct bytes content,
+                           file_fill *fill,
+                           void *context,
                            char *ret,
                            struct why *why)
 {
@@ -182,7 +183,7 @@ static int write_temporary(const char *path,
     if (fd < 0) {
         return file_failed(why, "write", path);
     }
-    if (file_write_fd(fd, content) != 0 || fchmod(fd, (mode_t)mode) != 0 ||
+    if (fill(context, fd) != 0 || fchmod(fd, (mode_t)mode) != 0 ||
         fsync(fd) != 0) {
         int rc = file_failed(why, "write", path);
 
@@ -194,23 +195,37 @@ static int write_temporary(const char *path,
 
 /* `put` gives the finished file its name, in one step. */
 static int write_by(int (*put)(const char *from, const char *to),
-                    const char *what,
                     const char *path,
                     unsigned mode,
-                    struct bytes content,
+                    file_fill *fill,
+                    void *context,
                     struct why *why)
 {
     char temporary[FILE_PATH_BYTES_MAX];
-    int rc = write_temporary(path, mode, content, temporary, why);
+    int rc = write_temporary(path, mode, fill, context, temporary, why);
 
     if (rc != 0) {
         return rc;
     }
     if (put(temporary, path) != 0) {
-        rc = file_failed(why, what, path);
+        rc = file_failed(why, put == link ? "make" : "write", path);
     }
     unlink(temporary); /* renamed, it is not there any more */
     return rc != 0 ? rc : sync_name(path, why);
+}
+
+int file_write_with(const char *path,
+                    unsigned mode,
+                    file_fill *fill,
+                    void *context,
+                    struct why *why)
+{
+    return write_by(rename, path, mode, fill, context, why);
+}
+
+static int fill_with_bytes(void *content, int fd)
+{
+    return file_write_fd(fd, *(struct bytes *)content);
 }
 
 int file_write(const char *path,
@@ -218,7 +233,7 @@ int file_write(const char *path,
                struct bytes content,
                struct why *why)
 {
-    return write_by(rename, "write", path, mode, content, why);
+    return file_write_with(path, mode, fill_with_bytes, &content, why);
 }
 
 int file_create(const char *path,
@@ -226,7 +241,7 @@ int file_create(const char *path,
                 struct bytes content,
                 struct why *why)
 {
-    return write_by(link, "make", path, mode, content, why);
+    return write_by(link, path, mode, fill_with_bytes, &content, why);
 }
 
 int file_remove_temporaries(const char *directory,

@@ -38,6 +38,15 @@ int file_write(const char *path,
                struct bytes content,
                struct why *why);
 
+/* As file_write(), with a function that writes the content to a descriptor and
+ * returns as file_write_fd() does. */
+typedef int file_fill(void *context, int fd);
+int file_write_with(const char *path,
+                    unsigned mode,
+                    file_fill *fill,
+                    void *context,
+                    struct why *why);
+
 /* As file_write(), but RC_EXISTS when there is such a file, which is kept. Of
  * two processes that make one at once, one does. */
 int file_create(const char *path,
