@@ -64,6 +64,23 @@ libcluster_a_SOURCES = \
 	%D%/replication/replication_state.h \
 	%D%/replication/replication_stream.c \
 	%D%/replication/replication_want.c \
+	%D%/resume/resume_copy.c \
+	%D%/resume/resume_format.c \
+	%D%/resume/resume_format.h \
+	%D%/resume/resume_homes.c \
+	%D%/resume/resume_link.c \
+	%D%/resume/resume_link.h \
+	%D%/resume/resume_lookup.c \
+	%D%/resume/resume_lookup.h \
+	%D%/resume/resume_merge.c \
+	%D%/resume/resume_private.h \
+	%D%/resume/resume_record.c \
+	%D%/resume/resume_record.h \
+	%D%/resume/resume_room.c \
+	%D%/resume/resume_store.c \
+	%D%/resume/resume_store.h \
+	%D%/resume/resume_stream.c \
+	%D%/resume/resume_view.c \
 	%D%/shared/registry.c \
 	%D%/shared/registry.h \
 	%D%/shared/registry_feed.c \

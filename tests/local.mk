@@ -39,7 +39,9 @@ libtap_a_SOURCES = \
 	%D%/lib/peer.h \
 	%D%/lib/shard_peer.c \
 	%D%/lib/shard_peer.h \
+	%D%/lib/resume_disk.h \
 	%D%/lib/resume_talk.h \
+	%D%/lib/resume_world.h \
 	%D%/lib/shard_talk.h \
 	%D%/lib/user_token.h \
 	%D%/lib/shard_world.c \
@@ -317,6 +319,7 @@ UNIT_NODE = \
 	%D%/unit/test_explain_report \
 	%D%/unit/test_scope \
 	%D%/unit/test_resume \
+	%D%/unit/test_resume_homes \
 	%D%/unit/test_resume_id \
 	%D%/unit/test_resume_record \
 	%D%/unit/test_revocation \

@@ -16,6 +16,8 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#define HAND_ON_POLL_MS 20
+
 struct hub_settings hub_settings_default(void)
 {
     return (struct hub_settings){
@@ -208,6 +210,7 @@ static void tick(struct hub *h, struct moment now)
         hub_clock_look(h, now);
         hub_values_look(h, now.mono_ms);
         hub_share_tick(h);
+        (void)resume_store_tick(h->options.resumes, now);
         roster_expire(h->options.roster, now.mono_ms);
         h->replication_due_ms = now.mono_ms + HUB_REPLICATION_TICK_MS;
     }
@@ -287,7 +290,9 @@ static void look_on(struct hub *h, struct moment now)
     h->met |= membership_size(h->membership) > 1;
     hub_values_check(h, now.mono_ms);
     (void)hub_ready(h, now);
-    if (h->hands_on && hub_handed_on(h)) {
+    resume_link_flush(h->options.resumes, now.mono_ms);
+    if (h->hands_on && resume_link_hand_on(h->options.resumes, now.mono_ms) &&
+        hub_handed_on(h)) {
         h->hands_on = false;
         hub_events_note(h, &(struct hub_event){.kind = HUB_HANDED_ON});
     }
@@ -349,7 +354,12 @@ uint64_t hub_deadline_ms(const struct hub *h)
     due = due < h->replication_due_ms ? due : h->replication_due_ms;
     due = due < h->connect_due_ms ? due : h->connect_due_ms;
     due = smaller(due, replication_promise_deadline_ms(h->replication));
+    due =
+        smaller(due, larger(h->now_ms, resume_link_due_ms(h->options.resumes)));
     due = smaller(due, hub_copies_deadline_ms(h));
+    if (h->hands_on) { /* output that has left causes no step */
+        due = smaller(due, h->now_ms + HAND_ON_POLL_MS);
+    }
     if (!h->ready && h->now_ms < ready_by_ms(h)) {
         due = due < ready_by_ms(h) ? due : ready_by_ms(h);
     }

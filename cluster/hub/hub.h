@@ -28,6 +28,7 @@
 #include "cluster/issuers/issuer_set.h"
 #include "cluster/membership/membership.h"
 #include "cluster/replication/replication.h"
+#include "cluster/resume/resume_store.h"
 #include "cluster/shared/registry.h"
 #include "cluster/shared/roster.h"
 #include "proto/peer/cluster_secret.h"
@@ -76,7 +77,7 @@ struct hub_options {
      * each registry_kept() of `registry`. */
     struct registry *registry;
     struct roster *roster;
-    struct registry *resumes; /* NULL: resume state is not shared */
+    struct resume_store *resumes;
     enum hub_directory directory;
     uint64_t links_from_ms; /* no link opens before this monotonic time */
     uint64_t random_seed;

@@ -13,7 +13,6 @@ void hub_link_free(struct hub_link *l)
 {
     link_free(l->link);
     buffer_done(&l->registry_held);
-    buffer_done(&l->resumes_held);
     free(l);
 }
 
@@ -50,6 +49,7 @@ static void end_link(struct hub *h, struct moment now, struct hub_link *l)
         event.kind = HUB_UNLINKED;
         replication_close(h->replication, now.mono_ms, l->peer);
         l->peer = NULL;
+        resume_link_close(h->options.resumes, l->resumes);
         hub_share_unlinked(h, now.mono_ms, l->member);
         hub_survey_unlinked(h, l->member);
         h->dirty = true;
@@ -120,7 +120,8 @@ struct hub_link *hub_link_begin(struct hub *h,
     }
     hello.features |= h->options.on_survey != NULL ? PEER_FEATURE_SURVEYS : 0;
     hello.features |= log->judge != NULL ? PEER_FEATURE_CHECKS : 0;
-    hello.features |= PEER_FEATURE_COMPARES | settings->features;
+    hello.features |=
+        PEER_FEATURE_COMPARES | PEER_FEATURE_HOMES | settings->features;
     split_urls(h->urls, &hello);
     if (!trial) {
         log->have(log->context, &hello.have);
@@ -143,7 +144,6 @@ struct hub_link *hub_link_begin(struct hub *h,
                        now);
     sodium_memzero(ephemeral, sizeof(ephemeral));
     buffer_init(&l->registry_held, REGISTRY_HELD_BYTES_MAX);
-    buffer_init(&l->resumes_held, REGISTRY_HELD_BYTES_MAX);
     h->link_count++;
     list_push_back(&h->links, &l->node);
     return l;
@@ -277,9 +277,9 @@ static int on_frame(void *context, const struct peer_frame *frame)
         h->options.on_survey(h->options.context, f->link->member, frame);
         return 0;
     }
-    if (frame->kind == PEER_RESUMES && h->options.resumes != NULL) {
-        return registry_hear(
-            h->options.resumes, &f->link->resumes_held, frame->news);
+    if (frame->kind == PEER_RESUMES) {
+        return resume_link_receive(
+            h->options.resumes, f->link->resumes, frame->news);
     }
     if (frame->kind == PEER_ROSTER) {
         return roster_merge(h->options.roster, f->link->member, frame->news);

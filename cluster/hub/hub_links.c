@@ -56,7 +56,8 @@ bool hub_links_greeted(const struct hub *h)
     {
         const struct hub_link *l = list_entry(node, struct hub_link, node);
 
-        if (l->peer != NULL && !l->share.heard) {
+        if (l->peer != NULL &&
+            (!l->share.heard || resume_link_is_loading(l->resumes))) {
             return false;
         }
     }

@@ -58,9 +58,7 @@ static bool send_roster(struct hub *h, struct hub_link *l)
 
 static bool send_resumes(struct hub *h, struct hub_link *l)
 {
-    bool any =
-        h->options.resumes != NULL &&
-        registry_news(h->options.resumes, &l->resumes_told, true, &h->news);
+    bool any = resume_link_next(h->options.resumes, l->resumes, &h->news);
 
     if (any) {
         send_news(h, l, PEER_RESUMES);
@@ -146,6 +144,8 @@ void hub_share_linked(struct hub *h, struct hub_link *l, uint64_t features)
 {
     l->share.compares = (features & PEER_FEATURE_COMPARES) != 0;
     registry_feed_begin(&l->share.feed, h->options.registry);
+    l->resumes = resume_link_open(
+        h->options.resumes, l->member, (features & PEER_FEATURE_HOMES) != 0);
     roster_linked(h->options.roster, l->member);
     if (l->share.compares) {
         send_members(h, l);

@@ -9,6 +9,7 @@
 #include "base/event/vector.h"
 #include "cluster/hub/hub.h"
 #include "cluster/issuers/issuer_set.h"
+#include "cluster/resume/resume_link.h"
 #include "cluster/shared/registry_feed.h"
 
 #define HUB_EVENTS_MAX 4096
@@ -52,8 +53,7 @@ struct hub_link {
     struct vector told;          /* our vector, as our HELLO has it */
     uint64_t issuers_told;       /* the edition that the peer has had */
     struct buffer registry_held; /* of the peer's: registry_hear() */
-    uint64_t resumes_told;       /* the edition of the resume state */
-    struct buffer resumes_held;
+    struct resume_peer *resumes; /* with `peer` */
     struct hub_sync sync;
     struct hub_share share;
     bool hello_left;   /* output was pulled since the link opened */

@@ -73,6 +73,16 @@ groups:
             The peer lacks an event that is {{ $value | humanizeDuration }} old.
             Check that it runs, its disk, and the network between the two nodes.
 
+      - alert: WeirResumeUnprotected
+        expr: weir_resume_unprotected > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot resume some subscriptions"
+          description: >-
+            {{ $value }} subscriptions without cursors will miss events when
+            they reconnect. The log event resume.refused names the limit.
+
       - alert: WeirMemberDead
         expr: weir_cluster_members{state="dead"} > 0
         for: 15m

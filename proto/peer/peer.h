@@ -60,7 +60,7 @@ enum peer_kind {
     PEER_SAFE = 15,      /* as many nodes have this as its events need */
     PEER_REGISTRY = 16,  /* what has changed in my copy of the registry */
     PEER_ROSTER = 17,    /* who has come to my channels, and who has gone */
-    PEER_RESUMES = 18,   /* what has changed in my copy of the resume state */
+    PEER_RESUMES = 18,   /* resume state: cluster/resume/resume_link.h */
     PEER_ASK = 19,       /* tell me what you have, and grant me a lease */
     PEER_GRANT = 20,     /* the response to ASK, after a HAVE */
     PEER_NOTED = 21,     /* I know that these events of yours exist */
@@ -106,6 +106,9 @@ enum peer_kind {
  * opens, and behind the state that they had then. Others send only the second.
  */
 #define PEER_FEATURE_COMPARES UINT64_C(512)
+
+/* Its RESUMES frames to such a peer have the items of resume_private.h. */
+#define PEER_FEATURE_HOMES UINT64_C(1024)
 
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */

@@ -177,6 +177,8 @@ libio_a_SOURCES = \
 	%D%/sandbox/sandbox_programs.h \
 	%D%/server/audit_log.c \
 	%D%/server/audit_log.h \
+	%D%/server/resume_file.c \
+	%D%/server/resume_file.h \
 	%D%/server/server.c \
 	%D%/server/server.h \
 	%D%/server/server_cluster.c \

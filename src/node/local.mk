@@ -204,6 +204,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/replay_gap.h \
 	%D%/fanout/replay_give.c \
 	%D%/fanout/replay_give.h \
+	%D%/fanout/replay_hold.c \
+	%D%/fanout/replay_hold.h \
 	%D%/fanout/replay_latest.c \
 	%D%/fanout/replay_latest.h \
 	%D%/fanout/replay_page.c \
@@ -374,12 +376,14 @@ libnode_a_SOURCES = \
 	%D%/presence/presence_user.h \
 	%D%/resume/resume.c \
 	%D%/resume/resume.h \
+	%D%/resume/resume_claim.c \
+	%D%/resume/resume_claim.h \
 	%D%/resume/resume_entry.c \
 	%D%/resume/resume_entry.h \
 	%D%/resume/resume_id.c \
 	%D%/resume/resume_id.h \
-	%D%/resume/resume_record.c \
-	%D%/resume/resume_record.h \
+	%D%/resume/resume_round.c \
+	%D%/resume/resume_round.h \
 	%D%/resume/resume_session.c \
 	%D%/resume/resume_session.h \
 	%D%/resume/resume_state.h \

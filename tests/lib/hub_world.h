@@ -30,6 +30,7 @@ struct socket {
 struct node {
     struct registry *registry;
     struct roster *roster;
+    struct resume_store *resumes;
     struct hub *hub;
     struct vector have;
     struct issuer_set issuers; /* that it believes when it starts */
@@ -136,6 +137,9 @@ static inline void start_with(struct world *w,
     options.replication.skip = skip;
     n->random = node + 1;
     registry_free(n->registry);
+    resume_store_free(n->resumes);
+    options.resumes = n->resumes =
+        resume_store_new(options.identity, options.run, (struct guard){0});
     roster_free(n->roster);
     options.registry = n->registry = registry_new(identity, (struct guard){0});
     options.roster = n->roster =
@@ -186,6 +190,7 @@ static inline void end(struct world *w)
         hub_free(w->nodes[i].hub);
         registry_free(w->nodes[i].registry);
         roster_free(w->nodes[i].roster);
+        resume_store_free(w->nodes[i].resumes);
     }
 }
 

@@ -3,22 +3,25 @@
 #ifndef TESTS_LIB_RESUME_TALK_H
 #define TESTS_LIB_RESUME_TALK_H
 
-#include "cluster/shared/registry.h"
+#include "src/node/resume/resume.h"
+#include "src/node/resume/resume_round.h"
 #include "src/node/resume/resume_table.h"
+#include "tests/lib/resume_disk.h"
 #include "tests/lib/shard_talk.h"
 
 #define ID "0f8fad5b-d9cb-469f-a165-70867728950e"
 #define CHANNEL "/kept/a"
 #define WINDOW_MS 120000
-#define ROUND_MS RESUME_TABLE_ROUND_MS
+#define ROUND_MS RESUME_ROUND_MS
 
 /* Handle the subscribe that `p` has sent, and put its record on disk. */
 static inline struct shard_peer *joined(struct shard_peer *p)
 {
     struct shard_world *w = p->world;
+    CLEANUP(buffer_done) struct buffer file = {0};
 
     shard_world_settle(w);
-    registry_kept(w->resumes, registry_edition(w->resumes));
+    resume_disk_save(w->resumes, &file);
     shard_world_wait(w, 1);
     shard_world_settle(w);
     return p;

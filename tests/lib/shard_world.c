@@ -264,7 +264,7 @@ static void make_shard(struct shard_world *w)
     options.limiter = w->limiter = limiter_new(1, (struct guard){0});
     options.keys = w->key_store = key_store_new((struct guard){0});
     options.registry = w->registry = registry_new(8, (struct guard){0});
-    options.resumes = w->resumes = registry_new(8, (struct guard){0});
+    options.resumes = w->resumes = resume_store_new(8, 1, (struct guard){0});
     options.roster = w->roster = roster_new(1, 1, (struct guard){0});
     w->shard = shard_new(&options);
 }
@@ -319,7 +319,7 @@ void shard_world_free(struct shard_world *w)
     }
     config_sink_unref(w->catalog_sink);
     registry_free(w->registry);
-    registry_free(w->resumes);
+    resume_store_free(w->resumes);
     limiter_free(w->limiter);
     key_store_free(w->key_store);
     roster_free(w->roster);

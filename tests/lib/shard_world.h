@@ -10,6 +10,7 @@
 #define TESTS_LIB_SHARD_WORLD_H
 
 #include "base/texts.h"
+#include "cluster/resume/resume_store.h"
 #include "proto/proxy/ip.h"
 #include "src/node/commit/sequencer.h"
 #include "src/node/config/auth_rules.h"
@@ -59,7 +60,7 @@ struct shard_world {
     struct shard *shard;
     struct authority *authority;
     struct registry *registry;
-    struct registry *resumes;
+    struct resume_store *resumes;
     struct config_sink *catalog_sink; /* owned; may be NULL */
     struct config_snapshot config;
     struct shard_rules rules; /* of its only API */

@@ -16,6 +16,7 @@
 #include "src/io/log/peer_batch.h"
 #include "storage/upkeep/log_stale.h"
 #include "tests/lib/hub_check.h"
+#include "tests/lib/resume_disk.h"
 #include "tests/sim/cluster_base.h"
 #include "tests/sim/cluster_mend.h"
 #include "tests/sim/cluster_survey.h"
@@ -435,7 +436,12 @@ static void begin_shared(struct world *w, struct world_node *n)
     }
     n->registry = registry_new(n->identity, guard);
     n->roster = roster_new(1, n->run, guard);
-    n->resumes = registry_new(n->identity, guard);
+    n->resumes = resume_store_new(n->identity, n->run, guard);
+    if (n->resumes_identity != n->identity) {
+        buffer_done(&n->resumes_file);
+        n->resumes_identity = n->identity;
+    }
+    resume_disk_load(n->resumes, &n->resumes_file);
     check(registry_merge(n->registry, buffer_view(kept)) == 0);
     n->kept_edition = registry_edition(n->registry);
     registry_kept(n->registry, n->kept_edition);
@@ -509,7 +515,7 @@ void world_node_end(struct world *w, size_t node)
     hub_free(n->hub);
     registry_free(n->registry);
     roster_free(n->roster);
-    registry_free(n->resumes);
+    resume_store_free(n->resumes);
     commit_free(n->commit);
     scrub_end(n);
     n->hub = NULL;

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "base/splitmix.h"
 #include "proto/ws/ws_frame.h"
 #include "tests/lib/user_token.h"
@@ -13,6 +14,7 @@
 #include "tests/sim/cluster_order.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -26,6 +28,9 @@
 
 /* Steps of 10 ms in which news must reach a disk, or cross a working link. */
 #define NEWS_STEPS 150
+
+/* The same if lost machines may still count as homes. */
+#define MOVE_STEPS 500
 
 static uint64_t below(struct sim_resume *r, uint64_t bound)
 {
@@ -42,7 +47,7 @@ static void forget(struct sim_resume_client *c)
     c->asked = c->subscribed = false;
     memset(c->seen, 0, count * sizeof(c->seen[0]));
     memset(c->losses, SIM_RESUME_OWED, count);
-    memset(c->news, 0, sizeof(c->news));
+    c->news = (struct sim_resume_news){0};
 }
 
 /* It becomes another client, and so does its other tab. */
@@ -74,71 +79,122 @@ static bool matches(const struct sim_resume_client *c, uint64_t number)
     return strncmp(channel, c->pattern, strcspn(c->pattern, "*")) == 0;
 }
 
-static bool must_know(const struct sim_resume_client *c, size_t node)
+/* The links that have more to carry than their sockets take. */
+static void note_congestion(struct sim_resume *r)
 {
-    const struct world_node *n = &c->all->clients->world->nodes[node];
-    const struct sim_resume_news *news = &c->news[node];
+    const struct world *w = r->clients->world;
 
-    return news->known && news->identity == n->identity &&
-           (news->run == n->run || news->saving >= NEWS_STEPS);
-}
-
-static void learn(struct sim_resume_client *c, size_t node)
-{
-    const struct world_node *n = &c->all->clients->world->nodes[node];
-
-    if (!must_know(c, node)) {
-        c->news[node] = (struct sim_resume_news){
-            .identity = n->identity, .run = n->run, .known = true};
-    }
-}
-
-/* Whether the peer has more for the node than their socket takes. */
-static bool is_congested(const struct world *w, size_t node, size_t peer)
-{
+    memset(r->congested, 0, sizeof(r->congested));
     list_each(entry, &w->sockets)
     {
         const struct net_socket *s =
             list_entry(entry, struct net_socket, entry);
 
-        if (s->role == NET_HUB && s->open && s->wants_room && s->node == peer &&
-            s->run == w->nodes[peer].run && s->other->node == node) {
-            return true;
+        if (s->role == NET_HUB && s->open && s->wants_room &&
+            s->run == w->nodes[s->node].run) {
+            r->congested[s->node] |= 1u << s->other->node;
+            r->congested[s->other->node] |= 1u << s->node;
         }
     }
-    return false;
 }
 
-/* A node must know the client once it has heard a peer that does for long
- * enough. Any interruption starts that time again. */
-static void listen_to(struct sim_resume_client *c, size_t node, size_t peer)
+/* The nodes that `node` has no working link with, a bit each. */
+static unsigned unreached(const struct sim_resume *r, size_t node)
 {
-    struct check *check = c->all->clients->check;
-    unsigned *steps = &c->news[node].hearing[peer];
+    const struct check *check = r->clients->check;
+    unsigned bits = 0;
 
-    if (!must_know(c, peer) ||
-        !order_hears(check, node, peer, c->all->stepped_ms) ||
-        !order_hears(check, peer, node, c->all->stepped_ms)) {
-        *steps = 0;
-    } else if (!is_congested(check->world, node, peer) &&
-               ++*steps >= NEWS_STEPS) {
-        learn(c, node);
+    for (size_t peer = 0; peer < check->world->count; peer++) {
+        bool works = order_hears(check, node, peer, r->stepped_ms) &&
+                     order_hears(check, peer, node, r->stepped_ms);
+
+        bits |= (unsigned)(peer != node && !works) << peer;
     }
+    return bits | r->congested[node];
 }
 
-static void spread_news(struct sim_resume_client *c)
+static bool saves(const struct world *w, size_t node)
+{
+    return world_runs(w, node) && w->nodes[node].paused_until_ms <= w->now_ms &&
+           w->nodes[node].disk.fault == DISK_GOOD;
+}
+
+/* All nodes, or all but one, that save and reach each other; otherwise 0. */
+static unsigned contact_of(const struct sim_resume *r)
+{
+    const struct world *w = r->clients->world;
+
+    for (size_t absent = w->count + 1; absent-- > 0;) {
+        unsigned nodes = ((1u << w->count) - 1) & ~(1u << absent);
+        bool works = true;
+
+        for (size_t i = 0; works && i < w->count; i++) {
+            works =
+                i == absent || (saves(w, i) && (unreached(r, i) & nodes) == 0);
+        }
+        if (works) {
+            return nodes;
+        }
+    }
+    return 0;
+}
+
+static bool is_at_last_node(const struct sim_resume_client *c, unsigned nodes)
+{
+    const struct sim_resume_news *news = &c->news;
+    const struct world_node *n = &c->all->clients->world->nodes[news->node];
+
+    return (nodes >> news->node & 1) != 0 && news->identity != 0 &&
+           news->identity == n->identity &&
+           (news->run == n->run || news->saving >= NEWS_STEPS);
+}
+
+static bool must_know(const struct sim_resume_client *c, size_t node)
+{
+    return is_at_last_node(c, 1u << node) ||
+           (unsigned)__builtin_popcount(unreached(c->all, node)) <
+               c->news.copies;
+}
+
+/* Any change of the contact starts the time for sharing again. */
+static void spread_news(struct sim_resume_client *c,
+                        bool changed,
+                        unsigned lost)
 {
     const struct world *w = c->all->clients->world;
+    struct sim_resume_news *news = &c->news;
+    unsigned contact = c->all->contact;
+    unsigned count = (unsigned)__builtin_popcount(contact);
+    bool reached;
 
-    for (size_t node = 0; node < w->count; node++) {
-        const struct world_node *n = &w->nodes[node];
+    news->copies -= smaller(news->copies, lost);
+    news->saving += is_at_last_node(c, UINT_MAX) && saves(w, news->node);
+    reached = is_at_last_node(c, contact) || w->count - count < news->copies;
+    news->sharing = reached && !changed && lost == 0 ? news->sharing + 1 : 0;
+    if (news->sharing >= (c->all->replaced ? MOVE_STEPS : NEWS_STEPS)) {
+        news->copies = larger(news->copies, smaller(count, 2u));
+    }
+    if (c->asked) {
+        c->known &= must_know(c, c->client.node);
+    }
+}
 
-        for (size_t peer = 0; peer < w->count && !must_know(c, node); peer++) {
-            listen_to(c, node, peer);
-        }
-        c->news[node].saving += must_know(c, node) && world_runs(w, node) &&
-                                n->paused_until_ms <= w->now_ms &&
-                                n->disk.fault == DISK_GOOD;
+static void follow_cluster(struct sim_resume *r)
+{
+    const struct world *w = r->clients->world;
+    unsigned before = r->contact;
+    unsigned lost = 0;
+
+    for (size_t i = 0; i < w->count; i++) {
+        lost +=
+            r->identities[i] != 0 && r->identities[i] != w->nodes[i].identity;
+        r->identities[i] = w->nodes[i].identity;
+    }
+    r->replaced |= lost > 0;
+    note_congestion(r);
+    r->contact = contact_of(r);
+    for (size_t i = 0; i < SIM_RESUME_CLIENTS; i++) {
+        spread_news(&r->list[i], r->contact != before, lost);
     }
 }
 
@@ -237,9 +293,11 @@ static void begin_at(struct sim_resume_client *c,
             c->losses[n] = SIM_RESUME_UNKNOWN;
         }
     }
-    if (check->world->nodes[asker->client.node].run == asker->run) {
-        learn(c, asker->client.node);
-    }
+    c->news = (struct sim_resume_news){
+        .node = asker->client.node,
+        .identity = check->world->nodes[asker->client.node].identity,
+        .run = asker->run,
+        .copies = c->news.copies};
 }
 
 static void send_frame(struct sim_resume_client *c,
@@ -456,7 +514,6 @@ static void step_client(struct sim_resume_client *c)
     struct sim_client *client = &c->client;
     uint64_t now_ms = client->all->world->now_ms;
 
-    spread_news(c);
     if (client->state == SIM_CLIENT_AWAY) {
         if (c->asked || c->subscribed) {
             leave(c);
@@ -505,6 +562,7 @@ void sim_resume_step(struct sim_resume *r)
         step_node(r, &r->clients->world->nodes[i]);
     }
     order_look(r->clients->check);
+    follow_cluster(r);
     for (size_t i = 0; i < SIM_RESUME_CLIENTS; i++) {
         step_client(&r->list[i]);
     }
@@ -522,8 +580,8 @@ static bool may_lack(struct sim_resume_client *c, const struct check_event *e)
         excused(*loss == SIM_RESUME_GONE,
                 "continues with the events that are left") ||
         excused(*loss == SIM_RESUME_UNKNOWN,
-                "A resuming client starts with new events at a node that has "
-                "not heard of it")) {
+                "A resuming client starts with new events at a node that "
+                "cannot reach its record")) {
         *loss = SIM_RESUME_COUNTED;
     }
     return *loss == SIM_RESUME_COUNTED;

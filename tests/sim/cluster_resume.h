@@ -6,11 +6,13 @@
  * Under faults, such a client must get every event published after its first
  * subscribe_success. It may miss an event that its node no longer had when the
  * client came to it, and the events before a subscribe at a node that may not
- * have heard of the client. After the faults, a client that has been quiet for
+ * have reached its record. After the faults, a client that has been quiet for
  * five seconds must get no event twice.
  *
- * What a node has heard follows from the simulated network and disks, so these
- * checks do not depend on how nodes store or share their resume state.
+ * The node of a client's last subscribe has its record. So has another, once
+ * all nodes but one have been in contact for a while. A node that reaches all
+ * others but one must then find it. All this follows from the simulated network
+ * and disks, so these checks do not depend on which nodes are the homes.
  *
  * In some seeds the last two clients are tabs of one user on one channel. Each
  * event must then reach at least one of them. */
@@ -42,14 +44,15 @@ enum sim_resume_loss {
     SIM_RESUME_COUNTED, /* the excuse has been used */
 };
 
-/* What one node must know of a client. Times count steps, because the nodes
- * neither save nor share their resume state between those. */
+/* Where a client's record must be. Times count steps, because the nodes neither
+ * save nor share their resume state between those. */
 struct sim_resume_news {
-    uint64_t identity;
+    size_t node;       /* of its last subscribe */
+    uint64_t identity; /* 0: it has had none */
     uint64_t run;
-    bool known;
-    unsigned saving;                   /* with it, and with a working disk */
-    unsigned hearing[WORLD_NODES_MAX]; /* of each peer that knows it */
+    unsigned saving;  /* on that node, with a working disk */
+    size_t copies;    /* on disks, at least */
+    unsigned sharing; /* while the record can spread */
 };
 
 struct sim_resume_client {
@@ -74,13 +77,17 @@ struct sim_resume_client {
     struct vector at;   /* the last event that it got from each origin */
     unsigned visited;   /* nodes that it has asked, a bit each */
     unsigned abandoned; /* of those, left before they responded */
-    struct sim_resume_news news[WORLD_NODES_MAX];
+    struct sim_resume_news news;
 };
 
 struct sim_resume {
     struct sim_clients *clients; /* NULL: this seed has no such clients */
     uint64_t random;
     uint64_t stepped_ms;
+    unsigned contact; /* a bit for each node, of all or all but one; or 0 */
+    uint64_t identities[WORLD_NODES_MAX];
+    unsigned congested[WORLD_NODES_MAX]; /* a bit for each peer */
+    bool replaced;                       /* a node has been */
     size_t resumed;
     size_t repeated;
     struct sim_resume_client list[SIM_RESUME_CLIENTS];

@@ -341,6 +341,8 @@ struct sim *sim_new(uint64_t seed, const struct sim_options *options)
                                     .told = on_told,
                                     .wrong = on_wrong};
     size_t count;
+    uint64_t world_seed;
+    uint64_t faults_seed;
 
     check(sim != NULL);
     excuses_begin_run();
@@ -350,15 +352,22 @@ struct sim *sim_new(uint64_t seed, const struct sim_options *options)
     sim->story = calloc(SIM_STORY_LINES, sizeof(sim->story[0]));
     check(sim->story != NULL);
     count = sizes[splitmix_below(&sim->random, 8)];
+    world_seed = splitmix_next(&sim->random);
+    faults_seed = splitmix_next(&sim->random);
+    if (count > 3 &&
+        (faults_draw(splitmix_next(&(uint64_t){faults_seed}), options->with) &
+         FAULTS_BIT(RESUME)) != 0) {
+        count += seed % 3; /* most nodes are then no home of a record */
+    }
     count = options->nodes > 0 ? options->nodes : count;
-    world_init(&sim->world, splitmix_next(&sim->random), count, &watcher);
+    world_init(&sim->world, world_seed, count, &watcher);
     sim->world.traced = options->hashed;
     check_init(&sim->check, &sim->world, SIM_FACTS_MAX);
     sim->check.trace = options->trace;
     clients_init(&sim->clients, &sim->world, &sim->check);
     faults_init(&sim->faults,
                 &sim->check,
-                splitmix_next(&sim->random),
+                faults_seed,
                 options->with,
                 options->without);
     sim->faults.tell = on_told;

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/splitmix.h"
+#include "tests/lib/resume_disk.h"
 #include "tests/sim/cluster_pages.h"
 #include "tests/sim/cluster_source.h"
 #include "tests/sim/cluster_survey.h"
@@ -78,27 +79,11 @@ static enum shard_readiness readiness(void *context)
     return SHARD_READY;
 }
 
-static void load_resumes(struct world_node *n)
-{
-    if (n->resumes_identity != n->identity) {
-        buffer_done(&n->resumes_file);
-        buffer_init(&n->resumes_file, SIZE_MAX / 4);
-        n->resumes_identity = n->identity;
-    }
-    check(registry_merge(n->resumes, buffer_view(&n->resumes_file)) == 0);
-    n->resumes_edition = registry_edition(n->resumes);
-}
-
 void world_shards_save(struct world_node *n)
 {
-    CLEANUP(buffer_done) struct buffer news;
-
-    buffer_init(&news, REGISTRY_NEWS_BYTES_MAX);
-    while (n->disk.fault == DISK_GOOD &&
-           registry_news(n->resumes, &n->resumes_edition, false, &news)) {
-        buffer_append(&n->resumes_file, buffer_view(&news));
+    if (n->disk.fault == DISK_GOOD) {
+        resume_disk_save(n->resumes, &n->resumes_file);
     }
-    registry_kept(n->resumes, n->resumes_edition);
 }
 
 void world_shards_begin(struct world *w, struct world_node *n)
@@ -110,7 +95,6 @@ void world_shards_begin(struct world *w, struct world_node *n)
                                  .sink_count = w->sink != NULL,
                                  .sources = n->compiled->sources,
                                  .source_count = n->compiled->source_count};
-    load_resumes(n);
     for (size_t i = 0; i < WORLD_SHARDS; i++) {
         struct world_shard *s = &n->shards[i];
         struct log_visible visible;

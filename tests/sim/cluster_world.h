@@ -19,7 +19,7 @@
 #include "tests/sim/cluster_net.h"
 #include "tests/sim/cluster_scrub.h"
 
-#define WORLD_NODES_MAX 5
+#define WORLD_NODES_MAX 7
 #define WORLD_WALL_MS UINT64_C(1700000000000) /* at the beginning */
 #define WORLD_ADDRESSES_MAX 4096
 #define WORLD_LOST_MAX 256 /* nodes that were replaced */
@@ -113,10 +113,9 @@ struct world_node {
     struct source_reader *reader; /* cluster_source.c's; or NULL */
     struct registry *registry;
     struct roster *roster;
-    struct registry *resumes;
-    uint64_t resumes_edition; /* that its file has */
-    uint64_t kept_edition;    /* of the registry, on its disk */
-    bool has_news;            /* in either, for the hub */
+    struct resume_store *resumes;
+    uint64_t kept_edition; /* of the registry, on its disk */
+    bool has_news;         /* in either, for the hub */
     bool works_sinks;
     struct list calls; /* of sinks; `deadline_ms` says when each was made */
     struct list jobs;  /* cluster_survey.c */

@@ -45,6 +45,7 @@ static struct hub *new_hub(void)
         .replication = no_log(NULL),
         .entropy = entropy,
         .issuers = &nobody,
+        .resumes = resume_store_new(8, 1, (struct guard){0}),
         .roster = roster_new(1, 1, (struct guard){0}),
     };
     const struct gossip_member other = {.id = 2 * EVENT_COPIES_MAX,
@@ -70,6 +71,7 @@ TAP_CASE(a_hub_that_is_whole_passes)
     struct hub *h = new_hub();
 
     hub_check(h);
+    resume_store_free(h->options.resumes);
     roster_free(h->options.roster);
     hub_free(h);
 }

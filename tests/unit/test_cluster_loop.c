@@ -41,6 +41,7 @@ struct node {
     struct cluster_issuers issuers;
     struct registry *registry;
     struct roster *roster;
+    struct resume_store *resumes;
     uv_loop_t uv;
     struct mailbox mailbox;
     struct cluster_loop *cluster;
@@ -91,6 +92,7 @@ static void node_prepare(struct node *n, const char *table_file)
 
     cluster_status_init(&n->status);
     options.registry = n->registry = registry_new(8, (struct guard){0});
+    options.resumes = n->resumes = resume_store_new(1, 1, (struct guard){0});
     options.roster = n->roster = roster_new(1, 1, (struct guard){0});
     tap_equal(uv_loop_init(&n->uv), 0);
     tap_equal(mailbox_init(&n->mailbox, &n->uv, on_mail, n), 0);
@@ -138,6 +140,7 @@ static void node_done(struct node *n)
     log_thread_stop(n->log_thread);
     cluster_loop_free(n->cluster);
     registry_free(n->registry);
+    resume_store_free(n->resumes);
     roster_free(n->roster);
     log_close(n->log);
     cluster_status_done(&n->status);

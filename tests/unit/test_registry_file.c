@@ -18,7 +18,7 @@ static int reopen(void)
 {
     registry_free(file.registry);
     return registry_file_open(&file,
-                              &registry_file_main,
+
                               dir,
                               registry_new(8, (struct guard){0}),
                               NULL);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Resume by subscription id on one shard, with a clock that the test moves. */
-#include "base/text.h"
+#include "cluster/resume/resume_link.h"
+#include "cluster/resume/resume_lookup.h"
+#include "cluster/resume/resume_private.h"
 #include "proto/ws/ws_frame.h"
+#include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
-#include "src/node/resume/resume_record.h"
 #include "src/node/ws/ws_pause.h"
 #include "tests/lib/resume_talk.h"
 
@@ -27,22 +29,19 @@ static struct shard_world *new_world(void)
  * There must be one record. */
 static size_t unconfirmed(struct shard_world *w)
 {
-    char key[REGISTRY_KEY_BYTES_MAX] = "";
-    struct resume_record_name name;
-    uint64_t *parts[] = {
-        &name.principal, &name.subscription, &name.claim, &name.owner};
+    struct resume_change place = {0};
+    struct resume_key key;
     struct resume_record record;
     struct vector at;
     size_t count = 0;
 
-    tap_equal(registry_count(w->resumes, "=s"), 1);
-    tap_check(registry_next(w->resumes, "=s", key));
-    for (size_t i = 0; i < 4; i++) {
-        tap_check(text_hex_u64(bytes_of(key + 16 * i, 16), parts[i]));
-    }
-    tap_equal(
-        resume_record_get(w->resumes, w->now.wall_ms, &name, &record, &at),
-        RESUME_RECORD_VALID);
+    tap_equal(resume_store_stat(w->resumes).records, 1);
+    list_init(&place.node);
+    resume_copy_rewind(w->resumes, &place);
+    key = resume_copy_pass(w->resumes, &place)->version.record.key;
+    list_remove(&place.node);
+    tap_equal(resume_record_get(w->resumes, w->now.wall_ms, key, &record, &at),
+              RESUME_RECORD_VALID);
     for (size_t i = 0; i < w->log_count; i++) {
         count += w->log[i]->sequence > vector_get(&at, w->log[i]->origin);
     }
@@ -173,7 +172,7 @@ RESUME_CASE(the_first_response_waits_for_the_disk_but_not_for_long)
 
     shard_peer_subscribe(p, ID, CHANNEL);
     shard_world_settle(w);
-    shard_world_wait(w, RESUME_TABLE_SAVING_MS_MAX - 1);
+    shard_world_wait(w, RESUME_SAVING_MS_MAX - 1);
     heard(p, "");
     shard_world_wait(w, 1);
     heard(p, SUBSCRIBED(ID));
@@ -191,7 +190,7 @@ RESUME_CASE(the_end_of_a_displaced_connection_changes_nothing)
     tap_equal(unconfirmed(w), 0);
     shard_peer_unsubscribe(p, ID);
     shard_world_settle(w);
-    tap_equal(registry_count(w->resumes, "=s"), 0);
+    tap_equal(resume_store_stat(w->resumes).records, 0);
 }
 
 RESUME_CASE(a_displaced_client_that_responds_takes_its_subscription_back)
@@ -213,7 +212,7 @@ RESUME_CASE(a_client_that_comes_too_late_is_counted)
     shard_world_wait(w, WINDOW_MS + 1);
     heard(join(w, ID), SUBSCRIBED(ID));
     tap_equal(w->metrics.resumes_lost, 1);
-    tap_equal(registry_count(w->resumes, "=s"), 1);
+    tap_equal(resume_store_stat(w->resumes).records, 1);
 }
 
 RESUME_CASE(a_gap_is_counted_and_does_not_close_the_connection)
@@ -226,19 +225,25 @@ RESUME_CASE(a_gap_is_counted_and_does_not_close_the_connection)
     tap_equal(w->metrics.resumes_lost, 1);
 }
 
-RESUME_CASE(the_byte_limit_refuses_new_records_until_old_ones_expire)
-{
-    static const char other[] = "1f8fad5b-d9cb-469f-a165-70867728950e";
+#define OTHER_ID "1f8fad5b-d9cb-469f-a165-70867728950e"
 
-    cut(join(w, ID));
-    w->options.limits.resume_bytes_max = registry_live_bytes(w->resumes);
-    cut(join(w, other));
-    cut(join(w, ID));
+RESUME_CASE(a_refused_subscription_is_tracked_as_soon_as_there_is_room)
+{
+    struct shard_peer *first = join(w, ID);
+    struct shard_peer *second;
+
+    resume_store_set_limit(w->resumes,
+                           resume_store_stat(w->resumes).open_bytes);
+    second = join(w, OTHER_ID);
+    publish(w, "1");
+    listen_for(second, 3 * ROUND_MS);
     tap_equal(w->metrics.resumes_refused, 1);
-    tap_equal(w->metrics.resumes, 1);
-    shard_world_wait(w, 2 * WINDOW_MS + 2 * RESUME_TABLE_SWEEP_MS);
-    cut(join(w, other));
-    tap_equal(w->metrics.resumes_refused, 1);
+    tap_equal(w->metrics.resume_unprotected, 1);
+    cut(first);
+    listen_for(second, ROUND_MS);
+    tap_equal(w->metrics.resume_unprotected, 0);
+    publish(w, "2");
+    heard(join(w, OTHER_ID), SUBSCRIBED(OTHER_ID) DATA(OTHER_ID, "2"));
 }
 
 RESUME_CASE(a_subscription_with_cursors_has_no_resume_state)
@@ -254,7 +259,7 @@ RESUME_CASE(a_subscription_with_cursors_has_no_resume_state)
     publish(w, "1");
     shard_world_wait(w, 2 * ROUND_MS);
     tap_equal(times_heard(p, "ping"), 0);
-    tap_equal(registry_edition(w->resumes), 0);
+    tap_equal(resume_store_unsaved(w->resumes), RESUME_STORE_SAVED);
 }
 
 RESUME_CASE(a_random_id_resumes_and_a_counter_does_not)
@@ -325,6 +330,64 @@ RESUME_CASE(subscriptions_of_one_connection_can_share_a_value)
         (void)subscribe_with(p, id, VALUE);
     }
     tap_equal(w->metrics.resumes_refused, 1);
+    tap_equal(w->metrics.resume_unprotected, 1);
+    shard_peer_unsubscribe(p, "f");
+    listen_for(p, 2 * ROUND_MS);
+    tap_equal(w->metrics.resume_unprotected, 0);
+}
+
+/* A peer that responds to nothing. */
+static struct resume_peer *frozen_peer(struct shard_world *w, uint64_t node)
+{
+    w->shard->options.clustered = true;
+    return resume_link_open(w->resumes, node, true);
+}
+
+RESUME_CASE(a_frozen_home_delays_a_subscribe_by_less_than_a_second)
+{
+    struct shard_peer *p;
+
+    (void)frozen_peer(w, 16);
+    p = join(w, ID);
+    publish(w, "1");
+    shard_world_wait(w, RESUME_LOOKUP_MS - 10);
+    heard(p, "");
+    shard_world_wait(w, 300);
+    receives(p, SUBSCRIBED(ID) DATA(ID, "1"));
+}
+
+RESUME_CASE(several_frozen_homes_delay_only_its_events)
+{
+    struct resume_peer *home = frozen_peer(w, 16);
+    struct shard_peer *p;
+
+    (void)frozen_peer(w, 24);
+    p = join(w, ID);
+    publish(w, "1");
+    shard_world_wait(w, 1000);
+    heard(p, SUBSCRIBED(ID));
+    cut(p);
+    p = join(w, ID);
+    publish(w, "2");
+    shard_world_wait(w, 800);
+    resume_link_close(w->resumes, home);
+    shard_world_wait(w, 100);
+    receives(p, SUBSCRIBED(ID) DATA(ID, "1") DATA(ID, "2"));
+}
+
+RESUME_CASE(an_unsubscribe_during_the_lookup_ends_the_earlier_subscription)
+{
+    struct shard_peer *p;
+
+    cut(join(w, ID));
+    publish(w, "1");
+    (void)frozen_peer(w, 16);
+    p = join(w, ID);
+    shard_peer_unsubscribe(p, ID);
+    shard_world_settle(w);
+    shard_world_wait(w, 1000);
+    tap_equal(times_heard(p, "subscribe_success"), 2);
+    tap_equal(resume_store_stat(w->resumes).records, 0);
 }
 
 RESUME_CASE(a_short_weir_resume_is_refused_with_the_rule)

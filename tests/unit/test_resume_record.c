@@ -1,128 +1,239 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The stored form of resume state, its expiry, and competing claims. */
-#include "src/node/resume/resume_record.h"
-#include "tests/lib/tap.h"
+/* The stored form of resume state, its expiry, its room, and competing claims.
+ * A registry stands for 0.17.0, which kept the state in one. */
+#include "cluster/resume/resume_record.h"
 
-#define WINDOW_MS 600000
+#include "base/rc.h"
+#include "cluster/shared/registry.h"
+#include "tests/lib/resume_world.h"
+
 #define U64(low, high) low high "\0\0\0\0\0\0"
-
-static const struct resume_record_name name = {1, 2, 3, 4};
-
-static struct registry *new_registry(void)
-{
-    return registry_new(8, (struct guard){0});
-}
-
-static void put(struct registry *r,
-                uint64_t claim,
-                uint64_t first_claim,
-                enum resume_record_state state)
-{
-    static const struct vector at;
-
-    resume_record_put(r,
-                      &(struct resume_record_name){1, 2, claim, 4},
-                      &(struct resume_record){.state = state,
-                                              .first_claim = first_claim,
-                                              .window_ms = WINDOW_MS},
-                      &at);
-}
-
-static enum resume_record_age age_at(struct registry *r, uint64_t wall_ms)
-{
-    struct resume_record record;
-    struct vector at;
-
-    return resume_record_get(r, wall_ms, &name, &record, &at);
-}
-
-/* One pass; returns how many unused records it found. */
-static size_t sweep(struct registry *r, uint64_t wall_ms)
-{
-    char cursor[REGISTRY_KEY_BYTES_MAX] = "";
-    enum resume_record_swept swept;
-    size_t unused = 0;
-
-    while ((swept = resume_record_sweep(r, wall_ms, cursor)) !=
-           RESUME_RECORD_SWEPT_ALL) {
-        unused += swept == RESUME_RECORD_SWEPT_UNUSED;
-    }
-    return unused;
-}
+#define KEY "=s0000000000000001000000000000000200000000000000030000000000000004"
 
 /* These bytes are in data directories: later releases must read them. */
-TAP_CASE(the_first_stored_format_can_be_read)
-{
-    static const struct bytes stored = BYTES_LITERAL("\1" U64("\3", "\0") U64(
-        "\0", "\1") U64("\0", "\2") U64("\10", "\0") U64("\5", "\0"));
-    static const struct bytes mark =
-        BYTES_LITERAL(U64("\0", "\1") U64("\20", "\0") U64("\7", "\0"));
-    struct registry *r = new_registry();
-    struct resume_record record;
-    struct vector at;
+static const struct bytes stored = BYTES_LITERAL("\1" U64("\3", "\0") U64(
+    "\0", "\1") U64("\0", "\2") U64("\10", "\0") U64("\5", "\0"));
+static const struct bytes mark =
+    BYTES_LITERAL(U64("\0", "\1") U64("\20", "\0") U64("\7", "\0"));
 
-    registry_put(r,
-                 1,
-                 "=s00000000000000010000000000000002"
-                 "00000000000000030000000000000004",
-                 stored);
+static struct registry *old_state(void)
+{
+    struct registry *r = registry_new(800, (struct guard){0});
+
+    registry_put(r, 1, KEY, stored);
     registry_put(r, 1, "=m0000000000000004", mark);
-    tap_equal(resume_record_get(r, 1, &name, &record, &at),
+    return r;
+}
+
+static void start_with(struct homes *h, struct registry *r)
+{
+    h->nodes[0].file.cap = REGISTRY_NEWS_BYTES_MAX;
+    tap_check(registry_news(r, &(uint64_t){0}, false, &h->nodes[0].file));
+    registry_free(r);
+    homes_start(h, 0);
+}
+
+static void has_old_state(struct resume_store *s, uint64_t marked)
+{
+    struct resume_record record;
+    struct vector at = {0};
+
+    tap_equal(resume_record_get(s, 1, (struct resume_key){1, 2}, &record, &at),
               RESUME_RECORD_VALID);
     tap_equal(record.state, RESUME_RECORD_FOLLOWS);
-    tap_equal(record.first_claim, 3);
+    tap_equal(record.claim, 3);
     tap_equal(record.written_ms, 256);
     tap_equal(record.window_ms, 512);
     tap_equal(vector_get(&at, 8), 5);
-    tap_equal(vector_get(&at, 16), 7);
-    registry_free(r);
+    tap_equal(vector_get(&at, 16), marked);
 }
 
-TAP_CASE(an_open_record_lasts_while_its_shard_writes_the_mark)
+HOMES_CASE(the_first_stored_format_can_be_read, 0)
 {
-    static const struct vector at;
-    const uint64_t last_ms = RESUME_RECORD_HEARTBEAT_MS + WINDOW_MS;
-    struct registry *r = new_registry();
-
-    put(r, 3, 3, RESUME_RECORD_LAGS);
-    tap_equal(age_at(r, last_ms), RESUME_RECORD_VALID);
-    tap_equal(age_at(r, last_ms + 1), RESUME_RECORD_EXPIRED);
-    resume_record_put_mark(r, 1000, name.owner, &at);
-    tap_equal(age_at(r, 1000 + last_ms), RESUME_RECORD_VALID);
-    resume_record_put_mark(r, 2 * RESUME_RECORD_RENEW_MS, name.owner, &at);
-    tap_equal(age_at(r, 2 * RESUME_RECORD_RENEW_MS), RESUME_RECORD_OBSOLETE);
-    tap_equal(sweep(r, 10 * RESUME_RECORD_RENEW_MS), 0);
-    tap_equal(registry_bytes(r), 0);
-    registry_free(r);
+    start_with(h, old_state());
+    has_old_state(h->nodes[0].store, 7);
 }
 
-TAP_CASE(a_replaced_record_is_a_loss_only_if_it_was_not_resumed)
+HOMES_CASE(the_file_keeps_unknown_keys_and_the_last_release_reads_it, 0)
 {
-    struct registry *r = new_registry();
-    struct resume_record_name latest = name;
-
-    put(r, 3, 3, RESUME_RECORD_ENDED);
-    put(r, 5, 3, RESUME_RECORD_FOLLOWS);
-    tap_equal(sweep(r, 1), 0);
-    tap_equal(registry_count(r, "=s"), 1);
-    put(r, 9, 9, RESUME_RECORD_FOLLOWS);
-    tap_equal(sweep(r, 1), 1);
-    tap_equal(sweep(r, 1), 0);
-    tap_check(resume_record_latest(r, &latest) && latest.claim == 9);
-    registry_free(r);
-}
-
-TAP_CASE(keys_that_are_not_understood_are_kept)
-{
-    struct registry *r = new_registry();
+    struct registry *r = registry_new(8, (struct guard){0});
 
     registry_put(r, 1, "=t1", bytes_text("later"));
     registry_put(r, 1, "=m0000000000000004", bytes_text("short"));
-    put(r, 3, 3, (enum resume_record_state)9);
-    tap_equal(age_at(r, 1), RESUME_RECORD_MISSING);
-    tap_equal(sweep(r, 10 * RESUME_RECORD_RENEW_MS), 0);
-    tap_equal(registry_count(r, "="), 3);
+    registry_put(r, 1, KEY, bytes_text("\11"));
+    start_with(h, r);
+    tap_equal(resume_store_stat(h->nodes[0].store).records, 0);
+    homes_put(h, 0, 1, RESUME_RECORD_ENDED, 5);
+    homes_wait(h, 1);
+    r = registry_new(8, (struct guard){0});
+    tap_equal(registry_merge(r, buffer_view(&h->nodes[0].file)), 0);
+    tap_equal(registry_count(r, "=s"), 2);
+    tap_equal(registry_count(r, "=format/1"), 1);
+    tap_equal(registry_count(r, ""), 5);
     registry_free(r);
+}
+
+HOMES_CASE(a_peer_of_the_last_release_exchanges_all_records, 5)
+{
+    static const struct bytes more =
+        BYTES_LITERAL(U64("\0", "\0") U64("\0", "\0") "\5\0\0\0~more\0\0\0\0");
+    CLEANUP(buffer_done) struct buffer frame = {.cap = REGISTRY_NEWS_BYTES_MAX};
+    struct resume_store *s = h->nodes[0].store;
+    struct resume_peer *old = resume_link_open(s, 800, false);
+    struct registry *r = old_state();
+
+    tap_check(registry_news(r, &(uint64_t){0}, true, &frame));
+    buffer_append(&frame, more);
+    tap_equal(resume_link_receive(s, old, buffer_view(&frame)), 0);
+    tap_check(resume_link_is_loading(old));
+    has_old_state(s, 0);
+    tap_equal(resume_link_receive(s, old, bytes_of(NULL, 0)), 0);
+    has_old_state(s, 7);
+    for (uint64_t i = 0; i < 1000; i++) {
+        homes_put(h, 0, 10 + i, RESUME_RECORD_FOLLOWS, 5);
+    }
+    homes_mark(h, 0, 9);
+    while (resume_link_next(s, old, &frame)) {
+        tap_equal(registry_count(r, "=m"), 1);
+        tap_equal(registry_merge(r, buffer_view(&frame)), 0);
+        if (registry_count(r, "=m") == 2) {
+            break;
+        }
+    }
+    tap_equal(registry_count(r, "=s"), 1001);
+    tap_equal(registry_count(r, "=m"), 2);
+    resume_link_close(s, old);
+    has_old_state(s, 7);
+    registry_free(r);
+}
+
+HOMES_CASE(a_malformed_frame_is_refused_and_an_unknown_item_skipped, 2)
+{
+    static const struct bytes frames[] = {
+        BYTES_LITERAL("\2\0\0\0\77x"),
+        BYTES_LITERAL("\2\0\0\0\4"),
+        BYTES_LITERAL("\1\0\0\0\4"),
+        BYTES_LITERAL("\2\0\0\0\3x\1\0\0\0\5"),
+        BYTES_LITERAL("\11\0\0\0\12" U64("\1", "\0"))};
+
+    for (size_t i = 0; i < sizeof(frames) / sizeof(*frames); i++) {
+        tap_equal(resume_link_receive(
+                      h->nodes[0].store, h->nodes[0].peers[1], frames[i]),
+                  i == 0 ? 0 : RC_MALFORMED);
+    }
+}
+
+HOMES_CASE(an_open_record_lasts_while_its_shard_writes_the_mark, 2)
+{
+    homes_put(h, 0, 1, RESUME_RECORD_LAGS, 5);
+    homes_step(h, 2 * RESUME_RECORD_RENEW_MS);
+    homes_mark(h, 0, 9);
+    homes_step(h, 100);
+    homes_kill(h, 0);
+    homes_step(h, RESUME_RECORD_HEARTBEAT_MS + HOMES_WINDOW_MS - 100);
+    tap_equal(homes_held(h, 1, 1), 5);
+    homes_step(h, 1);
+    tap_equal(homes_held(h, 1, 1), 0);
+    homes_wait(h, HOMES_WINDOW_MS / 1000 + 1);
+    tap_equal(resume_store_stat(h->nodes[1].store).bytes, 0);
+}
+
+HOMES_CASE(a_replaced_record_is_a_loss_only_if_it_was_not_resumed, 2)
+{
+    homes_put(h, 0, 1, RESUME_RECORD_FOLLOWS, 5);
+    homes_wait(h, 1);
+    homes_unlink(h, 0, 1);
+    homes_put(h, 0, 2, RESUME_RECORD_FOLLOWS, 5);
+    homes_wait(h, 1);
+    homes_put(h, 1, 1, RESUME_RECORD_FOLLOWS, 5);
+    homes_put(h, 1, 2, RESUME_RECORD_FOLLOWS, 9);
+    homes_link(h, 0, 1);
+    homes_wait(h, 1);
+    tap_equal(resume_store_take_lost(h->nodes[0].store), 1);
+    (void)homes_look_up(h, 0, 3);
+    tap_equal(resume_store_take_lost(h->nodes[0].store), 0);
+    tap_equal(homes_held(h, 0, 2), 9);
+}
+
+HOMES_CASE(expired_records_go_first_and_then_the_oldest_ended_ones, 1)
+{
+    struct resume_store *s = h->nodes[0].store;
+    struct resume_record brief = {.key = homes_key(999),
+                                  .claim = 2,
+                                  .written_ms = h->now.wall_ms,
+                                  .state = RESUME_RECORD_ENDED};
+
+    for (uint64_t i = 0; i < 100; i++) {
+        homes_put(
+            h, 0, i, i == 0 ? RESUME_RECORD_LAGS : RESUME_RECORD_ENDED, 5);
+    }
+    resume_record_put(s, &brief, homes_at(5));
+    resume_store_set_limit(s, resume_store_stat(s).bytes);
+    for (uint64_t i = 0; i < 3; i++) {
+        tap_check(resume_record_limit(s, 100 + i, 0) == NULL);
+        homes_put(h, 0, 100 + i, RESUME_RECORD_LAGS, 5);
+        homes_wait(h, 3);
+        tap_equal(resume_store_stat(s).records, 101);
+        tap_equal(resume_store_stat(s).evicted, i);
+        tap_equal(homes_held(h, 0, i), i == 0 ? 5 : 0);
+        tap_equal(homes_held(h, 0, i + 1), 5);
+    }
+}
+
+HOMES_CASE(one_principal_pushes_no_other_out, 1)
+{
+    struct resume_store *s = h->nodes[0].store;
+    uint64_t next = HOMES_SHARED;
+
+    resume_store_set_limit(s, 1 << 20);
+    for (uint64_t i = 0; i < 100; i++) {
+        homes_put(h, 0, i, RESUME_RECORD_ENDED, 5);
+    }
+    while (next < HOMES_SHARED + 10000) {
+        tap_check(resume_record_limit(s, HOMES_SHARED, 0) == NULL);
+        homes_put(h, 0, next++, RESUME_RECORD_ENDED, 5);
+        homes_step(h, 2);
+    }
+    while (resume_record_limit(s, HOMES_SHARED, 0) == NULL) {
+        homes_put(h, 0, next++, RESUME_RECORD_LAGS, 5);
+        homes_step(h, 2);
+    }
+    tap_check(resume_store_stat(s).open_bytes > 700 << 10);
+    tap_check(resume_store_stat(s).bytes <= 1 << 20);
+    tap_check(resume_record_limit(s, 100, 0) == NULL);
+    tap_equal(homes_held(h, 0, 0), 5);
+}
+
+HOMES_CASE(a_key_with_many_open_subscriptions_keeps_one_that_has_ended, 1)
+{
+    struct resume_store *s = h->nodes[0].store;
+
+    for (uint64_t i = 0; i < 100; i++) {
+        homes_put(h, 0, i, RESUME_RECORD_ENDED, 5);
+        homes_put(h, 0, HOMES_SHARED + i, RESUME_RECORD_LAGS, 5);
+    }
+    homes_put(h, 0, HOMES_SHARED, RESUME_RECORD_ENDED, 5);
+    resume_store_set_limit(s, resume_store_stat(s).bytes - 1);
+    homes_wait(h, 3);
+    tap_equal(homes_held(h, 0, HOMES_SHARED), 5);
+    tap_equal(homes_held(h, 0, 0), 0);
+}
+
+HOMES_CASE(a_group_drops_old_removals_and_keeps_an_absent_device, 1)
+{
+    struct resume_store *s = h->nodes[0].store;
+    struct resume_record r = {.key = homes_key(1),
+                              .window_ms = HOMES_WINDOW_MS};
+    struct resume_siblings siblings;
+
+    homes_put(h, 0, 1, RESUME_RECORD_ENDED, 5);
+    for (int i = 0; i < 1000; i++) {
+        r.key.subscription++;
+        resume_record_remove(s, h->now.wall_ms, &r);
+        homes_step(h, 100);
+    }
+    resume_record_siblings(s, r.key, &siblings);
+    tap_check(siblings.count == 1 && !siblings.flooded);
 }
 
 TAP_MAIN()

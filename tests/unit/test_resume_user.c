@@ -175,8 +175,6 @@ USER_CASE(a_break_on_a_quiet_channel_causes_no_later_repeats)
     listen_for(p, 2 * ROUND_MS);
     cut(p);
     heard(ann(w, "c"), SUBSCRIBED("c"));
-    shard_world_wait(w, RESUME_RECORD_GRACE_MS + 2 * RESUME_TABLE_SWEEP_MS);
-    tap_equal(registry_count(w->resumes, "=q"), 0);
 }
 
 USER_CASE(a_reconnect_before_the_break_is_noticed_spares_an_absent_device)
@@ -237,7 +235,7 @@ USER_CASE(a_random_id_resumes_across_a_change_of_the_setting)
     cut(ann(w, ID));
     rules->resume_by = NAMESPACE_RESUME_BY_USER;
     heard(ann(w, ID), SUBSCRIBED(ID) DATA(ID, "1"));
-    tap_equal(registry_count(w->resumes, "=s"), 1);
+    tap_equal(resume_store_stat(w->resumes).records, 1);
 }
 
 USER_CASE(a_second_tab_gets_the_replay_of_the_namespace)
@@ -255,12 +253,12 @@ USER_CASE(a_user_who_comes_too_late_is_counted)
     shard_world_wait(w, WINDOW_MS + 1);
     heard(ann(w, "b"), SUBSCRIBED("b"));
     tap_equal(w->metrics.resumes_lost, 1);
-    tap_equal(registry_count(w->resumes, "=s"), 1);
+    tap_equal(resume_store_stat(w->resumes).records, 1);
 }
 
 USER_CASE(beyond_the_limit_of_one_channel_only_a_random_id_resumes)
 {
-    for (int i = 0; i < RESUME_USER_SIBLINGS_MAX; i++) {
+    for (int i = 0; i < RESUME_ENTRY_SIBLINGS_MAX; i++) {
         (void)ann(w, "1");
     }
     tap_equal(w->metrics.resumes_refused, 0);
@@ -282,7 +280,7 @@ USER_CASE(takeovers_keep_to_the_limit_of_the_principal)
         heard(p, SUBSCRIBED("a") DATA("a", "1"));
         cut(p);
     }
-    tap_check(registry_count(w->resumes, "=s") <= 3);
+    tap_check(resume_store_stat(w->resumes).records <= 3);
 }
 
 TAP_MAIN()

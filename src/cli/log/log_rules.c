@@ -18,7 +18,7 @@ int log_rules_read(struct log_rules *r,
     r->registry = registry_new(0, (struct guard){0});
     r->scrubber = log_scrubber_new(
         &(struct log_scrubber_options){.log = log, .registry = r->registry});
-    rc = registry_file_open(&file, &registry_file_main, dir, r->registry, why);
+    rc = registry_file_open(&file, dir, r->registry, why);
     if (rc != 0) {
         return rc;
     }

@@ -19,7 +19,7 @@ static int compare(struct plane *p, struct why *why)
                    ? 0
                    : why_set(why, RC_DENIED, "no permission to read '%s'", dir);
     }
-    rc = registry_file_open(&file, &registry_file_main, dir, p->registry, why);
+    rc = registry_file_open(&file, dir, p->registry, why);
     if (rc != 0 || registry_edition(p->registry) == 0) {
         return rc;
     }

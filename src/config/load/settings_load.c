@@ -24,6 +24,10 @@
 /* How long a peer may take to answer our close. */
 #define CLOSE_TIMEOUT_MS 5000
 
+/* Three copies of the records of about eight subscriptions. */
+#define RESUME_BYTES_PER_CONNECTION ((size_t)8 << 10)
+#define RESUME_BYTES_MIN ((size_t)32 << 20)
+
 /* Earlier releases signed with a file's bytes as saved, byte order mark
  * included. A receiver may verify with those, so they go to `as_saved`. */
 static int read_secret(const char *path,
@@ -300,6 +304,11 @@ struct config_node settings_load_node(const struct settings *s)
     node.limits.connections_max =
         smaller(node.limits.connections_max,
                 machine_connections_max(s->server.shards, &descriptors));
+    if (node.limits.resume_bytes_max == 0) {
+        node.limits.resume_bytes_max =
+            larger(node.limits.connections_max * RESUME_BYTES_PER_CONNECTION,
+                   RESUME_BYTES_MIN);
+    }
     return node;
 }
 

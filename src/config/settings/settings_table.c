@@ -212,15 +212,17 @@ static const struct settings_entry node_entries[] = {
          "to every node. Further subscriptions are refused as busy.",
          AGAIN),
     SIZE("limits.resume_bytes_max", api.limits.resume_bytes_max,
-         "32M", 1 * K, 128 * M,
-         "Memory for the resume state of the whole cluster, of which every "
-         "node has a copy; further subscriptions work but cannot be resumed.",
+         "0", 0, 64 * G,
+         "Memory for this node's part of the resume state; 0 means 8K for "
+         "each of limits.connections_max, and at least 32M. Ended "
+         "subscriptions make room for open ones. Further open ones work, but "
+         "cannot be resumed until there is room.",
          AGAIN),
     NUMBER("limits.resume_principal_max", api.limits.resume_principal_max,
-           "50000", 1, 1000000,
-           "Resumable subscriptions of one principal in the cluster, open or "
-           "ended, where all clients of one API key are one principal; "
-           "further subscriptions work but cannot be resumed.", AGAIN),
+           "0", 0, 1000000,
+           "Resume records of one principal on this node, open or ended, "
+           "where all clients of one API key are one principal; 0 means no "
+           "limit but its share of limits.resume_bytes_max.", AGAIN),
     SIZE("limits.queue_bytes_max", server.queue_bytes_max, "64M", 1 * M, 64 * G,
          "Maximum bytes of accepted events not yet on disk, per node. Further "
          "publishes are refused as busy.",

@@ -33,7 +33,7 @@ struct cluster_options {
     struct intake *intake;
     struct registry *registry;
     struct roster *roster;
-    struct registry *resumes;
+    struct resume_store *resumes;
     uint32_t shard_count;
     struct metrics *metrics;
     struct cluster_status *status; /* written anew now and then */

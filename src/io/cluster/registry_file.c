@@ -9,29 +9,15 @@
 #include "base/rc.h"
 #include "cluster/shared/registry.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
 #define FILE_BYTES_MAX (SIZE_MAX / 4)
+#define READ_BYTES ((size_t)256 << 10)
 #define SLACK_BYTES ((size_t)1 << 20)
 
-static const struct bytes first_line = BYTES_LITERAL("weir registry 1\n");
-
-const struct registry_file_kind registry_file_main = {
-    .name = REGISTRY_FILE_NAME,
-    .damaged = "which stores APIs, sinks and revocations, is damaged: move it "
-               "away, and the node fetches it from its peers; a standalone "
-               "node then keeps only what its configuration defines, and its "
-               "sinks start over",
-};
-
-const struct registry_file_kind registry_file_resume = {
-    .name = "resume",
-    .damaged = "which holds the positions of resumable subscriptions, is "
-               "damaged: move it away; a cluster node then gets the positions "
-               "from its peers, and on a single node those subscriptions "
-               "start with new events",
-};
+static const struct bytes first_line = BYTES_LITERAL(REGISTRY_FILE_FIRST_LINE);
 
 /* RC_AGAIN: the file ends within it. */
 static int take_piece(struct bytes *rest, struct bytes *ret_news)
@@ -64,54 +50,108 @@ static bool is_torn(struct bytes rest)
     return take_piece(&rest, &news) == RC_AGAIN;
 }
 
-static bool merge(struct registry *registry, struct bytes rest)
+/* Give `take` the whole pieces at the start of `in`, and remove those. */
+static bool take_pieces(struct buffer *in,
+                        int (*take)(void *context, struct bytes piece),
+                        void *context)
 {
-    CLEANUP(buffer_done) struct buffer held;
+    struct bytes rest = buffer_view(in);
     struct bytes news;
+    size_t used = 0;
 
-    buffer_init(&held, REGISTRY_HELD_BYTES_MAX);
-    if (!bytes_take(&rest, first_line.len, &news) ||
-        !bytes_equal(news, first_line)) {
-        return false;
-    }
-    for (;;) {
-        struct bytes from = rest;
-
-        if (take_piece(&rest, &news) != 0) {
-            return is_torn(from);
-        }
-        if (registry_hear(registry, &held, news) != 0) {
+    while (take_piece(&rest, &news) == 0) {
+        if (take(context, news) != 0) {
             return false;
         }
+        used = in->len - rest.len;
     }
+    buffer_consume(in, used);
+    return true;
+}
+
+/* Returns as read(). */
+static ssize_t read_more(int fd, struct buffer *in)
+{
+    ssize_t n;
+
+    do {
+        n = read(fd, buffer_reserve(in, READ_BYTES), READ_BYTES);
+    } while (n < 0 && errno == EINTR);
+    buffer_advance(in, n > 0 ? (size_t)n : 0);
+    return n;
+}
+
+int registry_file_read(const char *path,
+                       const char *damaged,
+                       int (*take)(void *context, struct bytes piece),
+                       void *context,
+                       struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer in = {.cap = FILE_BYTES_MAX};
+    CLEANUP(file_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t n = fd >= 0 ? read_more(fd, &in) : -1;
+    bool good = bytes_starts_with(buffer_view(&in), first_line);
+
+    if (file_names_newer_version(buffer_view(&in), "weir registry ", 1)) {
+        return file_too_new(why, path);
+    }
+    buffer_consume(&in, good ? first_line.len : 0);
+    for (; good && n > 0; n = read_more(fd, &in)) {
+        good = take_pieces(&in, take, context);
+    }
+    if (n < 0) {
+        return file_failed(why, fd < 0 ? "open" : "read", path);
+    }
+    return good && is_torn(buffer_view(&in))
+               ? 0
+               : why_set(why, RC_CORRUPT, "'%s', %s", path, damaged);
+}
+
+struct registry_load {
+    struct registry *registry;
+    struct buffer held;
+};
+
+static int merge(void *context, struct bytes piece)
+{
+    struct registry_load *load = context;
+
+    return registry_hear(load->registry, &load->held, piece);
 }
 
 int registry_file_open(struct registry_file *f,
-                       const struct registry_file_kind *kind,
                        const char *data_dir,
                        struct registry *registry,
                        struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer file;
+    struct registry_load load = {registry, {.cap = REGISTRY_HELD_BYTES_MAX}};
     int rc;
 
     *f = (struct registry_file){.registry = registry};
-    buffer_init(&file, FILE_BYTES_MAX);
-    rc = file_join(data_dir, kind->name, f->path, why);
+    rc = file_join(data_dir, REGISTRY_FILE_NAME, f->path, why);
     if (rc != 0 || !file_exists(f->path)) {
         return rc;
     }
-    rc = file_read(f->path, &file, why);
-    if (rc == 0 &&
-        file_names_newer_version(buffer_view(&file), "weir registry ", 1)) {
-        return file_too_new(why, f->path);
-    }
-    if (rc == 0 && !merge(registry, buffer_view(&file))) {
-        rc = why_set(why, RC_CORRUPT, "'%s', %s", f->path, kind->damaged);
-    }
+    rc = registry_file_read(
+        f->path,
+        "which stores APIs, sinks and revocations, is damaged: move it "
+        "away, and the node fetches it from its peers; a standalone "
+        "node then keeps only what its configuration defines, and its "
+        "sinks start over",
+        merge,
+        &load,
+        why);
+    buffer_done(&load.held);
     f->edition = registry_edition(registry);
     registry_kept(registry, f->edition);
     return rc;
+}
+
+void registry_file_frame(struct buffer *out, struct bytes piece)
+{
+    buffer_u32(out, ~(uint32_t)piece.len);
+    buffer_blob(out, piece);
+    buffer_u64(out, hash_checksum(piece));
 }
 
 static void gather(struct registry *registry,
@@ -122,9 +162,7 @@ static void gather(struct registry *registry,
 
     buffer_init(&news, REGISTRY_NEWS_BYTES_MAX);
     while (registry_news(registry, edition, false, &news)) {
-        buffer_u32(out, ~(uint32_t)news.len);
-        buffer_blob(out, buffer_view(&news));
-        buffer_u64(out, hash_checksum(buffer_view(&news)));
+        registry_file_frame(out, buffer_view(&news));
     }
 }
 

@@ -18,15 +18,7 @@
 #include "src/io/os/file.h"
 
 #define REGISTRY_FILE_NAME "registry" /* in the data directory */
-
-/* What a file is called, and the rest of "'PATH', " when it is damaged. */
-struct registry_file_kind {
-    const char *name;
-    const char *damaged;
-};
-
-extern const struct registry_file_kind registry_file_main;
-extern const struct registry_file_kind registry_file_resume;
+#define REGISTRY_FILE_FIRST_LINE "weir registry 1\n"
 
 struct registry_file {
     char path[FILE_PATH_BYTES_MAX];
@@ -39,12 +31,20 @@ struct registry_file {
 /* Merge what it has into the registry. RC_CORRUPT, RC_UNSUPPORTED (a newer
  * version), or as file_read(). */
 int registry_file_open(struct registry_file *f,
-                       const struct registry_file_kind *kind,
                        const char *data_dir,
                        struct registry *registry,
                        struct why *why);
 
 /* Write and sync what has changed, and tell the registry. As file_write(). */
 int registry_file_save(struct registry_file *f, struct why *why);
+
+/* For any file of this form. Give `take` each piece. Fails
+ * as registry_file_open(); `damaged` follows "'PATH', " in that message. */
+int registry_file_read(const char *path,
+                       const char *damaged,
+                       int (*take)(void *context, struct bytes piece),
+                       void *context,
+                       struct why *why);
+void registry_file_frame(struct buffer *out, struct bytes piece);
 
 #endif

@@ -197,6 +197,9 @@ bool server_common_follow(struct server_common *c)
     metrics_set(c->server_metrics,
                 connections_max,
                 config->apis->limits->connections_max);
+    metrics_set(c->server_metrics,
+                resume_bytes_max,
+                config->apis->limits->resume_bytes_max);
     metrics_set(c->server_metrics, queue_bytes_max, next->queue_bytes_max);
     metrics_set(
         c->server_metrics, unfinished_bytes_max, next->unfinished_bytes_max);
@@ -289,13 +292,14 @@ static int open_shared(struct server_common *c, struct why *why)
     rc = server_shared_open(
         &c->shared, c->node, c->options->log.dir, &c->progress, why);
     if (rc == 0) {
-        rollout_open(c->shared.registry,
-                     clock_now().wall_ms,
-                     &(struct rollout_directory){
-                         .node = c->node,
-                         .resumes = c->shared.resumes,
-                         .had_events = stat.last_place > 0,
-                         .log_is_raised = log_is_raised(c->log)});
+        rollout_open(
+            c->shared.registry,
+            clock_now().wall_ms,
+            &(struct rollout_directory){
+                .node = c->node,
+                .resumes_had_version = c->shared.resumes_file.had_version,
+                .had_events = stat.last_place > 0,
+                .log_is_raised = log_is_raised(c->log)});
         c->formats = rollout_formats(c->shared.registry);
     }
     return rc;

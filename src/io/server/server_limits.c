@@ -81,6 +81,7 @@ static void on_timer(uv_timer_t *timer)
     struct server_limits *l = timer->data;
     struct server_common *c = l->common;
     const struct metrics *log = c->log_metrics;
+    struct resume_store_stat resumes = resume_store_stat(c->shared.resumes);
     const struct use uses[SERVER_LIMITS_COUNT] = {
         {.setting = "limits.connections_max", /* accept.refused: it holds */
          .used = c->connections,
@@ -93,6 +94,10 @@ static void on_timer(uv_timer_t *timer)
          .used = c->unfinished.bytes,
          .max = c->unfinished.bytes_max,
          .refused = c->unfinished.refused},
+        {.setting = "limits.resume_bytes_max",
+         .used = resumes.bytes,
+         .max = c->config->apis->limits->resume_bytes_max,
+         .refused = resumes.evicted},
         {.setting = "log.bytes_max",
          .used = log->log_window_bytes,
          .max = log->log_window_bytes_max,
@@ -108,6 +113,8 @@ static void on_timer(uv_timer_t *timer)
     }
     metrics_set(c->server_metrics, queue_bytes, c->intake.bytes);
     metrics_set(c->server_metrics, cluster_queue_bytes, c->peer_intake.bytes);
+    metrics_set(c->server_metrics, resume_open_bytes, resumes.open_bytes);
+    metrics_set(c->server_metrics, resume_evicted, resumes.evicted);
     server_common_check_javascript(c);
 }
 

@@ -14,7 +14,7 @@
  * told of seldom. */
 #define SERVER_LIMITS_CALM_MS 60000
 
-#define SERVER_LIMITS_COUNT 5
+#define SERVER_LIMITS_COUNT 6
 
 enum server_limits_state {
     SERVER_LIMITS_FAR,

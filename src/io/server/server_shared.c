@@ -11,11 +11,15 @@
 #include "src/io/os/logger_flood.h"
 #include "src/node/common/limiter.h"
 #include "src/node/mode/key_store.h"
-#include "src/node/resume/resume_record.h"
 
 #include <sodium.h>
 
 #define AGAIN_MS 2000
+
+/* The least time between two saves of the resume state, if a subscribe waits
+ * for the second and if none does. */
+#define RESUMES_AWAITED_MS 20
+#define RESUMES_CHANGED_MS 500
 
 static void lock(void *context)
 {
@@ -65,38 +69,34 @@ int server_shared_open(struct server_shared *s,
                        struct erasure_progress *progress,
                        struct why *why)
 {
-    uint64_t random[4];
+    uint64_t random[5];
     int rc;
 
     randombytes_buf(random, sizeof(random));
     s->registry = registry_new(node, new_guard(s, unlock_wake_all));
-    s->resumes = registry_new(node, new_guard(s, unlock_wake_all));
+    s->resumes =
+        resume_store_new(node, random[4], new_guard(s, unlock_wake_all));
     s->roster =
         roster_new(random[0], random[1], new_guard(s, unlock_wake_cluster));
     s->limiter = limiter_new(random[2], new_guard(s, unlock));
     s->keys = key_store_new(new_guard(s, unlock_wake_all));
     s->sweep.erasures = erasure_table_new(random[3]);
     s->progress = progress;
-    rc = registry_file_open(
-        &s->file, &registry_file_main, data_dir, s->registry, why);
+    rc = registry_file_open(&s->file, data_dir, s->registry, why);
     s->sweep.in_file = s->file.edition > 0;
     if (rc == 0) {
         rc = file_remove_temporaries(data_dir, REGISTRY_FILE_NAME, why);
     }
-    if (rc == 0) {
-        rc = registry_file_open(
-            &s->resumes_file, &registry_file_resume, data_dir, s->resumes, why);
-    }
-    return rc == 0 && resume_record_format(s->resumes) > RESUME_RECORD_FORMAT
-               ? file_too_new(why, s->resumes_file.path)
-               : rc;
+    return rc != 0
+               ? rc
+               : resume_file_open(&s->resumes_file, data_dir, s->resumes, why);
 }
 
 void server_shared_close(struct server_shared *s)
 {
     if (s->registry != NULL) {
         registry_free(s->registry);
-        registry_free(s->resumes);
+        resume_store_free(s->resumes);
         roster_free(s->roster);
         limiter_free(s->limiter);
         key_store_free(s->keys);
@@ -115,17 +115,17 @@ void server_shared_watch(struct server_shared *s,
     s->server = server;
     s->metrics = metrics;
     check(uv_timer_init(loop, &s->again) == 0);
-    check(uv_timer_init(loop, &s->resumes_again) == 0);
-    s->again.data = s->resumes_again.data = s;
+    check(uv_timer_init(loop, &s->resumes_timer) == 0);
+    s->again.data = s->resumes_timer.data = s;
 }
 
 void server_shared_unwatch(struct server_shared *s)
 {
     (void)uv_timer_stop(&s->again);
-    (void)uv_timer_stop(&s->resumes_again);
+    s->resumes_saved_ms = 0;
     server_shared_save(s);
     uv_close((uv_handle_t *)&s->again, NULL);
-    uv_close((uv_handle_t *)&s->resumes_again, NULL);
+    uv_close((uv_handle_t *)&s->resumes_timer, NULL);
 }
 
 static void on_again(uv_timer_t *timer)
@@ -133,29 +133,46 @@ static void on_again(uv_timer_t *timer)
     server_shared_save(timer->data);
 }
 
-static void save(struct registry_file *file,
-                 uv_timer_t *again,
-                 enum logger_flood_kind failure)
+static void save_resumes(struct server_shared *s)
 {
+    enum resume_store_unsaved unsaved = resume_store_unsaved(s->resumes);
+    uint64_t now_ms = clock_now().mono_ms;
+    uint64_t due_ms = s->resumes_saved_ms + (s->resumes_failed ? AGAIN_MS
+                                             : unsaved == RESUME_STORE_AWAITED
+                                                 ? RESUMES_AWAITED_MS
+                                                 : RESUMES_CHANGED_MS);
     struct why why;
 
-    if (!uv_is_active((uv_handle_t *)again) &&
-        registry_file_save(file, &why) != 0) {
-        logger_flood(failure, 1, "reason=\"%s\"", why.text);
-        (void)uv_timer_start(again, on_again, AGAIN_MS, 0);
+    if (unsaved == RESUME_STORE_SAVED && !s->resumes_failed) {
+        return;
     }
+    if (now_ms >= due_ms) {
+        s->resumes_failed = resume_file_save(&s->resumes_file, &why) != 0;
+        s->resumes_saved_ms = now_ms;
+        if (!s->resumes_failed) {
+            return;
+        }
+        logger_flood(LOGGER_FLOOD_RESUME_FILE, 1, "reason=\"%s\"", why.text);
+        due_ms = now_ms + AGAIN_MS;
+    }
+    (void)uv_timer_start(&s->resumes_timer, on_again, due_ms - now_ms, 0);
 }
 
 static void save_registry(struct server_shared *s)
 {
     struct sink_parked_sweep *sweep = &s->sweep;
+    struct why why;
 
     sink_parked_sweep(sweep, s->registry, clock_now().wall_ms, s->file.edition);
     if (sweep->rewrite) {
         s->file.rewrite = true;
         sweep->rewrite = sweep->in_file = false;
     }
-    save(&s->file, &s->again, LOGGER_FLOOD_REGISTRY);
+    if (!uv_is_active((uv_handle_t *)&s->again) &&
+        registry_file_save(&s->file, &why) != 0) {
+        logger_flood(LOGGER_FLOOD_REGISTRY, 1, "reason=\"%s\"", why.text);
+        (void)uv_timer_start(&s->again, on_again, AGAIN_MS, 0);
+    }
     if (!s->file.rewrite) {
         s->progress->swept = sweep->edition;
     }
@@ -171,7 +188,7 @@ void server_shared_save(struct server_shared *s)
     if (s->file.edition != before && s->cluster != NULL) {
         cluster_loop_wake(s->cluster); /* a peer may await the confirmation */
     }
-    save(&s->resumes_file, &s->resumes_again, LOGGER_FLOOD_RESUME_FILE);
+    save_resumes(s);
     metrics_set(s->metrics, file_since_ms, 0);
 }
 

@@ -8,6 +8,7 @@
 #include "base/why.h"
 #include "src/io/cluster/registry_file.h"
 #include "src/io/os/mailbox.h"
+#include "src/io/server/resume_file.h"
 #include "src/node/common/metrics.h"
 #include "src/node/sink/sink_parked.h"
 
@@ -25,7 +26,7 @@ struct server_lock {
 struct server_shared {
     struct registry *registry;
     struct roster *roster;
-    struct registry *resumes; /* src/node/resume/resume_record.h */
+    struct resume_store *resumes;
     struct limiter *limiter;
     struct key_store *keys;
     struct server_lock locks[SERVER_SHARED_LOCKS];
@@ -33,8 +34,10 @@ struct server_shared {
     struct registry_file file;
     struct sink_parked_sweep sweep;
     struct erasure_progress *progress;
-    struct registry_file resumes_file;
-    uv_timer_t resumes_again;
+    struct resume_file resumes_file;
+    uv_timer_t resumes_timer;
+    uint64_t resumes_saved_ms; /* when the last save began */
+    bool resumes_failed;
     uv_timer_t again;        /* after a save that failed */
     struct metrics *metrics; /* the main thread's */
     atomic_bool told;        /* MAIL_SHARED is on its way */

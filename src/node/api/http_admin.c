@@ -2,6 +2,7 @@
 /* GET /metrics, for admins, and what monitors and proxies ask. */
 #include "src/node/api/http_admin.h"
 
+#include "cluster/resume/resume_store.h"
 #include "cluster/shared/registry.h"
 #include "cluster/shared/roster.h"
 #include "config.h"
@@ -80,11 +81,9 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
     tell(text,
          METRICS_TOLD_presence_bytes_max,
          options->rules.limits->presence_bytes_max);
-    tell(
-        text, METRICS_TOLD_resume_bytes, registry_live_bytes(options->resumes));
     tell(text,
-         METRICS_TOLD_resume_bytes_max,
-         options->rules.limits->resume_bytes_max);
+         METRICS_TOLD_resume_bytes,
+         resume_store_stat(options->resumes).bytes);
     tell(text, METRICS_TOLD_registry_bytes, registry_bytes(options->registry));
 #define X(name, kind, help) \
     tell_apis(text, METRICS_TOLD_##name, options->config);

@@ -100,6 +100,10 @@
     X(resumes_lost, "counter", "Resumes that may have missed events")          \
     X(resumes_refused, "counter", "Subscriptions over a resume limit")         \
     X(resume_writes, "counter", "Positions written to the resume state")       \
+    X(resume_unprotected, "gauge", "Open subscriptions that cannot resume")    \
+    X(resume_evicted, "counter", "Resume records evicted before expiry")       \
+    X(resume_open_bytes, "gauge", "Resume state of open subscriptions")        \
+    X(resume_bytes_max, "gauge", "Value of limits.resume_bytes_max")           \
     X(unfinished_bytes,                                                        \
       "gauge",                                                                 \
       "Bytes of partly received requests and messages")                        \
@@ -317,8 +321,7 @@
     X(cell_rejected_records, "counter", "Invalid control topic records")       \
     X(presence_bytes, "gauge", "Memory used by this node's presence entries")  \
     X(presence_bytes_max, "gauge", "Value of limits.presence_bytes_max")       \
-    X(resume_bytes, "gauge", "Memory of the cluster's resume state")           \
-    X(resume_bytes_max, "gauge", "The limit of that memory")                   \
+    X(resume_bytes, "gauge", "Memory of this node's resume state")             \
     X(registry_bytes, "gauge", "Size of the shared catalog and sink state")    \
     X(namespaces_unlabeled,                                                    \
       "gauge",                                                                 \

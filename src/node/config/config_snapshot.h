@@ -24,8 +24,8 @@ struct shard_limits {
     uint16_t publishes_in_flight_max; /* a WebSocket connection */
     size_t publish_events_max;
     size_t presence_bytes_max;   /* of the node's seats */
-    size_t resume_bytes_max;     /* of the cluster's resume state */
-    size_t resume_principal_max; /* records of one principal */
+    size_t resume_bytes_max;     /* of this node's resume state */
+    size_t resume_principal_max; /* its records of one principal; 0: any */
     uint64_t request_timeout_ms;
     uint64_t idle_timeout_ms;
     uint64_t write_timeout_ms;

@@ -119,9 +119,7 @@ static bool has_traces_of_0_17(struct registry *r,
                                            "own/",
                                            "source-begun/",
                                            ".source-due"};
-    bool any =
-        d->log_is_raised ||
-        (d->resumes != NULL && registry_reaches(d->resumes, "=format/", 1));
+    bool any = d->log_is_raised || d->resumes_had_version;
 
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         any |= registry_reaches(r, prefixes[i], 1);

@@ -44,7 +44,7 @@ enum release rollout_formats(struct registry *r);
 /* A data directory, as it was found. */
 struct rollout_directory {
     uint64_t node;
-    struct registry *resumes; /* may be NULL */
+    bool resumes_had_version;
     bool had_events;
     bool log_is_raised; /* to a format that 0.9.0 cannot open */
 };

@@ -255,7 +255,7 @@ struct shard_options {
     uint64_t values_bytes_max; /* publish_quota.h; 0: no limit, as the next */
     uint64_t values_memory_max;
     struct roster *roster;
-    struct registry *resumes; /* resume_record.h; needed for resume_ms */
+    struct resume_store *resumes; /* needed for resume_ms */
     struct limiter *limiter;
     struct key_store *keys; /* needed for JWT providers */
     struct shard_audit audit;

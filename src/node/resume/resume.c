@@ -1,179 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The new record is written before the earlier one is removed, so a crash
- * between the two leaves one that can be resumed. */
+/* The new record is written before an earlier one under another key is removed,
+ * so a crash between the two leaves one that can be resumed. */
 #include "src/node/resume/resume.h"
 
-#include "base/cleanup.h"
-#include "base/hash.h"
-#include "base/text.h"
-#include "proto/appsync/client_msg.h"
-#include "src/node/auth/grant_user.h"
-#include "src/node/client/authorize.h"
+#include "base/alloc.h"
+#include "base/larger.h"
+#include "cluster/resume/resume_lookup.h"
+#include "cluster/resume/resume_store.h"
+#include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/subscription.h"
-#include "src/node/resume/resume_id.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_hold.h"
+#include "src/node/resume/resume_round.h"
 #include "src/node/resume/resume_session.h"
-#include "src/node/resume/resume_state.h"
-#include "src/node/resume/resume_table.h"
 #include "src/node/resume/resume_user.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define NAME_BYTES_MAX 1024
-#define NAMES_MAX 4 /* that one subscribe looks up */
 
-/* An authorizer's token is opaque, and a renewed one is a different token. The
- * context in the authorizer's response is all that identifies its user. */
-static uint64_t user_of(const struct grant *g)
-{
-    struct bytes rest = buffer_view(&g->identity);
-    struct bytes context;
-
-    /* The identity starts with the context, whose members have quotes. */
-    if (g->terms.mode == AUTH_AWS_LAMBDA && bytes_split(&rest, '{', &context) &&
-        bytes_split(&rest, '}', &context) &&
-        bytes_contain_text(context, "\"")) {
-        return g->terms.source ^ hash_name(buffer_view(&g->identity));
-    }
-    return g->terms.principal;
-}
-
-static struct resume_record_name name_of(const struct client *c,
-                                         const struct grant *g,
-                                         struct bytes id,
-                                         const struct channel_name *pattern)
-{
-    struct resume_record_name name = {0};
-    CLEANUP(buffer_done) struct buffer text;
-
-    buffer_init(&text, NAME_BYTES_MAX);
-    buffer_u64(&text, shard_api_of(c)->api.mark);
-    buffer_u64(&text, g->terms.mode);
-    buffer_u64(&text, user_of(g));
-    name.principal = hash_name(buffer_view(&text));
-    buffer_clear(&text);
-    buffer_append(&text, id);
-    buffer_append(&text, channel_name_view(pattern));
-    name.subscription = hash_name(buffer_view(&text));
-    return name;
-}
-
-static bool names_user(const struct grant *g)
-{
-    AUTO_FREE char *user = grant_user_named(g);
-
-    return user != NULL && !g->is_iam_role;
-}
-
-/* An open sibling may have the same id unless that is random, so any other id
- * gets a unique name. */
-static struct resume_record_name sibling_name(
-    const struct client *c,
-    struct resume_record_name name,
-    bool random,
-    const struct channel_name *pattern)
-{
-    const uint64_t unique[] = {name.subscription,
-                               c->shard->resumes->owner,
-                               c->shard->resumes->last_claim};
-    uint64_t own = random ? name.subscription
-                          : hash_name(bytes_of(unique, sizeof(unique)));
-
-    name.subscription =
-        (hash_name(channel_name_view(pattern)) & ~RESUME_RECORD_SIBLING_BITS) |
-        (own & RESUME_RECORD_SIBLING_BITS);
-    return name;
-}
-
-/* Returns whether that subscription has a record, valid or not. */
-static bool look_up(const struct shard *shard,
-                    struct resume_record_name name,
-                    struct resume_claim *claim,
-                    struct vector *ret_at)
-{
-    struct registry *r = shard->options.resumes;
-
-    if (!resume_record_latest(r, &name)) {
-        return false;
-    }
-    claim->earlier = name;
-    claim->age =
-        resume_record_get(r, shard->now.wall_ms, &name, &claim->record, ret_at);
-    return true;
-}
-
-/* An authorizer adds the same value to each subscribe, so those of a connection
- * to one channel are numbered. Returns how many names are not in use. */
-static size_t names_of_value(const struct client *c,
-                             struct resume_record_name names[NAMES_MAX])
-{
-    struct resume_record_name name = names[0];
-    size_t count = 0;
-
-    for (size_t i = 0; i < NAMES_MAX; i++, name.subscription++) {
-        if (!resume_session_uses(c, &name)) {
-            names[count++] = name;
-        }
-    }
-    return count;
-}
-
-bool resume_find(const struct client *c,
-                 const struct authorization *auth,
-                 const struct client_msg *msg,
-                 const struct channel_name *pattern,
-                 struct resume_claim *ret,
-                 struct vector *ret_at)
-{
-    const struct shard *shard = c->shard;
-    const struct namespace_rules *rules = auth->rules;
-    struct bytes value = msg->authorization.resume;
-    struct resume_record_name names[NAMES_MAX];
-    size_t count = 1;
-    bool random;
-    bool by_user;
-
-    *ret = (struct resume_claim){.window_ms = rules->resume_ms};
-    if (!rules->history || rules->resume_ms == 0) {
-        return false;
-    }
-    random =
-        value.len > 0 ||
-        (shard->options.rules.limits->resume_uuids_only
-             ? text_is_uuid(msg->id)
-             : resume_id_is_random(
-                   msg->id, channel_name_view(pattern), shard->now.wall_ms));
-    by_user = value.len == 0 && rules->resume_by == NAMESPACE_RESUME_BY_USER &&
-              names_user(auth->grant);
-    ret->resumable = random || by_user;
-    if (!ret->resumable) {
-        return false;
-    }
-    names[0] =
-        name_of(c, auth->grant, value.len > 0 ? value : msg->id, pattern);
-    if (value.len > 0) {
-        count = names_of_value(c, names);
-    } else if (auth->grant->identity.len > 0) {
-        /* A random id finds its record also after resume_by has changed. */
-        names[1] = names[2] = sibling_name(c, names[0], random, pattern);
-        resume_user_taken_name(&names[2]);
-        count = 3;
-    }
-    ret->name = names[0];
-    ret->crowded = count == 0;
-    if (by_user && !resume_user_is_crowded(shard, names[1])) {
-        ret->name = names[1];
-    } else if (by_user && !random) { /* a random id keeps its own name */
-        ret->name = names[1];
-        ret->crowded = true;
-    }
-    for (size_t i = 0; random && i < count; i++) {
-        if (look_up(shard, names[i], ret, ret_at)) {
-            return ret->age == RESUME_RECORD_VALID;
-        }
-    }
-    return by_user && resume_user_find(shard, names[1], ret, ret_at);
-}
+/* The shard polls at a quarter of the longest wait so far, within these. */
+#define POLL_MS_MIN 1
+#define POLL_MS_MAX 20
 
 static void tell(const struct subscription *s,
                  enum shard_news news,
@@ -196,56 +46,97 @@ void resume_lost(const struct subscription *s, const char *reason)
     tell(s, SHARD_RESUME_LOST, reason);
 }
 
-static void add(struct subscription *s,
-                const struct resume_claim *claim,
-                const struct vector *at)
+/* A subscription that may be new keeps the replay of its namespace.
+ * Returns false as replay_find_resumed() does. */
+static bool start_resumed(const struct subscription *s,
+                          const struct resume_claim *claim,
+                          struct vector *confirmed,
+                          struct replay_start *start)
 {
     struct shard *shard = s->client->shard;
-    struct resume_table *t = shard->resumes;
-    struct resume_entry *e = resume_entry_new(s, at);
+    bool tells_live = start->tells_live;
+    struct channel_name pattern;
+    bool complete;
 
-    resume_table_start(shard);
-    list_push_back(&resume_session_of(s->client)->entries, &e->node);
-    e->name = claim->name;
-    e->name.claim = claim->earlier.claim;
-    resume_entry_claim(shard, &e->name);
-    e->record.first_claim = claim->age == RESUME_RECORD_VALID
-                                ? claim->record.first_claim
-                                : e->name.claim;
-    e->record.window_ms = claim->window_ms;
-    if (claim->waits) {
-        resume_user_ask(shard, e);
+    /* Only the same subscription, past its snapshot, has all the values. In a
+     * cluster, a node that was behind may have replaced them by older ones. */
+    bool snapshot =
+        s->latest &&
+        (shard->options.clustered || claim->age != RESUME_RECORD_VALID ||
+         claim->takes_sibling ||
+         cursor_first_count(confirmed) < confirmed->count);
+
+    cursor_flatten(confirmed, true);
+    if (!snapshot && claim->may_be_new) {
+        if (vector_covers(confirmed, &start->at)) {
+            return true;
+        }
+        vector_intersect(confirmed, &start->at);
     }
-    resume_entry_write(e,
-                       resume_entry_covers(e, t->mark) ? RESUME_RECORD_FOLLOWS
-                                                       : RESUME_RECORD_LAGS);
+    subscription_pattern(s, &pattern);
+    complete = replay_find_resumed(shard, &pattern, confirmed, start);
+    if (snapshot) {
+        replay_find_snapshot(start);
+    }
+    start->tells_live = tells_live;
+    return complete;
 }
 
-void resume_begin(struct subscription *s,
+/* Hold back the client's output, for at most `ms` unless it is held already. */
+static struct resume_session *hold(struct client *c, uint64_t ms)
+{
+    struct shard *shard = c->shard;
+    struct resume_table *t = shard->resumes;
+    struct resume_session *session = resume_session_of(c);
+
+    if (!c->saving) {
+        c->saving = true;
+        session->held_ms = shard->now.mono_ms;
+        session->held_until_ms = shard->now.mono_ms + ms;
+    }
+    if (list_empty(&session->waiting_node)) {
+        list_push_back(&t->waiting, &session->waiting_node);
+    }
+    if (t->poll_ms == MOMENT_NEVER) {
+        t->poll_ms = shard->now.mono_ms + POLL_MS_MIN;
+        shard->resume_due_ms = smaller(shard->resume_due_ms, t->poll_ms);
+    }
+    return session;
+}
+
+static void track(struct subscription *s,
                   const struct resume_claim *claim,
                   const struct vector *at)
 {
     struct shard *shard = s->client->shard;
+    struct resume_entry *e = resume_entry_new(s, at);
     bool replaces = claim->age != RESUME_RECORD_MISSING;
     const char *limit;
 
-    if (!claim->resumable) {
-        return;
-    }
-    limit = replaces ? NULL
-            : claim->crowded
-                ? "the client has too many subscriptions to this channel"
-                : resume_entry_limit(shard, claim->name.principal);
+    list_push_back(&resume_session_of(s->client)->entries, &e->node);
+    e->record.key = claim->key;
+    e->record.window_ms = claim->window_ms;
+    e->crowded = (uint8_t)(replaces ? RESUME_ENTRY_UNCROWDED : claim->crowded);
+    resume_entry_claim(
+        shard, &e->record, replaces ? 0 : resume_weak_claim(claim));
+    limit = replaces ? NULL : resume_entry_admit(e);
     if (limit != NULL) {
         shard_count(shard, resumes_refused, 1);
         tell(s, SHARD_RESUME_REFUSED, limit);
         return;
     }
-    add(s, claim, at);
+    if (claim->waits) {
+        resume_user_ask(shard, e);
+    }
+    resume_entry_write(e,
+                       resume_entry_covers(e, shard->resumes->mark)
+                           ? RESUME_RECORD_FOLLOWS
+                           : RESUME_RECORD_LAGS);
     if (claim->takes_sibling) {
-        resume_user_take(shard, &claim->earlier);
-    } else if (replaces) {
-        resume_record_remove_all(
+        resume_user_take(shard, claim->earlier.key);
+    } else if (replaces &&
+               claim->earlier.key.subscription != claim->key.subscription) {
+        resume_record_remove(
             shard->options.resumes, shard->now.wall_ms, &claim->earlier);
     }
     if (claim->age == RESUME_RECORD_VALID) {
@@ -255,6 +146,114 @@ void resume_begin(struct subscription *s,
     if (replaces) {
         resume_lost(s, "the client came back after the resume window");
     }
-    /* Until its first record is on disk, a crash would lose it unnoticed. */
-    resume_table_await_disk(s->client);
+    /* Until its first record is safe, a crash would lose it unnoticed. */
+    hold(s->client, RESUME_SAVING_MS_MAX)->awaited_edition =
+        resume_store_hurry(shard->options.resumes);
+}
+
+static void proceed(struct subscription *s,
+                    struct resume_claim *claim,
+                    struct replay_start *start)
+{
+    struct vector confirmed;
+
+    if (resume_claim_find(claim, s->client, &confirmed) &&
+        !start_resumed(s, claim, &confirmed, start)) {
+        resume_lost(s, "the source of the namespace has changed");
+    }
+    s->after_place = start->position.place - 1;
+    if (claim->replays || start->resumed) {
+        replay_begin(s, start);
+    } else if (s->after_place < s->client->shard->fanout->place) {
+        /* It reads what came during its lookup. A close after a gap would only
+         * bring it back to that gap. */
+        start->first = false;
+        start->resumed = true;
+        replay_begin(s, start);
+    }
+    track(s, claim, &start->at);
+}
+
+void resume_begin(struct subscription *s,
+                  struct resume_claim *claim,
+                  struct replay_start *start)
+{
+    struct client *c = s->client;
+    struct resume_claim *kept;
+
+    resume_round_start(c->shard);
+    resume_claim_look_up(claim, c->shard);
+    if (list_empty(&resume_session_of(c)->claims) &&
+        resume_claim_is_ready(claim, c->shard)) {
+        proceed(s, claim, start);
+        return;
+    }
+    kept = alloc_raw(sizeof(*kept));
+    *kept = *claim;
+    kept->subscription = s;
+    replay_hold(s, start);
+    list_push_back(&hold(c, RESUME_LOOKUP_MS + RESUME_SAVING_MS_MAX)->claims,
+                   &kept->node);
+}
+
+/* In order, because a claim's key can depend on those before it. */
+static void finish_lookups(struct resume_session *session)
+{
+    struct replay_start start;
+
+    list_each_safe(node, &session->claims)
+    {
+        struct resume_claim *claim =
+            list_entry(node, struct resume_claim, node);
+
+        if (!resume_claim_is_ready(claim, session->client->shard)) {
+            return;
+        }
+        list_remove(node);
+        replay_hold_end(claim->subscription, &start);
+        proceed(claim->subscription, claim, &start);
+        free(claim);
+    }
+}
+
+static void release(struct resume_session *session)
+{
+    list_each(node, &session->claims)
+    {
+        resume_session_provide(list_entry(node, struct resume_claim, node));
+    }
+    session->client->saving = false;
+    if (!session->client->aborted) {
+        client_send(session->client);
+    }
+}
+
+void resume_poll(struct shard *shard)
+{
+    struct resume_table *t = shard->resumes;
+    uint64_t safe = resume_store_safe(shard->options.resumes);
+    uint64_t now_ms = shard->now.mono_ms;
+    uint64_t next_ms = now_ms + POLL_MS_MAX;
+    uint64_t pause_ms = POLL_MS_MIN;
+
+    list_each_safe(node, &t->waiting)
+    {
+        struct resume_session *session =
+            list_entry(node, struct resume_session, waiting_node);
+
+        finish_lookups(session);
+        if (session->client->saving && (now_ms >= session->held_until_ms ||
+                                        (list_empty(&session->claims) &&
+                                         session->awaited_edition <= safe))) {
+            release(session);
+        }
+        if (session->client->saving) {
+            next_ms = smaller(next_ms, session->held_until_ms);
+        } else if (list_empty(&session->claims)) {
+            list_remove(node);
+        }
+        pause_ms = larger(pause_ms, (now_ms - session->held_ms) / 4);
+    }
+    t->poll_ms = list_empty(&t->waiting) ? MOMENT_NEVER
+                                         : smaller(next_ms, now_ms + pause_ms);
 }

@@ -15,7 +15,6 @@
 #include "src/node/scope/scope.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define NOT_LIVE UINT64_MAX
 
@@ -47,6 +46,7 @@ struct resume_entry *resume_entry_new(struct subscription *s,
     struct resume_entry *e = alloc_zero(sizeof(*e));
 
     list_init(&e->node);
+    s->client->shard->resumes->calm = false;
     e->client = s->client;
     e->subscription = s;
     e->scope = scope_ref(s->scope);
@@ -61,6 +61,7 @@ void resume_entry_free(struct resume_entry *e)
         resume_entry_unref(e->probes[i]);
     }
     resume_entry_unref(e->confirmed);
+    shard_count(e->client->shard, resume_unprotected, -(int)e->unprotected);
     scope_unref(e->scope);
     list_remove(&e->node);
     free(e);
@@ -108,6 +109,7 @@ void resume_entry_rewind(struct resume_entry *e)
 {
     struct vector at;
 
+    e->client->shard->resumes->calm = false;
     vector_copy(&at, e->confirmed->at);
     vector_limit(&at, &e->client->shard->fanout->vector);
     resume_entry_unref(e->confirmed);
@@ -154,11 +156,14 @@ bool resume_entry_probe(struct resume_entry *e,
 static void answer(struct resume_entry *e)
 {
     const struct shard *shard = e->client->shard;
-    struct resume_record_name latest = e->name;
+    struct resume_store *store = shard->options.resumes;
+    struct resume_record found;
 
     e->asked = false;
-    resume_record_answer(shard->options.resumes, shard->now.wall_ms, &e->name);
-    if (!resume_record_latest(shard->options.resumes, &latest)) {
+    resume_record_answer(store, e->record.key);
+    if (!e->unprotected &&
+        resume_record_get(store, 0, e->record.key, &found, NULL) ==
+            RESUME_RECORD_MISSING) {
         resume_entry_write(e, RESUME_RECORD_LAGS);
     }
 }
@@ -194,36 +199,101 @@ void resume_entry_challenge(struct resume_entry *e)
     e->probed_place = NOT_LIVE;
 }
 
-void resume_entry_claim(struct shard *shard, struct resume_record_name *name)
+uint64_t resume_entry_next_claim(struct shard *shard, uint64_t above)
 {
     struct resume_table *t = shard->resumes;
 
-    t->last_claim = event_sequence_next(larger(t->last_claim, name->claim),
-                                        shard->now.wall_ms);
-    name->claim = t->last_claim;
-    name->owner = t->owner;
+    t->last_claim =
+        event_sequence_next(larger(t->last_claim, above), shard->now.wall_ms);
+    return t->last_claim;
+}
+
+void resume_entry_claim(struct shard *shard,
+                        struct resume_record *record,
+                        uint64_t weak)
+{
+    struct resume_record found;
+
+    (void)resume_record_get(
+        shard->options.resumes, 0, record->key, &found, NULL);
+    record->claim = weak != 0 && (found.claim == 0 ||
+                                  (found.claim == weak &&
+                                   found.state == RESUME_RECORD_ENDED &&
+                                   found.owner == shard->resumes->owner))
+                        ? weak
+                        : resume_entry_next_claim(shard, found.claim);
+    record->owner = shard->resumes->owner;
 }
 
 bool resume_entry_owns(const struct resume_entry *e)
 {
-    struct resume_record_name latest = e->name;
+    struct resume_store *store = e->client->shard->options.resumes;
+    struct resume_record found;
 
-    return resume_record_latest(e->client->shard->options.resumes, &latest) &&
-           memcmp(&latest, &e->name, sizeof(latest)) == 0;
+    return resume_record_get(store, 0, e->record.key, &found, NULL) !=
+               RESUME_RECORD_MISSING &&
+           found.claim == e->record.claim && found.owner == e->record.owner;
+}
+
+bool resume_entry_uses(const struct client *c, struct resume_key key)
+{
+    list_each(node, &c->resume->entries)
+    {
+        struct resume_entry *e = list_entry(node, struct resume_entry, node);
+
+        if (e->subscription != NULL && e->crowded == RESUME_ENTRY_UNCROWDED &&
+            e->record.key.principal == key.principal &&
+            e->record.key.subscription == key.subscription) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool resume_entry_value_key(const struct client *c, struct resume_key *key)
+{
+    struct resume_key next = *key;
+
+    for (size_t i = 0; i < RESUME_ENTRY_VALUE_KEYS; i++, next.subscription++) {
+        if (!resume_entry_uses(c, next)) {
+            *key = next;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool resume_entry_is_crowded(const struct shard *shard, struct resume_key key)
+{
+    struct resume_siblings siblings;
+
+    resume_record_siblings(shard->options.resumes, key, &siblings);
+    return siblings.flooded || siblings.count >= RESUME_ENTRY_SIBLINGS_MAX;
 }
 
 const char *resume_entry_limit(const struct shard *shard, uint64_t principal)
 {
-    const struct shard_limits *limits = shard->options.rules.limits;
-    struct registry *r = shard->options.resumes;
+    return resume_record_limit(
+        shard->options.resumes,
+        principal,
+        shard->options.rules.limits->resume_principal_max);
+}
 
-    if (registry_live_bytes(r) >= limits->resume_bytes_max) {
-        return "limits.resume_bytes_max is reached";
+const char *resume_entry_admit(struct resume_entry *e)
+{
+    struct shard *shard = e->client->shard;
+    const char *limit = "the client has too many subscriptions to this channel";
+
+    if (e->crowded == RESUME_ENTRY_UNCROWDED ||
+        (e->crowded == RESUME_ENTRY_CROWDED_VALUE
+             ? resume_entry_value_key(e->client, &e->record.key)
+             : !resume_entry_is_crowded(shard, e->record.key))) {
+        e->crowded = RESUME_ENTRY_UNCROWDED;
+        limit = resume_entry_limit(shard, e->record.key.principal);
     }
-    if (resume_record_reaches(r, principal, limits->resume_principal_max)) {
-        return "limits.resume_principal_max is reached";
-    }
-    return NULL;
+    shard_count(shard, resume_unprotected, (limit != NULL) - e->unprotected);
+    e->unprotected = limit != NULL;
+    return limit;
 }
 
 void resume_entry_write(struct resume_entry *e, enum resume_record_state state)
@@ -235,6 +305,6 @@ void resume_entry_write(struct resume_entry *e, enum resume_record_state state)
     e->record.state = state;
     e->record.written_ms = shard->now.wall_ms;
     e->moved = false;
-    resume_record_put(shard->options.resumes, &e->name, &e->record, &at);
+    resume_record_put(shard->options.resumes, &e->record, &at);
     shard_count(shard, resume_writes, 1);
 }

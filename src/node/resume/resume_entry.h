@@ -6,7 +6,7 @@
 #define NODE_RESUME_RESUME_ENTRY_H
 
 #include "base/container/list.h"
-#include "src/node/resume/resume_record.h"
+#include "cluster/resume/resume_record.h"
 
 struct client;
 struct scope;
@@ -15,6 +15,20 @@ struct subscription;
 
 /* Unanswered pings for one subscription. */
 #define RESUME_ENTRY_PROBES_MAX 4
+
+/* An authorizer adds the same `weir-resume` value to each subscribe, so those
+ * of a connection to one channel have consecutive keys. */
+#define RESUME_ENTRY_VALUE_KEYS 4
+
+/* Of one user on one channel. A subscribe reads them all. */
+#define RESUME_ENTRY_SIBLINGS_MAX 64
+
+/* Which of those two limits keeps an entry from a key. */
+enum resume_entry_crowded {
+    RESUME_ENTRY_UNCROWDED,
+    RESUME_ENTRY_CROWDED_VALUE,
+    RESUME_ENTRY_CROWDED_USER,
+};
 
 /* An immutable vector. Subscriptions that keep up share one. */
 struct resume_position {
@@ -26,16 +40,18 @@ struct resume_entry {
     struct list node; /* in its session */
     struct client *client;
     struct subscription *subscription; /* NULL: it has ended */
-    struct scope *scope; /* only its origins count in a position */
-    struct resume_record_name name;
+    struct scope *scope;         /* only its origins count in a position */
     struct resume_record record; /* as last written */
     struct resume_position *confirmed;
     struct resume_position *probes[RESUME_ENTRY_PROBES_MAX]; /* oldest first */
     uint32_t pings[RESUME_ENTRY_PROBES_MAX]; /* the number of each one's ping */
     uint64_t probed_place;  /* after_place at the last probe, if it was live */
+    uint64_t asker;         /* see resume_record_ask() */
     uint8_t rounds_to_wait; /* for its siblings to answer (resume_user.h) */
     uint8_t probe_count;
     uint8_t rounds_ended; /* since its subscription ended */
+    uint8_t crowded;      /* enum resume_entry_crowded */
+    bool unprotected;     /* a limit leaves it without a record */
     bool moved;           /* `confirmed` is ahead of the record */
     bool displaced;       /* its record is gone, or is not the highest claim */
     bool asked;           /* its record has a question */
@@ -49,7 +65,7 @@ struct resume_position *resume_entry_ref(struct resume_position *p);
 void resume_entry_unref(struct resume_position *p);
 
 /* The entry of a subscription that starts at `at`. The caller links it, and
- * sets its name and record. */
+ * sets its record. */
 struct resume_entry *resume_entry_new(struct subscription *s,
                                       const struct vector *at);
 void resume_entry_free(struct resume_entry *e); /* and unlink it */
@@ -75,14 +91,32 @@ bool resume_entry_covers(const struct resume_entry *e,
 /* Have the next probe send a ping, even if no event has been sent. */
 void resume_entry_challenge(struct resume_entry *e);
 
-/* Make `name` this shard's, with a higher claim than it has. */
-void resume_entry_claim(struct shard *shard, struct resume_record_name *name);
+uint64_t resume_entry_next_claim(struct shard *shard, uint64_t above);
 
-/* Whether its record is the highest claim. */
+/* Make `record` this shard's, with a higher claim than its key has. That is
+ * `weak`, unless 0, if the key has no other. */
+void resume_entry_claim(struct shard *shard,
+                        struct resume_record *record,
+                        uint64_t weak);
+
+/* Whether its key's record is its own. */
 bool resume_entry_owns(const struct resume_entry *e);
+
+/* Whether an open subscription of the client has that key. */
+bool resume_entry_uses(const struct client *c, struct resume_key key);
+
+/* Move a value's first key to the first unused one. False: there is none. */
+bool resume_entry_value_key(const struct client *c, struct resume_key *key);
+
+/* Whether the key's group has no room for another sibling. */
+bool resume_entry_is_crowded(const struct shard *shard, struct resume_key key);
 
 /* The limit that leaves a principal no room for another record, or NULL. */
 const char *resume_entry_limit(const struct shard *shard, uint64_t principal);
+
+/* The same for an entry without a record, which is `unprotected` unless the
+ * result is NULL. */
+const char *resume_entry_admit(struct resume_entry *e);
 
 /* Write its record, with the confirmed position. */
 void resume_entry_write(struct resume_entry *e, enum resume_record_state state);

@@ -3,10 +3,12 @@
 #include "src/node/resume/resume_session.h"
 
 #include "base/alloc.h"
+#include "base/cleanup.h"
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
 #include "src/node/resume/resume_state.h"
 
@@ -24,7 +26,8 @@ struct resume_session *resume_session_of(struct client *c)
         session = c->resume = alloc_zero(sizeof(*session));
         session->client = c;
         list_init(&session->entries);
-        list_init(&session->saving_node);
+        list_init(&session->claims);
+        list_init(&session->waiting_node);
         list_push_back(&c->shard->resumes->sessions, &session->node);
     }
     return session;
@@ -96,7 +99,7 @@ void resume_session_flush(struct client *c)
 
 void resume_session_finish(struct resume_entry *e)
 {
-    if (resume_entry_owns(e)) {
+    if (e->unprotected ? resume_entry_admit(e) == NULL : resume_entry_owns(e)) {
         resume_entry_write(e, RESUME_RECORD_ENDED);
     }
     resume_entry_free(e);
@@ -142,22 +145,52 @@ static struct resume_entry *entry_of(const struct subscription *s)
     return NULL;
 }
 
-bool resume_session_uses(const struct client *c,
-                         const struct resume_record_name *name)
+static struct resume_claim *take_claim(const struct subscription *s)
 {
-    if (c->resume == NULL) {
-        return false;
+    if (s->client->resume == NULL) {
+        return NULL;
     }
-    list_each(node, &c->resume->entries)
+    list_each(node, &s->client->resume->claims)
     {
-        struct resume_entry *e = list_entry(node, struct resume_entry, node);
+        struct resume_claim *claim =
+            list_entry(node, struct resume_claim, node);
 
-        if (e->subscription != NULL && e->name.principal == name->principal &&
-            e->name.subscription == name->subscription) {
-            return true;
+        if (claim->subscription == s) {
+            list_remove(node);
+            return claim;
         }
     }
-    return false;
+    return NULL;
+}
+
+/* False: a limit leaves no room for it. */
+static bool record_of(const struct resume_claim *claim,
+                      struct resume_record *ret)
+{
+    const struct client *c = claim->subscription->client;
+
+    *ret = (struct resume_record){.key = claim->keys[claim->by_user],
+                                  .claim = resume_weak_claim(claim),
+                                  .owner = c->shard->resumes->owner,
+                                  .written_ms = c->shard->now.wall_ms,
+                                  .window_ms = claim->window_ms,
+                                  .state = RESUME_RECORD_ENDED};
+    return (claim->by_value ? resume_entry_value_key(c, &ret->key)
+                            : !claim->by_user || !resume_entry_is_crowded(
+                                                     c->shard, ret->key)) &&
+           resume_entry_limit(c->shard, ret->key.principal) == NULL;
+}
+
+void resume_session_provide(struct resume_claim *claim)
+{
+    const struct subscription *s = claim->subscription;
+    struct resume_record record;
+
+    if (!claim->provided && record_of(claim, &record)) {
+        resume_record_put(
+            s->client->shard->options.resumes, &record, s->replay->at);
+    }
+    claim->provided = true;
 }
 
 const struct vector *resume_session_confirmed(const struct subscription *s)
@@ -178,12 +211,17 @@ void resume_session_rewind(const struct subscription *s)
 
 void resume_session_drop(struct subscription *s)
 {
+    AUTO_FREE struct resume_claim *claim = take_claim(s);
     struct resume_entry *e = entry_of(s);
 
+    if (claim != NULL && !s->client->aborted) {
+        resume_session_provide(claim);
+    }
     if (e == NULL) {
         return;
     }
     replay_trace_confirm(s, e->confirmed->at);
+    s->client->shard->resumes->calm = false;
     e->subscription = NULL;
     if (e->probe_count == 0) {
         resume_session_finish(e);
@@ -192,16 +230,23 @@ void resume_session_drop(struct subscription *s)
 
 void resume_session_cancel(struct subscription *s)
 {
-    const struct shard *shard = s->client->shard;
+    struct shard *shard = s->client->shard;
+    AUTO_FREE struct resume_claim *claim = take_claim(s);
     struct resume_entry *e = entry_of(s);
+    struct resume_record record;
 
+    if (claim != NULL && record_of(claim, &record)) {
+        resume_entry_claim(shard, &record, 0);
+        resume_record_remove(
+            shard->options.resumes, shard->now.wall_ms, &record);
+    }
     if (e == NULL) {
         return;
     }
     replay_trace_confirm(s, e->confirmed->at);
     if (resume_entry_owns(e)) {
-        resume_record_remove_all(
-            shard->options.resumes, shard->now.wall_ms, &e->name);
+        resume_record_remove(
+            shard->options.resumes, shard->now.wall_ms, &e->record);
     }
     resume_entry_free(e);
 }
@@ -217,8 +262,11 @@ static void end(struct client *c, void (*dispose)(struct resume_entry *e))
     while ((node = list_pop_front(&session->entries)) != NULL) {
         dispose(list_entry(node, struct resume_entry, node));
     }
+    while ((node = list_pop_front(&session->claims)) != NULL) {
+        free(list_entry(node, struct resume_claim, node));
+    }
     list_remove(&session->node);
-    list_remove(&session->saving_node);
+    list_remove(&session->waiting_node);
     free(session);
     c->resume = NULL;
 }

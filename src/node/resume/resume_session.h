@@ -46,10 +46,10 @@ void resume_session_free(struct client *c);
 struct resume_entry;
 void resume_session_finish(struct resume_entry *e);
 
-/* Whether a subscription of the client has that name, with any claim. */
-struct resume_record_name;
-bool resume_session_uses(const struct client *c,
-                         const struct resume_record_name *name);
+/* The client is about to hear of a subscription whose lookup is not done. Write
+ * a provisional record of its start, which any earlier record replaces. */
+struct resume_claim;
+void resume_session_provide(struct resume_claim *claim);
 
 /* What the client has confirmed. NULL: the subscription is not resumable. */
 const struct vector *resume_session_confirmed(const struct subscription *s);

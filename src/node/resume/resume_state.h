@@ -3,8 +3,44 @@
 #ifndef NODE_RESUME_RESUME_STATE_H
 #define NODE_RESUME_RESUME_STATE_H
 
+#include "base/event/event.h"
 #include "base/moment.h"
 #include "src/node/resume/resume_entry.h"
+
+/* A subscribe on its way to an entry (resume_claim.h). */
+struct resume_claim {
+    uint64_t window_ms; /* of the namespace */
+    uint64_t stamp;     /* unique in its shard */
+    bool random;        /* its id or value identifies the client */
+    bool by_value;
+    bool by_user;
+    bool replays; /* its start needs a replay in any case */
+
+    /* Those of a value, or its id's own, sibling and taken keys. */
+    struct resume_key keys[RESUME_ENTRY_VALUE_KEYS];
+    size_t key_count;
+
+    /* During its lookup. */
+    struct list node; /* in its session */
+    struct subscription *subscription;
+    uint64_t ticket;
+    bool provided; /* see resume_session_provide() */
+
+    struct resume_key key; /* of its record */
+    enum resume_entry_crowded crowded;
+    enum resume_record_age age; /* of the record that it replaces */
+    struct resume_record earlier;
+
+    /* With resume_by = user (resume_user.h). */
+    bool takes_sibling; /* `earlier` is one */
+    bool waits;         /* to see whether an open sibling is lost */
+    bool may_be_new;    /* it waits, and no sibling has ended */
+};
+
+static inline uint64_t resume_weak_claim(const struct resume_claim *claim)
+{
+    return RESUME_RECORD_WEAK - event_sequence_ms(claim->stamp);
+}
 
 /* A connection that has had a resumable subscription. */
 struct resume_session {
@@ -13,20 +49,21 @@ struct resume_session {
     struct list entries;
     uint32_t ping; /* the number of the last one sent */
 
-    /* While its output waits for a new record to reach the disk. */
-    struct list saving_node;
-    uint64_t saving_edition;
-    uint64_t saving_until_ms;
+    /* While it has lookups, or its output is held back. */
+    struct list waiting_node;
+    struct list claims;
+    uint64_t awaited_edition;
+    uint64_t held_ms;
+    uint64_t held_until_ms;
 };
 
 /* One for each shard. Its deadlines are on the monotonic clock. */
 struct resume_table {
     uint64_t owner;
     uint64_t last_claim;
-    uint64_t round_count;
     struct list sessions;
-    struct list saving;
-    uint64_t saving_ms;
+    struct list waiting;
+    uint64_t poll_ms;
 
     /* The last two are NULL while there is no session. */
     uint64_t round_ms;
@@ -35,8 +72,10 @@ struct resume_table {
     struct resume_position *next_mark; /* what the last round asked for */
     struct resume_position *walked;    /* a copy of the shard's vector */
 
+    uint64_t notices; /* of the store, at the last round */
+    bool calm;        /* every entry follows the mark, and awaits nothing */
+
     uint64_t sweep_ms;
-    char sweep_cursor[REGISTRY_KEY_BYTES_MAX];
 };
 
 #endif

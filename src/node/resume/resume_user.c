@@ -3,10 +3,10 @@
  * earlier one, so that causes repeats and no loss. */
 #include "src/node/resume/resume_user.h"
 
+#include "cluster/resume/resume_lookup.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/resume/resume.h"
-#include "src/node/resume/resume_entry.h"
+#include "src/node/resume/resume_state.h"
 
 struct siblings {
     size_t valid_count;
@@ -16,12 +16,11 @@ struct siblings {
     /* Those that may be lost: the one furthest ahead, and the others. */
     size_t lost_count;
     bool lost_is_open; /* one of them may yet respond */
-    struct resume_record_name best;
-    struct resume_record record;
+    struct resume_record best;
     struct vector best_at;
     struct vector others;
 
-    struct resume_record_name expired; /* its claim is 0 if there is none */
+    struct resume_record expired; /* its claim is 0 if there is none */
 };
 
 static void lower(struct vector *v, bool first, const struct vector *at)
@@ -34,7 +33,6 @@ static void lower(struct vector *v, bool first, const struct vector *at)
 }
 
 static void add_lost(struct siblings *s,
-                     const struct resume_record_name *name,
                      const struct resume_record *record,
                      const struct vector *at)
 {
@@ -45,8 +43,7 @@ static void add_lost(struct siblings *s,
         lower(&s->others, s->lost_count == 1, better ? &s->best_at : at);
     }
     if (better) {
-        s->best = *name;
-        s->record = *record;
+        s->best = *record;
         vector_copy(&s->best_at, at);
     }
     s->lost_count++;
@@ -55,24 +52,28 @@ static void add_lost(struct siblings *s,
 /* With an `asker`, only siblings that have not answered it may be lost. Returns
  * whether `best` can be taken and leave an early enough place behind. */
 static bool survey(const struct shard *shard,
-                   struct resume_record_name name,
+                   struct resume_key key,
                    const struct resume_entry *asker,
                    struct siblings *ret)
 {
-    struct registry *r = shard->options.resumes;
+    struct resume_store *store = shard->options.resumes;
+    struct resume_siblings all;
     struct resume_record record;
     struct vector at;
 
     ret->valid_count = ret->ended_count = ret->lost_count = 0;
     ret->lost_is_open = false;
     ret->expired.claim = 0;
-    for (bool first = true; resume_record_next_sibling(r, &name, first);
-         first = false) {
-        enum resume_record_age age =
-            resume_record_get(r, shard->now.wall_ms, &name, &record, &at);
+    resume_record_siblings(store, key, &all);
+    for (size_t i = 0; i < all.count; i++) {
+        enum resume_record_age age = resume_record_get(
+            store, shard->now.wall_ms, all.keys[i], &record, &at);
 
-        if (age == RESUME_RECORD_EXPIRED || age == RESUME_RECORD_OBSOLETE) {
-            ret->expired = name;
+        if (record.key.subscription == key.subscription) {
+            continue;
+        }
+        if (age == RESUME_RECORD_EXPIRED) {
+            ret->expired = record;
         }
         if (age != RESUME_RECORD_VALID) {
             continue;
@@ -81,38 +82,23 @@ static bool survey(const struct shard *shard,
         lower(&ret->earliest, ret->valid_count++ == 0, &at);
         ret->ended_count += record.state == RESUME_RECORD_ENDED;
         if (asker == NULL ||
-            (name.subscription != asker->name.subscription &&
-             resume_record_asker(r, &name) <= asker->name.claim)) {
-            add_lost(ret, &name, &record, &at);
+            resume_record_asker(store, record.key) <= asker->asker) {
+            add_lost(ret, &record, &at);
         }
     }
     return ret->lost_count == 1 ||
            (ret->lost_count > 1 && vector_covers(&ret->best_at, &ret->others));
 }
 
-bool resume_user_is_crowded(const struct shard *shard,
-                            struct resume_record_name name)
-{
-    size_t count = 0;
-
-    while (
-        resume_record_next_sibling(shard->options.resumes, &name, count == 0)) {
-        count++;
-    }
-    return count >= RESUME_USER_SIBLINGS_MAX;
-}
-
 bool resume_user_find(const struct shard *shard,
-                      struct resume_record_name name,
                       struct resume_claim *claim,
                       struct vector *ret_at)
 {
     struct siblings s;
 
-    if (survey(shard, name, NULL, &s) && !s.lost_is_open) {
+    if (survey(shard, claim->keys[1], NULL, &s) && !s.lost_is_open) {
         claim->age = RESUME_RECORD_VALID;
         claim->earlier = s.best;
-        claim->record = s.record;
         claim->takes_sibling = true;
     } else if (s.valid_count == 0 && s.expired.claim != 0) {
         claim->age = RESUME_RECORD_EXPIRED;
@@ -126,59 +112,65 @@ bool resume_user_find(const struct shard *shard,
     return s.valid_count > 0;
 }
 
-void resume_user_taken_name(struct resume_record_name *name)
+struct resume_key resume_user_taken_key(struct resume_key key)
 {
-    name->subscription = ~name->subscription;
+    return (struct resume_key){key.principal, ~key.subscription};
 }
 
-void resume_user_take(struct shard *shard,
-                      const struct resume_record_name *name)
+void resume_user_take(struct shard *shard, struct resume_key key)
 {
-    struct registry *r = shard->options.resumes;
-    struct resume_record_name taken = *name;
+    struct resume_store *store = shard->options.resumes;
     struct resume_record record;
     struct vector at;
+    enum resume_record_age age =
+        resume_record_get(store, shard->now.wall_ms, key, &record, &at);
 
-    if (resume_entry_limit(shard, name->principal) == NULL &&
-        resume_record_get(r, shard->now.wall_ms, name, &record, &at) ==
-            RESUME_RECORD_VALID) {
-        if (record.state != RESUME_RECORD_ENDED) {
-            record.state = RESUME_RECORD_ENDED;
-            record.written_ms = shard->now.wall_ms;
+    if (age == RESUME_RECORD_VALID &&
+        resume_entry_limit(shard, key.principal) == NULL) {
+        struct resume_record taken = record;
+
+        if (taken.state != RESUME_RECORD_ENDED) {
+            taken.state = RESUME_RECORD_ENDED;
+            taken.written_ms = shard->now.wall_ms;
         }
-        resume_user_taken_name(&taken);
-        resume_entry_claim(shard, &taken);
-        resume_record_put(r, &taken, &record, &at);
+        taken.key = resume_user_taken_key(key);
+        resume_entry_claim(shard, &taken, 0);
+        resume_record_put(store, &taken, &at);
         shard_count(shard, resume_writes, 1);
     }
-    resume_record_remove_all(r, shard->now.wall_ms, name);
+    if (age != RESUME_RECORD_MISSING) {
+        resume_record_remove(store, shard->now.wall_ms, &record);
+    }
 }
 
 void resume_user_ask(struct shard *shard, struct resume_entry *e)
 {
-    struct registry *r = shard->options.resumes;
-    struct resume_record_name name = e->name;
+    struct resume_siblings all;
 
-    for (bool first = true; resume_record_next_sibling(r, &name, first);
-         first = false) {
-        if (name.subscription != e->name.subscription) {
-            resume_record_ask(r, shard->now.wall_ms, &name, e->name.claim);
+    e->asker = resume_entry_next_claim(shard, 0);
+    resume_record_siblings(shard->options.resumes, e->record.key, &all);
+    for (size_t i = 0; i < all.count; i++) {
+        if (all.keys[i].subscription != e->record.key.subscription) {
+            resume_record_ask(shard->options.resumes, all.keys[i], e->asker);
         }
     }
     e->rounds_to_wait = RESUME_USER_WAIT_ROUNDS;
 }
 
+/* Each round fetches the answers for the next. */
 void resume_user_settle(struct shard *shard, struct resume_entry *e)
 {
     struct siblings s;
-    bool found = survey(shard, e->name, e, &s);
+    bool found = survey(shard, e->record.key, e, &s);
 
     if (--e->rounds_to_wait > 0 && s.lost_is_open) {
+        (void)resume_lookup_begin(
+            shard->options.resumes, shard->now.mono_ms, e->record.key, true);
         return;
     }
     e->rounds_to_wait = 0;
     if (found) {
-        resume_user_take(shard, &s.best);
+        resume_user_take(shard, s.best.key);
         shard_count(shard, resumes, 1);
     }
 }

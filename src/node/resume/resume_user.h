@@ -14,33 +14,25 @@
 #ifndef NODE_RESUME_RESUME_USER_H
 #define NODE_RESUME_RESUME_USER_H
 
-#include "src/node/resume/resume_record.h"
+#include "cluster/resume/resume_record.h"
 
 struct resume_claim;
 struct resume_entry;
 struct shard;
 
-/* Of one user on one channel. A subscribe reads them all. */
-#define RESUME_USER_SIBLINGS_MAX 64
-
 /* A sibling's owner sends its ping within one round. */
 #define RESUME_USER_WAIT_ROUNDS 5
 
-bool resume_user_is_crowded(const struct shard *shard,
-                            struct resume_record_name name);
-
-/* Look at the siblings of `name`, and set the claim's `earlier` to the one
- * whose place it takes now, if any. Returns whether `ret_at` is set. */
+/* Look at the claim's siblings, and set its `earlier` to the one whose place it
+ * takes now, if any. Returns whether `ret_at` is set. */
 bool resume_user_find(const struct shard *shard,
-                      struct resume_record_name name,
                       struct resume_claim *claim,
                       struct vector *ret_at);
 
 /* Take a sibling's place. If the limits allow, its record remains under another
- * name, which only a client with the same id finds. */
-void resume_user_take(struct shard *shard,
-                      const struct resume_record_name *name);
-void resume_user_taken_name(struct resume_record_name *name);
+ * key, which only a client with the same id finds. */
+void resume_user_take(struct shard *shard, struct resume_key key);
+struct resume_key resume_user_taken_key(struct resume_key key);
 
 /* For a new entry whose claim `waits`, and then in each round of its wait. */
 void resume_user_ask(struct shard *shard, struct resume_entry *e);

@@ -235,6 +235,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         break;
     case SHARD_INPUT_RULES:
         rules_change(shard, in->config);
+        resume_table_review(shard);
         sink_table_review(shard);
         presence_event_review(shard);
         timers_tick_sinks(shard);

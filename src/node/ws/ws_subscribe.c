@@ -5,7 +5,6 @@
 #include "base/cleanup.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
-#include "proto/appsync/cursor.h"
 #include "proto/appsync/replay_request.h"
 #include "src/node/auth/grant.h"
 #include "src/node/client/authorize.h"
@@ -75,39 +74,6 @@ static const struct replay_request *first_events(
     return &msg->replay;
 }
 
-/* A subscription that may be new keeps the replay of its namespace.
- * Returns false as replay_find_resumed() does. */
-static bool start_resumed(struct shard *shard,
-                          const struct authorization *auth,
-                          const struct channel_name *pattern,
-                          const struct resume_claim *claim,
-                          struct vector *confirmed,
-                          struct replay_start *start)
-{
-    /* Only the same subscription, past its snapshot, has all the values. In a
-     * cluster, a node that was behind may have replaced them by older ones. */
-    bool snapshot =
-        auth->rules->window.channel.latest &&
-        (shard->options.clustered || claim->age != RESUME_RECORD_VALID ||
-         claim->takes_sibling ||
-         cursor_first_count(confirmed) < confirmed->count);
-
-    cursor_flatten(confirmed, true);
-    if (snapshot) {
-        bool complete = replay_find_resumed(shard, pattern, confirmed, start);
-
-        replay_find_snapshot(start);
-        return complete;
-    }
-    if (claim->may_be_new) {
-        if (vector_covers(confirmed, &start->at)) {
-            return true;
-        }
-        vector_intersect(confirmed, &start->at);
-    }
-    return replay_find_resumed(shard, pattern, confirmed, start);
-}
-
 static const struct format *format_of(const struct client_msg *msg)
 {
     if (!msg->cursors && msg->replay.kind == REPLAY_NONE) {
@@ -130,21 +96,11 @@ static enum problem begin(struct client *c,
     struct replay_start start;
     struct presence *presence = NULL;
     struct subscription *s;
-    struct resume_claim claim = {0};
-    struct vector confirmed;
-    bool resumes =
-        plain && resume_find(c, auth, msg, pattern, &claim, &confirmed);
-    bool complete = true;
-    enum problem problem = PROBLEM_NONE;
+    struct resume_claim claim;
+    bool replays;
+    enum problem problem = stream_start_find(
+        shard, pattern, 1, request, msg->stream.until_end, &start);
 
-    if (!resumes || claim.may_be_new) {
-        problem = stream_start_find(
-            shard, pattern, 1, request, msg->stream.until_end, &start);
-    }
-    if (resumes && problem == PROBLEM_NONE) {
-        complete =
-            start_resumed(shard, auth, pattern, &claim, &confirmed, &start);
-    }
     /* What was noted for this client is older than the subscription. */
     delivery_render(c);
     if (problem == PROBLEM_NONE) {
@@ -178,13 +134,13 @@ static enum problem begin(struct client *c,
     if (msg->stream.until_end) {
         stream_end_begin(s);
     }
-    if (request->kind != REPLAY_NONE || start.resumed || start.tells_live ||
-        s->until_end || s->latest) {
+    replays = request->kind != REPLAY_NONE || start.resumed ||
+              start.tells_live || s->until_end || s->latest;
+    if (plain && resume_claim_init(&claim, c, auth, msg, pattern)) {
+        claim.replays = replays;
+        resume_begin(s, &claim, &start);
+    } else if (replays) {
         replay_begin(s, &start);
-    }
-    resume_begin(s, &claim, &start.at);
-    if (!complete) {
-        resume_lost(s, "the source of the namespace has changed");
     }
     return PROBLEM_NONE;
 }

@@ -483,6 +483,10 @@ void health_write(struct bytes stats,
         check_service(h, &h->nodes[i]);
         check_disk(h, &h->nodes[i]);
         check_values(h, &h->nodes[i]);
+        health_flows_resume(&h->list,
+                            h->nodes[i].is[NODE],
+                            h->nodes[i].name,
+                            h->nodes[i].is[GAUGES]);
         check_certificate(h, &h->nodes[i]);
         check_links(h, i);
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The problems of sources and sinks (health.h). */
+/* The problems of sources, sinks and resume (health.h). */
 #ifndef NODE_MONITOR_HEALTH_HEALTH_FLOWS_H
 #define NODE_MONITOR_HEALTH_HEALTH_FLOWS_H
 
@@ -17,5 +17,11 @@ void health_flows_topics(struct health_list *list, struct bytes nodes);
 void health_flows_sinks(struct health_list *list,
                         struct bytes sinks,
                         uint64_t behind_ms_max);
+
+/* Whether one node can resume all its subscriptions. `name` is for messages. */
+void health_flows_resume(struct health_list *list,
+                         struct bytes node,
+                         const char *name,
+                         struct bytes gauges);
 
 #endif

@@ -1,0 +1,373 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The copies that a node holds: in a hash table by group, and in a list by
+ * edition. Unlike base/container/map, the table finds all keys of a group. */
+#include "base/alloc.h"
+#include "base/event/event.h"
+#include "base/larger.h"
+#include "base/splitmix.h"
+#include "cluster/resume/resume_private.h"
+
+#include <stdlib.h>
+
+/* For the allocator, and for slots in the table and the heap. */
+#define OVERHEAD_BYTES 32
+#define PRINCIPAL_BYTES (sizeof(struct resume_principal) + OVERHEAD_BYTES)
+
+static struct resume_copy **slot_of(const struct resume_store *s,
+                                    struct resume_key key)
+{
+    uint64_t state = resume_homes_hash(key) ^ s->seed;
+
+    return &s->slots[splitmix_next(&state) & (s->slot_count - 1)];
+}
+
+struct resume_copy *resume_copy_next(const struct resume_store *s,
+                                     struct resume_key key,
+                                     const struct resume_copy *after)
+{
+    struct resume_copy *c = after != NULL ? after->next : *slot_of(s, key);
+
+    while (c != NULL && (c->version.record.key.principal != key.principal ||
+                         (c->version.record.key.subscription ^
+                          key.subscription) > RESUME_RECORD_SIBLING_BITS)) {
+        c = c->next;
+    }
+    return c;
+}
+
+struct resume_copy *resume_copy_find(const struct resume_store *s,
+                                     struct resume_key key)
+{
+    struct resume_copy *c = NULL;
+
+    do {
+        c = resume_copy_next(s, key, c);
+    } while (c != NULL &&
+             c->version.record.key.subscription != key.subscription);
+    return c;
+}
+
+static void insert(struct resume_store *s, struct resume_copy *c)
+{
+    struct resume_copy **slot = slot_of(s, c->version.record.key);
+
+    c->next = *slot;
+    *slot = c;
+}
+
+static void grow(struct resume_store *s)
+{
+    free(s->slots);
+    s->slot_count *= 4;
+    s->slots = alloc_zero(s->slot_count * sizeof(struct resume_copy *));
+    list_each(node, &s->changes)
+    {
+        if (list_entry(node, struct resume_change, node)->edition != 0) {
+            insert(s, list_entry(node, struct resume_copy, change.node));
+        }
+    }
+}
+
+static struct resume_copy *add(struct resume_store *s, struct resume_key key)
+{
+    struct resume_copy *c = alloc_zero(sizeof(*c));
+    struct bytes name = bytes_of(&key.principal, sizeof(key.principal));
+
+    if (++s->copy_count > s->slot_count) {
+        grow(s);
+    }
+    c->version.record.key = key;
+    insert(s, c);
+    list_init(&c->change.node);
+    list_init(&c->queue);
+    heap_node_init(&c->review);
+    c->principal = (struct resume_principal *)map_find(&s->principals, name);
+    if (c->principal == NULL) {
+        c->principal = map_add(&s->principals, sizeof(*c->principal), name);
+        list_init(&c->principal->ended);
+        s->stat.bytes += PRINCIPAL_BYTES;
+    }
+    return c;
+}
+
+/* `sign` is 1, or SIZE_MAX to subtract. */
+static void count(struct resume_store *s, struct resume_copy *c, size_t sign)
+{
+    size_t bytes = sign * (sizeof(*c) + vector_bytes(c->at) + OVERHEAD_BYTES);
+
+    s->stat.bytes += bytes;
+    c->principal->bytes += bytes;
+    if (c->version.record.state != RESUME_RECORD_REMOVED) {
+        s->stat.records += sign;
+        c->principal->records += sign;
+    }
+    if (c->mark != NULL) {
+        s->stat.open_bytes += bytes;
+        c->principal->open_bytes += bytes;
+        c->mark->attached += sign;
+    }
+}
+
+static void clear(struct resume_store *s, struct resume_copy *c)
+{
+    count(s, c, SIZE_MAX);
+    list_remove(&c->queue);
+    heap_remove(&s->reviews, &c->review);
+    free(c->at);
+}
+
+static uint64_t next_edition(struct resume_store *s)
+{
+    s->file.used = true;
+    resume_wake_file(s, RESUME_STORE_CHANGED);
+    return ++s->edition;
+}
+
+static void touch(struct resume_store *s, struct resume_copy *c)
+{
+    c->change.edition = next_edition(s);
+    list_remove(&c->change.node);
+    list_push_back(&s->changes, &c->change.node);
+}
+
+void resume_copy_defer(struct resume_store *s, struct resume_copy *c)
+{
+    heap_remove(&s->reviews, &c->review);
+    heap_insert(&s->reviews,
+                &c->review,
+                smaller(s->wall_ms + RESUME_RECORD_HEARTBEAT_MS,
+                        resume_copy_expiry_ms(&c->version.record) + 1));
+}
+
+struct resume_copy *resume_copy_set(struct resume_store *s,
+                                    struct resume_copy *c,
+                                    const struct resume_version *v,
+                                    const struct vector *at,
+                                    struct resume_mark *mark)
+{
+    if (c == NULL) {
+        c = add(s, v->record.key);
+    } else {
+        clear(s, c);
+    }
+    c->version = *v;
+    c->at = vector_compact(at);
+    c->mark = mark;
+    count(s, c, 1);
+    if (resume_ended_bytes(c->principal) > resume_ended_bytes(s->largest)) {
+        s->largest = c->principal;
+    }
+    if (mark == NULL) {
+        list_push_back(&c->principal->ended, &c->queue);
+        resume_copy_defer(s, c);
+    }
+    touch(s, c);
+    return c;
+}
+
+void resume_copy_push(struct resume_store *s,
+                      struct resume_copy *c,
+                      uint64_t notify)
+{
+    touch(s, c);
+    c->push_edition = s->edition;
+    if (notify != 0 && notify != s->self->id && notify != c->notify) {
+        /* While a link is missing, the earlier node may still need it too. */
+        c->notify = c->notify == 0 || resume_homes_complete(s) != 0
+                        ? notify
+                        : RESUME_NOTIFY_ALL;
+    }
+    resume_wake_links(s);
+}
+
+/* A reader that has missed the copy's last change may have an earlier version
+ * that still follows a mark, so it must start over. */
+void resume_copy_delete(struct resume_store *s, struct resume_copy *c)
+{
+    struct resume_copy **link = slot_of(s, c->version.record.key);
+
+    s->file.outdated |= c->change.edition > s->file.passed;
+    s->forgotten = larger(s->forgotten, c->push_edition);
+    list_each(node, &s->peers)
+    {
+        struct resume_peer *p = resume_peer_at(node);
+
+        p->restarts |= c->push_edition > larger(p->synced, p->began);
+    }
+    while (*link != c) {
+        link = &(*link)->next;
+    }
+    *link = c->next;
+    s->copy_count--;
+    clear(s, c);
+    if (c->principal->bytes == 0) {
+        s->largest = s->largest == c->principal ? NULL : s->largest;
+        s->stat.bytes -= PRINCIPAL_BYTES;
+        map_remove(&s->principals, &c->principal->node);
+        free(c->principal);
+    }
+    list_remove(&c->change.node);
+    free(c);
+}
+
+/* A mark lists all origins. A record lists either the nodes or the partitions
+ * of its scope, and its client has confirmed nothing else. */
+static void follow_mark(struct vector *at, const struct vector *mark)
+{
+    bool partitions = false;
+    struct vector own;
+
+    for (size_t i = 0; i < at->count; i++) {
+        partitions |= event_is_engine(at->entries[i].sequence);
+    }
+    own.count = 0;
+    for (size_t i = 0; i < mark->count; i++) {
+        if (event_is_engine(mark->entries[i].sequence)
+                ? vector_knows(at, mark->entries[i].origin)
+                : !partitions) {
+            own.entries[own.count++] = mark->entries[i];
+        }
+    }
+    vector_merge(at, &own);
+}
+
+struct resume_version resume_copy_read(const struct resume_copy *c,
+                                       struct vector *ret_at)
+{
+    struct resume_version v = c->version;
+    bool marked = c->mark != NULL && c->mark->edition != 0;
+
+    if (marked) {
+        v.record.written_ms = larger(v.record.written_ms, c->mark->written_ms);
+    }
+    if (ret_at != NULL) {
+        vector_copy(ret_at, c->at);
+        if (marked && v.record.state == RESUME_RECORD_FOLLOWS) {
+            follow_mark(ret_at, c->mark->at);
+        }
+    }
+    return v;
+}
+
+/* An open subscription ended at the latest when its owner fell silent. A
+ * removal lasts as long as the open record that it replaced could. */
+uint64_t resume_copy_expiry_ms(const struct resume_record *record)
+{
+    return record->written_ms + record->window_ms +
+           (record->state == RESUME_RECORD_ENDED ? 0
+                                                 : RESUME_RECORD_HEARTBEAT_MS);
+}
+
+void resume_copy_rewind(struct resume_store *s, struct resume_change *place)
+{
+    list_remove(&place->node);
+    list_push_back(s->changes.next, &place->node);
+}
+
+struct resume_copy *resume_copy_pass(struct resume_store *s,
+                                     struct resume_change *place)
+{
+    for (struct list *n = place->node.next; n != &s->changes; n = n->next) {
+        if (list_entry(n, struct resume_change, node)->edition != 0) {
+            list_remove(&place->node);
+            list_push_back(n->next, &place->node);
+            return list_entry(n, struct resume_copy, change.node);
+        }
+    }
+    return NULL;
+}
+
+struct resume_mark *resume_copy_mark(struct resume_peer *source,
+                                     uint64_t owner,
+                                     bool create)
+{
+    struct resume_mark *mark;
+
+    list_each(node, &source->marks)
+    {
+        mark = list_entry(node, struct resume_mark, node);
+        if (mark->owner == owner) {
+            return mark;
+        }
+    }
+    if (!create) {
+        return NULL;
+    }
+    mark = alloc_zero(sizeof(*mark));
+    mark->source = source;
+    mark->owner = owner;
+    list_push_back(&source->marks, &mark->node);
+    return mark;
+}
+
+void resume_copy_set_mark(struct resume_store *s,
+                          struct resume_mark *mark,
+                          uint64_t written_ms,
+                          const struct vector *at)
+{
+    free(mark->at);
+    mark->at = vector_compact(at);
+    mark->written_ms = written_ms;
+    mark->edition = next_edition(s);
+    mark->stale = false;
+}
+
+void resume_copy_detach(struct resume_store *s,
+                        struct resume_peer *source,
+                        bool all)
+{
+    size_t left = 0;
+    struct vector at;
+
+    list_each(node, &source->marks)
+    {
+        struct resume_mark *mark = list_entry(node, struct resume_mark, node);
+
+        mark->stale |= all;
+        left += mark->stale ? mark->attached : 0;
+    }
+    for (size_t i = 0; left > 0; i++) {
+        for (struct resume_copy *c = s->slots[i]; c != NULL; c = c->next) {
+            if (c->mark != NULL && c->mark->source == source &&
+                c->mark->stale) {
+                struct resume_version v = resume_copy_read(c, &at);
+
+                (void)resume_copy_set(s, c, &v, &at, NULL);
+                left--;
+            }
+        }
+    }
+    list_each_safe(node, &source->marks)
+    {
+        struct resume_mark *mark = list_entry(node, struct resume_mark, node);
+
+        if (mark->stale) {
+            list_remove(node);
+            free(mark->at);
+            free(mark);
+        }
+    }
+}
+
+void resume_copy_print_position(struct buffer *out, const struct vector *at)
+{
+    for (size_t i = 0; i < at->count; i++) {
+        buffer_u64(out, at->entries[i].origin);
+        buffer_u64(out, at->entries[i].sequence);
+    }
+}
+
+bool resume_copy_parse_position(struct bytes rest, struct vector *ret)
+{
+    struct vector_entry e;
+
+    ret->count = 0;
+    while (rest.len > 0) {
+        if (!bytes_take_u64(&rest, &e.origin) ||
+            !bytes_take_u64(&rest, &e.sequence) ||
+            !vector_set(ret, e.origin, e.sequence)) {
+            return false;
+        }
+    }
+    return true;
+}

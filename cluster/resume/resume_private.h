@@ -1,0 +1,366 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state that the files of this folder share. The store's lock protects all
+ * of it, and the callers of the functions below hold that lock. */
+#ifndef CLUSTER_RESUME_RESUME_PRIVATE_H
+#define CLUSTER_RESUME_RESUME_PRIVATE_H
+
+#include "base/buffer.h"
+#include "base/container/heap.h"
+#include "base/container/map.h"
+#include "cluster/resume/resume_record.h"
+#include "cluster/resume/resume_store.h"
+
+#include <stdatomic.h>
+
+/* The nodes that hold a record besides its writer. */
+#define RESUME_HOMES 2
+
+/* A piece for a link or the file ends after so many bytes, or changes. */
+#define RESUME_PIECE_BYTES ((size_t)32 << 10)
+#define RESUME_PIECE_CHANGES 4096
+
+/* A record as the nodes exchange it. */
+struct resume_version {
+    struct resume_record record;
+    uint64_t stamp;
+    uint64_t node;        /* that wrote it */
+    uint64_t first_claim; /* the stamp of the first record; 0: unknown */
+    uint64_t asked;       /* these two only rise within a claim */
+    uint64_t answered;
+};
+
+/* An element of the list of changes: a copy, or a reader's place. */
+struct resume_change {
+    struct list node;
+    uint64_t edition; /* 0: a reader's place */
+};
+
+/* A copy is *attached* to a mark only while the mark's source sends this node
+ * every change of that record before it moves the mark. */
+struct resume_mark {
+    struct list node; /* in its source */
+    struct resume_peer *source;
+    uint64_t owner;
+    uint64_t written_ms;
+    uint64_t edition; /* 0: its value has not arrived */
+    struct vector *at;
+    size_t attached;
+    bool stale; /* see resume_copy_detach() */
+};
+
+struct resume_principal {
+    struct map_node node;
+    struct list ended; /* its copies that are neither attached nor expired */
+    size_t records;
+    size_t bytes;
+    size_t open_bytes;
+};
+
+#define RESUME_NOTIFY_ALL UINT64_MAX
+
+struct resume_copy {
+    struct resume_change change;
+    uint64_t push_edition;    /* of the last change that this node must send */
+    struct resume_copy *next; /* in its slot */
+    struct resume_version version;
+    struct vector *at;
+    struct resume_mark *mark; /* NULL: it is not attached */
+    struct resume_principal *principal;
+    uint64_t notify; /* a node that needs the record, home or not; or 0 */
+
+    /* Unless it is attached. */
+    struct list queue;       /* in `ended` or `expired` */
+    struct heap_node review; /* by Unix time */
+};
+
+struct resume_query {
+    struct resume_key key;
+    bool siblings;
+    uint64_t ticket;
+    uint64_t asked_ms;
+};
+
+struct resume_peer {
+    struct list node;
+    uint64_t id;
+    bool member; /* of the view; a linked peer that is none runs 0.17.0 */
+    bool linked;
+    uint64_t unlinked_ms; /* 0 until the first tick without a link */
+    struct list marks;
+
+    /* This node has the peer's stream up to that edition. */
+    uint64_t stream;
+    uint64_t edition;
+
+    /* The rest belongs to the current link. */
+    uint64_t view;     /* for which the peer has sent all; 0: none yet */
+    uint64_t complete; /* its resume_homes_complete() */
+    uint64_t complete_sent;
+
+    struct resume_change place; /* in the list once the stream has begun */
+    uint64_t synced;  /* the peer has been sent all up to this edition */
+    uint64_t began;   /* the edition at which the stream started over, or 0 */
+    bool restarts;    /* the stream must start over */
+    bool caught_up;   /* at least once since the stream began */
+    bool owes_synced; /* changes have been sent since then */
+
+    struct buffer out;     /* items that wait for a frame */
+    struct buffer sent_at; /* the last position in each direction */
+    struct buffer heard_at;
+    struct buffer queries;  /* struct resume_query; they await a response */
+    size_t queries_sent;    /* of those */
+    struct buffer requests; /* the peer's queries */
+    struct buffer held;     /* marks in format 1 that await their records */
+    bool holding;
+    bool paced; /* its next frame counts against the rate */
+    bool due;   /* only the hub's thread uses it */
+};
+
+struct resume_store {
+    struct guard guard;
+    bool wakes; /* the guard is to report a change */
+    uint64_t seed;
+    uint64_t wall_ms; /* of the last tick */
+
+    struct resume_copy **slots; /* by group */
+    size_t slot_count;
+    size_t copy_count;
+    struct list changes;
+    uint64_t edition;
+    uint64_t forgotten; /* the highest push_edition of a deleted copy */
+    struct resume_store_stat stat;
+    size_t lost;
+
+    /* For resume_room.c. */
+    atomic_size_t bytes_max;
+    struct map principals;
+    struct resume_principal *largest; /* by resume_ended_bytes(), roughly */
+    struct list expired;
+    struct heap reviews;
+    struct resume_change oldest; /* only attached copies precede it */
+    uint64_t aged;               /* an edition from at least a second ago */
+    uint64_t aging;
+    uint64_t aging_ms;
+
+    struct list peers; /* with `self` */
+    struct resume_peer *self;
+    uint64_t view; /* a hash of the members */
+    size_t member_count;
+    uint64_t links_changed_ms; /* 0 until the next tick */
+    bool leaving;
+
+    /* It changes with the run and the view. `self` has that of the file. */
+    uint64_t stream;
+    uint64_t ticket;
+    atomic_bool pending; /* peers are to be sent something */
+    uint64_t paid_ms;    /* only the hub's thread uses these two */
+    uint64_t flushed_ms;
+
+    struct {
+        struct resume_change place;
+        uint64_t passed; /* the edition at that place, or of a rewrite */
+        uint64_t synced;
+        uint64_t saved;
+        bool used;     /* there has been something to save */
+        bool saving;   /* a save has begun and not succeeded */
+        bool outdated; /* it lacks a change that is no longer in the list */
+        _Atomic enum resume_store_unsaved unsaved;
+        struct buffer unknown; /* entries of a later release */
+
+        /* While it is read. */
+        bool loading;
+        bool foreign; /* a node with another ID has written it */
+        uint64_t format;
+        uint64_t window_ms;
+        uint64_t push_edition;
+        struct resume_peer *peer;
+    } file;
+};
+
+static inline void resume_lock(struct resume_store *s)
+{
+    guard_lock(&s->guard);
+}
+
+static inline void resume_unlock(struct resume_store *s)
+{
+    bool wakes = s->wakes;
+
+    s->wakes = false;
+    guard_unlock(&s->guard, wakes);
+}
+
+static inline void resume_wake_links(struct resume_store *s)
+{
+    if (!s->pending) {
+        s->pending = s->wakes = true;
+    }
+}
+
+static inline void resume_wake_file(struct resume_store *s,
+                                    enum resume_store_unsaved level)
+{
+    if (s->file.used && s->file.unsaved < level) {
+        s->file.unsaved = level;
+        s->wakes = true;
+    }
+}
+
+static inline size_t resume_ended_bytes(const struct resume_principal *p)
+{
+    return p != NULL ? p->bytes - p->open_bytes : 0;
+}
+
+static inline struct resume_peer *resume_peer_at(struct list *node)
+{
+    return list_entry(node, struct resume_peer, node);
+}
+
+/* resume_homes.c: which nodes hold a record. */
+
+/* The same for all keys of a group, and on all nodes. */
+uint64_t resume_homes_hash(struct resume_key key);
+
+/* Whether `node` is among the first `count` members for that key, if `except`
+ * is left out. */
+bool resume_homes_ranks(const struct resume_store *s,
+                        struct resume_key key,
+                        uint64_t node,
+                        uint64_t except,
+                        size_t count);
+bool resume_homes_include(const struct resume_store *s,
+                          const struct resume_version *v,
+                          uint64_t node);
+struct resume_peer *resume_homes_find(const struct resume_store *s,
+                                      uint64_t node);
+
+/* The view, if every member is linked and has sent what belongs here; or 0. */
+uint64_t resume_homes_complete(const struct resume_store *s);
+
+/* resume_copy.c: the table of copies. */
+
+/* The first copy of the key's group, or the one behind `after`. */
+struct resume_copy *resume_copy_next(const struct resume_store *s,
+                                     struct resume_key key,
+                                     const struct resume_copy *after);
+struct resume_copy *resume_copy_find(const struct resume_store *s,
+                                     struct resume_key key);
+
+/* Replace the content of `c`, or add a copy if it is NULL. */
+struct resume_copy *resume_copy_set(struct resume_store *s,
+                                    struct resume_copy *c,
+                                    const struct resume_version *v,
+                                    const struct vector *at,
+                                    struct resume_mark *mark);
+void resume_copy_delete(struct resume_store *s, struct resume_copy *c);
+
+/* Keep a copy that is not attached for a while, even if it is surplus. */
+void resume_copy_defer(struct resume_store *s, struct resume_copy *c);
+
+/* Have this node send the copy to its homes, and to `notify` unless it is 0. */
+void resume_copy_push(struct resume_store *s,
+                      struct resume_copy *c,
+                      uint64_t notify);
+
+/* The copy with the time and position of its mark. `ret_at` may be NULL. */
+struct resume_version resume_copy_read(const struct resume_copy *c,
+                                       struct vector *ret_at);
+uint64_t resume_copy_expiry_ms(const struct resume_record *record);
+
+/* Put a reader before all changes, and move it past the next copy. */
+void resume_copy_rewind(struct resume_store *s, struct resume_change *place);
+struct resume_copy *resume_copy_pass(struct resume_store *s,
+                                     struct resume_change *place);
+
+struct resume_mark *resume_copy_mark(struct resume_peer *source,
+                                     uint64_t owner,
+                                     bool create);
+void resume_copy_set_mark(struct resume_store *s,
+                          struct resume_mark *mark,
+                          uint64_t written_ms,
+                          const struct vector *at);
+
+/* Delete the source's marks, or only the stale ones. Their copies keep the
+ * last time and position, and expire from then on. */
+void resume_copy_detach(struct resume_store *s,
+                        struct resume_peer *source,
+                        bool all);
+
+void resume_copy_print_position(struct buffer *out, const struct vector *at);
+bool resume_copy_parse_position(struct bytes rest, struct vector *ret);
+
+/* resume_room.c: what has to go. The first returns whether more is due. */
+bool resume_room_tick(struct resume_store *s, struct moment now);
+
+/* Returns how many copies the group still has. */
+size_t resume_room_trim_group(struct resume_store *s, struct resume_key key);
+
+/* resume_merge.c. An open record follows the marks of `source`, unless that is
+ * NULL. Returns the key's copy. */
+struct resume_copy *resume_merge(struct resume_store *s,
+                                 struct resume_version v,
+                                 const struct vector *at,
+                                 struct resume_peer *source);
+
+/* resume_view.c: the peers. The first adds one if needed, but not as member. */
+struct resume_peer *resume_view_peer(struct resume_store *s, uint64_t node);
+void resume_view_unlink(struct resume_store *s, struct resume_peer *p);
+void resume_view_remove(struct resume_store *s, struct resume_peer *p);
+
+/* Call it after members were added or removed. */
+void resume_view_update(struct resume_store *s);
+void resume_view_tick(struct resume_store *s, uint64_t now_ms);
+
+/* resume_format.c: entries of format 1, for a link to 0.17.0. */
+void resume_format_record(struct buffer *out,
+                          struct resume_version v,
+                          const struct vector *at,
+                          bool attached);
+void resume_format_mark(struct buffer *out, const struct resume_mark *mark);
+int resume_format_merge(struct resume_store *s,
+                        struct resume_peer *from,
+                        struct bytes piece);
+
+/* resume_stream.c: the output of a link. A frame holds blobs, each of which is
+ * u8 kind and these u64 fields. A node skips kinds that it does not know. */
+enum resume_item {
+    RESUME_ITEM_OPEN = 1, /* stream, edition: what the sender has of yours */
+    RESUME_ITEM_RESET,    /* the sender's stream starts over */
+    RESUME_ITEM_POSITION, /* origin, sequence, ...: of the next items */
+    RESUME_ITEM_RECORD,   /* the fields of resume_stream_record() */
+    RESUME_ITEM_MARK,     /* owner, time */
+    RESUME_ITEM_SYNCED,   /* stream, edition, view: you have all up to there */
+    RESUME_ITEM_COMPLETE, /* resume_homes_complete() */
+    RESUME_ITEM_QUERY,    /* principal, subscription */
+    RESUME_ITEM_QUERY_SIBLINGS,
+    RESUME_ITEM_RESPONDED, /* how many queries the preceding records settle */
+};
+
+/* Added to a record's state: it follows the sender's mark. */
+#define RESUME_ITEM_ATTACHED 4
+
+#define resume_item(peer, kind, ...)                    \
+    resume_stream_item(peer,                            \
+                       kind,                            \
+                       (const uint64_t[]){__VA_ARGS__}, \
+                       sizeof((uint64_t[]){__VA_ARGS__}) / sizeof(uint64_t))
+
+void resume_stream_item(struct resume_peer *p,
+                        enum resume_item kind,
+                        const uint64_t *fields,
+                        size_t count);
+void resume_stream_record(struct resume_store *s,
+                          struct resume_peer *p,
+                          const struct resume_copy *c,
+                          bool attached);
+
+/* Begin behind what the peer has, or start over if that is not enough. */
+void resume_stream_begin(struct resume_store *s,
+                         struct resume_peer *p,
+                         uint64_t stream,
+                         uint64_t edition);
+
+/* Add the next changes to `p->out`. Returns whether more are left. */
+bool resume_stream_fill(struct resume_store *s, struct resume_peer *p);
+
+#endif

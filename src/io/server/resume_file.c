@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state can be large, so it is written one piece at a time. */
+#include "src/io/server/resume_file.h"
+
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "cluster/resume/resume_format.h"
+#include "src/io/cluster/registry_file.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#define NAME "resume"
+#define SLACK_BYTES ((size_t)1 << 20)
+
+static int take(void *store, struct bytes piece)
+{
+    return resume_format_load(store, piece);
+}
+
+int resume_file_open(struct resume_file *f,
+                     const char *data_dir,
+                     struct resume_store *store,
+                     struct why *why)
+{
+    uint64_t format;
+    int rc;
+
+    *f = (struct resume_file){.store = store};
+    rc = file_join(data_dir, NAME, f->path, why);
+    if (rc == 0 && file_exists(f->path)) {
+        rc = registry_file_read(
+            f->path,
+            "which holds the positions of resumable subscriptions, is "
+            "damaged: move it away; a cluster node then gets the positions "
+            "from its peers, and on a single node those subscriptions "
+            "start with new events",
+            take,
+            store,
+            why);
+    }
+    format = resume_format_loaded(store);
+    f->had_version = format > 0;
+    if (rc == 0 && format > RESUME_FORMAT) {
+        rc = file_too_new(why, f->path);
+    }
+    return rc != 0 ? rc : file_remove_temporaries(data_dir, NAME, why);
+}
+
+static int write_pieces(void *file, int fd)
+{
+    CLEANUP(buffer_done) struct buffer piece = {.cap = SIZE_MAX / 4};
+    CLEANUP(buffer_done) struct buffer out = {.cap = SIZE_MAX / 4};
+    struct resume_file *f = file;
+
+    buffer_text(&out, f->bytes == 0 ? REGISTRY_FILE_FIRST_LINE : "");
+    for (bool more = true; more; buffer_clear(&out)) {
+        more = resume_format_next(f->store, &piece);
+        registry_file_frame(&out, buffer_view(&piece));
+        if (file_write_fd(fd, buffer_view(&out)) != 0) {
+            return -1;
+        }
+        f->bytes += out.len;
+    }
+    return 0;
+}
+
+/* Writing the file anew reports what goes wrong here. */
+static bool append(struct resume_file *f)
+{
+    CLEANUP(file_close) int fd = open(f->path, O_WRONLY | O_APPEND | O_CLOEXEC);
+
+    return fd >= 0 && write_pieces(f, fd) == 0 && fdatasync(fd) == 0;
+}
+
+int resume_file_save(struct resume_file *f, struct why *why)
+{
+    size_t bytes_max =
+        larger(2 * f->first_bytes, resume_store_stat(f->store).bytes) +
+        SLACK_BYTES;
+    int rc = 0;
+
+    if (resume_format_begin(f->store, f->bytes > bytes_max) ||
+        (!append(f) && resume_format_begin(f->store, true))) {
+        f->bytes = 0;
+        rc = file_write_with(f->path, 0600, write_pieces, f, why);
+        f->first_bytes = f->bytes;
+    }
+    if (rc == 0) {
+        resume_format_saved(f->store);
+    }
+    return rc;
+}

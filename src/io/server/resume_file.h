@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The resume state on this node's disk: the pieces of resume_format.h, framed
+ * as in registry_file.h. Changes are appended, and the file is written anew
+ * when it has doubled and is larger than the state. */
+#ifndef IO_SERVER_RESUME_FILE_H
+#define IO_SERVER_RESUME_FILE_H
+
+#include "cluster/resume/resume_store.h"
+#include "src/io/os/file.h"
+
+struct resume_file {
+    char path[FILE_PATH_BYTES_MAX];
+    struct resume_store *store;
+    size_t bytes;
+    size_t first_bytes; /* when it was written anew */
+    bool had_version;   /* as those of 0.17.0 and later have */
+};
+
+/* Read it into a new store. Fails as registry_file_open(). */
+int resume_file_open(struct resume_file *f,
+                     const char *data_dir,
+                     struct resume_store *store,
+                     struct why *why);
+
+/* Write and sync what has changed. Fails as file_write(). */
+int resume_file_save(struct resume_file *f, struct why *why);
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which record a subscribe continues, and under which key it writes its own. */
+#ifndef NODE_RESUME_RESUME_CLAIM_H
+#define NODE_RESUME_RESUME_CLAIM_H
+
+#include "src/node/resume/resume_state.h"
+
+struct authorization;
+struct channel_name;
+struct client_msg;
+
+/* For a subscribe that asks for no cursors and no replay. False: it is not
+ * resumable. */
+bool resume_claim_init(struct resume_claim *ret,
+                       const struct client *c,
+                       const struct authorization *auth,
+                       const struct client_msg *msg,
+                       const struct channel_name *pattern);
+
+/* Fetch the records that resume_claim_find() reads, and ask if they are here.
+ */
+void resume_claim_look_up(struct resume_claim *claim, struct shard *shard);
+bool resume_claim_is_ready(const struct resume_claim *claim,
+                           const struct shard *shard);
+
+/* Set the rest of the claim. Returns true if the subscription must get the
+ * events after `ret_at`. Unless the claim `may_be_new`, it then continues an
+ * earlier subscription. */
+bool resume_claim_find(struct resume_claim *claim,
+                       const struct client *c,
+                       struct vector *ret_at);
+
+#endif

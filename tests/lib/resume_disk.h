@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The file of a resume store in a buffer, which may be zeroed at first. */
+#ifndef TESTS_LIB_RESUME_DISK_H
+#define TESTS_LIB_RESUME_DISK_H
+
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "cluster/resume/resume_format.h"
+#include "cluster/resume/resume_store.h"
+
+static inline void resume_disk_load(struct resume_store *s,
+                                    const struct buffer *file)
+{
+    check(resume_format_load(s, buffer_view(file)) == 0);
+    (void)resume_format_loaded(s);
+}
+
+static inline void resume_disk_save(struct resume_store *s, struct buffer *file)
+{
+    CLEANUP(buffer_done) struct buffer piece = {.cap = SIZE_MAX / 4};
+
+    if (resume_store_unsaved(s) == RESUME_STORE_SAVED) {
+        return;
+    }
+    file->cap = SIZE_MAX / 4;
+    if (resume_format_begin(s, false)) {
+        buffer_clear(file);
+    }
+    for (bool more = true; more;) {
+        more = resume_format_next(s, &piece);
+        buffer_append(file, buffer_view(&piece));
+    }
+    resume_format_saved(s);
+}
+
+#endif
