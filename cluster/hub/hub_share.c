@@ -32,7 +32,7 @@
 #define WINDOW_BYTES_PER_MS ((size_t)16 << 10)
 _Static_assert(WINDOW_BYTES >= LINK_BULK_MARK_BYTES, "the window opens again");
 
-/* So many bytes of doubtful entries cost less than a wait for COMPARED. */
+/* So many bytes of unverified entries cost less than a wait for COMPARED. */
 #define UNASKED_BYTES ((size_t)4 << 10)
 
 /* While so much arrives in a tick, the peers are at different places of the
@@ -85,14 +85,14 @@ static bool has_room(const struct hub *h,
            (h->stopping || link_bulk_bytes(l->link) < window + extra);
 }
 
-/* Doubtful entries wait for the next tick unless something must follow them.
+/* Unverified entries wait for the next tick unless something must follow them.
  * Their author has reached the peer by then, and one question covers many. A
  * starting node first takes the peer's state, or most buckets would differ. */
 static bool should_ask(const struct hub *h, const struct hub_link *l)
 {
     const struct hub_share *s = &l->share;
 
-    if (s->feed.state != REGISTRY_FEED_IN_DOUBT || s->feed.asked != 0) {
+    if (s->feed.state != REGISTRY_FEED_UNVERIFIED || s->feed.asked != 0) {
         return false;
     }
     return !s->informed ||

@@ -31,7 +31,7 @@ struct hub_share {
     struct registry_feed feed;
     size_t unasked_max; /* for registry_feed_next() */
     bool compares;      /* the peer responds to COMPARE */
-    bool due;           /* doubtful entries wait no longer */
+    bool due;           /* unverified entries wait no longer */
     bool holds_events;  /* hub_share_rules() has refused */
     bool informed;      /* the feed has been current */
     unsigned emptied;   /* a bit for each source that has run out of pieces */

@@ -45,7 +45,7 @@ void registry_feed_begin(struct registry_feed *f, struct registry *r)
     guard_unlock(&r->guard, false);
 }
 
-enum need { NEED_NONE, NEED_DOUBTFUL, NEED_SEND };
+enum need { NEED_NONE, NEED_COMPARE, NEED_SEND };
 
 static enum need need_of(const struct registry_feed *f,
                          const struct registry_entry *e)
@@ -59,7 +59,7 @@ static enum need need_of(const struct registry_feed *f,
         return NEED_SEND;
     }
     if (e->edition > f->compared) {
-        return NEED_DOUBTFUL;
+        return NEED_COMPARE;
     }
     return has_bucket(f->differs, e->bucket) ? NEED_SEND : NEED_NONE;
 }
@@ -77,19 +77,19 @@ static enum registry_feed_state fill(struct registry_feed *f,
         const struct registry_entry *e = registry_table_at(node);
         size_t size = registry_table_size_of(e);
         enum need need = need_of(f, e);
-        bool doubts =
-            need == NEED_DOUBTFUL && f->unasked_bytes + size > unasked_max;
+        bool compares =
+            need == NEED_COMPARE && f->unasked_bytes + size > unasked_max;
         bool full = need != NEED_NONE && out->len > more.len &&
                     out->len + size > REGISTRY_FEED_PIECE_BYTES;
 
-        if (doubts || full) {
+        if (compares || full) {
             registry_table_bookmark(r, node);
-            return doubts ? REGISTRY_FEED_IN_DOUBT : REGISTRY_FEED_SENDING;
+            return compares ? REGISTRY_FEED_UNVERIFIED : REGISTRY_FEED_SENDING;
         }
         if (need != NEED_NONE) {
             registry_table_write(e, out);
         }
-        f->unasked_bytes += need == NEED_DOUBTFUL ? size : 0;
+        f->unasked_bytes += need == NEED_COMPARE ? size : 0;
         f->passed = e->edition;
     }
     f->passed = r->edition;
@@ -142,7 +142,7 @@ void registry_feed_ask(struct registry_feed *f, struct buffer *out)
     struct registry *r = f->registry;
     uint8_t listed[REGISTRY_BUCKETS / 8] = {0};
 
-    check(f->state == REGISTRY_FEED_IN_DOUBT && f->asked == 0);
+    check(f->state == REGISTRY_FEED_UNVERIFIED && f->asked == 0);
     buffer_clear(out);
     guard_lock(&r->guard);
     for (struct list *node = registry_table_after(r, f->passed);
@@ -150,7 +150,7 @@ void registry_feed_ask(struct registry_feed *f, struct buffer *out)
          node = node->next) {
         const struct registry_entry *e = registry_table_at(node);
 
-        if (need_of(f, e) == NEED_DOUBTFUL && !has_bucket(listed, e->bucket)) {
+        if (need_of(f, e) == NEED_COMPARE && !has_bucket(listed, e->bucket)) {
             add_bucket(listed, e->bucket);
             buffer_u16(out, e->bucket);
             buffer_u64(out, r->digests[e->bucket]);

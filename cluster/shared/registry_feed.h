@@ -3,12 +3,12 @@
  * their editions. It lasts as long as its link.
  *
  * The feed sends this node's new changes, and skips what its peer has sent. The
- * other entries are *doubtful*: they are older than the feed or came from a
+ * other entries are *unverified*: they are older than the feed or came from a
  * third node, so the peer probably has them. The feed stops at such an entry
  * until the peer has compared the digest of its bucket, and skips it if the
  * digests are equal. The peer thus has every entry that the feed has passed.
  *
- *     question   u16 bucket, u64 digest    for each bucket in doubt
+ *     question   u16 bucket, u64 digest    for each unverified bucket
  *     response   u16 bucket                for each of those that differs */
 #ifndef CLUSTER_SHARED_REGISTRY_FEED_H
 #define CLUSTER_SHARED_REGISTRY_FEED_H
@@ -20,8 +20,8 @@
 
 enum registry_feed_state {
     REGISTRY_FEED_SENDING,
-    REGISTRY_FEED_IN_DOUBT, /* it has stopped at a doubtful entry */
-    REGISTRY_FEED_CURRENT,  /* it has reached the newest entry */
+    REGISTRY_FEED_UNVERIFIED, /* it has stopped at an unverified entry */
+    REGISTRY_FEED_CURRENT,    /* it has reached the newest entry */
 };
 
 struct registry_feed {
@@ -32,7 +32,7 @@ struct registry_feed {
     uint64_t passed;                /* the edition that it has reached */
     uint64_t asked;       /* the edition of the open question; 0: none */
     uint64_t compared;    /* the edition for which `differs` holds */
-    size_t unasked_bytes; /* sent in doubt since it was last current */
+    size_t unasked_bytes; /* sent unverified since it was last current */
     bool held; /* the peer holds pieces until the whole keys are complete */
     uint8_t differs[REGISTRY_BUCKETS / 8];
 };
@@ -43,8 +43,8 @@ void registry_feed_prepare(struct registry *r);
 void registry_feed_begin(struct registry_feed *f, struct registry *r);
 
 /* Replace `out` with the next piece for registry_hear_from(), which may be
- * empty. False: there is none now. Doubtful entries are sent without a question
- * while `unasked_bytes` stays within `unasked_max`. */
+ * empty. False: there is none now. Unverified entries are sent without a
+ * question while `unasked_bytes` stays within `unasked_max`. */
 bool registry_feed_next(struct registry_feed *f,
                         size_t unasked_max,
                         struct buffer *out);
@@ -56,7 +56,7 @@ bool registry_feed_owes_own(const struct registry_feed *f);
  * event, such as a resource, a floor, an erasure, a revocation or an epoch. */
 bool registry_feed_owes_rule(const struct registry_feed *f);
 
-/* Replace `out` with the question for a feed in doubt that has none open. */
+/* Replace `out` with the question for an unverified feed that has none open. */
 void registry_feed_ask(struct registry_feed *f, struct buffer *out);
 
 /* Replace `out` with the response to a peer's question. RC_MALFORMED. */

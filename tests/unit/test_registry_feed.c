@@ -66,7 +66,7 @@ static size_t advance(size_t from, size_t to, size_t unasked_max)
         tap_equal(
             registry_feed_respond(nodes[to], buffer_view(question), &piece), 0);
         tap_equal(registry_feed_take_response(f, buffer_view(&piece)), 0);
-    } else if (f->state == REGISTRY_FEED_IN_DOUBT) {
+    } else if (f->state == REGISTRY_FEED_UNVERIFIED) {
         registry_feed_ask(f, question);
     }
     return 0;
