@@ -210,16 +210,6 @@ size_t registry_count(struct registry *r, const char *prefix)
     return count;
 }
 
-/* Whether `count` entries from `at` on begin with `prefix`, removals too. */
-static bool spans(const struct registry *r,
-                  struct bytes prefix,
-                  size_t at,
-                  size_t count)
-{
-    return count > 0 && count <= r->count - at &&
-           bytes_starts_with(r->entries[at + count - 1]->key, prefix);
-}
-
 bool registry_reaches(struct registry *r, const char *prefix, size_t count)
 {
     struct bytes start = bytes_text(prefix);
@@ -228,15 +218,8 @@ bool registry_reaches(struct registry *r, const char *prefix, size_t count)
 
     guard_lock(&r->guard);
     at = registry_table_rank(r, start);
-    if (spans(r,
-              start,
-              at,
-              count + r->removals[0].count + r->removals[1].count)) {
-        found = count;
-    } else if (spans(r, start, at, count)) {
-        while (found < count && next_below(r, start, &at) != NULL) {
-            found++;
-        }
+    while (found < count && next_below(r, start, &at) != NULL) {
+        found++;
     }
     guard_unlock(&r->guard, false);
     return found == count;
@@ -318,11 +301,6 @@ size_t registry_bytes(struct registry *r)
     bytes = r->bytes;
     guard_unlock(&r->guard, false);
     return bytes;
-}
-
-size_t registry_live_bytes(const struct registry *r)
-{
-    return r->live_bytes;
 }
 
 uint64_t registry_edition(const struct registry *r)

@@ -86,8 +86,7 @@ bool registry_next(struct registry *r,
 /* How many such names there are. */
 size_t registry_count(struct registry *r, const char *prefix);
 
-/* Whether there are `count` or more. It does not count them while they are
- * clearly fewer or more. */
+/* Whether there are `count` or more. It counts no further. */
 bool registry_reaches(struct registry *r, const char *prefix, size_t count);
 
 /* Delete a key from this copy only. Another node may tell of it again. */
@@ -99,9 +98,6 @@ bool registry_forgot_since(struct registry *r, const char *key);
 
 /* The memory that it takes, about. Who adds keys looks at it first. */
 size_t registry_bytes(struct registry *r);
-
-/* The same without the removals that it remembers. */
-size_t registry_live_bytes(const struct registry *r);
 
 uint64_t registry_edition(const struct registry *r);
 

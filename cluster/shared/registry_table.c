@@ -141,7 +141,6 @@ static void release(struct registry *r, struct registry_entry *e)
         r->digests[e->bucket] -= digest_of(e);
     }
     r->bytes -= registry_table_size_of(e);
-    r->live_bytes -= e->value.len > 0 ? registry_table_size_of(e) : 0;
     r->removals[registry_table_is_whole(e)].count -= e->value.len == 0;
     list_remove(&e->by_edition);
     list_remove(&e->removal);
@@ -207,7 +206,5 @@ void registry_table_replace(struct registry *r,
     list_init(&e->removal);
     if (e->value.len == 0) {
         remember_removal(r, e);
-    } else {
-        r->live_bytes += registry_table_size_of(e);
     }
 }

@@ -41,7 +41,6 @@ struct registry {
     size_t count;
     size_t capacity;
     size_t bytes;
-    atomic_size_t live_bytes; /* of the entries that have a value */
     struct list editions;
     struct registry_removals removals[2]; /* of whole keys: the second */
     uint64_t deleted_edition; /* the latest of the deleted entries */
