@@ -254,6 +254,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/scenario_log.c \
 	%D%/sim/scenario_order.c \
 	%D%/sim/scenario_removal.c \
+	%D%/sim/scenario_resume.c \
 	%D%/sim/scenario_retry.c \
 	%D%/sim/scenario_sink.c \
 	%D%/sim/sim_address.h

@@ -32,6 +32,9 @@
 /* The same if lost machines may still count as homes. */
 #define MOVE_STEPS 500
 
+/* A link that is full for so long can make a lookup time out. */
+#define CONGESTED_STEPS 25
+
 static uint64_t below(struct sim_resume *r, uint64_t bound)
 {
     return splitmix_below(&r->random, bound);
@@ -79,21 +82,27 @@ static bool matches(const struct sim_resume_client *c, uint64_t number)
     return strncmp(channel, c->pattern, strcspn(c->pattern, "*")) == 0;
 }
 
-/* The links that have more to carry than their sockets take. */
+/* Count for how long each link has had more to carry than its socket takes. */
 static void note_congestion(struct sim_resume *r)
 {
     const struct world *w = r->clients->world;
+    bool full[WORLD_NODES_MAX][WORLD_NODES_MAX] = {{false}};
 
-    memset(r->congested, 0, sizeof(r->congested));
     list_each(entry, &w->sockets)
     {
         const struct net_socket *s =
             list_entry(entry, struct net_socket, entry);
 
         if (s->role == NET_HUB && s->open && s->wants_room &&
-            s->run == w->nodes[s->node].run) {
-            r->congested[s->node] |= 1u << s->other->node;
-            r->congested[s->other->node] |= 1u << s->node;
+            s->run == w->nodes[s->node].run &&
+            s->other->run == w->nodes[s->other->node].run) {
+            full[s->node][s->other->node] = full[s->other->node][s->node] =
+                true;
+        }
+    }
+    for (size_t a = 0; a < w->count; a++) {
+        for (size_t b = 0; b < w->count; b++) {
+            r->congested[a][b] = full[a][b] ? r->congested[a][b] + 1 : 0;
         }
     }
 }
@@ -105,12 +114,13 @@ static unsigned unreached(const struct sim_resume *r, size_t node)
     unsigned bits = 0;
 
     for (size_t peer = 0; peer < check->world->count; peer++) {
-        bool works = order_hears(check, node, peer, r->stepped_ms) &&
+        bool works = r->congested[node][peer] < CONGESTED_STEPS &&
+                     order_hears(check, node, peer, r->stepped_ms) &&
                      order_hears(check, peer, node, r->stepped_ms);
 
         bits |= (unsigned)(peer != node && !works) << peer;
     }
-    return bits | r->congested[node];
+    return bits;
 }
 
 static bool saves(const struct world *w, size_t node)
@@ -172,7 +182,10 @@ static void spread_news(struct sim_resume_client *c,
     reached = is_at_last_node(c, contact) || w->count - count < news->copies;
     news->sharing = reached && !changed && lost == 0 ? news->sharing + 1 : 0;
     if (news->sharing >= (c->all->replaced ? MOVE_STEPS : NEWS_STEPS)) {
-        news->copies = larger(news->copies, smaller(count, 2u));
+        bool everywhere = w->count <= 3 && !c->all->replaced;
+
+        news->copies =
+            larger(news->copies, everywhere ? count : smaller(count, 2u));
     }
     if (c->asked) {
         c->known &= must_know(c, c->client.node);
@@ -518,7 +531,7 @@ static void step_client(struct sim_resume_client *c)
         if (c->asked || c->subscribed) {
             leave(c);
         }
-        if (now_ms >= client->next_ms) {
+        if (now_ms >= client->next_ms && !client->held) {
             connect(c);
         }
     } else if (now_ms >= client->heard_ms + sim_way_ws.deaf_ms &&

@@ -11,8 +11,9 @@
  *
  * The node of a client's last subscribe has its record. So has another, once
  * all nodes but one have been in contact for a while. A node that reaches all
- * others but one must then find it. All this follows from the simulated network
- * and disks, so these checks do not depend on which nodes are the homes.
+ * others but one must then find it. Of up to three nodes, each has its own
+ * copy. All this follows from the simulated network and disks, so these checks
+ * do not depend on which nodes are the homes.
  *
  * In some seeds the last two clients are tabs of one user on one channel. Each
  * event must then reach at least one of them. */
@@ -86,8 +87,8 @@ struct sim_resume {
     uint64_t stepped_ms;
     unsigned contact; /* a bit for each node, of all or all but one; or 0 */
     uint64_t identities[WORLD_NODES_MAX];
-    unsigned congested[WORLD_NODES_MAX]; /* a bit for each peer */
-    bool replaced;                       /* a node has been */
+    unsigned congested[WORLD_NODES_MAX][WORLD_NODES_MAX]; /* steps */
+    bool replaced;                                        /* a node has been */
     size_t resumed;
     size_t repeated;
     struct sim_resume_client list[SIM_RESUME_CLIENTS];
