@@ -379,6 +379,7 @@ UNIT_IO = \
 	%D%/unit/test_process \
 	%D%/unit/test_outbound \
 	%D%/unit/test_registry_file \
+	%D%/unit/test_resume_file \
 	%D%/unit/test_sandbox \
 	%D%/unit/test_server_limits \
 	%D%/unit/test_server_supervisor \
@@ -465,6 +466,7 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_server_msg \
 	%D%/fuzz/fuzz_settings \
 	%D%/fuzz/fuzz_shard \
+	%D%/fuzz/fuzz_resume \
 	%D%/fuzz/fuzz_shared \
 	%D%/fuzz/fuzz_survey \
 	%D%/fuzz/fuzz_tls_record \

@@ -11,6 +11,7 @@
 
 #define FORMAT_PREFIX "=format/"
 #define DETACHED UINT64_C(1)
+#define STAMP_MS_MAX (UINT64_C(1) << 46)
 #define HEX_LEN ((size_t)16)
 
 struct format_entry {
@@ -77,7 +78,8 @@ void resume_format_record(struct buffer *out,
 
 void resume_format_mark(struct buffer *out, const struct resume_mark *mark)
 {
-    buffer_u64(out, event_sequence_next(0, mark->written_ms));
+    buffer_u64(out,
+               event_sequence_next(0, smaller(mark->written_ms, STAMP_MS_MAX)));
     buffer_u64(out, mark->source->id);
     print_key(out, 'm', &mark->owner, 1);
     buffer_u32(out,

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "cluster/resume/resume_format.h"
-#include "cluster/resume/resume_store.h"
+#include "cluster/resume/resume_private.h"
 
 static inline void resume_disk_load(struct resume_store *s,
                                     const struct buffer *file)
@@ -31,6 +31,18 @@ static inline void resume_disk_save(struct resume_store *s, struct buffer *file)
         buffer_append(file, buffer_view(&piece));
     }
     resume_format_saved(s);
+}
+
+/* For a store with one record. */
+static inline struct resume_key resume_disk_only_key(struct resume_store *s)
+{
+    size_t slot = 0;
+
+    check(s->copy_count == 1);
+    while (s->slots[slot] == NULL) {
+        slot++;
+    }
+    return s->slots[slot]->version.record.key;
 }
 
 #endif

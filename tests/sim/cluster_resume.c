@@ -269,7 +269,8 @@ static bool has_passed(const struct sim_resume_client *c, uint64_t number)
 /* Call it before the client passes the event or leaves its node. */
 static void note_gone(struct sim_resume_client *c, uint64_t number)
 {
-    if (is_owed(c, number) && !has_passed(c, number) && is_gone(c, number)) {
+    if ((is_owed(c, number) || c->losses[number] == SIM_RESUME_UNKNOWN) &&
+        !has_passed(c, number) && is_gone(c, number)) {
         c->losses[number] = SIM_RESUME_GONE;
     }
 }

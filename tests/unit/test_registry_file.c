@@ -17,11 +17,8 @@ static const char *dir;
 static int reopen(void)
 {
     registry_free(file.registry);
-    return registry_file_open(&file,
-
-                              dir,
-                              registry_new(8, (struct guard){0}),
-                              NULL);
+    return registry_file_open(
+        &file, dir, registry_new(8, (struct guard){0}), NULL);
 }
 
 static void keep(const char *key, struct bytes value)

@@ -2,7 +2,6 @@
 /* Resume by subscription id on one shard, with a clock that the test moves. */
 #include "cluster/resume/resume_link.h"
 #include "cluster/resume/resume_lookup.h"
-#include "cluster/resume/resume_private.h"
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
@@ -25,21 +24,14 @@ static struct shard_world *new_world(void)
 
 #define RESUME_CASE(name) SHARD_CASE_IN(new_world(), name)
 
-/* How many of the log's events a node would replay if this one crashed now.
- * There must be one record. */
+/* How many of the log's events a node would replay if this one crashed now. */
 static size_t unconfirmed(struct shard_world *w)
 {
-    struct resume_change place = {0};
-    struct resume_key key;
+    struct resume_key key = resume_disk_only_key(w->resumes);
     struct resume_record record;
     struct vector at;
     size_t count = 0;
 
-    tap_equal(resume_store_stat(w->resumes).records, 1);
-    list_init(&place.node);
-    resume_copy_rewind(w->resumes, &place);
-    key = resume_copy_pass(w->resumes, &place)->version.record.key;
-    list_remove(&place.node);
     tap_equal(resume_record_get(w->resumes, w->now.wall_ms, key, &record, &at),
               RESUME_RECORD_VALID);
     for (size_t i = 0; i < w->log_count; i++) {
@@ -373,6 +365,26 @@ RESUME_CASE(several_frozen_homes_delay_only_its_events)
     resume_link_close(w->resumes, home);
     shard_world_wait(w, 100);
     receives(p, SUBSCRIBED(ID) DATA(ID, "1") DATA(ID, "2"));
+}
+
+RESUME_CASE(a_record_that_was_out_of_reach_wins_until_the_client_responds)
+{
+    static const struct vector start;
+    struct resume_record older = {.claim = w->now.wall_ms << 16,
+                                  .written_ms = w->now.wall_ms,
+                                  .window_ms = WINDOW_MS,
+                                  .state = RESUME_RECORD_LAGS};
+    struct shard_peer *p;
+
+    publish(w, "1");
+    shard_world_wait(w, 100);
+    p = join(w, ID);
+    older.key = resume_disk_only_key(w->resumes);
+    resume_record_put(w->resumes, &older, &start);
+    shard_world_wait(w, 5 * ROUND_MS);
+    tap_equal(unconfirmed(w), 1);
+    listen_for(p, 3 * ROUND_MS);
+    tap_equal(unconfirmed(w), 0);
 }
 
 RESUME_CASE(an_unsubscribe_during_the_lookup_ends_the_earlier_subscription)

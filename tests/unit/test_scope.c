@@ -12,9 +12,10 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/config/source_rules.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/resume/resume_table.h"
+#include "src/node/resume/resume_round.h"
 #include "src/node/source/source_digest.h"
 #include "tests/lib/replay_told.h"
+#include "tests/lib/resume_disk.h"
 
 #define ID "0f8fad5b-d9cb-469f-a165-70867728950e"
 #define NUMBER(n) (EVENT_ENGINE_BIT | (n))
@@ -761,10 +762,11 @@ CELL_CASE(a_partition_that_is_not_taken_is_the_wrong_cell)
 static struct shard_peer *join(struct shard_world *w, const char *channel)
 {
     struct shard_peer *p = shard_world_websocket(w);
+    CLEANUP(buffer_done) struct buffer file = {0};
 
     shard_peer_subscribe(p, ID, channel);
     shard_world_settle(w);
-    registry_kept(w->resumes, registry_edition(w->resumes));
+    resume_disk_save(w->resumes, &file);
     shard_world_wait(w, 1);
     shard_world_settle(w);
     return p;
@@ -773,7 +775,7 @@ static struct shard_peer *join(struct shard_world *w, const char *channel)
 static void confirm(struct shard_peer *p)
 {
     for (int i = 0; i < 4; i++) {
-        shard_world_wait(p->world, RESUME_TABLE_ROUND_MS);
+        shard_world_wait(p->world, RESUME_ROUND_MS);
         (void)shard_peer_lines(p);
         shard_world_turn(p->world);
     }
@@ -781,9 +783,8 @@ static void confirm(struct shard_peer *p)
 
 CELL_CASE(a_resume_record_holds_only_the_partition_of_its_channel)
 {
-    CLEANUP(buffer_done) struct buffer value = {.cap = 65536};
-    char key[REGISTRY_KEY_BYTES_MAX + 2] = "=s";
-    char rest[REGISTRY_KEY_BYTES_MAX] = "";
+    struct resume_record found;
+    struct vector at = {0};
     struct shard_peer *p = join(w, "/chat/a");
 
     fill(c);
@@ -791,10 +792,9 @@ CELL_CASE(a_resume_record_holds_only_the_partition_of_its_channel)
     confirm(p);
     shard_peer_end(p, true);
     chat(c, "/chat/a", 1);
-    tap_check(registry_next(w->resumes, "=s", rest));
-    memcpy(key + 2, rest, sizeof(rest));
-    (void)registry_get(w->resumes, key, &value);
-    tap_equal(value.len, 25 + sizeof(struct vector_entry));
+    (void)resume_record_get(
+        w->resumes, 0, resume_disk_only_key(w->resumes), &found, &at);
+    tap_equal(at.count, 1);
     replay_tells(lines_of(join(w, "/chat/a")), ID, "1");
     tap_equal(w->metrics.resumes_lost, 0);
 }
