@@ -382,7 +382,7 @@ static int save(struct log *log, MDB_txn *txn, const struct vector_entry *skip)
             put_u64(log, txn, KEY_VERSION, index_latest_version(log->index, 0));
     }
     if (error == 0 && !log->start.postponed) {
-        error = log_summary_save(log, txn);
+        error = log_summary_save(log, txn, skip);
     }
     free(entries);
     return error != 0 ? error : log_removed_save(log, txn);

@@ -199,10 +199,18 @@ static void settle_break(const struct log *log,
                          const struct log_mark *before,
                          const struct log_mark *behind)
 {
-    if (!o->low_known ||
-        (behind->predecessor > before->sequence &&
-         !log_corrupt_between(log, before->place, behind->place))) {
-        log_origin_miss(log, o, behind->predecessor);
+    uint64_t gone = behind->predecessor;
+
+    if (o->low_known && gone <= before->sequence) {
+        return;
+    }
+    /* A damaged record does not explain events that were already gone. */
+    if (o->low_known &&
+        log_corrupt_between(log, before->place, behind->place)) {
+        gone = smaller(gone, o->unseen.saved_low);
+    }
+    if (!o->low_known || gone > before->sequence) {
+        log_origin_miss(log, o, gone);
     }
 }
 

@@ -104,7 +104,7 @@ void log_origin_raise(struct log *log, uint64_t origin, uint64_t sequence);
 
 /* An event has come at the end of the log. Where it does not follow the one
  * before it, and nothing damaged is between the two, what is missing counts as
- * gone. */
+ * gone. So does the part of it below the stored low-water mark. */
 void log_origin_add(struct log *log,
                     uint64_t origin,
                     const struct log_mark *event);

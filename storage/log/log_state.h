@@ -204,7 +204,11 @@ int log_meta_save_taken(struct log *log, MDB_txn *txn);
 
 /* Read it after `place` and `vector`. Without it, all are unseen. */
 void log_summary_load(struct log *log, MDB_txn *txn);
-int log_summary_save(struct log *log, MDB_txn *txn);
+
+/* The stored low-water marks include `skip`, which may be NULL. */
+int log_summary_save(struct log *log,
+                     MDB_txn *txn,
+                     const struct vector_entry *skip);
 
 /* Commit a trim, whose log_meta_save() has written it. */
 int log_summary_commit(struct log *log, MDB_txn *txn);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What log_start.h needs to know of deleted events, and its keys in `meta`. */
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_removed.h"
 #include "storage/log/log_state.h"
@@ -30,22 +31,27 @@ static const char *chunk_key(size_t slot, char ret[KEY_BYTES_MAX])
     return ret;
 }
 
-static void print_origins(struct log *log, struct buffer *out)
+static void print_origins(struct log *log,
+                          const struct vector_entry *skip,
+                          struct buffer *out)
 {
     HOLD(&log->known_lock);
 
     for (size_t n = 0; n < log->origin_count; n++) {
         const struct log_origin *o = &log->origins[n];
+        bool skips = skip != NULL && skip->origin == o->origin;
 
         buffer_u64(out, o->origin);
-        buffer_u64(out, o->low);
+        buffer_u64(out, skips ? larger(o->low, skip->sequence) : o->low);
         buffer_u64(out, o->unseen.sequence);
         buffer_u64(out, o->unseen.ms);
         buffer_u64(out, o->unseen.earlier_ms);
     }
 }
 
-int log_summary_save(struct log *log, MDB_txn *txn)
+int log_summary_save(struct log *log,
+                     MDB_txn *txn,
+                     const struct vector_entry *skip)
 {
     const struct index_removed *t = index_removed_table(log->index);
     CLEANUP(buffer_done) struct buffer b = {.cap = SIZE_MAX / 4};
@@ -56,7 +62,7 @@ int log_summary_save(struct log *log, MDB_txn *txn)
     buffer_u64(&b, t->seed);
     buffer_u64(&b, t->count);
     buffer_u64(&b, t->hand);
-    print_origins(log, &b);
+    print_origins(log, skip, &b);
     error = log_txn_put_key(txn, log->meta, KEY, b.data, b.len);
     for (size_t n = 0; error == 0 && n < t->count; n += INDEX_REMOVED_CHUNK) {
         if (!t->changed[n / INDEX_REMOVED_CHUNK]) {

@@ -581,6 +581,71 @@ TAP_CASE(what_was_skipped_is_gone_again_when_damage_beside_it_is_repaired)
     fixture_close(log);
 }
 
+TAP_CASE(a_skip_beside_a_damaged_record_is_a_gap_after_a_restart)
+{
+    for (int followed = 0; followed < 2; followed++) {
+        const char *dir = fixture_dir();
+        struct log *log = fixture_open(dir);
+        struct vector has = {0};
+
+        fixture_put_of(log, OTHER_ORIGIN, 0, 1, 50);
+        fixture_append(log, 1001, 3, 100);
+        tap_equal(log_append_skip(log, OTHER_ORIGIN, 5, NULL), 0);
+        if (followed) {
+            fixture_put_of(log, OTHER_ORIGIN, 5, 6, 50);
+        }
+        fixture_close(log);
+        flip(dir, 1002);
+        log = fixture_open(dir);
+        (void)vector_raise(&has, FIXTURE_ORIGIN, 1001);
+        (void)vector_raise(&has, OTHER_ORIGIN, 4);
+        tap_check(log_window_gone(log, fixture_channel(2), &has));
+        (void)vector_raise(&has, OTHER_ORIGIN, 5);
+        tap_check(!log_window_gone(log, fixture_channel(2), &has));
+        fixture_close(log);
+    }
+}
+
+TAP_CASE(a_damaged_record_after_a_skip_is_repaired_after_a_restart)
+{
+    const char *dir = fixture_of_ten();
+    struct log *log = fixture_open(dir);
+    struct holes holes;
+
+    tap_equal(log_append_skip(log, FIXTURE_ORIGIN, 1020, NULL), 0);
+    fixture_append(log, 1021, 2, 100);
+    fixture_close(log);
+    flip(dir, 1021);
+    log = fixture_open(dir);
+    holes = find_holes(log);
+    tap_equal(holes.all[0].after, 1020);
+    tap_equal(repair_with(log, &holes.all[0], 1021, 1, 100), 1);
+    fixture_close(log);
+}
+
+TAP_CASE(a_damaged_event_is_gone_only_if_an_earlier_one_moves_past_it)
+{
+    for (size_t count = 1; count <= 2; count++) {
+        const char *dir = fixture_of_ten();
+        struct event *moved[] = {fixture_event(1008, 100),
+                                 fixture_event(1010, 100)};
+        struct vector has = {0};
+        struct log *log;
+
+        moved[0]->place = 8;
+        moved[1]->place = 10;
+        flip(dir, 1009);
+        log = fixture_open(dir);
+        tap_equal(log_move(log, moved + 2 - count, count, NULL), 0);
+        (void)vector_raise(&has, FIXTURE_ORIGIN, 1008);
+        tap_equal(log_window_gone(log, fixture_channel(0), &has), count == 2);
+        tap_check(count == 2 || log_seek(log, &has) <= 9);
+        event_unref(moved[0]);
+        event_unref(moved[1]);
+        fixture_close(log);
+    }
+}
+
 TAP_CASE(a_last_event_that_was_shown_is_known_and_put_back)
 {
     const char *dir = fixture_of_ten();

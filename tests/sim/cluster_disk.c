@@ -180,10 +180,10 @@ static void find_low(struct disk *d, uint64_t origin)
          !is_damaged_between(d, next, d->count))) {
         know_low(d, origin, vector_get(&d->have, origin));
     }
+    know_low(d, origin, vector_get(&d->skipped, origin));
 }
 
-/* As log_origin_settle(). A restart forgets a skip beside a damaged record,
- * until that is repaired. */
+/* As log_origin_settle(). */
 static void find_lows(struct disk *d)
 {
     for (size_t i = 0; i < d->have.count; i++) {
@@ -415,11 +415,7 @@ static int move(void *context,
         add(d, events[i]);
     }
     for (size_t i = 0; i < moved.count; i++) {
-        uint64_t had = vector_get(&d->have, moved.entries[i].origin);
-
-        if (had > moved.entries[i].sequence) {
-            know_low(d, moved.entries[i].origin, had);
-        }
+        find_low(d, moved.entries[i].origin);
     }
     keep_visible(d);
     return synced(d, why);
@@ -435,6 +431,7 @@ static int skip(void *context, const struct batch *skip, struct why *why)
     }
     set(&d->have, skip->origin, skip->skip_to);
     know_low(d, skip->origin, skip->skip_to);
+    set(&d->skipped, skip->origin, skip->skip_to);
     set(&d->damaged, skip->origin, skip->skip_to);
     return synced(d, why);
 }

@@ -77,6 +77,7 @@ struct disk {
     struct log_taken taken;
     uint64_t reserved;      /* names that may have been given away */
     struct vector damaged;  /* up to there, events left damaged or skipped */
+    struct vector skipped;  /* the last skip of each origin */
     struct buffer registry; /* its news */
     struct issuer_set issuers;
     bool names_stolen;    /* the configuration that was there last; see */
