@@ -101,6 +101,92 @@ SCENARIO(a_damaged_event_is_not_repaired_before_it_has_three_copies, .nodes = 3)
     AWAIT(scenario_holds(sim, 1, e));
 }
 
+/* Client 1, which reads that channel instead of its namespace's wildcard. */
+static struct sim_client *channel_reader(struct sim *sim,
+                                         size_t channel,
+                                         size_t node)
+{
+    struct sim_client *c = &sim->clients.clients[1];
+
+    for (size_t i = 0; i < CLIENT_SUBSCRIPTIONS; i++) {
+        struct check_view *view = c->subscriptions[i].view;
+
+        if (view->matches[channel]) {
+            view_new(view, world_channels[channel], VIEW_CURSORS);
+        }
+    }
+    return scenario_client(sim, 1, node);
+}
+
+SCENARIO(a_skip_beside_a_damaged_record_stays_a_gap, .nodes = 3)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader;
+    const struct check_event *damaged;
+    const struct check_event *e;
+
+    e = scenario_commit(sim, c, ON_QUORUM);
+    AWAIT(scenario_holds(sim, 2, e));
+    damaged = scenario_commit(sim, c, ON_DISK);
+    AWAIT(scenario_holds(sim, 2, damaged));
+    reader = channel_reader(sim, ON_QUORUM, 2);
+    for (size_t i = 0; i < 4; i++) { /* a seek may begin some places early */
+        e = scenario_commit(sim, c, ON_DISK);
+        AWAIT(scenario_got(reader, e));
+    }
+    scenario_drop(reader);
+    unlink_node_2(sim);
+    e = scenario_commit(sim, c, ON_QUORUM);
+    scenario_trim(sim, c, ON_QUORUM, 0, e);
+    scenario_trim(sim, c, ON_QUORUM, 1, e);
+    scenario_fault(sim, "mend", 2);
+    AWAIT(vector_get(&sim->world.nodes[2].disk.have, e->origin) > e->sequence);
+    scenario_fault(sim, "crash", 2);
+    scenario_damage(sim, 2, damaged);
+    scenario_fault(sim, "start", 2);
+    EXPECT(vector_get(&sim->world.nodes[2].disk.low, e->origin) >= e->sequence);
+    (void)scenario_client(sim, 1, 2);
+    AWAIT(scenario_got_gap(reader, e));
+}
+
+/* Node 1 restarts with three pending events, of which one is damaged. A reader
+ * begins there before they have their copies. */
+static void damage_pending_event(struct sim *sim, size_t index)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *e[3];
+    struct sim_client *reader;
+
+    (void)scenario_commit(sim, c, ON_SHORT);
+    scenario_fault(sim, "full-disk", 2);
+    for (size_t i = 0; i < 3; i++) {
+        e[i] = scenario_stored(sim, scenario_publish(sim, c, ON_SHORT));
+        AWAIT(scenario_holds(sim, 1, e[i]));
+    }
+    scenario_fault(sim, "crash", 1);
+    scenario_damage(sim, 1, e[index]);
+    scenario_fault(sim, "start", 1);
+    reader = channel_reader(sim, ON_SHORT, 1);
+    scenario_fault(sim, "full-disk", 2); /* it has room again */
+    AWAIT(scenario_got_gap(reader, e[index]) || scenario_got(reader, e[index]));
+}
+
+SCENARIO(a_damaged_first_pending_event_is_a_gap_in_its_channel, .nodes = 3)
+{
+    damage_pending_event(sim, 0);
+}
+
+SCENARIO(a_damaged_event_between_pending_ones_is_a_gap_in_its_channel,
+         .nodes = 3)
+{
+    damage_pending_event(sim, 1);
+}
+
+SCENARIO(a_damaged_last_pending_event_is_a_gap_in_its_channel, .nodes = 3)
+{
+    damage_pending_event(sim, 2);
+}
+
 SCENARIO(a_restored_node_gets_its_own_events_back_before_it_serves, .nodes = 3)
 {
     struct sim_client *c = scenario_client(sim, 0, 0);

@@ -357,6 +357,25 @@ REPLAY_CASE(what_cannot_be_read_is_told_also_when_what_follows_was_seen)
     replay_is_told(come_back(w, "/default/a", cursor), "2 corrupt 5");
 }
 
+REPLAY_CASE(a_skip_of_a_damaged_pending_event_is_a_gap_for_later_readers)
+{
+    struct shard_peer *live;
+    struct shard_peer *replaying;
+
+    replay_publish(w, "/default/b", 0, 2);
+    replay_publish(w, "/default/a", 0, 3);
+    live = subscriber(w, "/default/a", REPLAY_CURSORS);
+    w->pages_per_turn = 0;
+    replaying = subscriber(w, "/default/a", "\"replay\":{\"last\":2}");
+    w->corrupt_place = 1;
+    w->log[0]->origin = GONE_NODE;
+    w->log[0]->sequence = 50;
+    shard_world_give(w, batch_new_skip(&w->intake, 1, GONE_NODE, 0, 50));
+    replay_go_on(w);
+    replay_is_told(live, "corrupt");
+    replay_is_told(replaying, "corrupt 1-2");
+}
+
 REPLAY_CASE(what_cannot_be_read_is_told_once_before_an_erased_event)
 {
     struct shard_peer *p;

@@ -315,6 +315,7 @@ struct loss {
     uint64_t origin;
     uint64_t sequence;
     struct bytes channels; /* see event_gone_of() */
+    uint64_t place;        /* damaged records lie from here on; 0: none */
 };
 
 /* Who began where the shard has yet to walk to began behind what is skipped
@@ -340,6 +341,12 @@ static void replay_topic(struct map_node *node, void *context)
             vector_copy(&start.at, &f->vector);
             replay_begin(s, &start);
         }
+    }
+    for (size_t i = topic->live_count; loss->place > 0 && i < topic->count;
+         i++) {
+        replay_rewind(topic->links[i]->subscription->replay,
+                      (struct vector_entry){loss->origin, loss->sequence},
+                      loss->place);
     }
 }
 
@@ -385,7 +392,8 @@ void fanout_walk(struct shard *shard, const struct event *event)
                                 event->origin,
                                 event->sequence,
                                 diverged ? bytes_text(EVENT_GONE_ANY)
-                                         : event->channel});
+                                         : event->channel,
+                                0});
         f->place = event->place;
         return;
     }
@@ -452,8 +460,15 @@ bool fanout_pass(struct fanout *fanout,
 
 void fanout_skip(struct shard *shard, uint64_t origin, uint64_t sequence)
 {
-    walk_loss(
-        (struct loss){shard, origin, sequence, bytes_text(EVENT_GONE_ANY)});
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct loss loss = {shard, origin, sequence, bytes_text(EVENT_GONE_ANY), 0};
+    struct vector low;
+
+    lookup->low_water(lookup->context, bytes_of(NULL, 0), &low);
+    if (vector_get(&low, origin) < sequence) {
+        loss.place = lookup->seek(lookup->context, &shard->fanout->vector);
+    }
+    walk_loss(loss);
 }
 
 void fanout_prune(struct fanout *fanout,

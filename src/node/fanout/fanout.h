@@ -34,9 +34,10 @@ bool fanout_pass(struct fanout *fanout,
                  struct event *const *events,
                  size_t count);
 
-/* Events of `origin` up to `sequence` are not to be had from anyone, which the
- * log's low-water mark says already: every live subscription that can meet
- * the origin replays from here on, and so is told. */
+/* Events of `origin` up to `sequence` are missing. Every live subscription that
+ * can meet the origin replays, and so gets a gap. If the log's low-water mark
+ * does not cover the events, they were damaged while they were pending, and
+ * replays go back to those records. */
 void fanout_skip(struct shard *shard, uint64_t origin, uint64_t sequence);
 
 /* The log has forgotten the origins that `have` does not list.

@@ -103,6 +103,26 @@ void replay_advance(struct replay *replay,
     replay->at = vector_compact(at);
 }
 
+void replay_rewind(struct replay *replay,
+                   struct vector_entry missing,
+                   uint64_t place)
+{
+    const struct subscription *s = replay->subscription;
+
+    if (replay->position.mode != REPLAY_MODE_FORWARD || s->latest ||
+        s->finished || replay->position.place <= place ||
+        replay->before != NULL || subscription_channel(s).len == 0 ||
+        !scope_meets(s->scope, missing.origin, missing.sequence) ||
+        vector_get(replay->at, missing.origin) >= missing.sequence) {
+        return;
+    }
+    replay->position.place = place;
+    if (!list_empty(&replay->node)) { /* its group wants another page */
+        list_remove(&replay->wait_node);
+        replay_queue_offer(s->client);
+    }
+}
+
 void replay_end(struct replay *replay)
 {
     struct shard *shard = replay->subscription->client->shard;

@@ -42,6 +42,13 @@ void replay_advance(struct replay *replay,
                     const struct replay_position *position,
                     const struct vector *at);
 
+/* Go back to `place` if the reader may lack `missing`, which is damaged there
+ * or later. A reader of one channel notices damage only by passing its place.
+ * The cursor stays, so no event is repeated. */
+void replay_rewind(struct replay *replay,
+                   struct vector_entry missing,
+                   uint64_t place);
+
 /* Make a position fit to be the replay's `at`, which is its client's cursor. */
 void replay_narrow(const struct replay *replay, struct vector *at);
 
