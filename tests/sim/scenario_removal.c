@@ -5,6 +5,7 @@
 #include "tests/sim/scenario.h"
 
 #define CLOCK_AHEAD_MS 10000
+#define BEYOND_LAG_MS 12000 /* see `lag_ms` of struct ended_state */
 #define LARGE_RECORD_BYTES 500
 #define UPKEEP_EVENTS \
     50 /* a simulated log does its upkeep after some commits */
@@ -304,6 +305,41 @@ SCENARIO(a_reader_gets_null_for_an_erased_value_at_another_node,
     AWAIT(is_blank(&sim->world.nodes[1].disk, e));
     move_reader(sim, r, 1);
     AWAIT(!r->map.entries[ON_STATE].has_value);
+}
+
+/* Node 1 erases a reader's value, which `fault` keeps node 0 from doing. Much
+ * later, the reader gets a new cursor at node 0 and takes it to node 1. */
+static void leave_lagging_node(struct sim *sim, const char *fault)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *e = scenario_commit(sim, c, ON_STATE);
+    const struct check_event *other = scenario_commit(sim, c, ON_STATE + 2);
+    struct sim_map *r = reader_with(sim, e);
+
+    /* Cursors have marks once a value has ended. */
+    erase(sim, (struct gone_request){.pattern = world_channels[ON_STATE + 2]});
+    AWAIT(is_blank(&sim->world.nodes[0].disk, other));
+    AWAIT(scenario_holds(sim, 1, e));
+    scenario_fault(sim, fault, 0);
+    erase(sim,
+          (struct gone_request){.node = 1,
+                                .pattern = world_channels[ON_STATE],
+                                .named = {e->number},
+                                .named_count = 1});
+    AWAIT(is_blank(&sim->world.nodes[1].disk, e));
+    drop_reader(r);
+    scenario_idle(sim, BEYOND_LAG_MS);
+    move_reader(sim, r, 0);
+    EXPECT(r->map.entries[ON_STATE].has_value);
+    move_reader(sim, r, 1);
+    EXPECT(!r->map.entries[ON_STATE].has_value);
+}
+
+SCENARIO(a_reader_gets_null_after_a_node_that_could_not_apply_the_erasure,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES) | FAULTS_BIT(ERASE))
+{
+    leave_lagging_node(sim, "full-disk");
 }
 
 /* Node 0 runs alone with a damaged value, and has a reader that lacks it. */

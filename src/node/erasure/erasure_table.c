@@ -354,6 +354,32 @@ const struct erasure_entry *erasure_table_find(const struct erasure_table *t,
     return (void *)map_find(&t->entries, bytes_of(&id, sizeof(id)));
 }
 
+struct oldest_visit {
+    uint64_t edition;
+    uint64_t time_ms;
+};
+
+static void visit_oldest(struct map_node *node, void *context)
+{
+    const struct erasure_entry *e = map_entry(node, struct erasure_entry, node);
+    struct oldest_visit *v = context;
+
+    if (e->edition > v->edition) {
+        v->time_ms = smaller(v->time_ms, e->erasure.time_ms);
+    }
+}
+
+uint64_t erasure_table_oldest_ms(const struct erasure_table *t,
+                                 uint64_t edition)
+{
+    struct oldest_visit v = {edition, UINT64_MAX};
+
+    if (t->added_edition > edition) {
+        map_each(&t->entries, visit_oldest, &v);
+    }
+    return v.time_ms;
+}
+
 struct pattern_visit {
     uint64_t edition;
     void (*visit)(void *context, struct bytes prefix);

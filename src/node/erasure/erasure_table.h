@@ -86,6 +86,10 @@ bool erasure_table_concerns(const struct erasure_table *t,
 const struct erasure_entry *erasure_table_find(const struct erasure_table *t,
                                                uint64_t id);
 
+/* The time of the oldest entry that came after `edition`, or UINT64_MAX. */
+uint64_t erasure_table_oldest_ms(const struct erasure_table *t,
+                                 uint64_t edition);
+
 /* Visit, once each, the patterns of the entries that came after `edition`. A
  * wildcard comes without its star. */
 void erasure_table_patterns(const struct erasure_table *t,

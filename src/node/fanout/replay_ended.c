@@ -16,7 +16,7 @@
 /* A returning reader with cursors gets a snapshot rather than more `null`s. */
 #define REPEATS_MAX 4096
 
-void replay_ended_find(const struct shard *shard, struct ended_query *query)
+static void find(const struct shard *shard, struct ended_query *query)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
 
@@ -25,19 +25,54 @@ void replay_ended_find(const struct shard *shard, struct ended_query *query)
     }
 }
 
-void replay_ended_follow(struct shard *shard, const struct ended_state *log)
+/* Of two times, where 0 is none. */
+static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms > 0 && b_ms > 0 ? smaller(a_ms, b_ms) : larger(a_ms, b_ms);
+}
+
+/* The progress is read first, so the result has the stamps of all erasures that
+ * count as applied. */
+uint64_t replay_ended_look(struct shard *shard, struct ended_query *query)
+{
+    const struct shard_options *o = &shard->options;
+    uint64_t blanked = o->progress != NULL ? o->progress->blanked : UINT64_MAX;
+    uint64_t ms = UINT64_MAX;
+
+    find(shard, query);
+    if (o->erasures != NULL) {
+        erasure_table_follow(o->erasures, o->registry);
+        ms = erasure_table_oldest_ms(o->erasures, blanked);
+    }
+    return ms < event_sequence_ms(query->state.stamp) ? ms : 0;
+}
+
+void replay_ended_follow(struct shard *shard,
+                         const struct ended_state *log,
+                         uint64_t behind_ms)
 {
     const struct shard_options *o = &shard->options;
     struct replay_ended *e = &shard->fanout->ended;
     uint64_t process = (o->node ^ log->opened_ms << 8) & EVENT_ORIGIN_MAX;
 
     e->log = *log;
-    e->marks |= log->any || log->damage != 0;
+    e->behind_ms = behind_ms;
+    e->marks |= log->any || log->damage != 0 || behind_ms > 0;
     e->process =
         o->registry == NULL || rollout_formats(o->registry) >= RELEASE_0_18
             ? larger(process, CURSOR_MARK_TIME + 1)
             : 0;
     e->due_ms = shard->now.mono_ms + LOOK_MS;
+}
+
+static uint64_t time_mark_ms(const struct cursor_marks *marks)
+{
+    for (size_t i = 0; marks != NULL && i < marks->count; i++) {
+        if (marks->entries[i].origin == CURSOR_MARK_TIME) {
+            return event_sequence_ms(marks->entries[i].sequence);
+        }
+    }
+    return 0;
 }
 
 void replay_ended_enter(struct subscription *s,
@@ -48,9 +83,11 @@ void replay_ended_enter(struct subscription *s,
     struct ended_query query = {0};
 
     if (e->reader_count++ == 0) {
-        replay_ended_find(shard, &query);
-        replay_ended_follow(shard, &query.state);
+        replay_ended_follow(
+            shard, &query.state, replay_ended_look(shard, &query));
     }
+    e->entered = s;
+    e->entered_ms = time_mark_ms(marks);
     for (size_t i = 0; marks != NULL && i < marks->count; i++) {
         s->incomplete |= marks->entries[i].origin == CURSOR_MARK_INCOMPLETE;
         e->marks = true;
@@ -109,6 +146,7 @@ void replay_ended_start(const struct subscription *s,
     if (!latest->from_cursor || (polls && e->process == 0) ||
         (!s->format->cursors && subscription_channel(s).len == 0)) {
         latest->ended = latest->told_ms > 0 ? 0 : e->log.stamp;
+        latest->told_ms = larger(latest->told_ms, e->behind_ms);
         return;
     }
     for (size_t i = 0; marks != NULL && i < marks->count; i++) {
@@ -120,6 +158,7 @@ void replay_ended_start(const struct subscription *s,
         }
         told_ms = larger(told_ms, event_sequence_ms(m.sequence));
     }
+    told_ms = earlier(told_ms, time_mark_ms(marks));
     told_ms = told_ms > 0 ? told_ms : cursor_ms(shard, &start->at);
     latest->told_ms = larger(smaller(told_ms, shard->now.wall_ms), 1);
 }
@@ -130,15 +169,18 @@ static void own_marks(const struct replay_ended *e,
                       struct cursor_marks *marks)
 {
     const struct replay_latest live = {.ended = e->log.stamp,
+                                       .told_ms = e->behind_ms,
                                        .incomplete = damage_of(e)};
+    uint64_t told_ms;
 
     latest = latest != NULL ? latest : &live;
+    told_ms = latest->told_ms > 0 ? earlier(latest->told_ms, e->behind_ms) : 0;
     if (!e->marks || e->process == 0) {
         marks->count = 0;
         return;
     }
     cursor_marks_set(marks, CURSOR_MARK_INCOMPLETE, latest->incomplete);
-    cursor_marks_set(marks, CURSOR_MARK_TIME, latest->told_ms << 16);
+    cursor_marks_set(marks, CURSOR_MARK_TIME, told_ms << 16);
     cursor_marks_set(marks, e->process, latest->ended);
 }
 
@@ -156,9 +198,15 @@ static void mark(const struct replay_ended *e,
 void replay_ended_mark(const struct subscription *s, struct vector *cursor)
 {
     const struct fanout *f = s->client->shard->fanout;
-    const struct replay_latest unknown = {.incomplete = s->incomplete};
+    struct replay_latest unknown = {.incomplete = s->incomplete};
     bool paging = f->page.group != NULL && f->page.representative == s->replay;
+    uint64_t behind_ms = earlier(
+        f->ended.behind_ms, s == f->ended.entered ? f->ended.entered_ms : 0);
 
+    if (s->replay == NULL && behind_ms > 0) {
+        unknown.told_ms =
+            smaller(behind_ms, cursor_ms(s->client->shard, cursor));
+    }
     mark(&f->ended,
          s->replay == NULL ? &unknown
          : paging          ? &f->page.next.latest
@@ -231,7 +279,7 @@ bool replay_ended_lost(struct shard *shard,
     bool lost;
 
     /* The read of this page may have found the damage. */
-    replay_ended_find(shard, &query);
+    find(shard, &query);
     e->log.damage = e->log.damage != 0 ? e->log.damage : query.state.damage;
 
     /* Polls that alternate between nodes must still complete a snapshot, and
@@ -294,7 +342,7 @@ bool replay_ended_add(struct shard *shard,
     do {
         c.count = 0;
         query.after = l->ended;
-        replay_ended_find(shard, &query);
+        find(shard, &query);
         for (size_t i = 0; i < c.count; i++) {
             if (!add(shard, page, &c.list[i])) {
                 page->nulls_left = true;
@@ -303,6 +351,6 @@ bool replay_ended_add(struct shard *shard,
         }
     } while (c.count == COPIED_MAX);
     l->ended = query.until;
-    l->told_ms = 0;
+    l->told_ms = shard->fanout->ended.behind_ms;
     return true;
 }

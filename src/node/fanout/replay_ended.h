@@ -12,6 +12,9 @@
  * cursor's newest event, and repeats the `null`s since shortly before then. If
  * the log has forgotten one of them, the reader is reset.
  *
+ * A node is *behind* while it may keep a value that its peers have erased. Its
+ * cursors then also have the time since when, and other processes go by that.
+ *
  * A damaged record may hide a channel's value. A reader that reads while the
  * log has one is *incomplete*, and its cursors say so. It is reset after each
  * repair, and when it comes to another node. */
@@ -35,6 +38,12 @@ struct replay_ended {
     struct ended_state log; /* live readers are told up to its stamp */
     uint64_t process;       /* in marks; 0: an older release must read them */
     bool marks;             /* cursors need them */
+    uint64_t behind_ms;     /* since when `log` is behind; 0: it is not */
+
+    /* The newest reader and its cursor's time mark, or 0. The response to its
+     * subscribe has a cursor, and precedes its replay. */
+    const struct subscription *entered;
+    uint64_t entered_ms;
 };
 
 /* A subscription of values was added. `marks` may be NULL. */
@@ -42,10 +51,13 @@ void replay_ended_enter(struct subscription *s,
                         const struct cursor_marks *marks);
 
 /* For replay_wake.h: the time of the next query, the query itself, and the
- * update of the shard's state with its result. */
+ * update of the shard's state with its result. The query returns the next
+ * `behind_ms`. */
 uint64_t replay_ended_due_ms(const struct shard *shard);
-void replay_ended_find(const struct shard *shard, struct ended_query *query);
-void replay_ended_follow(struct shard *shard, const struct ended_state *log);
+uint64_t replay_ended_look(struct shard *shard, struct ended_query *query);
+void replay_ended_follow(struct shard *shard,
+                         const struct ended_state *log,
+                         uint64_t behind_ms);
 
 /* Complete the position of a replay of values that begins at `start`. Without
  * `from_cursor` it needs no earlier `null`, unless it has `told_ms`. */

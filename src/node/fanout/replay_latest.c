@@ -59,7 +59,7 @@ static void reset(struct shard *shard, struct replay_page *page)
         page->known.count = 0;
     }
     page->next.latest.ended = f->ended.log.stamp;
-    page->next.latest.told_ms = 0;
+    page->next.latest.told_ms = f->ended.behind_ms;
     page->next.latest.incomplete = 0;
     if (s->format->unscoped) {
         return;

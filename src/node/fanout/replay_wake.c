@@ -72,12 +72,13 @@ void replay_wake_tick(struct shard *shard)
                                 .until = UINT64_MAX,
                                 .visit = collect,
                                 .context = &w};
+    uint64_t behind_ms;
 
     if (shard->now.mono_ms < replay_ended_due_ms(shard)) {
         return;
     }
     w = (struct wakeup){.fanout = f};
-    replay_ended_find(shard, &query);
+    behind_ms = replay_ended_look(shard, &query);
     while (w.count > 0) {
         wake(&w, w.topics[--w.count]);
     }
@@ -89,7 +90,10 @@ void replay_wake_tick(struct shard *shard)
         map_each(&f->subscriptions.exact, wake_node, &w);
         map_each(&f->subscriptions.wildcard, wake_node, &w);
     }
-    replay_ended_follow(shard, &query.state);
+    if (w.full && f->ended.behind_ms > 0) {
+        behind_ms = f->ended.behind_ms; /* until readers have all `null`s */
+    }
+    replay_ended_follow(shard, &query.state, behind_ms);
     if (w.full) {
         f->ended.log.stamp = w.stamp;
         f->ended.due_ms = shard->now.mono_ms;
