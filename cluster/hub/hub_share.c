@@ -50,7 +50,7 @@ static bool send_roster(struct hub *h, struct hub_link *l)
 {
     bool any = roster_news(h->options.roster, l->member, &h->news);
 
-    if (any) {
+    if (h->news.len > 0) {
         send_news(h, l, PEER_ROSTER);
     }
     return any;
@@ -66,7 +66,8 @@ static bool send_resumes(struct hub *h, struct hub_link *l)
     return any;
 }
 
-/* A source sends one piece with link_send_bulk(). False: it has none. */
+/* A source sends at most one piece with link_send_bulk(). False: it has none,
+ * not even one that must wait. */
 static bool (*const sources[])(struct hub *h, struct hub_link *l) = {
     send_roster,
     send_resumes,
@@ -146,7 +147,7 @@ void hub_share_linked(struct hub *h, struct hub_link *l, uint64_t features)
     registry_feed_begin(&l->share.feed, h->options.registry);
     l->resumes = resume_link_open(
         h->options.resumes, l->member, (features & PEER_FEATURE_HOMES) != 0);
-    roster_linked(h->options.roster, l->member);
+    roster_linked(h->options.roster, l->member, l->share.compares);
     if (l->share.compares) {
         send_members(h, l);
     }

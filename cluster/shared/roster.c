@@ -30,6 +30,11 @@ struct roster_node {
     struct buffer left; /* numbers */
     bool told_any;      /* without a seat, the greeting ends the list */
     bool told_all;
+
+    uint64_t received; /* this node has all its seats up to that number */
+    uint64_t kept;     /* and it has all of this node's */
+    bool owes_received;
+    bool awaits_kept;
 };
 
 struct roster {
@@ -273,7 +278,7 @@ void roster_changes(struct roster *r, struct buffer *ret)
 }
 
 /* Neither side knows any more what the other has heard. */
-static void begin_anew(struct roster *r, uint64_t node, uint64_t until_ms)
+static void relink(struct roster *r, uint64_t node, uint64_t until_ms, bool ask)
 {
     struct roster_node *n;
 
@@ -290,18 +295,20 @@ static void begin_anew(struct roster *r, uint64_t node, uint64_t until_ms)
     n->told = &r->own.seats;
     n->told_any = n->told_all = false;
     n->heard = false;
+    n->kept = 0;
+    n->owes_received = n->awaits_kept = ask;
     buffer_done(&n->left);
     guard_unlock(&r->guard, false);
 }
 
-void roster_linked(struct roster *r, uint64_t node)
+void roster_linked(struct roster *r, uint64_t node, bool compares)
 {
-    begin_anew(r, node, MOMENT_NEVER);
+    relink(r, node, MOMENT_NEVER, compares);
 }
 
 void roster_unlinked(struct roster *r, uint64_t node, uint64_t until_ms)
 {
-    begin_anew(r, node, until_ms);
+    relink(r, node, until_ms, false);
 }
 
 void roster_limit(struct roster *r, uint64_t node, uint64_t until_ms)
@@ -331,6 +338,23 @@ void roster_expire(struct roster *r, uint64_t now_ms)
     guard_unlock(&r->guard, false);
 }
 
+static bool put_kept(struct roster *r, struct roster_node *n, struct buffer *to)
+{
+    uint64_t first = seat_at(n->told)->number;
+    uint64_t last = smaller(first + 63, n->kept);
+    uint64_t bits = 1;
+
+    while (n->told->next != &r->own.seats &&
+           seat_at(n->told->next)->number <= last) {
+        n->told = n->told->next;
+        bits |= UINT64_C(1) << (seat_at(n->told)->number - first);
+    }
+    buffer_u8(to, '=');
+    buffer_u64(to, first);
+    buffer_u64(to, bits);
+    return true;
+}
+
 /* False: there is none. */
 static bool put_piece(struct roster *r,
                       struct roster_node *n,
@@ -338,15 +362,22 @@ static bool put_piece(struct roster *r,
 {
     struct roster_claim claim;
 
-    if (n->left.len > 0) {
+    if (n->owes_received) {
+        n->owes_received = false;
+        buffer_u8(out, '?');
+        buffer_u64(out, n->received);
+    } else if (n->left.len > 0) {
         buffer_u8(out, '-');
         buffer_append(
             out,
             bytes_from(buffer_view(&n->left), n->left.len - sizeof(uint64_t)));
         n->left.len -= sizeof(uint64_t);
-    } else if (n->told->next != &r->own.seats) {
+    } else if (!n->awaits_kept && n->told->next != &r->own.seats) {
         n->told = n->told->next;
         n->told_any = true;
+        if (seat_at(n->told)->number <= n->kept) {
+            return put_kept(r, n, out);
+        }
         seats_claim(seat_at(n->told), &claim);
         buffer_u8(out, '+');
         buffer_u64(out, seat_at(n->told)->number);
@@ -366,6 +397,7 @@ static bool put_piece(struct roster *r,
 bool roster_news(struct roster *r, uint64_t node, struct buffer *out)
 {
     struct roster_node *n;
+    bool waits;
 
     buffer_clear(out);
     guard_lock(&r->guard);
@@ -373,9 +405,26 @@ bool roster_news(struct roster *r, uint64_t node, struct buffer *out)
     while (out->len + PIECE_BYTES_MAX <= ROSTER_NEWS_BYTES_MAX &&
            put_piece(r, n, out)) {
     }
+    waits = n->awaits_kept && !list_empty(&r->own.seats);
     guard_unlock(&r->guard, false);
     check(!out->overflowed);
-    return out->len > 0;
+    return out->len > 0 || waits;
+}
+
+static bool confirm(struct roster_node *n, uint64_t number, uint64_t bits)
+{
+    for (; bits != 0; bits >>= 1, number++) {
+        struct seat *seat = (bits & 1) != 0 ? find_seat(n, number) : NULL;
+
+        if (seat != NULL) {
+            list_remove(&seat->in_node);
+            list_push_back(&n->seats, &seat->in_node);
+        } else if ((bits & 1) != 0) {
+            n->received = 0; /* the next link brings all seats */
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool take_piece(struct roster *r,
@@ -386,13 +435,23 @@ static bool take_piece(struct roster *r,
     struct roster_claim claim;
     struct seat *seat;
     uint64_t number;
+    uint64_t bits;
 
+    n->heard |= kind != '?';
     if (kind == '.') {
         drop_doubted(r, n);
         return true;
     }
     if (!bytes_take_u64(news, &number)) {
         return false;
+    }
+    if (kind == '?') { /* a number of another run is above or below all seats */
+        n->kept = number <= r->last_number ? number : 0;
+        n->awaits_kept = false;
+        return true;
+    }
+    if (kind == '=') {
+        return bytes_take_u64(news, &bits) && confirm(n, number, bits);
     }
     seat = find_seat(n, number);
     if (kind == '-' && seat != NULL) {
@@ -407,11 +466,9 @@ static bool take_piece(struct roster *r,
     }
     if (seat == NULL) {
         add(r, n, number, &claim);
-    } else {
-        list_remove(&seat->in_node);
-        list_push_back(&n->seats, &seat->in_node);
     }
-    return true;
+    n->received = number;
+    return seat == NULL || confirm(n, number, 1);
 }
 
 int roster_merge(struct roster *r, uint64_t node, struct bytes news)
@@ -422,7 +479,6 @@ int roster_merge(struct roster *r, uint64_t node, struct bytes news)
 
     guard_lock(&r->guard);
     n = find_node(r, node);
-    n->heard = true;
     while (good && bytes_take_u8(&news, &kind)) {
         good = take_piece(r, n, kind, &news);
     }

@@ -3,9 +3,9 @@
  * subscription at one node; a member is there while it has a seat anywhere, and
  * is what its newest seat says.
  *
- * Each node alone speaks for its seats, to each other over their link: all of
- * them when it opens, then what changes. So there is nothing to merge, and the
- * seats of a node go with it. Nothing is kept on disk.
+ * Each node alone speaks for its seats, to each other over their link: those
+ * that the peer lacks when it opens, then what changes. So there is nothing to
+ * merge, and the seats of a node go with it. Nothing is kept on disk.
  *
  * For any thread, by its guard. */
 #ifndef CLUSTER_SHARED_ROSTER_H
@@ -96,8 +96,9 @@ bool roster_look(struct roster *r,
 void roster_changes(struct roster *r, struct buffer *ret);
 void roster_stop_changes(struct roster *r);
 
-/* What follows is the hub's. A link to `node` has opened, or has ended. */
-void roster_linked(struct roster *r, uint64_t node);
+/* What follows is the hub's. A link to `node` has opened, or has ended.
+ * `compares`: both nodes have PEER_FEATURE_COMPARES. */
+void roster_linked(struct roster *r, uint64_t node, bool compares);
 void roster_unlinked(struct roster *r, uint64_t node, uint64_t until_ms);
 
 /* The seats of a node without a link count no longer than that. */
@@ -108,7 +109,12 @@ void roster_expire(struct roster *r, uint64_t now_ms);
  * `out` holds, up to ROSTER_NEWS_BYTES_MAX; false: nothing. Each piece is
  *     '+' u64 seat, u64 since_ms, blob channel, blob member, blob text
  *     '-' u64 seat
- *     '.' all were told since the link opened: there are no others */
+ *     '.' all were told since the link opened: there are no others
+ * and, between nodes that compare,
+ *     '?' u64 seat: the sender has all of the receiver's seats up to this one
+ *     '=' u64 seat, u64 bits: in place of '+' for such seats; bit i is seat + i
+ * Both nodes begin with '?'. While seats wait for the peer's, the result is
+ * true even if `out` is empty. */
 bool roster_news(struct roster *r, uint64_t node, struct buffer *out);
 
 /* Take such news of a linked node. RC_MALFORMED. */

@@ -214,6 +214,21 @@ TAP_CASE(events_pass_presence_and_parked_events)
     end(&w);
 }
 
+TAP_CASE(a_new_link_does_not_repeat_the_seats_that_the_peer_has)
+{
+    begin_linked(2);
+    fill_roster(1);
+    run(&w);
+    cut(&w);
+    (void)take_sent_bytes();
+    connect_nodes(&w, 0, 1, id(1));
+    run(&w);
+    tap_check(linked(&w, 0, 1));
+    tap_equal(members(0), COUNT);
+    tap_check(take_sent_bytes() < 4 * (size_t)VALUE_BYTES);
+    end(&w);
+}
+
 TAP_CASE(old_seats_go_although_the_first_new_one_comes_before_the_greeting)
 {
     const struct roster_claim claim = {.channel = bytes_text("/a"),

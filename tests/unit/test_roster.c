@@ -10,8 +10,12 @@
 
 enum { HERE = 8, THERE = 16 };
 
+#define SEAT_BYTES (ROSTER_TEXT_BYTES_MAX + 39) /* of enter(), on a link */
+
 static struct roster *here;
 static struct roster *there;
+static bool compares = true;
+static size_t told_bytes; /* on this link */
 
 static bool tell_some(void)
 {
@@ -21,13 +25,19 @@ static bool tell_some(void)
     if (roster_news(here, THERE, &news)) {
         tap_equal(roster_merge(there, HERE, buffer_view(&news)), 0);
     }
+    told_bytes += news.len;
     return news.len > 0;
 }
 
 static void link_anew(void)
 {
-    roster_linked(here, THERE);
-    roster_linked(there, HERE);
+    CLEANUP(buffer_done) struct buffer news = {.cap = ROSTER_NEWS_BYTES_MAX};
+
+    told_bytes = 0;
+    roster_linked(here, THERE, compares);
+    roster_linked(there, HERE, compares);
+    tap_equal(roster_news(there, HERE, &news), compares);
+    tap_equal(roster_merge(here, THERE, buffer_view(&news)), 0);
     (void)tell_some();
     roster_greeted(there, HERE);
 }
@@ -75,7 +85,9 @@ TAP_CASE(seats_come_and_go_before_behind_and_at_what_is_being_told)
         }
         seats[n] = seats[n] == 0 ? enter(here, n) : 0;
         if (i % 700 == 0) {
+            compares = i % 2800 != 0;
             link_anew();
+            compares = true;
         } else if (i % 90 == 0) {
             (void)tell_some();
         }
@@ -85,6 +97,77 @@ TAP_CASE(seats_come_and_go_before_behind_and_at_what_is_being_told)
             tap_equal(count(there), count(here));
         }
     }
+}
+
+/* Returns the number of whole seats that a new link carries. */
+static size_t relink(void)
+{
+    link_anew();
+    while (tell_some()) {
+    }
+    tap_equal(count(there), count(here));
+    return told_bytes / SEAT_BYTES;
+}
+
+static uint64_t enter_many(uint64_t total)
+{
+    uint64_t last = 0;
+
+    while (total > 0) {
+        last = enter(here, total--);
+    }
+    return last;
+}
+
+TAP_CASE(a_new_link_continues_where_the_last_one_broke)
+{
+    uint64_t last;
+    size_t lacking;
+
+    begin();
+    last = enter_many(200);
+    (void)tell_some();
+    lacking = 200 - count(there);
+    tap_check(lacking > 0 && lacking < 200);
+    tap_equal(relink(), lacking);
+    roster_leave(here, last);
+    roster_leave(here, last - 100);
+    (void)enter(here, 0);
+    tap_equal(relink(), 1);
+    tap_equal(relink(), 0);
+    tap_equal(told_bytes, 9 + 4 * 17 + 1);
+}
+
+TAP_CASE(all_seats_are_sent_after_expiry_after_a_restart_and_to_older_peers)
+{
+    static const uint64_t runs[] = {9000, 5000};
+
+    begin();
+    (void)enter_many(10);
+    tap_equal(relink(), 10);
+    roster_unlinked(there, HERE, 1);
+    roster_expire(there, 1);
+    tap_equal(relink(), 10);
+    for (size_t i = 0; i < 2; i++) {
+        roster_free(here);
+        here = roster_new(1, runs[i], (struct guard){0});
+        (void)enter_many(5);
+        tap_equal(relink(), 5);
+        tap_equal(relink(), 0);
+    }
+    compares = false;
+    (void)relink();
+    compares = true;
+    tap_equal(told_bytes, 5 * SEAT_BYTES + 1);
+}
+
+TAP_CASE(a_confirmation_of_an_unknown_seat_makes_the_next_link_send_all)
+{
+    begin();
+    (void)enter_many(3);
+    (void)tell_some();
+    tap_check(roster_merge(there, HERE, bytes_text("=1234567812345678")) != 0);
+    tap_equal(relink(), 3);
 }
 
 static void count_watch(struct roster_watch *w, void *total)
