@@ -27,6 +27,10 @@ struct ended_state {
     uint64_t keep_ms;   /* the two limits above, as they apply to this log */
     uint64_t lag_ms;
 
+    /* Since when the node may lack a member's erasures: 1 if since before its
+     * start, and 0 if it has them all. */
+    uint64_t partial_ms;
+
     /* 0: no damaged record may hide a value. It changes with each repair. */
     uint64_t damage;
     bool any; /* a value has ended in this process */

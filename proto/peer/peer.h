@@ -104,7 +104,7 @@ enum peer_kind {
 
 /* It responds to COMPARE. Two such nodes send MEMBERS twice: when the link
  * opens, and behind the state that they had then. Others send only the second.
- */
+ * They also skip the seats that the other has (cluster/shared/roster.h). */
 #define PEER_FEATURE_COMPARES UINT64_C(512)
 
 /* Its RESUMES frames to such a peer have the items of resume_private.h. */

@@ -99,6 +99,12 @@ void index_ended_tick(struct index *i, struct index_ended_time time)
     struct ended_state *s = &e->state;
     uint64_t now_ms;
 
+    if (time.complete) {
+        s->partial_ms = 0;
+    } else if (s->partial_ms == 0) {
+        s->partial_ms = larger(e->wall_ms, 1);
+    }
+
     /* After the clock was set back, the stamps still follow its pace. */
     if (event_sequence_ms(s->stamp) > time.wall_ms &&
         time.wall_ms > e->wall_ms) {

@@ -342,6 +342,13 @@ SCENARIO(a_reader_gets_null_after_a_node_that_could_not_apply_the_erasure,
     leave_lagging_node(sim, "full-disk");
 }
 
+SCENARIO(a_reader_gets_null_after_a_node_that_never_got_the_erasure,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES) | FAULTS_BIT(ERASE))
+{
+    leave_lagging_node(sim, "isolate");
+}
+
 /* Node 0 runs alone with a damaged value, and has a reader that lacks it. */
 static struct sim_map *reader_beside_damage(struct sim *sim,
                                             const struct check_event **ret)

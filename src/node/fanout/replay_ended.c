@@ -44,6 +44,9 @@ uint64_t replay_ended_look(struct shard *shard, struct ended_query *query)
         erasure_table_follow(o->erasures, o->registry);
         ms = erasure_table_oldest_ms(o->erasures, blanked);
     }
+    if (o->clustered) {
+        ms = earlier(ms, query->state.partial_ms);
+    }
     return ms < event_sequence_ms(query->state.stamp) ? ms : 0;
 }
 
