@@ -218,10 +218,7 @@ static void finish_lookups(struct resume_session *session)
 
 static void release(struct resume_session *session)
 {
-    list_each(node, &session->claims)
-    {
-        resume_session_provide(list_entry(node, struct resume_claim, node));
-    }
+    resume_session_provide(session->client);
     session->client->saving = false;
     if (!session->client->aborted) {
         client_send(session->client);

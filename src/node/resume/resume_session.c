@@ -181,7 +181,7 @@ static bool record_of(const struct resume_claim *claim,
            resume_entry_limit(c->shard, ret->key.principal) == NULL;
 }
 
-void resume_session_provide(struct resume_claim *claim)
+static void provide(struct resume_claim *claim)
 {
     const struct subscription *s = claim->subscription;
     struct resume_record record;
@@ -191,6 +191,14 @@ void resume_session_provide(struct resume_claim *claim)
             s->client->shard->options.resumes, &record, s->replay->at);
     }
     claim->provided = true;
+}
+
+void resume_session_provide(const struct client *c)
+{
+    list_each(node, &c->resume->claims)
+    {
+        provide(list_entry(node, struct resume_claim, node));
+    }
 }
 
 const struct vector *resume_session_confirmed(const struct subscription *s)
@@ -215,7 +223,7 @@ void resume_session_drop(struct subscription *s)
     struct resume_entry *e = entry_of(s);
 
     if (claim != NULL && !s->client->aborted) {
-        resume_session_provide(claim);
+        provide(claim);
     }
     if (e == NULL) {
         return;

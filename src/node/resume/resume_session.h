@@ -46,10 +46,9 @@ void resume_session_free(struct client *c);
 struct resume_entry;
 void resume_session_finish(struct resume_entry *e);
 
-/* The client is about to hear of a subscription whose lookup is not done. Write
- * a provisional record of its start, which any earlier record replaces. */
-struct resume_claim;
-void resume_session_provide(struct resume_claim *claim);
+/* A client with a session is about to hear of subscriptions whose lookups are
+ * not done. Write their starts as provisional records, with weak claims. */
+void resume_session_provide(const struct client *c);
 
 /* What the client has confirmed. NULL: the subscription is not resumable. */
 const struct vector *resume_session_confirmed(const struct subscription *s);
