@@ -461,6 +461,10 @@ static bool audit(struct sim_maps *all, char ret[CHECK_TEXT_BYTES])
     struct check *c = r->map.check;
 
     if (latest_awaits_repair(c)) {
+        /* Only a snapshot from after the repair is a new one. */
+        if (r->client.state != SIM_CLIENT_AWAY && r->live) {
+            leave(r, false, 1);
+        }
         snprintf(ret, CHECK_TEXT_BYTES, "a damaged value is not repaired");
         return false;
     }
