@@ -45,6 +45,7 @@ static struct hub *new_hub(void)
         .replication = no_log(NULL),
         .entropy = entropy,
         .issuers = &nobody,
+        .registry = registry_new(8, (struct guard){0}),
         .resumes = resume_store_new(8, 1, (struct guard){0}),
         .roster = roster_new(1, 1, (struct guard){0}),
     };
@@ -71,6 +72,7 @@ TAP_CASE(a_hub_that_is_whole_passes)
     struct hub *h = new_hub();
 
     hub_check(h);
+    registry_free(h->options.registry);
     resume_store_free(h->options.resumes);
     roster_free(h->options.roster);
     hub_free(h);

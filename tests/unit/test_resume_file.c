@@ -40,6 +40,7 @@ TAP_CASE(a_torn_save_has_no_mark_without_its_records)
     tap_equal(reopen(dir), CLIENTS);
     tap_equal(homes_held(&h, 0, 0), 6);
     tap_equal(homes_held(&h, 0, CLIENTS - 1), 5);
+    tap_equal(unlink(file.path), 0);
 }
 
 TAP_CASE(the_file_stays_small_and_returns_after_it_was_deleted)
