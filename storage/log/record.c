@@ -334,3 +334,25 @@ bool record_may_have_been(struct bytes damaged, struct bytes whole)
                  whole.len - RECORD_CHECKSUM_BYTES,
                  RECORD_CHECKSUM_BYTES);
 }
+
+/* An origin and a predecessor identify an event as its name does. Sequences
+ * alone do not, so a damaged origin must be close, and the channel the same. */
+static bool has_head_of(struct bytes damaged, const struct record *r)
+{
+    const size_t word = sizeof(uint64_t);
+    size_t apart =
+        bytes_apart(bytes_of(damaged.data + RECORD_NAME_OFFSET, word),
+                    bytes_of(r->whole.data + RECORD_NAME_OFFSET, word));
+    bool sequence = agree(damaged, r->whole, RECORD_NAME_OFFSET + word, word);
+    bool rest = agree(
+        damaged, r->whole, RECORD_HEAD_BYTES - word, word + r->channel.len);
+
+    return apart == 0 ? sequence || rest : apart == 1 && sequence && rest;
+}
+
+bool record_may_replace(struct bytes damaged, const struct record *copy)
+{
+    return record_may_have_been(damaged, copy->whole) ||
+           (copy->blank != EVENT_NOT_BLANK &&
+            damaged.len == record_weight(copy) && has_head_of(damaged, copy));
+}

@@ -107,4 +107,8 @@ int record_decode(struct bytes bytes, struct record *ret);
  * its checksum. */
 bool record_may_have_been(struct bytes damaged, struct bytes whole);
 
+/* The same for a peer's copy, which may have become blank since. Then only the
+ * former length and the head can be compared. */
+bool record_may_replace(struct bytes damaged, const struct record *copy);
+
 #endif

@@ -92,19 +92,6 @@ static size_t apart(MDB_val value, const struct record *record)
                        bytes_of(record->whole.data, len));
 }
 
-/* A peer may have made its copy blank since. Only the former length and the
- * name are left to compare then. */
-static bool may_have_been(MDB_val value, const struct record *record)
-{
-    return record_may_have_been(bytes_of(value.mv_data, value.mv_size),
-                                record->whole) ||
-           (record->blank != EVENT_NOT_BLANK &&
-            value.mv_size == record_weight(record) &&
-            memcmp((const uint8_t *)value.mv_data + RECORD_NAME_OFFSET,
-                   record->whole.data + RECORD_NAME_OFFSET,
-                   RECORD_NAME_BYTES) == 0);
-}
-
 /* Where a record belongs, behind the place `after`: where what is damaged is
  * most like it, as little of it is. 0: nowhere. A length that differs is LMDB's
  * own that is damaged: it is better not touched. */
@@ -122,7 +109,9 @@ static uint64_t find_place(const struct repairing *r,
         MDB_val value;
         size_t now;
 
-        if (!get(r, place, &value) || !may_have_been(value, record) ||
+        if (!get(r, place, &value) ||
+            !record_may_replace(bytes_of(value.mv_data, value.mv_size),
+                                record) ||
             log_read_record(value, &whole) == 0 ||
             is_guess(r, place, value, record)) {
             continue;

@@ -209,6 +209,39 @@ TAP_CASE(neighbours_are_put_back_in_order_also_in_parts)
     fixture_close(log);
 }
 
+static int repair_with_blank(struct log *log,
+                             const struct hole *hole,
+                             uint64_t sequence)
+{
+    struct event *event = fixture_event(sequence, 100);
+    uint8_t bytes[RECORD_BLANK_BYTES_MAX];
+    struct bytes record;
+
+    event_make_blank(event, EVENT_BLANK_ERASED);
+    record = bytes_of(bytes, record_len(event));
+    record_encode(event, bytes);
+    event_unref(event);
+    return log_repair(log, hole, &record, 1, NULL);
+}
+
+TAP_CASE(a_blank_copy_repairs_a_record_whose_name_is_damaged)
+{
+    for (int field = 1; field <= 3; field++) {
+        const char *dir = fixture_of_ten();
+        struct log *log;
+        struct hole hole;
+
+        flip_near(dir, "\"1005:", -(int)fixture_channel(1005).len - 8 * field);
+        log = fixture_open(dir);
+        hole = find_holes(log).all[0];
+        hole.after = 1000;
+        tap_equal(repair_with_blank(log, &hole, 1002), 0);
+        tap_equal(repair_with_blank(log, &hole, 1005), 1);
+        tap_equal(fixture_stat(log).corrupt_count, 0);
+        fixture_close(log);
+    }
+}
+
 TAP_CASE(a_name_that_is_damaged_does_not_matter)
 {
     const char *dir = fixture_of_ten();

@@ -141,18 +141,6 @@ bool mend_overlooks(const struct disk *d, const struct disk_record *r)
     return true;
 }
 
-/* As log_repair.c compares: a peer may have made its copy blank. */
-static bool may_have_been(const struct disk_record *r,
-                          const struct record *record)
-{
-    return record_may_have_been(bytes_of(r->bytes, r->len), record->whole) ||
-           (record->blank != EVENT_NOT_BLANK &&
-            r->len == record_weight(record) &&
-            memcmp(r->bytes + RECORD_NAME_OFFSET,
-                   record->whole.data + RECORD_NAME_OFFSET,
-                   RECORD_NAME_BYTES) == 0);
-}
-
 static size_t distance(const struct disk_record *r, const struct record *record)
 {
     size_t len = r->len == record->whole.len ? r->len : RECORD_HEAD_BYTES;
@@ -176,7 +164,8 @@ static struct disk_record *find_room(struct disk *d,
         struct disk_record *r = &d->records[i];
         size_t apart;
 
-        if (!r->damaged || !may_have_been(r, record)) {
+        if (!r->damaged ||
+            !record_may_replace(bytes_of(r->bytes, r->len), record)) {
             continue;
         }
         apart = distance(r, record);
