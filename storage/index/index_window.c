@@ -69,6 +69,13 @@ void index_window_set(struct index *i,
     }
 }
 
+bool index_window_is_latest(struct index *i, struct bytes channel)
+{
+    INDEX_HOLD(i);
+
+    return index_channel_space(i, event_namespace(channel))->values != NULL;
+}
+
 static void clear_floors(struct map_node *node, void *context)
 {
     struct index_space *s = map_entry(node, struct index_space, node);

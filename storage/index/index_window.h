@@ -55,4 +55,7 @@ void index_window_mark_aged(struct index *i,
  * INDEX_TO_SCRUB. */
 void index_window_mark_pattern(struct index *i, struct bytes pattern);
 
+/* Whether the channel's namespace has keep = latest. */
+bool index_window_is_latest(struct index *i, struct bytes channel);
+
 #endif

@@ -161,6 +161,16 @@ static int set_aside(const struct repairing *r, uint64_t place)
     return error;
 }
 
+/* A trim has kept the record only because it might have been a value. The index
+ * cannot hold an ordinary event before trimmed ones of its channel. */
+static bool is_trimmed(struct log *log,
+                       uint64_t place,
+                       const struct record *record)
+{
+    return place < log->base_end &&
+           !index_window_is_latest(log->index, record->channel);
+}
+
 static int mend(struct repairing *r,
                 uint64_t place,
                 const struct record *record)
@@ -175,7 +185,9 @@ static int mend(struct repairing *r,
         error = log_meta_allow(r->log, r->txn, format);
     }
     if (error == 0) {
-        error = log_txn_put(r->cursor, place, &value, 0);
+        error = is_trimmed(r->log, place, record)
+                    ? log_txn_delete(r->cursor, place)
+                    : log_txn_put(r->cursor, place, &value, 0);
     }
     if (error == 0) {
         r->mended[r->count++] =
@@ -309,7 +321,12 @@ static void settle(struct log *log, const struct mended *m)
     log_find_add(log, record_key_digest(record), m->place);
     log_find_link(log);
     index_window_mark(log->index, INDEX_TO_SCRUB, m->place);
-    if (m->place < log->base_end) {
+    if (is_trimmed(log, m->place, record)) {
+        index_leave(
+            log->index, record->channel, record->origin, record->sequence);
+        log_table_remove(log, m->place, record);
+        log_origin_base(log, record->origin, record->sequence, 0);
+    } else if (m->place < log->base_end) {
         log_origin_base(log, record->origin, record->sequence, m->place);
     } else {
         log_origin_insert(log, record->origin, &event);

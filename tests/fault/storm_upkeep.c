@@ -529,10 +529,32 @@ static void fetch(struct pair *p, const struct hole *hole, struct buffer *out)
     peer_events_end(&w);
 }
 
+static void follow_deletion(struct pair *p, struct disk_record *r)
+{
+    struct bytes channel = bytes_of(r->channel, r->channel_len);
+
+    pair_expect(p,
+                !index_window_is_latest(p->disk.index, channel),
+                "a repair deletes a value");
+    if (r->nameless) {
+        index_add(p->disk.index, channel, r->place, r->weight);
+        r->nameless = false;
+    }
+    index_leave(p->disk.index, channel, r->origin, r->sequence);
+    disk_delete(&p->disk, r);
+}
+
 /* The model repairs neither the base nor the end of an origin. */
 static void follow_repair(struct pair *p, const struct hole *hole)
 {
     pair_read(p);
+    for (size_t n = p->disk.base.count; n-- > 0;) {
+        struct disk_record *r = pair_model_at(p, n);
+
+        if (r->damaged && p->records[r->place].len == 0) {
+            follow_deletion(p, r);
+        }
+    }
     for (size_t n = 0; n < pair_model_count(p); n++) {
         struct disk_record *r = pair_model_at(p, n);
         struct record record;
@@ -586,17 +608,5 @@ void pair_repair(struct pair *p)
 
     for (size_t n = 0; n < 2 && count > 0; n++) {
         fill(p, &holes[pair_below(p, count)]);
-    }
-    /* The index expects no ordinary event in the base. A node sweeps before it
-     * trims again. */
-    for (size_t n = 0; n < p->disk.base.count; n++) {
-        const struct disk_record *r = &p->disk.base.records[n];
-
-        if (!r->damaged &&
-            index_latest_role(p->disk.index, pair_channel(r), r->place) ==
-                INDEX_ORDINARY) {
-            pair_sweep(p);
-            return;
-        }
     }
 }

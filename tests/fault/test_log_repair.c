@@ -12,6 +12,7 @@
 #include "storage/upkeep/log_repair.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/log_fixture.h"
+#include "tests/lib/log_scrubbing.h"
 #include "tests/lib/tap.h"
 
 #include <fcntl.h>
@@ -823,6 +824,34 @@ TAP_CASE(a_repair_that_brings_the_first_end_mark_raises_the_format)
     log = fixture_open(dir);
     tap_equal(log->format.raised_stored, LOG_FORMAT_END);
     expect_whole(log, 10);
+    fixture_close(log);
+}
+
+/* The trim keeps 1002 because it may be a value. 1005 has the same channel. */
+TAP_CASE(a_repair_deletes_an_ordinary_event_that_a_trim_has_passed)
+{
+    const struct log_window window = {.name_space = bytes_text("values"),
+                                      .channel = {.events_max = INDEX_UNLIMITED,
+                                                  .bytes_max = INDEX_UNLIMITED,
+                                                  .latest = true},
+                                      .age_max_ms = INDEX_UNLIMITED};
+    const char *dir = fixture_of_ten();
+    struct log_wipe wipe = {0};
+    struct holes holes;
+    struct log *log;
+
+    flip(dir, 1002);
+    log = fixture_open(dir);
+    tap_equal(log_window_change(log, &window, 1, 0, NULL), 0);
+    tap_check(log_trim(log, 1000, 3, NULL) > 0);
+    tap_equal(log->base_end, 3);
+    holes = find_holes(log);
+    tap_equal(repair_with(log, &holes.all[0], 1002, 1, 100), 1);
+    tap_check(log_trim(log, 1000, 3, NULL) > 0);
+    tap_check(!index_has(log_index(log), fixture_channel(1002), 2));
+    tap_equal(scrubbing_pass(log, &wipe, 0, NULL), 0);
+    tap_equal(fixture_stat(log).corrupt_count, 0);
+    tap_check(!scrubbing_finds(dir, "1002:"));
     fixture_close(log);
 }
 

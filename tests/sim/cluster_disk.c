@@ -814,6 +814,9 @@ void disk_mend(struct disk *d,
     if (!is_in_base(d, r)) {
         lower(&d->nameless, record);
         lower(&d->low, record);
+    } else if (!index_window_is_latest(d->index, channel_of(r))) {
+        index_leave(d->index, channel_of(r), r->origin, r->sequence);
+        disk_delete(d, r);
     }
     find_lows(d);
     note_lost(d, false);
