@@ -5,8 +5,9 @@
  * A node asks one peer after another (FETCH) for each hole that
  * storage/upkeep/log_hole identifies. For an event that needs three copies or
  * more, it first waits until enough nodes have that event. Meanwhile, peers
- * fetch the event elsewhere. A record that was damaged while deferred, and that
- * older events then moved past, counts as gone. */
+ * fetch the event elsewhere. A record that was damaged while deferred moves
+ * with the events around it (log_move_carries()). If older ones move past it
+ * instead, it counts as gone. */
 #include "base/event/event.h"
 #include "cluster/replication/replication_state.h"
 

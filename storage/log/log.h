@@ -166,6 +166,15 @@ bool log_is_raised(const struct log *log);
  * would cost an additional transaction. */
 bool log_append_waits(const struct log *log);
 
+/* Whether the damaged record at `place` is an event that is missing between two
+ * of `events`. log_move() then moves it too, because a repair needs a place in
+ * the order of its origin. A last record stays, because no later event would
+ * make its new place visible. */
+bool log_move_carries(struct event *const *events,
+                      size_t count,
+                      uint64_t place,
+                      struct bytes damaged);
+
 /* Give events new places at the end, because others became visible before them;
  * in one transaction. They are in the log at their places, and the newest of
  * their origins. */

@@ -175,14 +175,15 @@ static int store(struct log *log,
 }
 
 int log_append_moved(struct log *log,
-                     struct event *const *events,
-                     size_t count,
+                     const struct log_flush *f,
                      struct why *why)
 {
-    const struct log_flush f = {
-        .events = events, .count = count, .moves = true};
+    struct batch_size size = measure(log, f->events, f->count);
 
-    return store(log, &f, measure(log, events, count), why);
+    for (size_t n = 0; n < f->carried_count; n++) {
+        size.pages += f->carried[n].copy.mv_size / log->page_bytes + 2;
+    }
+    return store(log, f, size, why);
 }
 
 bool log_append_waits(const struct log *log)

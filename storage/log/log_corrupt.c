@@ -48,6 +48,18 @@ void log_corrupt_forget(struct log *log, uint64_t place)
     }
 }
 
+void log_corrupt_move(struct log *log, uint64_t from, uint64_t to)
+{
+    log_corrupt_forget(log, from);
+    log_corrupt_note(log, to);
+    HOLD(&log->known_lock);
+    size_t rank = rank_of(log, to);
+
+    if (is_at(log, rank, to)) {
+        log->damage.records[rank].nameless = true;
+    }
+}
+
 void log_corrupt_left(struct log *log, uint64_t place)
 {
     HOLD(&log->known_lock);

@@ -34,6 +34,13 @@ static int put_event(MDB_cursor *cursor, uint64_t place, struct event *event)
     return error;
 }
 
+static int put_carried(MDB_cursor *cursor, uint64_t place, struct log_carried c)
+{
+    int error = log_txn_delete(cursor, c.place);
+
+    return error != 0 ? error : log_txn_put(cursor, place, &c.copy, MDB_APPEND);
+}
+
 static int put_records(struct log *log, MDB_txn *txn, const struct log_flush *f)
 {
     MDB_cursor *cursor;
@@ -46,8 +53,13 @@ static int put_records(struct log *log, MDB_txn *txn, const struct log_flush *f)
         error = log_txn_delete(cursor, f->events[n]->place);
         error = error == MDB_NOTFOUND ? 0 : error; /* it was trimmed */
     }
-    for (size_t n = 0; error == 0 && n < f->count; n++) {
-        error = put_event(cursor, log->last_place + 1 + n, f->events[n]);
+    for (size_t n = 0, k = 0;
+         error == 0 && n + k < f->count + f->carried_count;) {
+        uint64_t place = log->last_place + 1 + n + k;
+
+        error = k < f->carried_count && f->carried[k].rank == n
+                    ? put_carried(cursor, place, f->carried[k++])
+                    : put_event(cursor, place, f->events[n++]);
     }
     return error;
 }
@@ -71,14 +83,14 @@ static struct flush_result result_of(const struct log *log,
         .journaled = log->journal.fd >= 0 && !f->closes,
         .start = {.generation = hash_seeded(bytes_of(&before, sizeof(before)),
                                             log->keys.seed),
-                  .place = log->last_place + f->count + 1,
+                  .place = log->last_place + f->count + f->carried_count + 1,
                   .bytes = log->journal.bytes}};
 
     for (size_t n = 0; n < f->count; n++) {
         if (event_is_engine(f->events[n]->sequence)) {
             r.engine = true;
         } else {
-            r.node_place = log->last_place + 1 + n;
+            r.node_place = log->last_place + 1 + n + f->carried_count;
         }
     }
     return r;

@@ -91,6 +91,9 @@ int log_error_end(struct log *log,
 /* Note that the record at `place` does not pass its checks; once is enough. */
 void log_corrupt_note(struct log *log, uint64_t place);
 
+/* A record that was damaged when the log opened has a new place. */
+void log_corrupt_move(struct log *log, uint64_t from, uint64_t to);
+
 /* It has gone, or is whole again. */
 void log_corrupt_forget(struct log *log, uint64_t place);
 
@@ -289,10 +292,19 @@ int log_journal_write(struct log *log,
 /* Transactions that write (log_flush.c). Only the log thread; errors are
  * LMDB's. */
 
+/* A damaged record that moves with the events around it. */
+struct log_carried {
+    uint64_t place;
+    size_t rank; /* the number of moved events before it */
+    MDB_val copy;
+};
+
 /* What a transaction stores at the end, behind the journal's records. */
 struct log_flush {
     struct event *const *events;
     size_t count;
+    struct log_carried *carried; /* by place */
+    size_t carried_count;
     bool moves;  /* the events leave their old places */
     bool closes; /* the log gives up its journal */
 };
@@ -324,8 +336,7 @@ int log_flush_close(struct log *log);
 /* Store events at the end, in one transaction in which they leave their old
  * places. Errors as log_append(). */
 int log_append_moved(struct log *log,
-                     struct event *const *events,
-                     size_t count,
+                     const struct log_flush *f,
                      struct why *why);
 
 /* They are on disk: give them their places, and let everyone see them. */

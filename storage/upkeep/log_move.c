@@ -1,28 +1,91 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Events that take a new place, because others were visible before them. */
+#include "base/alloc.h"
 #include "base/check.h"
+#include "storage/hold.h"
 #include "storage/log/log.h"
 #include "storage/log/log_origin.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_txn.h"
 
-int log_move(struct log *log,
-             struct event *const *events,
-             size_t count,
-             struct why *why)
+#include <stdlib.h>
+
+/* Whether `head` names an event after `e`, up to `until`. One of its three
+ * fields may be damaged. */
+static bool is_missing(const struct record *head,
+                       const struct event *e,
+                       uint64_t until)
 {
-    bool any_damaged = log_corrupt_next(log, 0, false) != UINT64_MAX;
-    struct vector rewound;
-    int rc;
+    if (head->origin != e->origin) {
+        return until > e->sequence && head->predecessor == e->sequence &&
+               head->sequence == until;
+    }
+    return (head->sequence > e->sequence && head->sequence <= until) ||
+           (head->predecessor >= e->sequence && head->predecessor < until);
+}
 
-    check(!log->read_only && count > 0);
-    if (log->failed) {
-        return log_error_before(log, why);
+bool log_move_carries(struct event *const *events,
+                      size_t count,
+                      uint64_t place,
+                      struct bytes damaged)
+{
+    struct record head;
+    struct vector until;
+    struct bytes lengths;
+
+    if (!bytes_take(&damaged, RECORD_NAME_OFFSET, &lengths) ||
+        !bytes_take_u64(&damaged, &head.origin) ||
+        !bytes_take_u64(&damaged, &head.sequence) ||
+        !bytes_take_u64(&damaged, &head.predecessor)) {
+        return false;
     }
-    log_residue_note(log, 0);
-    rc = log_append_moved(log, events, count, why);
-    if (rc != 0) {
-        return rc;
+    until.count = 0;
+    for (size_t n = count; n-- > 0;) {
+        const struct event *e = events[n];
+
+        if (e->place < place &&
+            is_missing(&head, e, vector_get(&until, e->origin))) {
+            return true;
+        }
+        (void)vector_set(&until, e->origin, e->predecessor);
     }
+    return false;
+}
+
+/* A record that was damaged after the log opened is among the events. */
+static int find_carried(struct log *log, MDB_cursor *cursor, void *context)
+{
+    struct log_flush *f = context;
+    uint64_t place = f->events[0]->place;
+    size_t rank = 0;
+
+    while ((place = log_corrupt_next(log, place + 1, true)) != UINT64_MAX) {
+        MDB_val v;
+
+        if (place < log->base_end ||
+            log_txn_get(cursor, MDB_SET_KEY, &place, &v) != 0 ||
+            v.mv_size > LOG_RECORD_BYTES_MAX ||
+            !log_move_carries(
+                f->events, f->count, place, bytes_of(v.mv_data, v.mv_size))) {
+            continue;
+        }
+        while (rank < f->count && f->events[rank]->place < place) {
+            rank++;
+        }
+        v.mv_data = memcpy(alloc_raw(v.mv_size), v.mv_data, v.mv_size);
+        f->carried = alloc_resize(f->carried,
+                                  (f->carried_count + 1) * sizeof(*f->carried));
+        f->carried[f->carried_count++] = (struct log_carried){place, rank, v};
+    }
+    return 0;
+}
+
+static void leave_places(struct log *log,
+                         struct event *const *events,
+                         size_t count)
+{
+    struct vector rewound;
+
     rewound.count = 0;
     for (size_t n = 0; n < count; n++) {
         const struct record record = record_of(events[n]);
@@ -37,9 +100,52 @@ int log_move(struct log *log,
         log_table_remove(log, events[n]->place, &record);
         log_corrupt_forget(log, events[n]->place);
     }
-    log_append_settle(log, events, count);
-    if (any_damaged) {
+}
+
+static void take_places(struct log *log, const struct log_flush *f)
+{
+    size_t done = 0;
+
+    for (size_t n = 0; n < f->carried_count; n++) {
+        const struct log_carried *c = &f->carried[n];
+
+        log_append_settle(log, f->events + done, c->rank - done);
+        done = c->rank;
+        log_corrupt_move(log, c->place, log->last_place + 1);
+        HOLD(&log->known_lock);
+        log->last_place++;
+    }
+    log_append_settle(log, f->events + done, f->count - done);
+}
+
+int log_move(struct log *log,
+             struct event *const *events,
+             size_t count,
+             struct why *why)
+{
+    bool any_damaged = log_corrupt_next(log, 0, false) != UINT64_MAX;
+    struct log_flush f = {.events = events, .count = count, .moves = true};
+    int rc;
+
+    check(!log->read_only && count > 0);
+    if (log->failed) {
+        return log_error_before(log, why);
+    }
+    if (any_damaged) { /* a record that cannot be read stays behind */
+        (void)log_read_events(log, find_carried, &f);
+    }
+    log_residue_note(log, 0);
+    rc = log_append_moved(log, &f, why);
+    if (rc == 0) {
+        leave_places(log, events, count);
+        take_places(log, &f);
+    }
+    if (rc == 0 && any_damaged) {
         log_origin_settle(log);
     }
-    return 0;
+    for (size_t n = 0; n < f.carried_count; n++) {
+        free(f.carried[n].copy.mv_data);
+    }
+    free(f.carried);
+    return rc;
 }

@@ -536,6 +536,51 @@ TAP_CASE(a_damaged_record_that_leaves_is_told_however_far_the_next_one_is)
     expect_told(5000, false);
 }
 
+/* In the content, and in each field of the head that identifies the event. */
+TAP_CASE(a_damaged_event_moves_with_its_neighbours_and_is_repaired)
+{
+    static const int offsets[] = {8, -18, -26, -34};
+
+    for (size_t n = 0; n < 8; n++) {
+        const char *dir = fixture_of_ten();
+        struct event *moved[] = {fixture_event(1008, 100),
+                                 fixture_event(1010, 100)};
+        struct holes holes;
+        struct log *log;
+
+        moved[0]->place = 8;
+        moved[1]->place = 10;
+        flip_near(dir, "\"1009:", offsets[n / 2]);
+        log = fixture_open(dir);
+        tap_equal(log_move(log, moved, 2, NULL), 0);
+        tap_equal(log_move(log, moved, 2, NULL), 0);
+        tap_equal(log_corrupt_next(log, 0, true), 15);
+        fixture_append(log, 1011, 1, 100);
+        if (n % 2 == 1) {
+            fixture_close(log);
+            log = fixture_open(dir);
+        }
+        holes = find_holes(log);
+        tap_equal(holes.count, 1);
+        tap_equal(repair_with(log, &holes.all[0], 1009, 1, 100), 1);
+        expect_whole(log, 11);
+        event_unref(moved[0]);
+        event_unref(moved[1]);
+        fixture_close(log);
+    }
+}
+
+/* A move cannot identify a record whose origin and sequence are both damaged.
+ */
+static void flip_whole_name(const char *dir, uint64_t sequence)
+{
+    char needle[32];
+
+    snprintf(needle, sizeof(needle), "\"%llu:", (unsigned long long)sequence);
+    flip_near(dir, needle, -(int)fixture_channel(sequence).len - 24);
+    flip_name(dir, sequence);
+}
+
 /* 1009 stays behind when its neighbours move. */
 TAP_CASE(an_event_is_not_put_back_before_an_older_one)
 {
@@ -549,7 +594,7 @@ TAP_CASE(an_event_is_not_put_back_before_an_older_one)
                                .until_place = 10};
     struct log *log;
 
-    flip(dir, 1009);
+    flip_whole_name(dir, 1009);
     log = fixture_open(dir);
     pending[0]->place = 8;
     pending[1]->place = 10;
@@ -668,7 +713,7 @@ TAP_CASE(a_damaged_event_is_gone_only_if_an_earlier_one_moves_past_it)
 
         moved[0]->place = 8;
         moved[1]->place = 10;
-        flip(dir, 1009);
+        flip_whole_name(dir, 1009);
         log = fixture_open(dir);
         tap_equal(log_move(log, moved + 2 - count, count, NULL), 0);
         (void)vector_raise(&has, FIXTURE_ORIGIN, 1008);

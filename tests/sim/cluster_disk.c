@@ -382,6 +382,42 @@ static void rewind_low(struct disk *d, const struct event *first)
     }
 }
 
+static void carry(struct disk *d, uint64_t place)
+{
+    size_t at = disk_find_place(d, place);
+    struct disk_record r = d->records[at];
+
+    memmove(
+        d->records + at, d->records + at + 1, (d->count - at - 1) * sizeof(r));
+    r.place = ++d->last_place;
+    d->records[d->count - 1] = r;
+}
+
+/* As log_move(), with the damaged records that belong among the events. */
+static void add_moved(struct disk *d, struct event *const *events, size_t count)
+{
+    uint64_t *places = alloc_zero((d->count + 1) * sizeof(*places));
+    size_t carried = 0;
+
+    for (size_t i = 0; i < d->count; i++) {
+        const struct disk_record *r = &d->records[i];
+
+        if (r->nameless &&
+            log_move_carries(
+                events, count, r->place, bytes_of(r->bytes, r->len))) {
+            places[carried++] = r->place;
+        }
+    }
+    for (size_t i = 0, k = 0; i < count || k < carried;) {
+        if (k < carried && (i == count || places[k] < events[i]->place)) {
+            carry(d, places[k++]);
+        } else {
+            add(d, events[i++]);
+        }
+    }
+    free(places);
+}
+
 static int move(void *context,
                 struct event *const *events,
                 size_t count,
@@ -411,9 +447,7 @@ static int move(void *context,
             drop(d, at, 1);
         }
     }
-    for (size_t i = 0; i < count; i++) {
-        add(d, events[i]);
-    }
+    add_moved(d, events, count);
     for (size_t i = 0; i < moved.count; i++) {
         find_low(d, moved.entries[i].origin);
     }

@@ -169,6 +169,9 @@ static void damage_pending_event(struct sim *sim, size_t index)
     reader = channel_reader(sim, ON_SHORT, 1);
     scenario_fault(sim, "full-disk", 2); /* it has room again */
     AWAIT(scenario_got_gap(reader, e[index]) || scenario_got(reader, e[index]));
+    if (index < 2) { /* a move does not carry an origin's last record */
+        AWAIT(scenario_holds(sim, 1, e[index]));
+    }
 }
 
 SCENARIO(a_damaged_first_pending_event_is_a_gap_in_its_channel, .nodes = 3)
