@@ -22,7 +22,12 @@ void resume_record_put(struct resume_store *s,
         /* A higher claim may have arrived since the shard looked. */
         s->stat.notices += old->version.record.claim >= record->claim &&
                            old->version.record.owner != record->owner;
-    } else if (resume_record_is_open(record)) {
+    }
+    /* A provisional record has ended, and does not show that none was found. */
+    if (resume_record_is_open(record) &&
+        (old == NULL ||
+         (v.first_claim == 0 && record->claim < RESUME_RECORD_WEAK &&
+          old->version.record.state == RESUME_RECORD_ENDED))) {
         v.first_claim = v.stamp;
     }
     resume_copy_push(s, resume_merge(s, v, at, s->self), 0);

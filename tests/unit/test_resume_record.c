@@ -155,6 +155,24 @@ HOMES_CASE(a_replaced_record_is_a_loss_only_if_it_was_not_resumed, 2)
     tap_equal(homes_held(h, 0, 2), 9);
 }
 
+HOMES_CASE(a_provisional_record_is_a_loss_only_once_it_has_become_open, 2)
+{
+    for (uint64_t opens = 0; opens <= 1; opens++) {
+        struct resume_record r = {.key = homes_key(opens),
+                                  .claim = RESUME_RECORD_WEAK - h->now.wall_ms,
+                                  .written_ms = h->now.wall_ms + 1,
+                                  .state = RESUME_RECORD_ENDED};
+
+        homes_put(h, 0, opens, RESUME_RECORD_FOLLOWS, 5);
+        resume_record_put(h->nodes[1].store, &r, homes_at(9));
+        r.state = opens ? RESUME_RECORD_LAGS : r.state;
+        resume_record_put(h->nodes[1].store, &r, homes_at(9));
+        homes_wait(h, 1);
+        tap_equal(homes_held(h, 1, opens), 5);
+        tap_equal(resume_store_take_lost(h->nodes[1].store), opens);
+    }
+}
+
 HOMES_CASE(expired_records_go_first_and_then_the_oldest_ended_ones, 1)
 {
     struct resume_store *s = h->nodes[0].store;
