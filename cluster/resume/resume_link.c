@@ -10,7 +10,7 @@
 
 /* A node sends a frame of its own accord every FRAME_MS on average. It may save
  * up for BURST_MS, and gathers for no longer than that. */
-#define FRAME_MS 10
+#define FRAME_MS 13
 #define BURST_MS 100
 
 #define FIELDS_MAX 12

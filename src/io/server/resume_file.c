@@ -76,8 +76,9 @@ static bool append(struct resume_file *f)
 int resume_file_save(struct resume_file *f, struct why *why)
 {
     size_t bytes_max =
-        larger(2 * f->first_bytes, resume_store_stat(f->store).bytes) +
-        SLACK_BYTES;
+        SLACK_BYTES + (f->closing ? f->first_bytes
+                                  : larger(2 * f->first_bytes,
+                                           resume_store_stat(f->store).bytes));
     int rc = 0;
 
     if (resume_format_begin(f->store, f->bytes > bytes_max) ||

@@ -13,6 +13,7 @@ struct resume_file {
     struct resume_store *store;
     size_t bytes;
     size_t first_bytes; /* when it was written anew */
+    bool closing;       /* the next start is faster if it is written anew */
     bool had_version;   /* as those of 0.17.0 and later have */
 };
 

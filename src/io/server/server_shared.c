@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/guard.h"
+#include "base/larger.h"
 #include "cluster/shared/registry.h"
 #include "cluster/shared/roster.h"
 #include "src/io/cluster/cluster_loop.h"
@@ -16,10 +17,11 @@
 
 #define AGAIN_MS 2000
 
-/* The least time between two saves of the resume state, if a subscribe waits
- * for the second and if none does. */
-#define RESUMES_AWAITED_MS 20
-#define RESUMES_CHANGED_MS 500
+/* Saves of the resume state that a subscribe awaits are this far apart on
+ * average, and unused time is kept for a burst. Other changes wait longer. */
+#define RESUMES_AWAITED_MS 40
+#define RESUMES_BURST_MS 400
+#define RESUMES_CHANGED_MS 900
 
 static void lock(void *context)
 {
@@ -123,6 +125,7 @@ void server_shared_unwatch(struct server_shared *s)
 {
     (void)uv_timer_stop(&s->again);
     s->resumes_saved_ms = 0;
+    s->resumes_file.closing = true;
     server_shared_save(s);
     uv_close((uv_handle_t *)&s->again, NULL);
     uv_close((uv_handle_t *)&s->resumes_timer, NULL);
@@ -148,7 +151,13 @@ static void save_resumes(struct server_shared *s)
     }
     if (now_ms >= due_ms) {
         s->resumes_failed = resume_file_save(&s->resumes_file, &why) != 0;
-        s->resumes_saved_ms = now_ms;
+        s->resumes_saved_ms =
+            s->resumes_failed
+                ? now_ms
+                : larger(s->resumes_saved_ms + RESUMES_AWAITED_MS +
+                             RESUMES_BURST_MS,
+                         now_ms) -
+                      RESUMES_BURST_MS;
         if (!s->resumes_failed) {
             return;
         }

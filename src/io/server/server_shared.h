@@ -36,7 +36,7 @@ struct server_shared {
     struct erasure_progress *progress;
     struct resume_file resumes_file;
     uv_timer_t resumes_timer;
-    uint64_t resumes_saved_ms; /* when the last save began */
+    uint64_t resumes_saved_ms; /* or up to a burst earlier */
     bool resumes_failed;
     uv_timer_t again;        /* after a save that failed */
     struct metrics *metrics; /* the main thread's */
