@@ -389,7 +389,7 @@ static enum event_state state_of(struct index_channel *c,
         return EVENT_RETAINED;
     }
     return index_channel_left_by(c, &c->space->window, place, since) ||
-                   index_channel_is_floored(c, place)
+                   (place <= since && index_channel_is_floored(c, place))
                ? EVENT_EXPIRED_BEFORE
                : EVENT_EXPIRED;
 }

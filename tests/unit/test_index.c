@@ -4,6 +4,7 @@
 #include "storage/index/index.h"
 
 #include "base/alloc.h"
+#include "storage/index/index_window.h"
 #include "tests/lib/index_check.h"
 #include "tests/lib/tap.h"
 
@@ -427,6 +428,22 @@ TAP_CASE(index_state_tells_whether_an_event_had_left_before)
     tap_equal(index_state(i, channel(1), 6, 9), EVENT_EXPIRED_BEFORE);
     tap_equal(index_state(i, channel(1), 6, 5), EVENT_EXPIRED);
     tap_equal(index_state(i, channel(2), 6, 5), EVENT_EXPIRED);
+    done(i);
+}
+
+TAP_CASE(an_event_below_a_floor_had_not_left_before_it_came)
+{
+    struct index *i = index_new(SEED);
+    const struct index_floor floor = {
+        .name_space = bytes_text("default"),
+        .window = {.events_max = 1, .bytes_max = INDEX_UNLIMITED},
+        .last_place = 10};
+
+    set_window(i, 100, INDEX_UNLIMITED);
+    add_run(i, 1, 10);
+    index_window_floors(i, &floor, 1);
+    tap_equal(index_state(i, channel(1), 7, 10), EVENT_EXPIRED_BEFORE);
+    tap_equal(index_state(i, channel(1), 7, 6), EVENT_EXPIRED);
     done(i);
 }
 
