@@ -185,6 +185,14 @@ static void move_reader(struct sim *sim, struct sim_map *r, size_t node)
     AWAIT(r->live);
 }
 
+static void start_over(struct sim_map *r)
+{
+    drop_reader(r);
+    latest_clear(&r->map);
+    r->map.pattern = "/states/*";
+    r->cursor_len = 0;
+}
+
 /* A reader with cursors that has got a snapshot with ON_STATE at node 0. */
 static struct sim_map *reader_of_states(struct sim *sim)
 {
@@ -193,10 +201,7 @@ static struct sim_map *reader_of_states(struct sim *sim)
     while (r->kind != MAP_CURSORS) {
         r++;
     }
-    drop_reader(r);
-    latest_clear(&r->map);
-    r->map.pattern = "/states/*";
-    r->cursor_len = 0;
+    start_over(r);
     move_reader(sim, r, 0);
     return r;
 }
@@ -391,4 +396,31 @@ SCENARIO(a_reader_that_leaves_a_damaged_node_gets_the_value,
 
     move_reader(sim, r, 1);
     EXPECT(r->map.entries[ON_STATE].event == e);
+}
+
+SCENARIO(a_poll_that_got_null_for_a_damaged_value_gets_it_after_the_repair,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES) | FAULTS_BIT(ERASE))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_map *r = &sim->maps.list[SIM_MAPS - 1];
+    const struct check_event *e = scenario_commit(sim, c, ON_STATE);
+    const struct check_event *last;
+
+    erase(sim, (struct gone_request){.pattern = world_channels[ON_STATE]});
+    AWAIT(is_blank(&sim->world.nodes[0].disk, e));
+    e = scenario_commit(sim, c, ON_STATE);
+    last = scenario_commit(sim, c, ON_STATE + 2);
+    EXPECT(r->kind == MAP_PAGES);
+    start_over(r);
+    r->client.next_ms = 0;
+    AWAIT(r->map.entries[ON_STATE + 2].event == last);
+    scenario_idle(sim, 1000);
+    scenario_fault(sim, "crash", 1);
+    scenario_fault(sim, "crash", 0);
+    scenario_damage(sim, 0, e);
+    scenario_fault(sim, "start", 0);
+    AWAIT(!r->map.entries[ON_STATE].has_value);
+    scenario_fault(sim, "start", 1);
+    AWAIT(r->map.entries[ON_STATE].has_value);
 }

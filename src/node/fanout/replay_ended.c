@@ -346,6 +346,10 @@ bool replay_ended_add(struct shard *shard,
         c.count = 0;
         query.after = l->ended;
         find(shard, &query);
+        /* A damaged record may be the value that has replaced an ended one. */
+        if (c.count > 0 && l->incomplete == 0) {
+            l->incomplete = damage_of(&shard->fanout->ended);
+        }
         for (size_t i = 0; i < c.count; i++) {
             if (!add(shard, page, &c.list[i])) {
                 page->nulls_left = true;
