@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A round reads the store only after a notice, and visits no entry while the
- * shard has no new events and all is calm. */
+/* A round reads a record only after a notice or a change. On an idle shard
+ * whose entries all follow the mark, only heartbeats visit the entries. */
 #include "src/node/resume/resume_round.h"
 
 #include "base/larger.h"
