@@ -24,6 +24,7 @@ void log_inbox_init(struct log_inbox *in)
     check(pthread_condattr_init(&attributes) == 0);
     check(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
     check(pthread_cond_init(&in->wake, &attributes) == 0);
+    check(pthread_cond_init(&in->configured, &attributes) == 0);
     pthread_condattr_destroy(&attributes);
 }
 
@@ -32,6 +33,7 @@ void log_inbox_done(struct log_inbox *in)
     log_inbox_drop(&in->work);
     pthread_mutex_destroy(&in->mutex);
     pthread_cond_destroy(&in->wake);
+    pthread_cond_destroy(&in->configured);
 }
 
 void log_inbox_join(struct log_inbox *in, struct registry *registry)
@@ -142,8 +144,36 @@ void log_inbox_config(struct log_inbox *in,
     }
     unseen = in->work.config;
     in->work.config = config_snapshot_ref(config);
+    in->configuring = true;
     unlock_and_wake(in);
     config_snapshot_unref(unseen);
+}
+
+static void wait_until(struct log_inbox *in,
+                       pthread_cond_t *condition,
+                       uint64_t until_ms)
+{
+    const struct timespec until = {(time_t)(until_ms / 1000),
+                                   (long)(until_ms % 1000) * 1000000};
+
+    pthread_cond_timedwait(condition, &in->mutex, &until);
+}
+
+void log_inbox_await_config(struct log_inbox *in, uint64_t until_ms)
+{
+    pthread_mutex_lock(&in->mutex);
+    while (in->configuring && clock_now().mono_ms < until_ms) {
+        wait_until(in, &in->configured, until_ms);
+    }
+    pthread_mutex_unlock(&in->mutex);
+}
+
+void log_inbox_configured(struct log_inbox *in)
+{
+    pthread_mutex_lock(&in->mutex);
+    in->configuring = in->work.config != NULL;
+    pthread_mutex_unlock(&in->mutex);
+    pthread_cond_broadcast(&in->configured);
 }
 
 bool log_inbox_is_behind(struct log_inbox *in)
@@ -232,7 +262,6 @@ static bool is_idle(const struct log_inbox *in, size_t under_way)
 static void wait_idle(struct log_inbox *in, size_t under_way, uint64_t until_ms)
 {
     uint64_t latest_ms = clock_now().mono_ms + LOG_INBOX_WAIT_MS_MAX;
-    struct timespec until;
 
     until_ms = latest_ms < until_ms ? latest_ms : until_ms;
     in->wake_count = 0;
@@ -241,9 +270,7 @@ static void wait_idle(struct log_inbox *in, size_t under_way, uint64_t until_ms)
         until_ms =
             in->gather_until_ms < until_ms ? in->gather_until_ms : until_ms;
     }
-    until.tv_sec = (time_t)(until_ms / 1000);
-    until.tv_nsec = (long)(until_ms % 1000) * 1000000;
-    pthread_cond_timedwait(&in->wake, &in->mutex, &until);
+    wait_until(in, &in->wake, until_ms);
 }
 
 static void take_cluster(struct log_inbox *in,

@@ -55,6 +55,8 @@ struct log_inbox {
     size_t event_count;   /* in its publishes */
     bool urgent;          /* one of these needs no other copy */
     size_t wake_count;    /* so many events are worth waking the thread */
+    pthread_cond_t configured;
+    bool configuring; /* the log has yet to apply a snapshot */
     struct log_cluster cluster;
     bool stopping;
     bool awaits_order;            /* a new one is worth waking the thread */
@@ -109,6 +111,12 @@ void log_inbox_stale(struct log_inbox *in,
 void log_inbox_config(struct log_inbox *in,
                       struct config_snapshot *config,
                       uint64_t edition);
+
+/* Block until the log has applied every snapshot, or until `until_ms`. */
+void log_inbox_await_config(struct log_inbox *in, uint64_t until_ms);
+
+/* For the log thread, when it has applied the snapshot that it took. */
+void log_inbox_configured(struct log_inbox *in);
 
 /* Whether the catalog has changes that the log has not applied. Events may then
  * be values although the log takes them for ordinary ones. */

@@ -300,6 +300,7 @@ static void change_windows(struct log_thread *t)
     }
     config_snapshot_unref(t->work.config);
     t->work.config = NULL;
+    log_inbox_configured(&t->inbox);
 }
 
 /* One hole a turn, so that no publisher waits for long. */

@@ -7,9 +7,12 @@
 #include "proto/appsync/answer.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
+#include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/tls/tls_self_test.h"
 #include "src/node/api/control_api.h"
+#include "src/node/common/disk_stall.h"
+#include "src/node/config/apis.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,15 +44,31 @@ void server_control_tell_sources(const struct server_control *c)
                           count);
 }
 
+/* Shards read the log directly, so it needs new windows before they get the
+ * rules. A stalled log must not block the watchdog or the removal of a key. */
+static void await_log(const struct server_threads *threads)
+{
+    uint64_t since_ms = threads->common->log_metrics->log_since_ms;
+
+    log_inbox_await_config(log_thread_inbox(threads->log_thread),
+                           (since_ms > 0 ? since_ms : clock_now().mono_ms) +
+                               DISK_STALL_MS);
+}
+
 void server_control_follow(const struct server_control *c)
 {
     const struct server_threads *threads = c->threads;
     uint64_t edition = registry_edition(threads->common->shared.registry);
+    struct config_snapshot *old = config_snapshot_ref(threads->common->config);
     bool changed = server_common_follow(threads->common);
 
     log_inbox_config(log_thread_inbox(threads->log_thread),
                      changed ? threads->common->config : NULL,
                      edition);
+    if (changed && !apis_same_windows(old, threads->common->config)) {
+        await_log(threads);
+    }
+    config_snapshot_unref(old);
     if (!changed) {
         return;
     }

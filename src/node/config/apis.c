@@ -172,6 +172,24 @@ struct bytes *apis_shortened(const struct config_snapshot *now,
     return names;
 }
 
+bool apis_same_windows(const struct config_snapshot *a,
+                       const struct config_snapshot *b)
+{
+    size_t count;
+    size_t other_count;
+    AUTO_FREE struct log_window *x = config_snapshot_windows(a, &count);
+    AUTO_FREE struct log_window *y = config_snapshot_windows(b, &other_count);
+    bool same = count == other_count;
+
+    for (size_t i = 0; same && i < count; i++) {
+        same = bytes_equal(x[i].name_space, y[i].name_space) &&
+               x[i].channel.source == y[i].channel.source &&
+               window_shortened_by(&x[i], &y[i]) == NULL &&
+               window_shortened_by(&y[i], &x[i]) == NULL;
+    }
+    return same;
+}
+
 size_t apis_count_latest(const struct config_snapshot *config,
                          const struct channel_name *patterns,
                          size_t pattern_count)

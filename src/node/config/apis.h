@@ -51,6 +51,10 @@ struct bytes *apis_shortened(const struct config_snapshot *now,
                              const struct config_snapshot *next,
                              size_t *ret_count);
 
+/* Whether both have the same namespaces, with the same retention. */
+bool apis_same_windows(const struct config_snapshot *a,
+                       const struct config_snapshot *b);
+
 /* The window that the log applies to a namespace, served or not. NULL: it has
  * none of its own, or `config` is NULL. */
 const struct log_window *apis_window(const struct config_snapshot *config,
