@@ -20,6 +20,7 @@ import {ago, badge, banner, bytes, capitalized, card, catalog, code, copyable,
  * @property {number} resume_ms
  * @property {number} replay_ms
  * @property {number} abandon_ms
+ * @property {number} write_delay_ms
  * @property {boolean} presence
  * @property {boolean} wildcard
  * @property {string[]} publish_modes
@@ -120,6 +121,7 @@ function features(one) {
         one.resume_ms > 0 && `resume ${duration(one.resume_ms)}`,
         one.replay_ms > 0 && `replay ${duration(one.replay_ms)}`,
         one.abandon_ms > 0 && `abandon after ${duration(one.abandon_ms)}`,
+        one.write_delay_ms > 0 && `write delay ${duration(one.write_delay_ms)}`,
         !one.wildcard && 'no wildcards',
     ].filter(Boolean);
 
