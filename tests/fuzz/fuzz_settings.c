@@ -20,7 +20,8 @@ static void check_bounds(const struct settings *s)
             entry->type == SETTINGS_DURATION) {
             uint64_t value = settings_value_number(entry, s);
 
-            check(value >= entry->least && value <= entry->most);
+            check(value >= entry->least || (value == 0 && entry->or_zero));
+            check(value <= entry->most);
         }
     }
     check(s->namespace_count > 0);

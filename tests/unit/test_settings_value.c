@@ -80,6 +80,11 @@ TAP_CASE(settings_accept_both_bounds_and_nothing_past_them)
     settings_done(&s);
 }
 
+TAP_CASE(a_resume_room_whose_unit_is_missing_is_refused)
+{
+    expect_refused("limits.resume_bytes_max", "512", "is smaller than 1K");
+}
+
 TAP_CASE(settings_print_bounds_that_they_read_again)
 {
     struct settings s;

@@ -212,12 +212,12 @@ static const struct settings_entry node_entries[] = {
          "to every node. Further subscriptions are refused as busy.",
          AGAIN),
     SIZE("limits.resume_bytes_max", api.limits.resume_bytes_max,
-         "0", 0, 64 * G,
+         "0", 1 * K, 64 * G,
          "Memory for this node's part of the resume state; 0 means 8K for "
          "each of limits.connections_max, and at least 32M. Ended "
          "subscriptions make room for open ones. Further open ones work, but "
          "cannot be resumed until there is room.",
-         AGAIN),
+         AGAIN, .or_zero = true),
     NUMBER("limits.resume_principal_max", api.limits.resume_principal_max,
            "0", 0, 1000000,
            "Resume records of one principal on this node, open or ended, "

@@ -66,6 +66,7 @@ struct settings_entry {
     /* Not being set is a state of its own. A list is then not an empty one, and
      * a duration is SETTINGS_UNSET: its reader applies `initial`. */
     bool optional;
+    bool or_zero;  /* 0 is valid although it is below `least` */
     bool patterns; /* of claim_pattern.h: ${NAME} is not the environment's */
     size_t text_bytes_max; /* of a text or an item; 0: the usual limit */
     enum settings_scope scope;

@@ -57,7 +57,8 @@ void settings_value_print_bounds(const struct settings_entry *entry,
         entry->type == SETTINGS_DURATION) {
         settings_value_print(entry, entry->least, least);
         settings_value_print(entry, entry->most, most);
-        buffer_printf(out, ", %s to %s", least, most);
+        buffer_printf(
+            out, ", %s%s to %s", entry->or_zero ? "0 or " : "", least, most);
     } else if (entry->type == SETTINGS_LIST) {
         buffer_decimal(out, entry->most);
     } else if (entry->choices != NULL) {
@@ -128,7 +129,8 @@ static int assign_number(const struct settings_entry *entry,
         return malformed(
             text, "a duration, such as 500ms, 15s, 5min, 24h or 30d", why);
     }
-    if (value < entry->least || value > entry->most) {
+    if ((value < entry->least && (value > 0 || !entry->or_zero)) ||
+        value > entry->most) {
         bool small = value < entry->least;
 
         settings_value_print(entry, small ? entry->least : entry->most, bound);
