@@ -562,6 +562,61 @@ TAP_CASE(without_a_lease_a_publish_waits_for_a_round_and_for_what_it_finds)
     end();
 }
 
+static void begin_full(void)
+{
+    begin_clustered(3);
+    copies_are_there(OWN, UINT64_MAX);
+    copies_are_there(PEER, UINT64_MAX);
+    w.append_rc = w.skip_rc = RC_NO_SPACE;
+    publish("a", DISK);
+    expect_after(0, "", "a:refused");
+}
+
+/* A publish arrives just before the peer's event that it must follow. */
+static void expect_recovery(void)
+{
+    w.append_rc = 0;
+    order_is(MOMENT_NEVER, 0, 20);
+    publish("b", COPIES_2);
+    expect_after(0, "", "");
+    from_peer("two", had(PEER), 20);
+    expect_after(1, "two b", "b");
+}
+
+TAP_CASE(a_failed_publish_does_not_fail_one_that_waits_for_a_peer)
+{
+    begin_full();
+    expect_recovery();
+    end();
+}
+
+TAP_CASE(a_log_that_cannot_catch_up_refuses_publishes_for_a_limited_time)
+{
+    begin_full();
+    order_is(MOMENT_NEVER, 0, 10);
+    from_peer("one", 0, 10);
+    expect_after(0, "", "");
+    publish("c", COPIES_2);
+    expect_after(2000, "", "c:refused");
+    expect_after(60000, "", ""); /* the event is not sent again */
+    expect_recovery();
+    end();
+}
+
+TAP_CASE(a_failed_skip_refuses_publishes_until_it_is_stored)
+{
+    begin_full();
+    order_is(MOMENT_NEVER, 0, 10);
+    skip_of_peer(0, 10);
+    publish("c", COPIES_2);
+    expect_after(0, "", "c:refused");
+    w.skip_rc = 0;
+    skip_of_peer(0, 10);
+    expect_after(0, "skip:10", "");
+    expect_recovery();
+    end();
+}
+
 static void peers_are(size_t peers, uint64_t round, uint64_t round_of_all)
 {
     commit_order(w.commit,

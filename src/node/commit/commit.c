@@ -9,6 +9,9 @@
 
 #include <stdlib.h>
 
+/* Longer than replication takes to fetch events again after a failed write. */
+#define BLOCKED_MS 5000
+
 struct commit *commit_new(const struct commit_options *options)
 {
     struct commit *c = alloc_zero(sizeof(*c));
@@ -262,6 +265,7 @@ static int take_skip(struct commit *c,
     if (follows || batch->forked) {
         rc = log->skip(log->context, batch, why);
     }
+    c->blocked_until_ms = rc == 0 ? 0 : now.mono_ms + BLOCKED_MS;
     if (rc != 0) {
         batch_unref(batch);
         return rc;
@@ -301,6 +305,7 @@ static void settle(struct commit *c,
     }
     settle_own(c, turn, now);
     c->full &= turn->event_count == 0;
+    c->blocked_until_ms = c->full ? c->blocked_until_ms : 0;
     metrics_set(c->options.metrics, log_write_failing, c->full);
     c->appended += turn->event_count;
     metrics_add(c->options.metrics, log_transaction_events, turn->event_count);
@@ -322,6 +327,9 @@ static void refuse(struct commit *c,
             gate_return(&c->gates[i], &c->publishes[i]);
             c->gates_used = c->gates_due = true;
         }
+    }
+    if (!list_empty(&turn->foreign)) {
+        c->blocked_until_ms = now.mono_ms + BLOCKED_MS;
     }
     c->full = true;
     metrics_set(c->options.metrics, log_write_failing, 1);

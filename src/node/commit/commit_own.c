@@ -117,7 +117,8 @@ static enum problem timeout_problem(const struct gate *gate)
     return gate->cut_off ? PROBLEM_QUORUM : PROBLEM_QUORUM_TIMEOUT;
 }
 
-/* A log that is full cannot get what the publishes wait for. */
+/* Publishes do not wait for events that the log is failing to store. `full`
+ * alone does not show that, as it stays set on an idle node that has room. */
 static void pass_gate(struct commit *c,
                       const struct gate_turn *turn,
                       size_t kind)
@@ -131,7 +132,7 @@ static void pass_gate(struct commit *c,
     }
     list_init(&given_up);
     gate_pass(gate, turn, &c->publishes[kind]);
-    if (c->full && gate->missing != 0) {
+    if (c->full && turn->now_ms < c->blocked_until_ms && gate->missing != 0) {
         gate_remove(gate, true, &given_up);
         refuse(c, &given_up, PROBLEM_STORAGE);
     } else if (gate_waits(gate) &&

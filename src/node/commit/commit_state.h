@@ -19,6 +19,7 @@ struct commit {
     struct holdback foreign;
     struct order_request request;
     uint64_t stepped_ms;
+    uint64_t blocked_until_ms; /* a write of peers' events failed recently */
     size_t reach;
     bool clock_is_wrong;
     bool refused;    /* the log took nothing, the last time */
