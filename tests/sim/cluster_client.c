@@ -404,7 +404,7 @@ static bool reads(void *owner)
 {
     const struct sim_client *c = owner;
 
-    return c->slow_until_ms <= c->all->world->now_ms;
+    return !c->stalled && c->slow_until_ms <= c->all->world->now_ms;
 }
 
 static void received(void *owner, struct bytes bytes)

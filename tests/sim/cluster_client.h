@@ -71,8 +71,9 @@ struct sim_client {
     bool compresses; /* if that is a WebSocket */
     struct net_socket *socket;
     size_t node;
-    bool pinned; /* a scenario keeps it at that node */
-    bool held;   /* a scenario keeps it from connecting */
+    bool pinned;  /* a scenario keeps it at that node */
+    bool held;    /* a scenario keeps it from connecting */
+    bool stalled; /* a scenario keeps it from reading */
     uint64_t connection;
     size_t refused;   /* of those that it no longer wants */
     uint64_t next_ms; /* when it connects */

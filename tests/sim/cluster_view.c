@@ -355,27 +355,39 @@ static bool can_be(const struct check_view *v,
              vector_get(&v->at, e->origin) < e->sequence));
 }
 
-/* Which of the number's events it is, best one that its node has; UINT32_MAX:
- * none that it can be. */
+/* The event's position in its node's order of delivery; hidden ones last. */
+static uint64_t turn_of(const struct check_view *v, const struct check_event *e)
+{
+    const struct world_node *n = &v->check->world->nodes[v->node];
+
+    if (!holds(v, v->node, e)) {
+        return UINT64_MAX;
+    }
+    return e->sequence <= vector_get(&n->walked, e->origin)
+               ? disk_place(&n->disk, e->origin, e->sequence)
+               : UINT64_MAX - 1;
+}
+
+/* Which copy of the number the subscriber got; UINT32_MAX: none is possible.
+ * Without a cursor to name it, it is the first that its node has shown. */
 static uint32_t which(const struct check_view *v,
                       uint64_t number,
                       const struct vector *at)
 {
     const struct check_fact *fact = &v->check->facts[number];
-    uint32_t any = UINT32_MAX;
+    const struct check_event *events = v->check->events;
+    uint32_t best = UINT32_MAX;
 
     for (size_t i = 0; i < fact->name_count; i++) {
         uint32_t index = fact->names[i];
 
-        if (can_be(v, index, at)) {
-            if (fact->name_count == 1 ||
-                holds(v, v->node, &v->check->events[index])) {
-                return index;
-            }
-            any = index;
+        if (can_be(v, index, at) &&
+            (best == UINT32_MAX ||
+             turn_of(v, &events[index]) <= turn_of(v, &events[best]))) {
+            best = index;
         }
     }
-    return any;
+    return best;
 }
 
 void view_data(struct check_view *v,

@@ -15,6 +15,29 @@ SCENARIO(a_live_reader_gets_one_of_two_copies, .nodes = 2)
     EXPECT(scenario_got(reader, original) && scenario_holds(sim, 0, retry));
 }
 
+/* Its frames do not name the copy, so this tests the checker's choice. */
+SCENARIO(a_reader_without_cursors_gets_the_first_copy_of_its_node, .nodes = 2)
+{
+    static const struct sim_begin plain = {.view = VIEW_PLAIN, .member = ""};
+    struct sim_client *reader = &sim->clients.clients[1];
+    struct sim_subscription *s = &reader->subscriptions[1];
+    const struct check_event *original;
+    const struct check_event *retry;
+
+    view_new(s->view, "/disk/*", VIEW_PLAIN);
+    s->begin = &plain;
+    (void)scenario_client(sim, 1, 1);
+    reader->stalled = true;
+    original = scenario_store_twice(sim, 0, &retry);
+    scenario_fault(sim, "mend", 0);
+    AWAIT(vector_get(&sim->world.nodes[1].walked, original->origin) >=
+          original->sequence);
+    EXPECT(!scenario_got(reader, retry));
+    reader->stalled = false;
+    AWAIT(scenario_got(reader, original) || scenario_got(reader, retry));
+    EXPECT(scenario_got(reader, retry));
+}
+
 SCENARIO(a_reader_that_moves_gets_one_of_two_copies, .nodes = 2)
 {
     struct sim_client *reader = scenario_client(sim, 1, 0);
