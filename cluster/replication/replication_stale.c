@@ -102,6 +102,22 @@ static void begin(struct replication *r)
     s->due = true;
 }
 
+/* The peer announces less once a witness has gone. A removal that our own log
+ * has needs no witness: the peer may only be repeating our announcement, and
+ * cannot get that removal from us while we are stale. */
+static void lower_lacked(const struct replication *r,
+                         struct replication_stale_peer *peer)
+{
+    for (size_t i = 0; i < peer->lacked.count; i++) {
+        struct vector_entry *e = &peer->lacked.entries[i];
+        uint64_t last = vector_get(&peer->forgotten, e->origin);
+
+        if (last < e->sequence) {
+            e->sequence = last > vector_get(&r->have, e->origin) ? last : 0;
+        }
+    }
+}
+
 static void take_forgotten(struct replication *r,
                            struct replication_stale_peer *peer,
                            const struct vector *forgotten)
@@ -119,7 +135,7 @@ static void take_forgotten(struct replication *r,
         }
     }
     vector_copy(&peer->forgotten, forgotten);
-    vector_limit(&peer->lacked, forgotten);
+    lower_lacked(r, peer);
 }
 
 /* Whether a peer that has all forgotten removals still has events for us. A

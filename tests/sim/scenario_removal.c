@@ -168,6 +168,31 @@ SCENARIO(a_removal_is_kept_until_a_member_that_was_down_has_it,
     await_forgotten(sim, c, place);
 }
 
+/* Node 1 hears of the second removal only through the empty node 2. Once node 0
+ * is lost, node 2 announces the first one, which node 1 alone has. */
+SCENARIO(a_stale_node_becomes_ready_after_its_only_witness_is_lost,
+         .nodes = 3,
+         .with = FAULTS_BIT(VALUES))
+{
+    struct world *w = &sim->world;
+    struct sim_client *c = scenario_client(sim, 0, 0);
+
+    (void)scenario_commit(sim, c, ON_STATE + 2);
+    await_forgotten(sim, c, remove_value(sim, c));
+    AWAIT(w->nodes[1].disk.base.removed.count > 0);
+    scenario_fault(sim, "copy", 1);
+    await_forgotten(sim, c, remove_value(sim, c));
+    scenario_drop(c);
+    scenario_fault(sim, "set-back", 1);
+    scenario_fault(sim, "replace", 2);
+    scenario_fault(sim, "full-disk", 2);
+    w->cut[0][1] = w->cut[1][0] = true;
+    AWAIT(hub_values_stale(w->nodes[1].hub));
+    scenario_fault(sim, "replace", 0);
+    scenario_fault(sim, "mend", 0);
+    AWAIT(w->nodes[1].ready);
+}
+
 static void drop_reader(struct sim_map *r)
 {
     scenario_drop(&r->client);
