@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A source's reader after its engine has lost records. */
+#include "src/node/source/source_digest.h"
 #include "src/node/source/source_due.h"
 #include "tests/lib/source_rig.h"
 
@@ -576,6 +577,52 @@ TAP_CASE(the_start_of_an_epoch_is_compared_after_a_peer_has_appended)
     RIG(g, 0);
 
     tap_equal_text(fail_over(&g, "123", "12"), "epoch 2<3;diverged 3;");
+    open_log(&g);
+    append(&g, '9');
+    start(&g);
+    serve(&g, "789");
+    tap_equal_text(stored_since(&g), "epoch 3<3;diverged 4;");
+}
+
+/* The node that began the epoch crashed before it could save the start. */
+static void forget_start(struct rig *g)
+{
+    source_digest_retire(g->reader, g->now.wall_ms);
+    tap_equal(registry_count(g->registry, "source-start/"), 0);
+}
+
+TAP_CASE(the_start_of_an_epoch_is_compared_without_its_registry_entry)
+{
+    static const char *const cases[][3] = {
+        {"123", "1235", "4<3;"},
+        {"123", "12-5", "4<3;"},
+        {"123", "   5", "4<3;"},
+        {"123", "1278", "epoch 2<3;diverged 3;3<2;4<3;"},
+        {"123", "17-8", "epoch 1<3;diverged 2;2<1;4<2;"},
+        {"12", "125", "3<2;"}, /* two epochs without an event */
+        {"12", "178", "epoch 1<2;diverged 2;2<1;3<2;"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        RIG(g, 0);
+
+        (void)fail_over(&g, "1234", "123");
+        (void)fail_over(&g, "123", cases[i][0]);
+        forget_start(&g);
+        open_log(&g);
+        start(&g);
+        g.parts[0].from = 0;
+        serve(&g, cases[i][1]);
+        tap_equal_text(stored_since(&g), cases[i][2]);
+    }
+}
+
+TAP_CASE(an_unsaved_start_is_compared_after_a_peer_has_appended)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "123", "12");
+    forget_start(&g);
     open_log(&g);
     append(&g, '9');
     start(&g);

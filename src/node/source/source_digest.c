@@ -17,7 +17,6 @@
 #define SAVE_MS 10000
 #define VALUE_WORDS 5
 #define VALUE_BYTES (VALUE_WORDS * sizeof(uint64_t))
-#define EPOCHS_MAX 8 /* that a comparison looks at */
 #define LAST_KEY "source-digest"
 #define START_KEY "source-start"
 
@@ -43,7 +42,8 @@ enum source_digest_match source_digest_compare(const struct source_reader *r,
     const struct source_host *host = &r->options.host;
     enum source_digest_match match = SOURCE_DIGEST_UNKNOWN;
 
-    for (uint64_t back = 0; back <= smaller(p->epoch, EPOCHS_MAX); back++) {
+    for (uint64_t back = 0; back <= smaller(p->epoch, SOURCE_DIGEST_EPOCHS_MAX);
+         back++) {
         struct vector_entry name = {
             p->origin, event_engine_sequence(p->epoch - back, number)};
         struct event *had = host->record(host->context, name);

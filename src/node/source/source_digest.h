@@ -11,6 +11,8 @@
 
 #include "src/node/source/source_state.h"
 
+#define SOURCE_DIGEST_EPOCHS_MAX 8 /* that a comparison looks at */
+
 enum source_digest_match {
     SOURCE_DIGEST_UNKNOWN, /* the log no longer tells, or never did */
     SOURCE_DIGEST_NONE,    /* it has passed over that number */

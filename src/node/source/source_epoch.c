@@ -246,11 +246,43 @@ static bool has_start(const struct source_reader *r,
     return has;
 }
 
+/* The node that began the epoch can crash before it saves the start in the
+ * registry. The stand-in has the start's number, and an earlier epoch has its
+ * time. If that event is unreadable, the next one gives an upper bound. */
+static void recover_start(const struct source_reader *r, struct source_part *p)
+{
+    const struct source_host *host = &r->options.host;
+    struct vector_entry name = {p->origin, source_state_sequence(p, 0)};
+    struct event *e = host->record(host->context, name);
+    uint64_t number = 0;
+
+    if (e != NULL && e->gone && event_epoch(e->sequence) == p->epoch &&
+        event_epoch(e->predecessor) < p->epoch) {
+        number = event_number(e->sequence);
+    }
+    event_unref(e);
+    for (uint64_t back = 1; number != 0 && p->start == 0 &&
+                            back <= smaller(p->epoch, SOURCE_DIGEST_EPOCHS_MAX);
+         back++) {
+        name.sequence = event_engine_sequence(p->epoch - back, number);
+        e = host->record(host->context, name);
+        if (e != NULL && !e->gone) {
+            p->start = number;
+            p->start_ms = e->time_ms;
+            p->digest_ms = p->digest_of != 0 ? p->digest_ms : e->time_ms;
+        }
+        event_unref(e);
+    }
+}
+
 void source_epoch_search(struct source_reader *r, struct source_part *p)
 {
     struct source_search *s = &p->search;
 
     source_digest_find(r, p);
+    if (p->epoch > 0 && p->start == 0) {
+        recover_start(r, p);
+    }
     if (s->diverged || p->announced > p->epoch) {
         s->top = larger(p->stored, s->diverged ? larger(s->top, 1) : 1);
         if (s->copies != 0) {

@@ -114,7 +114,7 @@ static bool may_skip_what_peers_have(const struct source_reader *r,
                event_engine_sequence(p->epoch, p->stored);
 }
 
-/* An ordinary READ compares the log's last record by itself. */
+/* An ordinary READ compares the log's last record by itself, given a digest. */
 static bool needs_search(const struct source_reader *r,
                          const struct source_part *p)
 {
@@ -123,6 +123,7 @@ static bool needs_search(const struct source_reader *r,
     return s->top != 0 &&
            (s->diverged || p->announced > p->epoch || s->top != p->stored ||
             s->top == p->absent || s->copies != 0 ||
+            (p->epoch > 0 && p->digest_of == 0) ||
             source_rank(r->options.members, p->origin) > 0);
 }
 
