@@ -630,6 +630,93 @@ TAP_CASE(an_unsaved_start_is_compared_after_a_peer_has_appended)
     tap_equal_text(stored_since(&g), "epoch 3<3;diverged 4;");
 }
 
+/* Records 3 and 4 arrive between two periodic saves. They are damaged or
+ * trimmed before the node can compare them. */
+static void check_last_digest(void (*interrupt)(struct rig *g))
+{
+    static const char *const cases[][2] = {
+        {"12345", "5<4;"},
+        {"12789", "epoch 2<4;diverged 3;3<2;4<3;5<4;"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        RIG(g, 0);
+
+        pass(&g, 100);
+        g.rules.source_age_ms = UINT64_MAX;
+        serve(&g, "12");
+        serve_digit(&g, 3, "3");
+        serve_digit(&g, 4, "4");
+        interrupt(&g);
+        open_log(&g);
+        start_trimmed(&g);
+        (void)said(&g);
+        serve(&g, cases[i][0]);
+        tap_equal_text(stored_since(&g), cases[i][1]);
+    }
+}
+
+TAP_CASE(the_last_digest_is_saved_when_the_engine_ends_a_read)
+{
+    check_last_digest(end_read);
+}
+
+static void stop_program(struct rig *g)
+{
+    source_reader_unlinked(g->reader, NULL);
+}
+
+TAP_CASE(the_last_digest_is_saved_when_the_program_stops)
+{
+    check_last_digest(stop_program);
+}
+
+static void fail_before_commit(struct rig *g)
+{
+    struct partition *p = &g->parts[0];
+    struct event *last = p->event;
+
+    p->event = p->kept[1];
+    p->stored = p->event->sequence;
+    source_reader_unlinked(g->reader, "it has exited");
+    p->event = last;
+    p->stored = last->sequence;
+    pass(g, 10000);
+}
+
+TAP_CASE(the_last_digest_is_saved_during_an_outage)
+{
+    check_last_digest(fail_before_commit);
+}
+
+TAP_CASE(a_retired_source_saves_no_digest)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "12", "123");
+    serve_digit(&g, 4, "4");
+    source_reader_retire(g.reader, g.now);
+    stop_program(&g);
+    tap_equal(registry_count(g.registry, "source-"), 0);
+}
+
+TAP_CASE(a_node_that_is_behind_keeps_the_later_digest_of_a_peer)
+{
+    CLEANUP(buffer_done) struct buffer news = {.cap = 4096};
+    uint64_t edition;
+    RIG(peer, 0);
+    RIG(g, 0);
+
+    (void)fail_over(&peer, "1234", "1234");
+    (void)fail_over(&g, "12", "12");
+    serve_digit(&g, 3, "3");
+    registry_copy(peer.registry, "source-digest/", &news);
+    registry_put_all(g.registry, g.now.wall_ms, buffer_view(&news), false);
+    edition = registry_edition(g.registry);
+    stop_program(&g);
+    tap_equal(registry_edition(g.registry), edition);
+}
+
 TAP_CASE(a_cell_adopts_the_epoch_of_another)
 {
     RIG(first, 0);

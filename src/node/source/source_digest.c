@@ -205,6 +205,24 @@ static void save(struct source_reader *r, struct source_part *p)
     p->save_ms = r->clock_ms + SAVE_MS;
 }
 
+void source_digest_flush(struct source_reader *r, struct source_part *p)
+{
+    uint64_t words[VALUE_WORDS];
+
+    if (!r->options.members->joined) {
+        return;
+    }
+    take_from_log(r, p);
+    if (p->digest_of <= p->saved) {
+        return;
+    }
+    get(r->options.registry, LAST_KEY, p->origin, words);
+    if (source_state_sequence(p, p->digest_of) >
+        (EVENT_ENGINE_BIT | words[0])) {
+        save(r, p);
+    }
+}
+
 void source_digest_tick(struct source_reader *r,
                         struct source_part *p,
                         bool idle)
@@ -217,6 +235,9 @@ void source_digest_tick(struct source_reader *r,
     if (due && (p->digest_of > p->saved ||
                 p->passed > larger(p->sent, p->saved_passed))) {
         save(r, p);
+    } else if (idle && r->failing && r->clock_ms >= p->save_ms) {
+        p->save_ms = r->clock_ms + SAVE_MS;
+        source_digest_flush(r, p);
     }
 }
 

@@ -43,8 +43,14 @@ void source_digest_start(const struct source_reader *r,
                          uint64_t digest,
                          uint64_t time_ms);
 
+/* Writes the log's digest to the registry now, unless that has a later one.
+ * Call it when reading is interrupted: the record may be trimmed or damaged
+ * before the engine is back to compare it. */
+void source_digest_flush(struct source_reader *r, struct source_part *p);
+
 /* Takes the log's digest while the partition is `idle`. The node that reads the
- * partition also writes it to the registry, at most every ten seconds. */
+ * partition also writes it to the registry, at most every ten seconds. While
+ * the engine fails, any node does. */
 void source_digest_tick(struct source_reader *r,
                         struct source_part *p,
                         bool idle);

@@ -109,6 +109,7 @@ bool source_reader_follow(struct source_reader *r,
 
 void source_reader_retire(struct source_reader *r, struct moment now)
 {
+    r->retired = true;
     source_begin_retire(r, now.wall_ms);
     source_digest_retire(r, now.wall_ms);
 }
@@ -120,6 +121,7 @@ static void suspect(struct source_reader *r, struct source_part *p)
         source_part_sample(r, p);
         p->absent = 0;
         source_state_suspect(r, p, p->sent);
+        source_digest_flush(r, p);
     }
 }
 
@@ -192,6 +194,10 @@ void source_reader_unlinked(struct source_reader *r, const char *reason)
     r->linked = false;
     for (size_t i = 0; i < r->count; i++) {
         source_read_end(r, &r->parts[i]);
+        if (!r->retired) {
+            source_part_sample(r, &r->parts[i]);
+            source_digest_flush(r, &r->parts[i]);
+        }
     }
     if (reason != NULL) {
         fail_all(r, reason);

@@ -123,7 +123,8 @@ struct source_reader {
 
     bool shares_keys; /* the key of a value was only a part of its channel */
 
-    bool paused; /* no READ starts */
+    bool paused;  /* no READ starts */
+    bool retired; /* its registry entries were removed */
     bool failing;
     bool ever_failed;
     uint64_t failed_ms; /* the last failure */
