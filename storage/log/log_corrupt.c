@@ -2,6 +2,7 @@
 /* Where the records stand that do not pass their checks. */
 #include "base/alloc.h"
 #include "base/event/rank.h"
+#include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
 
@@ -65,6 +66,7 @@ void log_corrupt_left(struct log *log, uint64_t place)
     HOLD(&log->known_lock);
 
     log->damage.left_count++;
+    log->damage.left_place = larger(log->damage.left_place, place);
     duplicates_leave(&log->duplicates, place);
 }
 

@@ -134,7 +134,8 @@ struct log_corrupt {
 struct log_damage {
     struct log_corrupt *records; /* ascending places */
     size_t count;
-    size_t left_count; /* that were deleted; the log thread's */
+    size_t left_count;   /* that were deleted; the log thread's */
+    uint64_t left_place; /* the highest place of those */
 };
 
 /* What has left the middle of the log, under known_lock (log_thin.c). */

@@ -24,6 +24,13 @@ uint64_t log_dropped_until(struct log *log,
     return place;
 }
 
+uint64_t log_dropped_damaged_until(struct log *log)
+{
+    HOLD(&log->known_lock);
+
+    return log->damage.left_place;
+}
+
 /* The origins of which the reader may lack some, each with how far. */
 static void find_lacking(struct log *log,
                          const struct log_reader *reader,

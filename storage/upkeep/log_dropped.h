@@ -14,6 +14,10 @@ uint64_t log_dropped_until(struct log *log,
                            struct bytes channel,
                            uint64_t *ret_since);
 
+/* Up to this place, trimming has deleted damaged records. Their channels could
+ * not be read, so the index may still list them. */
+uint64_t log_dropped_damaged_until(struct log *log);
+
 /* Whether the reader may lack dropped events of its channel, which has nothing
  * to deliver up to `place`. Returns 1 if so, and raises `to` to cover them; 0;
  * or RC_IO. */

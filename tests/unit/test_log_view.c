@@ -5,6 +5,7 @@
 #include "base/splitmix.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/subscription.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/index_check.h"
 #include "tests/lib/log_fixture.h"
@@ -193,6 +194,52 @@ TAP_CASE(history_is_answered_when_the_last_record_is_damaged)
     shard_free(shard);
     shard_world_free(w);
     log_close(log);
+}
+
+/* The index keeps place 1, because a trim cannot read its channel. */
+TAP_CASE(a_reader_passes_a_trimmed_damaged_event_before_dropped_ones)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct event *dropped = event_new(fixture_channel(1001), bytes_of(NULL, 0));
+    const struct vector at = {0};
+    struct log_page_request q = {
+        .position = {.mode = REPLAY_MODE_FORWARD, .place = 1},
+        .until = 5,
+        .until_at = &at,
+        .at = &at,
+        .count_max = 10,
+        .bytes_max = SIZE_MAX};
+    struct subscription_table table;
+    struct channel_name name;
+    struct subscription *s;
+    struct log_page page;
+
+    fixture_append(log, 1001, 4, 100);
+    dropped->origin = FIXTURE_ORIGIN;
+    dropped->predecessor = 1004;
+    dropped->sequence = 1005;
+    dropped->gone = true;
+    dropped->blank = EVENT_BLANK_EXPIRED;
+    fixture_put(log, dropped);
+    tap_equal(log_finish(log, NULL), 0);
+    tap_check(damage_flip(dir, "\"1001:", 8) > 0);
+    tap_equal(log_trim(log, UINT64_MAX, 1, NULL), 1);
+
+    tap_equal(channel_name_parse(fixture_channel(1001), &name), 0);
+    subscription_table_init(&table, 1);
+    q.subscription = s =
+        subscription_new(&table, NULL, bytes_of(NULL, 0), &name, 1, 0);
+    log_page_init(&page);
+    log_view_read(log, &q, &page);
+    tap_equal(page.covered_place, 5);
+    tap_equal(page.count, 1);
+    tap_check(log_window_gone(log, fixture_channel(1001), &at));
+    log_page_done(&page);
+    subscription_end(&table, s);
+    subscription_free(s);
+    subscription_table_done(&table);
+    fixture_close(log);
 }
 
 /* Wildcards: a scan that jumps. */

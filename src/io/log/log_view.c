@@ -312,6 +312,7 @@ static struct log_page_dropped dropped(void *context, struct bytes pattern)
 
     d.place = log_dropped_until(log, pattern, &d.since);
     if (d.place > 0) {
+        d.trimmed = log_dropped_damaged_until(log);
         d.aged_before =
             index_expired_before(log_index(log), event_namespace(pattern));
         d.aged_before = d.aged_before == INDEX_UNLIMITED ? 0 : d.aged_before;

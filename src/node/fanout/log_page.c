@@ -114,14 +114,14 @@ static enum event_state state_of(const struct log_page_reading *r,
 static bool lost_place(const struct log_page_reading *r, uint64_t place)
 {
     const struct log_page_source *source = r->source;
-    uint64_t next;
+    uint64_t next = r->next < r->places.count ? r->places.list[r->next] : place;
+    struct log_page_dropped dropped;
 
-    if (r->next >= r->places.count || r->places.list[r->next] >= place ||
-        source->dropped == NULL || r->values) {
+    if (next >= place || source->dropped == NULL || r->values) {
         return false;
     }
-    next = r->places.list[r->next];
-    return next <= source->dropped(source->context, r->channel).place &&
+    dropped = source->dropped(source->context, r->channel);
+    return next > dropped.trimmed && next <= dropped.place &&
            source->next_corrupt(source->context, next, false) != next;
 }
 

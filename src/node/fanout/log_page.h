@@ -112,6 +112,7 @@ struct log_page_dropped {
     uint64_t place; /* their stand-ins lie no further; 0: there are none */
     uint64_t since; /* a reader that began there asked for none of them, */
     uint64_t aged_before; /* unless it is still before this place */
+    uint64_t trimmed;     /* up to there, the index may list deleted records */
 };
 
 /* The log for one page. What can fail returns 0 or an RC_, and is logged there.
