@@ -59,6 +59,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_origin.c \
 	%D%/log/log_origin.h \
 	%D%/log/log_parts.h \
+	%D%/log/log_placeholder.c \
+	%D%/log/log_placeholder.h \
 	%D%/log/log_read.c \
 	%D%/log/log_readers.c \
 	%D%/log/log_readers.h \

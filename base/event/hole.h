@@ -8,6 +8,7 @@
 #ifndef BASE_EVENT_HOLE_H
 #define BASE_EVENT_HOLE_H
 
+#include <stddef.h>
 #include <stdint.h>
 
 struct hole {
@@ -17,6 +18,14 @@ struct hole {
     uint64_t after_place;
     uint64_t until_place; /* UINT64_MAX: it is at the origin's end */
     uint64_t whole_place; /* where the event stands whole; 0: it is missing */
+};
+
+#define HOLE_VALUES_MAX 256
+
+/* The events of one origin in a gap that are damaged and may be values. */
+struct hole_values {
+    size_t count;
+    uint64_t sequences[HOLE_VALUES_MAX];
 };
 
 #endif

@@ -135,6 +135,11 @@ struct replication_options {
      * of anybody in reach. To be taken when all up to `from` is there. */
     void (*skip)(void *context, uint64_t origin, uint64_t from, uint64_t to);
 
+    /* Fill in the damaged values of a gap that is about to be sent; and note
+     * those of a peer's gap (storage/log/log_placeholder.h). May be NULL. */
+    void (*find_damaged)(void *context, struct peer_gap *gap);
+    void (*note_damaged)(void *context, const struct peer_gap *gap);
+
     /* A peer has events of `origin` after `from`, up to and with `to`, which
      * are not here and never will be: the origin's node was set back to an
      * older copy of its log, and went on before anybody told it of them. */

@@ -58,12 +58,15 @@ static bool may_stream(const struct stream_walk *w)
 static bool send_gap(const struct stream_walk *w, uint64_t origin, uint64_t to)
 {
     struct replication_peer *peer = w->peer;
-    const struct peer_frame frame = {
-        .kind = PEER_GAP,
-        .gap = {.origin = origin,
-                .from = vector_get(&peer->sent, origin),
-                .to = to}};
+    const struct replication_options *o = &w->replication->options;
+    struct peer_frame frame = {.kind = PEER_GAP,
+                               .gap = {.origin = origin,
+                                       .from = vector_get(&peer->sent, origin),
+                                       .to = to}};
 
+    if (o->find_damaged != NULL) {
+        o->find_damaged(o->context, &frame.gap);
+    }
     if (!may_stream(w) || !replication_stale_tell(w->replication, peer) ||
         link_send(peer->link, &frame) != 0) {
         return false;

@@ -403,8 +403,15 @@ void replication_want_gap(struct replication *r,
     if (to <= from) {
         return;
     }
-    replication_source_note(
-        r, now_ms, peer, &(struct peer_gap){told->origin, told->from, to});
+    replication_source_note(r,
+                            now_ms,
+                            peer,
+                            &(struct peer_gap){.origin = told->origin,
+                                               .from = told->from,
+                                               .to = to});
+    if (o->note_damaged != NULL) {
+        o->note_damaged(o->context, told);
+    }
     if (want == NULL || want->peer != peer || avoid(r, want)) {
         return; /* who is asked now will say what it has */
     }

@@ -106,6 +106,14 @@ static bool unpack_gap(const void *from, struct peer_frame *ret)
 
     ret->gap = (struct peer_gap){
         .origin = message->origin, .from = message->from, .to = message->to};
+    for (size_t i = 0; i < message->n_damaged && i < HOLE_VALUES_MAX; i++) {
+        if (message->damaged[i] <= message->from ||
+            message->damaged[i] > message->to) {
+            return false;
+        }
+        ret->gap.damaged.sequences[ret->gap.damaged.count++] =
+            message->damaged[i];
+    }
     return is_origin(message->origin) && message->from < message->to;
 }
 

@@ -119,6 +119,8 @@ static void pack_gap(const struct peer_frame *frame, struct buffer *out)
     message.origin = frame->gap.origin;
     message.from = frame->gap.from;
     message.to = frame->gap.to;
+    message.n_damaged = frame->gap.damaged.count;
+    message.damaged = (uint64_t *)(uintptr_t)frame->gap.damaged.sequences;
     put(frame, &message.base, out);
 }
 

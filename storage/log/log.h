@@ -167,11 +167,11 @@ bool log_is_raised(const struct log *log);
 bool log_append_waits(const struct log *log);
 
 /* Whether the damaged record at `place` is an event that is missing between two
- * of `events`. log_move() then moves it too, because a repair needs a place in
- * the order of its origin. A last record stays, because no later event would
- * make its new place visible. */
+ * of `events`, or after them up to the log's vector `have`. log_move() then
+ * moves it too, because a repair needs a place in the order of its origin. */
 bool log_move_carries(struct event *const *events,
                       size_t count,
+                      const struct vector *have,
                       uint64_t place,
                       struct bytes damaged);
 

@@ -262,7 +262,7 @@ int log_append_skip(struct log *log,
     }
     log_summary_skip(log, origin, sequence);
     log_table_missed(log, sequence); /* first, so that it is saved too */
-    error = log_flush_origins(log, &skip);
+    error = log_placeholder_store(log, &skip);
     if (error != 0) {
         return log_append_failed(log, error, 0, why);
     }

@@ -36,7 +36,7 @@ static int put_event(MDB_cursor *cursor, uint64_t place, struct event *event)
 
 static int put_carried(MDB_cursor *cursor, uint64_t place, struct log_carried c)
 {
-    int error = log_txn_delete(cursor, c.place);
+    int error = c.place > 0 ? log_txn_delete(cursor, c.place) : 0;
 
     return error != 0 ? error : log_txn_put(cursor, place, &c.copy, MDB_APPEND);
 }
@@ -77,7 +77,8 @@ static struct flush_result result_of(const struct log *log,
 {
     const uint64_t before = log->journal.start.generation;
     struct flush_result r = {
-        .engine = log->format.engine,
+        .engine = log->format.engine ||
+                  (f->skip != NULL && event_is_engine(f->skip->sequence)),
         .node_place =
             log->format.engine ? log->journaling.node_place : log->last_place,
         .journaled = log->journal.fd >= 0 && !f->closes,
@@ -143,6 +144,11 @@ static int commit_all(struct log *log,
         return error;
     }
     error = put_records(log, txn, f);
+    if (error == 0 && f->skip != NULL) {
+        bool engine; /* put_state() saves the format again */
+
+        error = log_meta_save_origins(log, txn, f->skip, &engine);
+    }
     return log_txn_end(txn, error != 0 ? error : put_state(log, txn, f, r));
 }
 

@@ -13,6 +13,7 @@
 #include "storage/journal/journal.h"
 #include "storage/log/log.h"
 #include "storage/log/log_origin.h"
+#include "storage/log/log_placeholder.h"
 #include "storage/log/log_thin.h"
 
 #include <lmdb.h>
@@ -136,6 +137,7 @@ struct log_damage {
     size_t count;
     size_t left_count;   /* that were deleted; the log thread's */
     uint64_t left_place; /* the highest place of those */
+    struct log_placeholder_names awaited;
 };
 
 /* What has left the middle of the log, under known_lock (log_thin.c). */

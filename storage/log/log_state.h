@@ -294,8 +294,8 @@ int log_journal_write(struct log *log,
 
 /* A damaged record that moves with the events around it. */
 struct log_carried {
-    uint64_t place;
-    size_t rank; /* the number of moved events before it */
+    uint64_t place; /* 0: it is a new placeholder */
+    size_t rank;    /* the number of moved events before it */
     MDB_val copy;
 };
 
@@ -305,8 +305,9 @@ struct log_flush {
     size_t count;
     struct log_carried *carried; /* by place */
     size_t carried_count;
-    bool moves;  /* the events leave their old places */
-    bool closes; /* the log gives up its journal */
+    const struct vector_entry *skip; /* is saved too; may be NULL */
+    bool moves;                      /* the events leave their old places */
+    bool closes;                     /* the log gives up its journal */
 };
 
 /* Store the journal's records and these in one transaction, with the state that

@@ -350,8 +350,40 @@ static bool has_head_of(struct bytes damaged, const struct record *r)
     return apart == 0 ? sequence || rest : apart == 1 && sequence && rest;
 }
 
+bool record_read_head(struct bytes damaged, struct record *ret)
+{
+    struct bytes lengths;
+
+    return bytes_take(&damaged, RECORD_NAME_OFFSET, &lengths) &&
+           bytes_take_u64(&damaged, &ret->origin) &&
+           bytes_take_u64(&damaged, &ret->sequence) &&
+           bytes_take_u64(&damaged, &ret->predecessor);
+}
+
+void record_encode_placeholder(uint64_t origin,
+                               uint64_t sequence,
+                               uint8_t out[RECORD_OVERHEAD_BYTES])
+{
+    uint8_t *at = put_u64(out, 0);
+
+    at = put_u64(at, origin);
+    at = put_u64(at, sequence);
+    at = put_u64(at, sequence - 1);
+    (void)put_u64(at, 0);
+}
+
+bool record_is_placeholder(struct bytes damaged)
+{
+    return damaged.len == RECORD_OVERHEAD_BYTES && damaged.data[0] == 0;
+}
+
 bool record_may_replace(struct bytes damaged, const struct record *copy)
 {
+    struct record head;
+
+    if (record_is_placeholder(damaged) && record_read_head(damaged, &head)) {
+        return head.origin == copy->origin && head.sequence == copy->sequence;
+    }
     return record_may_have_been(damaged, copy->whole) ||
            (copy->blank != EVENT_NOT_BLANK &&
             damaged.len == record_weight(copy) && has_head_of(damaged, copy));

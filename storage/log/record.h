@@ -102,13 +102,26 @@ void record_encode(const struct event *event, uint8_t *out);
  * version or with flags that this weir does not know. */
 int record_decode(struct bytes bytes, struct record *ret);
 
+/* Read only the origin, sequence and predecessor, unchecked. False: the bytes
+ * are too short. */
+bool record_read_head(struct bytes damaged, struct record *ret);
+
+/* A placeholder (log_placeholder.h) has those three fields and otherwise zeros.
+ * It is shorter than any record, so every release takes it for a damaged one.
+ */
+void record_encode_placeholder(uint64_t origin,
+                               uint64_t sequence,
+                               uint8_t out[RECORD_OVERHEAD_BYTES]);
+bool record_is_placeholder(struct bytes damaged);
+
 /* Whether damaged bytes may have been the record `whole`. Not if they have
  * another length, or still begin as a record does and have neither its name nor
  * its checksum. */
 bool record_may_have_been(struct bytes damaged, struct bytes whole);
 
 /* The same for a peer's copy, which may have become blank since. Then only the
- * former length and the head can be compared. */
+ * former length and the head can be compared. A placeholder needs only the same
+ * name. */
 bool record_may_replace(struct bytes damaged, const struct record *copy);
 
 #endif

@@ -119,9 +119,11 @@ static void pass_damaged(struct finding *f, uint64_t place, MDB_val value)
     if (named.origin == 0 || !vector_knows(&w->after, named.origin)) {
         return;
     }
-    if (vector_get(&w->after, named.origin) == named.until &&
-        log_origin_low(f->log, named.origin) == named.until &&
-        log_origin_fits(f->log, named.origin, named.until, place)) {
+    if (record_is_placeholder(bytes_of(value.mv_data, value.mv_size))) {
+        add(f, &named);
+    } else if (vector_get(&w->after, named.origin) == named.until &&
+               log_origin_low(f->log, named.origin) == named.until &&
+               log_origin_fits(f->log, named.origin, named.until, place)) {
         add(f, &named); /* what the origin's first record comes after */
     }
     if (w->named_count < LOG_HOLE_NAMED_MAX) {

@@ -26,20 +26,17 @@ static bool is_missing(const struct record *head,
 
 bool log_move_carries(struct event *const *events,
                       size_t count,
+                      const struct vector *have,
                       uint64_t place,
                       struct bytes damaged)
 {
     struct record head;
     struct vector until;
-    struct bytes lengths;
 
-    if (!bytes_take(&damaged, RECORD_NAME_OFFSET, &lengths) ||
-        !bytes_take_u64(&damaged, &head.origin) ||
-        !bytes_take_u64(&damaged, &head.sequence) ||
-        !bytes_take_u64(&damaged, &head.predecessor)) {
+    if (!record_read_head(damaged, &head)) {
         return false;
     }
-    until.count = 0;
+    vector_copy(&until, have);
     for (size_t n = count; n-- > 0;) {
         const struct event *e = events[n];
 
@@ -58,15 +55,20 @@ static int find_carried(struct log *log, MDB_cursor *cursor, void *context)
     struct log_flush *f = context;
     uint64_t place = f->events[0]->place;
     size_t rank = 0;
+    struct vector have;
 
+    log_seek_vector(log, &have);
     while ((place = log_corrupt_next(log, place + 1, true)) != UINT64_MAX) {
         MDB_val v;
 
         if (place < log->base_end ||
             log_txn_get(cursor, MDB_SET_KEY, &place, &v) != 0 ||
             v.mv_size > LOG_RECORD_BYTES_MAX ||
-            !log_move_carries(
-                f->events, f->count, place, bytes_of(v.mv_data, v.mv_size))) {
+            !log_move_carries(f->events,
+                              f->count,
+                              &have,
+                              place,
+                              bytes_of(v.mv_data, v.mv_size))) {
             continue;
         }
         while (rank < f->count && f->events[rank]->place < place) {

@@ -59,6 +59,11 @@ static bool is_there(const struct repairing *r)
         record.predecessor == hole->until) {
         return true;
     }
+    if (hole->until_place - hole->after_place == 2 &&
+        get(r, hole->after_place + 1, &value) &&
+        record_is_placeholder(bytes_of(value.mv_data, value.mv_size))) {
+        return true;
+    }
     return hole->until_place - hole->after_place == 2 &&
            log_origin_low(r->log, hole->origin) == hole->until;
 }

@@ -570,6 +570,27 @@ TAP_CASE(a_damaged_event_moves_with_its_neighbours_and_is_repaired)
     }
 }
 
+TAP_CASE(a_damaged_last_event_moves_with_the_earlier_ones)
+{
+    const char *dir = fixture_of_ten();
+    struct event *moved = fixture_event(1009, 100);
+    struct log *log = fixture_open(dir);
+    struct holes holes;
+
+    tap_equal(log_flush_origins(log, NULL), 0); /* as any trim does */
+    fixture_close(log);
+    flip(dir, 1010);
+    log = fixture_open(dir);
+    moved->place = 9;
+    tap_equal(log_move(log, &moved, 1, NULL), 0);
+    holes = find_holes(log);
+    tap_equal(holes.count, 1);
+    tap_equal(repair_with(log, &holes.all[0], 1010, 1, 100), 1);
+    expect_whole(log, 10);
+    event_unref(moved);
+    fixture_close(log);
+}
+
 /* A move cannot identify a record whose origin and sequence are both damaged.
  */
 static void flip_whole_name(const char *dir, uint64_t sequence)
@@ -624,10 +645,12 @@ TAP_CASE(an_event_is_not_put_back_behind_a_later_one)
     fixture_append(log, 1002, 1, 100);
     tap_equal(log_append_skip(log, OTHER_ORIGIN, 1, NULL), 0); /* saves all */
     fixture_close(log);
-    flip(dir, 1002);
+    flip_whole_name(dir, 1002); /* so that it stays behind */
     log = fixture_open(dir);
     tap_equal(log_move(log, &pending, 1, NULL), 0);
     fixture_close(log);
+    flip_whole_name(dir, 1002); /* the name is readable again */
+    flip(dir, 1002);
     flip(dir, 1001);
     log = fixture_open(dir);
     holes = find_holes(log);

@@ -182,4 +182,73 @@ TAP_CASE(new_values_beat_skipped_events_after_a_crash)
     log_close(log);
 }
 
+TAP_CASE(a_gap_names_only_its_damaged_values)
+{
+    const char *dir = fixture_dir();
+    struct log *log = with_base(dir);
+    struct hole range = {.origin = FIXTURE_ORIGIN, .after = 1, .until = 4};
+    struct hole_values found;
+
+    tap_check(damage_flip(dir, "second", 1) > 0);
+    tap_equal(log_latest_sweep(log, NULL), 0);
+    log_placeholder_find(log, &range, &found);
+    tap_equal(found.count, 1);
+    tap_equal(found.sequences[0], 3);
+    range.after = 3;
+    log_placeholder_find(log, &range, &found);
+    tap_equal(found.count, 0);
+    log_close(log);
+}
+
+/* Offer a value with that sequence to each hole, and count the repairs. */
+static int offer(struct log *log, const char *channel, uint64_t sequence)
+{
+    const struct event event = {.origin = FIXTURE_ORIGIN,
+                                .sequence = sequence,
+                                .predecessor = sequence - 1,
+                                .channel = bytes_text(channel),
+                                .content = bytes_text("1")};
+    uint8_t room[64];
+    struct log_hole_walk walk = {0};
+    struct hole holes[8];
+    struct bytes record;
+    size_t count;
+    int repaired = 0;
+
+    record_encode(&event, room);
+    record = bytes_of(room, record_len(&event));
+    tap_equal(log_hole_find(log, &walk, holes, 8, &count, NULL), 0);
+    for (size_t n = 0; n < count; n++) {
+        repaired += log_repair(log, &holes[n], &record, 1, NULL);
+    }
+    return repaired;
+}
+
+TAP_CASE(a_skipped_value_is_repaired_also_after_a_trim_or_a_restart)
+{
+    for (int n = 0; n < 4; n++) {
+        const char *dir = fixture_dir();
+        struct log *log = with_base(dir);
+
+        log_placeholder_note(
+            log, FIXTURE_ORIGIN, &(struct hole_values){5, {9, 7, 7, 5, 20}});
+        tap_equal(log_append_skip(log, FIXTURE_ORIGIN, 10, NULL), 0);
+        put(log, "/other/a", "3");
+        if (n / 2 == 1) {
+            (void)fixture_trim_all(log, UINT64_MAX);
+        }
+        if (n % 2 == 1) {
+            log_close(log);
+            keep_values(log = fixture_open(dir));
+        }
+        tap_equal(fixture_stat(log).corrupt_count, 2);
+        tap_equal(offer(log, "/v/x", 8), 0);
+        tap_equal(offer(log, "/v/d", 9), 1);
+        tap_equal(offer(log, "/v/e", 7), 1);
+        tap_equal(fixture_stat(log).corrupt_count, 0);
+        tap_equal(value_count(log), 5);
+        fixture_close(log);
+    }
+}
+
 TAP_MAIN()

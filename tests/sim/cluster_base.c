@@ -259,6 +259,34 @@ bool base_has_damaged(const struct disk *d, uint64_t origin, uint64_t sequence)
     return find_named(d, (struct vector_entry){origin, sequence}, true) != NULL;
 }
 
+void base_find_damaged(const struct disk *d,
+                       const struct hole *range,
+                       struct hole_values *ret)
+{
+    struct log_placeholder_search s = {
+        .range = range,
+        .found = ret,
+        .visible = vector_get(&d->visible.vector, range->origin),
+        .end_known = !vector_knows(&d->low, range->origin) ||
+                     vector_get(&d->low, range->origin) >= range->until};
+
+    ret->count = 0;
+    if (!index_latest_any(d->index)) {
+        return;
+    }
+    for (size_t i = 0; i < d->base.count + d->count; i++) {
+        const struct disk_record *r = record_at(d, i);
+
+        if (r->damaged) {
+            log_placeholder_search_add(
+                &s,
+                bytes_of(r->bytes, r->len),
+                r->nameless || index_latest_has(d->index, r->place));
+        }
+    }
+    log_placeholder_search_end(&s);
+}
+
 void base_judge(const struct disk *d,
                 struct bytes question,
                 struct buffer *verdicts)

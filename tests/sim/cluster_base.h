@@ -30,6 +30,11 @@ void base_sweep(struct disk *d);
 /* Replace a superseded record with a stand-in, as a full log does. */
 void base_drop(struct disk *d, struct disk_record *r);
 
+/* As log_placeholder_find(). */
+void base_find_damaged(const struct disk *d,
+                       const struct hole *range,
+                       struct hole_values *ret);
+
 /* For replication_options.stand_in and .base. */
 struct bytes base_stand_in(const struct disk *d,
                            const struct replication_record *record,

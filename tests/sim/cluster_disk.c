@@ -214,6 +214,7 @@ void disk_open(struct disk *d)
 {
     d->fault = DISK_GOOD;
     d->taken.runs = false;
+    d->awaited.next = 0;
     d->low = (struct vector){0};
     d->nameless = (struct vector){0};
     d->expected = (struct vector){0};
@@ -230,6 +231,11 @@ void disk_open(struct disk *d)
 void disk_expect(struct disk *d, uint64_t origin)
 {
     set(&d->expected, origin, 0);
+}
+
+static uint64_t last_place(void *context)
+{
+    return ((const struct disk *)context)->last_place;
 }
 
 static uint64_t last_sequence(void *context, uint64_t origin)
@@ -402,9 +408,11 @@ static void add_moved(struct disk *d, struct event *const *events, size_t count)
     for (size_t i = 0; i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
 
-        if (r->nameless &&
-            log_move_carries(
-                events, count, r->place, bytes_of(r->bytes, r->len))) {
+        if (r->nameless && log_move_carries(events,
+                                            count,
+                                            &d->have,
+                                            r->place,
+                                            bytes_of(r->bytes, r->len))) {
             places[carried++] = r->place;
         }
     }
@@ -455,6 +463,37 @@ static int move(void *context,
     return synced(d, why);
 }
 
+/* As log_placeholder_store(). */
+static void add_placeholders(struct disk *d, const struct batch *skip)
+{
+    const struct hole range = {.origin = skip->origin,
+                               .after = vector_get(&d->have, skip->origin),
+                               .until = skip->skip_to};
+    struct hole_values values;
+
+    log_placeholder_names_in(&d->awaited, &range, &values);
+    for (size_t i = 0; i < values.count; i++) {
+        const struct disk_record r = {.place = ++d->last_place,
+                                      .origin = skip->origin,
+                                      .sequence = values.sequences[i],
+                                      .predecessor = values.sequences[i] - 1,
+                                      .len = RECORD_OVERHEAD_BYTES,
+                                      .bytes = alloc_raw(RECORD_OVERHEAD_BYTES),
+                                      .damaged = true,
+                                      .nameless = true,
+                                      .named = true};
+
+        record_encode_placeholder(r.origin, r.sequence, r.bytes);
+        if (d->count == d->capacity) {
+            grow(d);
+        }
+        d->records[d->count++] = r;
+    }
+    if (values.count > 0) {
+        keep_visible(d);
+    }
+}
+
 static int skip(void *context, const struct batch *skip, struct why *why)
 {
     struct disk *d = context;
@@ -463,6 +502,7 @@ static int skip(void *context, const struct batch *skip, struct why *why)
     if (rc != 0) {
         return rc;
     }
+    add_placeholders(d, skip);
     set(&d->have, skip->origin, skip->skip_to);
     know_low(d, skip->origin, skip->skip_to);
     set(&d->skipped, skip->origin, skip->skip_to);
@@ -544,6 +584,7 @@ struct commit_log disk_commit_log(struct disk *d)
 {
     return (struct commit_log){.context = d,
                                .last_sequence = last_sequence,
+                               .last_place = last_place,
                                .append = append,
                                .move = move,
                                .skip = skip,

@@ -15,6 +15,7 @@
 #include "storage/index/duplicates.h"
 #include "storage/index/log_taken.h"
 #include "storage/log/log.h"
+#include "storage/log/log_placeholder.h"
 
 #define DISK_CHANNEL_BYTES_MAX 16
 
@@ -90,6 +91,7 @@ struct disk {
     struct vector nameless; /* up to there, whose events have gone is unknown */
     struct vector expected; /* origins of which events may come */
     struct log_visible visible;
+    struct log_placeholder_names awaited;
     uint64_t reserve; /* with the next append */
     enum disk_fault fault;
     size_t window_max;                /* events */

@@ -48,6 +48,12 @@ static bool is_first(const struct disk *d, size_t at)
     return true;
 }
 
+static bool is_placeholder(const struct disk *d, size_t at)
+{
+    return at < d->count && record_is_placeholder(bytes_of(d->records[at].bytes,
+                                                           d->records[at].len));
+}
+
 size_t mend_holes(const struct disk *d, struct hole *ret, size_t max)
 {
     struct vector last = d->low;
@@ -65,7 +71,7 @@ size_t mend_holes(const struct disk *d, struct hole *ret, size_t max)
                             .after_place = vector_get(&place, r->origin),
                             .until_place = r->place};
 
-        if (is_first(d, i)) {
+        if (is_first(d, i) || is_placeholder(d, i)) {
             hole.after = r->sequence - 1;
             hole.until = r->sequence;
             hole.after_place = r->place - 1;
@@ -83,6 +89,19 @@ size_t mend_holes(const struct disk *d, struct hole *ret, size_t max)
         (void)vector_raise(&last, r->origin, r->sequence);
         (void)vector_raise(&place, r->origin, r->place);
     }
+    for (size_t i = 0; i < d->have.count && count < max; i++) {
+        struct vector_entry e = d->have.entries[i];
+        const struct hole end = {.origin = e.origin,
+                                 .after = vector_get(&last, e.origin),
+                                 .until = e.sequence,
+                                 .after_place = vector_get(&place, e.origin),
+                                 .until_place = UINT64_MAX};
+
+        if (end.until > end.after && !is_pending(d, &end) &&
+            is_damaged_in(d, end.after_place, end.until_place)) {
+            ret[count++] = end;
+        }
+    }
     return count;
 }
 
@@ -92,12 +111,16 @@ static bool is_there(const struct disk *d, const struct hole *hole)
     size_t at = disk_find_place(d, hole->until_place);
     const struct disk_record *r = &d->records[at];
 
+    if (hole->until_place == UINT64_MAX) {
+        return vector_get(&d->have, hole->origin) == hole->until;
+    }
     if (at < d->count && r->place == hole->until_place && !r->damaged &&
         r->origin == hole->origin && r->predecessor == hole->until) {
         return true;
     }
     return hole->until_place - hole->after_place == 2 &&
-           vector_get(&d->low, hole->origin) == hole->until;
+           (vector_get(&d->low, hole->origin) == hole->until ||
+            is_placeholder(d, disk_find_place(d, hole->after_place + 1)));
 }
 
 /* As log_origin_fits(). */

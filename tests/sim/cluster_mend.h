@@ -19,8 +19,8 @@ bool mend_fits(struct disk *d,
 size_t mend_fill(struct disk *d, const struct log_mend *m);
 
 /* Whether `r` is damaged, visible and in its origin's order, but in none of the
- * holes that the model finds. The real log also finds those at an origin's end,
- * and among its values. */
+ * holes that the model finds. The real log also finds those among its values.
+ */
 bool mend_overlooks(const struct disk *d, const struct disk_record *r);
 
 #endif

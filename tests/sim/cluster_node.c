@@ -202,6 +202,22 @@ static void forked(void *context, uint64_t origin, uint64_t from, uint64_t to)
     n->world->watcher.wrong(n->world->watcher.context, n->index, text);
 }
 
+static void find_damaged(void *context, struct peer_gap *gap)
+{
+    struct world_node *n = context;
+    const struct hole range = {
+        .origin = gap->origin, .after = gap->from, .until = gap->to};
+
+    base_find_damaged(&n->disk, &range, &gap->damaged);
+}
+
+static void note_damaged(void *context, const struct peer_gap *gap)
+{
+    struct world_node *n = context;
+
+    log_placeholder_names_add(&n->disk.awaited, gap->origin, &gap->damaged);
+}
+
 static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)
 {
     struct world_node *n = context;
@@ -291,6 +307,8 @@ static void begin_hub(struct world *w, struct world_node *n, bool joins)
                         .store = store,
                         .request = request,
                         .skip = skip,
+                        .find_damaged = find_damaged,
+                        .note_damaged = note_damaged,
                         .forked = forked,
                         .forgotten = forgotten,
                         .describe = describe,

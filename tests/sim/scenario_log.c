@@ -169,9 +169,10 @@ static void damage_pending_event(struct sim *sim, size_t index)
     reader = channel_reader(sim, ON_SHORT, 1);
     scenario_fault(sim, "full-disk", 2); /* it has room again */
     AWAIT(scenario_got_gap(reader, e[index]) || scenario_got(reader, e[index]));
-    if (index < 2) { /* a move does not carry an origin's last record */
-        AWAIT(scenario_holds(sim, 1, e[index]));
-    }
+    AWAIT(scenario_holds(sim, 1, e[index]));
+    EXPECT(
+        disk_place(&sim->world.nodes[1].disk, e[2]->origin, e[2]->sequence) <=
+        sim->world.nodes[1].disk.visible.place);
 }
 
 SCENARIO(a_damaged_first_pending_event_is_a_gap_in_its_channel, .nodes = 3)
@@ -188,6 +189,47 @@ SCENARIO(a_damaged_event_between_pending_ones_is_a_gap_in_its_channel,
 SCENARIO(a_damaged_last_pending_event_is_a_gap_in_its_channel, .nodes = 3)
 {
     damage_pending_event(sim, 2);
+}
+
+/* Node 2 catches up from node 0 while node 1 has the only intact copies. */
+static void skip_damaged_values(struct sim *sim, bool restarts)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *e[2];
+
+    e[0] = scenario_commit(sim, c, ON_STATE);
+    AWAIT(scenario_holds(sim, 2, e[0]));
+    scenario_fault(sim, "crash", 2);
+    e[0] = scenario_commit(sim, c, ON_STATE);
+    e[1] = scenario_commit(sim, c, ON_STATE + 2);
+    AWAIT(scenario_holds(sim, 1, e[1]));
+    scenario_fault(sim, "crash", 1);
+    scenario_damage(sim, 0, e[0]);
+    scenario_damage(sim, 0, e[1]);
+    scenario_fault(sim, "start", 2);
+    AWAIT(vector_get(&sim->world.nodes[2].walked, e[1]->origin) ==
+          e[1]->sequence);
+    if (restarts) {
+        (void)scenario_commit(sim, c, ON_QUORUM);
+        scenario_fault(sim, "crash", 2);
+        scenario_fault(sim, "start", 2);
+    }
+    scenario_fault(sim, "start", 1);
+    AWAIT(scenario_holds(sim, 2, e[0]) && scenario_holds(sim, 2, e[1]));
+}
+
+SCENARIO(skipped_values_are_fetched_when_a_copy_returns,
+         .nodes = 3,
+         .with = FAULTS_BIT(VALUES))
+{
+    skip_damaged_values(sim, false);
+}
+
+SCENARIO(skipped_values_are_fetched_after_a_restart,
+         .nodes = 3,
+         .with = FAULTS_BIT(VALUES))
+{
+    skip_damaged_values(sim, true);
 }
 
 SCENARIO(a_restored_node_gets_its_own_events_back_before_it_serves, .nodes = 3)

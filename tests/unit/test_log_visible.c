@@ -238,7 +238,9 @@ TAP_CASE(log_move_past_a_damaged_last_event_counts_that_as_gone)
     append(log, last);
     tap_equal(log_trim(log, 1, 1, NULL), 1); /* which saves what was had */
     fixture_close(log);
-    tap_check(damage_flip(dir, "the last", 1) > 0);
+    /* Its origin and sequence, so that the move cannot identify it. */
+    tap_check(damage_flip(dir, "/default/a\"the last", -24) > 0);
+    tap_check(damage_flip(dir, "/default/a\"the last", -16) > 0);
     log = fixture_open(dir);
     tap_check(vector_raise(&has, FIXTURE_ORIGIN, 1));
     tap_check(vector_raise(&has, OTHER, 1));

@@ -160,12 +160,16 @@ TAP_CASE(origins_to_stop_come_back)
 TAP_CASE(a_gap_comes_back)
 {
     struct peer_frame sent = {
-        .kind = PEER_GAP, .gap = {.origin = 1, .from = 2, .to = UINT64_MAX}};
+        .kind = PEER_GAP,
+        .gap = {
+            .origin = 1, .from = 2, .to = UINT64_MAX, .damaged = {2, {3, 9}}}};
     struct peer_frame got = back(&sent);
 
     tap_equal(got.gap.origin, 1);
     tap_equal(got.gap.from, 2);
     tap_check(got.gap.to == UINT64_MAX);
+    tap_equal(got.gap.damaged.count, 2);
+    tap_equal(got.gap.damaged.sequences[1], 9);
     peer_frame_done(&got);
 }
 

@@ -7,6 +7,7 @@
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index_latest.h"
+#include "storage/log/log_placeholder.h"
 #include "storage/log/log_removed.h"
 #include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_partition.h"
@@ -42,6 +43,22 @@ static struct order_request request(void *context)
     const struct cluster_log *l = context;
 
     return log_inbox_request(l->inbox);
+}
+
+static void find_damaged(void *context, struct peer_gap *gap)
+{
+    const struct cluster_log *l = context;
+    const struct hole range = {
+        .origin = gap->origin, .after = gap->from, .until = gap->to};
+
+    log_placeholder_find(l->log, &range, &gap->damaged);
+}
+
+static void note_damaged(void *context, const struct peer_gap *gap)
+{
+    const struct cluster_log *l = context;
+
+    log_placeholder_note(l->log, gap->origin, &gap->damaged);
 }
 
 static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)
@@ -365,6 +382,8 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
                                         .store = store,
                                         .request = request,
                                         .skip = skip,
+                                        .find_damaged = find_damaged,
+                                        .note_damaged = note_damaged,
                                         .forked = forked,
                                         .wants_partition = wants_partition,
                                         .outdated = outdated,

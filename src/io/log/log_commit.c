@@ -7,6 +7,14 @@
 #include "src/io/os/logger.h"
 #include "storage/index/index_latest.h"
 
+static uint64_t last_place(void *context)
+{
+    struct log_stat stat;
+
+    log_stat(context, &stat);
+    return stat.last_place;
+}
+
 static uint64_t last_sequence(void *context, uint64_t origin)
 {
     return log_seek_last(context, origin);
@@ -173,6 +181,7 @@ struct commit *log_commit_new(const struct log_thread_options *options,
     struct commit_options commit = {
         .log = {.context = log,
                 .last_sequence = last_sequence,
+                .last_place = last_place,
                 .append = append,
                 .move = move,
                 .skip = skip,

@@ -285,3 +285,17 @@ void batch_refuse(struct batch *batch,
     }
     batch_fail(batch, problem);
 }
+
+void batch_place_skips(struct list *batches, uint64_t last_place)
+{
+    for (struct list *node = batches->prev; node != batches;
+         node = node->prev) {
+        struct batch *b = list_entry(node, struct batch, node);
+
+        if (b->event_count > 0) {
+            last_place = b->events[0]->place - 1;
+        } else if (b->skip_to > 0) {
+            b->skip_place = last_place;
+        }
+    }
+}

@@ -35,6 +35,7 @@ struct batch {
     uint64_t origin;         /* of its events; 0: of answers only */
     uint64_t skip_from;      /* no events: those after it, */
     uint64_t skip_to;        /* and up to there, are lost; else 0 */
+    uint64_t skip_place;     /* their damaged records lie no further */
     bool forked;             /* a skip of what its own origin went on without */
     struct vector *have;     /* what is listed from now on; or NULL */
     struct vector *after;    /* of a peer's: to be stored first; or NULL */
@@ -95,6 +96,10 @@ void batch_discharge(struct batch *batch);
 
 /* Charge it again, be it beyond the bound. Only after batch_discharge(). */
 void batch_charge(struct batch *batch);
+
+/* After a move, give each skip among `batches` the place before the next event,
+ * or else `last_place`. */
+void batch_place_skips(struct list *batches, uint64_t last_place);
 
 /* Whether it has events of an engine, or skips some. */
 static inline bool batch_is_engine(const struct batch *batch)

@@ -252,6 +252,11 @@ static void restore(struct commit *c, const struct batch *batch)
     }
 }
 
+static uint64_t last_place(const struct commit_log *log)
+{
+    return log->last_place != NULL ? log->last_place(log->context) : 0;
+}
+
 static int take_skip(struct commit *c,
                      struct batch *batch,
                      struct moment now,
@@ -272,6 +277,7 @@ static int take_skip(struct commit *c,
     }
     c->appended++;
     if (follows && !batch->forked) {
+        batch->skip_place = last_place(log);
         restore(c, batch);
         visibility_add(&c->visibility, batch, now);
     } else {
@@ -381,6 +387,7 @@ static int move_deferred(struct commit *c, struct moment now, struct why *why)
         rc = log->move(log->context, events, count, why);
         if (rc == 0) {
             visibility_moved(&c->visibility, now);
+            batch_place_skips(&c->visibility.pending, last_place(log));
         }
         free(events);
     }

@@ -29,6 +29,9 @@ struct commit_log {
     /* The highest that the log ever had of an origin, be it trimmed since. */
     uint64_t (*last_sequence)(void *context, uint64_t origin);
 
+    /* The place of the last record, which may be damaged. May be NULL. */
+    uint64_t (*last_place)(void *context);
+
     /* Put events at the end, and set the place of each. */
     int (*append)(void *context,
                   struct event *const *events,

@@ -31,7 +31,8 @@ static bool has_content(const struct batch *b)
 
 static uint64_t last_place(const struct batch *b)
 {
-    return b->event_count > 0 ? b->events[b->event_count - 1]->place : 0;
+    return b->event_count > 0 ? b->events[b->event_count - 1]->place
+                              : b->skip_place;
 }
 
 void visibility_init(struct visibility *f,
@@ -281,9 +282,7 @@ static void show(struct visibility *f, struct batch *b, struct moment now)
     if (b->origin != 0) {
         (void)vector_raise(&f->visible, b->origin, last_sequence(b));
     }
-    if (b->event_count > 0) {
-        f->visible_place = last_place(b);
-    }
+    f->visible_place = larger(f->visible_place, last_place(b));
     check_repeats(f, b, now);
     list_push_back(&f->ready, &b->node);
 }

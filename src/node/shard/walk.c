@@ -236,6 +236,7 @@ static void end_batch(struct shard *shard,
 {
     if (batch->skip_to > 0) {
         fanout_skip(shard, batch->origin, batch->skip_to);
+        shard->fanout->place = larger(shard->fanout->place, batch->skip_place);
     }
     if (batch->have != NULL) {
         struct vector forgotten;
