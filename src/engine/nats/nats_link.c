@@ -9,12 +9,14 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "src/engine/common/engine_program.h"
+#include "src/engine/nats/nats_nkey.h"
 
 #include <pthread.h>
 #include <sys/eventfd.h>
 #include <sys/random.h>
 #include <unistd.h>
 
+#define LOGINS_MAX 4
 #define CONNECT_MS 3000
 #define HANDSHAKE_MS_MAX 60000
 #define PING_MS 1000
@@ -189,6 +191,19 @@ static int explain(natsStatus status, const char *server, struct why *why)
                    advice);
 }
 
+/* Each attempt gets a new nonce, and thus has a new signature. */
+static natsStatus log_in(natsOptions *o, natsConnection **ret)
+{
+    for (int attempt = 1;; attempt++) {
+        natsStatus status = natsConnection_Connect(ret, o);
+
+        if (!nats_nkey_take_dropped() ||
+            status != NATS_CONNECTION_AUTH_FAILED || attempt == LOGINS_MAX) {
+            return status;
+        }
+    }
+}
+
 /* RC_MALFORMED: another attempt with these settings will fail too. RC_IO. */
 static int connect_to(size_t index, natsConnection **ret, struct why *why)
 {
@@ -210,7 +225,7 @@ static int connect_to(size_t index, natsConnection **ret, struct why *why)
         set_connecting(engine_program_now_ms());
         status = natsOptions_SetURL(o, servers.items[index]);
         if (status == NATS_OK) {
-            status = natsConnection_Connect(ret, o);
+            status = log_in(o, ret);
         }
         set_connecting(0);
         rc = status == NATS_OK ? 0 : explain(status, servers.items[index], why);

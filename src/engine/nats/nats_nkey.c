@@ -23,6 +23,7 @@
 static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 static uint8_t *secret_key;
 static char *user_jwt;
+static bool dropped;
 
 /* The XMODEM variant. */
 static uint16_t crc_of(const uint8_t *data, size_t len)
@@ -96,7 +97,16 @@ static natsStatus sign(char **error,
     *ret = alloc_raw(crypto_sign_BYTES);
     *ret_len = crypto_sign_BYTES;
     crypto_sign_detached(*ret, NULL, text.data, text.len, secret_key);
+    dropped = (*ret)[0] == 0;
     return NATS_OK;
+}
+
+bool nats_nkey_take_dropped(void)
+{
+    bool was_dropped = dropped;
+
+    dropped = false;
+    return was_dropped;
 }
 
 static const char *apply_seed(const char *text, natsOptions *to)

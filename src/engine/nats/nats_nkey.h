@@ -15,4 +15,8 @@ const char *nats_nkey_apply(struct bytes text, natsOptions *to);
 /* The same with the first JWT and the first seed of a credentials file. */
 const char *nats_nkey_apply_jwt(struct bytes text, natsOptions *to);
 
+/* Whether libnats may have left out the signature since the last call. It takes
+ * one that starts with a zero byte for an empty string. */
+bool nats_nkey_take_dropped(void);
+
 #endif
