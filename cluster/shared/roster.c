@@ -73,7 +73,7 @@ static void add(struct roster *r,
                 uint64_t number,
                 const struct roster_claim *claim)
 {
-    struct seat *seat = seats_add(&r->seats, claim);
+    struct seat *seat = seats_add(&r->seats, claim, n == &r->own);
 
     seat->number = number;
     map_insert(&n->by_number,

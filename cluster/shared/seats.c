@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/buffer.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "cluster/shared/roster.h"
 
 #include <stdlib.h>
@@ -164,7 +165,9 @@ static void insert(struct seats_member *member, struct seat *seat)
     list_push_back(next, &seat->in_member);
 }
 
-struct seat *seats_add(struct seats *all, const struct roster_claim *claim)
+struct seat *seats_add(struct seats *all,
+                       const struct roster_claim *claim,
+                       bool newest)
 {
     struct seat *seat = alloc_zero(sizeof(*seat) + claim->text.len);
     struct seats_member *member = member_of(all, claim);
@@ -173,6 +176,10 @@ struct seat *seats_add(struct seats *all, const struct roster_claim *claim)
 
     seat->member = member;
     seat->since_ms = claim->since_ms;
+    if (newest && !list_empty(&member->seats)) {
+        seat->since_ms =
+            larger(seat->since_ms, seat_at(member->seats.prev)->since_ms + 1);
+    }
     seat->text = bytes_keep(&behind, claim->text);
     insert(member, seat);
     note_change(all, member, before);

@@ -32,7 +32,11 @@ struct seats {
 /* What a seat takes, with a member and a channel of its own. */
 size_t seats_bytes(const struct roster_claim *claim);
 
-struct seat *seats_add(struct seats *all, const struct roster_claim *claim);
+/* With `newest`, the seat is dated after all others of its member: two
+ * subscribes can share a millisecond, and the nodes' clocks differ. */
+struct seat *seats_add(struct seats *all,
+                       const struct roster_claim *claim,
+                       bool newest);
 void seats_remove(struct seats *all, struct seat *seat); /* and free it */
 
 /* What it was added with; borrowed. */

@@ -247,7 +247,8 @@ static struct seat *add_since(struct seats *all, uint64_t since_ms)
                      &(struct roster_claim){.channel = bytes_text("/a"),
                                             .member = bytes_text("m"),
                                             .text = bytes_text("t"),
-                                            .since_ms = since_ms});
+                                            .since_ms = since_ms},
+                     false);
 }
 
 TAP_CASE(a_run_of_old_seats_does_not_walk_over_the_newer_ones_again)
@@ -272,10 +273,11 @@ TAP_CASE(a_run_of_old_seats_does_not_walk_over_the_newer_ones_again)
 TAP_CASE(a_member_has_the_text_of_its_newest_seat_in_any_order_of_arrival)
 {
     struct roster_view view = {.members.cap = 100};
-    uint64_t seats[12] = {0};
+    struct seat *seats[12] = {0};
+    struct seats all = {0};
     uint64_t random = 1;
 
-    begin();
+    map_init(&all.channels, 1);
     for (size_t i = 0; i < 5000; i++) {
         uint8_t n = (uint8_t)splitmix_below(&random, 12);
         const struct roster_claim claim = {.channel = bytes_text("/a"),
@@ -284,15 +286,42 @@ TAP_CASE(a_member_has_the_text_of_its_newest_seat_in_any_order_of_arrival)
                                            .since_ms = n / 2};
         size_t newest = 11;
 
-        if (seats[n] != 0) {
-            roster_leave(here, seats[n]);
+        if (seats[n] != NULL) {
+            seats_remove(&all, seats[n]);
         }
-        seats[n] = seats[n] == 0 ? roster_enter(here, &claim, SIZE_MAX) : 0;
-        if (roster_look(here, claim.channel, 0, 1, &view)) {
-            while (newest > 0 && seats[newest] == 0) {
+        seats[n] = seats[n] == NULL ? seats_add(&all, &claim, false) : NULL;
+        if (seats_look(&all, claim.channel, 0, 1, &view)) {
+            while (newest > 0 && seats[newest] == NULL) {
                 newest--;
             }
             tap_equal(view.members.data[view.members.len - 1], newest);
+        }
+    }
+    for (size_t n = 0; n < 12; n++) {
+        if (seats[n] != NULL) {
+            seats_remove(&all, seats[n]);
+        }
+    }
+    map_done(&all.channels);
+    buffer_done(&view.members);
+}
+
+TAP_CASE(the_later_of_two_seats_wins_although_the_clock_has_not_advanced)
+{
+    struct roster_view view = {.members.cap = 100};
+
+    begin();
+    for (uint8_t n = 9; n > 0; n--) {
+        const struct roster_claim claim = {.channel = bytes_text("/a"),
+                                           .member = bytes_text("m"),
+                                           .text = bytes_of(&n, 1),
+                                           .since_ms = n / 2};
+
+        tap_check(roster_enter(here, &claim, SIZE_MAX) != 0 && tell_some());
+        for (size_t i = 0; i < 2; i++) {
+            tap_check(
+                roster_look(i == 0 ? here : there, claim.channel, 0, 1, &view));
+            tap_equal(view.members.data[view.members.len - 1], n);
         }
     }
     buffer_done(&view.members);
