@@ -123,7 +123,9 @@ async function showsGaps(browser, node) {
     }
     await post(small, '/default/gap', 'last');
     await subscribed(page, '/default/gap', 'after', cursor);
-    await page.locator('.note.gap', {hasText: 'no longer retained'}).waitFor();
+    // A trim during the replay causes a second gap.
+    await page.locator('.note.gap', {hasText: 'no longer retained'}).first()
+        .waitFor();
     await page.locator('.event', {hasText: '"last"'}).waitFor();
     assert.deepStrictEqual(page.complaints, []);
     await page.context().close();
