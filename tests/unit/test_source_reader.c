@@ -597,6 +597,79 @@ TAP_CASE(a_substitute_waits_for_its_rank_and_yields_to_another_reader)
     tap_equal_text(said(&g), "read 0@5;10<9;");
 }
 
+/* The log ends at 3, and the node has just heard that the engine begins at 82.
+ * It waits for its rank, while a failover leaves the records 4 to 8. */
+static void fail_over_after_bounds(struct rig *g)
+{
+    set_rank(g, 3);
+    g->parts[0].stored = EVENT_ENGINE_BIT | 3;
+    g->parts[0].first = 82;
+    g->parts[0].last = 95;
+    pass(g, 100);
+    tap_equal_text(said(g), "");
+    g->parts[0].first = 4;
+    g->parts[0].last = 8;
+}
+
+TAP_CASE(bounds_from_before_a_failure_cause_no_skip)
+{
+    static const uint32_t failed[] = {0, ENGINE_FRAME_NO_PARTITION};
+
+    for (size_t i = 0; i < sizeof(failed) / sizeof(failed[0]); i++) {
+        RIG(g, 0);
+
+        fail_over_after_bounds(&g);
+        give(&g,
+             (struct engine_frame){.kind = ENGINE_FRAME_TROUBLE,
+                                   .partition = failed[i]});
+        set_rank(&g, 0);
+        pass(&g, 600);
+        tap_equal_text(said(&g), "failed;read 0@4;");
+    }
+}
+
+TAP_CASE(bounds_from_before_a_suspension_cause_no_skip)
+{
+    RIG(g, 0);
+
+    fail_over_after_bounds(&g);
+    g.now.mono_ms += 3000;
+    set_rank(&g, 0);
+    pass(&g, 200);
+    tap_equal_text(said(&g), "read 0@4;");
+}
+
+TAP_CASE(a_substitute_waits_for_the_bounds_of_a_slow_engine)
+{
+    RIG(g, 0);
+
+    fail_over_after_bounds(&g);
+    g.silent = true;
+    pass(&g, 4000);
+    tap_equal_text(said(&g), "");
+    respond(&g);
+    tap_equal_text(said(&g), "read 0@4;");
+}
+
+TAP_CASE(an_empty_log_finds_its_beginning_again_if_a_bound_moves_back)
+{
+    static const uint64_t bounds[][2] = {{4, 8}, {1, 99}};
+
+    for (size_t i = 0; i < sizeof(bounds) / sizeof(bounds[0]); i++) {
+        RIG(g, .begin = SOURCE_BEGIN_NOW);
+
+        set_rank(&g, 3);
+        g.parts[0].first = 4;
+        g.parts[0].last = 95;
+        pass(&g, 100);
+        g.parts[0].first = bounds[i][0];
+        g.parts[0].last = bounds[i][1];
+        pass(&g, 3500);
+        found(&g, 6);
+        tap_equal_text(said(&g), "find;skip 0-5;read 0@6;");
+    }
+}
+
 TAP_CASE(a_substitute_stops_after_minutes_or_if_it_finds_only_holes)
 {
     RIG(g, 0);

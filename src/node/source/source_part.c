@@ -13,6 +13,7 @@
 #define READ_SILENT_MS 10000 /* a READ that is behind and yields nothing */
 #define FIND_AGAIN_MS 2000
 #define STALE_MS 2000 /* how long a former leader may report its old end */
+#define FRESH_MS 1000 /* how long bounds stay usable after their ASK */
 #define RANK_MS 1000
 #define RANKS_MAX 3
 #define SUBSTITUTE_MS 180000
@@ -227,6 +228,12 @@ void source_part_bounds(struct source_reader *r,
     if (source_state_position(p) >= p->last) {
         p->moved_ms = r->clock_ms;
     }
+    if (p->stored == 0 && p->begin > 1 &&
+        (larger(first, 1) < p->first || last < p->last)) {
+        /* The engine has failed over, so `begin` may be in a lost history. */
+        p->begin = 0;
+        r->ever_failed = true;
+    }
     p->first = larger(first, 1);
     p->last = last;
     p->last_ms = r->asked_mono_ms;
@@ -326,6 +333,11 @@ bool source_part_tick(struct source_reader *r, struct source_part *p)
     if (p->serial != 0 && r->clock_ms - p->heard_ms >= READ_SILENT_MS) {
         source_read_end(r, p);
         return false;
+    }
+    if (r->now.mono_ms - p->last_ms > FRESH_MS) {
+        /* A failover may have moved the bounds back, and a skip is permanent.
+         * A slow engine still works: each BOUNDS can start a READ itself. */
+        p->fresh = false;
     }
     consider_start(r, p);
     return true;

@@ -117,6 +117,7 @@ void source_reader_retire(struct source_reader *r, struct moment now)
 /* The engine may come back with another history. */
 static void suspect(struct source_reader *r, struct source_part *p)
 {
+    p->fresh = false;
     if (p->search.top == 0) {
         source_part_sample(r, p);
         p->absent = 0;

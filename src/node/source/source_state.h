@@ -44,7 +44,7 @@ struct source_part {
     uint64_t last_ms; /* `last` was asked for, on the monotonic clock */
     uint64_t asked;   /* `stored` at the current ASK */
     bool known;       /* a BOUNDS has come */
-    bool fresh;       /* and one since the last READ ended */
+    bool fresh;       /* and a recent one, since any failure or end of a READ */
     bool answered;    /* the current ASK */
 
     /* The log's side. */
