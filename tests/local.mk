@@ -532,7 +532,6 @@ TESTS_MAIN = \
 	%D%/e2e/protocol.test \
 	%D%/e2e/pub_sub.test \
 	%D%/e2e/resume.test \
-	%D%/e2e/window_change.test \
 	%D%/e2e/write_delay.test \
 	%D%/e2e/sinks.test
 
@@ -595,6 +594,7 @@ E2E_TESTS = \
 	%D%/e2e/catalog_cluster.test \
 	%D%/e2e/catalog_route.test \
 	%D%/e2e/change_copies.test \
+	%D%/e2e/change_order.test \
 	%D%/e2e/channels.test \
 	%D%/e2e/chromium.test \
 	%D%/e2e/claims.test \

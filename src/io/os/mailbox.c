@@ -82,6 +82,12 @@ void mailbox_post(struct mailbox *m, const struct mail *mail, size_t count)
     }
 }
 
+void mailbox_post_urgent(struct mailbox *m, const struct mail *mail)
+{
+    mailbox_post(m, mail, 1);
+    m->urgent = true;
+}
+
 bool mailbox_offer(struct mailbox *m, const struct mail *mail)
 {
     bool done;
@@ -102,6 +108,7 @@ size_t mailbox_take(struct mailbox *m, const struct mail **ret)
 
     pthread_mutex_lock(&m->mutex);
     atomic_store_explicit(&m->resting, false, memory_order_relaxed);
+    atomic_store_explicit(&m->urgent, false, memory_order_relaxed);
     count = m->waiting_count;
     m->taken = m->waiting;
     m->taken_capacity = m->waiting_capacity;

@@ -72,6 +72,7 @@ struct mailbox {
     /* See mailbox_offer(). Set it before the first mailbox_rest(). */
     bool (*on_offer)(void *context, const struct mail *mail);
     atomic_bool resting;
+    atomic_bool urgent; /* see mailbox_post_urgent() */
 };
 
 /* `on_mail` runs on the loop when something has come, and is to take it. 0, or
@@ -96,6 +97,10 @@ void mailbox_done(struct mailbox *m);
 /* From any thread, this loop's own as well; copies `count` letters, which stay
  * together and in order. Wakes the loop if nothing was waiting. */
 void mailbox_post(struct mailbox *m, const struct mail *mail, size_t count);
+
+/* Also sets `urgent` until the mail is taken. A loop that checks it after a
+ * read can take this mail before any request that was sent later. */
+void mailbox_post_urgent(struct mailbox *m, const struct mail *mail);
 
 /* From the loop's thread: all that waits, and how many that is; 0: nothing.
  * Valid until the next call. What the letters hold is the caller's from then

@@ -32,7 +32,7 @@ static void tell_issuers(void *context, const struct issuer_set *issuers)
 
         buffer_init(keys, SERVER_ISSUERS_BYTES_MAX);
         issuer_set_believed(issuers, keys);
-        mailbox_post(threads->shards->mailboxes[i], &mail, 1);
+        mailbox_post_urgent(threads->shards->mailboxes[i], &mail);
     }
 }
 

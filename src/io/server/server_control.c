@@ -78,7 +78,7 @@ void server_control_follow(const struct server_control *c)
             .kind = MAIL_RULES,
             .content = config_snapshot_ref(threads->common->config)};
 
-        mailbox_post(threads->shards->mailboxes[i], &mail, 1);
+        mailbox_post_urgent(threads->shards->mailboxes[i], &mail);
     }
 }
 

@@ -80,11 +80,19 @@ static void step_socket(struct socket *s, struct shard_input *in)
     step(stream_loop(&s->stream)->data, in);
 }
 
+static void on_mail(void *context);
+
 static void on_received(struct stream *s, struct bytes bytes)
 {
-    step_socket(
-        socket_of(s),
-        &(struct shard_input){.kind = SHARD_INPUT_BYTES, .bytes = bytes});
+    struct shard_loop *loop = stream_loop(s)->data;
+
+    if (loop->mailbox.urgent) { /* the rules have changed during this turn */
+        on_mail(loop);
+    }
+    step(loop,
+         &(struct shard_input){.kind = SHARD_INPUT_BYTES,
+                               .client = socket_of(s)->client,
+                               .bytes = bytes});
 }
 
 static void on_relayed(struct stream *s, const struct ip *source)

@@ -1,36 +1,43 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A disk that stops responding to one thread of a node."""
+"""Blocks one thread of a node, as a slow disk or a busy core would."""
 import pathlib
 import subprocess
 
 from .node import directory
 
-# Blocks the syncs of each thread that has a file of its name in $GATES.
-GATED_SYNC = """#include <stdio.h>
+# Blocks the syncs of each thread that has a file of its name in $GATES. The
+# file "recv" blocks all reads from sockets.
+GATED_CALLS = """#include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-static int gated(int call, int fd) {
+static void pass(const char *file) {
     char name[16], path[4096];
     prctl(PR_GET_NAME, name);
-    snprintf(path, sizeof(path), "%s/%s", getenv("GATES"), name);
+    snprintf(path, sizeof(path), "%s/%s", getenv("GATES"), file ?: name);
     while (access(path, F_OK) == 0) {
         prctl(PR_SET_NAME, "blocked");
         usleep(20000);
     }
     prctl(PR_SET_NAME, name);
-    return syscall(call, fd);
 }
-int fsync(int fd) { return gated(SYS_fsync, fd); }
-int fdatasync(int fd) { return gated(SYS_fdatasync, fd); }"""
+int fsync(int fd) { pass(NULL); return syscall(SYS_fsync, fd); }
+int fdatasync(int fd) { pass(NULL); return syscall(SYS_fdatasync, fd); }
+ssize_t recv(int fd, void *to, size_t len, int flags) {
+    pass("recv");
+    return syscall(SYS_recvfrom, fd, to, len, flags, NULL, NULL);
+}
+ssize_t __recv_chk(int fd, void *to, size_t len, size_t room, int flags) {
+    return recv(fd, to, len, flags);
+}"""
 
 
 def gate(node, thread):
-    """Returns the file that blocks the thread's syncs while it exists."""
+    """Returns the file that blocks that thread, or "recv", while it exists."""
     gates = directory()
     subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", gates / "g.so"],
-                   input=GATED_SYNC, text=True, check=True)
+                   input=GATED_CALLS, text=True, check=True)
     node.before = ["env", f"LD_PRELOAD={gates}/g.so", f"GATES={gates}",
                    "ASAN_OPTIONS=verify_asan_link_order=0"]
     return gates / thread
