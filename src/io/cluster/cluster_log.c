@@ -64,19 +64,12 @@ static void note_damaged(void *context, const struct peer_gap *gap)
 static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)
 {
     struct cluster_log *l = context;
+    struct batch *batch =
+        batch_new_skip(l->intake, l->shard_count, origin, from, to);
 
     /* A source begins a partition with a skip of what is before its window. */
-    if (event_is_engine(from) == event_is_engine(to)) {
-        logger_line(
-            LOGGER_CLUSTER_GAP,
-            "origin=%016llx from=%016llx to=%016llx reason=\"no reachable "
-            "node still has these events\"",
-            (unsigned long long)origin,
-            (unsigned long long)from,
-            (unsigned long long)to);
-    }
-    log_inbox_store(
-        l->inbox, batch_new_skip(l->intake, l->shard_count, origin, from, to));
+    batch->warns = event_is_engine(from) == event_is_engine(to);
+    log_inbox_store(l->inbox, batch);
 }
 
 static void forked(void *context, uint64_t origin, uint64_t from, uint64_t to)

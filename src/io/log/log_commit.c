@@ -38,9 +38,20 @@ static int move(void *context,
 
 static int skip(void *context, const struct batch *skip, struct why *why)
 {
-    return skip->forked
-               ? log_append_fork(context, skip->origin, skip->skip_to, why)
-               : log_append_skip(context, skip->origin, skip->skip_to, why);
+    int rc = skip->forked
+                 ? log_append_fork(context, skip->origin, skip->skip_to, why)
+                 : log_append_skip(context, skip->origin, skip->skip_to, why);
+
+    if (rc == 0 && skip->warns) {
+        logger_line(
+            LOGGER_CLUSTER_GAP,
+            "origin=%016llx from=%016llx to=%016llx reason=\"no reachable "
+            "node still has these events\"",
+            (unsigned long long)skip->origin,
+            (unsigned long long)skip->skip_from,
+            (unsigned long long)skip->skip_to);
+    }
+    return rc;
 }
 
 static void show(void *context,

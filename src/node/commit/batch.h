@@ -37,6 +37,7 @@ struct batch {
     uint64_t skip_to;        /* and up to there, are lost; else 0 */
     uint64_t skip_place;     /* their damaged records lie no further */
     bool forked;             /* a skip of what its own origin went on without */
+    bool warns;              /* a skip that is logged once it is stored */
     struct vector *have;     /* what is listed from now on; or NULL */
     struct vector *after;    /* of a peer's: to be stored first; or NULL */
     uint64_t exempt_to;      /* events up to there need not wait for `after` */
