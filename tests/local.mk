@@ -366,6 +366,7 @@ UNIT_IO = \
 	%D%/unit/test_listener \
 	%D%/unit/test_liveness \
 	%D%/unit/test_log_thread \
+	%D%/unit/test_log_ready \
 	%D%/unit/test_log_trimmer \
 	%D%/unit/test_log_locate \
 	%D%/unit/test_log_latest \

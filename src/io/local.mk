@@ -89,6 +89,8 @@ libio_a_SOURCES = \
 	%D%/log/log_locate.h \
 	%D%/log/log_mend.c \
 	%D%/log/log_mend.h \
+	%D%/log/log_ready.c \
+	%D%/log/log_ready.h \
 	%D%/log/log_report.c \
 	%D%/log/log_report.h \
 	%D%/log/log_scrubber.c \

@@ -137,7 +137,8 @@ void log_inbox_ask(struct log_inbox *in,
                    struct order_request request,
                    bool awaits_order);
 
-/* Post MAIL_SHOWN there, once the shards have been sent what is safe by now. */
+/* Post MAIL_SHOWN there, once the shards have been sent the events that are on
+ * disk by now (log_ready.h). */
 void log_inbox_flush(struct log_inbox *in, struct mailbox *shown);
 
 /* Nothing more will come: finish what is there. */

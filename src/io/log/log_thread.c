@@ -7,6 +7,7 @@
 #include "base/larger.h"
 #include "src/io/log/log_commit.h"
 #include "src/io/log/log_crowd.h"
+#include "src/io/log/log_ready.h"
 #include "src/io/log/log_report.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_sources.h"
@@ -38,6 +39,7 @@ struct log_thread {
     struct commit *commit;
     struct log_scrubber *own_scrubber; /* if the options have none */
     struct log_work work;              /* mends wait here for their turns */
+    struct log_ready ready;
     struct log_sources sources;
     struct log_trimmer trimmer;
     uint64_t trimmed_ms;
@@ -90,6 +92,7 @@ static bool take(struct log_thread *t)
     }
     if (t->work.cluster_changed) {
         commit_cluster(t->commit, &cluster.safe, cluster.reach);
+        t->ready.reach = cluster.reach;
         t->clock_is_wrong = cluster.clock_is_wrong;
     }
     follow_clock(t);
@@ -229,8 +232,9 @@ static void commit(struct log_thread *t, bool appends)
         t->trimmer.joining = false;
         t->trimmed_ms = 0; /* what was kept meanwhile goes in this turn */
         follow_registry(t, true);
-        mailbox_post(t->work.shown, &(struct mail){.kind = MAIL_SHOWN}, 1);
+        log_ready_begin(&t->ready, t->options.log, t->work.shown, now.mono_ms);
     }
+    log_ready_step(&t->ready, t->options.log, now.mono_ms);
     t->appended += appended;
     if (t->on_append != NULL && (ask_cluster(t) || appended > 0)) {
         t->on_append(t->on_append_context);
