@@ -542,7 +542,9 @@ E2E_TESTS = \
 	%D%/e2e/cluster.test \
 	%D%/e2e/failover.test \
 	%D%/e2e/kafka_truth.test \
+	%D%/compat/old_cluster.test \
 	%D%/compat/old_data.test \
+	%D%/compat/old_sources.test \
 	%D%/compat/old_state.test \
 	%D%/e2e/console_cluster.test \
 	%D%/e2e/console_inspect.test \
