@@ -1484,6 +1484,20 @@ components:
           type: array
           items: {type: string}
           description: Namespaces that have events but are no longer declared.
+        capacity:
+          type: array
+          description: What fills or expires on this node, warnings first.
+          items:
+            type: object
+            required: [resource, unit, used, limit, warning]
+            properties:
+              resource: {type: string}
+              name: {type: string}
+              unit: {type: string, description: 'count, bytes or seconds.'}
+              used: {type: integer, format: int64}
+              limit: {type: integer, format: int64}
+              expires_ms: {type: integer, format: int64}
+              warning: {type: boolean}
         clock_is_wrong: {type: boolean}
         members:
           type: array

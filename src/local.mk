@@ -195,6 +195,8 @@ libprogram_a_SOURCES = \
 	%D%/config/compile/compile_entry.h \
 	%D%/config/compile/compile_kinds.h \
 	%D%/config/compile/compile_namespace.c \
+	%D%/config/compile/compile_quotas.c \
+	%D%/config/compile/compile_quotas.h \
 	%D%/config/compile/compile_sink.c \
 	%D%/config/compile/compile_sources.c \
 	%D%/config/compile/compile_sources.h \

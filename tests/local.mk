@@ -280,6 +280,7 @@ UNIT_NODE = \
 	%D%/unit/test_connection_record \
 	%D%/unit/test_client_table \
 	%D%/unit/test_cluster_api \
+	%D%/unit/test_capacity \
 	%D%/unit/test_stats \
 	%D%/unit/test_commit \
 	%D%/unit/test_holdback \
@@ -529,6 +530,7 @@ TESTS_MAIN = \
 	%D%/e2e/handlers.test \
 	%D%/e2e/http.test \
 	%D%/e2e/jwt.test \
+	%D%/e2e/capacity.test \
 	%D%/e2e/monitor.test \
 	%D%/e2e/protocol.test \
 	%D%/e2e/pub_sub.test \

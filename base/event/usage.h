@@ -26,6 +26,15 @@ struct usage_namespace {
     uint64_t channels;
     uint64_t events;
     uint64_t bytes;
+
+    /* Estimates for the events that have not expired. The memory is that of the
+     * index, and leaves out values. */
+    uint64_t retained_bytes;
+    uint64_t retained_memory;
+
+    /* The Unix time of the newest retained event that the log deleted for lack
+     * of space since it was opened; 0: there is none. */
+    uint64_t evicted_ms;
 };
 
 /* The values of namespaces with `keep = latest`. */

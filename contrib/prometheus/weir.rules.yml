@@ -93,43 +93,18 @@ groups:
             Restart the nodes, or remove them with `weir cluster forget` if they
             are gone permanently.
 
-      - alert: WeirLogNearBound
-        expr: >-
-          weir_log_window_bytes > 0.9 * weir_log_window_bytes_max
-          or weir_log_index_bytes > 0.9 * weir_log_index_bytes_max
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: '{{ $labels.instance }} will soon delete events early'
-          description: >-
-            The log is above 90% of log.bytes_max or log.index_bytes_max. Raise
-            the limit or shorten the retention.
-
-      - alert: WeirDiskLow
-        expr: weir_disk_free_bytes < 0.05 * weir_disk_size_bytes
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $labels.instance }}'s disk is nearly full"
-          description: >-
-            Less than 5% of the file system of data_dir is free. Free some
-            space, or lower log.bytes_max.
-
-      - alert: WeirNamespaceNearBound
-        expr: >-
-          max by (job, api, namespace) (
-            weir_namespace_log_bytes / weir_namespace_log_bytes_max) > 0.9
-          or max by (job, api, namespace) (
-            weir_namespace_channels / weir_namespace_channels_max) > 0.9
-        for: 15m
+      - alert: WeirRunningOut
+        expr: weir_capacity_used >= 0.8 * weir_capacity_limit
+        for: 5m
         labels: {severity: warning}
         annotations:
           summary: >-
-            The namespace {{ $labels.namespace }} of the API {{ $labels.api }}
-            will soon refuse publishes
+            Running out on {{ $labels.instance }}:
+            {{ $labels.resource }} {{ $labels.name }}
           description: >-
-            It is above 90% of its log_bytes_max or channels_max. Raise the
-            limit, or find the cause with `weir channels`.
+            A resource is at least 80% used, a credential or certificate expires
+            soon, or a namespace keeps less than its age_max. `weir status`
+            names the remedy.
 
       - alert: WeirNamespaceRefusesPublishes
         expr: >-
@@ -167,37 +142,6 @@ groups:
             The 99th percentile of publish latency is above one second. If
             weir_copy_seconds is also high, check the other nodes and the
             network. Otherwise check this node's disk.
-
-      - alert: WeirQueueNearBound
-        expr: weir_queue_bytes > 0.8 * weir_queue_bytes_max
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: '{{ $labels.instance }} has a nearly full publish queue'
-          description: >-
-            Events arrive faster than the disk can store them. Publishes above
-            limits.queue_bytes_max are refused. Reduce the load or use a faster
-            disk.
-
-      - alert: WeirConnectionsNearBound
-        expr: weir_connections_open > 0.8 * weir_connections_max
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: '{{ $labels.instance }} will soon refuse connections'
-          description: >-
-            Raise limits.connections_max, or add a node.
-
-      - alert: WeirDescriptorsNearBound
-        expr: >-
-          process_open_fds{job="weir"} > 0.8 * process_max_fds{job="weir"}
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: '{{ $labels.instance }} will soon refuse connections'
-          description: >-
-            The node is running out of file descriptors. Raise LimitNOFILE in
-            its systemd unit, or add a node.
 
       - alert: WeirSinkBehind
         expr: max by (sink) (weir_sink_lag_seconds) > 300
@@ -293,13 +237,3 @@ groups:
           summary: 'A handler is failing on {{ $labels.instance }}'
           description: >-
             See handler.failed in the node's log for the handler and the reason.
-
-      - alert: WeirCertificateExpires
-        expr: weir_certificate_expiry_timestamp_seconds - time() < 14 * 86400
-        labels: {severity: warning}
-        annotations:
-          summary: >-
-            {{ $labels.instance }}'s certificate expires in
-            {{ $value | humanizeDuration }}
-          description: >-
-            Renew the certificate, then run `systemctl reload weir`.

@@ -81,6 +81,7 @@ void api_key_encode(const struct api_key *key, struct buffer *payload)
     m.monitor = key->monitor;
     m.not_before_s = key->not_before_s;
     m.expires_s = key->expires_s;
+    m.issued_s = key->issued_s;
     m.wildcard_denied = key->wildcard_denied;
     m.events_per_s = key->events_per_s;
     m.bytes_per_s = key->bytes_per_s;
@@ -152,6 +153,7 @@ static bool read_message(const Weir__ApiKey *message, struct api_key *key)
     key->monitor = message->monitor != 0;
     key->not_before_s = message->not_before_s;
     key->expires_s = message->expires_s;
+    key->issued_s = message->issued_s;
     key->wildcard_denied = message->wildcard_denied != 0;
     key->events_per_s = message->events_per_s;
     key->bytes_per_s = message->bytes_per_s;

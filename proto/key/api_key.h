@@ -41,6 +41,7 @@ struct api_key {
     bool monitor;
     uint64_t not_before_s; /* Unix time; 0: from ever */
     uint64_t expires_s;    /* first second it is invalid; 0: never */
+    uint64_t issued_s;     /* only for warnings of expiry; 0: unknown */
     bool wildcard_denied;
     uint64_t events_per_s; /* 0: no limit of its own */
     uint64_t bytes_per_s;

@@ -265,6 +265,8 @@ libnode_a_SOURCES = \
 	%D%/mode/key_set.h \
 	%D%/mode/key_store.c \
 	%D%/mode/key_store.h \
+	%D%/mode/keys_in_use.c \
+	%D%/mode/keys_in_use.h \
 	%D%/mode/mode.h \
 	%D%/mode/mode_certificate.c \
 	%D%/mode/mode_iam.c \
@@ -303,8 +305,14 @@ libnode_a_SOURCES = \
 	%D%/monitor/explain/explain_user.h \
 	%D%/monitor/explain/explain_words.c \
 	%D%/monitor/explain/explain_words.h \
+	%D%/monitor/health/capacity.c \
+	%D%/monitor/health/capacity.h \
+	%D%/monitor/health/capacity_table.c \
+	%D%/monitor/health/capacity_table.h \
 	%D%/monitor/health/health.c \
 	%D%/monitor/health/health.h \
+	%D%/monitor/health/health_capacity.c \
+	%D%/monitor/health/health_capacity.h \
 	%D%/monitor/health/health_flows.c \
 	%D%/monitor/health/health_flows.h \
 	%D%/monitor/health/health_list.c \

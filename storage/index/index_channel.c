@@ -378,6 +378,7 @@ void index_channel_expire_to(struct index_channel *c, uint32_t to)
 
         block_set_add(&s->index->marks[INDEX_TO_SCRUB], place);
         block_set_add(&s->index->marks[INDEX_TO_DROP], place);
+        c->space->last_expired = larger(s->last_expired, place);
     }
 }
 

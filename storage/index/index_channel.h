@@ -38,6 +38,10 @@ struct index_space {
     uint64_t revision;       /* of the index when the window was set */
     uint64_t first_place;    /* like `from`, which passes over values */
     uint64_t last_place;     /* no event of it has a higher place */
+    uint64_t last_expired;   /* the last place expired by count or size */
+    uint64_t last_trimmed;   /* the last place that a trim deleted */
+    uint64_t last_evicted;   /* the last of those that was retained */
+    uint64_t evicted_ms;     /* see struct usage_namespace */
     struct index_values *values; /* index_winner.h; NULL: it keeps none */
     bool engine_gone; /* a channel with an engine's events was dropped */
     bool keeps_sizes; /* its channels have a width of 2 */
@@ -110,6 +114,7 @@ struct index {
     uint64_t count;
     uint64_t bytes;
     uint64_t memory;
+    uint64_t evicted_count; /* see index_usage_evicted() */
     uint64_t seed;
     uint64_t revision;              /* counts the calls of index_window_set() */
     struct index_space *last_space; /* that was looked for; NULL: none yet */

@@ -91,6 +91,7 @@ void index_share_take(struct index *i,
                    : index_channel_drop(c, place, record_bytes));
     if (!alone) {
         index_prefix_drop(i, c, place);
+        c->space->last_trimmed = larger(c->space->last_trimmed, place);
     }
     if (c->capacity != capacity) {
         count_ring(i, c, capacity);

@@ -2,6 +2,7 @@
 /* Names are copied out, so that the caller's work on them holds no lock. */
 #include "storage/index/index_usage.h"
 
+#include "base/larger.h"
 #include "storage/index/index_winner.h"
 
 /* A channel without a value is not listed, whatever records it has. */
@@ -70,6 +71,47 @@ struct usage_channel index_usage_channel(struct index *i,
     return u;
 }
 
+void index_usage_evict(struct index *i,
+                       struct bytes channel,
+                       uint64_t place,
+                       uint64_t time_ms)
+{
+    INDEX_HOLD(i);
+    struct index_channel *c = index_channel_find(i, channel);
+
+    if (c == NULL || c->space->values != NULL) {
+        return;
+    }
+    c->space->last_trimmed = larger(c->space->last_trimmed, place);
+    index_channel_expire(c);
+    if (c->expired < c->count && place >= index_channel_place(c, c->expired)) {
+        c->space->evicted_ms = larger(c->space->evicted_ms, time_ms);
+        /* A trim that is tried again passes the same places. */
+        i->evicted_count += place > c->space->last_evicted;
+        c->space->last_evicted = larger(c->space->last_evicted, place);
+    }
+}
+
+uint64_t index_usage_evicted(const struct index *i)
+{
+    return i->evicted_count;
+}
+
+/* The part of a namespace that follows its last expired event, assuming that
+ * its events are spread evenly. An exact count would visit every channel. */
+static double retained_part(const struct index_space *s)
+{
+    uint64_t first = larger(s->first_place, s->last_trimmed + 1);
+    uint64_t from =
+        larger(first, larger(s->expired_before, s->last_expired + 1));
+
+    if (index_channel_keeps_none(s) || from > s->last_place) {
+        return 0;
+    }
+    return (double)(s->last_place - from + 1) /
+           (double)(s->last_place - first + 1);
+}
+
 struct space_visit {
     usage_visit *visit;
     void *context;
@@ -82,13 +124,17 @@ static void visit_space(struct map_node *node, void *context)
     struct usage_namespace u = {.name = node->key,
                                 .channels = s->channel_count,
                                 .events = s->count,
-                                .bytes = s->bytes};
+                                .bytes = s->bytes,
+                                .evicted_ms = s->evicted_ms};
 
     if (s->values != NULL) {
         u.channels = s->values->usage.count;
-        u.bytes = s->values->usage.bytes;
+        u.bytes = u.retained_bytes = s->values->usage.bytes;
+    } else {
+        u.retained_bytes = (uint64_t)(retained_part(s) * (double)s->bytes);
+        u.retained_memory = (uint64_t)(retained_part(s) * (double)s->memory);
     }
-    if (s->channel_count > 0) {
+    if (s->channel_count > 0 || s->evicted_ms > 0) {
         v->visit(&u, v->context);
     }
 }

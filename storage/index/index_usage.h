@@ -25,8 +25,19 @@ struct usage_channel index_usage_channel(struct index *i,
                                          struct bytes channel,
                                          uint64_t after);
 
-/* Visit the namespaces that have events, under the lock: the visitor is brief
- * and does not call the index. */
+/* The event at `place`, whose age counts from `time_ms`, is about to be deleted
+ * for lack of space. */
+void index_usage_evict(struct index *i,
+                       struct bytes channel,
+                       uint64_t place,
+                       uint64_t time_ms);
+
+/* How many of those had not expired. Only the log thread. */
+uint64_t index_usage_evicted(const struct index *i);
+
+/* Visit the namespaces that have events or have had some evicted, under the
+ * lock: the visitor is brief and does not call the index. Their names live as
+ * long as the index. */
 void index_usage_namespaces(struct index *i, usage_visit *visit, void *context);
 
 /* Whether a namespace has values, or events within its age_max. */

@@ -50,6 +50,7 @@ static void gone_add(struct step *step,
     check(!step->log->spaces.latest || record->channel.len == 0 ||
           index_latest_role(step->log->index, record->channel, place) !=
               INDEX_VALUE);
+    log_window_leave(step->log, place, record, step->older_than_ms);
     buffer_u64(&step->gone, place);
     buffer_u64(&step->gone, record_weight(record));
     buffer_u64(&step->gone, record->origin);
@@ -252,8 +253,7 @@ static uint64_t excess(struct log *log, MDB_txn *txn)
 {
     uint64_t window = log_grow_window(log, txn);
 
-    return window > log->budget.trim_floor ? window - log->budget.trim_floor
-                                           : 0;
+    return window - smaller(window, log->budget.trim_floor);
 }
 
 static int evict(struct log *log,

@@ -125,19 +125,33 @@ TAP_CASE(a_disk_is_low_only_if_the_log_may_outgrow_it)
     GAUGES("'disk_size_bytes':100000000,'disk_free_bytes':" #left \
            ",'log_window_bytes_max':" #log)
     expect(GAUGES("'disk_size_bytes':0,'disk_free_bytes':0"), "healthy");
-    expect(DISK(10000000, 90000000), "healthy");
-    expect(DISK(9000000, 9000000), "healthy");
-    expect(DISK(9000000, 9000001), "degraded disk_low");
-    expect(DISK(1048576, 0), "healthy");
+    expect(DISK(20000001, 90000000), "healthy");
+    expect(DISK(20000000, 90000000), "degraded disk_low");
+    expect(DISK(15000000, 2500000), "healthy");
+    expect(DISK(15000000, 2500001), "degraded disk_low");
+    expect(DISK(1048576, 0), "degraded disk_low");
     expect(DISK(1048575, 0), "unhealthy disk_full");
     expect(GAUGES("'log_write_failing':1"), "unhealthy disk_full");
+}
+
+TAP_CASE(a_resource_of_the_cluster_is_one_problem)
+{
+#define LOW(resource, warning)            \
+    ",'capacity':[{'resource':'" resource \
+    "','used':9,'limit':10,'warning':" #warning "}]"
+    expect(TWO(LOW("catalog", true), LOW("catalog", true)),
+           "degraded capacity_low");
+    expect(TWO(LOW("volume", true), LOW("volume", true)),
+           "degraded disk_low disk_low");
+    expect(TWO(LOW("volume", false), ""), "healthy");
+    expect(TWO(LOW("of_a_later_release", true), ""), "degraded capacity_low");
 }
 
 TAP_CASE(what_needs_attention_is_a_warning)
 {
 #define EXPIRY(s) GAUGES("'certificate_expiry_timestamp_seconds':" #s)
-    expect(EXPIRY(2001209600), "healthy");
-    expect(EXPIRY(2001209599), "degraded certificate_expiring");
+    expect(EXPIRY(2002592001), "healthy");
+    expect(EXPIRY(2002592000), "degraded certificate_expiring");
     expect(EXPIRY(2000000000), "unhealthy certificate_expiring");
     expect(GAUGES("'log_corrupt_records':1"), "degraded log_corrupt");
     expect(GAUGES("'catalog_faults':1"), "degraded catalog_fault");
@@ -196,6 +210,11 @@ static void show(void *context,
                       i == self ? ""
                                 : ",'link':'none','lag_ms':99999,'behind_ms':"
                                   "99999999999,'behind_events':99999999999");
+    }
+    buffer_text(out, "],'capacity':[");
+    for (unsigned i = 0; i < 100; i++) {
+        buffer_printf(
+            out, "%s{'resource':'key','name':'%0140u'}", i > 0 ? "," : "", i);
     }
     buffer_text(out, "],'sources':[");
     for (unsigned i = 1; i <= 256; i++) {
@@ -267,6 +286,7 @@ TAP_CASE(the_largest_cluster_fits_and_keeps_its_stopped_source)
     while (json_value_item(&j, &node)) {
         stopped +=
             json_value_given(json_value_find(node, "sources_omitted")) &&
+            bytes_contain_text(json_value_find(node, "capacity"), "key") &&
             bytes_contain_text(json_value_find(node, "sources"), "stopped");
     }
     tap_equal(stopped, 32);

@@ -4,7 +4,7 @@
 
 import {badge, banner, count, duration, el, empty, link, live, none, plural,
     tiles} from '../kit/kit.js';
-import {isOlder, latencyText, linkTable, nodeDetail, nodeTable}
+import {capacityTable, isOlder, latencyText, linkTable, nodeDetail, nodeTable}
     from './nodes.js';
 import {plots} from './plot.js';
 import {POLL_MS, record, reporters, steps} from './samples.js';
@@ -164,6 +164,7 @@ function drawNode(stats, id) {
         nodeDetail(stats, member),
         member.responded && plots(PLOTS, steps(id)),
         linkTable(stats, id),
+        member.responded && capacityTable(member),
     ];
 }
 

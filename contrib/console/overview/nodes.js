@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cluster's nodes: as a table, their links as a matrix, and one in detail.
 
-import {badge, bytes, card, code, copyable, count, duration, el, facts, link,
-    moment, nodeLink, none, plural, soft, table} from '../kit/kit.js';
+import {badge, bytes, card, code, copyable, count, duration, el, facts, labelOf,
+    link, moment, nodeLink, none, plural, soft, table} from '../kit/kit.js';
 import {behind, recent, reporters} from './samples.js';
 
 /** @import {Column, Content, Tone} from '../kit/kit.js' */
-/** @import {Member, Reporter, Stats} from './samples.js' */
+/** @import {Capacity, Member, Reporter, Stats} from './samples.js' */
 
 /** @type {Record<string, Tone>} */
 const TONES = {alive: 'good', suspect: 'warn', dead: 'bad'};
@@ -201,4 +201,39 @@ export function nodeDetail(stats, one) {
         clock ? ['Clock offset',
             `${clock < 0 ? '−' : '+'}${duration(Math.abs(clock))}`] : null,
     ])), one.responded && resources(one));
+}
+
+/**
+ * @param {Capacity} entry
+ * @returns {Content}
+ */
+function capacityUse({unit, used: value, limit, expires_ms: expires}) {
+    const format = unit === 'bytes' ? bytes : count;
+
+    if (expires !== undefined) {
+        return ['Valid until ', new Date(expires).toISOString().slice(0, 10)];
+    }
+    return unit === 'seconds'
+        ? [`Keeps ${duration(limit * 1000)}`,
+            soft(` of ${duration(value * 1000)}`)]
+        : [format(value), soft(` of ${format(limit)}`)];
+}
+
+/**
+ * @param {Reporter} node
+ * @returns {Content}
+ */
+export function capacityTable({capacity, capacity_omitted: omitted}) {
+    return capacity !== undefined && card('Capacity', table({
+        label: 'Capacity',
+        rows: capacity,
+        key: ({resource, name}) => `${resource} ${name}`,
+        columns: [
+            {title: 'Resource', cell: ({resource, name}) =>
+                [labelOf(resource), name !== undefined && [' ', code(name)]]},
+            {title: 'Use', cell: capacityUse},
+            {title: 'State', cell: ({warning}) =>
+                warning ? badge('warning', 'warn') : soft('ok')},
+        ],
+    }), omitted ? el('p', 'footnote', `${omitted} more did not fit.`) : null);
 }

@@ -25,6 +25,16 @@
  * @property {number} records
  */
 /**
+ * @typedef {object} Capacity The use of something that fills or expires.
+ * @property {string} resource
+ * @property {string} [name]
+ * @property {string} unit
+ * @property {number} used
+ * @property {number} limit
+ * @property {number} [expires_ms]
+ * @property {boolean} warning
+ */
+/**
  * @typedef {object} Report What only a node that responded has.
  * @property {true} responded
  * @property {string} host
@@ -38,6 +48,8 @@
  * @property {Peer[]} peers
  * @property {Source[]} sources
  * @property {number} [sources_omitted]
+ * @property {Capacity[]} [capacity] An older release has none.
+ * @property {number} [capacity_omitted]
  */
 /**
  * @typedef {Peer & {self: boolean, state: string, since_ms: number,

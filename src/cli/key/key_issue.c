@@ -196,6 +196,7 @@ static int take_times(const struct options *o,
                 valid);
         }
         key->expires_s = now_s + ms / 1000;
+        key->issued_s = now_s;
     }
     if (valid == NULL && expires == NULL) {
         uint64_t begin_s =

@@ -247,14 +247,15 @@ static void print_narrow(struct bytes members)
     printf("\n");
 }
 
-/* No column shows this problem: the member is alive and linked. */
-static void print_stalled(struct bytes problems)
+/* No column shows these problems: the member is alive and linked. */
+static void print_unseen(struct bytes problems)
 {
     struct bytes problem;
     struct json j;
 
     for (json_value_items(&j, problems); json_value_item(&j, &problem);) {
-        if (json_value_is(json_value_find(problem, "code"), "disk_stalled")) {
+        if (json_value_is(json_value_find(problem, "code"), "disk_stalled") ||
+            json_value_given(json_value_find(problem, "resource"))) {
             status_terminal_print(
                 json_value_inside(json_value_find(problem, "message")));
         }
@@ -283,7 +284,7 @@ void status_nodes_print(struct bytes joined, struct bytes text)
             status_terminal_print(line);
         }
     }
-    print_stalled(json_value_at(joined, "health.problems"));
+    print_unseen(json_value_at(joined, "health.problems"));
     if (json_value_is(json_value_at(joined, "health.status"), "unhealthy")) {
         printf("The cluster is unhealthy; 'weir status --check' lists its "
                "problems.\n");

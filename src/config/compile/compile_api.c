@@ -285,6 +285,7 @@ static int compile_key(struct compile_context *c, void *value)
         return 0;
     }
     key->end_ms = change_key_end_s(c->resource) * 1000;
+    key->issued_ms = c->resource->modified_s * 1000; /* or last extended */
     return 0;
 }
 

@@ -150,6 +150,8 @@ static void settle_retention(struct namespace_rules *rules,
 
     if (w->age_max_ms == SETTINGS_UNSET) {
         w->age_max_ms = SETTINGS_TYPES_AGE_MS;
+    } else {
+        rules->stated_age_ms = w->age_max_ms;
     }
     if (w->age_max_ms == 0 || w->channel.events_max == 0 ||
         w->channel.bytes_max == 0) {

@@ -10,6 +10,7 @@
 #include "proto/json/json_value.h"
 #include "src/config/catalog/grounds.h"
 #include "src/config/compile/compile_kinds.h"
+#include "src/config/compile/compile_quotas.h"
 #include "src/config/compile/compile_sources.h"
 #include "src/config/compile/compile_unserved.h"
 #include "src/node/config/config_sink.h"
@@ -460,6 +461,7 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
         }
     }
     finish(result, node);
+    compile_quotas_count(&result->snapshot, catalog);
     compile_unserved_list(&result->snapshot, catalog);
     compile_sources_list(&result->snapshot, catalog, &result->source_errors);
     return &result->snapshot;

@@ -5,11 +5,13 @@
 #include "src/config/load/settings_doubts.h"
 
 #include "base/cleanup.h"
+#include "base/input/duration.h"
 #include "base/input/plain_text.h"
 #include "base/text.h"
 #include "base/texts.h"
 #include "proto/bridge/signature.h"
 #include "src/config/load/load_engines.h"
+#include "src/config/settings/settings_table.h"
 #include "src/io/os/file.h"
 #include "src/io/os/machine.h"
 #include "src/node/config/auth_rules.h"
@@ -260,6 +262,34 @@ static void doubt_engines(const struct settings *s, doubt_teller *tell)
     }
 }
 
+static void doubt_retention(const struct settings *s, doubt_teller *tell)
+{
+    uint64_t kept_ms = s->server.log_thread.age_max_ms;
+    char stated[DURATION_TEXT_BYTES_MAX];
+    char kept[DURATION_TEXT_BYTES_MAX];
+    char reason[REASON_BYTES_MAX];
+
+    duration_print(kept_ms, kept);
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        const struct namespace_rules *r = &s->namespaces[i].rules;
+        const struct log_window *w = &r->window;
+
+        if (r->history && r->keep == NAMESPACE_KEEP_ALL &&
+            w->age_max_ms != SETTINGS_UNSET && w->age_max_ms > kept_ms) {
+            duration_print(w->age_max_ms, stated);
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "namespace \"%.*s\" keeps events for %s instead of "
+                           "its age_max of %s; raise log.age_max",
+                           (int)w->name_space.len,
+                           (const char *)w->name_space.data,
+                           kept,
+                           stated);
+            tell("log.age_max", reason);
+        }
+    }
+}
+
 static void doubt_dns(const char *dns, doubt_teller *tell)
 {
     if (dns != NULL && dns[0] == '*' && strchr(dns + 2, '.') == NULL) {
@@ -303,6 +333,7 @@ void settings_doubts_tell(const struct settings *s,
     doubt_dns(s->dns, tell);
     doubt_backends(s, tell);
     doubt_engines(s, tell);
+    doubt_retention(s, tell);
     doubt_replaced(&s->replaced_by_dev, tell);
     for (size_t i = 0; i < s->from_working_directory.count; i++) {
         tell(s->from_working_directory.items[i],

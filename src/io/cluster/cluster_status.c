@@ -223,6 +223,9 @@ static void end(struct cluster_status *s,
 
     buffer_init(&keys, ISSUER_SET_BELIEVED_MAX * ISSUER_SET_KEY_BYTES);
     issuer_set_believed(issuers, &keys);
+    s->issuer_count = keys.len / ISSUER_SET_KEY_BYTES;
+    s->live_count =
+        states->counts[GOSSIP_ALIVE] + states->counts[GOSSIP_SUSPECT];
     buffer_text(json, "],\"issuers\":[");
     for (size_t at = 0; at < keys.len; at += ISSUER_SET_KEY_BYTES) {
         char key[ISSUER_PUBLIC_TEXT_BYTES];

@@ -4,6 +4,7 @@
 
 #include "src/io/os/logger.h"
 #include "storage/index/index_latest.h"
+#include "storage/index/index_usage.h"
 
 #include <string.h>
 
@@ -33,7 +34,7 @@ void log_report_state(struct log *log,
     metrics_set(metrics, log_window_bytes, stat.window_bytes);
     metrics_set(metrics, log_window_bytes_max, stat.bytes_max);
     metrics_set(metrics, log_events, stat.event_count);
-    metrics_set(metrics, log_evicted, stat.evicted_count);
+    metrics_set(metrics, log_evicted, index_usage_evicted(log_index(log)));
     metrics_set(metrics, log_index_bytes, stat.index_bytes);
     metrics_set(metrics, log_index_bytes_max, stat.index_bytes_max);
     metrics_set(metrics, log_values, values.count);

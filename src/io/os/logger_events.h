@@ -315,17 +315,22 @@
       "cluster, so all nodes refuse its keys. Remove it from the "             \
       "configuration. To trust it again, start the node without it, then "     \
       "again with it.")                                                        \
+    X(LIMIT_EXPIRING,                                                          \
+      WARN,                                                                    \
+      "limit.expiring",                                                        \
+      "A credential in use or the TLS certificate expires soon, or has "       \
+      "expired. Replace it.")                                                  \
     X(LIMIT_HOLDS,                                                             \
       WARN,                                                                    \
       "limit.holds",                                                           \
-      "A limit is reached. At the two log limits, the oldest events are "      \
-      "deleted early; at the others, clients are told to retry later. Raise "  \
-      "the named setting, or find the source of the load.")                    \
+      "A limit is reached. At the limits of the log, events are deleted "      \
+      "before "                                                                \
+      "their age_max; at the others, clients are told to retry later. The "    \
+      "line names the remedy.")                                                \
     X(LIMIT_NEAR,                                                              \
       WARN,                                                                    \
       "limit.near",                                                            \
-      "Usage has reached 80 percent of a limit. Raise the named setting "      \
-      "before the limit is reached.")                                          \
+      "Usage has reached 80 percent of a limit. The line names the remedy.")   \
     LOGGER_STORAGE_MAP(X)                                                      \
     X(NODE_FAILED,                                                             \
       ERROR,                                                                   \

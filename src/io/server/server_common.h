@@ -41,6 +41,8 @@ struct server_common {
     struct intake peer_intake; /* of what the cluster's other nodes send */
     atomic_size_t connections; /* of clients */
 
+    atomic_size_t erasure_bytes; /* of the main thread's table */
+
     /* A thread writes its own; all are summed up for who asks. */
     struct metrics *log_metrics;
     struct metrics *cluster_metrics;

@@ -94,6 +94,9 @@ void server_control_note_expiry(const struct server_common *common,
 {
     if (context != NULL) {
         metrics_set(common->server_metrics,
+                    certificate_start_s,
+                    tls_context_start_s(context));
+        metrics_set(common->server_metrics,
                     certificate_expiry_timestamp_seconds,
                     tls_context_expiry_s(context));
     }

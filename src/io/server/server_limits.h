@@ -5,6 +5,7 @@
 #define IO_SERVER_SERVER_LIMITS_H
 
 #include "src/io/server/server_common.h"
+#include "src/node/monitor/health/capacity.h"
 
 #include <uv.h>
 
@@ -14,8 +15,6 @@
  * told of seldom. */
 #define SERVER_LIMITS_CALM_MS 60000
 
-#define SERVER_LIMITS_COUNT 6
-
 enum server_limits_state {
     SERVER_LIMITS_FAR,
     SERVER_LIMITS_NEAR,  /* 80 % are used */
@@ -24,6 +23,7 @@ enum server_limits_state {
 
 /* One of them, zeroed at first. */
 struct server_limit {
+    struct capacity_entry entry; /* as last measured */
     enum server_limits_state told;
     uint64_t near_ms; /* when it was last more than 70 % */
     size_t refused;   /* when it was last looked at */
@@ -32,8 +32,12 @@ struct server_limit {
 struct server_limits {
     uv_timer_t timer;
     struct server_common *common;
-    struct server_limit limits[SERVER_LIMITS_COUNT];
+    struct server_limit *limits;
+    size_t count;
 };
+
+/* Measure every row of capacity_table.h into an empty list. Any thread. */
+void server_limits_measure(struct server_common *c, struct capacity_list *ret);
 
 /* Begin to look, from the loop's thread, which is to have little else to do.
  * `common` outlives the loop. */

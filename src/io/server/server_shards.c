@@ -140,6 +140,7 @@ static void complete(struct shard_options *o,
     o->resumes = common->shared.resumes;
     o->limiter = common->shared.limiter;
     o->keys = common->shared.keys;
+    o->keys_in_use = &common->shared.keys_in_use;
     o->audit = audit_log_view(&common->audit);
     o->certified = certified;
     o->limit_unsent = limit_unsent;

@@ -10,13 +10,14 @@
 #include "src/io/os/mailbox.h"
 #include "src/io/server/resume_file.h"
 #include "src/node/common/metrics.h"
+#include "src/node/mode/keys_in_use.h"
 #include "src/node/sink/sink_parked.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
 #include <uv.h>
 
-#define SERVER_SHARED_LOCKS 5
+#define SERVER_SHARED_LOCKS 6
 
 struct server_lock {
     pthread_mutex_t mutex;
@@ -29,6 +30,7 @@ struct server_shared {
     struct resume_store *resumes;
     struct limiter *limiter;
     struct key_store *keys;
+    struct keys_in_use keys_in_use;
     struct server_lock locks[SERVER_SHARED_LOCKS];
     size_t lock_count;
     struct registry_file file;

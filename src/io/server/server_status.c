@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "proto/json/json_edit.h"
+#include "src/io/server/server_limits.h"
 #include "storage/index/index_usage.h"
 
 static enum compatibility read_config(struct server_common *c,
@@ -30,6 +31,7 @@ static enum compatibility read_config(struct server_common *c,
 static void write_json(struct server_common *c, struct buffer *out)
 {
     CLEANUP(texts_done) struct texts undeclared = {0};
+    CLEANUP(capacity_list_done) struct capacity_list capacity = {0};
     enum compatibility level = read_config(c, &undeclared);
 
     out->len--;
@@ -37,6 +39,8 @@ static void write_json(struct server_common *c, struct buffer *out)
     rollout_write_json(c->shared.registry, out);
     json_edit_name(out, bytes_text("undeclared"));
     json_edit_texts(out, &undeclared);
+    server_limits_measure(c, &capacity);
+    capacity_write_json(&capacity, out);
     buffer_u8(out, '}');
 }
 
@@ -62,6 +66,11 @@ void server_status_show(struct server_common *c,
 {
     if (form == SHARD_CLUSTER_TEXT) {
         write_text(c, out);
+    } else if (form == SHARD_CLUSTER_METRICS) {
+        CLEANUP(capacity_list_done) struct capacity_list capacity = {0};
+
+        server_limits_measure(c, &capacity);
+        capacity_write_metrics(&capacity, out);
     } else if (form == SHARD_CLUSTER_JSON &&
                bytes_ends_with(buffer_view(out), bytes_text("}"))) {
         write_json(c, out);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What `weir status` shows of the configuration: the compatibility level, the
- * state of an upgrade, and undeclared namespaces that still have events. */
+ * state of an upgrade, undeclared namespaces that still have events, and the
+ * use of each limit. */
 #ifndef IO_SERVER_SERVER_STATUS_H
 #define IO_SERVER_SERVER_STATUS_H
 

@@ -410,13 +410,16 @@ struct bytes tls_certified(struct tls *t)
 {
     const X509 *certificate =
         t->ssl == NULL ? NULL : SSL_get0_peer_certificate(t->ssl);
+    struct tm start;
     struct tm end;
 
     if (t->certified == NULL && certificate != NULL &&
         SSL_get_verify_result(t->ssl) == X509_V_OK &&
+        ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &start) &&
         ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end)) {
         t->certified = alloc_raw(sizeof(*t->certified));
         buffer_init(t->certified, NAMES_BYTES_MAX);
+        buffer_u64(t->certified, (uint64_t)timegm(&start) * 1000);
         buffer_u64(t->certified, (uint64_t)timegm(&end) * 1000);
         print_names(certificate, t->certified);
     }

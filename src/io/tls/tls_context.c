@@ -281,17 +281,24 @@ void tls_context_unref(struct tls_context *context)
     }
 }
 
+static uint64_t seconds_of(const ASN1_TIME *time)
+{
+    struct tm parts;
+    time_t seconds = ASN1_TIME_to_tm(time, &parts) ? timegm(&parts) : 0;
+
+    return seconds > 0 ? (uint64_t)seconds : 0;
+}
+
+uint64_t tls_context_start_s(const struct tls_context *context)
+{
+    return seconds_of(
+        X509_get0_notBefore(SSL_CTX_get0_certificate(context->ssl)));
+}
+
 uint64_t tls_context_expiry_s(const struct tls_context *context)
 {
-    const X509 *certificate = SSL_CTX_get0_certificate(context->ssl);
-    struct tm end;
-    time_t end_s;
-
-    if (!ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end)) {
-        return 0;
-    }
-    end_s = timegm(&end);
-    return end_s > 0 ? (uint64_t)end_s : 0;
+    return seconds_of(
+        X509_get0_notAfter(SSL_CTX_get0_certificate(context->ssl)));
 }
 
 struct ssl_ctx_st *tls_context_openssl(const struct tls_context *context)

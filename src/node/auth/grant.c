@@ -113,6 +113,7 @@ void grant_of_key(struct grant *g,
     grant_init(
         g, AUTH_API_KEY, authority_name(key->issuer), bytes_text(key->id));
     g->terms.names[GRANT_CREDENTIAL] = key->name;
+    g->issued_ms = ms_of(larger(key->issued_s, key->not_before_s));
     g->admin = g->monitor = g->system = true;
     take_key(g, key, &g->rights);
     if (warrant != NULL) {

@@ -40,6 +40,7 @@ struct grant_terms {
 struct grant {
     struct grant_terms terms;
     uint64_t begin_ms;
+    uint64_t issued_ms;     /* of the credential; 0: unknown */
     const char *end_reason; /* a constant, if not its own expiry ends it */
     char id[GRANT_ID_BYTES_MAX + 1]; /* needs no escapes */
     bool admin;
@@ -55,8 +56,9 @@ struct grant {
     struct buffer question;
     uint64_t doubt_ms;
 
-    uint64_t edition; /* of all that could end it, when that was looked at */
-    uint64_t audited; /* stands for its last publish in the audit log */
+    uint64_t edition;  /* of all that could end it, when that was looked at */
+    uint64_t audited;  /* stands for its last publish in the audit log */
+    uint64_t noted_ms; /* wall time of the last keys_in_use_note() */
 };
 
 /* One that has no end and allows nothing. An id that is too long or needs

@@ -66,6 +66,11 @@ static struct lease *find(const struct lease_table *t,
     return (void *)map_find(&t->leases, bytes_of(terms, sizeof(*terms)));
 }
 
+bool lease_exists(const struct lease_table *t, const struct grant_terms *terms)
+{
+    return find(t, terms) != NULL;
+}
+
 static struct lease *lease_new(const struct grant *grant)
 {
     char room[GRANT_USER_BYTES_MAX + 1];

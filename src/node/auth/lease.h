@@ -65,6 +65,9 @@ void lease_hold(struct lease_table *t,
  * be given. */
 void lease_release(struct lease_table *t, struct lease_holder *h);
 
+/* Whether anything holds a lease with these terms. */
+bool lease_exists(const struct lease_table *t, const struct grant_terms *terms);
+
 /* While it holds them; NULL: it holds none. */
 const struct grant_terms *lease_terms(const struct lease_holder *h);
 

@@ -323,6 +323,8 @@
     X(presence_bytes_max, "gauge", "Value of limits.presence_bytes_max")       \
     X(resume_bytes, "gauge", "Memory of this node's resume state")             \
     X(registry_bytes, "gauge", "Size of the shared catalog and sink state")    \
+    X(capacity_used, "gauge", "Use of a resource that fills or expires")       \
+    X(capacity_limit, "gauge", "Use at which that resource runs out")          \
     X(namespaces_unlabeled,                                                    \
       "gauge",                                                                 \
       "Namespaces whose metrics are added up under the label (other)")         \
@@ -409,6 +411,7 @@ struct metrics {
 #undef X
     atomic_uint_least64_t log_since_ms;  /* see disk_stall.h: the log thread */
     atomic_uint_least64_t file_since_ms; /* and any other */
+    atomic_uint_least64_t certificate_start_s; /* for capacity_table.h */
     struct metrics_namespace namespaces[METRICS_NAMESPACES_MAX + 1];
 };
 

@@ -16,6 +16,7 @@
 struct api_listed_key {
     uint8_t sum[API_SUM_BYTES]; /* of its text */
     uint64_t end_ms;            /* of wall time */
+    uint64_t issued_ms;
 };
 
 /* Zeroed, it is the default one. */

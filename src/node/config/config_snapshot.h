@@ -60,6 +60,14 @@ struct shard_rules {
     struct texts origins; /* of the pages that are allowed; "*": any */
 };
 
+#define CONFIG_SNAPSHOT_QUOTAS 9
+
+struct config_quota {
+    char name[64];
+    size_t used;
+    size_t limit;
+};
+
 struct config_snapshot {
     atomic_uint refs;
     void (*destroy)(struct config_snapshot *s);
@@ -90,6 +98,9 @@ struct config_snapshot {
     size_t error_count;
     size_t resource_count; /* in the catalog */
     size_t unusable_count; /* of those, and of entries not understood */
+
+    struct config_quota size; /* of the catalog, in bytes */
+    struct config_quota quotas[CONFIG_SNAPSHOT_QUOTAS]; /* by kind */
 };
 
 /* For any thread. */

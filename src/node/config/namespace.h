@@ -66,6 +66,7 @@ struct namespace_rules {
     struct handler *handler;           /* NULL: none */
     const struct source_rules *source; /* see source_rules.h; NULL: none */
     uint64_t source_age_ms; /* of the oldest records that a new source reads */
+    uint64_t stated_age_ms; /* age_max, if it is set and log.age_max applies */
     unsigned
         publish_modes; /* AUTH_BIT() of each; 0: the API's, as with the next */
     unsigned subscribe_modes;

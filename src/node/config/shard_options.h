@@ -257,11 +257,13 @@ struct shard_options {
     struct roster *roster;
     struct resume_store *resumes; /* needed for resume_ms */
     struct limiter *limiter;
-    struct key_store *keys; /* needed for JWT providers */
+    struct key_store *keys;          /* needed for JWT providers */
+    struct keys_in_use *keys_in_use; /* may be NULL */
     struct shard_audit audit;
 
     /* What the certificate of a socket's peer says, if TLS has found it good:
-     * u64 end in Unix milliseconds, and a blob for each name. Else len 0. */
+     * u64 start and u64 end in Unix ms, and a blob for each name. Else len 0.
+     */
     struct bytes (*certified)(void *socket);
 
     /* Let the kernel hold only about so many unsent bytes. May be NULL. */

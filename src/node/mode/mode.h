@@ -77,6 +77,7 @@ struct modes {
     uint64_t key_end_ms; /* mode_key_next_end_ms(); 0: not looked for yet */
     struct list woken;   /* waiters whose answers have come */
     struct buffer text;
+    uint64_t in_use_due_ms; /* of keys_in_use_review(); monotonic */
 
     struct list key_sets;  /* key_set.c */
     uint64_t keys_edition; /* of the key store, when the sets followed it */

@@ -27,6 +27,7 @@ static bool check_certificate(struct modes *m,
     struct grant_cache_entry *entry;
     struct grant_cache_key key;
     struct bytes names;
+    uint64_t issued_ms;
     uint64_t end_ms;
 
     if (ask->shown.authorization.len > 0 || all->count == 0 || ask->api != 0) {
@@ -35,7 +36,8 @@ static bool check_certificate(struct modes *m,
     names = m->options->certified(ask->socket);
     key = grant_cache_key(
         &m->grants, mode_kind(AUTH_CLIENT_CERTIFICATE, 0, 0), names);
-    if (!bytes_take_u64(&names, &end_ms)) {
+    if (!bytes_take_u64(&names, &issued_ms) ||
+        !bytes_take_u64(&names, &end_ms)) {
         return false;
     }
     entry = grant_cache_find(&m->grants, &key);
@@ -50,6 +52,7 @@ static bool check_certificate(struct modes *m,
                 "no name in the client certificate is configured");
         }
         grant_of_account(&grant, AUTH_CLIENT_CERTIFICATE, account);
+        grant.issued_ms = issued_ms;
         grant.terms.end_ms = end_ms;
         entry = grant_cache_add(&m->grants, &key, &grant, sizeof(*entry));
     }

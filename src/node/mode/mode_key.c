@@ -10,6 +10,7 @@
 #include "src/node/auth/authority.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_cache.h"
+#include "src/node/mode/keys_in_use.h"
 
 /* Keys of the control plane are signed by an issuer that nodes do not trust, so
  * one that was deleted looks like a key of an unknown issuer. */
@@ -72,6 +73,19 @@ static void grant_of_listed(const struct api *api,
     ret->terms.signer = api_number_of(listed);
 }
 
+/* A warrant is in use even if all of its keys are short-lived. */
+static void note_warrant(struct modes *m, const struct api_key *warrant)
+{
+    struct grant grant;
+
+    grant_of_key(&grant, warrant, NULL);
+    if (grant_untimely(&grant, m->now->wall_ms) == NULL &&
+        !revocation_hits(&m->revocations, &grant.terms, m->now->wall_ms)) {
+        keys_in_use_note(m, &grant, NULL);
+    }
+    grant_done(&grant);
+}
+
 /* False: it is refused. */
 static bool believe(struct modes *m,
                     const struct mode_ask *ask,
@@ -103,6 +117,9 @@ static bool believe(struct modes *m,
         (found.warrant != NULL && strcmp(found.warrant->api, api->id) != 0)) {
         return !mode_refuse(
             ret, PROBLEM_UNAUTHORIZED, "the key is for another API");
+    }
+    if (found.warrant != NULL) {
+        note_warrant(m, found.warrant);
     }
     grant_of_key(ret_grant, found.key, found.warrant);
     return true;
@@ -149,11 +166,17 @@ static bool vouches(struct modes *m, const struct grant_terms *terms)
                : authority_vouches(m->options->authority, terms->source);
 }
 
+const struct api_listed_key *mode_key_listed(const struct modes *m,
+                                             const struct grant_terms *terms)
+{
+    return terms->mode == AUTH_API_KEY && terms->signer != 0
+               ? listed_of(m, terms)
+               : NULL;
+}
+
 bool mode_key_ended(const struct modes *m, const struct grant_terms *terms)
 {
-    const struct api_listed_key *listed =
-        terms->mode == AUTH_API_KEY && terms->signer != 0 ? listed_of(m, terms)
-                                                          : NULL;
+    const struct api_listed_key *listed = mode_key_listed(m, terms);
 
     return listed != NULL && listed->end_ms <= m->now->wall_ms;
 }

@@ -19,4 +19,8 @@ bool mode_key_ended(const struct modes *m, const struct grant_terms *terms);
  * may be meant for an authorizer. */
 void mode_key_from_bearer(struct credentials *shown, const struct api *api);
 
+/* NULL: the terms are not those of a key that an API lists. */
+const struct api_listed_key *mode_key_listed(const struct modes *m,
+                                             const struct grant_terms *terms);
+
 #endif

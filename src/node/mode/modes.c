@@ -13,6 +13,7 @@
 #include "src/node/auth/revocation.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/mode/key_set.h"
+#include "src/node/mode/keys_in_use.h"
 #include "src/node/mode/mode_key.h"
 #include "src/node/mode/mode_lambda.h"
 
@@ -35,6 +36,7 @@ void modes_init(struct modes *m,
                         .calls = calls,
                         .leases = leases,
                         .edition = 1,
+                        .in_use_due_ms = MOMENT_NEVER,
                         .reviewed = 1};
     m->random = hash_seeded(bytes_text("requests"), options->seed);
     grant_cache_init(&m->grants, options->seed);
@@ -146,6 +148,9 @@ static void judge(struct modes *m, struct mode_answer *answer)
                           renewable ? PROBLEM_TOKEN_ENDED
                                     : PROBLEM_UNAUTHORIZED,
                           reason);
+    } else if (m->now->wall_ms - g->noted_ms >= KEYS_IN_USE_PERIOD_MS) {
+        g->noted_ms = m->now->wall_ms;
+        keys_in_use_note(m, g, mode_key_listed(m, &g->terms));
     }
 }
 
@@ -218,6 +223,9 @@ static void review(struct modes *m)
 void modes_tick(struct modes *m)
 {
     look(m);
+    if (m->reviewed != m->edition || m->in_use_due_ms <= m->now->mono_ms) {
+        keys_in_use_review(m, objection, mode_key_listed);
+    }
     if (m->reviewed != m->edition) {
         review(m);
     }
@@ -229,6 +237,7 @@ uint64_t modes_due_ms(const struct modes *m)
 {
     uint64_t due_ms = smaller(key_set_due_ms(m), mode_lambda_due_ms(m));
 
+    due_ms = smaller(due_ms, m->in_use_due_ms);
     if (m->key_end_ms > 0) {
         due_ms = smaller(due_ms, moment_mono_ms(*m->now, m->key_end_ms));
     }

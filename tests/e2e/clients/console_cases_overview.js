@@ -82,6 +82,8 @@ exports.healthy = {
         await audit(page, 'cluster');
         await rows(page, 'Nodes').getByTitle(world.nodes[1].id).click();
         await page.getByRole('button', {name: world.nodes[1].id}).waitFor();
+        await rows(page, 'Capacity').filter({hasText: 'Members'})
+            .getByText('3 of 32').waitFor();
         await audit(page, 'node');
         assert.deepStrictEqual(await page.evaluate(arithmetic),
             [[10000, 12100], 15, 15, null, 20, [2, 8, 10, 20]]);

@@ -5,9 +5,9 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
-#include "base/event/usage.h"
 #include "base/larger.h"
 #include "proto/json/json_value.h"
+#include "src/node/monitor/health/health_capacity.h"
 #include "src/node/monitor/health/health_flows.h"
 
 #include <inttypes.h>
@@ -15,7 +15,6 @@
 
 #define NODES_MAX 64
 #define DISK_FULL_BYTES ((uint64_t)1 << 20)
-#define CERTIFICATE_WARNING_S (UINT64_C(14) * 86400)
 
 enum field {
     NODE,
@@ -29,6 +28,7 @@ enum field {
     GAUGES,
     PEERS,
     SOURCES,
+    CAPACITY,
     FIELDS
 };
 
@@ -43,6 +43,7 @@ static const char *const field_names[] = {"node",
                                           "gauges",
                                           "peers",
                                           "sources",
+                                          "capacity",
                                           NULL};
 
 struct health_node {
@@ -60,6 +61,7 @@ struct health {
     struct health_node nodes[NODES_MAX];
     size_t node_count;
     struct health_list list;
+    struct capacity_list shared;
 };
 
 static uint64_t gauge(const struct health_node *n, const char *name)
@@ -309,17 +311,6 @@ static void check_disk(struct health *h, const struct health_node *n)
                         about_node(n),
                         "The disk of node %s is full.",
                         n->name);
-    } else if (left < size / 10 && gauge(n, "log_window_bytes") + left <
-                                       gauge(n, "log_window_bytes_max")) {
-        health_list_add(
-            &h->list,
-            HEALTH_WARNING,
-            "disk_low",
-            about_node(n),
-            "The disk of node %s has %" PRIu64
-            " MB free, and will be full before the log reaches log.bytes_max.",
-            n->name,
-            left >> 20);
     }
     if (corrupt > 0) {
         health_list_add(&h->list,
@@ -333,62 +324,22 @@ static void check_disk(struct health *h, const struct health_node *n)
     }
 }
 
-static void check_quota(struct health *h,
-                        const struct health_node *n,
-                        uint64_t used,
-                        uint64_t max,
-                        const char *setting)
+static void check_resources(struct health *h, const struct health_node *n)
 {
-    if (max > 0 && used >= max / 10 * 9) {
-        health_list_add(&h->list,
-                        HEALTH_WARNING,
-                        "values_full",
-                        about_node(n),
-                        "Node %s uses %" PRIu64 "%% of its value quota, at "
-                        "which it refuses new channels. Remove values, "
-                        "forget members that are gone for good, or raise %s.",
-                        n->name,
-                        used * 100 / max,
-                        setting);
-    }
-}
+    size_t errors = h->list.counts[HEALTH_ERROR];
 
-static void check_values(struct health *h, const struct health_node *n)
-{
-    check_quota(h,
-                n,
-                gauge(n, "log_value_bytes"),
-                USAGE_VALUES_BYTES_MAX(gauge(n, "log_window_bytes_max")),
-                "log.bytes_max");
-    check_quota(h,
-                n,
-                gauge(n, "log_value_index_bytes"),
-                USAGE_VALUES_MEMORY_MAX(gauge(n, "log_index_bytes_max")),
-                "log.index_bytes_max");
-}
-
-static void check_certificate(struct health *h, const struct health_node *n)
-{
-    uint64_t expiry_s = gauge(n, "certificate_expiry_timestamp_seconds");
-    uint64_t now_s = h->now_ms / 1000;
-
-    if (expiry_s > 0 && expiry_s <= now_s) {
-        health_list_add(&h->list,
-                        HEALTH_ERROR,
-                        "certificate_expiring",
-                        about_node(n),
-                        "The TLS certificate of node %s has expired.",
-                        n->name);
-    } else if (expiry_s > 0 && expiry_s - now_s < CERTIFICATE_WARNING_S) {
-        health_list_add(&h->list,
-                        HEALTH_WARNING,
-                        "certificate_expiring",
-                        about_node(n),
-                        "The TLS certificate of node %s expires in %" PRIu64
-                        " hours.",
-                        n->name,
-                        (expiry_s - now_s) / 3600);
-    }
+    check_disk(h, n);
+    health_flows_resume(&h->list, n->is[NODE], n->name, n->is[GAUGES]);
+    health_capacity_check(
+        &h->list,
+        &(struct health_capacity_node){
+            .node = n->is[NODE],
+            .capacity = n->is[CAPACITY],
+            .gauges = n->is[GAUGES],
+            .name = n->name,
+            .now_ms = h->now_ms,
+            .disk_failed = h->list.counts[HEALTH_ERROR] > errors},
+        &h->shared);
 }
 
 static void check_shared(struct health *h)
@@ -481,15 +432,10 @@ void health_write(struct bytes stats,
         check_state(h, &h->nodes[i]);
         check_missing(h, &h->nodes[i], is[2]);
         check_service(h, &h->nodes[i]);
-        check_disk(h, &h->nodes[i]);
-        check_values(h, &h->nodes[i]);
-        health_flows_resume(&h->list,
-                            h->nodes[i].is[NODE],
-                            h->nodes[i].name,
-                            h->nodes[i].is[GAUGES]);
-        check_certificate(h, &h->nodes[i]);
+        check_resources(h, &h->nodes[i]);
         check_links(h, i);
     }
+    health_capacity_end(&h->list, &h->shared);
     check_shared(h);
     check_config(h, stats);
     health_flows_sources(&h->list, sources, responded, behind_ms_max);

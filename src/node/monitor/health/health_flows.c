@@ -222,15 +222,12 @@ void health_flows_sinks(struct health_list *list,
     }
 }
 
-/* One key or user is refused at 75%, so the warning comes well before that. */
 void health_flows_resume(struct health_list *list,
                          struct bytes node,
                          const char *name,
                          struct bytes gauges)
 {
     uint64_t unprotected = json_value_number_at(gauges, "resume_unprotected");
-    uint64_t used = json_value_number_at(gauges, "resume_open_bytes");
-    uint64_t max = json_value_number_at(gauges, "resume_bytes_max");
 
     if (unprotected > 0) {
         health_list_add(
@@ -242,15 +239,5 @@ void health_flows_resume(struct health_list *list,
             "). See resume.refused in its log for the limit.",
             name,
             unprotected);
-    } else if (max > 0 && used > max / 5 * 3) {
-        health_list_add(list,
-                        HEALTH_WARNING,
-                        "resume_full",
-                        (struct health_about){.node = node},
-                        "Open subscriptions use %" PRIu64 "%% of the resume "
-                        "state of node %s. Raise limits.resume_bytes_max, or "
-                        "add nodes.",
-                        used * 100 / max,
-                        name);
     }
 }

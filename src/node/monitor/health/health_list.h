@@ -22,6 +22,10 @@ struct health_about {
     struct bytes peer;
     struct bytes source;
     struct bytes sink;
+
+    /* Of a capacity entry, as plain text; or NULL. */
+    const char *resource;
+    const char *name;
 };
 
 void health_list_init(struct health_list *list);

@@ -218,6 +218,29 @@ static uint64_t write_sources(struct bytes sources,
     return omitted;
 }
 
+/* It leaves half of the room to the sources. The warnings come first. */
+static void write_capacity(struct bytes array, size_t max, struct buffer *out)
+{
+    size_t end = (out->len + max) / 2;
+    uint64_t omitted = 0;
+    struct bytes entry;
+    struct json j;
+
+    json_edit_open(out, "capacity", '[');
+    for (json_value_items(&j, array); json_value_item(&j, &entry);) {
+        if (omitted > 0 || out->len + entry.len > end) {
+            omitted++;
+        } else {
+            json_edit_next(out);
+            buffer_append(out, entry);
+        }
+    }
+    buffer_u8(out, ']');
+    if (omitted > 0) {
+        json_edit_number(out, "capacity_omitted", omitted);
+    }
+}
+
 void stats_write_view(struct bytes cluster,
                       size_t bytes_max,
                       struct buffer *out)
@@ -234,6 +257,7 @@ void stats_write_view(struct bytes cluster,
 
     copy_members(cluster, names, out);
     write_peers(cluster, out);
+    write_capacity(json_value_find(cluster, "capacity"), bytes_max, out);
     json_edit_open(out, "sources", '[');
     omitted = write_sources(sources, false, bytes_max, out);
     omitted += write_sources(sources, true, bytes_max, out);
