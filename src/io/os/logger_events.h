@@ -324,9 +324,8 @@
       WARN,                                                                    \
       "limit.holds",                                                           \
       "A limit is reached. At the limits of the log, events are deleted "      \
-      "before "                                                                \
-      "their age_max; at the others, clients are told to retry later. The "    \
-      "line names the remedy.")                                                \
+      "before their age_max; at the others, clients are told to retry later. " \
+      "The line names the remedy.")                                            \
     X(LIMIT_NEAR,                                                              \
       WARN,                                                                    \
       "limit.near",                                                            \
