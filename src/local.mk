@@ -127,14 +127,15 @@ libprogram_a_SOURCES = \
 	%D%/cli/log/backup_dir.h \
 	%D%/cli/log/backup_file.c \
 	%D%/cli/log/backup_file.h \
+	%D%/cli/log/backup_stream.c \
+	%D%/cli/log/backup_stream.h \
 	%D%/cli/log/log_backup.c \
 	%D%/cli/log/log_command.c \
+	%D%/cli/log/log_compact_command.c \
 	%D%/cli/log/log_dir.c \
 	%D%/cli/log/log_dir.h \
 	%D%/cli/log/log_fork.c \
 	%D%/cli/log/log_fork.h \
-	%D%/cli/log/log_guard.c \
-	%D%/cli/log/log_guard.h \
 	%D%/cli/log/log_restore.c \
 	%D%/cli/log/log_rules.c \
 	%D%/cli/log/log_rules.h \

@@ -79,6 +79,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_table.c \
 	%D%/log/log_thin.c \
 	%D%/log/log_thin.h \
+	%D%/log/log_trap.c \
+	%D%/log/log_trap.h \
 	%D%/log/log_txn.h \
 	%D%/log/log_window.c \
 	%D%/log/log_window.h \
@@ -87,6 +89,10 @@ libstorage_a_SOURCES = \
 	%D%/open/log_migrate.c \
 	%D%/open/log_open.c \
 	%D%/open/log_scan.c \
+	%D%/upkeep/log_build.c \
+	%D%/upkeep/log_build.h \
+	%D%/upkeep/log_compact.c \
+	%D%/upkeep/log_compact.h \
 	%D%/upkeep/log_copy.c \
 	%D%/upkeep/log_copy.h \
 	%D%/upkeep/log_dropped.c \
@@ -104,6 +110,8 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_hole.c \
 	%D%/upkeep/log_latest.c \
 	%D%/upkeep/log_latest.h \
+	%D%/upkeep/log_live.c \
+	%D%/upkeep/log_live.h \
 	%D%/upkeep/log_lost.c \
 	%D%/upkeep/log_move.c \
 	%D%/upkeep/log_pack.c \
@@ -112,6 +120,8 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_prune.c \
 	%D%/upkeep/log_repair.c \
 	%D%/upkeep/log_repair.h \
+	%D%/upkeep/log_snapshot.c \
+	%D%/upkeep/log_snapshot.h \
 	%D%/upkeep/log_stale.c \
 	%D%/upkeep/log_stale.h \
 	%D%/upkeep/log_trim.c

@@ -122,6 +122,7 @@ UNIT_PROTO = \
 	%D%/unit/test_ws_stream_close
 
 UNIT_STORAGE = \
+	%D%/fault/test_log_compact \
 	%D%/fault/test_log_damage \
 	%D%/fault/test_log_full \
 	%D%/fault/test_log_io \
@@ -544,6 +545,7 @@ E2E_TESTS = \
 	%D%/e2e/cluster.test \
 	%D%/e2e/failover.test \
 	%D%/e2e/kafka_truth.test \
+	%D%/e2e/backup_stream.test \
 	%D%/compat/old_cluster.test \
 	%D%/compat/old_data.test \
 	%D%/compat/old_sources.test \

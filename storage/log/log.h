@@ -65,6 +65,7 @@ struct log_options {
     bool read_only;      /* `weir log` beside a running node, unless the mount
                             is read-only; makes nothing; bytes_max and
                             new_origin unused */
+    bool skips_scan;     /* with read_only: load only `meta` and the journal */
     uint64_t index_seed; /* of hashes that clients must not foresee */
     uint64_t new_origin; /* identity, should the directory have none yet */
     const struct log_window *windows; /* borrowed for the call */

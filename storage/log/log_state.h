@@ -46,6 +46,8 @@ char *log_directory_path(const struct log *log, const char *name);
  * some file systems cannot. */
 int log_directory_sync(const char *path);
 
+#define LOG_COMPACT_NAME "data.mdb-new" /* see log_compact.h */
+
 /* LMDB's table of readers. */
 #define LOG_TABLE_NAME "lock.mdb"
 
@@ -212,6 +214,9 @@ void log_summary_load(struct log *log, MDB_txn *txn);
 int log_summary_save(struct log *log,
                      MDB_txn *txn,
                      const struct vector_entry *skip);
+
+/* For a copy: events have left that the stored summary does not list. */
+int log_summary_outdate(struct log *log, MDB_txn *txn);
 
 /* Commit a trim, whose log_meta_save() has written it. */
 int log_summary_commit(struct log *log, MDB_txn *txn);

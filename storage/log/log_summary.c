@@ -88,6 +88,24 @@ int log_summary_commit(struct log *log, MDB_txn *txn)
     return error;
 }
 
+int log_summary_outdate(struct log *log, MDB_txn *txn)
+{
+    CLEANUP(buffer_done) struct buffer b = {.cap = SIZE_MAX / 4};
+    MDB_val gone = log_txn_key("gone");
+    struct bytes value;
+    uint64_t place;
+    int error = mdb_del(txn, log->meta, &gone, NULL);
+
+    error = error == MDB_NOTFOUND ? 0 : error;
+    if (error != 0 || !log_txn_get_key(txn, log->meta, KEY, &value) ||
+        !bytes_take_u64(&value, &place)) {
+        return error;
+    }
+    buffer_u64(&b, 0); /* the place up to which it knows the stand-ins */
+    buffer_append(&b, value);
+    return log_txn_put_key(txn, log->meta, KEY, b.data, b.len);
+}
+
 static bool load_slots(struct log *log, MDB_txn *txn, uint64_t count)
 {
     struct index_removed *t = index_removed_table(log->index);

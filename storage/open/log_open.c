@@ -143,8 +143,11 @@ static int no_space(const struct log *log, struct why *why)
 static int hold_readers(const struct log *log, struct why *why)
 {
     AUTO_FREE char *path = log_directory_path(log, LOG_TABLE_NAME);
-    int error = log_directory_allocate_table(path);
+    AUTO_FREE char *unfinished = log_directory_path(log, LOG_COMPACT_NAME);
+    int error;
 
+    (void)unlink(unfinished); /* it takes space, and no erasure reaches it */
+    error = log_directory_allocate_table(path);
     if (error == 0) {
         return 0;
     }
@@ -154,6 +157,17 @@ static int hold_readers(const struct log *log, struct why *why)
 
 static int open_failed(const struct log *log, int error, struct why *why)
 {
+    AUTO_FREE char *data = log_directory_path(log, "data.mdb");
+    struct stat file;
+
+    if (lstat(data, &file) == 0 && S_ISLNK(file.st_mode)) {
+        return why_set(why,
+                       log_error_rc(error),
+                       "cannot open the symbolic link '%s': %s; if 'weir log "
+                       "compact' was interrupted, run it again",
+                       data,
+                       mdb_strerror(error));
+    }
     if (log->read_only && error == ENOENT) {
         return why_set(why, RC_NOT_FOUND, "there is no log in '%s'", log->dir);
     }
@@ -347,7 +361,7 @@ static int open_beside(struct log *log,
     if (rc == 0 && empty) {
         rc = why_set(why, RC_NOT_FOUND, "there is no log in '%s'", log->dir);
     }
-    return rc != 0 ? rc : log_scan(log, options, why);
+    return rc != 0 || options->skips_scan ? rc : log_scan(log, options, why);
 }
 
 static int open_owned(struct log *log,

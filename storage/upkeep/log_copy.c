@@ -1,235 +1,351 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The copy is written in parts, each a transaction of its own. It can end after
- * any of them. */
+/* The snapshot's records are merged by place with those that the log still has.
+ *
+ * A stand-in has the place of the last event that it replaces. A new one may
+ * therefore cover records that the copy has, or lie beyond the copy's end. The
+ * copy gets only its pieces between those records. Leaving it out would break
+ * the chain, which is a gap for all namespaces. */
 #include "storage/upkeep/log_copy.h"
 
+#include "base/alloc.h"
 #include "base/check.h"
+#include "base/event/rank.h"
 #include "base/larger.h"
-#include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
+#include "storage/upkeep/log_snapshot.h"
 
 #include <errno.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
-/* More than the pages of a full journal's records. */
-#define JOURNAL_ROOM_BYTES (4 * JOURNAL_BYTES_MAX)
-
-struct copier {
-    log_copy_filter *filter;
-    void *context;
-    MDB_env *env;
-    MDB_txn *txn; /* NULL: none is open */
-    MDB_cursor *cursor;
-    int write_error;
-    size_t part_bytes;
-    uint64_t room_before; /* on the log's disk */
-    bool crowded;
-    bool any_blank;
+/* Missing events of one origin, and the place of the last one. */
+struct missing {
+    uint64_t after;
+    uint64_t sequence;
+    uint64_t place;
 };
 
-/* Free bytes on the log's disk. `ret_short`: they are too few for the file to
- * reach its full size. */
-static uint64_t disk_room(struct log *log, bool *ret_short)
-{
-    MDB_envinfo info;
-    struct statvfs disk;
-    struct stat file;
-    uint64_t room;
-    int fd;
+struct chain {
+    uint64_t origin;
+    uint64_t sequence; /* of its last record in the copy */
+    /* Each struct missing waits for the origin's next record in the log. */
+    struct buffer missing;
+};
 
-    *ret_short = false;
-    if (mdb_env_get_fd(log->env, &fd) != 0 || fstat(fd, &file) != 0 ||
-        fstatvfs(fd, &disk) != 0) {
+struct copier {
+    struct log_copy *copy;
+    struct log_live live;
+    struct log_snapshot snapshot;
+    struct log_build build; /* without a path, only for `meta` */
+    struct bytes kept;      /* the rest of the snapshot's records */
+    uint64_t kept_place;    /* of the last one that was copied */
+    struct chain *chains;   /* by origin */
+    size_t chain_count;
+    size_t missing_count;
+    struct buffer part;
+    uint64_t written_bytes;
+    uint64_t count;
+    uint64_t stand_in_sum;
+    bool any_blank;
+    int rc; /* the first error, after which nothing is written */
+    struct why *why;
+};
+
+static int check_room(const struct copier *c)
+{
+    uint64_t growth;
+    uint64_t room = log_live_room(&c->live, &growth);
+
+    if (room >= growth || room >= c->written_bytes) {
         return 0;
     }
-    mdb_env_info(log->env, &info);
-    room = (uint64_t)disk.f_bavail * disk.f_frsize;
-    *ret_short = (uint64_t)file.st_size + room < info.me_mapsize;
-    return room;
-}
-
-static int crowded(const struct log *log, struct why *why)
-{
-    return why_set(why,
+    return why_set(c->why,
                    RC_NO_SPACE,
                    "copying the log '%s' was aborted because the running node "
-                   "would have run out of space; copy to a faster or separate "
-                   "disk, or free space on the node's disk",
-                   log->dir);
+                   "would have run out of space; copy to a separate disk, or "
+                   "free space on the node's disk",
+                   c->live.indexed->dir);
 }
 
-static int begin_part(struct log *log, struct copier *c)
+static void end_part(struct copier *c, enum log_part kind)
 {
-    MDB_dbi meta;
-    MDB_dbi events;
-    int error = mdb_txn_begin(c->env, NULL, 0, &c->txn);
+    const struct log_copy *copy = c->copy;
+    struct bytes part = buffer_view(&c->part);
+    MDB_envinfo info;
 
-    error = error ? error : log_meta_open(c->txn, MDB_CREATE, &meta, &events);
-    if (error != 0) {
-        return error;
+    if (c->rc == 0 && copy->path == NULL) {
+        c->rc = copy->write(copy->write_context, kind, part, c->why);
+        c->written_bytes += part.len;
+    } else if (c->rc == 0) {
+        c->rc = log_build_add(&c->build, kind, part, c->why);
+        if (c->rc == 0 && mdb_env_info(c->build.env, &info) == 0) {
+            c->written_bytes = info.me_last_pgno * c->live.indexed->page_bytes;
+        }
     }
-    /* LMDB numbers databases in the order in which they are opened. */
-    check(meta == log->meta && events == log->events);
-    c->part_bytes = 0;
-    return mdb_cursor_open(c->txn, events, &c->cursor);
+    if (c->rc == 0 && copy->shares_volume) {
+        c->rc = check_room(c);
+    }
+    buffer_clear(&c->part);
 }
 
-static int end_part(struct log *log, struct copier *c)
+static void put(struct copier *c, uint64_t place, struct bytes bytes)
 {
-    bool is_short;
-
-    c->write_error = mdb_txn_commit(c->txn);
-    c->txn = NULL;
-    /* The commit is where a slow destination makes the copy wait. */
-    if (c->write_error == 0 && log_directory_is_detached(log)) {
-        return ESTALE;
+    buffer_u64(&c->part, place);
+    buffer_blob(&c->part, bytes);
+    c->count++;
+    if (c->part.len >= LOG_PART_BYTES) {
+        end_part(c, LOG_PART_RECORDS);
     }
-    c->crowded = disk_room(log, &is_short) < c->room_before / 2 && is_short;
-    return c->crowded ? ENOSPC : c->write_error;
 }
 
-static int copy_meta(struct log *log, MDB_txn *from, struct copier *c)
+static void put_damaged(struct copier *c, uint64_t place, struct bytes bytes)
 {
-    MDB_cursor *cursor;
-    MDB_val key;
-    MDB_val value;
-    int error = mdb_cursor_open(from, log->meta, &cursor);
-
-    if (error != 0) {
-        return error;
-    }
-    do {
-        error = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
-        error = error ? error : mdb_put(c->txn, log->meta, &key, &value, 0);
-    } while (error == 0);
-    mdb_cursor_close(cursor);
-    return error == MDB_NOTFOUND ? 0 : error;
+    c->copy->corrupt_count++;
+    put(c, place, bytes);
 }
 
-static int copy_record(struct log_walker *w, struct copier *c)
+static void put_record(struct copier *c, uint64_t place, const struct record *r)
 {
     uint8_t bytes[RECORD_BLANK_BYTES_MAX];
-    MDB_val value = w->value;
-    struct record record;
-    enum event_blank blank = log_read_record(value, &record) == 0
-                                 ? c->filter(c->context, w->place, &record)
-                                 : EVENT_NOT_BLANK;
-    int error;
+    enum event_blank blank = c->copy->filter(c->copy->filter_context, place, r);
 
-    if (blank != EVENT_NOT_BLANK) {
-        value.mv_size = record_encode_blank(&record, blank, bytes).len;
-        value.mv_data = bytes;
-        c->any_blank = true;
-    }
-    /* A damaged page may name any length, and reach beyond the file. */
-    value.mv_size = smaller(value.mv_size, LOG_RECORD_BYTES_MAX);
-    c->part_bytes += w->value.mv_size;
-    error = log_txn_put(c->cursor, w->place, &value, MDB_APPEND);
-    if (error == 0 && c->part_bytes >= LOG_COPY_PART_BYTES) {
-        error = end_part(w->log, c);
-        error = error != 0 ? error : begin_part(w->log, c);
-    }
-    return error;
+    c->any_blank |= blank != EVENT_NOT_BLANK || r->blank != EVENT_NOT_BLANK;
+    c->stand_in_sum += place < c->snapshot.end ? log_snapshot_digest(r) : 0;
+    c->copy->event_count += !r->gone;
+    put(c,
+        place,
+        blank != EVENT_NOT_BLANK ? record_encode_blank(r, blank, bytes)
+                                 : r->whole);
 }
 
-/* If the snapshot is of a later generation than the journal that `log` has
- * loaded, it has those events already. While the journal is empty, `meta` may
- * change within a generation, so the snapshot's state is the newer one then. */
-static int copy_all(struct log *log, MDB_cursor *cursor, void *context)
+/* Write the piece of a stand-in that covers the missing events. */
+static void put_piece(struct copier *c, struct record piece, struct missing m)
 {
-    struct log_walker w = {.log = log, .cursor = cursor};
-    MDB_txn *from = mdb_cursor_txn(cursor);
+    uint8_t bytes[RECORD_BLANK_BYTES_MAX];
+    struct event *event;
+
+    piece.predecessor = larger(piece.predecessor, m.after);
+    piece.sequence = m.sequence;
+    event = record_event_new(&piece);
+    piece.whole = bytes_of(bytes, record_len(event));
+    check(piece.whole.len <= sizeof(bytes));
+    record_encode(event, bytes);
+    event_unref(event);
+    put_record(c, m.place, &piece);
+}
+
+static struct chain *chain_of(struct copier *c, uint64_t origin)
+{
+    size_t at = RANK_OF(c->chains, c->chain_count, origin, origin);
+
+    if (at == c->chain_count || c->chains[at].origin != origin) {
+        const struct chain chain = {.origin = origin,
+                                    .missing = {.cap = SIZE_MAX / 4}};
+
+        c->chains =
+            alloc_resize(c->chains, (c->chain_count + 1) * sizeof(chain));
+        memmove(c->chains + at + 1,
+                c->chains + at,
+                (c->chain_count++ - at) * sizeof(chain));
+        c->chains[at] = chain;
+    }
+    return &c->chains[at];
+}
+
+static void copy_kept(struct copier *c, uint64_t until)
+{
+    struct log_snapshot_record k;
+
+    while (c->rc == 0 && log_snapshot_next(&c->kept, until, &k)) {
+        struct chain *chain;
+        struct record r;
+
+        c->kept_place = k.place;
+        if (record_decode(k.bytes, &r) != 0) {
+            put_damaged(c, k.place, k.bytes);
+            continue;
+        }
+        chain = chain_of(c, r.origin);
+        if (r.predecessor > chain->sequence &&
+            r.predecessor == k.previous_sequence) {
+            const struct missing m = {
+                chain->sequence, r.predecessor, k.previous_place};
+
+            buffer_append(&chain->missing, bytes_of(&m, sizeof(m)));
+            c->missing_count++;
+        }
+        chain->sequence = r.sequence;
+        put_record(c, k.place, &r);
+    }
+}
+
+/* Events that `next` does not stand for have left at the head. */
+static void settle_missing(struct copier *c,
+                           struct chain *chain,
+                           const struct record *next)
+{
+    struct missing m;
+
+    for (size_t at = 0; at < chain->missing.len; at += sizeof(m)) {
+        memcpy(&m, chain->missing.data + at, sizeof(m));
+        c->missing_count--;
+        if (next->gone && next->predecessor < m.sequence &&
+            m.sequence <= next->sequence) {
+            put_piece(c, *next, m);
+        }
+    }
+    buffer_clear(&chain->missing);
+}
+
+static void copy_live(struct copier *c, uint64_t place, struct bytes bytes)
+{
+    bool wanted = place < c->snapshot.end && place != c->kept_place;
+    struct chain *chain;
+    struct record r;
+
+    if (record_decode(bytes, &r) != 0) {
+        if (wanted) {
+            put_damaged(c, place, bytes);
+        }
+        return;
+    }
+    chain = chain_of(c, r.origin);
+    settle_missing(c, chain, &r);
+    if (!wanted) {
+        return;
+    }
+    if (r.gone && r.predecessor < chain->sequence &&
+        chain->sequence < r.sequence) {
+        put_piece(c, r, (struct missing){chain->sequence, r.sequence, place});
+    } else {
+        put_record(c, place, &r);
+    }
+    chain->sequence = r.sequence;
+}
+
+static void copy_records(struct copier *c)
+{
+    struct log_live *live = &c->live;
+
+    c->kept = c->snapshot.records;
+    live->next = 1;
+    do {
+        struct bytes rest;
+        struct bytes bytes;
+        uint64_t place;
+
+        c->rc = log_live_read(live, c->why);
+        rest = buffer_view(&live->part);
+        while (c->rc == 0 && bytes_take_u64(&rest, &place) &&
+               bytes_take_blob(&rest, &bytes)) {
+            copy_kept(c, place);
+            copy_live(c, place, bytes);
+        }
+    } while (c->rc == 0 && !live->at_end &&
+             (live->next < c->snapshot.end || c->missing_count > 0));
+    copy_kept(c, UINT64_MAX);
+    end_part(c, LOG_PART_RECORDS);
+    c->copy->missed_count =
+        c->snapshot.count - smaller(c->snapshot.count, c->count);
+}
+
+static int update_meta(MDB_txn *txn, void *context)
+{
     struct copier *c = context;
-    struct journal_start start;
-    uint64_t format;
-    bool with_journal;
-    int error;
+    struct log_snapshot *s = &c->snapshot;
+    int error = 0;
 
-    if (!log_meta_format(log, from, &format, &start)) {
-        return MDB_INVALID;
-    }
-    with_journal = start.place != 0 && journal_count(&log->journal) > 0 &&
-                   start.generation == log->journal.start.generation;
-    error = log_read_first(&w);
-    while (error == 0 && (with_journal || !w.in_journal)) {
-        error = copy_record(&w, c);
-        error = error != 0 ? error : log_read_next(&w);
-    }
-    error =
-        error == 0 || error == MDB_NOTFOUND ? copy_meta(log, from, c) : error;
-    log_raise_format(log, c->any_blank ? LOG_FORMAT_BLANK : 0);
-    if (error == 0 && with_journal) {
-        error = log_flush_state(log, c->txn);
-    } else if (error == 0 && (start.place != 0 || c->any_blank)) {
+    s->state->meta = c->build.meta;
+    log_raise_format(s->state, c->any_blank ? LOG_FORMAT_BLANK : 0);
+    if (s->needs_state) {
+        error = log_flush_state(s->state, txn);
+    } else if (s->has_journal || c->any_blank) {
         error = log_meta_save_format(
-            log, c->txn, format == LOG_FORMAT_ENGINE, NULL);
+            s->state, txn, s->format == LOG_FORMAT_ENGINE, NULL);
     }
-    return error != 0 ? error : end_part(log, c);
+    if (error == 0 &&
+        (c->stand_in_sum != s->stand_in_sum || c->copy->missed_count > 0)) {
+        error = log_summary_outdate(s->state, txn);
+    }
+    buffer_clear(&s->meta);
+    return error != 0 ? error : log_snapshot_meta(txn, c->build.meta, &s->meta);
 }
 
-static int create(struct log *log, const char *path, struct copier *c)
+static int send_meta(struct copier *c)
 {
-    const unsigned flags = MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC;
-    int error = mdb_env_create(&c->env);
+    struct bytes rest = buffer_view(&c->snapshot.meta);
+    struct bytes key;
+    struct bytes value;
 
-    /* The log may grow before its snapshot begins. */
-    error = error ? error : mdb_env_set_maxdbs(c->env, 2);
-    error = error ? error
-                  : mdb_env_set_mapsize(c->env,
-                                        log_grow_used(log) / 4 * 5 +
-                                            LOG_BATCH_BYTES_MAX * 4 +
-                                            JOURNAL_ROOM_BYTES);
-    error = error ? error : mdb_env_open(c->env, path, flags, 0600);
-    return error ? error : begin_part(log, c);
+    while (bytes_take_blob(&rest, &key) && bytes_take_blob(&rest, &value)) {
+        buffer_blob(&c->part, key);
+        buffer_blob(&c->part, value);
+        if (c->part.len >= LOG_PART_BYTES || rest.len == 0) {
+            end_part(c, LOG_PART_META);
+        }
+    }
+    return c->rc;
 }
 
-/* LMDB reports a write that fitted only partly as EIO. */
-static int cause_of(int error, const char *path)
+static int copy_all(struct copier *c, const char *path)
 {
-    struct statvfs disk;
+    struct log_build *b = &c->build;
+    int rc = log_build_begin(b, path, c->why);
 
-    return error == EIO && statvfs(path, &disk) == 0 &&
-                   (uint64_t)disk.f_bavail * disk.f_frsize < LOG_COPY_PART_BYTES
-               ? ENOSPC
-               : error;
+    rc = rc != 0 ? rc : log_snapshot_take(&c->snapshot, &c->live, c->why);
+    if (rc == 0) {
+        rc = log_build_add(
+            b, LOG_PART_META, buffer_view(&c->snapshot.meta), c->why);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    copy_records(c);
+    rc = c->rc != 0 ? c->rc : log_build_change(b, update_meta, c, c->why);
+    if (rc != 0) {
+        return rc;
+    }
+    return c->copy->path != NULL ? log_build_sync(b, c->why) : send_meta(c);
 }
 
-int log_copy(struct log *log,
-             const char *path,
-             log_copy_filter *filter,
-             void *context,
-             struct why *why)
+/* The functions that update `meta` need a database, so a stream has one in
+ * memory. */
+static int copy_to_stream(struct copier *c)
 {
-    bool is_short;
-    struct copier c = {.filter = filter,
-                       .context = context,
-                       .room_before = disk_room(log, &is_short)};
-    int error;
+    int fd = memfd_create("meta", MFD_CLOEXEC);
+    char path[32];
+    int rc;
+
+    if (fd < 0) {
+        return log_error_why(
+            c->live.indexed, errno, "cannot copy the log", c->why);
+    }
+    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+    rc = copy_all(c, path);
+    c->build.path = NULL;
+    close(fd);
+    return rc;
+}
+
+int log_copy(struct log *log, struct log_copy *copy, struct why *why)
+{
+    struct copier c = {.copy = copy, .part = {.cap = SIZE_MAX / 4}, .why = why};
+    int rc;
 
     check(log->read_only);
-    error = c.write_error = create(log, path, &c);
-    error = error != 0 ? error : log_read_events(log, copy_all, &c);
-    if (error == 0) {
-        error = c.write_error = mdb_env_sync(c.env, 1);
+    log_live_init(&c.live, log);
+    rc = copy->path != NULL ? copy_all(&c, copy->path) : copy_to_stream(&c);
+    for (size_t n = 0; n < c.chain_count; n++) {
+        buffer_done(&c.chains[n].missing);
     }
-    mdb_txn_abort(c.txn);
-    mdb_env_close(c.env);
-    if (c.write_error != 0) {
-        error = cause_of(c.write_error, path);
-        return why_set(why,
-                       log_error_rc(error),
-                       "cannot write '%s': %s",
-                       path,
-                       mdb_strerror(error));
-    }
-    if (error != 0 && log_error_detached(log, why) != 0) {
-        return RC_IO;
-    }
-    if (error == 0 || c.crowded) {
-        return c.crowded ? crowded(log, why) : 0;
-    }
-    return log_error_why(log, error, "cannot copy the log", why);
+    free(c.chains);
+    buffer_done(&c.part);
+    log_build_done(&c.build);
+    log_snapshot_done(&c.snapshot);
+    log_live_done(&c.live);
+    return rc;
 }
 
 int log_copy_rename(struct log *log, uint64_t origin, struct why *why)

@@ -1,33 +1,49 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Copies of a log: made beside a node that works on it, and made a node's own
- * when they are put to use. */
+/* Copies of a running node's log, and their preparation for a new node.
+ *
+ * A copy has the version vector and the values of one moment (log_snapshot.h).
+ * It reads the other records of that moment afterwards, and holds no
+ * transaction while it writes. So the destination may be arbitrarily slow. An
+ * event that the node deletes before it is read becomes a gap in the copy: a
+ * stand-in if it was evicted, and otherwise a break in its origin's chain.
+ *
+ * Only records are copied, so a copy has no trace of deleted ones. Damaged
+ * records stay as they are. A copy needs no journal. */
 #ifndef STORAGE_UPKEEP_LOG_COPY_H
 #define STORAGE_UPKEEP_LOG_COPY_H
 
 #include "storage/log/log.h"
+#include "storage/upkeep/log_build.h"
 
-/* A copy is written in parts of this size. It notices between two parts that
- * the node has detached it; within one, LMDB may crash on the reused pages. */
-#define LOG_COPY_PART_BYTES ((size_t)1 << 20)
-
-/* Says of each readable record whether it is copied as a blank one. */
+/* Says of each readable record whether it is copied as a blank one. It may use
+ * the log's index, but not read records. */
 typedef enum event_blank log_copy_filter(void *context,
                                          uint64_t place,
                                          const struct record *record);
 
-/* Write a log that is open to read only, as it is at one moment, to the new
- * file `path` and sync it: a data.mdb that needs no journal. Only records are
- * copied, so it has no trace of deleted ones. Damaged records stay as they are.
+struct log_copy {
+    log_copy_filter *filter;
+    void *filter_context;
+
+    /* The new data.mdb, which is synced. With NULL, `write` gets the parts. */
+    const char *path;
+    int (*write)(void *context, enum log_part, struct bytes, struct why *);
+    void *write_context;
+    bool shares_volume; /* the destination is on the log's volume */
+
+    /* Results. */
+    uint64_t event_count;
+    uint64_t corrupt_count;
+    uint64_t missed_count; /* at least this many records left too early */
+};
+
+/* Copy a read-only log, whose windows say which namespaces have values.
+ * Afterwards the log can only be closed.
  *
- * RC_NO_SPACE: the copy's disk is full; or half of the free space on the log's
- * disk is gone, and the log may need the rest.
- * RC_IO, RC_CORRUPT: the copy cannot be written, the log cannot be read, or the
- * node has detached it (log_error_detached()). */
-int log_copy(struct log *log,
-             const char *path,
-             log_copy_filter *filter,
-             void *context,
-             struct why *why);
+ * RC_NO_SPACE: the destination is full; or it has taken half of the free space
+ * on the log's volume, and the log may need the rest. Other errors are those of
+ * log_open(), log_build.h and `write`. */
+int log_copy(struct log *log, struct log_copy *copy, struct why *why);
 
 /* Make a copy another node than the one it was made of, which may still run, or
  * may have taken events since that others know: `origin` is new. What the log

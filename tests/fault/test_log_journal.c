@@ -545,7 +545,11 @@ static struct log *copy_of(struct log *log)
     const char *copy = fixture_dir();
 
     tap_equal(mkdir(copy, 0700), 0);
-    tap_equal(log_copy(log, path_in(copy, "data.mdb"), keep, NULL, NULL), 0);
+    tap_equal(log_copy(log,
+                       &(struct log_copy){.filter = keep,
+                                          .path = path_in(copy, "data.mdb")},
+                       NULL),
+              0);
     log_close(log);
     return open_read_only(copy);
 }

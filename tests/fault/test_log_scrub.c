@@ -267,7 +267,11 @@ TAP_CASE(a_copy_has_no_trace_of_what_its_filter_takes)
     const char *copy = fixture_dir();
 
     tap_equal(mkdir(copy, 0700), 0);
-    tap_equal(log_copy(log, data_file(copy), erase_first, NULL, NULL), 0);
+    tap_equal(log_copy(log,
+                       &(struct log_copy){.filter = erase_first,
+                                          .path = data_file(copy)},
+                       NULL),
+              0);
     log_close(log);
     tap_check(!scrubbing_finds(copy, "1001:"));
     log = fixture_open(copy);

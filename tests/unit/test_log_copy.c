@@ -2,71 +2,157 @@
 /* Copies of a log that another process writes to, and logs made of them. */
 #include "storage/upkeep/log_copy.h"
 
+#include "storage/index/index_latest.h"
+#include "storage/log/log_readers.h"
+#include "storage/log/log_trap.h"
+#include "storage/upkeep/log_latest.h"
+#include "storage/upkeep/log_live.h"
 #include "tests/lib/log_child.h"
 #include "tests/lib/log_fixture.h"
 
+#include <signal.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 
 #define OTHER UINT64_C(0x4560)
-#define EVENT_BYTES 100000
-#define SIZE (UINT64_C(16) << 20)
+#define WAITING (OTHER + 1) /* its events need a copy */
+#define EVENT_BYTES 50000
+#define SIZE (UINT64_C(4) << 20)
+#define ROUNDS 60 /* they take three quarters of the log */
 
-/* The node beside: it fills its log, and for each byte that comes appends as
- * many events, which have to be taken. */
-static void write_beside(const char *dir, int end)
+/* What the node does when the copy has read its first part. */
+enum command {
+    APPEND = 1, /* one round */
+    EVICT = 2,  /* two logs of rounds, which also supersede every value */
+    TRIM = 4,   /* delete all that is no value */
+    MOVE = 8,   /* give the pending events new places */
+    DETACH = 16,
+};
+
+static void set_windows(struct log *log)
+{
+    static const char *const names[] = {"value", "busy", "quiet"};
+    struct log_window windows[3];
+
+    for (size_t n = 0; n < 3; n++) {
+        windows[n] = (struct log_window){
+            .name_space = bytes_text(names[n]),
+            .channel = {.events_max = n == 0 ? 1 : INDEX_UNLIMITED,
+                        .bytes_max = INDEX_UNLIMITED,
+                        .share = 1,
+                        .latest = n == 0},
+            .age_max_ms = INDEX_UNLIMITED};
+    }
+    require(log_window_change(log, windows, 3, 0, NULL) == 0);
+    require(log_latest_elect(log, NULL) == 0);
+}
+
+static void show(struct log *log, uint64_t origin)
+{
+    struct log_visible visible;
+
+    log_visible_now(log, &visible);
+    visible.all = false;
+    visible.place = fixture_stat(log).last_place;
+    require(vector_raise(&visible.vector, origin, log_seek_last(log, origin)));
+    log_visible_set(log, &visible);
+}
+
+static struct event *append(struct log *log,
+                            uint64_t origin,
+                            const char *channel,
+                            size_t len)
+{
+    static uint8_t content[EVENT_BYTES] = {'1'};
+    static uint64_t sequence;
+    struct event *e = event_new(bytes_text(channel), bytes_of(content, len));
+
+    e->origin = origin;
+    e->predecessor = log_seek_last(log, origin);
+    e->sequence = ++sequence;
+    require(log_append(log, &e, 1, NULL) == 0);
+    return e;
+}
+
+/* Two origins take turns. One has only busy events, so that its stand-in moves
+ * beyond the end of the copy. */
+static void append_rounds(struct log *log, unsigned count)
+{
+    for (unsigned n = 0; n < count; n++) {
+        uint64_t origin = n % 2 == 0 ? FIXTURE_ORIGIN : OTHER;
+        char channel[32];
+
+        snprintf(channel, sizeof(channel), "/value/%u", n % ROUNDS);
+        event_unref(append(log, origin, "/busy/a", EVENT_BYTES));
+        event_unref(append(log, FIXTURE_ORIGIN, channel, 1));
+        if (n % 10 == 0) {
+            event_unref(append(log, FIXTURE_ORIGIN, "/quiet/a", 1));
+        }
+        show(log, origin);
+        show(log, FIXTURE_ORIGIN);
+        require(log_trim(log, 0, 1000, NULL) >= 0);
+    }
+}
+
+static void run_node(const char *dir, int end)
 {
     struct log_options options = fixture_options(dir);
-    uint64_t next = 1;
-    uint8_t count = 20;
+    struct event *pending[2];
+    uint8_t command = 0;
     struct log *log;
 
     options.bytes_max = SIZE;
     log = fixture_open_with(&options);
-    while (next < 400) {
-        fixture_append(log, next, count, EVENT_BYTES);
-        fixture_trim_all(log, 0);
-        next += count;
+    set_windows(log);
+    event_unref(append(log, FIXTURE_ORIGIN, "/quiet/a", 1));
+    append_rounds(log, ROUNDS);
+    pending[0] = append(log, WAITING, "/quiet/b", 1);
+    pending[1] = append(log, WAITING, "/quiet/b", 1);
+    require(log_flush_journal(log) == 0);
+    while (write(end, &command, 1) == 1 && read(end, &command, 1) == 1) {
+        require(log_readers_oldest(log) == UINT64_MAX || command == DETACH);
+        if (command & DETACH) {
+            require(log_readers_detach(log, "a test", NULL) == 0);
+        }
+        if (command & MOVE) {
+            require(log_move(log, pending, 2, NULL) == 0);
+            show(log, WAITING);
+        }
+        append_rounds(log, command & EVICT ? 3 * ROUNDS : command & APPEND);
+        if (command & TRIM) {
+            (void)fixture_trim_all(log, UINT64_MAX);
+        }
     }
-    require(write(end, &count, 1) == 1);
-    while (read(end, &count, 1) == 1) {
-        fixture_append(log, next, count, EVENT_BYTES);
-        fixture_trim_all(log, 0);
-        next += count;
-        require(write(end, &count, 1) == 1);
-    }
-    require(fixture_stat(log).window_bytes > SIZE / 10 * 9);
     fixture_close(log);
     _exit(0);
 }
 
 struct beside {
     struct log *log; /* as others see it */
-    struct log_options options;
     pid_t node;
     int end;
-    uint8_t appends; /* with each part */
-    const char *copy;
-    size_t bytes; /* of this part */
-    size_t parts;
+    uint8_t command;
+    struct log_copy copy;
 };
 
 static void begin(struct beside *b)
 {
+    const struct log_options options = {.dir = fixture_dir(),
+                                        .read_only = true};
     int ends[2];
     uint8_t ready;
 
-    b->options = (struct log_options){.dir = fixture_dir(), .read_only = true};
     tap_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
     b->node = fork();
     if (b->node == 0) {
         close(ends[0]);
-        write_beside(b->options.dir, ends[1]);
+        run_node(options.dir, ends[1]);
     }
     close(ends[1]);
     b->end = ends[0];
     tap_equal(read(b->end, &ready, 1), 1);
-    b->log = fixture_open_with(&b->options);
+    b->log = fixture_open_with(&options);
+    set_windows(b->log);
 }
 
 static void end(struct beside *b)
@@ -79,82 +165,173 @@ static void end(struct beside *b)
     tap_equal(status, 0);
 }
 
-/* The node appends while each part is written. */
-static enum event_blank take(void *context,
-                             uint64_t place,
-                             const struct record *record)
+static void send_command(struct beside *b)
 {
-    struct beside *b = context;
-    bool ends = (b->bytes += record->whole.len) >= LOG_COPY_PART_BYTES;
-    uint8_t count = ends ? b->appends : 0;
-
-    (void)place;
-    b->bytes = ends ? 0 : b->bytes;
-    b->parts += ends;
-    if (count > 0) {
-        tap_equal(write(b->end, &count, 1), 1);
-        tap_equal(read(b->end, &count, 1), 1);
+    if (b->command != 0) {
+        tap_equal(write(b->end, &b->command, 1), 1);
+        tap_equal(read(b->end, &b->command, 1), 1);
+        b->command = 0;
     }
+}
+
+static enum event_blank stall(void *context,
+                              uint64_t place,
+                              const struct record *record)
+{
+    (void)place;
+    (void)record;
+    send_command(context);
     return EVENT_NOT_BLANK;
 }
 
-static int copy(struct beside *b)
+static size_t count_of(struct log *log, const char *channel)
 {
-    char path[300];
+    uint64_t places[2 * ROUNDS];
 
-    b->copy = fixture_dir();
-    b->bytes = b->parts = 0;
-    tap_equal(mkdir(b->copy, 0700), 0);
-    snprintf(path, sizeof(path), "%s/data.mdb", b->copy);
-    return log_copy(b->log, path, take, b, NULL);
+    return index_on_disk(
+        log_index(log), bytes_text(channel), 0, places, 2 * ROUNDS);
 }
 
-TAP_CASE(a_copy_has_what_there_was_when_it_began)
+/* Returns the copy, which must have the vector, the values and the pending
+ * events of its start. */
+static struct log *copy_during(struct beside *b, uint8_t command)
 {
-    struct beside b = {.appends = 1};
-    struct fixture_found found;
+    static const uint64_t origins[] = {FIXTURE_ORIGIN, OTHER, WAITING};
+    static char path[300];
+    const char *dir = fixture_dir();
     struct log *log;
-    uint64_t last;
 
-    begin(&b);
-    last = fixture_stat(b.log).last_place;
-    tap_equal(copy(&b), 0);
-    tap_check(b.parts > 10);
-    end(&b);
-    log = fixture_open(b.copy);
-    found = fixture_read_all(log);
-    tap_check(found.count > 100);
-    tap_equal(found.last_place, last);
-    tap_equal(found.wrong + found.gaps, 0);
+    *b = (struct beside){
+        .command = command,
+        .copy = {.filter = stall, .filter_context = b, .path = path}};
+    begin(b);
+    tap_equal(mkdir(dir, 0700), 0);
+    snprintf(path, sizeof(path), "%s/data.mdb", dir);
+    tap_equal(log_copy(b->log, &b->copy, NULL), 0);
+    log = fixture_open(dir);
+    set_windows(log);
+    for (size_t n = 0; n < 3; n++) {
+        tap_equal(log_seek_last(log, origins[n]),
+                  log_seek_last(b->log, origins[n]));
+        tap_check(!log_origin_find(log, origins[n])->set_back);
+    }
+    tap_equal(log->last_place, b->log->last_place);
+    end(b);
+    tap_equal(
+        index_latest_usage(log_index(log), bytes_text("/value/0"), NULL).count,
+        ROUNDS);
+    tap_equal(count_of(log, "/quiet/b"), 2);
+    tap_equal(vector_get(&log->visible.vector, WAITING), 0);
+    return log;
+}
+
+static uint64_t low_water(struct log *log, const char *channel, uint64_t origin)
+{
+    struct vector low;
+
+    log_seek_low_water(log, bytes_text(channel), &low);
+    return vector_get(&low, origin);
+}
+
+TAP_CASE(a_copy_has_what_there_was_when_it_began_even_if_it_is_detached)
+{
+    struct beside b;
+    struct log *log = copy_during(&b, DETACH | MOVE | APPEND);
+
+    tap_equal(count_of(log, "/busy/a"), ROUNDS);
+    tap_equal(b.copy.missed_count, 0);
+    tap_equal(low_water(log, "/busy/a", OTHER), 0);
     fixture_close(log);
 }
 
-TAP_CASE(a_slow_copy_fails_and_the_node_refuses_no_events)
+TAP_CASE(events_that_are_evicted_meanwhile_are_a_gap_only_in_their_namespace)
 {
-    struct beside b = {.appends = 20};
+    struct beside b;
+    struct log *log = copy_during(&b, MOVE | EVICT);
+
+    tap_check(count_of(log, "/busy/a") < ROUNDS / 2);
+    tap_equal(count_of(log, "/quiet/a"), 1 + ROUNDS / 10);
+    tap_equal(low_water(log, "/busy/a", OTHER),
+              log_origin_find(log, OTHER)->last.predecessor);
+    tap_check(low_water(log, "/busy/a", FIXTURE_ORIGIN) > 2 * ROUNDS);
+    tap_equal(low_water(log, "/quiet/a", OTHER), 0);
+    tap_equal(low_water(log, "/quiet/a", FIXTURE_ORIGIN), 0);
+    fixture_close(log);
+}
+
+TAP_CASE(events_that_are_trimmed_meanwhile_are_a_gap_but_values_stay)
+{
+    struct beside b;
+    struct log *log = copy_during(&b, MOVE | EVICT | TRIM);
+
+    tap_check(b.copy.missed_count > ROUNDS / 2);
+    tap_check(low_water(log, "/quiet/a", FIXTURE_ORIGIN) > 2 * ROUNDS);
+    tap_equal(low_water(log, "/busy/a", OTHER),
+              log_origin_find(log, OTHER)->last.predecessor);
+    fixture_close(log);
+}
+
+/* An overwritten page can cause this signal, but does not always. */
+static int crash_detached(struct log *log, MDB_cursor *cursor, void *context)
+{
+    (void)log;
+    (void)cursor;
+    send_command(context);
+    return raise(SIGSEGV);
+}
+
+TAP_CASE(a_reader_continues_after_a_crash_on_overwritten_pages)
+{
+    struct beside b = {0};
+    struct log_live live;
 
     begin(&b);
-    tap_equal(copy(&b), RC_IO);
-    tap_check(b.parts > 1);
-    tap_equal(log_error_detached(b.log, NULL), RC_IO);
-    log_close(b.log);
-    b.log = fixture_open_with(&b.options);
-    b.appends = 0;
-    tap_equal(copy(&b), 0);
+    log_live_init(&live, b.log);
+    for (int n = 0; n < 2; n++) {
+        b.command = DETACH;
+        tap_equal(log_live_try(&live, crash_detached, &b, NULL), RC_AGAIN);
+        tap_equal(log_live_read(&live, NULL), 0);
+        tap_check(live.part.len >= LOG_PART_BYTES);
+    }
+    log_live_done(&live);
     end(&b);
+}
+
+static void crash(void *context)
+{
+    (void)context;
+    (void)raise(SIGABRT);
+}
+
+static void exit_with_zero(int number)
+{
+    (void)number;
+    _exit(0);
+}
+
+static void crash_attached(const char *dir)
+{
+    (void)signal(SIGABRT, exit_with_zero);
+    (void)log_trap_open(dir, crash, NULL);
+    _exit(1);
+}
+
+TAP_CASE(the_crash_of_an_attached_reader_is_not_hidden)
+{
+    log_child(crash_attached, fixture_of_ten());
 }
 
 TAP_CASE(a_copy_that_cannot_be_written_names_its_file)
 {
-    struct beside b = {0};
+    struct log *log = fixture_open_with(
+        &(struct log_options){.dir = fixture_of_ten(), .read_only = true});
     char path[300];
     struct why why;
 
-    begin(&b);
     snprintf(path, sizeof(path), "%s/data.mdb", fixture_dir());
-    tap_check(log_copy(b.log, path, take, &b, &why) != 0);
+    tap_check(log_copy(log, &(struct log_copy){.path = path}, &why) != 0);
     tap_check(strstr(why.text, path) != NULL);
-    end(&b);
+    log_close(log);
 }
 
 TAP_CASE(a_renamed_log_is_another_node_with_the_same_events)

@@ -83,6 +83,7 @@ struct command {
     X(log_command)               \
     X(log_backup_command)        \
     X(log_restore_command)       \
+    X(log_compact_command)       \
     X(bench_command)             \
     X(dev_run_command)           \
     X(dev_run_env_command)       \

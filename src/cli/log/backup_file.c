@@ -58,19 +58,26 @@ static int read_all(int from_fd,
     }
 }
 
+int backup_file_read(const char *path,
+                     int (*each)(void *context, struct bytes, struct why *),
+                     void *context,
+                     struct why *why)
+{
+    CLEANUP(file_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+    return fd < 0 ? file_failed(why, "open", path)
+                  : read_all(fd, path, each, context, why);
+}
+
 int backup_file_sum(const char *path,
                     uint8_t ret[BACKUP_FILE_SUM_BYTES],
                     struct why *why)
 {
-    CLEANUP(file_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
     crypto_hash_sha256_state sum;
     int rc;
 
-    if (fd < 0) {
-        return file_failed(why, "open", path);
-    }
     crypto_hash_sha256_init(&sum);
-    rc = read_all(fd, path, add_to_sum, &sum, why);
+    rc = backup_file_read(path, add_to_sum, &sum, why);
     crypto_hash_sha256_final(&sum, ret);
     return rc;
 }

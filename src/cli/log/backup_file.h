@@ -16,6 +16,12 @@ int backup_file_copy(const char *from,
                      uint8_t ret_sum[BACKUP_FILE_SUM_BYTES],
                      struct why *why);
 
+/* Pass a file to `each` in parts of up to 1 MB, until that returns an error. */
+int backup_file_read(const char *path,
+                     int (*each)(void *context, struct bytes, struct why *),
+                     void *context,
+                     struct why *why);
+
 /* The sum of a file that was written otherwise. */
 int backup_file_sum(const char *path,
                     uint8_t ret[BACKUP_FILE_SUM_BYTES],

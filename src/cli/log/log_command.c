@@ -12,6 +12,7 @@
 #include "src/cli/log/log_rules.h"
 #include "src/cli/log/log_walk.h"
 #include "storage/log/log.h"
+#include "storage/log/log_trap.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -47,7 +48,8 @@ const struct command log_command = {
                "be running. DIR may also be a 'weir serve --dev' directory.",
     .details =
         "  backup   Back up a data directory, even while its node runs.\n"
-        "  restore  Restore a data directory from a backup.\n\n"
+        "  restore  Restore a data directory from a backup.\n"
+        "  compact  Shrink the log file of a stopped node.\n\n"
         "Examples:\n"
         "  weir log /var/lib/weir\n"
         "  weir log /var/lib/weir --events --last 10 --content /default/room\n"
@@ -217,7 +219,7 @@ static int print_check(const struct options *o, struct log *log)
         return options_fail(o, &why);
     }
     log_stat(log, &stat);
-    log_dir_print_checked(walk.count, stat.corrupt_count);
+    log_dir_print_checked(stdout, walk.count, stat.corrupt_count);
     return stat.corrupt_count == 0 && !stat.journal_lost ? 0 : 1;
 }
 
@@ -238,18 +240,13 @@ static int check_together(const struct options *o)
     return 0;
 }
 
-static int run(const struct options *o)
+static int inspect(const struct options *o, const char *dir)
 {
-    char dir[FILE_PATH_BYTES_MAX];
     struct log *log = NULL;
     struct why why;
-    int status = check_together(o);
+    int status;
 
-    if (status != 0) {
-        return status;
-    }
-    if (log_dir_find(o->operands[0], dir, &why) != 0 ||
-        log_dir_open(dir, &log, &why) != 0) {
+    if (log_dir_open(dir, &log, &why) != 0) {
         return options_fail(o, &why);
     }
     if (options_has(o, "events")) {
@@ -266,4 +263,35 @@ static int run(const struct options *o)
     }
     log_close(log);
     return status;
+}
+
+struct inspection {
+    const struct options *options;
+    char dir[FILE_PATH_BYTES_MAX];
+    int status;
+};
+
+static void inspect_step(void *context)
+{
+    struct inspection *i = context;
+
+    i->status = inspect(i->options, i->dir);
+}
+
+static int run(const struct options *o)
+{
+    struct inspection i = {.options = o, .status = check_together(o)};
+    struct why why;
+
+    if (i.status != 0) {
+        return i.status;
+    }
+    if (log_dir_find(o->operands[0], i.dir, &why) != 0) {
+        return options_fail(o, &why);
+    }
+    if (log_trap_open(i.dir, inspect_step, &i) == LOG_TRAP_CRASHED) {
+        say_line(o->command->name, LOG_DETACHED_FORMAT, i.dir);
+        _Exit(1); /* the buffered output may be wrong */
+    }
+    return i.status;
 }

@@ -5,7 +5,6 @@
 #include "base/cleanup.h"
 #include "base/rc.h"
 #include "src/cli/log/log_fork.h"
-#include "src/cli/log/log_guard.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -67,10 +66,8 @@ static int open_read_only(const char *dir, struct log **ret, struct why *why)
 int log_dir_open(const char *dir, struct log **ret, struct why *why)
 {
     struct log_stat stat;
-    int rc;
+    int rc = open_read_only(dir, ret, why);
 
-    log_guard_watch(dir);
-    rc = open_read_only(dir, ret, why);
     if (rc != 0) {
         return rc;
     }
@@ -85,9 +82,10 @@ int log_dir_open(const char *dir, struct log **ret, struct why *why)
     return 0;
 }
 
-void log_dir_print_checked(uint64_t good, uint64_t corrupt)
+void log_dir_print_checked(FILE *out, uint64_t good, uint64_t corrupt)
 {
-    printf("%" PRIu64 " events good, %" PRIu64 " corrupt\n", good, corrupt);
+    fprintf(
+        out, "%" PRIu64 " events good, %" PRIu64 " corrupt\n", good, corrupt);
 }
 
 void log_dir_progress(uint64_t done, uint64_t all, void *context)

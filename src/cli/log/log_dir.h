@@ -6,6 +6,8 @@
 #include "src/io/os/file.h"
 #include "storage/log/log.h"
 
+#include <stdio.h>
+
 /* `dir`, or dir/data when it is a directory of `weir serve --dev`; into `ret`
  * of FILE_PATH_BYTES_MAX. RC_TOO_LARGE. */
 int log_dir_find(const char *dir, char *ret, struct why *why);
@@ -16,7 +18,7 @@ int log_dir_find(const char *dir, char *ret, struct why *why);
 int log_dir_open(const char *dir, struct log **ret, struct why *why);
 
 /* What a check of all records found, as `weir log --check` says it. */
-void log_dir_print_checked(uint64_t good, uint64_t corrupt);
+void log_dir_print_checked(FILE *out, uint64_t good, uint64_t corrupt);
 
 /* For log_options: says how far the reading is. */
 void log_dir_progress(uint64_t done, uint64_t all, void *context);

@@ -3,9 +3,11 @@
  * another node than the one that was copied: that one may have taken events
  * since, which others know and the backup does not, or may still run. So no
  * name of an event is given twice, and what others have comes back. */
+#include "base/cleanup.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/options.h"
 #include "src/cli/log/backup_dir.h"
+#include "src/cli/log/backup_stream.h"
 #include "src/cli/log/log_dir.h"
 #include "storage/upkeep/log_copy.h"
 
@@ -23,9 +25,11 @@ const struct command log_restore_command = {
     .operands_max = 2,
     .summary = "Restore a backup made by 'weir log backup' into DIR, a new or "
                "empty data directory, and verify it. A node started on DIR has "
-               "a new identity and the events of the old node.",
+               "a new identity and the events of the old node. With -, "
+               "read the backup from standard input.",
     .details = "Examples:\n"
-               "  weir log restore /mnt/backup/monday /var/lib/weir\n",
+               "  weir log restore /mnt/backup/monday /var/lib/weir\n"
+               "  gunzip <monday.gz | weir log restore - /var/lib/weir\n",
     .run = run,
 };
 
@@ -90,10 +94,61 @@ static int settle_log(const char *dir,
     return rc;
 }
 
+struct source {
+    const char *dir; /* NULL: standard input */
+    struct backup_dir_sums sums;
+    struct backup_stream stream;
+};
+
+static int open_source(struct source *s, const char *from, struct why *why)
+{
+    if (strcmp(from, "-") != 0) {
+        struct stat file;
+
+        s->dir = from;
+        return stat(from, &file) == 0 && S_ISREG(file.st_mode)
+                   ? why_set(why,
+                             RC_CORRUPT,
+                             "'%s' is not a directory; restore a streamed "
+                             "backup with 'weir log restore - DIR <FILE'",
+                             from)
+                   : backup_dir_read_sums(from, &s->sums, why);
+    }
+    return isatty(STDIN_FILENO)
+               ? why_set(
+                     why,
+                     RC_MALFORMED,
+                     "standard input is a terminal; redirect it from a backup")
+               : backup_stream_open(&s->stream, why);
+}
+
+static void close_source(struct source *s)
+{
+    backup_stream_done(&s->stream);
+}
+
+static int copy_files(const struct source *s,
+                      const char *to,
+                      const char *log_dir,
+                      struct why *why)
+{
+    int rc = 0;
+
+    for (size_t i = BACKUP_DIR_FILES; rc == 0 && i-- > 0;) {
+        if (s->sums.there[i]) {
+            rc = copy_checked(s->dir,
+                              i == 0 ? log_dir : to,
+                              backup_dir_names[i],
+                              s->sums.sum[i],
+                              why);
+        }
+    }
+    return rc;
+}
+
 /* The log is made whole in a directory of its own, then takes its place. */
-static int restore_log(const char *from,
+static int restore_log(struct source *from,
                        const char *to,
-                       const struct backup_dir_sums *sums,
                        struct log_stat *ret,
                        uint64_t *ret_origin,
                        struct why *why)
@@ -107,13 +162,15 @@ static int restore_log(const char *from,
         rc = file_make_directory(dir, why);
     }
     if (rc == 0) {
-        rc = copy_checked(from, dir, BACKUP_DIR_LOG, sums->sum[0], why);
+        rc = file_join(dir, BACKUP_DIR_LOG, whole, why);
+    }
+    if (rc == 0) {
+        rc = from->dir != NULL
+                 ? copy_files(from, to, dir, why)
+                 : backup_stream_extract(&from->stream, to, whole, why);
     }
     if (rc == 0) {
         rc = settle_log(dir, ret, ret_origin, why);
-    }
-    if (rc == 0) {
-        rc = file_join(dir, BACKUP_DIR_LOG, whole, why);
     }
     if (rc == 0) {
         rc = file_join(to, BACKUP_DIR_LOG, path, why);
@@ -130,9 +187,9 @@ static int restore(const char *from,
                    uint64_t *ret_origin,
                    struct why *why)
 {
-    struct backup_dir_sums sums;
+    CLEANUP(close_source) struct source source = {0};
     struct backup_dir dir;
-    int rc = backup_dir_read_sums(from, &sums, why);
+    int rc = open_source(&source, from, why);
 
     if (rc == 0) {
         rc = backup_dir_begin(&dir, to, why);
@@ -141,13 +198,8 @@ static int restore(const char *from,
         return rc;
     }
     rc = keep_place(to, why);
-    for (size_t i = 1; rc == 0 && i < BACKUP_DIR_FILES; i++) {
-        if (sums.there[i]) {
-            rc = copy_checked(from, to, backup_dir_names[i], sums.sum[i], why);
-        }
-    }
     if (rc == 0) {
-        rc = restore_log(from, to, &sums, ret, ret_origin, why);
+        rc = restore_log(&source, to, ret, ret_origin, why);
     }
     return backup_dir_end(&dir, rc, why);
 }
@@ -161,7 +213,7 @@ static int run(const struct options *o)
     if (restore(o->operands[0], o->operands[1], &stat, &origin, &why) != 0) {
         return options_fail(o, &why);
     }
-    log_dir_print_checked(stat.event_count, stat.corrupt_count);
+    log_dir_print_checked(stdout, stat.event_count, stat.corrupt_count);
     printf(
         "node %016" PRIx64 ", made of %016" PRIx64 "\n", origin, stat.origin);
     return 0;

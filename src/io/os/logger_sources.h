@@ -77,8 +77,8 @@
     X(LOG_DETACHED,                                                            \
       WARN,                                                                    \
       "log.detached",                                                          \
-      "The node detached other processes from its log, so a running backup "   \
-      "fails. With error, it could not detach them: end those processes.")     \
+      "The node detached other processes from its log. A backup continues. "   \
+      "With error, it could not detach them: end those processes.")            \
     X(LOG_FAILED,                                                              \
       ERROR,                                                                   \
       "log.failed",                                                            \
