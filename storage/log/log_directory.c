@@ -3,6 +3,7 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_trap.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -50,11 +51,20 @@ int log_directory_allocate_table(const char *path)
     return error;
 }
 
+/* LMDB prints the message and aborts if this returns. */
+static void on_assertion(MDB_env *env, const char *message)
+{
+    (void)env;
+    (void)message;
+    log_trap_escape();
+}
+
 int log_directory_open_env(const char *path, unsigned flags, MDB_env **ret)
 {
     int error = mdb_env_create(ret);
 
     if (error == 0) {
+        (void)mdb_env_set_assert(*ret, on_assertion);
         error = mdb_env_set_maxdbs(*ret, DATABASE_COUNT);
     }
     /* LMDB would begin with the largest map that the log has ever had. */

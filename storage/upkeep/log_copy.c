@@ -46,7 +46,7 @@ struct copier {
     size_t missing_count;
     struct buffer part;
     uint64_t written_bytes;
-    uint64_t count;
+    uint64_t count; /* as in the snapshot */
     uint64_t stand_in_sum;
     bool any_blank;
     int rc; /* the first error, after which nothing is written */
@@ -94,7 +94,6 @@ static void put(struct copier *c, uint64_t place, struct bytes bytes)
 {
     buffer_u64(&c->part, place);
     buffer_blob(&c->part, bytes);
-    c->count++;
     if (c->part.len >= LOG_PART_BYTES) {
         end_part(c, LOG_PART_RECORDS);
     }
@@ -103,6 +102,7 @@ static void put(struct copier *c, uint64_t place, struct bytes bytes)
 static void put_damaged(struct copier *c, uint64_t place, struct bytes bytes)
 {
     c->copy->corrupt_count++;
+    c->count++;
     put(c, place, bytes);
 }
 
@@ -114,6 +114,7 @@ static void put_record(struct copier *c, uint64_t place, const struct record *r)
     c->any_blank |= blank != EVENT_NOT_BLANK || r->blank != EVENT_NOT_BLANK;
     c->stand_in_sum += place < c->snapshot.end ? log_snapshot_digest(r) : 0;
     c->copy->event_count += !r->gone;
+    c->count += !r->gone || place >= c->snapshot.end;
     put(c,
         place,
         blank != EVENT_NOT_BLANK ? record_encode_blank(r, blank, bytes)

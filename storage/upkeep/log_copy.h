@@ -34,7 +34,7 @@ struct log_copy {
     /* Results. */
     uint64_t event_count;
     uint64_t corrupt_count;
-    uint64_t missed_count; /* at least this many records left too early */
+    uint64_t missed_count; /* about this many events left too early */
 };
 
 /* Copy a read-only log, whose windows say which namespaces have values.

@@ -2,6 +2,7 @@
 /* Bytes count only if the reader is still attached after it has copied them. */
 #include "storage/upkeep/log_live.h"
 
+#include "base/check.h"
 #include "base/larger.h"
 #include "storage/log/log_trap.h"
 #include "storage/upkeep/log_build.h"
@@ -55,14 +56,6 @@ struct log *log_live_release(struct log_live *l)
     return log;
 }
 
-/* LMDB prints the message if this returns. */
-static void on_assertion(MDB_env *env, const char *message)
-{
-    (void)env;
-    (void)message;
-    log_trap_escape();
-}
-
 static void open_step(void *context)
 {
     struct attempt *a = context;
@@ -82,6 +75,7 @@ static int attach(struct log_live *l, struct why *why)
     if (a.result != 0) {
         return a.result;
     }
+    check(l->log != NULL);
     if (event_origin_node(l->log->origin) !=
         event_origin_node(l->indexed->origin)) {
         return why_set(why,
@@ -90,7 +84,6 @@ static int attach(struct log_live *l, struct why *why)
                        "while it was being copied",
                        l->indexed->dir);
     }
-    (void)mdb_env_set_assert(l->log->env, on_assertion);
     return 0;
 }
 

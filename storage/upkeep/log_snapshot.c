@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/event/rank.h"
 #include "base/hash.h"
+#include "base/larger.h"
 #include "storage/index/index_channel.h"
 #include "storage/index/index_latest.h"
 #include "storage/log/log_txn.h"
@@ -37,12 +38,13 @@ struct wanted_list {
     size_t capacity;
 };
 
-struct survey {
+struct snapshot_survey {
     struct log_snapshot *snapshot;
     struct log_live *live;
     struct wanted_list wanted;
     struct wanted_list last; /* of each origin, by origin */
     uint64_t wanted_bytes;
+    uint64_t stand_in_count;
     int fd; /* takes the records */
     size_t written;
     struct buffer unwritten;
@@ -79,7 +81,7 @@ static void link_previous(struct wanted_list *last, struct wanted *w)
 {
     size_t at = RANK_OF(last->items, last->count, origin, w->origin);
 
-    if (at == last->count || last->items[at].origin != w->origin) {
+    if (at >= last->count || last->items[at].origin != w->origin) {
         insert(last, at, (struct wanted){0});
     }
     w->previous_place = last->items[at].place;
@@ -92,7 +94,9 @@ uint64_t log_snapshot_digest(const struct record *record)
     return record->gone ? hash_checksum(record->whole) : 0;
 }
 
-static void survey_record(struct survey *s, uint64_t place, struct bytes bytes)
+static void survey_record(struct snapshot_survey *s,
+                          uint64_t place,
+                          struct bytes bytes)
 {
     struct wanted w = {.place = place};
     struct record r;
@@ -103,6 +107,7 @@ static void survey_record(struct survey *s, uint64_t place, struct bytes bytes)
         link_previous(&s->last, &w);
         w.only_if_pending = !may_win(s->live->indexed->index, place, &r);
         s->snapshot->stand_in_sum += log_snapshot_digest(&r);
+        s->stand_in_count += r.gone;
     }
     if (is_wanted(s->live->log, &w)) {
         insert(&s->wanted, s->wanted.count, w);
@@ -110,7 +115,7 @@ static void survey_record(struct survey *s, uint64_t place, struct bytes bytes)
     }
 }
 
-static int survey_to_end(struct survey *s, struct why *why)
+static int survey_to_end(struct snapshot_survey *s, struct why *why)
 {
     do {
         int rc = log_live_read(s->live, why);
@@ -129,7 +134,7 @@ static int survey_to_end(struct survey *s, struct why *why)
     return 0;
 }
 
-static int flush(struct survey *s)
+static int flush(struct snapshot_survey *s)
 {
     struct bytes rest = buffer_view(&s->unwritten);
 
@@ -146,7 +151,9 @@ static int flush(struct survey *s)
     return 0;
 }
 
-static int keep(struct survey *s, const struct wanted *w, MDB_val value)
+static int keep(struct snapshot_survey *s,
+                const struct wanted *w,
+                MDB_val value)
 {
     log_live_append(&s->unwritten, w->place, value);
     buffer_u64(&s->unwritten, w->previous_place);
@@ -173,7 +180,7 @@ bool log_snapshot_next(struct bytes *rest,
     return true;
 }
 
-static int keep_wanted(struct survey *s, MDB_cursor *cursor)
+static int keep_wanted(struct snapshot_survey *s, MDB_cursor *cursor)
 {
     uint64_t place = 0;
     int error = 0;
@@ -192,7 +199,7 @@ static int keep_wanted(struct survey *s, MDB_cursor *cursor)
     return error;
 }
 
-static int keep_newest(struct survey *s, MDB_cursor *cursor)
+static int keep_newest(struct snapshot_survey *s, MDB_cursor *cursor)
 {
     struct log_walker w = {
         .log = s->live->log, .cursor = cursor, .place = s->snapshot->end};
@@ -233,7 +240,7 @@ int log_snapshot_meta(MDB_txn *txn, MDB_dbi meta, struct buffer *out)
  * change within a generation, so the transaction's state is the newer one. */
 static int keep_all(struct log *log, MDB_cursor *cursor, void *context)
 {
-    struct survey *s = context;
+    struct snapshot_survey *s = context;
     struct log_snapshot *to = s->snapshot;
     MDB_txn *txn = mdb_cursor_txn(cursor);
     struct journal_start start;
@@ -247,7 +254,7 @@ static int keep_all(struct log *log, MDB_cursor *cursor, void *context)
     to->has_journal = start.place != 0;
     to->needs_state = to->has_journal && journal_count(&log->journal) > 0 &&
                       start.generation == log->journal.start.generation;
-    to->count = stat.ms_entries;
+    to->count = stat.ms_entries - smaller(stat.ms_entries, s->stand_in_count);
     to->end = s->live->next;
     error = log_snapshot_meta(txn, log->meta, &to->meta);
     error = error != 0 ? error : keep_wanted(s, cursor);
@@ -255,7 +262,7 @@ static int keep_all(struct log *log, MDB_cursor *cursor, void *context)
     return error != 0 ? error : flush(s);
 }
 
-static int open_store(const struct survey *s)
+static int open_store(const struct snapshot_survey *s)
 {
     uint64_t growth;
     uint64_t room = log_live_room(s->live, &growth);
@@ -276,14 +283,14 @@ static int by_place(const void *a, const void *b)
     return one->place < two->place ? -1 : one->place > two->place;
 }
 
-static int store_failed(const struct survey *s, struct why *why)
+static int store_failed(const struct snapshot_survey *s, struct why *why)
 {
     return log_error_why(
         s->live->log, errno, "cannot keep a snapshot of the log", why);
 }
 
 /* RC_AGAIN: the node has detached the reader. */
-static int try_snapshot(struct survey *s, struct why *why)
+static int try_snapshot(struct snapshot_survey *s, struct why *why)
 {
     int rc;
 
@@ -321,7 +328,7 @@ int log_snapshot_take(struct log_snapshot *s,
                       struct log_live *live,
                       struct why *why)
 {
-    struct survey survey = {
+    struct snapshot_survey survey = {
         .snapshot = s, .live = live, .unwritten = {.cap = SIZE_MAX / 4}};
     int rc;
 

@@ -21,7 +21,7 @@ struct log_snapshot {
     uint64_t format;    /* as log_meta_format() gives it */
     bool has_journal;
     bool needs_state;      /* the journal is ahead of `meta` */
-    uint64_t count;        /* of all records in the log */
+    uint64_t count;        /* of records, without stand-ins before `end` */
     uint64_t end;          /* all records from this place on are kept */
     uint64_t stand_in_sum; /* of log_snapshot_digest() before `end` */
     struct bytes records;  /* for log_snapshot_next() */

@@ -250,6 +250,7 @@ TAP_CASE(events_that_are_evicted_meanwhile_are_a_gap_only_in_their_namespace)
     struct log *log = copy_during(&b, MOVE | EVICT);
 
     tap_check(count_of(log, "/busy/a") < ROUNDS / 2);
+    tap_equal(b.copy.missed_count, ROUNDS - count_of(log, "/busy/a"));
     tap_equal(count_of(log, "/quiet/a"), 1 + ROUNDS / 10);
     tap_equal(low_water(log, "/busy/a", OTHER),
               log_origin_find(log, OTHER)->last.predecessor);

@@ -94,13 +94,15 @@ static int settle_log(const char *dir,
     return rc;
 }
 
-struct source {
+struct restore_source {
     const char *dir; /* NULL: standard input */
     struct backup_dir_sums sums;
     struct backup_stream stream;
 };
 
-static int open_source(struct source *s, const char *from, struct why *why)
+static int open_source(struct restore_source *s,
+                       const char *from,
+                       struct why *why)
 {
     if (strcmp(from, "-") != 0) {
         struct stat file;
@@ -122,12 +124,12 @@ static int open_source(struct source *s, const char *from, struct why *why)
                : backup_stream_open(&s->stream, why);
 }
 
-static void close_source(struct source *s)
+static void close_source(struct restore_source *s)
 {
     backup_stream_done(&s->stream);
 }
 
-static int copy_files(const struct source *s,
+static int copy_files(const struct restore_source *s,
                       const char *to,
                       const char *log_dir,
                       struct why *why)
@@ -147,7 +149,7 @@ static int copy_files(const struct source *s,
 }
 
 /* The log is made whole in a directory of its own, then takes its place. */
-static int restore_log(struct source *from,
+static int restore_log(struct restore_source *from,
                        const char *to,
                        struct log_stat *ret,
                        uint64_t *ret_origin,
@@ -187,7 +189,7 @@ static int restore(const char *from,
                    uint64_t *ret_origin,
                    struct why *why)
 {
-    CLEANUP(close_source) struct source source = {0};
+    CLEANUP(close_source) struct restore_source source = {0};
     struct backup_dir dir;
     int rc = open_source(&source, from, why);
 
