@@ -7,6 +7,8 @@ libstorage_a_SOURCES = \
 	%D%/index/index_channel.h \
 	%D%/index/index_ended.c \
 	%D%/index/index_ended.h \
+	%D%/index/index_erased.c \
+	%D%/index/index_erased.h \
 	%D%/index/index_latest.c \
 	%D%/index/index_latest.h \
 	%D%/index/index_latest_find.c \
@@ -33,6 +35,8 @@ libstorage_a_SOURCES = \
 	%D%/index/log_pruned.h \
 	%D%/index/log_taken.c \
 	%D%/index/log_taken.h \
+	%D%/index/page_set.c \
+	%D%/index/page_set.h \
 	%D%/index/span_list.c \
 	%D%/index/span_list.h \
 	%D%/journal/journal.c \
@@ -46,6 +50,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_base.h \
 	%D%/log/log_corrupt.c \
 	%D%/log/log_directory.c \
+	%D%/log/log_erased.c \
+	%D%/log/log_erased.h \
 	%D%/log/log_error.c \
 	%D%/log/log_find.c \
 	%D%/log/log_grow.c \
@@ -66,6 +72,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_readers.h \
 	%D%/log/log_removed.c \
 	%D%/log/log_removed.h \
+	%D%/log/log_residue.c \
+	%D%/log/log_residue.h \
 	%D%/log/log_retries.c \
 	%D%/log/log_retries.h \
 	%D%/log/log_seek.c \

@@ -133,6 +133,7 @@ UNIT_STORAGE = \
 	%D%/fault/test_log_readers \
 	%D%/fault/test_log_repair \
 	%D%/fault/test_log_scrub \
+	%D%/fault/test_log_wipe \
 	%D%/fault/test_log_values \
 	%D%/unit/test_index \
 	%D%/unit/test_block_set \
@@ -372,6 +373,7 @@ UNIT_IO = \
 	%D%/unit/test_log_trimmer \
 	%D%/unit/test_log_locate \
 	%D%/unit/test_log_latest \
+	%D%/unit/test_log_erased \
 	%D%/unit/test_log_view \
 	%D%/unit/test_channels \
 	%D%/unit/test_engine_topics \

@@ -95,6 +95,8 @@ libio_a_SOURCES = \
 	%D%/log/log_report.h \
 	%D%/log/log_scrubber.c \
 	%D%/log/log_scrubber.h \
+	%D%/log/log_targets.c \
+	%D%/log/log_targets.h \
 	%D%/log/log_sinks.c \
 	%D%/log/log_sinks.h \
 	%D%/log/log_sources.c \
@@ -108,6 +110,7 @@ libio_a_SOURCES = \
 	%D%/log/log_view.c \
 	%D%/log/log_view.h \
 	%D%/log/log_view_channel.c \
+	%D%/log/log_view_erased.c \
 	%D%/log/log_view_latest.c \
 	%D%/log/peer_batch.c \
 	%D%/log/peer_batch.h \

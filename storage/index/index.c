@@ -33,6 +33,7 @@ struct index *index_new(uint64_t seed)
     map_init(&i->channels, seed);
     map_init(&i->spaces, seed);
     map_init(&i->prefixes, seed);
+    map_init(&i->erased.patterns, seed);
     i->block_space = new_space(i, bytes_of(NULL, 0));
     i->seed = seed;
     i->removed.seed = hash_seeded(bytes_text("removed"), seed);
@@ -78,8 +79,10 @@ void index_free(struct index *i)
     free(i->engine_gone_sequences);
     free(i->floors);
     index_removed_done(&i->removed);
-    block_set_done(&i->marks[INDEX_TO_SCRUB]);
-    block_set_done(&i->marks[INDEX_TO_DROP]);
+    index_erased_done(i);
+    for (size_t n = 0; n < INDEX_TASKS; n++) {
+        block_set_done(&i->marks[n]);
+    }
     free(i);
 }
 

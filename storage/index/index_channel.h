@@ -10,6 +10,7 @@
 #include "storage/hold.h"
 #include "storage/index/index.h"
 #include "storage/index/index_ended.h"
+#include "storage/index/index_erased.h"
 #include "storage/index/index_removed.h"
 #include "storage/index/index_window.h"
 #include "storage/index/key_table.h"
@@ -121,6 +122,7 @@ struct index {
     struct index_channel *last_channel; /* likewise */
     struct index_floor *floors;
     struct block_set marks[INDEX_TASKS];
+    struct index_erased erased;
     struct index_latest latest;
     struct index_removed removed;
     bool keeps_sizes;

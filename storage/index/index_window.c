@@ -153,15 +153,12 @@ void index_window_unmark(struct index *i,
 static void mark_range(struct index *i,
                        struct bytes pattern,
                        uint64_t from,
-                       uint64_t until,
-                       bool expired)
+                       uint64_t until)
 {
     while (from < until &&
            (from = index_prefix_nearest(i, pattern, from, false)) < until) {
         index_window_mark(i, INDEX_TO_SCRUB, from);
-        if (expired) {
-            index_window_mark(i, INDEX_TO_DROP, from);
-        }
+        index_window_mark(i, INDEX_TO_DROP, from);
         from += BLOCK_SET_PLACES - from % BLOCK_SET_PLACES;
     }
 }
@@ -178,12 +175,36 @@ void index_window_mark_aged(struct index *i,
     if (len > 0) {
         memcpy(prefix + 1, name_space.data, len);
         prefix[len + 1] = '/';
-        mark_range(i, bytes_of(prefix, len + 1), larger(from, 1), until, true);
-        mark_range(i, bytes_of(prefix, len + 2), larger(from, 1), until, true);
+        mark_range(i, bytes_of(prefix, len + 1), larger(from, 1), until);
+        mark_range(i, bytes_of(prefix, len + 2), larger(from, 1), until);
     }
 }
 
-void index_window_mark_pattern(struct index *i, struct bytes pattern)
+/* A channel lists all of its places, unless they span more than 2^32. */
+static bool lists_all(struct index *i, struct bytes pattern, uint64_t from)
 {
-    mark_range(i, pattern, 1, UINT64_MAX, false);
+    return pattern.data[pattern.len - 1] != '/' &&
+           index_before(i, pattern, UINT64_MAX) <= from + UINT32_MAX;
+}
+
+void index_window_mark_pattern(struct index *i,
+                               enum index_task task,
+                               struct bytes pattern,
+                               uint64_t first_place)
+{
+    uint64_t place = larger(first_place, 1);
+    const bool listed = lists_all(i, pattern, place);
+
+    while (listed ? index_on_disk(i, pattern, place - 1, &place, 1) == 1
+                  : (place = index_prefix_nearest(i, pattern, place, false)) !=
+                        UINT64_MAX) {
+        struct index_erased_run run;
+
+        if (index_erased_find(i, pattern, place, &run)) {
+            place = run.end;
+        } else {
+            index_window_mark(i, task, place);
+            place += BLOCK_SET_PLACES - place % BLOCK_SET_PLACES;
+        }
+    }
 }

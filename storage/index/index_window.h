@@ -30,7 +30,9 @@ void index_window_keep_sizes(struct index *i, bool keep);
 /* Each task has its own marks. A mark stands for a block of places, and may
  * outlive its reason. The index marks what expires by count or bytes. */
 enum index_task {
-    INDEX_TO_SCRUB, /* the block may have content that must leave the disk */
+    INDEX_TO_SCRUB, /* the block may have expired events with content */
+    INDEX_TO_ERASE, /* it may have erased events with content */
+    INDEX_TO_SKIP,  /* it has erased records that index_erased.h lacks */
     INDEX_TO_DROP,  /* it may have expired events, which a full log drops */
     INDEX_TASKS,
 };
@@ -51,9 +53,12 @@ void index_window_mark_aged(struct index *i,
                             uint64_t from,
                             uint64_t until);
 
-/* Mark all events of a pattern, as index_prefix_nearest() takes it, for
- * INDEX_TO_SCRUB. */
-void index_window_mark_pattern(struct index *i, struct bytes pattern);
+/* Mark all events of a pattern, as index_prefix_nearest() takes it. The log has
+ * no record before `first_place`. */
+void index_window_mark_pattern(struct index *i,
+                               enum index_task task,
+                               struct bytes pattern,
+                               uint64_t first_place);
 
 /* Whether the channel's namespace has keep = latest. */
 bool index_window_is_latest(struct index *i, struct bytes channel);

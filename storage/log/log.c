@@ -55,6 +55,7 @@ void log_close(struct log *log)
     pthread_mutex_destroy(&log->known_lock);
     log_window_done(log);
     log_thin_done(log);
+    log_residue_done(&log->residue);
     free(log->damage.records);
     for (size_t n = 0; n < log->origin_count; n++) {
         log_origin_free(&log->origins[n]);

@@ -327,6 +327,10 @@ size_t log_find_copies(struct log *log,
                        size_t count_max,
                        struct vector_entry *ret);
 
+/* Mark the events with this event_key_digest() for INDEX_TO_ERASE. False: the
+ * log may have others. Only the log thread. */
+bool log_find_mark(struct log *log, uint64_t digest);
+
 /* The first place >= `from` whose record is corrupt, UINT64_MAX: none. With
  * `nameless`, only those that were when the log opened, whose channel is not
  * known. */

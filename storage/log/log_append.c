@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "storage/hold.h"
+#include "storage/index/index_window.h"
 #include "storage/log/log_readers.h"
 #include "storage/log/log_state.h"
 
@@ -231,6 +232,11 @@ int log_append(struct log *log,
         return rc;
     }
     log_append_settle(log, events, count);
+    for (size_t n = 0; size.format != 0 && n < count; n++) {
+        if (events[n]->blank == EVENT_BLANK_ERASED) {
+            index_window_mark(log->index, INDEX_TO_SKIP, events[n]->place);
+        }
+    }
     move_spared(log, size.record_bytes);
     if (log->budget.pressed) {
         log->budget.pressed = false;

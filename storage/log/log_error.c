@@ -71,7 +71,7 @@ int log_error_before(const struct log *log, struct why *why)
 
 /* After a failure to write the page that makes a commit valid, LMDB begins no
  * transaction any more. */
-bool log_error_is_room(const struct log *log, int error)
+bool log_error_is_room(struct log *log, int error)
 {
     MDB_txn *txn;
 
@@ -80,6 +80,8 @@ bool log_error_is_room(const struct log *log, int error)
         return false;
     }
     mdb_txn_abort(txn);
+    /* A commit that the disk refused may have written to any free page. */
+    log->residue.complete &= error == MDB_MAP_FULL;
     return true;
 }
 

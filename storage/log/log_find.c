@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/splitmix.h"
 #include "storage/hold.h"
+#include "storage/index/index_window.h"
 #include "storage/log/log_retries.h"
 #include "storage/log/log_state.h"
 
@@ -39,6 +40,8 @@ void log_find_add(struct log *log, uint64_t digest, uint64_t place)
         if (count < PLACES_MAX - 1) {
             HOLD(&log->keys.lock);
             key_table_add(&log->keys.table, hash, place);
+        } else {
+            log->keys.overflowed = true;
         }
     }
 }
@@ -206,6 +209,17 @@ static size_t find_places(struct log *log, uint64_t hash, uint64_t *ret)
     HOLD(&log->keys.lock);
 
     return key_table_find(&log->keys.table, hash, ret, PLACES_MAX);
+}
+
+bool log_find_mark(struct log *log, uint64_t digest)
+{
+    uint64_t places[PLACES_MAX];
+    size_t count = find_places(log, hash_of(log, digest), places);
+
+    for (size_t n = 0; n < count; n++) {
+        index_window_mark(log->index, INDEX_TO_ERASE, places[n]);
+    }
+    return !log->keys.overflowed;
 }
 
 size_t log_find_copies(struct log *log,

@@ -133,12 +133,18 @@ int log_flush_state(struct log *log, MDB_txn *txn)
     return put_state(log, txn, &f, &r);
 }
 
+static int begin_write(struct log *log, MDB_txn **ret_txn)
+{
+    log_residue_follow(log);
+    return mdb_txn_begin(log->env, NULL, 0, ret_txn);
+}
+
 static int commit_all(struct log *log,
                       const struct log_flush *f,
                       const struct flush_result *r)
 {
     MDB_txn *txn;
-    int error = mdb_txn_begin(log->env, NULL, 0, &txn);
+    int error = begin_write(log, &txn);
 
     if (error != 0) {
         return error;
@@ -193,7 +199,7 @@ int log_flush_begin(struct log *log, MDB_txn **ret_txn)
     int error =
         journal_count(&log->journal) > 0 ? flush_journal(log, false) : 0;
 
-    error = error != 0 ? error : mdb_txn_begin(log->env, NULL, 0, ret_txn);
+    error = error != 0 ? error : begin_write(log, ret_txn);
     if (error != 0 || !log->visible_ahead) {
         return error;
     }

@@ -14,6 +14,7 @@
 #include "storage/log/log.h"
 #include "storage/log/log_origin.h"
 #include "storage/log/log_placeholder.h"
+#include "storage/log/log_residue.h"
 #include "storage/log/log_thin.h"
 
 #include <lmdb.h>
@@ -58,6 +59,7 @@ struct log_keys {
     pthread_mutex_t lock; /* for changes, and for other threads that read */
     uint64_t seed;
     struct buffer shared_hashes; /* for log_find_link() */
+    bool overflowed;             /* the table has refused a place */
 
     /* See log_retries.h. */
     _Atomic int retries_fd; /* -1: the file is not open */
@@ -100,12 +102,6 @@ struct log_expiry {
     uint64_t spared_after;
     uint64_t next_place;
     uint64_t next_bytes; /* appended after it */
-};
-
-/* Where deleted content may linger (log_wipe.c). */
-struct log_residue {
-    bool any;
-    uint64_t from; /* apart from the head, only later places were rewritten */
 };
 
 /* The way round the base (log_latest.c). */

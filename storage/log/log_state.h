@@ -6,12 +6,10 @@
 
 #include "storage/log/log_parts.h"
 
-/* Records from `place` on are about to be deleted or replaced. UINT64_MAX: only
- * at the head. */
-static inline void log_residue_note(struct log *log, uint64_t place)
+/* Records are about to be deleted or replaced, so a wipe is needed. */
+static inline void log_residue_note(struct log *log)
 {
     log->residue.any = true;
-    log->residue.from = place < log->residue.from ? place : log->residue.from;
 }
 
 /* The next transaction that saves the format writes at least this one. */
@@ -79,7 +77,7 @@ int log_error_before(const struct log *log, struct why *why);
 
 /* Whether a transaction that failed only lacked room: nothing was written, and
  * the log goes on. */
-bool log_error_is_room(const struct log *log, int error);
+bool log_error_is_room(struct log *log, int error);
 
 /* What a transaction that failed comes to, with a sentence: RC_NO_SPACE when it
  * only lacked room; else RC_IO, and the log takes nothing more. */

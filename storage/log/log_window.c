@@ -47,7 +47,6 @@ void log_window_init(struct log *log, const struct log_options *options)
     log->budget.index_bytes_max = options->index_bytes_max;
     map_init(&log->spaces.by_name, options->index_seed);
     list_init(&log->spaces.order);
-    log->residue.from = UINT64_MAX;
     /* At time 0 nothing is too old, so nothing is read. */
     (void)log_window_change(
         log, options->windows, options->window_count, 0, NULL);

@@ -4,6 +4,8 @@
 #include "base/check.h"
 #include "base/event/vector.h"
 #include "base/larger.h"
+#include "storage/index/index_window.h"
+#include "storage/log/log_erased.h"
 #include "storage/log/log_origin.h"
 #include "storage/log/log_seek.h"
 #include "storage/log/log_state.h"
@@ -31,6 +33,9 @@ static bool scan_record(uint64_t place,
     struct scan *scan = context;
 
     log_table_add(scan->log, place, record);
+    if (record->blank == EVENT_BLANK_ERASED && !scan->log->read_only) {
+        index_window_mark(scan->log->index, INDEX_TO_SKIP, place);
+    }
     scan->next = place + 1;
     scan->done++;
     scan->bytes += record->whole.len;
@@ -112,10 +117,11 @@ int log_scan(struct log *log,
         done_before = scan.done;
         rc = log_read(
             log, scan.next, LOG_PAGE_BYTES_MAX, scan_record, &scan, why);
+        log_find_link(log);
+        rc = rc != 0 ? rc : log_erased_index(log, scan.next - 1, why);
         if (rc != 0) {
             return rc;
         }
-        log_find_link(log);
         tell_progress(&scan);
     } while (scan.done > done_before);
     raise_to_visible(log);
@@ -128,7 +134,7 @@ int log_scan(struct log *log,
     log_table_show(log, &log->visible);
     log->expiry.spared_after = log->expiry.next_place = log->last_place;
     if (log->last_place > 0) {
-        log_residue_note(log, 0); /* the last run may have left some */
+        log_residue_note(log); /* the last run may have left some */
     }
     log->scanned = true;
     return 0;

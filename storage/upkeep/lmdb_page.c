@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #define MAGIC UINT32_C(0xBEEFC0DE)
@@ -17,6 +18,7 @@
 #define PAGE_LEAF 2
 #define PAGE_OVERFLOW 4
 #define NODE_OVERFLOWS 1
+#define NODE_DATABASE 2
 #define CHUNK_BYTES ((size_t)64 << 10)
 
 struct page_head {
@@ -58,7 +60,6 @@ static int read_at(struct lmdb_file *f, uint64_t at, void *ret, size_t len)
 {
     ssize_t n = pread(f->fd, ret, len, (off_t)at);
 
-    f->read_count += (len + f->page_bytes - 1) / f->page_bytes;
     return n == (ssize_t)len ? 0 : n < 0 ? errno : ENODATA;
 }
 
@@ -100,6 +101,7 @@ static int wipe_value_end(struct lmdb_file *f, size_t number, uint64_t size)
 {
     uint64_t at = (uint64_t)number * f->page_bytes;
     struct page_head head;
+    uint64_t count;
     int error = read_at(f, at, &head, sizeof(head));
 
     if (error == ENODATA ||
@@ -110,10 +112,16 @@ static int wipe_value_end(struct lmdb_file *f, size_t number, uint64_t size)
     }
     /* The value's last page, so that no damaged count reaches further. */
     size += sizeof(head);
-    return error != 0 || (size - 1) / f->page_bytes != head.page_count - 1
-               ? error
-               : lmdb_page_wipe_bytes(
-                     f, at + size, at + head.page_count * f->page_bytes);
+    count = (size - 1) / f->page_bytes + 1;
+    if (error == 0 && count == head.page_count) {
+        error = lmdb_page_wipe_bytes(f, at + size, at + count * f->page_bytes);
+    }
+    if (error == 0) {
+        page_set_add(
+            f->clean, number, number + smaller(count, head.page_count));
+        f->done_count++;
+    }
+    return error;
 }
 
 static size_t node_count(const uint8_t *page)
@@ -163,175 +171,147 @@ static bool is_sound(const struct lmdb_file *f,
     return first == head.gap[1];
 }
 
-static int wipe_values(struct lmdb_file *f, const uint8_t *page)
+/* A branch, or a run of consecutive leaves. */
+struct wipe_visit {
+    size_t number;
+    size_t count;
+    unsigned depth; /* 1: a leaf */
+    bool main;      /* of the database that lists the others */
+};
+
+static int wipe_pages(struct lmdb_file *f, const struct wipe_visit *v);
+
+/* The recursion is as deep as the main tree and one other. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static int wipe_tree(struct lmdb_file *f, const struct tree *tree, bool is_main)
+{
+    const struct wipe_visit root = {tree->root, 1, tree->depth, is_main};
+
+    return tree->depth == 0 || page_set_has(f->clean, tree->root)
+               ? 0
+               : wipe_pages(f, &root);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static int wipe_values(struct lmdb_file *f,
+                       const struct wipe_visit *v,
+                       const uint8_t *page)
 {
     int error = 0;
 
     for (size_t n = 0; error == 0 && n < node_count(page); n++) {
         struct node_head node;
-        size_t at = node_at(page, n, &node) + node.key_len;
+        size_t at = node_at(page, n, &node);
+        struct tree tree;
         size_t number;
 
+        at += node.key_len;
         if (node.flags == NODE_OVERFLOWS &&
             at + sizeof(number) <= f->page_bytes) {
             memcpy(&number, page + at, sizeof(number));
-            error = wipe_value_end(f, number, node.size);
+            if (!page_set_has(f->clean, number)) {
+                error = wipe_value_end(f, number, node.size);
+            }
+        } else if (v->main) {
+            if (node.flags != NODE_DATABASE || node.size != sizeof(tree) ||
+                at + sizeof(tree) > f->page_bytes) {
+                return ENOTSUP;
+            }
+            memcpy(&tree, page + at, sizeof(tree));
+            error = wipe_tree(f, &tree, false);
         }
     }
     return error;
 }
 
-/* The key of a branch's node; the first has none, and neither has one beyond
- * the last. */
-static uint64_t key_of(const struct lmdb_file *f,
-                       const uint8_t *page,
-                       size_t n,
-                       uint64_t none)
-{
-    uint64_t key = none;
-
-    if (n > 0 && n < node_count(page) &&
-        node_at(page, n, NULL) + sizeof(key) <= f->page_bytes) {
-        memcpy(&key, page + node_at(page, n, NULL), sizeof(key));
-    }
-    return key;
-}
-
-/* A branch or a run of consecutive leaves, and the keys [low, high) that its
- * first page has. */
-struct wipe_visit {
-    size_t number;
-    size_t count;
-    unsigned depth; /* 1: a leaf */
-    uint64_t low;
-    uint64_t high;
-};
-
-static bool is_wanted(const struct lmdb_range *r, const struct wipe_visit *v)
-{
-    return r == NULL ||
-           (v->high > r->from && (v->depth > 1 || v->low <= r->skip_after ||
-                                  v->high > r->skip_before));
-}
-
-static struct wipe_visit child_of(const struct lmdb_file *f,
-                                  const struct wipe_visit *v,
-                                  const uint8_t *page,
-                                  size_t n)
+static size_t child_of(const uint8_t *page, size_t n)
 {
     struct node_head node;
 
     (void)node_at(page, n, &node);
-    return (struct wipe_visit){
-        .number = (size_t)((uint64_t)node.flags << 32 | node.size),
-        .count = 1,
-        .depth = v->depth - 1,
-        .low = key_of(f, page, n, v->low),
-        .high = key_of(f, page, n + 1, v->high)};
+    return (size_t)((uint64_t)node.flags << 32 | node.size);
 }
 
-static int wipe_pages(struct lmdb_file *f,
-                      const struct wipe_visit *v,
-                      struct lmdb_range *r);
-
-/* EAGAIN: the range's read_max is reached. The depth of the recursion is the
- * tree's. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static int wipe_children(struct lmdb_file *f,
                          const struct wipe_visit *v,
-                         const uint8_t *page,
-                         struct lmdb_range *r)
+                         const uint8_t *page)
 {
     int error = 0;
 
     for (size_t n = 0; error == 0 && n < node_count(page);) {
-        struct wipe_visit run = child_of(f, v, page, n++);
+        struct wipe_visit run = {child_of(page, n++), 1, v->depth - 1, v->main};
 
-        if (r != NULL && f->read_count >= r->read_max && run.low > r->from) {
-            r->from = run.low;
-            return EAGAIN;
-        }
-        if (!is_wanted(r, &run)) {
+        if (page_set_has(f->clean, run.number)) {
             continue;
         }
         while (run.depth == 1 && n < node_count(page) &&
                run.count * f->page_bytes < CHUNK_BYTES &&
-               child_of(f, v, page, n).number == run.number + run.count) {
+               child_of(page, n) == run.number + run.count &&
+               !page_set_has(f->clean, run.number + run.count)) {
             run.count++;
             n++;
         }
-        error = wipe_pages(f, &run, r);
+        error = f->done_count < f->done_max ? wipe_pages(f, &run) : EAGAIN;
     }
     return error;
 }
 
 /* The pages share one read and one write, which halves the cost of a wipe. The
  * bytes between their gaps are written back unchanged. */
-/* NOLINTNEXTLINE(misc-no-recursion) */
-static int wipe_pages(struct lmdb_file *f,
-                      const struct wipe_visit *v,
-                      struct lmdb_range *r)
+static int wipe_gaps(struct lmdb_file *f,
+                     const struct wipe_visit *v,
+                     uint8_t *pages)
 {
-    const size_t len = v->count * f->page_bytes;
     const uint64_t at = (uint64_t)v->number * f->page_bytes;
-    AUTO_FREE uint8_t *pages = alloc_raw(len);
-    size_t from = len;
+    size_t from = v->count * f->page_bytes;
     size_t until = 0;
-    int error = read_at(f, at, pages, len);
+    int error = read_at(f, at, pages, from);
+
+    for (size_t n = 0; error == 0 && n < v->count; n++) {
+        uint8_t *page = pages + n * f->page_bytes;
+        struct page_head head;
+
+        memcpy(&head, page, sizeof(head));
+        if (is_sound(f, page, v->number + n, v->depth) &&
+            zero(page + head.gap[0], head.gap[1] - head.gap[0])) {
+            from = smaller(from, n * f->page_bytes + head.gap[0]);
+            until = n * f->page_bytes + head.gap[1];
+        }
+    }
+    return until == 0 ? error
+                      : write_at(f, at + from, pages + from, until - from);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static int wipe_pages(struct lmdb_file *f, const struct wipe_visit *v)
+{
+    AUTO_FREE uint8_t *pages = alloc_raw(v->count * f->page_bytes);
+    int error = wipe_gaps(f, v, pages);
 
     if (error == ENODATA) {
         f->damaged_count += v->count;
         return 0;
     }
     for (size_t n = 0; error == 0 && n < v->count; n++) {
-        uint8_t *page = pages + n * f->page_bytes;
-        struct page_head head;
+        const uint8_t *page = pages + n * f->page_bytes;
+        size_t damaged_before = f->damaged_count;
 
         if (!is_sound(f, page, v->number + n, v->depth)) {
             f->damaged_count++;
             continue;
         }
-        memcpy(&head, page, sizeof(head));
-        if (zero(page + head.gap[0], head.gap[1] - head.gap[0])) {
-            from = smaller(from, n * f->page_bytes + head.gap[0]);
-            until = n * f->page_bytes + head.gap[1];
-        }
         error =
-            v->depth > 1 ? wipe_children(f, v, page, r) : wipe_values(f, page);
+            v->depth > 1 ? wipe_children(f, v, page) : wipe_values(f, v, page);
+        if (error == 0 && f->damaged_count == damaged_before) {
+            page_set_add(f->clean, v->number + n, v->number + n + 1);
+            f->done_count++;
+        }
     }
-    /* After EAGAIN, the next step visits this branch again. */
-    return error != 0 || until == 0
-               ? error
-               : write_at(f, at + from, pages + from, until - from);
+    return error;
 }
 
-static int wipe_tree(struct lmdb_file *f,
-                     const struct tree *tree,
-                     struct lmdb_range *range)
-{
-    const struct wipe_visit root = {tree->root, 1, tree->depth, 0, UINT64_MAX};
-    int error = tree->depth > 0 ? wipe_pages(f, &root, range) : 0;
-
-    if (error == 0 && range != NULL) {
-        range->from = UINT64_MAX;
-    }
-    return error == EAGAIN ? 0 : error;
-}
-
-int lmdb_page_wipe_tree(struct lmdb_file *f,
-                        struct bytes entry,
-                        struct lmdb_range *range)
-{
-    struct tree tree;
-
-    if (entry.len != sizeof(tree)) {
-        return ENOTSUP;
-    }
-    memcpy(&tree, entry.data, sizeof(tree));
-    return wipe_tree(f, &tree, range);
-}
-
-int lmdb_page_wipe_roots(struct lmdb_file *f, size_t txn_id)
+int lmdb_page_wipe_trees(struct lmdb_file *f, size_t txn_id)
 {
     struct meta_page meta;
     int error = read_at(f, txn_id % 2 * f->page_bytes, &meta, sizeof(meta));
@@ -340,6 +320,6 @@ int lmdb_page_wipe_roots(struct lmdb_file *f, size_t txn_id)
                        meta.txn_id != txn_id)) {
         return ENOTSUP;
     }
-    error = error != 0 ? error : wipe_tree(f, &meta.trees[0], NULL);
-    return error != 0 ? error : wipe_tree(f, &meta.trees[1], NULL);
+    error = error != 0 ? error : wipe_tree(f, &meta.trees[0], false);
+    return error != 0 ? error : wipe_tree(f, &meta.trees[1], true);
 }

@@ -439,7 +439,7 @@ int log_evict(struct log *log, MDB_cursor *cursor, struct log_evict *e)
     if (error != 0 || e->count == 0) {
         return error;
     }
-    log_residue_note(log, e->heavy.from - smaller(e->heavy.from, LEAD_PLACES));
+    log_residue_note(log);
     if (e->expired_until == 0) {
         log_thin_evicted(log, e->heavy.name_space, &e->last);
     }

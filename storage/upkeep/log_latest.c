@@ -226,7 +226,7 @@ static int delete_garbage(struct log *log, struct sweep *s, struct why *why)
     if (error != 0) {
         return log_error_end(log, error, "cannot trim the log", why);
     }
-    log_residue_note(log, s->list[0].place);
+    log_residue_note(log);
     for (size_t n = 0; n < s->count; n++) {
         const struct garbage *g = &s->list[n];
 
@@ -416,7 +416,7 @@ int log_latest_give_up(struct log *log,
     if (error != 0) {
         return log_error_end(log, error, "cannot trim the log", why);
     }
-    log_residue_note(log, list[0].place);
+    log_residue_note(log);
     for (size_t n = 0; n < s.count; n++) {
         forget_damaged(log, &list[n]);
     }

@@ -94,7 +94,7 @@ int log_pack(struct log *log, uint64_t from, uint64_t until, struct why *why)
         if (error == 0 && p.pages >= PAGES_MIN &&
             100 * p.bytes < FILL_PERCENT_MIN * p.pages * log->page_bytes) {
             (void)log_grow_prepare(log, log->journaling.pages + 2 * p.pages);
-            log_residue_note(log, from);
+            log_residue_note(log);
             error = write_part(log, &p);
         }
     }

@@ -148,7 +148,7 @@ static int delete_records(struct log *log, const struct early_step *s)
     MDB_cursor *cursor;
     int error = log_flush_begin(log, &txn);
 
-    log_residue_note(log, 0);
+    log_residue_note(log);
     if (error != 0) {
         return error;
     }

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "storage/index/index_erased.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_origin.h"
@@ -317,6 +318,7 @@ static void settle(struct log *log, const struct mended *m)
                                    .predecessor = record->predecessor,
                                    .place = m->place};
 
+    index_erased_forget(log->index, record->channel, m->place);
     if (!index_has(log->index, record->channel, m->place)) {
         index_add(log->index, record->channel, m->place, record_weight(record));
         log_table_candidate(log, m->place, record);
@@ -326,6 +328,8 @@ static void settle(struct log *log, const struct mended *m)
     log_find_add(log, record_key_digest(record), m->place);
     log_find_link(log);
     index_window_mark(log->index, INDEX_TO_SCRUB, m->place);
+    index_window_mark(log->index, INDEX_TO_ERASE, m->place);
+    index_window_mark(log->index, INDEX_TO_SKIP, m->place);
     if (is_trimmed(log, m->place, record)) {
         index_leave(
             log->index, record->channel, record->origin, record->sequence);
@@ -368,7 +372,7 @@ int log_repair(struct log *log,
     }
     (void)log_grow_prepare(log, log->journaling.pages + pages);
     r.mended = alloc_zero((count + 1) * sizeof(r.mended[0]));
-    log_residue_note(log, hole->after_place);
+    log_residue_note(log);
     error = repair(&r, records, count);
     for (size_t n = 0; error == 0 && n < r.count; n++) {
         if (hole->whole_place != 0) {

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "storage/index/index_latest.h"
-#include "storage/index/index_window.h"
+#include "storage/log/log_erased.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
@@ -44,6 +44,7 @@ static enum event_blank choose(const struct scrub_step *s,
         return EVENT_NOT_BLANK;
     }
     if (pass->is_erased(pass->context, record)) {
+        index_window_mark(s->log->index, INDEX_TO_SKIP, place);
         return EVENT_BLANK_ERASED;
     }
     state = index_state(s->log->index, record->channel, place, 0);
@@ -105,7 +106,7 @@ static int scrub_block(struct scrub_step *s, MDB_cursor *cursor, uint64_t first)
             }
             error = log_txn_put(cursor, place, &value, MDB_CURRENT);
             if (s->count++ == 0) {
-                log_residue_note(s->log, place);
+                log_residue_note(s->log);
             }
         }
         error = error ? error : log_txn_get(cursor, MDB_NEXT, &place, &value);
@@ -118,7 +119,7 @@ static int scrub_block(struct scrub_step *s, MDB_cursor *cursor, uint64_t first)
 
 static uint64_t next_block(const struct scrub_step *s)
 {
-    uint64_t block = index_window_marked(s->log->index, INDEX_TO_SCRUB, s->end);
+    uint64_t block = index_window_marked(s->log->index, s->pass->task, s->end);
 
     return block < s->pass->until ? block : UINT64_MAX;
 }
@@ -171,13 +172,13 @@ int log_scrub_step(struct log *log, struct log_scrub *pass, struct why *why)
     if (error != 0) {
         return log_error_end(log, error, "cannot scrub the log", why);
     }
-    index_window_unmark(log->index, INDEX_TO_SCRUB, pass->from, s.end);
+    index_window_unmark(log->index, pass->task, pass->from, s.end);
     for (size_t n = 0; n < s.left_count; n++) {
-        index_window_mark(log->index, INDEX_TO_SCRUB, s.left[n]);
+        index_window_mark(log->index, pass->task, s.left[n]);
     }
     pass->from = s.end;
     pass->count += s.count;
-    return 0;
+    return log_erased_index(log, log->last_place, why);
 }
 
 bool log_scrub_is_dead(struct log *log,

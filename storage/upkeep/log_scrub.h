@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Scrubbing replaces erased and expired events with blank records
- * (base/event/event.h). It reads only the blocks that the index has marked with
- * INDEX_TO_SCRUB. The old bytes stay in the files until a wipe (log_wipe.h).
+ * (base/event/event.h). It reads only the blocks that the index has marked for
+ * its task. The old bytes stay in the files until a wipe (log_wipe.h).
  * Only the log thread. */
 #ifndef STORAGE_UPKEEP_LOG_SCRUB_H
 #define STORAGE_UPKEEP_LOG_SCRUB_H
 
+#include "storage/index/index_window.h"
 #include "storage/log/log.h"
 
 /* One pass over the marks. */
 struct log_scrub {
+    enum index_task task; /* INDEX_TO_SCRUB or INDEX_TO_ERASE */
     bool (*is_erased)(void *context, const struct record *record);
     void *context;
 

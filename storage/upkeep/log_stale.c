@@ -115,7 +115,7 @@ static int make_blank(struct log *log, uint64_t *places, size_t *count)
                 record_encode_blank(&r, EVENT_BLANK_EXPIRED, bytes).len;
             value.mv_data = bytes;
             error = log_txn_put(cursor, place, &value, MDB_CURRENT);
-            log_residue_note(log, place);
+            log_residue_note(log);
             places[n] = places[changed];
             places[changed++] = place;
         }

@@ -418,8 +418,7 @@ static int trim_once(struct log *log, struct step *step)
         return error;
     }
     if (step->head > 0) {
-        log_residue_note(log,
-                         step->kept.base_end > 0 ? log->base_end : UINT64_MAX);
+        log_residue_note(log);
     }
     log_latest_extend(log, &step->kept);
     forget_gone(log, step);

@@ -17,31 +17,39 @@
 
 #define STEP_PAGES 1024
 
-/* A step looks for free pages among so many. */
-#define SPAN_PAGES 32768
-
-/* A deletion also rewrites neighboring leaves, which hold fewer records. */
-#define NEIGHBOR_RECORDS 1024
-
-#define FREE_DATABASE 0
-
 struct wipe_step {
     struct log_wipe *wipe;
     struct lmdb_file file;
 };
 
+static uint64_t unclean_pages(const struct log *log, uint64_t window_bytes)
+{
+    uint64_t pages = window_bytes / log->page_bytes;
+
+    return pages - smaller(pages, log->residue.clean.count);
+}
+
+bool log_wipe_is_behind(struct log *log)
+{
+    struct log_stat stat;
+
+    log_residue_follow(log);
+    if (!log->residue.complete) {
+        return log_grow_used(log) > LOG_WIPE_BACKLOG_BYTES;
+    }
+    log_stat(log, &stat);
+    return unclean_pages(log, stat.window_bytes) + log->residue.freed.count >
+           LOG_WIPE_BACKLOG_BYTES / log->page_bytes;
+}
+
 void log_wipe_begin(struct log *log, struct log_wipe *w)
 {
-    if (w->phase == LOG_WIPE_DONE && !log->residue.any) {
-        return;
+    if (w->phase != LOG_WIPE_DONE || log->residue.any ||
+        log_wipe_is_behind(log)) {
+        *w =
+            (struct log_wipe){.phase = LOG_WIPE_BUFFERS, .unclean = UINT64_MAX};
+        log->residue.any = false;
     }
-    if (w->phase == LOG_WIPE_DONE) {
-        w->from = w->damaged_count > 0 ? 0 : w->last_place;
-    }
-    w->from = smaller(w->from, log->residue.from);
-    w->phase = LOG_WIPE_BUFFERS;
-    w->next = w->damaged_count = 0;
-    log->residue = (struct log_residue){.from = UINT64_MAX};
 }
 
 static int drop_damaged(struct log *log)
@@ -71,136 +79,146 @@ static int wipe_buffers(struct log *log, struct log_wipe *w, struct why *why)
     if (log_readers_reopen(log, why) != 0) {
         return RC_AGAIN;
     }
-    check(log->last_place >= w->last_place); /* places never go back */
-    w->last_place = log->last_place;
     w->phase = LOG_WIPE_EVENTS;
     return 0;
 }
 
-/* The place NEIGHBOR_RECORDS after or before the first record from `place` on;
- * or as far as there are any. */
-static uint64_t neighbor(MDB_cursor *cursor, uint64_t place, MDB_cursor_op op)
+/* Every page in use is clean now, so the others are free. */
+static void collect_due(struct log *log)
 {
-    MDB_val value;
-    int error = log_txn_get(cursor, MDB_SET_RANGE, &place, &value);
+    struct log_residue *r = &log->residue;
 
-    error = error != 0 ? log_txn_get(cursor, MDB_LAST, &place, &value) : 0;
-    for (size_t n = 0; error == 0 && n < NEIGHBOR_RECORDS; n++) {
-        error = log_txn_get(cursor, op, &place, &value);
+    if (!r->complete) {
+        page_set_add(&r->freed,
+                     LMDB_PAGE_META_COUNT,
+                     larger(log->room.file_bytes, log_grow_used(log)) /
+                         log->page_bytes);
+        r->complete = true;
     }
-    return place;
+    page_set_merge(&r->due, &r->freed, &r->clean);
+    page_set_done(&r->freed);
 }
 
-static int wipe_database(struct wipe_step *s,
-                         MDB_txn *txn,
-                         const char *name,
-                         struct lmdb_range *range)
-{
-    MDB_val key = {.mv_size = strlen(name), .mv_data = (void *)(uintptr_t)name};
-    MDB_val entry;
-    MDB_dbi root;
-    int error = mdb_dbi_open(txn, NULL, 0, &root);
-
-    error = error != 0 ? error : mdb_get(txn, root, &key, &entry);
-    return error != 0
-               ? error
-               : lmdb_page_wipe_tree(
-                     &s->file, bytes_of(entry.mv_data, entry.mv_size), range);
-}
-
+/* A step also makes up for the pages that were written since the last one, so
+ * that the walk ends under any load. */
 static int wipe_events(struct log *log, MDB_cursor *cursor, void *context)
-{
-    struct wipe_step *s = context;
-    MDB_txn *txn = mdb_cursor_txn(cursor);
-    struct lmdb_range range = {.from = s->wipe->next,
-                               .skip_after = neighbor(cursor, 0, MDB_NEXT),
-                               .skip_before =
-                                   neighbor(cursor, s->wipe->from, MDB_PREV),
-                               .read_max = STEP_PAGES};
-    int error = 0;
-
-    (void)log;
-    if (range.from == 0) {
-        error = lmdb_page_wipe_roots(&s->file, mdb_txn_id(txn));
-        error = error != 0 ? error : wipe_database(s, txn, "meta", NULL);
-    }
-    error = error != 0 ? error : wipe_database(s, txn, "events", &range);
-    if (error == 0) {
-        s->wipe->next = range.from == UINT64_MAX ? 0 : range.from;
-        s->wipe->phase =
-            range.from == UINT64_MAX ? LOG_WIPE_READERS : LOG_WIPE_EVENTS;
-        s->wipe->txn_id = mdb_txn_id(txn);
-    }
-    return error;
-}
-
-/* Note the span's pages that transactions before `txn_id` have freed. An entry
- * of LMDB's list is a count and page numbers, which descend. */
-static int find_free(MDB_txn *txn, size_t txn_id, uint64_t first, bool *ret)
-{
-    MDB_cursor *cursor;
-    MDB_val key;
-    MDB_val list;
-    int error = mdb_cursor_open(txn, FREE_DATABASE, &cursor);
-
-    if (error != 0) {
-        return error;
-    }
-    while ((error = mdb_cursor_get(cursor, &key, &list, MDB_NEXT)) == 0) {
-        const size_t size = sizeof(size_t);
-        size_t freed_by;
-        size_t count;
-        size_t page;
-
-        memcpy(&freed_by, key.mv_data, size);
-        memcpy(&count, list.mv_data, size);
-        for (size_t n = smaller(count, list.mv_size / size - 1);
-             n > 0 && freed_by < txn_id;
-             n--) {
-            memcpy(&page, (const uint8_t *)list.mv_data + n * size, size);
-            if (page >= first + SPAN_PAGES) {
-                break;
-            }
-            if (page >= first) {
-                ret[page - first] = true;
-            }
-        }
-    }
-    mdb_cursor_close(cursor);
-    return error == MDB_NOTFOUND ? 0 : error;
-}
-
-/* The pages that LMDB itself would reuse now, and those beyond its last. Only a
- * commit that a crash interrupted writes there, so one wipe of them is enough.
- */
-static int wipe_free(struct log *log, MDB_cursor *cursor, void *context)
 {
     struct wipe_step *s = context;
     struct log_wipe *w = s->wipe;
     MDB_txn *txn = mdb_cursor_txn(cursor);
-    const uint64_t first = w->next;
-    const uint64_t used = log_grow_used(log) / log->page_bytes;
-    const uint64_t pages =
-        w->tail_clean ? used : log->room.file_bytes / log->page_bytes;
-    const uint64_t end = smaller(first + SPAN_PAGES, pages);
-    bool is_free[SPAN_PAGES] = {false};
-    int error = find_free(
-        txn, smaller(mdb_txn_id(txn), log_readers_oldest(log)), first, is_free);
+    const uint64_t window_bytes = log_grow_window(log, txn);
+    const uint64_t unclean = unclean_pages(log, window_bytes);
+    int error;
 
-    while (error == 0 && w->next < end && s->file.read_count < STEP_PAGES) {
-        uint64_t until = w->next;
-
-        while (until < smaller(end, w->next + STEP_PAGES) &&
-               (until >= used || is_free[until - first])) {
-            until++;
-        }
-        error = lmdb_page_wipe_bytes(
-            &s->file, w->next * log->page_bytes, until * log->page_bytes);
-        w->next = error != 0 ? w->next : larger(until, w->next + 1);
+    if (log->residue.txn_id != 0) {
+        s->file.done_max += unclean - smaller(unclean, w->unclean);
     }
-    w->phase = w->next >= pages ? LOG_WIPE_DONE : LOG_WIPE_FREE;
-    w->tail_clean |= w->phase == LOG_WIPE_DONE;
+    w->txn_id = log->residue.txn_id = mdb_txn_id(txn);
+    error = lmdb_page_wipe_trees(&s->file, mdb_txn_id(txn));
+    w->unclean = unclean_pages(log, window_bytes);
+    if (error == 0) {
+        collect_due(log);
+        w->damaged_count = s->file.damaged_count;
+        w->phase = LOG_WIPE_READERS;
+    }
+    return error == EAGAIN ? 0 : error;
+}
+
+/* Zero the free pages in [from, until). EAGAIN: the step has done enough. */
+static int wipe_run(struct log *log,
+                    struct lmdb_file *f,
+                    uint64_t from,
+                    uint64_t until)
+{
+    int error =
+        lmdb_page_wipe_bytes(f, from * f->page_bytes, until * f->page_bytes);
+
+    if (error != 0) {
+        return error;
+    }
+    page_set_remove(&log->residue.due, from, until);
+    f->done_count += until - from;
+    return f->done_count < f->done_max ? 0 : EAGAIN;
+}
+
+/* Only an interrupted commit leaves content beyond the last page. */
+static int wipe_tail(struct log *log, struct lmdb_file *f)
+{
+    const uint64_t end = log->room.file_bytes / log->page_bytes;
+    const uint64_t used = log_grow_used(log) / log->page_bytes;
+    const uint64_t from = page_set_next(&log->residue.due, used);
+
+    if (from != UINT64_MAX) { /* the file may have shrunk */
+        page_set_remove(&log->residue.due, larger(end, used), UINT64_MAX);
+    }
+    return from < end ? wipe_run(log, f, from, smaller(end, from + STEP_PAGES))
+                      : 0;
+}
+
+static int wipe_list(struct log *log, struct lmdb_file *f, MDB_val list)
+{
+    const struct page_set *due = &log->residue.due;
+    int error = 0;
+
+    for (size_t n = log_residue_list_count(list); error == 0 && n > 0;) {
+        uint64_t from = log_residue_list_page(list, --n);
+        uint64_t until = from + 1;
+
+        if (from < LMDB_PAGE_META_COUNT || !page_set_has(due, from)) {
+            continue;
+        }
+        while (n > 0 && log_residue_list_page(list, n - 1) == until &&
+               page_set_has(due, until) && until - from < STEP_PAGES) {
+            until++;
+            n--;
+        }
+        error = wipe_run(log, f, from, until);
+    }
     return error;
+}
+
+/* A due page may be in use again, so it is zeroed only if LMDB lists it as
+ * reusable. The newest lists come first, and usually have all of them. LMDB
+ * reuses the oldest first, so otherwise the older lists are gone. */
+static int wipe_lists(struct log *log, struct wipe_step *s, MDB_cursor *cursor)
+{
+    const uint64_t reusable =
+        smaller(mdb_txn_id(mdb_cursor_txn(cursor)), log_readers_oldest(log));
+    size_t *freed_by = &s->wipe->next_list;
+    MDB_val key = {.mv_size = sizeof(*freed_by), .mv_data = freed_by};
+    MDB_val list;
+    int error = mdb_cursor_get(
+        cursor, &key, &list, *freed_by > 0 ? MDB_SET_RANGE : MDB_LAST);
+
+    while (error == 0 && log->residue.due.count > 0) {
+        memcpy(freed_by, key.mv_data, sizeof(*freed_by));
+        error = *freed_by < reusable ? wipe_list(log, &s->file, list) : 0;
+        error = error ? error : mdb_cursor_get(cursor, &key, &list, MDB_PREV);
+    }
+    return error == MDB_NOTFOUND ? 0 : error;
+}
+
+/* Between two steps, LMDB may move pages from one list to another. So only a
+ * search that began at the newest list in this step ends the wipe. */
+static int wipe_free(struct log *log, MDB_cursor *events, void *context)
+{
+    struct wipe_step *s = context;
+    const bool resumed = s->wipe->next_list > 0;
+    MDB_cursor *cursor;
+    int error = mdb_cursor_open(
+        mdb_cursor_txn(events), LOG_RESIDUE_FREE_DATABASE, &cursor);
+
+    if (error != 0) {
+        return error;
+    }
+    error = wipe_tail(log, &s->file);
+    error = error != 0 ? error : wipe_lists(log, s, cursor);
+    mdb_cursor_close(cursor);
+    if (error == 0) {
+        s->wipe->next_list = 0;
+        s->wipe->phase = resumed ? LOG_WIPE_FREE : LOG_WIPE_DONE;
+    }
+    return error == EAGAIN ? 0 : error;
 }
 
 /* Pages are reusable from the second transaction after the one that freed
@@ -221,7 +239,10 @@ static int await_readers(struct log *log, struct log_wipe *w)
 
 int log_wipe_step(struct log *log, struct log_wipe *w, struct why *why)
 {
-    struct wipe_step s = {.wipe = w, .file.page_bytes = log->page_bytes};
+    struct wipe_step s = {.wipe = w,
+                          .file = {.page_bytes = log->page_bytes,
+                                   .clean = &log->residue.clean,
+                                   .done_max = STEP_PAGES}};
     int error = log->failed ? EIO : mdb_env_get_fd(log->env, &s.file.fd);
 
     if (error == 0 && w->phase == LOG_WIPE_BUFFERS) {
@@ -230,6 +251,7 @@ int log_wipe_step(struct log *log, struct log_wipe *w, struct why *why)
     if (error == 0 && w->phase == LOG_WIPE_READERS) {
         error = await_readers(log, w);
     } else if (error == 0 && w->phase == LOG_WIPE_EVENTS) {
+        log_residue_follow(log);
         error = log_read_events(log, wipe_events, &s);
     } else if (error == 0 && w->phase == LOG_WIPE_FREE) {
         /* Outlast this node's own readers of earlier transactions. */
@@ -237,7 +259,6 @@ int log_wipe_step(struct log *log, struct log_wipe *w, struct why *why)
         pthread_rwlock_unlock(&log->map_lock);
         error = log_read_events(log, wipe_free, &s);
     }
-    w->damaged_count += s.file.damaged_count;
     if (s.file.written && fdatasync(s.file.fd) != 0) {
         error = EIO;
     }

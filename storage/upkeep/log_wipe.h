@@ -10,7 +10,9 @@
  *
  * LMDB has no call for the last two, so a wipe writes to data.mdb itself,
  * between transactions. It changes no byte that LMDB reads, so a power cut
- * during a wipe loses nothing. Only the log thread. */
+ * during a wipe loses nothing. It visits only the pages that were written or
+ * freed since the last wipe (storage/log/log_residue.h). Only the log thread.
+ */
 #ifndef STORAGE_UPKEEP_LOG_WIPE_H
 #define STORAGE_UPKEEP_LOG_WIPE_H
 
@@ -27,16 +29,20 @@ enum log_wipe_phase {
 /* Zero it once, and use it for every wipe of the log. */
 struct log_wipe {
     enum log_wipe_phase phase;
-    uint64_t from;       /* earlier places are in pages that are still clean */
-    uint64_t last_place; /* when this wipe began */
-    uint64_t next;       /* place or page */
-    uint64_t txn_id;     /* all residue is in pages that were free by then */
+    uint64_t unclean;       /* pages in use that the last step has left */
+    size_t next_list;       /* key of the list of free pages; 0: the newest */
+    uint64_t txn_id;        /* all residue is in pages that were free by then */
     uint64_t damaged_count; /* of pages that it could not interpret */
-    bool tail_clean;        /* the pages beyond the last are zero */
 };
 
-/* Begin a wipe, also in place of one that has not ended. It is done at once if
- * nothing was deleted or scrubbed since the last. */
+#define LOG_WIPE_BACKLOG_BYTES (UINT64_C(32) << 20)
+
+/* Whether the next wipe has more than LOG_WIPE_BACKLOG_BYTES to visit. */
+bool log_wipe_is_behind(struct log *log);
+
+/* Begin a wipe, also in place of one that has not ended, whose progress it
+ * keeps. It is done at once if nothing was deleted or scrubbed since the last,
+ * unless log_wipe_is_behind(). */
 void log_wipe_begin(struct log *log, struct log_wipe *w);
 
 /* Continue with a few megabytes. After an error other than RC_IO, the step can

@@ -284,12 +284,37 @@ static void reading_done(struct reading *r)
     buffer_done(&r->records);
 }
 
+/* The records that a skipped run of erased events stands for. */
+static void add_run(struct pair *p,
+                    struct bytes channel,
+                    const struct log_page_missed *run,
+                    struct reading *r)
+{
+    uint64_t first = run->place;
+
+    for (uint64_t n = 1; n < run->count; n++) {
+        first = index_before(p->disk.index, channel, first);
+    }
+    for (size_t n = 0; n < pair_model_count(p); n++) {
+        const struct disk_record *m = pair_model_at(p, n);
+
+        /* The page has the last one. */
+        if (m->place >= first && m->place < run->place &&
+            index_has(p->disk.index, channel, m->place)) {
+            buffer_u64(&r->records, m->place);
+            buffer_u8(&r->records, EVENT_ERASED);
+            buffer_u8(&r->records, m->end);
+            buffer_blob(&r->records, bytes_of(NULL, 0));
+        }
+    }
+}
+
 static void add_page(const struct pair *p,
                      const struct log_page *page,
                      struct reading *r)
 {
     tap_check(!page->failed);
-    r->missed += page->missed.count;
+    r->missed += page->missed.erased ? 0 : page->missed.count;
     r->at_most |= page->missed.count > 0 && !page->missed.exact;
     r->forgotten = larger(r->forgotten, page->marks.forgotten);
     r->corrupt |= page->corrupt;
@@ -342,6 +367,9 @@ static void read_pages(struct pair *p,
         }
         pair_expect(
             p, page.covered_place >= q.position.place, "a reader gets stuck");
+        if (page.missed.erased) {
+            add_run(p, subscription_channel(s), &page.missed, ret);
+        }
         add_page(p, &page, ret);
     }
     log_page_done(&page);

@@ -99,7 +99,7 @@ static void count_texts(struct log_file f, unsigned copies[PAIR_EVENTS_MAX])
 }
 
 /* A second copy of a record would outlive its later erasure, because a wipe
- * only visits pages near the places that have changed. */
+ * only visits the pages that have changed. */
 static void search_files(struct pair *p, bool allows_copies)
 {
     unsigned copies[PAIR_EVENTS_MAX] = {0};

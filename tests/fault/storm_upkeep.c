@@ -453,8 +453,8 @@ static void erase(struct pair *p)
         e->erased |=
             all ? bytes_equal(e->event->channel, channel) : e == chosen;
     }
-    index_window_mark_pattern(log_index(p->log), channel);
-    index_window_mark_pattern(p->disk.index, channel);
+    index_window_mark_pattern(log_index(p->log), INDEX_TO_SCRUB, channel, 1);
+    index_window_mark_pattern(p->disk.index, INDEX_TO_SCRUB, channel, 1);
 }
 
 void pair_scrub(struct pair *p)

@@ -32,7 +32,8 @@ static inline uint64_t scrubbing_pass(struct log *log,
                              .until = fixture_stat(log).last_place + 1};
     bool wiping = false;
 
-    index_window_mark_pattern(log_index(log), fixture_channel(0));
+    index_window_mark_pattern(
+        log_index(log), INDEX_TO_SCRUB, fixture_channel(0), 1);
     while (!wiping || wipe->phase != LOG_WIPE_DONE) {
         struct why why = {0};
         int rc = wiping ? log_wipe_step(log, wipe, &why)

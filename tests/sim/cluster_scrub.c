@@ -173,9 +173,12 @@ static void blanked(void *node, const struct disk_record *r)
     watcher->scrubbed(watcher->context, n->index, r);
 }
 
-static void mark_pattern(void *index, struct bytes prefix)
+static void mark_pattern(void *index, const struct erasure *e)
 {
-    index_window_mark_pattern(index, prefix);
+    struct bytes prefix = e->pattern;
+
+    prefix.len -= prefix.data[prefix.len - 1] == '*';
+    index_window_mark_pattern(index, INDEX_TO_SCRUB, prefix, 1);
 }
 
 static void pass(struct world_node *n)
@@ -183,7 +186,7 @@ static void pass(struct world_node *n)
     struct scrub *s = &n->scrub;
     struct disk *d = &n->disk;
 
-    erasure_table_patterns(s->erasures, s->begun, mark_pattern, d->index);
+    erasure_table_since(s->erasures, s->begun, mark_pattern, d->index);
     s->begun = s->blanked = s->erasures->edition;
     blank_marked(d,
                  &(struct blank_rules){.is_erased = is_erased,

@@ -9,6 +9,7 @@
 #include "base/larger.h"
 #include "src/io/log/log_locate.h"
 #include "src/io/log/log_sinks.h"
+#include "src/io/log/log_targets.h"
 #include "src/io/log/log_view.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
@@ -16,7 +17,7 @@
 #include "src/node/erasure/erasure_copies.h"
 #include "src/node/erasure/floor.h"
 #include "storage/index/index_usage.h"
-#include "storage/index/index_window.h"
+#include "storage/log/log_erased.h"
 #include "storage/log/log_readers.h"
 #include "storage/upkeep/log_floor.h"
 #include "storage/upkeep/log_latest.h"
@@ -37,6 +38,9 @@
 
 #define RETRY_MS 5000
 
+/* Wipes ahead of an erasure pause for so many times as long as they took. */
+#define AHEAD_REST 10
+
 enum stage { STAGE_IDLE, STAGE_SCRUB, STAGE_WIPE };
 
 struct log_scrubber {
@@ -52,7 +56,8 @@ struct log_scrubber {
     bool for_0_9; /* that release must be able to open the log */
 
     enum stage stage;
-    struct log_scrub scrub;
+    struct log_scrub erasing;
+    struct log_scrub expiring; /* it pauses for erasures */
     struct log_wipe wipe;
     bool urgent;  /* the pass is for an erasure */
     bool failing; /* and that was logged */
@@ -60,6 +65,9 @@ struct log_scrubber {
     bool erased_copies;
     uint64_t step_ms;  /* no step begins earlier */
     uint64_t pass_ms;  /* when the next regular pass is due */
+    uint64_t erase_ms; /* no pass for erasures begins earlier */
+    uint64_t ahead_ms; /* nor a wipe ahead of them */
+    uint64_t began_ms; /* of the current wipe */
     uint64_t waits_ms; /* since when it may be waiting for readers */
 
     /* Editions of the registry, as in struct erasure_progress. */
@@ -121,6 +129,7 @@ struct log_scrubber *log_scrubber_new(const struct log_scrubber_options *o)
     s->owed =
         (struct log_owed){.to_sink = log_sinks_owed, .context = &s->sinks};
     s->pass_ms = next_pass_ms(s);
+    s->expiring.from = UINT64_MAX;
     return s;
 }
 
@@ -286,6 +295,13 @@ enum event_blank log_scrubber_judge(void *context,
                : EVENT_NOT_BLANK;
 }
 
+static void begin_wipe(struct log_scrubber *s)
+{
+    s->stage = STAGE_WIPE;
+    s->began_ms = clock_now().mono_ms;
+    log_wipe_begin(s->options.log, &s->wipe);
+}
+
 int log_scrubber_review(struct log_scrubber *s,
                         uint64_t linked_from,
                         uint64_t any_from,
@@ -305,7 +321,14 @@ int log_scrubber_review(struct log_scrubber *s,
                     s->copies.refused);
         s->copies.refused = 0;
     }
-    return apply_floors(s, false, why);
+    if (s->stage == STAGE_IDLE && s->erasures->added_edition > 0 &&
+        clock_now().mono_ms >= s->ahead_ms &&
+        log_wipe_is_behind(s->options.log)) {
+        begin_wipe(s);
+    }
+    return log_erased_index(s->options.log, UINT64_MAX, why) != 0
+               ? RC_IO
+               : apply_floors(s, false, why);
 }
 
 void log_scrubber_repairing(struct log_scrubber *s)
@@ -321,71 +344,74 @@ static bool erasure_waits(const struct log_scrubber *s)
 
 uint64_t log_scrubber_due_ms(const struct log_scrubber *s)
 {
-    return s->stage != STAGE_IDLE || erasure_waits(s)
+    uint64_t erase_ms = erasure_waits(s) ? s->erase_ms : MOMENT_NEVER;
+
+    return s->stage != STAGE_IDLE
                ? s->step_ms
-               : larger(s->step_ms, s->pass_ms);
+               : larger(s->step_ms, smaller(s->pass_ms, erase_ms));
 }
 
-static void mark_pattern(void *index, struct bytes prefix)
+static void begin_erasing(struct log_scrubber *s)
 {
-    index_window_mark_pattern(index, prefix);
+    log_targets_mark(s->options.log, s->erasures, s->begun);
+    s->begun = s->erasures->edition;
+    s->blanked = s->repaired ? 0 : s->blanked;
+    s->repaired = s->erased_copies = false;
+    s->erasing = (struct log_scrub){.task = INDEX_TO_ERASE,
+                                    .is_erased = visit_record,
+                                    .context = s,
+                                    .until = UINT64_MAX};
+    s->urgent = true;
+    s->stage = STAGE_SCRUB;
 }
 
-static void begin_pass(struct log_scrubber *s)
+static void begin_expiring(struct log_scrubber *s)
 {
-    struct log *log = s->options.log;
     uint64_t grace_ms = s->options.scrub_after_ms / PASSES;
     uint64_t now_ms = clock_now().wall_ms;
     uint64_t before_ms = grace_ms > 0 ? now_ms - smaller(now_ms, grace_ms) : 0;
     struct log_stat stat;
 
-    log_stat(log, &stat);
-    s->urgent = erasure_waits(s);
-    erasure_table_patterns(s->erasures, s->begun, mark_pattern, log_index(log));
-    s->begun = s->erasures->edition;
-    s->blanked = s->repaired ? 0 : s->blanked;
-    s->repaired = s->erased_copies = false;
-    s->scrub = (struct log_scrub){.is_erased = visit_record,
-                                  .context = s,
-                                  .expired_before_ms = before_ms,
-                                  .ends_at_young = !s->urgent,
-                                  .until = stat.last_place + 1};
+    log_stat(s->options.log, &stat);
+    s->expiring = (struct log_scrub){.task = INDEX_TO_SCRUB,
+                                     .is_erased = visit_record,
+                                     .context = s,
+                                     .expired_before_ms = before_ms,
+                                     .ends_at_young = true,
+                                     .until = stat.last_place + 1};
     s->stage = STAGE_SCRUB;
     s->pass_ms = next_pass_ms(s);
 }
 
-/* The log may have had the copies before it got the erasure. */
-static void erase_copies(struct log_scrubber *s)
-{
-    struct bytes rest = buffer_view(&s->copied);
-    struct vector_entry name;
-
-    while (erasure_take_pair(&rest, &name)) {
-        struct event *event = log_locate_record(s->options.log, name);
-
-        s->erased_copies |=
-            event != NULL &&
-            erasure_copies_erase(&s->copies, event, clock_now().wall_ms);
-        event_unref(event);
-    }
-    buffer_clear(&s->copied);
-}
-
 static int scrub(struct log_scrubber *s, struct why *why)
 {
-    int rc = log_scrub_step(s->options.log, &s->scrub, why);
+    struct log_scrub *pass = s->urgent ? &s->erasing : &s->expiring;
+    int rc = log_scrub_step(s->options.log, pass, why);
 
-    metrics_add(s->options.metrics, log_scrubbed, s->scrub.count);
-    s->scrub.count = 0;
-    erase_copies(s);
-    if (rc == 0 && s->scrub.from == UINT64_MAX && s->erased_copies) {
-        begin_pass(s); /* the erasure is not complete without them */
-    } else if (rc == 0 && s->scrub.from == UINT64_MAX) {
+    metrics_add(s->options.metrics, log_scrubbed, pass->count);
+    pass->count = 0;
+    s->erased_copies |= log_targets_erase_copies(&s->copies, &s->copied);
+    if (rc == 0 && pass->from == UINT64_MAX && s->erased_copies) {
+        begin_erasing(s); /* the erasure is not complete without them */
+    } else if (rc == 0 && pass->from == UINT64_MAX) {
         s->blanked = s->begun;
-        s->stage = STAGE_WIPE;
-        log_wipe_begin(s->options.log, &s->wipe);
+        begin_wipe(s);
     }
     return rc;
+}
+
+static void end_pass(struct log_scrubber *s)
+{
+    uint64_t now_ms = clock_now().mono_ms;
+
+    if (s->urgent) {
+        s->erase_ms = now_ms + REST_MS;
+    } else {
+        s->ahead_ms = now_ms + AHEAD_REST * (now_ms - s->began_ms);
+    }
+    s->wiped = s->begun;
+    s->urgent = false;
+    s->stage = s->expiring.from != UINT64_MAX ? STAGE_SCRUB : STAGE_IDLE;
 }
 
 /* Only an erasure is worth a failed backup. */
@@ -414,8 +440,7 @@ static int wipe(struct log_scrubber *s, uint64_t now_ms, struct why *why)
                     "were not wiped\"",
                     (unsigned long long)s->wipe.damaged_count);
     }
-    s->wiped = s->begun;
-    s->stage = STAGE_IDLE;
+    end_pass(s);
     return rc;
 }
 
@@ -425,9 +450,6 @@ static uint64_t pause_ms(const struct log_scrubber *s,
 {
     if (s->failing) {
         return RETRY_MS;
-    }
-    if (s->stage == STAGE_IDLE) {
-        return s->urgent ? REST_MS : 0;
     }
     if (s->stage == STAGE_WIPE && s->wipe.phase == LOG_WIPE_READERS) {
         return log_readers_oldest(s->options.log) <= s->wipe.txn_id
@@ -446,8 +468,10 @@ int log_scrubber_step(struct log_scrubber *s, bool busy, struct why *why)
     if (now_ms < log_scrubber_due_ms(s)) {
         return 0;
     }
-    if (s->stage == STAGE_IDLE || (!s->urgent && erasure_waits(s))) {
-        begin_pass(s);
+    if (!s->urgent && erasure_waits(s) && now_ms >= s->erase_ms) {
+        begin_erasing(s);
+    } else if (s->stage == STAGE_IDLE) {
+        begin_expiring(s);
     }
     rc = s->stage == STAGE_SCRUB ? scrub(s, why) : wipe(s, now_ms, why);
     if (rc != 0 && rc != RC_IO && !s->failing) {

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Takes erased and expired events off the disk, and keeps the log's floors. A
  * pass scrubs the log (storage/upkeep/log_scrub.h) and then wipes its files
- * (log_wipe.h), in steps between commits. An erasure starts a pass at once.
- * Otherwise a pass runs three times in each `log.scrub_after`. While an
+ * (log_wipe.h), in steps between commits. An erasure starts a pass at once,
+ * which reads only its own events (log_targets.h). A pass for expired events
+ * runs three times in each `log.scrub_after`, and pauses for those. While an
  * upgrade from 0.9.0 is not final, only erasures make records blank.
+ *
+ * A node that has erasures also wipes when many pages have changed, so that the
+ * next erasure need not wait for them.
  *
  * It belongs to the log thread once that runs. Functions that return an error
  * return only RC_IO, after which the process must end.

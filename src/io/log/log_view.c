@@ -227,6 +227,7 @@ struct source {
     struct log_page_reading *reading;
     const struct vector *after; /* NULL: no event is a duplicate */
     uint64_t first_place;       /* the base has only values, so scans skip it */
+    bool jumps;
 };
 
 static bool visit(uint64_t place, const struct record *record, void *context)
@@ -326,7 +327,8 @@ static int find_places(void *context,
                        struct log_page_places *ret,
                        struct log_page_missed *ret_missed)
 {
-    struct log *log = ((struct source *)context)->log;
+    const struct source *source = context;
+    struct log *log = source->log;
     const struct index_range range = {.after = request->position.place - 1,
                                       .since = request->position.since_place,
                                       .until = request->until};
@@ -355,6 +357,10 @@ static int find_places(void *context,
     }
     if (rc == 0) {
         rc = log_view_channel_lacks(log, request, ret, ret_missed, &why);
+    }
+    if (rc == 0 && source->jumps) {
+        rc = log_view_erased_skip(
+            log, request, &source->visible.vector, ret, ret_missed, &why);
     }
     return read_failed(rc, &why);
 }
@@ -391,7 +397,7 @@ static uint64_t nearest(void *context,
 {
     const struct source *source = context;
 
-    return index_prefix_nearest(log_index(source->log), pattern, from, back);
+    return log_view_erased_nearest(log_index(source->log), pattern, from, back);
 }
 
 /* The log lists a limited number of corrupt records, far more than this. With
@@ -443,6 +449,7 @@ void log_view_read_jumping(struct log *log,
     struct source source; /* an initializer would clear the vector's 8 KB */
 
     source.log = log;
+    source.jumps = jump_min > 0;
     log_visible_now(log, &source.visible);
     if (request->before != NULL) {
         source.visible.all = false;

@@ -48,6 +48,21 @@ int log_view_channel_lacks(struct log *log,
                            struct log_page_missed *missed,
                            struct why *why);
 
+/* For log_page_source.find_places(): if nothing is missed and `places` begin
+ * with a long run of erased events, put that into `missed`. RC_IO. */
+int log_view_erased_skip(struct log *log,
+                         const struct log_page_request *request,
+                         const struct vector *visible,
+                         struct log_page_places *places,
+                         struct log_page_missed *missed,
+                         struct why *why);
+
+/* As index_prefix_nearest(), but it skips such runs on the way back. */
+uint64_t log_view_erased_nearest(struct index *index,
+                                 struct bytes pattern,
+                                 uint64_t from,
+                                 bool back);
+
 /* log_page_source.find_places() and .marks() for a page of values. */
 void log_view_latest_places(struct index *index,
                             const struct log_page_request *request,

@@ -18,8 +18,7 @@ struct erasure_row {
     struct list links; /* newest first */
     size_t references;
     uint64_t newest[2];
-    bool foreign;     /* it has listed such an entry */
-    uint64_t edition; /* of its pattern's newest entry; 0: it is a name's */
+    bool foreign; /* it has listed such an entry */
 };
 
 struct erasure_link {
@@ -34,6 +33,7 @@ struct erasure_table *erasure_table_new(uint64_t seed)
 
     map_init(&t->entries, seed);
     map_init(&t->rows, seed);
+    list_init(&t->arrivals);
     return t;
 }
 
@@ -54,6 +54,7 @@ static void remove_entry(struct map_node *node, void *context)
     t->named_count -= e->erasure.names.len > 0;
     t->bytes -= e->bytes;
     map_remove(&t->entries, node);
+    list_remove(&e->arrival);
     free(e->links);
     free(e);
 }
@@ -98,10 +99,10 @@ static void raise_horizon(struct erasure_table *t, const struct erasure *e)
     }
 }
 
-static struct erasure_row *link_row(struct erasure_table *t,
-                                    struct erasure_entry *e,
-                                    struct bytes key,
-                                    bool listed)
+static void link_row(struct erasure_table *t,
+                     struct erasure_entry *e,
+                     struct bytes key,
+                     bool listed)
 {
     struct erasure_row *row = (void *)map_find(&t->rows, key);
     struct erasure_link *link = &e->links[e->link_count++];
@@ -118,7 +119,6 @@ static struct erasure_row *link_row(struct erasure_table *t,
         raise_newest(row->newest, &e->erasure);
         row->foreign |= e->erasure.foreign;
     }
-    return row;
 }
 
 static void add_entry(struct erasure_table *t,
@@ -138,14 +138,16 @@ static void add_entry(struct erasure_table *t,
     prefix.len -= prefix.data[prefix.len - 1] == '*';
     names = e->erasure.names;
     e->links = alloc_raw((1 + names.len / sizeof(name)) * sizeof(*e->links));
-    link_row(t, e, prefix, names.len == 0)->edition = t->edition;
+    link_row(t, e, prefix, names.len == 0);
     while (erasure_take_pair(&names, &name)) {
-        (void)link_row(t, e, bytes_of(&name, sizeof(name)), true);
+        link_row(t, e, bytes_of(&name, sizeof(name)), true);
     }
     raise_newest(t->newest, &e->erasure);
     raise_horizon(t, &e->erasure);
     t->named_count += e->erasure.names.len > 0;
     t->bytes += e->bytes;
+    list_init(&e->arrival);
+    list_push_back(t->arrivals.next, &e->arrival); /* at the front */
     map_insert(
         &t->entries, &e->node, bytes_of(&e->erasure.id, sizeof(uint64_t)));
 }
@@ -354,52 +356,35 @@ const struct erasure_entry *erasure_table_find(const struct erasure_table *t,
     return (void *)map_find(&t->entries, bytes_of(&id, sizeof(id)));
 }
 
-struct oldest_visit {
-    uint64_t edition;
-    uint64_t time_ms;
-};
-
-static void visit_oldest(struct map_node *node, void *context)
+void erasure_table_since(const struct erasure_table *t,
+                         uint64_t edition,
+                         void (*visit)(void *context, const struct erasure *e),
+                         void *context)
 {
-    const struct erasure_entry *e = map_entry(node, struct erasure_entry, node);
-    struct oldest_visit *v = context;
+    list_each(node, &t->arrivals)
+    {
+        const struct erasure_entry *e =
+            list_entry(node, struct erasure_entry, arrival);
 
-    if (e->edition > v->edition) {
-        v->time_ms = smaller(v->time_ms, e->erasure.time_ms);
+        if (e->edition <= edition) {
+            break;
+        }
+        visit(context, &e->erasure);
     }
+}
+
+static void visit_oldest(void *context, const struct erasure *e)
+{
+    uint64_t *time_ms = context;
+
+    *time_ms = smaller(*time_ms, e->time_ms);
 }
 
 uint64_t erasure_table_oldest_ms(const struct erasure_table *t,
                                  uint64_t edition)
 {
-    struct oldest_visit v = {edition, UINT64_MAX};
+    uint64_t time_ms = UINT64_MAX;
 
-    if (t->added_edition > edition) {
-        map_each(&t->entries, visit_oldest, &v);
-    }
-    return v.time_ms;
-}
-
-struct pattern_visit {
-    uint64_t edition;
-    void (*visit)(void *context, struct bytes prefix);
-    void *context;
-};
-
-static void visit_row(struct map_node *node, void *context)
-{
-    const struct pattern_visit *v = context;
-
-    if (map_entry(node, struct erasure_row, node)->edition > v->edition) {
-        v->visit(v->context, node->key);
-    }
-}
-
-void erasure_table_patterns(const struct erasure_table *t,
-                            uint64_t edition,
-                            void (*visit)(void *context, struct bytes prefix),
-                            void *context)
-{
-    map_each(
-        &t->rows, visit_row, &(struct pattern_visit){edition, visit, context});
+    erasure_table_since(t, edition, visit_oldest, &time_ms);
+    return time_ms;
 }

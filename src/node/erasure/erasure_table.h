@@ -28,6 +28,7 @@ struct erasure_progress {
 
 struct erasure_entry {
     struct map_node node; /* by ID */
+    struct list arrival;
     struct erasure erasure;
     uint64_t edition; /* of the registry, when the table got it */
     size_t bytes;
@@ -37,8 +38,9 @@ struct erasure_entry {
 
 struct erasure_table {
     struct map entries;
-    struct map rows;    /* by pattern, and by name */
-    size_t named_count; /* entries with names */
+    struct list arrivals; /* of the entries, newest first */
+    struct map rows;      /* by pattern, and by name */
+    size_t named_count;   /* entries with names */
     size_t bytes;
     uint64_t
         newest[2]; /* no covered sequence is higher: a node's, an engine's */
@@ -90,11 +92,10 @@ const struct erasure_entry *erasure_table_find(const struct erasure_table *t,
 uint64_t erasure_table_oldest_ms(const struct erasure_table *t,
                                  uint64_t edition);
 
-/* Visit, once each, the patterns of the entries that came after `edition`. A
- * wildcard comes without its star. */
-void erasure_table_patterns(const struct erasure_table *t,
-                            uint64_t edition,
-                            void (*visit)(void *context, struct bytes prefix),
-                            void *context);
+/* Visit the entries that came after `edition`, newest first. */
+void erasure_table_since(const struct erasure_table *t,
+                         uint64_t edition,
+                         void (*visit)(void *context, const struct erasure *e),
+                         void *context);
 
 #endif

@@ -239,7 +239,7 @@ bool log_page_take(struct log_page_reading *reading,
         add(r, record, state);
     }
     if (state != EVENT_RETAINED) {
-        return scans_on(r, state);
+        return scans_on(r, r->back && record->blank ? EVENT_OTHER : state);
     }
     r->others = 0;
     r->count++;

@@ -69,6 +69,7 @@ struct log_page_missed {
     uint64_t count;   /* 0: nothing */
     bool exact;       /* otherwise there may be fewer */
     bool earlier;     /* all of them lie before the request's `from` */
+    bool erased;      /* they are in the window, but erased */
     uint64_t place;   /* the last of them */
     struct vector to; /* covers them */
 };
@@ -164,7 +165,8 @@ struct log_page_source {
      * below are not needed. */
     uint64_t jump_min;
 
-    /* As index_prefix_nearest() (storage/index/index.h). */
+    /* As index_prefix_nearest() (storage/index/index.h). On the way back, it
+     * may pass over erased events. */
     uint64_t (*nearest)(void *context,
                         struct bytes pattern,
                         uint64_t from,

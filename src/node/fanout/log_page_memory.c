@@ -10,7 +10,7 @@ void log_page_memory_clear(struct log_page *page)
 {
     page->bytes = 0;
     page->missed.count = 0;
-    page->missed.earlier = false;
+    page->missed.earlier = page->missed.erased = false;
     page->count = 0;
     page->read_count = 0;
     page->corrupt = false;

@@ -193,7 +193,7 @@ static void note_passed(struct replay_page *page, uint64_t from, uint64_t to)
     page->passed_count = page->count;
 }
 
-/* What left the window of the page's channel. */
+/* What left the window of the page's channel, or a run of its erased events. */
 static void add_window_gap(const struct shard *shard,
                            struct replay_page *page,
                            const struct log_page_missed *missed)
@@ -206,14 +206,17 @@ static void add_window_gap(const struct shard *shard,
         return;
     }
     if (judge(replay,
-              missed->earlier ? EVENT_EXPIRED_BEFORE : EVENT_EXPIRED,
+              missed->erased    ? EVENT_ERASED
+              : missed->earlier ? EVENT_EXPIRED_BEFORE
+                                : EVENT_EXPIRED,
               missed->place) == ELIGIBILITY_SKIP) {
         replay_gap_pass(page, &missed->to);
         if (!missed->earlier) {
             note_passed(page, page->next.place, missed->place);
         }
     } else {
-        replay_gap_add(page, &missed->to, reason_of(replay));
+        replay_gap_add(
+            page, &missed->to, missed->erased ? "erased" : reason_of(replay));
         page->gap.counted = missed->exact;
         page->gap.missed = missed->count;
     }
