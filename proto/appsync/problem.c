@@ -446,7 +446,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_REVOCATIONS_TOO_MANY] =
         ALIKE(409,
               "ConflictException",
-              "The revocation limit is reached: undo some revocations, or "
+              "The revocation limit is reached: revoke the credential instead "
+              "of its ID or the reverse, undo some revocations, or "
               "withdraw the issuer of the revoked keys"),
 #define X(name, setting)     \
     [PROBLEM_LIMIT_##name] = \

@@ -69,6 +69,44 @@ static void fill(struct view *v, int count, const char *value)
     }
 }
 
+/* Returns how many were accepted. Each ends after a day. */
+static int put_many(struct view *v, enum revocation_kind kind, int count)
+{
+    for (int i = 0; i < count; i++) {
+        struct revocation one;
+        char text[64];
+
+        (void)snprintf(text,
+                       sizeof(text),
+                       kind == REVOCATION_KEY ? "da2-%025d%d" : "user-%d-%d",
+                       i,
+                       (int)kind);
+        if (kind == REVOCATION_ID) {
+            revocation_of_id(bytes_text(text), &one);
+        } else {
+            tap_check(revocation_of_credential(bytes_text(text), &one));
+        }
+        one.end_ms = 24 * HOUR_MS;
+        if (revocation_put(&v->t, v->r, 1, &one) != 0) {
+            return i;
+        }
+        (void)revocation_look(&v->t, v->r);
+    }
+    return count;
+}
+
+TAP_CASE(no_kind_takes_the_reserve_of_another_and_none_gives_way)
+{
+    CLEANUP(view_done) struct view v = view_new();
+    const int all = REVOCATION_COUNT_MAX + 1;
+
+    tap_equal(put_many(&v, REVOCATION_ID, all), REVOCATION_COUNT_MAX);
+    tap_equal(put_many(&v, REVOCATION_TOKEN, all), REVOCATION_RESERVE);
+    tap_equal(put_many(&v, REVOCATION_KEY, all), REVOCATION_RESERVE);
+    tap_equal(v.t.rows.count, REVOCATION_COUNT_MAX + 2 * REVOCATION_RESERVE);
+    tap_check(hits(&v, "user-0-0", 0));
+}
+
 TAP_CASE(one_holds_until_its_end_is_never_shortened_and_is_swept_later)
 {
     CLEANUP(view_done) struct view v = view_new();
@@ -98,8 +136,9 @@ TAP_CASE(there_are_so_many_and_the_cursors_of_sinks_are_no_news)
 {
     CLEANUP(view_done) struct view v = view_new();
 
-    fill(&v, REVOCATION_COUNT_MAX - 1, "?");
-    tap_equal(revocation_look(&v.t, v.r), REVOCATION_COUNT_MAX - 1);
+    fill(&v, REVOCATION_COUNT_MAX - REVOCATION_RESERVE, "?");
+    tap_equal(put_many(&v, REVOCATION_ID, REVOCATION_RESERVE - 1),
+              REVOCATION_RESERVE - 1);
     tap_equal(put(&v, "last", 9), 0);
     tap_equal(revocation_look(&v.t, v.r), 1); /* no other is read again */
     tap_equal(put(&v, "more", 9), RC_TOO_LARGE);

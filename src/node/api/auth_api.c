@@ -4,7 +4,6 @@
 #include "src/node/api/auth_api.h"
 
 #include "base/cleanup.h"
-#include "base/hash.h"
 #include "base/text.h"
 #include "cluster/shared/registry.h"
 #include "config.h"
@@ -38,7 +37,7 @@ static void print(const struct revocation *r, struct buffer *out)
     json_value_quote(bytes_text(r->id), out);
     buffer_printf(out,
                   ",\"all\":%s,\"until\":",
-                  r->name == hash_name(bytes_text(r->id)) ? "true" : "false");
+                  revocation_kind_of(r) == REVOCATION_ID ? "true" : "false");
     if (r->end_ms == MOMENT_NEVER) {
         buffer_text(out, "null}");
     } else {

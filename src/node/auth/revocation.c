@@ -26,6 +26,7 @@
 struct revocation_row {
     struct map_node node; /* by name */
     struct heap_node end;
+    enum revocation_kind kind;
 };
 
 static bool of_key(struct bytes text, struct revocation *ret)
@@ -83,6 +84,19 @@ void revocation_of_id(struct bytes id, struct revocation *ret)
     }
 }
 
+enum revocation_kind revocation_kind_of(const struct revocation *revocation)
+{
+    struct bytes id = bytes_text(revocation->id);
+    char token[GRANT_ID_BYTES_MAX + 1];
+
+    if (revocation->name == hash_name(id)) {
+        return REVOCATION_ID;
+    }
+    return bytes_equal(id, grant_id_of("token", revocation->name, token))
+               ? REVOCATION_TOKEN
+               : REVOCATION_KEY;
+}
+
 static char *key_of(uint64_t name, char ret[REGISTRY_KEY_BYTES_MAX])
 {
     (void)snprintf(
@@ -129,7 +143,8 @@ int revocation_put(const struct revocation_table *t,
     uint64_t before_ms = stored_end_ms(r, revocation->name);
 
     buffer_init(&value, REGISTRY_VALUE_BYTES_MAX);
-    if (before_ms == 0 && t->rows.count >= REVOCATION_COUNT_MAX) {
+    if (before_ms == 0 && t->rows.count >= REVOCATION_COUNT_MAX &&
+        t->counts[revocation_kind_of(revocation)] >= REVOCATION_RESERVE) {
         return RC_TOO_LARGE;
     }
     revocation->end_ms = larger(revocation->end_ms, before_ms);
@@ -169,8 +184,10 @@ bool revocation_take(struct bytes *copy, struct revocation *ret)
 static void remove_row(struct map_node *node, void *context)
 {
     struct revocation_table *t = context;
+    struct revocation_row *row = map_entry(node, struct revocation_row, node);
 
-    heap_remove(&t->ends, &map_entry(node, struct revocation_row, node)->end);
+    t->counts[row->kind]--;
+    heap_remove(&t->ends, &row->end);
     map_remove(&t->rows, node);
     free(node);
 }
@@ -218,6 +235,8 @@ static size_t follow(struct revocation_table *t, struct registry *r)
             continue;
         }
         row = map_add(&t->rows, sizeof(*row), key);
+        row->kind = revocation_kind_of(&one);
+        t->counts[row->kind]++;
         heap_node_init(&row->end);
         heap_insert(&t->ends, &row->end, one.end_ms);
         if (t->recent_count++ < REVOCATION_RECENT_MAX) {

@@ -15,8 +15,20 @@
 #include "src/node/auth/grant.h"
 
 #define REVOCATION_PREFIX "revoked/"
-#define REVOCATION_COUNT_MAX 16384
 #define REVOCATION_RECENT_MAX 16
+
+/* All kinds share the first limit. Beyond it, a kind is refused only if it has
+ * used its own reserve, so deleted users or logouts cannot keep an admin from
+ * revoking a key. No revocation ever gives way to another. */
+#define REVOCATION_COUNT_MAX 100000
+#define REVOCATION_RESERVE 16384
+
+enum revocation_kind {
+    REVOCATION_ID,
+    REVOCATION_TOKEN,
+    REVOCATION_KEY, /* or a warrant */
+    REVOCATION_KINDS,
+};
 
 struct registry;
 
@@ -30,6 +42,7 @@ struct revocation {
 struct revocation_table {
     struct map rows;
     struct heap ends;
+    size_t counts[REVOCATION_KINDS];
     uint64_t edition; /* of the registry */
 
     /* The number of names added or rewritten since the owner last reset it, and
@@ -45,11 +58,13 @@ bool revocation_of_credential(struct bytes text, struct revocation *ret);
 /* Of all that have this id, for ever. */
 void revocation_of_id(struct bytes id, struct revocation *ret);
 
+enum revocation_kind revocation_kind_of(const struct revocation *revocation);
+
 /* Whether the name is revoked, for a thread that has no table. */
 bool revocation_holds(struct registry *r, uint64_t wall_ms, uint64_t name);
 
 /* One that lasts longer is not shortened. RC_TOO_LARGE: `t`, which is up to
- * date, has too many. */
+ * date, has no room for this kind. */
 int revocation_put(const struct revocation_table *t,
                    struct registry *r,
                    uint64_t wall_ms,
