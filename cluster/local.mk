@@ -1,5 +1,7 @@
 noinst_LIBRARIES += libcluster.a
 libcluster_a_SOURCES = \
+	%D%/hub/absence.c \
+	%D%/hub/absence.h \
 	%D%/hub/hub.c \
 	%D%/hub/hub.h \
 	%D%/hub/hub_clock.c \

@@ -176,6 +176,7 @@ tests_fault_test_log_power_SOURCES = %D%/fault/test_log_power.c \
 UNIT_CLUSTER = \
 	%D%/sim/membership_scenarios \
 	%D%/sim/membership_sim \
+	%D%/unit/test_absence \
 	%D%/unit/test_cluster_checks \
 	%D%/unit/test_dissemination \
 	%D%/unit/test_handshake \

@@ -223,7 +223,8 @@ static void make_room(struct membership *m)
 
         if (member != m->self && !member_is_reachable(member) &&
             list_empty(&member->changes) &&
-            (oldest == NULL || member->since_ms < oldest->since_ms)) {
+            (oldest == NULL ||
+             m->now_ms - member->since_ms > m->now_ms - oldest->since_ms)) {
             oldest = member;
         }
     }

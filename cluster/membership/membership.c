@@ -394,6 +394,21 @@ uint64_t membership_since_ms(const struct membership *m, size_t index)
     return m->members.by_id[index]->since_ms + m->counters.late_ms;
 }
 
+uint64_t membership_backdate(struct membership *m,
+                             size_t index,
+                             uint64_t gone_ms)
+{
+    struct member *member;
+
+    check(index < m->members.count);
+    member = m->members.by_id[index];
+    check(!member_is_reachable(member));
+    if (gone_ms > m->now_ms - member->since_ms) {
+        member->since_ms = m->now_ms - gone_ms;
+    }
+    return m->now_ms - member->since_ms;
+}
+
 size_t membership_size(const struct membership *m)
 {
     return member_list_size(&m->members);

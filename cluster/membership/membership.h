@@ -166,8 +166,14 @@ const struct gossip_member *membership_find(const struct membership *m,
                                             uint64_t id);
 
 /* Since when, on the clock of the steps, a member has its state; `index` as
- * above. */
+ * above. It can precede that clock's zero, so only differences are valid. */
 uint64_t membership_since_ms(const struct membership *m, size_t index);
+
+/* A member that is dead or has left has been gone for at least `gone_ms`.
+ * Returns for how long it counts as gone now. */
+uint64_t membership_backdate(struct membership *m,
+                             size_t index,
+                             uint64_t gone_ms);
 
 /* The members that have not left and are not forgotten, we included; and those
  * of them that are alive or only suspected. */

@@ -10,6 +10,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "cluster/hub/absence.h"
 #include "src/io/cluster/cluster_table.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
@@ -126,7 +127,7 @@ static void prune_releases(const struct membership *members,
 }
 
 void cluster_members_look(struct cluster_members *m,
-                          const struct hub *hub,
+                          struct hub *hub,
                           struct registry *registry)
 {
     const struct membership *members = hub_membership(hub);
@@ -146,6 +147,11 @@ void cluster_members_look(struct cluster_members *m,
     pthread_mutex_unlock(&m->lock);
     if (registry != NULL) {
         follow_upgrade(m, hub, registry);
+        absence_sync(hub_membership_mutable(hub),
+                     registry,
+                     clock_now().wall_ms,
+                     !m->has_absences);
+        m->has_absences = true;
     }
     tell_settled(m, hub);
     if (now_ms >= m->prune_due_ms) {
@@ -155,6 +161,7 @@ void cluster_members_look(struct cluster_members *m,
         }
         if (registry != NULL) {
             prune_releases(members, registry);
+            absence_prune(members, registry);
         }
         tell_origins(m);
     }
@@ -203,6 +210,7 @@ static struct cluster_lag measure(const struct cluster_members *m,
 {
     struct hub_link_stat stat;
     struct cluster_lag ret = {.node = member->id,
+                              .dead = member->state == GOSSIP_DEAD,
                               .basis = find_have(m, hub, member, &stat)};
     struct why why;
 
@@ -223,7 +231,8 @@ static struct cluster_lag measure(const struct cluster_members *m,
     return ret;
 }
 
-/* The first place that a member lacks; 0: there is none. */
+/* The first place that a member lacks; 0: there is none. A dead member does
+ * not count: if it returns, its readers get a gap for what has expired. */
 static uint64_t first_lacked(const struct cluster_members *m, bool linked)
 {
     uint64_t first = 0;
@@ -232,8 +241,8 @@ static uint64_t first_lacked(const struct cluster_members *m, bool linked)
         const struct cluster_lag *l = &m->lags[i];
 
         if (l->basis != CLUSTER_BASIS_NONE &&
-            (!linked || l->basis == CLUSTER_BASIS_LINK) && l->lag.place > 0 &&
-            (first == 0 || l->lag.place < first)) {
+            (l->basis == CLUSTER_BASIS_LINK || (!linked && !l->dead)) &&
+            l->lag.place > 0 && (first == 0 || l->lag.place < first)) {
             first = l->lag.place;
         }
     }

@@ -22,6 +22,7 @@ enum cluster_basis {
 
 struct cluster_lag {
     uint64_t node;
+    bool dead;
     enum cluster_basis basis;
     struct log_lag lag;
 };
@@ -32,6 +33,7 @@ struct cluster_members {
     struct metrics *metrics;
     uint64_t prune_due_ms;
     uint64_t final_ms; /* when the upgrade becomes final; 0: it must not */
+    bool has_absences; /* absence_sync() has run */
     struct vector at_start;
     struct vector due;        /* what the log had at the last measurement */
     struct cluster_lag *lags; /* in the order of membership_at() */
@@ -53,7 +55,7 @@ void cluster_members_done(struct cluster_members *m);
  * that will send nothing more. From the cluster's thread, a few times a second.
  */
 void cluster_members_look(struct cluster_members *m,
-                          const struct hub *hub,
+                          struct hub *hub,
                           struct registry *registry);
 
 /* Update `lags`, from the cluster's thread. Events that came after the previous
