@@ -124,6 +124,7 @@ static int request(const struct endpoint *endpoint,
                    struct buffer *ret_failure)
 {
     bool control = bytes_starts_with(bytes_text(path), bytes_text("/control/"));
+    bool large = control || strcmp(path, "/revocations") == 0;
     struct endpoint_request r = {.timeout_ms =
                                      control ? CONTROL_TIMEOUT_MS : timeout_ms,
                                  .path = path,
@@ -133,7 +134,7 @@ static int request(const struct endpoint *endpoint,
     uv_loop_t loop;
 
     buffer_init(
-        ret, control ? ANSWER_CONTROL_BYTES_MAX : HTTP_CLIENT_ANSWER_BYTES_MAX);
+        ret, large ? ANSWER_CONTROL_BYTES_MAX : HTTP_CLIENT_ANSWER_BYTES_MAX);
     buffer_init(ret_failure, ret->cap);
     options.path = path;
     options.answer_bytes_max = ret->cap;
