@@ -327,6 +327,7 @@ UNIT_NODE = \
 	%D%/unit/test_resume_homes \
 	%D%/unit/test_resume_id \
 	%D%/unit/test_resume_record \
+	%D%/unit/test_origin_table \
 	%D%/unit/test_revocation \
 	%D%/unit/test_rules \
 	%D%/unit/test_sequencer \
@@ -676,6 +677,7 @@ E2E_TESTS = \
 	%D%/e2e/refusals.test \
 	%D%/e2e/reload.test \
 	%D%/e2e/repair.test \
+	%D%/e2e/replaced_nodes.test \
 	%D%/e2e/rfc_6455.test \
 	%D%/e2e/rfc_9110.test \
 	%D%/e2e/rfc_9112.test \

@@ -254,6 +254,9 @@ void hub_values_settled(const struct hub *h, struct vector *ret);
  * must neither raise its floor nor give up a damaged value. */
 bool hub_values_complete(const struct hub *h);
 
+/* Whether a member that is not forgotten has no link. */
+bool hub_values_member_absent(const struct hub *h);
+
 /* Whether the node may have values that were removed, and is checking them. */
 bool hub_values_stale(const struct hub *h);
 

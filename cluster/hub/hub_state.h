@@ -196,10 +196,8 @@ bool hub_copies_heard_all(const struct hub *h);
 
 uint64_t hub_copies_deadline_ms(const struct hub *h);
 
-/* hub_values.c: call the first about twice a second. The second tells whether
- * a member that is not forgotten has no link. */
+/* hub_values.c: call it about twice a second. */
 void hub_values_look(struct hub *h, uint64_t now_ms);
-bool hub_values_member_absent(const struct hub *h);
 
 /* After each step: continue the check of a stale node's values. */
 void hub_values_check(struct hub *h, uint64_t now_ms);

@@ -200,6 +200,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/replay_ended.h \
 	%D%/fanout/replay_find.c \
 	%D%/fanout/replay_find.h \
+	%D%/fanout/replay_fold.c \
+	%D%/fanout/replay_fold.h \
 	%D%/fanout/replay_gap.c \
 	%D%/fanout/replay_gap.h \
 	%D%/fanout/replay_give.c \
@@ -399,6 +401,8 @@ libnode_a_SOURCES = \
 	%D%/resume/resume_table.h \
 	%D%/resume/resume_user.c \
 	%D%/resume/resume_user.h \
+	%D%/scope/origin_table.c \
+	%D%/scope/origin_table.h \
 	%D%/scope/scope.c \
 	%D%/scope/scope.h \
 	%D%/scope/scope_check.c \

@@ -75,3 +75,5 @@ TAP_CASE(a_member_that_has_been_back_starts_from_zero)
     tap_equal(run(r, 6, BENCH_WALL_MS + HOUR_MS + 9, 0), 9);
     registry_free(r);
 }
+
+TAP_MAIN()

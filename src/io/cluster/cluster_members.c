@@ -16,11 +16,13 @@
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
 #include "src/node/config/rollout.h"
+#include "src/node/scope/origin_table.h"
 #include "storage/index/index_latest.h"
 
 #include <stdlib.h>
 
 #define PRUNE_INTERVAL_MS 60000
+#define TABLE_INTERVAL_MS 1000
 
 /* A joining node gets the registry before it knows all members. */
 #define AGREEMENT_MS 2000
@@ -126,6 +128,49 @@ static void prune_releases(const struct membership *members,
     }
 }
 
+static bool is_live(const struct gossip_member *member)
+{
+    return member != NULL &&
+           (member->state == GOSSIP_ALIVE || member->state == GOSSIP_SUSPECT);
+}
+
+/* The linked node with the lowest ID writes the tables for cursors. */
+static bool writes_tables(const struct hub *hub)
+{
+    const struct gossip_member *at;
+    struct hub_link_stat stat;
+
+    for (size_t i = 0; (at = membership_at(hub_membership(hub), i)) != NULL &&
+                       at->id < hub_identity(hub);
+         i++) {
+        hub_link_stat(hub, at->id, &stat);
+        if (stat.open) {
+            return false;
+        }
+    }
+    return hub_values_complete(hub);
+}
+
+/* A cluster that has replaced few nodes needs no table. */
+static void renew_table(const struct hub *hub, struct registry *registry)
+{
+    struct vector have;
+    size_t retired = 0;
+
+    hub_have(hub, &have);
+    vector_remove_partitions(&have);
+    for (size_t i = 0; i < have.count; i++) {
+        retired += !is_live(membership_find(
+            hub_membership(hub), event_origin_node(have.entries[i].origin)));
+    }
+    if (retired >= ORIGIN_TABLE_STEP && writes_tables(hub)) {
+        origin_table_renew(registry,
+                           clock_now().wall_ms,
+                           &have,
+                           hub_values_member_absent(hub));
+    }
+}
+
 void cluster_members_look(struct cluster_members *m,
                           struct hub *hub,
                           struct registry *registry)
@@ -147,11 +192,12 @@ void cluster_members_look(struct cluster_members *m,
     pthread_mutex_unlock(&m->lock);
     if (registry != NULL) {
         follow_upgrade(m, hub, registry);
-        absence_sync(hub_membership_mutable(hub),
-                     registry,
-                     clock_now().wall_ms,
-                     !m->has_absences);
-        m->has_absences = true;
+        absence_sync(
+            hub_membership_mutable(hub), registry, clock_now().wall_ms, false);
+    }
+    if (registry != NULL && now_ms >= m->table_due_ms) {
+        m->table_due_ms = now_ms + TABLE_INTERVAL_MS;
+        renew_table(hub, registry);
     }
     tell_settled(m, hub);
     if (now_ms >= m->prune_due_ms) {
@@ -295,6 +341,12 @@ void cluster_members_begin(struct cluster_members *m)
     for (size_t i = 0; i < m->at_start.count; i++) {
         (void)vector_raise(&m->at_start, m->at_start.entries[i].origin, now);
     }
+}
+
+void cluster_members_restore(struct hub *hub, struct registry *registry)
+{
+    absence_sync(
+        hub_membership_mutable(hub), registry, clock_now().wall_ms, true);
 }
 
 void cluster_members_done(struct cluster_members *m)

@@ -32,8 +32,8 @@ struct cluster_members {
     struct log_inbox *inbox;
     struct metrics *metrics;
     uint64_t prune_due_ms;
+    uint64_t table_due_ms;
     uint64_t final_ms; /* when the upgrade becomes final; 0: it must not */
-    bool has_absences; /* absence_sync() has run */
     struct vector at_start;
     struct vector due;        /* what the log had at the last measurement */
     struct cluster_lag *lags; /* in the order of membership_at() */
@@ -50,6 +50,9 @@ struct cluster_members {
 /* The first three fields are set. */
 void cluster_members_begin(struct cluster_members *m);
 void cluster_members_done(struct cluster_members *m);
+
+/* Tell a new hub how long its dead members have been gone. */
+void cluster_members_restore(struct hub *hub, struct registry *registry);
 
 /* Take in what the hub knows now; once a minute, have the log forget origins
  * that will send nothing more. From the cluster's thread, a few times a second.

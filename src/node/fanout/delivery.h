@@ -14,6 +14,7 @@
 #include "base/container/list.h"
 #include "base/event/event.h"
 #include "base/event/vector.h"
+#include "src/node/scope/origin_table.h"
 
 struct answer_event;
 struct client;
@@ -74,6 +75,7 @@ struct delivery_arena {
     struct ws_deflate *deflate;
     uint64_t edition; /* changes when suffixes are forgotten */
     struct delivery_batch batches[DELIVERY_BATCHES_MAX];
+    struct origin_table origins; /* folds the cursors */
 };
 
 /* `send_buffer_max` as in shard_limits: what a client is given at once is not

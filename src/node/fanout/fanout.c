@@ -39,6 +39,7 @@ struct fanout *fanout_new(const struct shard_options *options)
 
     subscription_table_init(&f->subscriptions, options->seed);
     delivery_arena_init(&f->deliveries, options->rules.limits->send_buffer_max);
+    f->deliveries.origins.registry = options->registry;
     replay_queue_init(&f->queue, options->seed);
     map_init(&f->scopes, options->seed);
     list_init(&f->ended_subscriptions);

@@ -254,6 +254,9 @@ enum problem replay_find(const struct shard_options *options,
         return place_now(&present, ret);
     case REPLAY_AFTER:
         ret->at = request->after;
+        if (!origin_table_expand(options->registry, &ret->at)) {
+            return PROBLEM_CURSOR_UNKNOWN;
+        }
         scope_check_strip(&ret->at);
         return PROBLEM_NONE;
     case REPLAY_LAST:
@@ -358,8 +361,9 @@ enum problem replay_find_scoped(struct shard *shard,
     struct vector have;
 
     (void)options->lookup.vector(options->lookup.context, &have);
-    if (request->kind == REPLAY_AFTER && !snapshot) {
+    if (request->kind == REPLAY_AFTER && !snapshot && problem == PROBLEM_NONE) {
         vector_copy(&ret->at, &request->after);
+        (void)origin_table_expand(options->registry, &ret->at);
         ret->marks = &request->marks;
         scope_check_read(options, scope, &have, &ret->at);
         problem = place_cursor(shard, scope, &have, latest > 0, ret);

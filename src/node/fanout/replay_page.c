@@ -9,6 +9,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_fold.h"
 #include "src/node/fanout/replay_gap.h"
 #include "src/node/fanout/replay_latest.h"
 #include "src/node/fanout/subscriber.h"
@@ -378,6 +379,9 @@ static bool add_record(struct shard *shard,
         return added;
     }
     page->finished = finishes;
+    if (shard->fanout->vector.count > CURSOR_FOLD_ENTRIES) {
+        replay_fold_advance(shard, page, record);
+    }
     (void)vector_raise(&page->at, record->origin, record->sequence);
     if (record->state == EVENT_RETAINED) {
         add_event(shard, page, record);

@@ -140,6 +140,22 @@ void subscriber_cursor(const struct subscription *subscription,
     }
 }
 
+struct vector *subscriber_fold(const struct subscription *subscription,
+                               struct vector *cursor)
+{
+    origin_table_fold(&subscription->client->shard->fanout->deliveries.origins,
+                      cursor);
+    return cursor;
+}
+
+struct answer_gap *subscriber_fold_gap(const struct subscription *subscription,
+                                       struct answer_gap *gap)
+{
+    (void)subscriber_fold(subscription, &gap->from);
+    (void)subscriber_fold(subscription, &gap->to);
+    return gap;
+}
+
 enum problem subscriber_review(const struct subscription *subscription)
 {
     struct shard *shard = subscription->client->shard;

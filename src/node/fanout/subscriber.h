@@ -34,6 +34,13 @@ void subscriber_cursor(const struct subscription *subscription,
                        const struct vector *at,
                        struct vector *ret);
 
+/* Shorten a cursor, or those of a gap, just before a client gets it
+ * (proto/appsync/cursor_fold.h). Both return their argument. */
+struct vector *subscriber_fold(const struct subscription *subscription,
+                               struct vector *cursor);
+struct answer_gap *subscriber_fold_gap(const struct subscription *subscription,
+                                       struct answer_gap *gap);
+
 /* After a change of the configuration: PROBLEM_NONE if its scope is the same.
  * Otherwise it must end, with PROBLEM_WRONG_CELL, PROBLEM_SOURCE_CHANGED or
  * PROBLEM_KEEP_CHANGED.

@@ -104,14 +104,18 @@ static void begun(struct subscription *s, const struct vector *at)
     struct vector cursor;
 
     subscriber_cursor(s, at, &cursor);
-    answer_stream_begin(delivery_output(s->client), &cursor);
+    answer_stream_begin(delivery_output(s->client),
+                        subscriber_fold(s, &cursor));
 }
 
 static bool gap(struct subscription *s,
                 struct moment now,
                 const struct answer_gap *gap)
 {
+    struct answer_gap copy = *gap;
+
     (void)now;
+    gap = subscriber_fold_gap(s, &copy);
     answer_stream_gap(delivery_output(s->client), gap);
     return true;
 }
@@ -140,7 +144,7 @@ static void caught_up(struct subscription *s, const struct vector *at)
     struct vector cursor;
 
     subscriber_cursor(s, at, &cursor);
-    answer_stream_live(delivery_output(s->client), &cursor);
+    answer_stream_live(delivery_output(s->client), subscriber_fold(s, &cursor));
 }
 
 static void finish(struct subscription *s,
@@ -153,7 +157,8 @@ static void finish(struct subscription *s,
 
     (void)now;
     subscriber_cursor(s, at, &cursor);
-    answer_stream_finished(delivery_output(c), &cursor, outcome);
+    answer_stream_finished(
+        delivery_output(c), subscriber_fold(s, &cursor), outcome);
     connection_record_end(c, CONNECTION_END_STREAM, 0);
     connection_event_goodbye(c, 1000, bytes_text("the stream has ended"));
     client_finish(c);

@@ -205,7 +205,7 @@ static void older(struct subscription *s, const struct vector *at)
     struct vector cursor;
 
     subscriber_cursor(s, at, &cursor);
-    s->client->history->previous = vector_compact(&cursor);
+    s->client->history->previous = vector_compact(subscriber_fold(s, &cursor));
 }
 
 /* An ordinary connection again, but for the answer. */
@@ -249,9 +249,9 @@ static void answer_with(struct client *client,
 
     subscriber_cursor(h->subscription, at, &next);
     cursor_marks_add(&h->marks, &next);
-    page.next = &next;
+    page.next = subscriber_fold(h->subscription, &next);
     page.previous = h->previous;
-    page.gap = h->gapped ? &h->gap : NULL;
+    page.gap = h->gapped ? subscriber_fold_gap(h->subscription, &h->gap) : NULL;
     answer_history_end(&h->body, &page);
     check(!h->body.overflowed);
     leave(client, now, PROBLEM_NONE, buffer_view(&h->body));
@@ -432,6 +432,7 @@ static void begin(struct client *client,
     if (h->backward) {
         vector_copy(&before,
                     s->scope != NULL ? &start->at : &request->begin.after);
+        (void)origin_table_expand(shard->options.registry, &before);
         scope_check_drop(&h->had, &before);
         replay_find_before(
             &shard->options, &before, h->limit, BEFORE_BYTES_MAX, start);

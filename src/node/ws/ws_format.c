@@ -33,7 +33,8 @@ void ws_format_subscribed(struct subscription *s, const struct vector *at)
         struct vector cursor;
 
         subscriber_cursor(s, at, &cursor);
-        answer_subscribed(text, subscription_id(s), &cursor);
+        answer_subscribed(
+            text, subscription_id(s), subscriber_fold(s, &cursor));
     } else {
         answer_success(text, "subscribe_success", subscription_id(s));
     }
@@ -82,8 +83,12 @@ static bool gap(struct subscription *s,
                 struct moment now,
                 const struct answer_gap *gap)
 {
+    struct answer_gap copy = *gap;
+
     (void)now;
-    answer_gap(ws_output_begin(s->client), subscription_id(s), gap);
+    answer_gap(ws_output_begin(s->client),
+               subscription_id(s),
+               subscriber_fold_gap(s, &copy));
     ws_output_send(s->client);
     return true;
 }
@@ -105,7 +110,9 @@ static void caught_up(struct subscription *s, const struct vector *at)
     struct vector cursor;
 
     subscriber_cursor(s, at, &cursor);
-    answer_live(ws_output_begin(s->client), subscription_id(s), &cursor);
+    answer_live(ws_output_begin(s->client),
+                subscription_id(s),
+                subscriber_fold(s, &cursor));
     ws_output_send(s->client);
 }
 
@@ -118,8 +125,10 @@ static void finish(struct subscription *s,
 
     (void)now;
     subscriber_cursor(s, at, &cursor);
-    answer_finished(
-        ws_output_begin(s->client), subscription_id(s), &cursor, outcome);
+    answer_finished(ws_output_begin(s->client),
+                    subscription_id(s),
+                    subscriber_fold(s, &cursor),
+                    outcome);
     ws_output_send(s->client);
     subscriber_drop(s);
 }

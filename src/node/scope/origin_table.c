@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A table also lists live nodes, whose rows are soon outdated and unused. */
+#include "src/node/scope/origin_table.h"
+
+#include "base/cleanup.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "src/node/config/rollout.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define USED_KEY "origins-used"
+#define HASH_RANGE (UINT64_C(1) << 40)
+
+static const char *key_of(uint64_t id, char ret[REGISTRY_KEY_BYTES_MAX])
+{
+    (void)snprintf(
+        ret, REGISTRY_KEY_BYTES_MAX, ORIGIN_TABLE_PREFIX "%016" PRIx64, id);
+    return ret;
+}
+
+static uint64_t hash_of(const struct buffer *rows)
+{
+    return hash_checksum(buffer_view(rows)) % HASH_RANGE;
+}
+
+static bool load(struct registry *r, uint64_t id, struct cursor_fold_table *ret)
+{
+    CLEANUP(buffer_done) struct buffer rows = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    char key[REGISTRY_KEY_BYTES_MAX];
+    struct vector_entry row;
+    struct bytes rest;
+
+    ret->id = ret->count = 0;
+    if (registry_get(r, key_of(id, key), &rows) == 0 ||
+        hash_of(&rows) != id % HASH_RANGE) {
+        return false;
+    }
+    rest = buffer_view(&rows);
+    while (ret->count < VECTOR_ORIGINS_MAX &&
+           bytes_take_u64(&rest, &row.origin) &&
+           bytes_take_u64(&rest, &row.sequence)) {
+        ret->entries[ret->count++] = row;
+    }
+    ret->id = id;
+    return true;
+}
+
+static uint64_t used_id(struct registry *r)
+{
+    CLEANUP(buffer_done)
+    struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    struct bytes rest;
+    uint64_t id;
+
+    (void)registry_get(r, USED_KEY, &value);
+    rest = buffer_view(&value);
+    return bytes_take_u64(&rest, &id) ? id : 0;
+}
+
+const struct cursor_fold_table *origin_table_used(struct origin_table *t)
+{
+    struct registry *r = t->registry;
+
+    if (r != NULL && t->edition != registry_edition(r)) {
+        uint64_t id;
+
+        t->edition = registry_edition(r);
+        id = rollout_formats(r) >= RELEASE_0_18 ? used_id(r) : 0;
+        if (id != t->used.id) {
+            (void)load(r, id, &t->used);
+        }
+    }
+    return t->used.id != 0 ? &t->used : NULL;
+}
+
+void origin_table_fold(struct origin_table *t, struct vector *cursor)
+{
+    if (cursor->count > CURSOR_FOLD_ENTRIES && origin_table_used(t) != NULL) {
+        cursor_fold(&t->used, cursor);
+    }
+}
+
+bool origin_table_expand(struct registry *r, struct vector *cursor)
+{
+    struct cursor_fold_table table;
+
+    return !vector_knows(cursor, CURSOR_FOLD) ||
+           (r != NULL && load(r, vector_get(cursor, CURSOR_FOLD), &table) &&
+            cursor_fold_expand(&table, cursor));
+}
+
+/* Remove the oldest tables beyond the limit. Returns the newest ID, or 0. */
+static uint64_t trim(struct registry *r, uint64_t wall_ms)
+{
+    size_t count = registry_count(r, ORIGIN_TABLE_PREFIX);
+    char name[REGISTRY_KEY_BYTES_MAX] = "";
+    char key[REGISTRY_KEY_BYTES_MAX];
+    uint64_t id = 0;
+
+    while (registry_next(r, ORIGIN_TABLE_PREFIX, name)) {
+        if (text_hex_u64(bytes_text(name), &id) && count > ORIGIN_TABLE_KEPT) {
+            registry_put(r, wall_ms, key_of(id, key), bytes_of(NULL, 0));
+            count--;
+        }
+    }
+    return id;
+}
+
+static int by_sequence(const void *a, const void *b)
+{
+    uint64_t x = ((const struct vector_entry *)a)->sequence;
+    uint64_t y = ((const struct vector_entry *)b)->sequence;
+
+    return (x > y) - (x < y);
+}
+
+static void list_rows(const struct vector *have, struct cursor_fold_table *ret)
+{
+    ret->count = 0;
+    for (size_t i = 0; i < have->count; i++) {
+        struct vector_entry e = have->entries[i];
+
+        if (e.origin != VECTOR_FLOOR && e.sequence > 0 &&
+            !event_is_engine(e.sequence)) {
+            ret->entries[ret->count++] = e;
+        }
+    }
+    qsort(ret->entries, ret->count, sizeof(ret->entries[0]), by_sequence);
+}
+
+/* Whether a node has begun to publish since `old`, which is not empty. A member
+ * that has been cut off for so long refuses new cursors anyway. */
+static bool has_new_node(const struct cursor_fold_table *old,
+                         const struct cursor_fold_table *now)
+{
+    for (size_t i = 0; i < now->count; i++) {
+        struct vector_entry e = now->entries[i];
+        bool is_new = e.sequence > old->entries[old->count - 1].sequence;
+
+        for (size_t k = 0; is_new && k < old->count; k++) {
+            is_new = event_origin_node(old->entries[k].origin) !=
+                     event_origin_node(e.origin);
+        }
+        if (is_new) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void origin_table_renew(struct registry *r,
+                        uint64_t wall_ms,
+                        const struct vector *have,
+                        bool absent)
+{
+    CLEANUP(buffer_done)
+    struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    char key[REGISTRY_KEY_BYTES_MAX];
+    struct cursor_fold_table old;
+    struct cursor_fold_table now;
+    uint64_t id = trim(r, wall_ms);
+    size_t common = 0;
+
+    list_rows(have, &now);
+    if (load(r, id, &old) && old.count > 0 && id != used_id(r)) {
+        if (!absent || has_new_node(&old, &now)) {
+            buffer_u64(&value, id);
+            registry_put(r, wall_ms, USED_KEY, buffer_view(&value));
+        }
+        return;
+    }
+    for (size_t i = 0; i < old.count; i++) {
+        common += vector_knows(have, old.entries[i].origin);
+    }
+    if (old.count + now.count < 2 * common + ORIGIN_TABLE_STEP ||
+        now.count == 0 || rollout_formats(r) < RELEASE_0_18) {
+        return;
+    }
+    for (size_t i = 0; i < now.count; i++) {
+        buffer_u64(&value, now.entries[i].origin);
+        buffer_u64(&value, now.entries[i].sequence);
+    }
+    id = (id / HASH_RANGE + 1) * HASH_RANGE + hash_of(&value);
+    registry_put(r, wall_ms, key_of(id, key), buffer_view(&value));
+}

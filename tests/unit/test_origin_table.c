@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Folded cursors, and the tables in the registry that they name. */
+#include "base/splitmix.h"
+#include "src/node/config/rollout.h"
+#include "src/node/scope/origin_table.h"
+#include "tests/lib/tap.h"
+
+static struct vector have;
+static struct origin_table table;
+
+static uint64_t origin_of(uint64_t n)
+{
+    return splitmix_next(&n) >> 8 | 1;
+}
+
+static void renew(bool absent)
+{
+    origin_table_renew(table.registry, 1, &have, absent);
+}
+
+static void add_node(uint64_t n)
+{
+    tap_check(vector_set(&have, origin_of(n), 1000 * n));
+}
+
+/* The first table is written, and not yet in use. */
+static void begin(uint64_t nodes)
+{
+    table =
+        (struct origin_table){.registry = registry_new(8, (struct guard){0})};
+    have.count = 0;
+    for (uint64_t n = 1; n <= nodes; n++) {
+        add_node(n);
+    }
+    renew(false);
+}
+
+/* Returns the folded cursor's number of entries. */
+static size_t round_trip(const struct vector *cursor)
+{
+    struct buffer text = {.cap = CURSOR_TEXT_MAX};
+    struct vector v = *cursor;
+    size_t count;
+
+    origin_table_fold(&table, &v);
+    count = v.count;
+    cursor_print(&v, &text);
+    tap_equal(cursor_parse(buffer_view(&text), &v), 0);
+    tap_check(origin_table_expand(table.registry, &v));
+    tap_check(vector_equal(&v, cursor));
+    tap_equal(vector_get(&v, VECTOR_FLOOR), vector_get(cursor, VECTOR_FLOOR));
+    if (vector_knows(cursor, VECTOR_FLOOR)) {
+        tap_check(v.count == cursor->count &&
+                  memcmp(&v, cursor, vector_bytes(&v)) == 0);
+    }
+    buffer_done(&text);
+    return count;
+}
+
+TAP_CASE(cursors_and_tables_stay_bounded_through_1000_replacements)
+{
+    struct vector old = {0};
+
+    begin(0);
+    for (uint64_t n = 1; n <= 1000; n++) {
+        add_node(n);
+        if (n > 150 && n % 4 != 0) { /* the others have left a value */
+            vector_remove(&have, origin_of(n - 150));
+        }
+        renew(true);
+        tap_check(round_trip(&have) <= 2 * ORIGIN_TABLE_STEP);
+        if (n == 100) {
+            old = have;
+            origin_table_fold(&table, &old);
+        } else if (n == 600 || n == 1000) {
+            struct vector v = old;
+
+            tap_equal(origin_table_expand(table.registry, &v), n == 600);
+        }
+    }
+    renew(true);
+    tap_equal(registry_count(table.registry, ORIGIN_TABLE_PREFIX),
+              ORIGIN_TABLE_KEPT);
+    registry_free(table.registry);
+}
+
+TAP_CASE(any_cursor_expands_to_the_position_that_it_had)
+{
+    uint64_t random = 1;
+
+    begin(150);
+    renew(false);
+    for (uint64_t i = 0; i < 600; i++) {
+        struct vector v = {0};
+        uint64_t kind = 0;
+
+        for (uint64_t k = 0; k < (i % 2 + 1) * 160; k++) {
+            uint64_t n = k % 160 + 1;
+            uint64_t sequences[] = {0, 1000 * n, 1000 * n + 1, 1000 * n - 1, 7};
+
+            if (splitmix_below(&random, i % 50 + 1) == 0) {
+                kind = splitmix_below(&random, 6);
+            }
+            if (kind < 5) {
+                (void)vector_set(&v,
+                                 origin_of(n) | k / 160 * CURSOR_SNAPSHOT,
+                                 sequences[kind]);
+            }
+        }
+        if (i % 3 == 0) {
+            (void)vector_set(&v, VECTOR_FLOOR, 50000);
+        }
+        tap_check(round_trip(&v) <= v.count);
+    }
+    vector_cap(&have, 70500);
+    tap_equal(round_trip(&have), 3);
+    registry_free(table.registry);
+}
+
+TAP_CASE(a_table_waits_for_absent_members_and_for_older_releases)
+{
+    begin(20);
+    renew(true);
+    tap_equal(round_trip(&have), 20);
+    renew(false);
+    tap_equal(round_trip(&have), 2);
+    rollout_note_silent(table.registry, 1, 16, RELEASE_0_17);
+    tap_equal(round_trip(&have), 20);
+    registry_free(table.registry);
+}
+
+TAP_CASE(runs_beyond_the_table_or_the_vector_are_refused)
+{
+    const uint64_t lengths[] = {512, 513, 601};
+
+    begin(300);
+    renew(false);
+    for (size_t i = 0; i < 3; i++) {
+        struct vector v = have;
+
+        origin_table_fold(&table, &v);
+        (void)vector_set(&v, CURSOR_FOLD + 2, 2 << 10 | lengths[i]);
+        tap_equal(origin_table_expand(table.registry, &v), i == 0);
+    }
+    registry_free(table.registry);
+}
+
+/* Clients and registries hold these bytes. */
+TAP_CASE(the_stored_format_stays_the_same)
+{
+    struct buffer text = {.cap = CURSOR_TEXT_MAX};
+
+    begin(20);
+    renew(false);
+    vector_cap(&have, 10500);
+    origin_table_fold(&table, &have);
+    cursor_print(&have, &text);
+    tap_check(bytes_equal_text(buffer_view(&text),
+                               "Afj-______8DePizTSQBAAD5_v______AwQp"
+                               "AAAAAAAA-v7______wMKqMAAAAAAAMDhNJE"));
+    buffer_done(&text);
+    registry_free(table.registry);
+}
+
+TAP_MAIN()
