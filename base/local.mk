@@ -25,6 +25,7 @@ libbase_a_SOURCES = \
 	%D%/event/event.c \
 	%D%/event/event.h \
 	%D%/event/event_location.h \
+	%D%/event/gone_spaces.h \
 	%D%/event/hole.h \
 	%D%/event/order.h \
 	%D%/event/rank.h \

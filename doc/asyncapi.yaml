@@ -67,6 +67,7 @@ operations:
       - $ref: '#/channels/realtime/messages/gap'
       - $ref: '#/channels/realtime/messages/events'
       - $ref: '#/channels/realtime/messages/live'
+      - $ref: '#/channels/realtime/messages/progress'
       - $ref: '#/channels/realtime/messages/end'
       - $ref: '#/channels/realtime/messages/presence'
       - $ref: '#/channels/realtime/messages/ka'
@@ -143,6 +144,9 @@ channels:
               description: Instead of `replay`, new events with cursors.
             presence: {$ref: '#/components/schemas/PresenceRequest'}
             live: {type: boolean, description: Send `live` after the replay.}
+            progress:
+              type: boolean
+              description: With cursors, send `progress` on a quiet channel.
             until:
               const: end
               description: Stop at the end of the stream, with `end`. It implies
@@ -197,6 +201,13 @@ channels:
             - $ref: '#/components/schemas/Operation'
             - $ref: 'openapi.yaml#/components/schemas/Live'
           properties: {type: {const: live}}
+      progress:
+        summary: A newer cursor. The subscription has all its events up to it.
+        payload:
+          allOf:
+            - $ref: '#/components/schemas/Operation'
+            - $ref: 'openapi.yaml#/components/schemas/Live'
+          properties: {type: {const: progress}}
       end:
         summary: With `until`, the stream is over and the subscription is gone.
         payload:

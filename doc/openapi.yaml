@@ -202,6 +202,10 @@ paths:
           in: query
           description: Send `live` when the replay is over.
           schema: {type: boolean}
+        - name: progress
+          in: query
+          description: Send newer cursors on quiet channels, as an `id` alone.
+          schema: {type: boolean}
         - name: Last-Event-ID
           in: header
           description: Acts as `after`, and overrides the query.

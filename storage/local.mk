@@ -1,6 +1,8 @@
 noinst_LIBRARIES += libstorage.a
 libstorage_a_SOURCES = \
 	%D%/hold.h \
+	%D%/index/gone_table.c \
+	%D%/index/gone_table.h \
 	%D%/index/index.c \
 	%D%/index/index.h \
 	%D%/index/index_channel.c \
@@ -54,6 +56,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_erased.h \
 	%D%/log/log_error.c \
 	%D%/log/log_find.c \
+	%D%/log/log_gone.c \
+	%D%/log/log_gone.h \
 	%D%/log/log_grow.c \
 	%D%/log/log_flush.c \
 	%D%/log/log_journal.c \

@@ -145,6 +145,7 @@ UNIT_STORAGE = \
 	%D%/unit/test_log_lag \
 	%D%/unit/test_log_find \
 	%D%/unit/test_log_seek \
+	%D%/unit/test_log_gone \
 	%D%/unit/test_log_prune \
 	%D%/unit/test_log_share \
 	%D%/unit/test_log_start \
@@ -557,6 +558,7 @@ E2E_TESTS = \
 	%D%/e2e/console_cluster.test \
 	%D%/e2e/console_inspect.test \
 	%D%/e2e/keys.test \
+	%D%/e2e/gaps.test \
 	%D%/e2e/share.test \
 	%D%/e2e/windows.test \
 	%D%/e2e/file_mistakes.test \

@@ -135,8 +135,9 @@ struct replication_options {
      * of anybody in reach. To be taken when all up to `from` is there. */
     void (*skip)(void *context, uint64_t origin, uint64_t from, uint64_t to);
 
-    /* Fill in the damaged values of a gap that is about to be sent; and note
-     * those of a peer's gap (storage/log/log_placeholder.h). May be NULL. */
+    /* Fill in the damaged values and the namespaces of a gap that is about to
+     * be sent; and note those of a peer's gap (storage/log/log_placeholder.h,
+     * log_gone.h). May be NULL. */
     void (*find_damaged)(void *context, struct peer_gap *gap);
     void (*note_damaged)(void *context, const struct peer_gap *gap);
 

@@ -161,7 +161,7 @@ implements AsyncIterable<Item<T, M>> {
      * ends first, or after `apiKeyTries`. If it is not `closed` then, `ready`
      * is a new promise for the next try. */
     readonly ready: Promise<void>;
-    /** The position after the last event. */
+    /** A position after the last event. It also advances without events. */
     readonly cursor: string | null;
     /** The position before the first event, once `ready` has resolved. Pass it
      * to history() as `before` for older events. */

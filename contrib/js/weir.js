@@ -573,6 +573,7 @@ class Flow {
         return {
             ...(presence || onPresence) &&
                 {presence: {...presence, watch: Boolean(onPresence)}},
+            progress: true,
             ...onLive && {live: true},
             ...until && {until},
             ...batch && {batch: true},
@@ -1495,6 +1496,11 @@ export class Weir {
             break;
         case 'live':
             flow?.caughtUp();
+            break;
+        case 'progress':
+            if (flow) {
+                flow.cursor = message.cursor;
+            }
             break;
         case 'end':
             if (flow) {

@@ -464,7 +464,8 @@ class _Subscription(_Tries):
         self._key, self._key_ended, self._unparsed = key, None, b""
         self._key_limit = self._limit
         query = _query(channel=self._channels, until=self._until,
-                       live=self._live, batch=self._batch, **self._begin)
+                       live=self._live, batch=self._batch,
+                       **{"progress": True, **self._begin})
         return self.request(key, "GET", f"/event/stream?{query}")
 
     def failed(self, error: Exception) -> float:

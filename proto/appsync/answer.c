@@ -288,6 +288,15 @@ void answer_live(struct buffer *out, struct bytes id, const struct vector *at)
     buffer_text(out, "}");
 }
 
+void answer_progress(struct buffer *out,
+                     struct bytes id,
+                     const struct vector *at)
+{
+    begin(out, "progress", id);
+    cursor_member(out, "cursor", at);
+    buffer_text(out, "}");
+}
+
 static void empty_member(struct buffer *out, enum answer_stream outcome)
 {
     buffer_text(out, outcome == ANSWER_STREAM_EMPTY ? ",\"empty\":true" : "");

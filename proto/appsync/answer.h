@@ -99,7 +99,10 @@ enum answer_stream {
     ANSWER_STREAM_EMPTY,
 };
 
-/* The messages "live" and "end". */
+/* The messages "progress", "live" and "end". */
+void answer_progress(struct buffer *out,
+                     struct bytes id,
+                     const struct vector *at);
 void answer_live(struct buffer *out, struct bytes id, const struct vector *at);
 void answer_finished(struct buffer *out,
                      struct bytes id,

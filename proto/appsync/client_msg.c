@@ -25,12 +25,13 @@ enum member {
     MEMBER_LIVE = 1 << 11,
     MEMBER_UNTIL = 1 << 12,
     MEMBER_BATCH = 1 << 13,
+    MEMBER_PROGRESS = 1 << 14,
     MEMBER_UNKNOWN = 0,
 };
 
 #define MEMBERS_OF_FRAME (~0U)
 #define MEMBERS_OF_STREAMS \
-    (MEMBER_END | MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH)
+    (MEMBER_END | MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH | MEMBER_PROGRESS)
 #define MEMBERS_OF_BODY \
     (MEMBER_CHANNEL | MEMBER_EVENTS | MEMBER_KEYS | MEMBER_END)
 
@@ -52,6 +53,7 @@ static const struct {
     {BYTES_LITERAL("live"), MEMBER_LIVE},
     {BYTES_LITERAL("until"), MEMBER_UNTIL},
     {BYTES_LITERAL("batch"), MEMBER_BATCH},
+    {BYTES_LITERAL("progress"), MEMBER_PROGRESS},
 };
 
 static const struct {
@@ -266,6 +268,9 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
         break;
     case MEMBER_BATCH:
         r->msg->stream.batch = take_flag(r, member, m->value);
+        break;
+    case MEMBER_PROGRESS:
+        r->msg->stream.progress = take_flag(r, member, m->value);
         break;
     case MEMBER_UNTIL:
         r->msg->stream.until_end = true;

@@ -35,6 +35,7 @@ struct stream_options {
     bool live;      /* a message at the end of the replay */
     bool until_end; /* it stops at the end of its channel's stream */
     bool batch;     /* one message for the events that are ready together */
+    bool progress;  /* newer cursors while its channels are quiet */
 };
 
 /* Read the object that `first` begins, up to its end unless it is not JSON,

@@ -117,6 +117,7 @@ static bool read_type(struct reader *r, struct json_token value, void *ret)
         [SERVER_MSG_GAP] = "gap",
         [SERVER_MSG_EVENTS] = "events",
         [SERVER_MSG_LIVE] = "live",
+        [SERVER_MSG_PROGRESS] = "progress",
         [SERVER_MSG_END] = "end",
     };
     enum server_msg_type *type = ret;

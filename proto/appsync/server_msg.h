@@ -27,6 +27,7 @@ enum server_msg_type {
     SERVER_MSG_GAP,
     SERVER_MSG_EVENTS,
     SERVER_MSG_LIVE,
+    SERVER_MSG_PROGRESS,
     SERVER_MSG_END,
     SERVER_MSG_OTHER, /* of a later version: to be ignored */
 };

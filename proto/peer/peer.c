@@ -114,6 +114,17 @@ static bool unpack_gap(const void *from, struct peer_frame *ret)
         ret->gap.damaged.sequences[ret->gap.damaged.count++] =
             message->damaged[i];
     }
+    /* A part of the list would hide a gap. */
+    if (message->n_space_keys == message->n_space_lasts &&
+        message->n_space_keys <= GONE_SPACES_MAX) {
+        struct gone_spaces *spaces = &ret->gap.spaces;
+
+        spaces->others = message->space_others;
+        for (; spaces->count < message->n_space_keys; spaces->count++) {
+            spaces->keys[spaces->count] = message->space_keys[spaces->count];
+            spaces->lasts[spaces->count] = message->space_lasts[spaces->count];
+        }
+    }
     return is_origin(message->origin) && message->from < message->to;
 }
 

@@ -20,6 +20,7 @@
 #define PROTO_PEER_PEER_H
 
 #include "base/buffer.h"
+#include "base/event/gone_spaces.h"
 #include "base/event/hole.h"
 #include "base/event/vector.h"
 #include "base/rc.h"
@@ -142,6 +143,7 @@ struct peer_gap {
     uint64_t from;
     uint64_t to;
     struct hole_values damaged; /* an older release names none */
+    struct gone_spaces spaces;  /* likewise */
 };
 
 /* Of `origin`, the events after `after` up to and with `until`. */

@@ -121,6 +121,10 @@ static void pack_gap(const struct peer_frame *frame, struct buffer *out)
     message.to = frame->gap.to;
     message.n_damaged = frame->gap.damaged.count;
     message.damaged = (uint64_t *)(uintptr_t)frame->gap.damaged.sequences;
+    message.n_space_keys = message.n_space_lasts = frame->gap.spaces.count;
+    message.space_keys = (uint64_t *)(uintptr_t)frame->gap.spaces.keys;
+    message.space_lasts = (uint64_t *)(uintptr_t)frame->gap.spaces.lasts;
+    message.space_others = frame->gap.spaces.others;
     put(frame, &message.base, out);
 }
 

@@ -194,6 +194,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/log_page.h \
 	%D%/fanout/log_page_memory.c \
 	%D%/fanout/log_page_state.c \
+	%D%/fanout/progress.c \
+	%D%/fanout/progress.h \
 	%D%/fanout/replay.c \
 	%D%/fanout/replay.h \
 	%D%/fanout/replay_ended.c \

@@ -45,6 +45,8 @@ struct log_origin {
     uint64_t nameless;  /* up to here it is not known whose they were */
     uint64_t forgotten; /* this and the next: see log_removed.h */
     uint64_t lost;
+    uint64_t named_low; /* this and the next: see log_gone.c */
+    uint64_t unnamed;
     uint64_t latest_ms; /* of an engine's times; never goes back */
     uint64_t dated_ms;  /* the same, with those that are dated ahead */
     bool admitted;      /* by log_partition_admit() */

@@ -7,11 +7,13 @@
 #include "base/buffer.h"
 #include "base/container/map.h"
 #include "storage/index/duplicates.h"
+#include "storage/index/gone_table.h"
 #include "storage/index/key_table.h"
 #include "storage/index/log_pruned.h"
 #include "storage/index/log_taken.h"
 #include "storage/journal/journal.h"
 #include "storage/log/log.h"
+#include "storage/log/log_gone.h"
 #include "storage/log/log_origin.h"
 #include "storage/log/log_placeholder.h"
 #include "storage/log/log_residue.h"
@@ -151,6 +153,7 @@ struct log_thinning {
 struct log_starts {
     uint64_t saved_place; /* it has the stand-ins that were up to here */
     bool postponed;       /* the disk is too full to store it with this trim */
+    bool gone_loaded;     /* log_gone.h knows those stand-ins too */
 };
 
 /* Read transactions to reuse, under known_lock (log_read.c). */
@@ -212,6 +215,9 @@ struct log {
     struct vector forked;   /* of origins that forked, up to where they did */
     struct log_taken taken; /* the log thread's to write */
     struct log_thinning thinning;
+    struct gone_table gone;     /* see log_gone.h */
+    struct log_gone_told *told; /* at most one for each origin */
+    size_t told_count;
     struct log_damage damage;
     struct log_idle idle;
 };

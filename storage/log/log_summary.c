@@ -23,6 +23,7 @@ void log_summary_leave(struct log *log, const struct record *record)
 {
     index_leave(log->index, record->channel, record->origin, record->sequence);
     index_removed_note(log->index, record->channel, record->end);
+    log_gone_note(log, record);
 }
 
 static const char *chunk_key(size_t slot, char ret[KEY_BYTES_MAX])
@@ -75,7 +76,7 @@ int log_summary_save(struct log *log,
         error =
             log_txn_put_key(txn, log->meta, chunk_key(n, key), b.data, b.len);
     }
-    return error;
+    return error != 0 ? error : log_gone_save(log, txn);
 }
 
 int log_summary_commit(struct log *log, MDB_txn *txn)
@@ -84,6 +85,9 @@ int log_summary_commit(struct log *log, MDB_txn *txn)
 
     if (error == 0 && !log->start.postponed) {
         index_removed_saved(index_removed_table(log->index));
+    }
+    if (error == 0) {
+        log_gone_committed(log, !log->start.postponed);
     }
     return error;
 }
@@ -124,7 +128,7 @@ static bool load_slots(struct log *log, MDB_txn *txn, uint64_t count)
     return true;
 }
 
-void log_summary_load(struct log *log, MDB_txn *txn)
+static void load_removed(struct log *log, MDB_txn *txn)
 {
     struct index_removed *t = index_removed_table(log->index);
     HOLD(&log->known_lock);
@@ -155,4 +159,10 @@ void log_summary_load(struct log *log, MDB_txn *txn)
             o->unseen = u;
         }
     }
+}
+
+void log_summary_load(struct log *log, MDB_txn *txn)
+{
+    load_removed(log, txn);
+    log_gone_load(log, txn);
 }

@@ -75,6 +75,9 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
         if (place > log->start.saved_place) { /* this log did not make it */
             log_summary_skip(log, record->origin, record->sequence);
         }
+        if (place > log->start.saved_place || !log->start.gone_loaded) {
+            log_gone_note(log, record);
+        }
     } else {
         index_add(log->index, record->channel, place, record_weight(record));
     }

@@ -47,6 +47,7 @@ void log_window_init(struct log *log, const struct log_options *options)
     log->budget.index_bytes_max = options->index_bytes_max;
     map_init(&log->spaces.by_name, options->index_seed);
     list_init(&log->spaces.order);
+    log_gone_init(log, options);
     /* At time 0 nothing is too old, so nothing is read. */
     (void)log_window_change(
         log, options->windows, options->window_count, 0, NULL);
@@ -57,6 +58,7 @@ void log_window_done(struct log *log)
 {
     free_spaces(log, &log->spaces.order);
     map_done(&log->spaces.by_name);
+    log_gone_done(log);
 }
 
 /* Up to where an origin's events of a channel may have gone. */
@@ -86,8 +88,10 @@ bool log_window_gone(struct log *log,
     for (size_t n = 0; n < log->origin_count; n++) {
         const struct log_origin *o = &log->origins[n];
         const struct log_thin thin = log_thin_of(log, channel, o->origin);
+        uint64_t had = vector_get(after, o->origin);
 
-        any |= vector_get(after, o->origin) < gone_up_to(o, &thin, gone);
+        any |= had < gone_up_to(o, &thin, gone) &&
+               log_gone_concerns(log, o, channel, had);
     }
     return any;
 }

@@ -78,9 +78,9 @@ void log_window_owe(struct log *log, const struct log_owed *owed);
  * disk; with `channel` of len 0, of any channel, but for those that a record in
  * the log stands for (`gone` in base/event/event.h): a reader meets it.
  *
- * Exact for a channel that still has events there, of what left while the log
- * was open. Channels that have none share what is known of them, and where the
- * log has several origins it may say yes for another's event. Any thread. */
+ * It says yes for another channel's event only if neither the index nor
+ * log_gone.h can tell. The index knows any number of channels that still have
+ * events, but only what left while the log was open. Any thread. */
 bool log_window_gone(struct log *log,
                      struct bytes channel,
                      const struct vector *after);

@@ -47,8 +47,10 @@ static void find_lacking(struct log *log,
                            ? smaller(t.dropped, gone.sequence)
                            : 0;
         uint64_t last = larger(own, t.dropped_nameless);
+        uint64_t had = vector_get(reader->after, origin);
 
-        if (vector_get(reader->after, origin) < last) {
+        if (had < last &&
+            log_gone_concerns(log, &log->origins[n], reader->channel, had)) {
             (void)vector_set(ret, origin, last);
         }
     }

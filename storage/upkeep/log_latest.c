@@ -454,14 +454,17 @@ bool log_latest_forgot(struct log *log,
 {
     HOLD(&log->known_lock);
     bool any = log_pruned_gone(&log->pruned, after);
+    struct bytes prefix = bytes_of(
+        channel.data, smaller(channel.len, event_namespace(channel).len + 2));
 
     for (size_t n = 0; n < log->origin_count; n++) {
         const struct log_origin *o = &log->origins[n];
         const struct log_thin t = log_thin_of(log, channel, o->origin);
+        uint64_t had = vector_get(after, o->origin);
 
-        any |= vector_get(after, o->origin) <
-               larger(larger(o->nameless, t.removed),
-                      larger(t.nameless, t.dropped_nameless));
+        any |=
+            had < larger(t.removed, larger(t.nameless, t.dropped_nameless)) ||
+            (had < o->nameless && log_gone_concerns(log, o, prefix, had));
     }
     return any;
 }

@@ -212,6 +212,7 @@ static int delete_head(struct log *log, MDB_cursor *cursor, struct step *step)
         return MDB_CORRUPTED; /* LMDB's keys are out of order */
     }
     if (need == LOG_LATEST_KEEP) {
+        log_gone_note(log, &record);
         log_latest_keep(&step->kept, place, &record);
         return 0;
     }

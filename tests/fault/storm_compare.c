@@ -6,6 +6,7 @@
 #include "src/io/log/log_view.h"
 #include "src/node/fanout/subscription.h"
 #include "storage/index/index_latest.h"
+#include "storage/log/log_gone.h"
 #include "storage/log/log_state.h"
 #include "storage/upkeep/log_repair.h"
 #include "tests/fault/storm_pair.h"
@@ -423,13 +424,17 @@ static void compare_pages(struct pair *p, const struct reader *reader)
                 p->evicted || real.missed == model.missed ||
                     (real.at_most && real.missed > model.missed),
                 "a reader is told of different expired events");
-    pair_expect(p,
-                reader->values || real.missed > 0 || real.stand_in ||
-                    log_window_gone(p->log, channel_of(reader), &reader->at) ||
-                    log_corrupt_next(p->log, reader->from, false) !=
-                        UINT64_MAX ||
-                    !misses_event(p, reader),
-                "a reader is not told of a gap");
+    pair_expect(
+        p,
+        reader->values || real.missed > 0 || real.stand_in ||
+            (scans
+                 ? log_gone_at_head(p->log,
+                                    channel_name_prefix(&reader->pattern),
+                                    &reader->at)
+                 : log_window_gone(p->log, channel_of(reader), &reader->at)) ||
+            log_corrupt_next(p->log, reader->from, false) != UINT64_MAX ||
+            !misses_event(p, reader),
+        "a reader is not told of a gap");
 }
 
 static void compare_channel(struct pair *p,
@@ -475,6 +480,44 @@ static void compare_forgotten(struct pair *p,
                 "a reader must start again without a reason");
 }
 
+/* Whether the low-water marks have passed an event that the reader lacks. */
+static bool is_overtaken(const struct pair *p, const struct reader *reader)
+{
+    bool any = !vector_covers(&reader->at, &p->disk.skipped);
+
+    for (size_t n = 0; !any && n < p->event_count; n++) {
+        const struct event *e = p->events[n].event;
+
+        any = !e->gone && e->sequence > vector_get(&reader->at, e->origin) &&
+              e->sequence <= log_origin_low(p->log, e->origin) &&
+              channel_name_covers(channel_name_view(&reader->pattern),
+                                  e->channel);
+    }
+    return any;
+}
+
+/* The model forgets the channels of deleted events when it opens. So the events
+ * themselves decide whether the log may leave out one of the model's gaps. */
+static void compare_gaps(struct pair *p,
+                         const struct shard_lookup l[2],
+                         const struct reader *reader)
+{
+    bool real = l[0].gone(l[0].context, channel_of(reader), &reader->at);
+    bool model = l[1].gone(l[1].context, channel_of(reader), &reader->at);
+
+    pair_expect(
+        p,
+        p->evicted || real == model ||
+            (model && !reader->pattern.wildcard && !is_overtaken(p, reader)),
+        "a reader is told of different gaps");
+    pair_expect(p,
+                l[0].gone_at_head(l[0].context,
+                                  channel_name_prefix(&reader->pattern),
+                                  &reader->at) ||
+                    !is_overtaken(p, reader),
+                "a scan passes its own events without a gap");
+}
+
 static void compare_reader(struct pair *p, const struct shard_lookup l[2])
 {
     struct reader reader;
@@ -491,12 +534,7 @@ static void compare_reader(struct pair *p, const struct shard_lookup l[2])
     if (reader.values) {
         compare_forgotten(p, l, &reader);
     } else {
-        pair_expect(
-            p,
-            p->evicted ||
-                l[0].gone(l[0].context, channel_of(&reader), &reader.at) ==
-                    l[1].gone(l[1].context, channel_of(&reader), &reader.at),
-            "a reader is told of different gaps");
+        compare_gaps(p, l, &reader);
     }
     if (!reader.pattern.wildcard && !(p->evicted && p->damaged)) {
         compare_channel(p, l, &reader);

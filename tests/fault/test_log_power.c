@@ -96,6 +96,16 @@ static bool count_erased(uint64_t place, const struct record *r, void *context)
     return true;
 }
 
+/* Exactly the channel of the last trimmed event lacks it. */
+static void check_gap(struct log *log, uint64_t trimmed)
+{
+    const struct vector at = {.count = 1,
+                              .entries = {{FIXTURE_ORIGIN, trimmed - 1}}};
+
+    tap_check(log_window_gone(log, fixture_channel(trimmed), &at));
+    tap_check(!log_window_gone(log, fixture_channel(trimmed + 1), &at));
+}
+
 static void cut_power(unsigned percent)
 {
     struct fixture_found found;
@@ -113,6 +123,9 @@ static void cut_power(unsigned percent)
     tap_equal(found.wrong, erased);
     tap_equal(found.gaps + fixture_stat(log).corrupt_count, 0);
     tap_check(found.first_sequence <= world.trimmed_max + 1);
+    if (found.first_sequence > 1) {
+        check_gap(log, found.first_sequence - 1);
+    }
     tap_check(found.last_sequence == world.acknowledged ||
               found.last_sequence == world.in_progress);
     tap_equal(fixture_stat(log).last_place, found.last_sequence);

@@ -49,6 +49,7 @@ void disk_done(struct disk *d)
         free(d->records[i].bytes);
     }
     base_done(&d->base);
+    gone_table_done(&d->gone);
     buffer_done(&d->registry);
     free(d->room);
     index_free(d->index);
@@ -64,6 +65,7 @@ void disk_copy(struct disk *to, const struct disk *from)
     to->capacity = from->count + 1;
     to->fault = DISK_GOOD;
     to->index = NULL;
+    to->gone = (struct gone_table){0};
     base_copy(&to->base, &from->base);
     to->duplicates = (struct duplicates){0};
     buffer_init(&to->registry, SIZE_MAX / 4);
@@ -218,6 +220,8 @@ void disk_open(struct disk *d)
     d->low = (struct vector){0};
     d->nameless = (struct vector){0};
     d->expected = (struct vector){0};
+    gone_table_done(&d->gone);
+    gone_table_init(&d->gone, d->identity, 16, SIZE_MAX);
     open_index(d);
     find_lows(d);
     disk_expect(d, d->identity);
@@ -779,6 +783,10 @@ void disk_trim_head(struct disk *d, size_t count)
                 know_low(d, r->origin, r->predecessor);
             }
             set(&d->low, r->origin, r->sequence);
+            (void)gone_table_note(
+                &d->gone,
+                r->gone ? bytes_text(DISK_STAND_INS) : channel_of(r),
+                (struct vector_entry){r->origin, r->sequence});
         }
         if (r->nameless) {
             vector_copy(&d->base.lost, &d->have);

@@ -13,6 +13,7 @@
 #include "cluster/replication/replication.h"
 #include "src/node/commit/commit.h"
 #include "storage/index/duplicates.h"
+#include "storage/index/gone_table.h"
 #include "storage/index/log_taken.h"
 #include "storage/log/log.h"
 #include "storage/log/log_placeholder.h"
@@ -89,6 +90,7 @@ struct disk {
     struct duplicates duplicates;
     struct vector low;
     struct vector nameless; /* up to there, whose events have gone is unknown */
+    struct gone_table gone; /* what has left since the disk was opened */
     struct vector expected; /* origins of which events may come */
     struct log_visible visible;
     struct log_placeholder_names awaited;
@@ -107,6 +109,9 @@ void disk_init(struct disk *d,
                const struct log_window *windows,
                size_t window_count);
 void disk_done(struct disk *d);
+
+/* The name under which `gone` has all stand-ins. */
+#define DISK_STAND_INS "/_any/_any"
 void disk_copy(struct disk *to, const struct disk *from);
 
 /* Read it as after a start. */

@@ -192,6 +192,28 @@ static bool gone(void *context,
     return false;
 }
 
+/* As log_gone_at_head(), but a stand-in counts for all namespaces. */
+static bool gone_at_head(void *disk,
+                         struct bytes name,
+                         const struct vector *after)
+{
+    const struct disk *d = disk;
+    bool any = false;
+
+    for (size_t i = 0; i < d->low.count; i++) {
+        uint64_t origin = d->low.entries[i].origin;
+        uint64_t had = vector_get(after, origin);
+
+        any |= had < d->low.entries[i].sequence &&
+               (had < vector_get(&d->nameless, origin) ||
+                event_epoch(had) < event_epoch(vector_get(&d->have, origin)) ||
+                had < gone_table_last(&d->gone, name, origin) ||
+                had < gone_table_last(
+                          &d->gone, bytes_text(DISK_STAND_INS), origin));
+    }
+    return any;
+}
+
 static void stored(void *context, struct vector *ret)
 {
     vector_copy(ret, &((const struct disk *)context)->have);
@@ -329,6 +351,7 @@ struct shard_lookup pages_lookup(struct disk *d)
                                  .ended = ended,
                                  .retained_from = retained_from,
                                  .gone = gone,
+                                 .gone_at_head = gone_at_head,
                                  .locate = locate,
                                  .record = record_at,
                                  .since = since,

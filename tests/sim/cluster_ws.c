@@ -87,6 +87,7 @@ static void subscribe(struct sim_client *c, struct sim_subscription *s)
     } else {
         buffer_text(&begin, s->begin->member);
     }
+    buffer_text(&begin, begin.len > 0 ? ",\"progress\":true" : "");
     buffer_init(&out, CLIENT_OUT_BYTES_MAX);
     client_request_subscribe(&who,
                              bytes_text(id),
@@ -149,6 +150,8 @@ static void take_for_subscription(struct sim_client *c, const struct message *m)
         sim_client_refused(c, s, m);
     } else if (bytes_equal_text(m->type, "subscribe_success")) {
         sim_client_subscribed(c, s, m->cursor);
+    } else if (bytes_equal_text(m->type, "progress")) {
+        sim_client_given(s, &(struct message){.next = m->cursor});
     } else {
         sim_client_given(s, m);
     }
@@ -202,6 +205,7 @@ static void take_text(struct sim_client *c, struct bytes text)
         take_answer(c, &m);
     } else if (bytes_equal_text(m.type, "data") ||
                bytes_equal_text(m.type, "gap") ||
+               bytes_equal_text(m.type, "progress") ||
                bytes_starts_with(m.type, bytes_text("subscribe_"))) {
         take_for_subscription(c, &m);
     } else if (!bytes_equal_text(m.type, "ka") &&

@@ -411,11 +411,11 @@ TAP_CASE(a_trim_is_no_loss_for_a_channel_that_had_nothing_there)
     tap_check(!log_window_gone(log, A, &after));
     fixture_close(log);
 
-    /* Afterwards nobody knows whose those were. */
     log = fixture_open(dir);
     tap_check(!log_window_gone(log, A, &after));
     after = first;
-    tap_check(log_window_gone(log, bytes_text("/other/never"), &after));
+    tap_check(log_window_gone(log, other, &after));
+    tap_check(!log_window_gone(log, bytes_text("/other/never"), &after));
     fixture_close(log);
 }
 

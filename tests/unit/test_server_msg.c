@@ -57,6 +57,7 @@ TAP_CASE(server_msg_knows_every_type)
         {"{\"type\":\"gap\"}", SERVER_MSG_GAP},
         {"{\"type\":\"events\"}", SERVER_MSG_EVENTS},
         {"{\"type\":\"live\"}", SERVER_MSG_LIVE},
+        {"{\"type\":\"progress\"}", SERVER_MSG_PROGRESS},
         {"{\"type\":\"end\"}", SERVER_MSG_END},
         {"{\"type\":\"later\"}", SERVER_MSG_OTHER},
         {"{\"type\":\"\"}", SERVER_MSG_OTHER},

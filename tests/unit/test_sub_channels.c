@@ -34,7 +34,7 @@ static void asks_for(size_t index, const char *wish)
     snprintf(text,
              sizeof(text),
              "{\"type\":\"subscribe\",\"id\":\"%zu\",\"channel\":\"%s\",%s,"
-             "\"authorization\":{\"host\":\"h\"}}",
+             "\"progress\":true,\"authorization\":{\"host\":\"h\"}}",
              index,
              names[index],
              wish);

@@ -260,6 +260,8 @@ static void on_subscription(struct sub *s,
         if (!s->settings.follow) {
             finish(s, index);
         }
+    } else if (msg->type == SERVER_MSG_PROGRESS) {
+        sub_channels_reached(&s->channels, index, msg->cursor);
     } else if (msg->type == SERVER_MSG_END) {
         stream_ended(s, msg, index, buffer_view(&channel));
     } else if (msg->type != SERVER_MSG_GAP) {
@@ -299,6 +301,7 @@ static void on_message(void *context,
     case SERVER_MSG_GAP:
     case SERVER_MSG_EVENTS:
     case SERVER_MSG_LIVE:
+    case SERVER_MSG_PROGRESS:
     case SERVER_MSG_END:
         if (sub_channels_find(&s->channels, msg->id, &index) &&
             !s->channels.channels[index].finished) {

@@ -7,6 +7,7 @@
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index_latest.h"
+#include "storage/log/log_gone.h"
 #include "storage/log/log_placeholder.h"
 #include "storage/log/log_removed.h"
 #include "storage/upkeep/log_latest.h"
@@ -52,13 +53,17 @@ static void find_damaged(void *context, struct peer_gap *gap)
         .origin = gap->origin, .after = gap->from, .until = gap->to};
 
     log_placeholder_find(l->log, &range, &gap->damaged);
+    log_gone_describe(l->log, &range, &gap->spaces);
 }
 
 static void note_damaged(void *context, const struct peer_gap *gap)
 {
     const struct cluster_log *l = context;
+    const struct hole range = {
+        .origin = gap->origin, .after = gap->from, .until = gap->to};
 
     log_placeholder_note(l->log, gap->origin, &gap->damaged);
+    log_gone_expect(l->log, &range, &gap->spaces);
 }
 
 static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)

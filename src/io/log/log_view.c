@@ -6,6 +6,7 @@
 #include "src/io/log/log_usage.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index.h"
+#include "storage/log/log_gone.h"
 #include "storage/log/log_newest.h"
 #include "storage/log/log_start.h"
 #include "storage/upkeep/log_dropped.h"
@@ -155,11 +156,14 @@ static uint64_t retained_from(void *context,
         log_index(context), visible.place, patterns, pattern_count);
 }
 
-static bool gone(void *context,
-                 struct bytes channel,
-                 const struct vector *after)
+static bool gone(void *log, struct bytes channel, const struct vector *after)
 {
-    return log_window_gone(context, channel, after);
+    return log_window_gone(log, channel, after);
+}
+
+static bool gone_at_head(void *log, struct bytes name, const struct vector *at)
+{
+    return log_gone_at_head(log, name, at);
 }
 
 static uint64_t holds(void *context,
@@ -212,6 +216,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .ended = log_view_latest_ended,
         .retained_from = retained_from,
         .gone = gone,
+        .gone_at_head = gone_at_head,
         .holds = holds,
         .find_key = find_key,
         .copies = copies,
@@ -419,11 +424,9 @@ static uint64_t first_corrupt(void *context, const struct vector *at)
 }
 
 /* What left the head of the log is reported apart from the page. */
-static bool evicted(void *context,
-                    struct bytes pattern,
-                    const struct vector *at)
+static bool evicted(void *source, struct bytes pattern, const struct vector *at)
 {
-    struct log *log = ((struct source *)context)->log;
+    struct log *log = ((struct source *)source)->log;
     struct vector of_all;
     struct vector own;
 
@@ -431,6 +434,11 @@ static bool evicted(void *context,
     log_seek_low_water(log, bytes_of(NULL, 0), &of_all);
     vector_merge(&of_all, at);
     return !vector_covers(&of_all, &own);
+}
+
+static bool gone_after(void *source, struct bytes name, struct vector_entry at)
+{
+    return log_gone_after(((struct source *)source)->log, name, at);
 }
 
 static int page_vector_at(void *context, uint64_t place, struct vector *ret)
@@ -472,6 +480,7 @@ void log_view_read_jumping(struct log *log,
                                   .state = state,
                                   .next_corrupt = next_corrupt,
                                   .dropped = dropped,
+                                  .gone_after = gone_after,
                                   .jump_min = jump_min,
                                   .nearest = nearest,
                                   .first_corrupt = first_corrupt,

@@ -104,6 +104,11 @@ struct shard_lookup {
                  struct bytes channel,
                  const struct vector *after);
 
+    /* As log_gone_at_head() (storage/log/log_gone.h). NULL: always. */
+    bool (*gone_at_head)(void *context,
+                         struct bytes name,
+                         const struct vector *after);
+
     /* The bytes that the namespace of `channel` has on disk; and how many
      * channels it would have there with this one, 0 if that is one of them. */
     uint64_t (*holds)(void *context,

@@ -56,6 +56,10 @@ struct format {
     void (*caught_up)(struct subscription *subscription,
                       const struct vector *at);
 
+    /* Give it a newer cursor (progress.h). NULL: it cannot ask for one. */
+    void (*progress)(struct subscription *subscription,
+                     const struct vector *cursor);
+
     /* Its stream has finished or is abandoned, and it ends (stream_end.h). */
     void (*finish)(struct subscription *subscription,
                    struct moment now,

@@ -80,7 +80,7 @@ static enum event_state state_of(const struct log_page_reading *r,
         return EVENT_OTHER;
     }
     if (record->state == EVENT_GONE) {
-        if (!subscription_in(q->subscription, record->channel)) {
+        if (!log_page_state_concerns(r->source, q, record)) {
             return EVENT_OTHER;
         }
         return record->blank != EVENT_NOT_BLANK &&

@@ -161,6 +161,11 @@ struct log_page_source {
     /* For the namespace of `pattern`. NULL: the log never drops any. */
     struct log_page_dropped (*dropped)(void *context, struct bytes pattern);
 
+    /* As log_gone_after() (storage/log/log_gone.h). NULL: always. */
+    bool (*gone_after)(void *context,
+                       struct bytes name,
+                       struct vector_entry after);
+
     /* A scan jumps over no fewer places; 0: it never does, and the functions
      * below are not needed. */
     uint64_t jump_min;
@@ -190,6 +195,11 @@ struct log_page_source {
  * bytes are copied when they are needed. False: it is the last to be given. */
 bool log_page_take(struct log_page_reading *reading,
                    const struct log_page_record *record);
+
+/* Whether a stand-in may hold events that the reader lacks. */
+bool log_page_state_concerns(const struct log_page_source *source,
+                             const struct log_page_request *request,
+                             const struct log_page_record *stand_in);
 
 /* Whether the reader may miss dropped events whose stand-ins lie between the
  * two places. */

@@ -5,6 +5,29 @@
 #include "src/node/fanout/log_page.h"
 #include "src/node/fanout/subscription.h"
 
+bool log_page_state_concerns(const struct log_page_source *source,
+                             const struct log_page_request *request,
+                             const struct log_page_record *stand_in)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    const struct vector_entry after = {
+        stand_in->origin,
+        larger(stand_in->predecessor,
+               vector_get(request->at, stand_in->origin))};
+    bool any = source->gone_after == NULL;
+    size_t count;
+
+    if (!subscription_in(request->subscription, stand_in->channel)) {
+        return false;
+    }
+    count = subscription_patterns(request->subscription, patterns);
+    for (size_t i = 0; !any && i < count; i++) {
+        any = source->gone_after(
+            source->context, channel_name_prefix(&patterns[i]), after);
+    }
+    return any;
+}
+
 /* A stand-in does not say when its events expired. A reader that asked only for
  * what was retained misses none of them if all had expired when it began. */
 bool log_page_state_dropped(const struct log_page_source *source,

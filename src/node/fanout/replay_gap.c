@@ -227,6 +227,41 @@ static bool gone(const struct shard *shard,
     return false;
 }
 
+/* A scan takes a break in an origin's events for damage. So if only other
+ * channels have lost events since `after`, its cursor moves past those. The
+ * marks are read first, because the log notes a channel before it raises them.
+ */
+static bool pass_others(const struct shard *shard,
+                        struct replay_page *page,
+                        const struct vector *after)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    const struct subscription *s = page->representative->subscription;
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = subscription_patterns(s, patterns);
+    struct vector wide;
+    struct vector low;
+
+    if (lookup->gone_at_head == NULL || subscription_channel(s).len > 0 ||
+        page->gapped ||
+        (s->scope != NULL && scope_check_pending(s->scope, &page->at, 0))) {
+        return false;
+    }
+    lookup->low_water(lookup->context, bytes_of(NULL, 0), &low);
+    vector_copy(&wide, after);
+    if (!s->format->unscoped) {
+        scope_widen(s->scope, &low, &wide);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (lookup->gone_at_head(
+                lookup->context, channel_name_prefix(&patterns[i]), &wide)) {
+            return false;
+        }
+    }
+    replay_gap_pass(page, &low);
+    return true;
+}
+
 static void add_gone(const struct shard *shard, struct replay_page *page)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
@@ -242,7 +277,7 @@ void replay_gap_begin(const struct shard *shard, struct replay_page *page)
 {
     bool rewound = page->gapped; /* by replay_gap_check() */
 
-    if (!gone(shard, page, &page->at)) {
+    if (!gone(shard, page, &page->at) || pass_others(shard, page, &page->at)) {
         return;
     }
     add_gone(shard, page);
@@ -257,7 +292,8 @@ void replay_gap_begin(const struct shard *shard, struct replay_page *page)
  * gone while it was may be missing from the page. */
 bool replay_gap_trimmed(struct shard *shard, struct replay_page *page)
 {
-    if (!gone(shard, page, &page->begin)) {
+    if (!gone(shard, page, &page->begin) ||
+        pass_others(shard, page, &page->begin)) {
         return false;
     }
     delivery_truncate(&shard->fanout->deliveries, page->mark);

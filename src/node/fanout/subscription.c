@@ -194,6 +194,7 @@ void subscription_replay(struct subscription *s, struct replay *replay)
 {
     check((s->replay == NULL) != (replay == NULL));
     s->replay = replay;
+    s->replayed = true;
     for (size_t i = 0; i < s->link_count; i++) {
         move(&s->links[i], replay == NULL);
     }

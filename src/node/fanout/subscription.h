@@ -62,6 +62,8 @@ struct subscription {
     bool gapped : 1;     /* and has been given a gap on the way */
     bool latest : 1;     /* all of its namespaces keep values */
     bool incomplete : 1; /* see replay_ended.h */
+    bool progress : 1;   /* it has asked for progress.h */
+    bool replayed : 1;   /* since its last such cursor */
     uint8_t ended_by;    /* enum problem: why the node is dropping it */
     struct topic_link links[];
 };

@@ -16,6 +16,7 @@
 #include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
+#include "src/node/fanout/progress.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_find.h"
 #include "src/node/fanout/subscriber.h"
@@ -147,6 +148,11 @@ static void caught_up(struct subscription *s, const struct vector *at)
     answer_stream_live(delivery_output(s->client), subscriber_fold(s, &cursor));
 }
 
+static void progress(struct subscription *s, const struct vector *cursor)
+{
+    answer_stream_begin(delivery_output(s->client), cursor);
+}
+
 static void finish(struct subscription *s,
                    struct moment now,
                    const struct vector *at,
@@ -180,7 +186,7 @@ static void dropped(struct subscription *s)
 #define FORMAT                                                             \
     .live = true, .cursors = true, .begun = begun, .caught_up = caught_up, \
     .finish = finish, .gap = gap, .page_end = stream_end_page, .end = end, \
-    .presence = presence, .dropped = dropped
+    .presence = presence, .progress = progress, .dropped = dropped
 
 static const struct format formats[] = {
     {.print = answer_stream_event, FORMAT},
@@ -199,6 +205,7 @@ static size_t receive(struct client *client, struct moment now, struct bytes in)
 static void keep_alive(struct client *client, struct moment now)
 {
     if (!client_has_backlog(client)) {
+        progress_send(client);
         answer_stream_alive(delivery_output(client));
     }
     shard_keepalive(client, now, KEEPALIVE_MS);
@@ -206,6 +213,7 @@ static void keep_alive(struct client *client, struct moment now)
 
 static void leave(struct client *client, struct moment now)
 {
+    progress_send(client);
     connection_event_goodbye(
         client, 1001, bytes_text(connection_record_leave(client)));
     http_answer_leave(client, now);
@@ -280,6 +288,7 @@ static void begin(struct client *c,
                                    .after_place = start->position.place - 1,
                                    .marks = start->marks});
 
+    s->progress = request->options.progress;
     presence_attach(s, seats);
     connection_record_open(c);
     connection_event_connected(c, request->grant);

@@ -59,6 +59,9 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     if (bytes_equal_text(name, "channel")) {
         return add_channel(request, value);
     }
+    if (bytes_equal_text(name, "progress")) {
+        request->options.progress = bytes_equal_nocase(value, "true");
+    }
     if (bytes_equal_text(name, "token")) {
         request->token = value;
     }

@@ -116,6 +116,12 @@ static void caught_up(struct subscription *s, const struct vector *at)
     ws_output_send(s->client);
 }
 
+static void progress(struct subscription *s, const struct vector *cursor)
+{
+    answer_progress(ws_output_begin(s->client), subscription_id(s), cursor);
+    ws_output_send(s->client);
+}
+
 static void finish(struct subscription *s,
                    struct moment now,
                    const struct vector *at,
@@ -163,7 +169,7 @@ const struct format ws_format_plain = {
     .framed = true, .live = true, .cursors = true,                             \
     .begun = ws_format_subscribed, .caught_up = caught_up, .finish = finish,   \
     .gap = gap, .page_end = stream_end_page, .end = end, .presence = presence, \
-    .dropped = dropped
+    .progress = progress, .dropped = dropped
 
 const struct format ws_format_cursors = {
     .print = answer_data_suffix_cursor,

@@ -16,6 +16,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/progress.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
@@ -44,6 +45,7 @@ static void keep_alive(struct client *client, struct moment now)
 {
     if (!ws_pause_end(client) && !client_has_backlog(client) &&
         !client->resting) {
+        progress_send(client);
         send_keepalive(client, now);
         return;
     }
@@ -67,6 +69,7 @@ static void leave(struct client *client, struct moment now)
     if (client->refusal != PROBLEM_NONE) {
         refuse(client, now);
     } else if (client->publishes_in_flight == 0) {
+        progress_send(client);
         ws_output_close(client, now, 1001, message);
     }
 }

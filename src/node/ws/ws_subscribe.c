@@ -120,6 +120,7 @@ static enum problem begin(struct client *c,
                                    .after_place = start.position.place - 1,
                                    .marks = start.marks});
     s->more_rights = (uint8_t)authorize_more(&msg->replay, msg->presence);
+    s->progress = msg->stream.progress && !plain;
     ws_renew_own(c, auth->grant);
     presence_attach(s, presence);
     connection_event_subscription(s, "subscribed");

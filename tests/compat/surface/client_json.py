@@ -156,5 +156,15 @@ def connections(r):
     r.http("POST", "/connections/close", {"user": "listed"})
 
 
+def progress(r):
+    key = r.node.issue("--id", "quiet", "--subscribe", "/default/quiet")
+    with connect(r, key).begin() as ws:
+        send(ws, "subscribe", "s", channel="/default/quiet", cursor=True,
+             live=True, progress=True)
+        receive(r, ws, "live")
+        r.http("POST", "/connections/close", {"user": "quiet"})
+        receive(r, ws, "progress")
+
+
 PROBES = [http, websocket, gaps, streams, presence, connection_events,
-          connections]
+          connections, progress]
