@@ -30,7 +30,7 @@ void progress_send(struct client *client)
             client->out.len + client->delivery_bytes <=
                 shard->options.rules.limits->send_buffer_max / 2) {
             subscriber_cursor(s, &f->vector, &cursor);
-            s->format->progress(s, &cursor);
+            s->format->progress(s, subscriber_fold(s, &cursor));
             s->after_place = f->place;
             s->replayed = false;
         }

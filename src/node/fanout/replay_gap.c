@@ -258,6 +258,9 @@ static bool pass_others(const struct shard *shard,
             return false;
         }
     }
+
+    /* The floor would also cover the old events of a node that returns. */
+    vector_remove(&low, VECTOR_FLOOR);
     replay_gap_pass(page, &low);
     return true;
 }
