@@ -50,6 +50,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_append.c \
 	%D%/log/log_base.c \
 	%D%/log/log_base.h \
+	%D%/log/log_budget.c \
+	%D%/log/log_budget.h \
 	%D%/log/log_corrupt.c \
 	%D%/log/log_directory.c \
 	%D%/log/log_erased.c \
@@ -82,6 +84,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_retries.h \
 	%D%/log/log_seek.c \
 	%D%/log/log_seek.h \
+	%D%/log/log_split.c \
+	%D%/log/log_split.h \
 	%D%/log/log_visible.c \
 	%D%/log/log_visible.h \
 	%D%/log/log_start.c \

@@ -357,6 +357,7 @@ UNIT_NODE = \
 	%D%/unit/test_ws_session
 
 UNIT_IO = \
+	%D%/fault/test_log_split \
 	%D%/fault/test_log_storm \
 	%D%/unit/test_acceptor \
 	%D%/unit/test_backend_fields \
@@ -554,6 +555,7 @@ E2E_TESTS = \
 	%D%/compat/old_cluster.test \
 	%D%/compat/old_data.test \
 	%D%/compat/old_sources.test \
+	%D%/compat/old_split.test \
 	%D%/compat/old_state.test \
 	%D%/e2e/console_cluster.test \
 	%D%/e2e/console_inspect.test \

@@ -132,6 +132,7 @@ void log_stat(struct log *log, struct log_stat *ret)
                                            log_origin_partition_bytes(log),
                             .opened_format = log->format.opened,
                             .bytes_max = log->budget.bytes_max,
+                            .bytes_fit = log->budget.bytes_fit,
                             .index_bytes_max = log->budget.index_bytes_max};
 
     (void)log_read_events(log, stat_events, &stat);

@@ -33,8 +33,9 @@
  * node without sources can go back to an earlier release. For the same reason
  * it has LOG_FORMAT_JOURNAL only from its first append until it is closed,
  * LOG_FORMAT_BLANK only from its first blank record, LOG_FORMAT_END only from
- * its first record that ends a stream, and LOG_FORMAT_LATEST only from its
- * first namespace with `keep = latest` or record with a version. These three
+ * its first record that ends a stream, LOG_FORMAT_LATEST only from its first
+ * namespace with `keep = latest` or record with a version, and LOG_FORMAT_SPLIT
+ * only once its file is short of room for long values (log_split.h). These four
  * are permanent, and each allows the records of those before it. */
 #define LOG_FORMAT_VERSION 2
 #define LOG_FORMAT_ENGINE 3
@@ -42,6 +43,7 @@
 #define LOG_FORMAT_BLANK 5
 #define LOG_FORMAT_END 6
 #define LOG_FORMAT_LATEST 7
+#define LOG_FORMAT_SPLIT 8
 #define LOG_FORMAT_OLDEST 1
 
 #define LOG_PAGE_BYTES_MAX (256 * 1024)
@@ -131,6 +133,7 @@ struct log_stat {
     uint64_t file_bytes;
     uint64_t corrupt_count; /* records whose checksum fails: kept, skipped */
     uint64_t bytes_max;
+    uint64_t bytes_fit; /* lower if the volume limits the log (log_budget.h) */
     uint64_t index_bytes; /* of memory */
     uint64_t index_bytes_max;
     uint64_t evicted_count; /* since it was opened, from the middle */

@@ -6,6 +6,7 @@
 #include "storage/hold.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_readers.h"
+#include "storage/log/log_split.h"
 #include "storage/log/log_state.h"
 
 /* How LMDB lays out a page (0.9, 64 bit): a value whose node exceeds half a
@@ -51,8 +52,10 @@ static struct batch_size measure(const struct log *log,
         if (NODE_HEAD_BYTES + len <= half) {
             leaf_bytes += NODE_HEAD_BYTES + len;
         } else {
-            leaf_bytes += NODE_OVERFLOW_BYTES;
-            size.pages += (len + PAGE_HEAD_BYTES) / log->page_bytes + 1;
+            uint64_t parts = len / (2 * half) + 1;
+
+            leaf_bytes += (parts + (parts > 1)) * NODE_OVERFLOW_BYTES;
+            size.pages += parts;
             size.too_large |= len > LOG_RECORD_BYTES_MAX;
         }
     }
@@ -77,6 +80,24 @@ static int press(struct log *log, MDB_cursor *cursor, void *context)
     return 0;
 }
 
+static int no_space(const struct log *log, int error, struct why *why)
+{
+    const struct log_room *r = &log->room;
+    const char *advice = "its volume or quota is full; free or add space, or "
+                         "lower log.bytes_max and run 'weir log compact'";
+
+    if (error == MDB_MAP_FULL &&
+        r->file_bytes >= r->map_bytes + r->reserve_bytes) {
+        advice = "it is far above log.bytes_max until old events are "
+                 "deleted; raise that setting if this recurs";
+    }
+    return why_set(why,
+                   RC_NO_SPACE,
+                   "no space for new events in the log '%s': %s",
+                   log->dir,
+                   advice);
+}
+
 int log_append_failed(struct log *log,
                       int error,
                       uint64_t pages,
@@ -90,12 +111,7 @@ int log_append_failed(struct log *log,
         if (!log_readers_make_room(log)) {
             (void)log_read_events(log, press, &pages);
         }
-        return why_set(why,
-                       RC_NO_SPACE,
-                       "no space for new events in the log '%s' (%s): free "
-                       "disk space or raise log.bytes_max; nothing was lost",
-                       log->dir,
-                       mdb_strerror(error));
+        return no_space(log, error, why);
     }
     log->failed = true;
     return why_set(why,
@@ -160,6 +176,16 @@ static int store(struct log *log,
     bool has_room = log_grow_prepare(log, log->journaling.pages + pages);
     int error = MDB_MAP_FULL;
 
+    log->room.exhausted = !has_room;
+    if ((log->room.crowded || !has_room) && log->format.may_split &&
+        log_split_handle(log->env) == 0) {
+        int failure = log_flush_split(log);
+
+        if (failure != 0) {
+            return log_append_failed(log, failure, pages, why);
+        }
+        has_room = log_grow_prepare(log, pages);
+    }
     /* Only a transaction changes the format. */
     log_raise_format(log, size.format);
     if (has_room && log->format.journal && !f->moves &&
@@ -197,7 +223,7 @@ static void move_spared(struct log *log, uint64_t record_bytes)
     struct log_expiry *e = &log->expiry;
 
     e->next_bytes += record_bytes;
-    if (e->next_bytes > log->budget.bytes_max / SPARED_PART) {
+    if (e->next_bytes > log->budget.bytes_fit / SPARED_PART) {
         e->spared_after = e->next_place;
         e->next_place = log->last_place;
         e->next_bytes = 0;

@@ -14,7 +14,7 @@
 /* For LMDB's table of readers, 64 bytes each. */
 #define READERS_BYTES 16384
 
-#define DATABASE_COUNT 3 /* log_repair.c has one more */
+#define DATABASE_COUNT 4 /* with those of log_repair.c and log_split.c */
 
 char *log_directory_path(const struct log *log, const char *name)
 {

@@ -2,6 +2,8 @@
 /* The transaction that puts records at the end of LMDB: the journal's, and a
  * batch that did not go through the journal. It also begins the journal's next
  * generation, so after a crash each record is in exactly one of the two. */
+#include "base/alloc.h"
+#include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/larger.h"
 #include "storage/log/log_readers.h"
@@ -26,8 +28,17 @@ static int put_journal(const struct log *log, MDB_cursor *cursor)
 static int put_event(MDB_cursor *cursor, uint64_t place, struct event *event)
 {
     MDB_val value = {.mv_size = record_len(event)};
-    int error = log_txn_put(cursor, place, &value, MDB_APPEND | MDB_RESERVE);
+    int error;
 
+    if (value.mv_size > LOG_SPLIT_BYTES &&
+        log_split_handle(mdb_txn_env(mdb_cursor_txn(cursor))) != 0) {
+        AUTO_FREE uint8_t *record = alloc_raw(value.mv_size);
+
+        record_encode(event, record);
+        value.mv_data = record;
+        return log_txn_put(cursor, place, &value, MDB_APPEND);
+    }
+    error = log_txn_put(cursor, place, &value, MDB_APPEND | MDB_RESERVE);
     if (error == 0) {
         record_encode(event, value.mv_data);
     }
@@ -221,6 +232,47 @@ int log_flush_origins(struct log *log, const struct vector_entry *skip)
         log->format.engine = engine;
     }
     return error;
+}
+
+/* Pages that a transaction frees can be used by the second one after it, once
+ * no reader is older than the first: be the first, and outlast the readers, so
+ * that an append which waits for the pages is the second. */
+int log_flush_release_pages(struct log *log)
+{
+    int error = log_flush_origins(log, NULL);
+
+    pthread_rwlock_wrlock(&log->map_lock);
+    pthread_rwlock_unlock(&log->map_lock);
+    return error;
+}
+
+/* The database gets a transaction of its own, so that every reader that sees a
+ * split record has the handle. */
+static int create_parts(struct log *log)
+{
+    MDB_dbi parts;
+    MDB_txn *txn;
+    int error = log_flush_begin(log, &txn);
+
+    if (error != 0) {
+        return error;
+    }
+    pthread_rwlock_wrlock(&log->map_lock);
+    error = log_split_open(txn, MDB_CREATE, &parts);
+    error = log_txn_end(
+        txn, error != 0 ? error : log_meta_allow(log, txn, LOG_FORMAT_SPLIT));
+    log_split_set_handle(log->env, error == 0 ? parts : 0);
+    pthread_rwlock_unlock(&log->map_lock);
+    return error;
+}
+
+int log_flush_split(struct log *log)
+{
+    int error = create_parts(log);
+
+    return error == MDB_MAP_FULL && log_grow_use_reserve(log)
+               ? create_parts(log)
+               : error;
 }
 
 int log_flush_journal(struct log *log)

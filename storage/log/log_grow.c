@@ -8,7 +8,9 @@
  * in order to free many, all of it. */
 #include "base/check.h"
 #include "base/larger.h"
+#include "storage/log/log_budget.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_txn.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -23,6 +25,9 @@
 
 _Static_assert(LOG_RECORD_BYTES_MAX <= GROW_STEP_BYTES,
                "a reader of a wrong length stays within the reserve");
+
+/* A reader that is further behind keeps the file from exceeding its limit. */
+#define STUCK_COMMITS 2
 
 /* More than making a log takes. */
 #define FIRST_PAGES 64
@@ -53,15 +58,20 @@ uint64_t log_grow_used(struct log *log)
     return (info.me_last_pgno + 1) * log->page_bytes;
 }
 
-uint64_t log_grow_window(struct log *log, MDB_txn *txn)
+static uint64_t pages_of(MDB_txn *txn, MDB_dbi dbi)
 {
     MDB_stat stat;
 
-    if (mdb_stat(txn, log->events, &stat) != 0) {
+    if (dbi == 0 || mdb_stat(txn, dbi, &stat) != 0) {
         return 0;
     }
-    return (stat.ms_branch_pages + stat.ms_leaf_pages +
-            stat.ms_overflow_pages) *
+    return stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
+}
+
+uint64_t log_grow_window(struct log *log, MDB_txn *txn)
+{
+    return (pages_of(txn, log->events) +
+            pages_of(txn, log_split_handle(log->env))) *
            log->page_bytes;
 }
 
@@ -135,18 +145,17 @@ static uint64_t end_max(struct log *log)
     return larger(log->room.map_bytes, promised(log)) + log->room.reserve_bytes;
 }
 
-/* A window within its budget may lie scattered, and grows by a batch before it
- * is trimmed. */
 int log_grow_init(struct log *log, struct why *why)
 {
-    uint64_t bytes =
-        log->budget.bytes_max + log->budget.bytes_max / 4 + LOG_BATCH_BYTES_MAX;
+    uint64_t bytes = LOG_MAP_BYTES(log->budget.bytes_max);
     int error;
 
     log->room.reserve_bytes =
         round_up(RESERVE_BYTES(log->budget.bytes_max), log->page_bytes);
     log->room.map_bytes = round_up(bytes, log->page_bytes);
     log->room.file_bytes = file_bytes_now(log);
+    log->budget.bytes_fit = log->budget.bytes_max;
+    log_budget_review(log, promised(log));
     error = probe_map(log, end_max(log));
     if (error != 0) {
         return log_error_map(log, error, why);
@@ -167,11 +176,73 @@ static void allocate(struct log *log, uint64_t end)
 
 /* In steps, since each costs the file system a transaction; when a step does
  * not fit, what is needed may. */
-static void extend(struct log *log, uint64_t end)
+static void extend(struct log *log, uint64_t end, uint64_t limit)
 {
+    limit = smaller(limit - limit % log->page_bytes, end_max(log));
     if (end > log->room.file_bytes) {
-        allocate(log, smaller(round_up(end, GROW_STEP_BYTES), end_max(log)));
-        allocate(log, end);
+        allocate(log, smaller(round_up(end, GROW_STEP_BYTES), limit));
+        allocate(log, smaller(end, limit));
+    }
+}
+
+struct reader_search {
+    long except_pid;
+    uint64_t oldest;
+};
+
+/* A line has a process, a thread and a transaction, or "-" for an idle reader.
+ * Headings do not begin with a number. */
+static int note_reader(const char *line, void *context)
+{
+    struct reader_search *s = context;
+    char *end;
+    long pid = strtol(line, &end, 10);
+    const char *last = strrchr(line, ' ');
+
+    if (end != line && pid != s->except_pid && last != NULL && last[1] != '-') {
+        s->oldest = smaller(s->oldest, (uint64_t)strtoull(last, NULL, 10));
+    }
+    return 0;
+}
+
+uint64_t log_grow_oldest_reader(struct log *log, long except_pid)
+{
+    struct reader_search s = {.except_pid = except_pid, .oldest = UINT64_MAX};
+
+    (void)mdb_reader_list(log->env, note_reader, &s);
+    return s.oldest;
+}
+
+/* The lock outlasts the short reads of other threads. */
+static bool has_stuck_reader(struct log *log)
+{
+    MDB_envinfo info;
+    uint64_t oldest;
+
+    pthread_rwlock_wrlock(&log->map_lock);
+    oldest = log_grow_oldest_reader(log, 0);
+    pthread_rwlock_unlock(&log->map_lock);
+    mdb_env_info(log->env, &info);
+    return oldest != UINT64_MAX && oldest + STUCK_COMMITS < info.me_last_txnid;
+}
+
+/* A file may reach its limit although the records leave room in it: its free
+ * pages are scattered, or its budget was lowered. The limit then moves, unless
+ * a reader holds those pages. */
+static void raise_limit(struct log *log, uint64_t more)
+{
+    uint64_t window;
+    MDB_txn *txn;
+
+    if (has_stuck_reader(log) || log_txn_read(log->env, &txn) != 0) {
+        return;
+    }
+    window = log_grow_window(log, txn);
+    mdb_txn_abort(txn);
+    if (window + more + 2 * GROW_STEP_BYTES <=
+        LOG_MAP_BYTES(log->budget.bytes_max)) {
+        log->room.map_bytes =
+            round_up(log_grow_used(log) + more, GROW_STEP_BYTES);
     }
 }
 
@@ -181,7 +252,13 @@ bool log_grow_prepare(struct log *log, uint64_t pages)
     uint64_t wanted = used + pages * log->page_bytes;
     uint64_t room;
 
-    extend(log, smaller(wanted + log->room.reserve_bytes, end_max(log)));
+    log->room.crowded = wanted > log->room.split_bytes;
+    if (wanted > log->room.map_bytes) {
+        raise_limit(log, wanted - used);
+    }
+    if (wanted + log->room.reserve_bytes > log->room.file_bytes) {
+        extend(log, wanted + log->room.reserve_bytes, log_budget_file_max(log));
+    }
     room = log->room.file_bytes > log->room.reserve_bytes
                ? log->room.file_bytes - log->room.reserve_bytes
                : 0;
@@ -201,7 +278,7 @@ bool log_grow_use_reserve(struct log *log)
 {
     uint64_t before = log->room.limit_bytes;
 
-    extend(log, smaller(promised(log) + log->room.reserve_bytes, end_max(log)));
+    extend(log, promised(log) + log->room.reserve_bytes, UINT64_MAX);
     (void)set_limit(log, smaller(log->room.file_bytes, end_max(log)));
     return log->room.limit_bytes > before;
 }

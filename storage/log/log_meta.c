@@ -207,11 +207,17 @@ int log_meta_open(MDB_txn *txn,
                   MDB_dbi *ret_meta,
                   MDB_dbi *ret_events)
 {
+    MDB_dbi parts;
     int error = mdb_dbi_open(txn, "meta", flags, ret_meta);
 
-    return error != 0 ? error
-                      : mdb_dbi_open(
-                            txn, "events", flags | MDB_INTEGERKEY, ret_events);
+    if (error == 0) {
+        error = mdb_dbi_open(txn, "events", flags | MDB_INTEGERKEY, ret_events);
+    }
+    if (error == 0 && flags == 0) {
+        error = log_split_open(txn, 0, &parts);
+        log_split_set_handle(mdb_txn_env(txn), parts);
+    }
+    return error;
 }
 
 bool log_meta_format(struct log *log,
@@ -225,7 +231,7 @@ bool log_meta_format(struct log *log,
     if (!get_u64(log, txn, KEY_FORMAT, ret)) {
         return false;
     }
-    if (*ret >= LOG_FORMAT_BLANK && *ret <= LOG_FORMAT_LATEST) {
+    if (*ret >= LOG_FORMAT_BLANK && *ret <= LOG_FORMAT_SPLIT) {
         log->format.raised_stored = (unsigned)*ret;
         log_raise_format(log, log->format.raised_stored);
         if (!get_u64(log, txn, KEY_BASE_FORMAT, ret) ||
@@ -260,7 +266,7 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
                        "changed",
                        log->dir,
                        (unsigned long long)format,
-                       LOG_FORMAT_LATEST);
+                       LOG_FORMAT_SPLIT);
     }
     log->format.opened = (unsigned)format;
     log->format.engine = format == LOG_FORMAT_ENGINE;

@@ -38,6 +38,7 @@ struct log_formats {
      * takes no batch until it is stored. */
     unsigned raised;
     unsigned raised_stored;
+    bool may_split; /* see log_budget_configure() */
 };
 
 /* The journal's file, and what its records need in LMDB (log_journal.c). */
@@ -76,6 +77,11 @@ struct log_spaces {
     bool latest;       /* index_latest_any() */
 };
 
+/* A window within its budget may lie scattered, and grows by a batch before it
+ * is trimmed. */
+#define LOG_MAP_BYTES(bytes_max) \
+    ((bytes_max) + (bytes_max) / 4 + LOG_BATCH_BYTES_MAX)
+
 /* The size of the file and of LMDB's map (log_grow.c). */
 struct log_room {
     uint64_t map_bytes;     /* the end of the file for appends */
@@ -83,12 +89,19 @@ struct log_room {
     uint64_t limit_bytes;   /* the size that LMDB has been told */
     int map_error;          /* why raising that failed last; 0: it did not */
     uint64_t file_bytes;
+    uint64_t volume_bytes; /* the end for appends that the volume allows */
+    uint64_t other_bytes;  /* see log_budget_configure() */
+    uint64_t split_bytes;  /* a file that is used beyond it splits values */
+    bool crowded;          /* the next transaction may go beyond that */
+    bool exhausted; /* the last append found too little room at the end */
 };
 
-/* The budgets, and the trim that enforces them (log_trim.c). */
+/* The budgets, and the trim that enforces them (log_budget.c). */
 struct log_budget {
     uint64_t bytes_max;
-    uint64_t index_bytes_max; /* of memory; 0: no limit */
+    _Atomic uint64_t bytes_fit; /* see struct log_stat; any thread reads it */
+    uint64_t window_bytes;      /* as the last trim saw it */
+    uint64_t index_bytes_max;   /* of memory; 0: no limit */
     uint64_t trim_floor; /* trim down to it; UINT64_MAX: no trim under way */
     unsigned trim_steps;
     bool pressed; /* an append found no room since the last trim */

@@ -25,38 +25,15 @@
 /* Space at the end of the file that readers may not use up. */
 #define SPARE_BYTES (LOG_BATCH_BYTES_MAX / 2)
 
-/* A line has a process, a thread and a transaction, or "-" for an idle reader.
- * Headings do not begin with a number. */
-static int note_reader(const char *line, void *context)
-{
-    uint64_t *oldest = context;
-    char *end;
-    long pid = strtol(line, &end, 10);
-    const char *last = strrchr(line, ' ');
-
-    if (end != line && pid != getpid() && last != NULL && last[1] != '-') {
-        *oldest = smaller(*oldest, (uint64_t)strtoull(last, NULL, 10));
-    }
-    return 0;
-}
-
-static uint64_t oldest_listed(struct log *log)
-{
-    uint64_t oldest = UINT64_MAX;
-
-    (void)mdb_reader_list(log->env, note_reader, &oldest);
-    return oldest;
-}
-
 uint64_t log_readers_oldest(struct log *log)
 {
     int dead;
 
-    if (oldest_listed(log) == UINT64_MAX) {
+    if (log_grow_oldest_reader(log, getpid()) == UINT64_MAX) {
         return UINT64_MAX;
     }
     (void)mdb_reader_check(log->env, &dead);
-    return oldest_listed(log);
+    return log_grow_oldest_reader(log, getpid());
 }
 
 /* LMDB numbers databases in the order in which they are opened. */

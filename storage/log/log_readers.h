@@ -37,8 +37,7 @@ int log_readers_reopen(struct log *log, struct why *why);
  * pages from being reused. True: they are detached, so try again. */
 bool log_readers_make_room(struct log *log);
 
-/* Before an append: the same if the file is growing towards its limit. A file
- * that reaches the limit never again has room for the journal's records. */
+/* Before an append: the same if the file is growing towards its limit. */
 void log_readers_watch(struct log *log);
 
 #endif

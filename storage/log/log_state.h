@@ -332,6 +332,12 @@ int log_flush_begin(struct log *log, MDB_txn **ret_txn);
 /* log_meta_save_origins() in a transaction of its own. */
 int log_flush_origins(struct log *log, const struct vector_entry *skip);
 
+/* Make the pages that the last transaction has freed available to the next. */
+int log_flush_release_pages(struct log *log);
+
+/* Take LOG_FORMAT_SPLIT, and split long values from now on (log_split.h). */
+int log_flush_split(struct log *log);
+
 /* Return to a format without a journal, and remove the file. */
 int log_flush_close(struct log *log);
 
@@ -409,6 +415,10 @@ void log_grow_remap(struct log *log, uint64_t bytes);
  * or keep LMDB from going beyond the file. True: the file has them. */
 bool log_grow_prepare(struct log *log, uint64_t pages);
 
+/* The lowest transaction ID in LMDB's table of readers, apart from those of the
+ * process `except_pid`; UINT64_MAX: none. */
+uint64_t log_grow_oldest_reader(struct log *log, long except_pid);
+
 /* Let LMDB use the reserve as well; false when it already may. */
 bool log_grow_use_reserve(struct log *log);
 
@@ -418,7 +428,7 @@ bool log_grow_release(struct log *log, uint64_t bytes);
 /* Bytes of the file up to the last page that was ever used. */
 uint64_t log_grow_used(struct log *log);
 
-/* Bytes of the pages that `events` takes: what bytes_max bounds. */
+/* Bytes of the pages that the records take: what bytes_max bounds. */
 uint64_t log_grow_window(struct log *log, MDB_txn *txn);
 
 #endif

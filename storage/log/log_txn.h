@@ -5,6 +5,7 @@
 #define STORAGE_LOG_LOG_TXN_H
 
 #include "base/bytes.h"
+#include "storage/log/log_split.h"
 
 #include <lmdb.h>
 #include <stdint.h>
@@ -24,7 +25,9 @@ static inline int log_txn_read(MDB_env *env, MDB_txn **ret_txn)
     return error;
 }
 
-/* Move the cursor by `op`, which may begin at `*place`, and say where it is. */
+/* Move the cursor by `op`, which may begin at `*place`, and say where it is.
+ * The value is valid until this thread's next call. With `ret_value` NULL, no
+ * record is read. */
 static inline int log_txn_get(MDB_cursor *cursor,
                               MDB_cursor_op op,
                               uint64_t *place,
@@ -34,31 +37,52 @@ static inline int log_txn_get(MDB_cursor *cursor,
     MDB_val key = {.mv_size = sizeof(at), .mv_data = &at};
     int error = mdb_cursor_get(cursor, &key, ret_value, op);
 
-    if (error == 0) {
-        memcpy(place, key.mv_data, sizeof(*place));
+    if (error != 0) {
+        return error;
     }
-    return error;
+    memcpy(place, key.mv_data, sizeof(*place));
+    return ret_value != NULL && ret_value->mv_size == 0
+               ? log_split_get(mdb_cursor_txn(cursor), *place, ret_value)
+               : 0;
 }
 
 /* With MDB_RESERVE in `flags`, the bytes are to be written to value->mv_data
- * afterwards. */
+ * afterwards, and are never split. */
 static inline int log_txn_put(MDB_cursor *cursor,
                               uint64_t place,
                               MDB_val *value,
                               unsigned flags)
 {
     MDB_val key = {.mv_size = sizeof(place), .mv_data = &place};
+    MDB_val rest;
+    int error = (flags & MDB_APPEND) != 0
+                    ? 0
+                    : log_split_delete(mdb_cursor_txn(cursor), place);
 
-    return mdb_cursor_put(cursor, &key, value, flags);
+    if (error == 0 && value->mv_size > LOG_SPLIT_BYTES &&
+        (flags & MDB_RESERVE) == 0) {
+        rest = *value;
+        value = &rest;
+        error = log_split_put(
+            mdb_cursor_txn(cursor), place, value, flags & MDB_APPEND);
+    }
+    return error != 0 ? error : mdb_cursor_put(cursor, &key, value, flags);
+}
+
+/* The cursor is at `place`. */
+static inline int log_txn_delete_current(MDB_cursor *cursor, uint64_t place)
+{
+    int error = log_split_delete(mdb_cursor_txn(cursor), place);
+
+    return error != 0 ? error : mdb_cursor_del(cursor, 0);
 }
 
 /* MDB_NOTFOUND: nothing stands there. */
 static inline int log_txn_delete(MDB_cursor *cursor, uint64_t place)
 {
-    MDB_val value;
-    int error = log_txn_get(cursor, MDB_SET_KEY, &place, &value);
+    int error = log_txn_get(cursor, MDB_SET_KEY, &place, NULL);
 
-    return error == 0 ? mdb_cursor_del(cursor, 0) : error;
+    return error == 0 ? log_txn_delete_current(cursor, place) : error;
 }
 
 /* Commit, or take all back after an error. */
@@ -83,13 +107,11 @@ static inline int log_txn_put_key(
     MDB_txn *txn, MDB_dbi dbi, const char *name, const void *data, size_t len)
 {
     MDB_val key = log_txn_key(name);
-    MDB_val value = {.mv_size = len};
-    int error = mdb_put(txn, dbi, &key, &value, MDB_RESERVE);
+    MDB_val value = {.mv_size = len, .mv_data = (void *)(uintptr_t)data};
+    int error =
+        len >= LOG_SPLIT_BYTES ? log_split_put_key(txn, dbi, name, &value) : 0;
 
-    if (error == 0) {
-        memcpy(value.mv_data, data, len);
-    }
-    return error;
+    return error != 0 ? error : mdb_put(txn, dbi, &key, &value, 0);
 }
 
 /* False: it is absent. */
@@ -104,6 +126,7 @@ static inline bool log_txn_get_key(MDB_txn *txn,
     if (mdb_get(txn, dbi, &key, &value) != 0) {
         return false;
     }
+    log_split_get_key(txn, dbi, name, &value);
     *ret = bytes_of(value.mv_data, value.mv_size);
     return true;
 }

@@ -349,7 +349,7 @@ static int protect_values(struct log *log, struct why *why)
     int error;
 
     if (!log->spaces.latest || log->read_only ||
-        log->format.raised == LOG_FORMAT_LATEST) {
+        log->format.raised >= LOG_FORMAT_LATEST) {
         return 0;
     }
     log_raise_format(log, LOG_FORMAT_LATEST);

@@ -22,7 +22,7 @@
 /* Records that are joined in one walk are of so many origins. */
 #define RUNS_MAX VECTOR_ORIGINS_MAX
 
-/* What stays is written anew where it is less than what goes: LMDB would leave
+/* What stays is written anew where over a quarter has left: LMDB would leave
  * it on as many pages as it was on. So much at once; records that have pages of
  * their own stay there. */
 #define KEPT_BYTES_MAX ((size_t)4 << 20)
@@ -327,8 +327,9 @@ static int by_place(const void *a, const void *b)
     return one->place < two->place ? -1 : one->place > two->place;
 }
 
-/* In ascending order, so that pages become full. */
-static int put_all(struct log_evict *e, MDB_cursor *cursor)
+/* LMDB halves a page that overflows, so ascending inserts fill pages by half.
+ * Two of every five records therefore wait for a second pass. */
+static int put_all(struct log_evict *e, MDB_cursor *cursor, unsigned round)
 {
     struct bytes rest = buffer_view(&e->kept);
     struct bytes record;
@@ -336,14 +337,16 @@ static int put_all(struct log_evict *e, MDB_cursor *cursor)
     bool more = take_kept(&rest, &place, &record);
     int error = 0;
 
-    for (size_t n = 0; error == 0 && (more || n < e->run_count);) {
+    for (size_t n = 0, k = 0; error == 0 && (more || n < e->run_count);) {
         if (!more || (n < e->run_count && e->runs[n].place < place)) {
-            error = put_run(e, cursor, &e->runs[n++]);
+            error = n % 5 % 2 == round ? put_run(e, cursor, &e->runs[n]) : 0;
+            n++;
         } else {
-            MDB_val value = {.mv_size = record.len,
-                             .mv_data = (void *)(uintptr_t)record.data};
+            MDB_val value = {record.len, (void *)(uintptr_t)record.data};
 
-            error = log_txn_put(cursor, place, &value, 0);
+            if (k++ % 5 % 2 == round) {
+                error = log_txn_put(cursor, place, &value, 0);
+            }
             more = take_kept(&rest, &place, &record);
         }
     }
@@ -363,11 +366,9 @@ static int write_anew(struct log_evict *e, MDB_cursor *cursor)
     for (size_t n = 0; error == 0 && n < e->run_count; n++) {
         error = log_txn_delete(cursor, e->runs[n].place);
     }
-    if (error != 0) {
-        return error;
-    }
     qsort(e->runs, e->run_count, sizeof(e->runs[0]), by_place);
-    return put_all(e, cursor);
+    error = error != 0 ? error : put_all(e, cursor, 0);
+    return error != 0 ? error : put_all(e, cursor, 1);
 }
 
 static int write_runs(struct log_evict *e, MDB_cursor *cursor)
@@ -456,8 +457,8 @@ int log_evict(struct log *log, MDB_cursor *cursor, struct log_evict *e)
     if (error != 0) {
         return error;
     }
-    return e->kept_bytes < e->bytes ? write_anew(e, cursor)
-                                    : write_runs(e, cursor);
+    return e->kept_bytes < 3 * e->bytes ? write_anew(e, cursor)
+                                        : write_runs(e, cursor);
 }
 
 static void count_evicted(struct log *log, size_t count)

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "storage/index/index_erased.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
@@ -30,6 +31,7 @@ struct repairing {
     MDB_cursor *cursor; /* over the events */
     struct mended *mended;
     size_t count;
+    bool has_room; /* at the end of the file */
 };
 
 static bool get(const struct repairing *r, uint64_t place, MDB_val *ret)
@@ -145,6 +147,9 @@ static int set_aside(const struct repairing *r, uint64_t place)
 
     check(get(r, place, &value));
     check(log_read_record(value, &intact) != 0);
+    if (!r->has_room && value.mv_size > LOG_SPLIT_BYTES) {
+        value.mv_size = LOG_SPLIT_BYTES; /* more would need adjacent pages */
+    }
     copy = alloc_raw(value.mv_size);
     memcpy(copy, value.mv_data, value.mv_size);
     value.mv_data = copy;
@@ -267,11 +272,15 @@ static int mend_all(struct repairing *r,
 static int clear(struct repairing *r)
 {
     uint64_t place = r->hole->after_place + 1;
+    AUTO_FREE uint8_t *copy = NULL;
     struct record record;
     MDB_val value;
     int error;
 
     check(get(r, r->hole->whole_place, &value));
+    /* find_place() reads other records. */
+    copy = memcpy(alloc_raw(value.mv_size), value.mv_data, value.mv_size);
+    value.mv_data = copy;
     check(log_read_record(value, &record) == 0);
     if (find_place(r, place - 1, &record) != place) {
         return 0;
@@ -370,7 +379,7 @@ int log_repair(struct log *log,
     for (size_t n = 0; n < count; n++) {
         pages += 2 * (records[n].len / log->page_bytes + 2);
     }
-    (void)log_grow_prepare(log, log->journaling.pages + pages);
+    r.has_room = log_grow_prepare(log, log->journaling.pages + pages);
     r.mended = alloc_zero((count + 1) * sizeof(r.mended[0]));
     log_residue_note(log);
     error = repair(&r, records, count);

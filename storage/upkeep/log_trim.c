@@ -6,6 +6,7 @@
 #include "base/larger.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
+#include "storage/log/log_budget.h"
 #include "storage/log/log_readers.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
@@ -18,6 +19,11 @@
 /* Clearing up after readers that were killed, once in so many steps. */
 #define READER_CHECK_STEPS 64
 
+/* LMDB lists the pages that a transaction frees in one value. For so many bytes
+ * of records, that needs no adjacent pages. */
+#define STEP_BYTES (UINT64_C(768) << 10)
+#define SMALL_STEP_EVENTS 16
+
 /* One step of trimming. That its events are about to go is said at once, before
  * the commit; until then they stand in `left`. What it removes from the index
  * it removes after the commit; until then that stands in `gone`. */
@@ -25,7 +31,9 @@ struct step {
     uint64_t older_than_ms;
     size_t count_max;
     size_t count;
-    bool lost; /* some of what went was damaged */
+    uint64_t bytes_left; /* of records, for this transaction */
+    bool small;          /* a larger transaction found no room */
+    bool lost;           /* some of what went was damaged */
     struct buffer left;
     struct buffer gone;
     uint64_t head; /* lower places have gone; 0: none has in this step */
@@ -128,21 +136,15 @@ static uint64_t head_since(const struct step *step, MDB_cursor *cursor)
     return UINT64_MAX;
 }
 
-static bool over_budget(struct log *log, MDB_txn *txn)
+static uint64_t excess(struct log *log, MDB_txn *txn)
 {
-    uint64_t window = log_grow_window(log, txn);
-    uint64_t low = log->budget.bytes_max - log->budget.bytes_max / 64;
-
-    if (window > log->budget.bytes_max && log->budget.trim_floor > low) {
-        log->budget.trim_floor = low;
-    }
-    return window > log->budget.trim_floor;
+    return log_budget_excess(log, log_grow_window(log, txn));
 }
 
 static bool lacks_room(MDB_txn *txn, const struct step *step)
 {
     return step->quota > 0 ? step->count < step->quota + step->kept.count
-                           : over_budget(step->log, txn);
+                           : excess(step->log, txn) > 0;
 }
 
 static bool head_must_go(MDB_txn *txn,
@@ -223,7 +225,8 @@ static int delete_head(struct log *log, MDB_cursor *cursor, struct step *step)
         log_summary_leave(log, &record);
     }
     gone_add(step, place, &record);
-    return mdb_cursor_del(cursor, 0);
+    step->bytes_left -= smaller(step->bytes_left, value.mv_size);
+    return log_txn_delete_current(cursor, place);
 }
 
 static void on_evict(void *context, uint64_t place, const struct record *record)
@@ -243,18 +246,10 @@ static int delete_heads(struct log *log,
 
     step->spared = false;
     while (error == 0 && !step->spared && step->count < step->count_max &&
-           head_must_go(txn, cursor, step)) {
+           step->bytes_left > 0 && head_must_go(txn, cursor, step)) {
         error = delete_head(log, cursor, step);
     }
     return error == MDB_NOTFOUND ? 0 : error;
-}
-
-/* What the log is to lose for its budget on disk, about. */
-static uint64_t excess(struct log *log, MDB_txn *txn)
-{
-    uint64_t window = log_grow_window(log, txn);
-
-    return window - smaller(window, log->budget.trim_floor);
 }
 
 static int evict(struct log *log,
@@ -266,12 +261,12 @@ static int evict(struct log *log,
     int error;
 
     e->count_max = step->count_max - step->count;
-    e->bytes_max = excess(log, txn);
+    e->bytes_max = smaller(excess(log, txn), step->bytes_left);
     e->base_end = step->kept.base_end;
     if (step->quota > step->count - step->kept.count) {
         e->count_max = smaller(e->count_max,
                                step->quota - (step->count - step->kept.count));
-        e->bytes_max = UINT64_MAX;
+        e->bytes_max = step->bytes_left;
     }
     step->heads_end = step->gone.len;
     error = log_evict(log, cursor, e);
@@ -305,23 +300,6 @@ static int delete_events(struct log *log, MDB_txn *txn, struct step *step)
     return error;
 }
 
-/* How many events are to go for the sake of memory, about. */
-static size_t memory_quota(struct log *log)
-{
-    uint64_t memory =
-        index_memory(log->index) + log_origin_partition_bytes(log);
-    uint64_t low =
-        log->budget.index_bytes_max - log->budget.index_bytes_max / 64;
-    double part;
-
-    if (log->budget.index_bytes_max == 0 ||
-        memory <= log->budget.index_bytes_max) {
-        return 0;
-    }
-    part = (double)(memory - low) / (double)memory;
-    return (size_t)(part * (double)index_count(log->index)) + 1;
-}
-
 /* Let expired events go instead of the heaviest namespace's, if any may. */
 static void prefer_expired(struct log *log, struct log_evict *e)
 {
@@ -339,6 +317,12 @@ static void prefer_expired(struct log *log, struct log_evict *e)
 
 static void begin(struct log *log, struct step *step)
 {
+    bool bounded = log->budget.pressed || log_split_handle(log->env) != 0;
+
+    if (step->small) {
+        step->count_max = smaller(step->count_max, SMALL_STEP_EVENTS);
+    }
+    step->bytes_left = bounded ? STEP_BYTES : UINT64_MAX;
     step->count = 0;
     step->head = 0;
     step->lost = false;
@@ -347,7 +331,7 @@ static void begin(struct log *log, struct step *step)
     buffer_clear(&step->kept.names);
     buffer_clear(&step->left);
     buffer_clear(&step->gone);
-    step->quota = memory_quota(log);
+    step->quota = log_budget_memory_quota(log);
     step->evict.heavy = index_share_heaviest(log->index, step->quota > 0);
     prefer_expired(log, &step->evict);
     step->evict.count = 0;
@@ -363,8 +347,10 @@ static int trim(struct log *log, struct step *step)
         return error;
     }
     begin(log, step);
+    log_budget_review(log, log_grow_window(log, txn));
     error = delete_events(log, txn, step);
     if (error == 0 && step->count > 0) {
+        log_budget_review(log, log_grow_window(log, txn));
         error = log_meta_save(log, txn);
     }
     if (error == 0 && step->kept.count > 0) {
@@ -375,18 +361,6 @@ static int trim(struct log *log, struct step *step)
         return error;
     }
     return log_summary_commit(log, txn);
-}
-
-/* Pages that a transaction frees can be used by the second one after it, once
- * no reader is older than the first: be the first, and outlast the readers, so
- * that an append which waits for the pages is the second. */
-static int release_pages(struct log *log)
-{
-    int error = log_flush_origins(log, NULL);
-
-    pthread_rwlock_wrlock(&log->map_lock);
-    pthread_rwlock_unlock(&log->map_lock);
-    return error;
 }
 
 static void clear_dead_readers(struct log *log)
@@ -409,11 +383,16 @@ static int trim_once(struct log *log, struct step *step)
     if (error == MDB_MAP_FULL && log_grow_use_reserve(log)) {
         error = trim(log, step);
     }
+    if (error == MDB_MAP_FULL && step->count_max > SMALL_STEP_EVENTS) {
+        step->small = true;
+        error = trim(log, step);
+    }
     if (error == MDB_MAP_FULL) { /* the head takes the fewest new pages */
         step->shared = false;
         log->start.postponed = true;
         error = trim(log, step);
         log->start.postponed = false;
+        step->shared = true;
     }
     if (error != 0) {
         return error;
@@ -439,7 +418,19 @@ static int trim_once(struct log *log, struct step *step)
 }
 
 /* What is evicted may leave pages half full: then more has to go; and what goes
- * for the sake of memory is not the disk's. */
+ * for the sake of memory is not the disk's. A search for the heaviest
+ * namespace's events continues if the log would otherwise overflow. */
+static bool goes_on(const struct log *log, const struct step *step)
+{
+    bool urgent = log->budget.pressed ||
+                  log_budget_overrun(log) > log_budget_trim_interval(log);
+
+    return (step->spared &&
+            (step->evict.expired_until != 0 || (step->evict.more && urgent))) ||
+           (step->count > 0 && (step->evict.count > 0 || step->quota > 0 ||
+                                step->bytes_left == 0 || step->small));
+}
+
 static int trim_step(struct log *log, struct step *step, size_t *ret_count)
 {
     size_t left = step->count_max;
@@ -453,14 +444,12 @@ static int trim_step(struct log *log, struct step *step, size_t *ret_count)
         }
         left -= step->count;
         *ret_count += step->count;
-    } while (left > 0 &&
-             ((step->spared && step->evict.expired_until != 0) ||
-              (step->count > 0 && (step->evict.count > 0 || step->quota > 0))));
+    } while (left > 0 && goes_on(log, step));
     if (left > 0) {
         log->budget.trim_floor = UINT64_MAX;
-        if (log->budget.pressed) {
+        if (log->budget.pressed || (log->room.exhausted && *ret_count > 0)) {
             log->budget.pressed = false;
-            error = release_pages(log);
+            error = log_flush_release_pages(log);
         }
     }
     return error;

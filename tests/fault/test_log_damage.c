@@ -363,7 +363,7 @@ TAP_CASE(log_of_another_format_is_refused_and_not_changed)
 {
     const char *dir = fixture_of_ten();
     struct log_options options = fixture_options(dir);
-    uint64_t format = LOG_FORMAT_LATEST + 1;
+    uint64_t format = LOG_FORMAT_SPLIT + 1;
     struct stat before;
     struct stat after;
 
@@ -380,7 +380,7 @@ TAP_CASE(log_of_another_format_is_refused_and_not_changed)
     fixture_open_fails(&options, RC_CORRUPT, "is not a weir log");
 
     /* Each without the key that belongs to it. */
-    for (format = LOG_FORMAT_JOURNAL; format <= LOG_FORMAT_LATEST; format++) {
+    for (format = LOG_FORMAT_JOURNAL; format <= LOG_FORMAT_SPLIT; format++) {
         set_meta(dir, "format", &format, sizeof(format));
         fixture_open_fails(&options, RC_CORRUPT, "is not a weir log");
     }

@@ -6,6 +6,7 @@
 #include "storage/log/log.h"
 
 #include "base/buffer.h"
+#include "storage/log/log_state.h"
 #include "tests/lib/fault_io.h"
 #include "tests/lib/log_scrubbing.h"
 
@@ -187,7 +188,28 @@ static void work(struct log *log, bool same_size, bool scrubs)
     }
 }
 
-static void run(bool same_size, bool scrubs)
+/* The journal has records when the log begins to split. */
+static void work_in_parts(struct log *log)
+{
+    struct log_wipe wipe = {0};
+
+    for (size_t n = 0; n < 6; n++) {
+        world.in_progress = world.acknowledged + 2;
+        fixture_append(log, world.acknowledged + 1, 2, 4100 + n * 1500);
+        world.acknowledged = world.in_progress;
+        cut_power(0);
+        if (n == 1) {
+            tap_check(log_append_waits(log));
+            tap_equal(log_flush_split(log), 0);
+        }
+    }
+    world.trimmed_max = 6;
+    tap_equal(log_trim(log, UINT64_MAX, 6, NULL), 6);
+    world.erased_until = world.acknowledged;
+    tap_equal(scrubbing_pass(log, &wipe, world.erased_until, NULL), 2);
+}
+
+static void run(bool same_size, bool scrubs, bool splits)
 {
     struct log *log;
 
@@ -201,7 +223,11 @@ static void run(bool same_size, bool scrubs)
         read_file(file, &world.durable[file]);
     }
     fault_io_watch(on_sync);
-    work(log, same_size, scrubs);
+    if (splits) {
+        work_in_parts(log);
+    } else {
+        work(log, same_size, scrubs);
+    }
     fixture_close(log);
     cut_power(0);
     fault_io_watch(NULL);
@@ -213,17 +239,22 @@ static void run(bool same_size, bool scrubs)
 
 TAP_CASE(a_power_cut_loses_no_acknowledged_event)
 {
-    run(false, false);
+    run(false, false, false);
 }
 
 TAP_CASE(a_power_cut_is_harmless_when_generations_have_the_same_layout)
 {
-    run(true, false);
+    run(true, false, false);
 }
 
 TAP_CASE(a_power_cut_during_scrubbing_loses_no_other_event)
 {
-    run(false, true);
+    run(false, true, false);
+}
+
+TAP_CASE(a_power_cut_leaves_all_parts_of_a_record_or_none)
+{
+    run(false, true, true);
 }
 
 TAP_MAIN()

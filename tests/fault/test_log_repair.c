@@ -948,4 +948,24 @@ TAP_CASE(an_eviction_keeps_a_damaged_event_that_it_passes_in_the_index)
     fixture_close(log);
 }
 
+TAP_CASE(a_record_with_a_damaged_part_is_repaired)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct holes holes;
+
+    tap_equal(log_flush_split(log), 0);
+    fixture_append(log, 1001, 10, 10000);
+    fixture_close(log);
+    flip(dir, 1004);
+    flip_name(dir, 1005);
+    log = fixture_open(dir);
+    tap_equal(fixture_stat(log).corrupt_count, 2);
+    holes = find_holes(log);
+    tap_equal(holes.count, 1);
+    tap_equal(repair_with(log, holes.all, 1004, 2, 10000), 2);
+    expect_whole(log, 10);
+    fixture_close(log);
+}
+
 TAP_MAIN()

@@ -9,6 +9,7 @@
 #include "storage/hold.h"
 #include "storage/index/index.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_txn.h"
 #include "tests/lib/index_check.h"
 
 struct checking {
@@ -149,12 +150,36 @@ static void check_known(const struct checking *c)
     check(log->visible.place <= log->last_place);
 }
 
+/* Parts without a record would keep its content for ever. */
+static void check_parts(struct log *log, MDB_cursor *events)
+{
+    MDB_dbi parts = log_split_handle(log->env);
+    MDB_cursor *cursor;
+    uint64_t number = 0;
+
+    if (parts == 0) {
+        return;
+    }
+    check(mdb_cursor_open(mdb_cursor_txn(events), parts, &cursor) == 0);
+    while (log_txn_get(cursor, MDB_SET_RANGE, &number, NULL) == 0) {
+        uint64_t place = number >> LOG_SPLIT_BITS;
+        MDB_val key = {.mv_size = sizeof(place), .mv_data = &place};
+        MDB_val value;
+
+        check(mdb_cursor_get(events, &key, &value, MDB_SET) == 0);
+        check(value.mv_size == 0);
+        number = LOG_SPLIT_KEY(place + 1);
+    }
+    mdb_cursor_close(cursor);
+}
+
 static int count_records(struct log *log, MDB_cursor *cursor, void *context)
 {
     uint64_t *count = context;
     MDB_stat stat;
     int error = mdb_stat(mdb_cursor_txn(cursor), log->events, &stat);
 
+    check_parts(log, cursor);
     *count = stat.ms_entries + journal_count(&log->journal);
     return error;
 }

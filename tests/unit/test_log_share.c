@@ -193,7 +193,11 @@ TAP_CASE(what_stands_for_what_is_gone_is_never_more_than_what_is_left)
     }
     m = story_read(&s);
     tap_equal(m.events[QUIET], 81);
-    tap_check(m.gone <= m.events[QUIET] + 2);
+    /* Where only one of the two is evicted, the other's events separate them.
+     */
+    tap_check(m.gone <=
+              m.events[QUIET] + 2 +
+                  (uint64_t)llabs((long long)(m.events[LOUD] - m.events[MID])));
     tap_check(fixture_stat(s.log).window_bytes <= SMALL);
     story_done(&s);
 }

@@ -39,4 +39,25 @@ TAP_CASE(nothing_is_trimmed_for_its_age_before_the_catalog_is_applied)
     fixture_close(t.log);
 }
 
+TAP_CASE(one_large_event_displaces_as_many_small_ones_as_it_needs)
+{
+    static struct log_inbox inbox;
+    static struct metrics metrics;
+    struct log_trimmer t = {.log = fixture_open_small(fixture_dir()),
+                            .inbox = &inbox,
+                            .metrics = &metrics};
+    uint64_t next = 1;
+
+    log_inbox_init(&inbox);
+    for (; next < 12000; next += FIXTURE_BATCH_MAX) {
+        fixture_append(t.log, next, FIXTURE_BATCH_MAX, 1);
+    }
+    tap_equal(left_after_a_turn(&t, false), next - 1);
+    fixture_append(t.log, next, 3, 250000);
+    tap_equal(log_trimmer_run(&t, 3, false, NULL), 0);
+    tap_check(fixture_stat(t.log).window_bytes <= LOG_BYTES_MIN);
+    log_inbox_done(&inbox);
+    fixture_close(t.log);
+}
+
 TAP_MAIN()

@@ -129,6 +129,11 @@ TAP_CASE(a_disk_is_low_only_if_the_log_may_outgrow_it)
     expect(DISK(20000000, 90000000), "degraded disk_low");
     expect(DISK(15000000, 2500000), "healthy");
     expect(DISK(15000000, 2500001), "degraded disk_low");
+#define FIT(bytes)                                                  \
+    GAUGES("'log_window_bytes_max':200,'log_window_bytes_fit':100," \
+           "'log_window_bytes':" #bytes)
+    expect(FIT(79), "healthy");
+    expect(FIT(80), "degraded disk_low");
     expect(DISK(1048576, 0), "degraded disk_low");
     expect(DISK(1048575, 0), "unhealthy disk_full");
     expect(GAUGES("'log_write_failing':1"), "unhealthy disk_full");

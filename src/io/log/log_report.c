@@ -33,6 +33,7 @@ void log_report_state(struct log *log,
     metrics_set(metrics, log_record_bytes, stat.record_bytes);
     metrics_set(metrics, log_window_bytes, stat.window_bytes);
     metrics_set(metrics, log_window_bytes_max, stat.bytes_max);
+    metrics_set(metrics, log_window_bytes_fit, stat.bytes_fit);
     metrics_set(metrics, log_events, stat.event_count);
     metrics_set(metrics, log_evicted, index_usage_evicted(log_index(log)));
     metrics_set(metrics, log_index_bytes, stat.index_bytes);

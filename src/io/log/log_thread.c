@@ -15,14 +15,13 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "storage/log/log_budget.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
 /* Trimming once in so many commits costs less than in each (LIMITS.md, 1d). */
 #define COMMITS_PER_TRIM 16
-/* Large batches trim sooner, or they would use up the file's spare room. */
-#define BYTES_PER_TRIM (LOG_BATCH_BYTES_MAX / 4)
 
 struct log_thread {
     struct log_thread_options options;
@@ -43,7 +42,7 @@ struct log_thread {
     struct log_sources sources;
     struct log_trimmer trimmer;
     uint64_t trimmed_ms;
-    uint64_t trimmed_bytes; /* of the records that the last trim left */
+    uint64_t trim_at_bytes; /* of records: the next trim is due then */
     unsigned commits;       /* since the last trim */
     size_t appended;        /* events, since then */
     uint64_t round;         /* the last that replication was woken for */
@@ -272,7 +271,8 @@ static void trim(struct log_thread *t)
         save_visible(t);
     }
     t->trimmed_ms = clock_now().mono_ms;
-    t->trimmed_bytes = index_bytes(log_index(t->options.log));
+    t->trim_at_bytes = index_bytes(log_index(t->options.log)) +
+                       log_budget_trim_interval(t->options.log);
     t->commits = 0;
     t->appended = 0;
     count_log(t);
@@ -385,8 +385,7 @@ static bool trim_is_due(const struct log_thread *t)
     return t->refusing ||
            (!log_append_waits(t->options.log) &&
             (t->commits >= COMMITS_PER_TRIM ||
-             index_bytes(log_index(t->options.log)) >=
-                 t->trimmed_bytes + BYTES_PER_TRIM)) ||
+             index_bytes(log_index(t->options.log)) >= t->trim_at_bytes)) ||
            clock_now().mono_ms - t->trimmed_ms >= LOG_INBOX_WAIT_MS_MAX;
 }
 
@@ -409,6 +408,7 @@ static void *run(void *argument)
 {
     struct log_thread *t = argument;
 
+    log_trimmer_configure(&t->trimmer);
     while (take(t)) {
         bool appends = commit_waiting(t->commit);
 

@@ -7,8 +7,10 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "src/node/config/rollout.h"
 #include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
+#include "storage/log/log_budget.h"
 #include "storage/log/log_removed.h"
 #include "storage/log/log_retries.h"
 #include "storage/upkeep/log_latest.h"
@@ -150,6 +152,20 @@ static void report_lost_keys(struct log_trimmer *t)
     }
 }
 
+/* The registry's file grows to twice its content, and is then written again
+ * beside the old one. */
+void log_trimmer_configure(struct log_trimmer *t)
+{
+    struct registry *registry =
+        t->scrubber != NULL ? log_scrubber_registry(t->scrubber) : NULL;
+
+    if (registry != NULL) {
+        log_budget_configure(t->log,
+                             2 * (uint64_t)registry_bytes(registry),
+                             rollout_formats(registry) >= RELEASE_0_18);
+    }
+}
+
 int log_trimmer_run(struct log_trimmer *t,
                     size_t appended,
                     bool refusing,
@@ -157,9 +173,11 @@ int log_trimmer_run(struct log_trimmer *t,
 {
     uint64_t wall_ms = clock_now().wall_ms;
     uint64_t before_ms = older_than_ms(t, wall_ms);
-    size_t rounds = 1 + appended / TRIM_EVENTS_MAX;
+    uint64_t overrun = log_budget_overrun(t->log);
+    size_t rounds = 0;
     int count;
 
+    log_trimmer_configure(t);
     if (log_window_expire(t->log, wall_ms, why) != 0 ||
         log_latest_expire(t->log, why) != 0) {
         return RC_IO;
@@ -178,7 +196,9 @@ int log_trimmer_run(struct log_trimmer *t,
     do {
         count =
             count_trimmed(t, log_trim(t->log, before_ms, TRIM_EVENTS_MAX, why));
-    } while (count == TRIM_EVENTS_MAX && --rounds > 0);
+    } while (count == TRIM_EVENTS_MAX &&
+             (rounds++ < appended / TRIM_EVENTS_MAX ||
+              log_budget_overrun(t->log) > overrun));
     report_lost_keys(t);
     return count == RC_IO ? RC_IO : 0;
 }

@@ -30,9 +30,12 @@ void log_trimmer_tick(struct log_trimmer *t);
 /* log_scrubber_review() with what the cluster is owed. RC_IO. */
 int log_trimmer_review(struct log_trimmer *t, struct why *why);
 
+/* Tell the log what the registry needs and allows. Each run does it too. */
+void log_trimmer_configure(struct log_trimmer *t);
+
 /* Delete what has left the log's limits: at least the `appended` events since
- * the last call, so that a full log does not grow. `refusing`: appends fail for
- * lack of room. RC_IO. */
+ * the last call, and as many bytes, so that a full log does not grow.
+ * `refusing`: appends fail for lack of room. RC_IO. */
 int log_trimmer_run(struct log_trimmer *t,
                     size_t appended,
                     bool refusing,

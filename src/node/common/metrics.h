@@ -225,6 +225,10 @@
     X(log_record_bytes, "gauge", "Bytes of records in the log")                \
     X(log_window_bytes, "gauge", "Disk space used by the records in the log")  \
     X(log_window_bytes_max, "gauge", "Value of log.bytes_max")                 \
+    X(log_window_bytes_fit,                                                    \
+      "gauge",                                                                 \
+      "Size at which the log is full: log.bytes_max, or less on a small "      \
+      "volume")                                                                \
     X(log_events, "gauge", "Events in the log")                                \
     X(log_evicted,                                                             \
       "counter",                                                               \

@@ -66,7 +66,13 @@ MEASURE(volume)
     uint64_t max = GAUGE(log_window_bytes_max);
     uint64_t needed = max - smaller(max, in->window_bytes) +
                       smaller(size / 8, VOLUME_RESERVE_BYTES);
+    uint64_t fit = GAUGE(log_window_bytes_fit);
 
+    /* The log deletes events before the volume is full. */
+    if (fit > 0 && fit < max && in->window_bytes >= fit - fit / 5) {
+        add_named(list, bytes_text(""), smaller(in->window_bytes, fit), fit);
+        return;
+    }
     capacity_add(list,
                  &(struct capacity_entry){.used = size - left,
                                           .limit = size,

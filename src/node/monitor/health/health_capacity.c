@@ -32,6 +32,7 @@ static void measure_gauges(const struct health_capacity_node *n,
     READ(disk_size_bytes);
     READ(disk_free_bytes);
     READ(log_window_bytes_max);
+    READ(log_window_bytes_fit);
     READ(log_index_bytes_max);
     READ(certificate_expiry_timestamp_seconds);
 #undef READ

@@ -50,6 +50,7 @@ static const struct stats_metric gauges[] = {
     METRIC(log_events),
     METRIC(log_window_bytes),
     METRIC(log_window_bytes_max),
+    METRIC(log_window_bytes_fit),
     METRIC(log_index_bytes),
     METRIC(log_index_bytes_max),
     METRIC(log_values),
