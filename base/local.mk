@@ -4,6 +4,7 @@ libbase_a_SOURCES = \
 	%D%/address.h \
 	%D%/alloc.c \
 	%D%/alloc.h \
+	%D%/archive.h \
 	%D%/buffer.c \
 	%D%/buffer.h \
 	%D%/bytes.c \

@@ -85,6 +85,8 @@ libcluster_a_SOURCES = \
 	%D%/resume/resume_view.c \
 	%D%/shared/registry.c \
 	%D%/shared/registry.h \
+	%D%/shared/registry_archive.c \
+	%D%/shared/registry_archive.h \
 	%D%/shared/registry_feed.c \
 	%D%/shared/registry_feed.h \
 	%D%/shared/registry_table.c \

@@ -1,5 +1,9 @@
 noinst_LIBRARIES += libstorage.a
 libstorage_a_SOURCES = \
+	%D%/archive/archive_file.c \
+	%D%/archive/archive_file.h \
+	%D%/archive/archive_read.c \
+	%D%/archive/archive_read.h \
 	%D%/hold.h \
 	%D%/index/gone_table.c \
 	%D%/index/gone_table.h \

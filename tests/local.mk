@@ -123,6 +123,7 @@ UNIT_PROTO = \
 
 UNIT_STORAGE = \
 	%D%/fault/test_log_compact \
+	%D%/fault/test_archive \
 	%D%/fault/test_log_damage \
 	%D%/fault/test_log_full \
 	%D%/fault/test_log_io \
@@ -153,6 +154,8 @@ UNIT_STORAGE = \
 	%D%/unit/test_log_visible \
 	%D%/unit/test_log_window \
 	%D%/unit/test_record
+tests_fault_test_archive_SOURCES = %D%/fault/test_archive.c \
+	%D%/lib/fault_io.c %D%/lib/fault_io.h
 tests_fault_test_log_damage_SOURCES = %D%/fault/test_log_damage.c \
 	%D%/lib/log_child.h
 tests_fault_test_log_full_SOURCES = %D%/fault/test_log_full.c \
@@ -362,6 +365,7 @@ UNIT_IO = \
 	%D%/unit/test_acceptor \
 	%D%/unit/test_backend_fields \
 	%D%/unit/test_backend_reach \
+	%D%/unit/test_erasure_retire \
 	%D%/unit/test_ip \
 	%D%/unit/test_certificate \
 	%D%/unit/test_clock \
@@ -631,6 +635,7 @@ E2E_TESTS = \
 	%D%/e2e/engine_kafka.test \
 	%D%/e2e/engine_nats.test \
 	%D%/e2e/engine_sinks.test \
+	%D%/e2e/erasure_archive.test \
 	%D%/e2e/erasure_sinks.test \
 	%D%/e2e/erasure_sources.test \
 	%D%/e2e/exhaustion.test \

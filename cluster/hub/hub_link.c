@@ -265,7 +265,7 @@ static int on_frame(void *context, const struct peer_frame *frame)
         return issuer_set_merge(&h->issuers, frame->issuers);
     }
     if (frame->kind == PEER_REGISTRY || frame->kind == PEER_COMPARE ||
-        frame->kind == PEER_COMPARED) {
+        frame->kind == PEER_COMPARED || frame->kind == PEER_ARCHIVE) {
         return hub_share_frame(h, f->link, frame);
     }
     if (frame->kind == PEER_SYNC || frame->kind == PEER_SYNCED) {

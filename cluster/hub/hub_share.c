@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sends the registry, the roster and the resume state in pieces. Only a window
- * of them is on its way at a time, so other frames never queue behind more.
+/* Sends the registry, its archive, the roster and the resume state in pieces.
+ * Only a window of them is on its way at a time, so other frames never queue
+ * behind more.
  *
  * These frames wait for state, and no others do:
  *
@@ -66,11 +67,26 @@ static bool send_resumes(struct hub *h, struct hub_link *l)
     return any;
 }
 
+/* Until the feed has been current, it can still miss an entry. */
+static bool send_archive(struct hub *h, struct hub_link *l)
+{
+    struct hub_share *s = &l->share;
+
+    if (!s->compares || registry_archive_of(h->options.registry) == NULL) {
+        return false;
+    }
+    if (registry_archive_next(&s->exchange, &s->feed, s->informed, &h->news)) {
+        send_news(h, l, PEER_ARCHIVE);
+    }
+    return registry_archive_owes(&s->exchange);
+}
+
 /* A source sends at most one piece with link_send_bulk(). False: it has none,
  * not even one that must wait. */
 static bool (*const sources[])(struct hub *h, struct hub_link *l) = {
     send_roster,
     send_resumes,
+    send_archive,
 };
 #define SOURCE_COUNT (sizeof(sources) / sizeof(sources[0]))
 
@@ -217,6 +233,9 @@ int hub_share_frame(struct hub *h,
             larger(UNASKED_BYTES, 2 * smaller(s->unasked_max, SIZE_MAX / 2));
         return registry_feed_take_response(&s->feed, frame->news);
     }
+    if (frame->kind == PEER_ARCHIVE) {
+        return registry_archive_hear(&s->exchange, r, frame->news);
+    }
     rc = registry_feed_respond(r, frame->news, &h->news);
     response.news = buffer_view(&h->news);
     return rc != 0 ? rc : link_send(l->link, &response);
@@ -233,6 +252,7 @@ void hub_share_tick(struct hub *h)
     {
         struct hub_share *s = &list_entry(node, struct hub_link, node)->share;
 
+        s->exchange.ticks++;
         s->due =
             !waits && s->feed.passed < registry_edition(h->options.registry);
     }

@@ -10,7 +10,7 @@
 #include "cluster/hub/hub.h"
 #include "cluster/issuers/issuer_set.h"
 #include "cluster/resume/resume_link.h"
-#include "cluster/shared/registry_feed.h"
+#include "cluster/shared/registry_archive.h"
 
 #define HUB_EVENTS_MAX 4096
 #define HUB_REPLICATION_TICK_MS 500
@@ -29,6 +29,7 @@ struct hub_sync {
 /* A link's part in hub_share.c. */
 struct hub_share {
     struct registry_feed feed;
+    struct registry_exchange exchange;
     size_t unasked_max; /* for registry_feed_next() */
     bool compares;      /* the peer responds to COMPARE */
     bool due;           /* unverified entries wait no longer */

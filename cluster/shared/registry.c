@@ -10,6 +10,7 @@
 #include "base/larger.h"
 #include "base/rc.h"
 #include "base/splitmix.h"
+#include "cluster/shared/registry_archive.h"
 #include "cluster/shared/registry_table.h"
 
 #include <stdatomic.h>
@@ -256,19 +257,17 @@ bool registry_forgot_since(struct registry *r, const char *key)
     return forgot;
 }
 
-bool registry_copy_since(struct registry *r,
-                         const char *prefix,
-                         uint64_t *edition,
-                         struct buffer *out)
+/* From edition 0, it copies all that have a value. */
+static void copy_since(struct registry *r,
+                       const char *prefix,
+                       uint64_t edition,
+                       struct buffer *out)
 {
     struct bytes start = bytes_text(prefix);
     const struct registry_entry *e;
-    bool known;
 
-    guard_lock(&r->guard);
-    known = *edition > 0 && *edition >= r->deleted_edition;
-    if (known) {
-        for (struct list *node = registry_table_after(r, *edition);
+    if (edition > 0) {
+        for (struct list *node = registry_table_after(r, edition);
              node != &r->editions;
              node = node->next) {
             if (bytes_starts_with(registry_table_at(node)->key, start)) {
@@ -283,9 +282,34 @@ bool registry_copy_since(struct registry *r,
             buffer_blob(out, e->value);
         }
     }
+}
+
+bool registry_copy_both_since(struct registry *r,
+                              const char *first,
+                              const char *second,
+                              uint64_t *edition,
+                              struct buffer *out)
+{
+    bool known;
+
+    guard_lock(&r->guard);
+    known = *edition > 0 && *edition >= r->deleted_edition &&
+            (second == NULL || *edition >= r->archived_edition);
+    copy_since(r, first, known ? *edition : 0, out);
+    if (second != NULL) {
+        copy_since(r, second, known ? *edition : 0, out);
+    }
     *edition = r->edition;
     guard_unlock(&r->guard, false);
     return known;
+}
+
+bool registry_copy_since(struct registry *r,
+                         const char *prefix,
+                         uint64_t *edition,
+                         struct buffer *out)
+{
+    return registry_copy_both_since(r, prefix, NULL, edition, out);
 }
 
 void registry_copy(struct registry *r, const char *prefix, struct buffer *out)
@@ -375,6 +399,14 @@ bool registry_news(struct registry *r,
     return out->len > 0;
 }
 
+/* Nodes would otherwise hand such an entry back to each other for ever. */
+static bool is_archived(const struct registry *r,
+                        const struct registry_entry *e)
+{
+    return r->archive != NULL &&
+           r->archive->has(r->archive->items, e->key, e->value);
+}
+
 static int merge(struct registry *r, uint32_t feed, struct bytes news)
 {
     struct registry_entry e = {.feed = feed};
@@ -392,7 +424,7 @@ static int merge(struct registry *r, uint32_t feed, struct bytes news)
             break;
         }
         old = registry_table_find(r, e.key);
-        if (wins(r, &e, old)) {
+        if (wins(r, &e, old) && (old != NULL || !is_archived(r, &e))) {
             registry_table_replace(r, old, &e);
             changed = true;
         }

@@ -72,6 +72,14 @@ bool registry_copy_since(struct registry *r,
                          uint64_t *edition,
                          struct buffer *out);
 
+/* The same for two prefixes at one moment, for keys that can move to the
+ * archive (registry_archive.h). It also starts over if one has moved unseen. */
+bool registry_copy_both_since(struct registry *r,
+                              const char *first,
+                              const char *second,
+                              uint64_t *edition,
+                              struct buffer *out);
+
 /* Put the value in place of what `out` holds, unless that is NULL. Returns a
  * number that is the same on all nodes and another with each change; 0: there
  * is no value. */

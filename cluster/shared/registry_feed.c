@@ -112,6 +112,7 @@ bool registry_feed_next(struct registry_feed *f,
     buffer_clear(out);
     buffer_append(out, more);
     guard_lock(&r->guard);
+    f->missed |= f->passed < r->archived_edition;
     f->state = fill(f, unasked_max, out);
     complete = f->passed >= r->whole_edition;
     guard_unlock(&r->guard, false);

@@ -33,7 +33,8 @@ struct registry_feed {
     uint64_t asked;       /* the edition of the open question; 0: none */
     uint64_t compared;    /* the edition for which `differs` holds */
     size_t unasked_bytes; /* sent unverified since it was last current */
-    bool held; /* the peer holds pieces until the whole keys are complete */
+    bool held;   /* the peer holds pieces until the whole keys are complete */
+    bool missed; /* an entry was archived before the feed had passed it */
     uint8_t differs[REGISTRY_BUCKETS / 8];
 };
 

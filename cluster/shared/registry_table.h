@@ -46,6 +46,9 @@ struct registry {
     uint64_t deleted_edition; /* the latest of the deleted entries */
     uint64_t whole_edition;   /* the latest of the whole keys */
 
+    struct registry_archive *archive; /* may be NULL */
+    uint64_t archived_edition; /* the latest of the entries that went there */
+
     /* The entries at which readers stopped, by edition modulo the size. */
     struct registry_entry *bookmarks[REGISTRY_TABLE_BOOKMARKS];
 

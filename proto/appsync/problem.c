@@ -405,6 +405,10 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "ConflictException",
               "The erasure limit is reached: an erasure makes room a day after "
               "log.age_max has passed, unless its namespace keeps values"),
+    [PROBLEM_ERASURES_SHARE] = ALIKE(
+        429,
+        "LimitExceededError",
+        "The list of erasures has no room for this user: try again later"),
     [PROBLEM_ERASURE_UNKNOWN] = ALIKE(
         404, "NotFoundException", "The channel has no erasure with this id"),
     [PROBLEM_QUESTION_MALFORMED] =

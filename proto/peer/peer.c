@@ -248,6 +248,7 @@ static const struct kind kinds[PEER_KIND_END] = {
     [PEER_CHECKED] = CONTROL(survey, survey),
     [PEER_COMPARE] = CONTROL(news, news),
     [PEER_COMPARED] = CONTROL(news, news),
+    [PEER_ARCHIVE] = CONTROL(news, news),
 };
 
 static const struct kind *kind_of(uint8_t kind)

@@ -75,6 +75,7 @@ enum peer_kind {
     PEER_CHECKED = 28,   /* the response to CHECK; BUSY: I am catching up */
     PEER_COMPARE = 29,   /* do these parts of our registries differ? */
     PEER_COMPARED = 30,  /* the response to COMPARE */
+    PEER_ARCHIVE = 31,   /* cluster/shared/registry_archive.h */
     PEER_KIND_END,       /* not on the wire: behind the last */
 };
 

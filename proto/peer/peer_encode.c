@@ -238,7 +238,7 @@ static pack_frame *const packers[PEER_KIND_END] = {
     [PEER_PART] = pack_survey,      [PEER_FETCHED] = pack_fetched,
     [PEER_FORGOTTEN] = pack_vector, [PEER_CHECK] = pack_survey,
     [PEER_CHECKED] = pack_survey,   [PEER_COMPARE] = pack_news,
-    [PEER_COMPARED] = pack_news,
+    [PEER_COMPARED] = pack_news,    [PEER_ARCHIVE] = pack_news,
 };
 
 void peer_encode(const struct peer_frame *frame, struct buffer *out)

@@ -8,6 +8,8 @@ libnode_a_SOURCES = \
 	%D%/api/control_api.h \
 	%D%/api/erasure_api.c \
 	%D%/api/erasure_api.h \
+	%D%/api/erasure_repeat.c \
+	%D%/api/erasure_repeat.h \
 	%D%/api/erasure_store.c \
 	%D%/api/erasure_store.h \
 	%D%/api/http_admin.c \
@@ -364,8 +366,12 @@ libnode_a_SOURCES = \
 	%D%/erasure/eligibility.h \
 	%D%/erasure/erasure.c \
 	%D%/erasure/erasure.h \
+	%D%/erasure/erasure_archive.c \
+	%D%/erasure/erasure_archive.h \
 	%D%/erasure/erasure_copies.c \
 	%D%/erasure/erasure_copies.h \
+	%D%/erasure/erasure_retire.c \
+	%D%/erasure/erasure_retire.h \
 	%D%/erasure/erasure_table.c \
 	%D%/erasure/erasure_table.h \
 	%D%/erasure/erasure_text.c \

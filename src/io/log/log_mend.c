@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "src/io/os/logger.h"
+#include "src/node/erasure/erasure_archive.h"
 
 #include <stdlib.h>
 
@@ -22,17 +23,38 @@ struct log_mend *log_mend_new(const struct hole *hole,
     return m;
 }
 
-int log_mend_run(struct log *log, const struct log_mend *m, struct why *why)
+/* No pass would make such a record blank. Its sender is about to, and the
+ * repair is then tried again. */
+static bool is_erased(struct archive *erasures, struct bytes bytes)
 {
+    struct record r;
+
+    return erasures != NULL && record_decode(bytes, &r) == 0 && !r.gone &&
+           r.blank == EVENT_NOT_BLANK &&
+           erasure_archive_covers(erasures,
+                                  &(struct erasure_event){r.channel,
+                                                          r.origin,
+                                                          r.sequence,
+                                                          record_key_digest(&r),
+                                                          r.time_ms});
+}
+
+int log_mend_run(struct log *log,
+                 const struct log_mend *m,
+                 const struct log_scrubber *scrubber,
+                 struct why *why)
+{
+    struct archive *erasures = log_scrubber_erasures(scrubber)->archive;
     struct peer_events rest = m->events;
     struct bytes *records = alloc_raw((rest.count + 1) * sizeof(*records));
     size_t count = 0;
+    bool erased = false;
     int repaired;
 
     while (peer_events_next(&rest, &records[count])) {
-        count++;
+        erased |= is_erased(erasures, records[count++]);
     }
-    repaired = log_repair(log, &m->hole, records, count, why);
+    repaired = erased ? 0 : log_repair(log, &m->hole, records, count, why);
     free(records);
     if (repaired < 0) {
         logger_line(LOGGER_LOG_REPAIR_FAILED, "reason=\"%s\"", why->text);

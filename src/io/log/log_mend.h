@@ -6,6 +6,7 @@
 
 #include "base/container/list.h"
 #include "proto/peer/peer_events.h"
+#include "src/io/log/log_scrubber.h"
 #include "storage/upkeep/log_repair.h"
 
 struct log_mend {
@@ -21,6 +22,9 @@ struct log_mend *log_mend_new(const struct hole *hole,
 
 /* Do it, in the log thread, and say so: how many records are whole again or
  * were cleared away, or as log_repair(). */
-int log_mend_run(struct log *log, const struct log_mend *m, struct why *why);
+int log_mend_run(struct log *log,
+                 const struct log_mend *m,
+                 const struct log_scrubber *scrubber,
+                 struct why *why);
 
 #endif

@@ -320,7 +320,7 @@ static void mend(struct log_thread *t)
     }
     m = list_entry(node, struct log_mend, node);
     log_scrubber_repairing(t->options.scrubber);
-    count = log_mend_run(t->options.log, m, &why);
+    count = log_mend_run(t->options.log, m, t->options.scrubber, &why);
     free(m);
     if (count == RC_IO) {
         end_process(&why);

@@ -32,6 +32,7 @@ enum logger_flood_kind {
     LOGGER_FLOOD_REPEATED,    /* events of sinks that an engine has */
     LOGGER_FLOOD_REUSED,      /* publishes that get a used number */
     LOGGER_FLOOD_REGISTRY,    /* writes of its file that fail */
+    LOGGER_FLOOD_ARCHIVE,     /* failed reads and writes of erasures.mdb */
     LOGGER_FLOOD_AUTH,        /* providers and authorizers that fail */
     LOGGER_FLOOD_AUDIT,       /* writes of the audit log that do */
     LOGGER_FLOOD_RESUME_LOST, /* resumes that missed events */

@@ -160,6 +160,11 @@
       "log.scrub_failed",                                                      \
       "Erased or expired events may still be on this node's disk; reason "     \
       "says why.")                                                             \
+    X(LOG_ARCHIVE_FAILED,                                                      \
+      ERROR,                                                                   \
+      "log.archive_failed",                                                    \
+      "The file erasures.mdb could not be read or written; reason says why. "  \
+      "New erasures stay in memory meanwhile.")                                \
     X(LOG_REPAIR_FAILED,                                                       \
       ERROR,                                                                   \
       "log.unrepaired",                                                        \

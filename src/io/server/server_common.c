@@ -290,7 +290,7 @@ static int open_shared(struct server_common *c, struct why *why)
     log_stat(c->log, &stat);
     c->node = stat.origin;
     rc = server_shared_open(
-        &c->shared, c->node, c->options->log.dir, &c->progress, why);
+        &c->shared, c->node, c->options, &c->config, &c->progress, why);
     if (rc == 0) {
         rollout_open(
             c->shared.registry,

@@ -10,10 +10,14 @@
 #include "src/io/cluster/cluster_loop.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger_flood.h"
+#include "src/io/server/server.h"
 #include "src/node/common/limiter.h"
 #include "src/node/mode/key_store.h"
+#include "storage/archive/archive_file.h"
 
 #include <sodium.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #define AGAIN_MS 2000
 
@@ -65,12 +69,49 @@ static struct guard new_guard(struct server_shared *s,
     return (struct guard){l, lock, release};
 }
 
+static void on_archive_failure(const char *reason)
+{
+    logger_flood(LOGGER_FLOOD_ARCHIVE, 1, "reason=\"%s\"", reason);
+}
+
+static int open_archive(struct server_shared *s,
+                        const struct server_options *options,
+                        struct why *why)
+{
+    const struct archive_file_options file = {
+        .dir = options->log.dir,
+        .name = ERASURE_ARCHIVE_NAME,
+        .describe = erasure_archive_describe,
+        .on_failed_read = on_archive_failure};
+    struct archive *items;
+    int rc = archive_file_open(&file, &items, why);
+
+    if (rc != 0) {
+        return rc != RC_IO
+                   ? rc
+                   : why_wrap(
+                         why,
+                         rc,
+                         "the list of erasures is unreadable (if you move the "
+                         "file away, the node fetches it from its peers)");
+    }
+    erasure_archive_attach(s->registry, items, &s->archive);
+    s->retire = (struct erasure_retire){.registry = s->registry,
+                                        .table = s->sweep.erasures,
+                                        .progress = s->progress,
+                                        .log_age_max_ms =
+                                            options->log_thread.age_max_ms};
+    return 0;
+}
+
 int server_shared_open(struct server_shared *s,
                        uint64_t node,
-                       const char *data_dir,
+                       const struct server_options *options,
+                       struct config_snapshot *const *config,
                        struct erasure_progress *progress,
                        struct why *why)
 {
+    const char *data_dir = options->log.dir;
     uint64_t random[5];
     int rc;
 
@@ -85,7 +126,12 @@ int server_shared_open(struct server_shared *s,
     s->keys = key_store_new(new_guard(s, unlock_wake_all));
     s->sweep.erasures = erasure_table_new(random[3]);
     s->progress = progress;
-    rc = registry_file_open(&s->file, data_dir, s->registry, why);
+    s->config = config;
+    s->options = options;
+    rc = open_archive(s, options, why);
+    if (rc == 0) {
+        rc = registry_file_open(&s->file, data_dir, s->registry, why);
+    }
     s->sweep.in_file = s->file.edition > 0;
     if (rc == 0) {
         rc = file_remove_temporaries(data_dir, REGISTRY_FILE_NAME, why);
@@ -104,6 +150,7 @@ void server_shared_close(struct server_shared *s)
         limiter_free(s->limiter);
         key_store_free(s->keys);
         erasure_table_free(s->sweep.erasures);
+        archive_file_close(s->archive.items);
     }
     for (size_t i = 0; i < s->lock_count; i++) {
         pthread_mutex_destroy(&s->locks[i].mutex);
@@ -119,7 +166,8 @@ void server_shared_watch(struct server_shared *s,
     s->metrics = metrics;
     check(uv_timer_init(loop, &s->again) == 0);
     check(uv_timer_init(loop, &s->resumes_timer) == 0);
-    s->again.data = s->resumes_timer.data = s;
+    check(uv_timer_init(loop, &s->retire_timer) == 0);
+    s->again.data = s->retire_timer.data = s->resumes_timer.data = s;
 }
 
 void server_shared_unwatch(struct server_shared *s)
@@ -129,6 +177,7 @@ void server_shared_unwatch(struct server_shared *s)
     s->resumes_file.closing = true;
     server_shared_save(s);
     uv_close((uv_handle_t *)&s->again, NULL);
+    uv_close((uv_handle_t *)&s->retire_timer, NULL);
     uv_close((uv_handle_t *)&s->resumes_timer, NULL);
 }
 
@@ -188,6 +237,42 @@ static void save_registry(struct server_shared *s)
     }
 }
 
+/* What the archive could take without costing a full log any event. */
+static uint64_t spare_bytes(const struct server_shared *s)
+{
+    const struct log_options *log = &s->options->log;
+    char path[FILE_PATH_BYTES_MAX];
+    struct statvfs disk;
+    struct stat file;
+    uint64_t bytes;
+
+    if (file_join(log->dir, "data.mdb", path, NULL) != 0 ||
+        stat(path, &file) != 0 || statvfs(path, &disk) != 0) {
+        return s->retire.spare_bytes;
+    }
+    bytes = (uint64_t)disk.f_bavail * disk.f_frsize + s->archive.items->bytes +
+            (uint64_t)file.st_size;
+    return bytes -
+           smaller(bytes,
+                   larger((uint64_t)file.st_size, log->bytes_max / 4 * 5));
+}
+
+static void on_retire(uv_timer_t *timer)
+{
+    struct server_shared *s = timer->data;
+    struct moment now = clock_now();
+    uint64_t wait_ms;
+    struct why why;
+
+    if (now.mono_ms >= s->retire.review_ms) {
+        s->retire.spare_bytes = spare_bytes(s);
+    }
+    if (erasure_retire_step(&s->retire, *s->config, now, &wait_ms, &why) != 0) {
+        on_archive_failure(why.text);
+    }
+    (void)uv_timer_start(timer, on_retire, wait_ms, 0);
+}
+
 void server_shared_save(struct server_shared *s)
 {
     uint64_t before = s->file.edition;
@@ -199,6 +284,9 @@ void server_shared_save(struct server_shared *s)
         cluster_loop_wake(s->cluster); /* a peer may await the confirmation */
     }
     save_resumes(s);
+    if (s->sweep.erasures->any) {
+        (void)uv_timer_start(&s->retire_timer, on_retire, 0, 0);
+    }
     metrics_set(s->metrics, file_since_ms, 0);
 }
 

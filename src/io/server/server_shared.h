@@ -10,6 +10,8 @@
 #include "src/io/os/mailbox.h"
 #include "src/io/server/resume_file.h"
 #include "src/node/common/metrics.h"
+#include "src/node/erasure/erasure_archive.h"
+#include "src/node/erasure/erasure_retire.h"
 #include "src/node/mode/keys_in_use.h"
 #include "src/node/sink/sink_parked.h"
 
@@ -18,6 +20,8 @@
 #include <uv.h>
 
 #define SERVER_SHARED_LOCKS 6
+
+struct server_options;
 
 struct server_lock {
     pthread_mutex_t mutex;
@@ -36,6 +40,11 @@ struct server_shared {
     struct registry_file file;
     struct sink_parked_sweep sweep;
     struct erasure_progress *progress;
+    struct registry_archive archive;
+    struct erasure_retire retire;
+    uv_timer_t retire_timer;
+    const struct server_options *options;
+    struct config_snapshot *const *config; /* where the one in effect is */
     struct resume_file resumes_file;
     uv_timer_t resumes_timer;
     uint64_t resumes_saved_ms; /* or up to a burst earlier */
@@ -48,11 +57,12 @@ struct server_shared {
     struct cluster_loop *cluster;
 };
 
-/* Fails as registry_file_open(); server_shared_close() follows either way, and
- * accepts a zeroed one. */
+/* Fails as registry_file_open() or archive_file_open(); server_shared_close()
+ * follows either way, and accepts a zeroed one. */
 int server_shared_open(struct server_shared *s,
                        uint64_t node,
-                       const char *data_dir,
+                       const struct server_options *options,
+                       struct config_snapshot *const *config,
                        struct erasure_progress *progress,
                        struct why *why);
 void server_shared_close(struct server_shared *s);

@@ -10,6 +10,7 @@
 #include "base/texts.h"
 #include "proto/json/json_edit.h"
 #include "src/node/api/control_api.h"
+#include "src/node/api/erasure_repeat.h"
 #include "src/node/api/erasure_store.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
@@ -125,15 +126,18 @@ static bool begin_response(const struct shard *shard,
                            struct bytes question,
                            struct buffer *out)
 {
-    const struct erasure *e = NULL;
+    CLEANUP(buffer_done) struct buffer room = {.cap = PAGE_BYTES};
+    struct erasure e = {0};
     uint64_t id;
 
-    if (text_hex_u64(json_value_inside(json_value_find(question, "id")), &id) &&
-        (e = erasure_store_find(shard, id)) != NULL) {
-        buffer_u8(out, '{');
-        erasure_text_print(e, false, out);
+    if (text_hex_u64(json_value_inside(json_value_find(question, "id")), &id)) {
+        e = erasure_store_find(shard, id, &room);
     }
-    return e != NULL;
+    if (e.pattern.len > 0) {
+        buffer_u8(out, '{');
+        erasure_text_print(&e, false, out);
+    }
+    return e.pattern.len > 0;
 }
 
 /* `out` has the erasure's identifiers already. */
@@ -211,11 +215,14 @@ static bool has_later_epoch(const struct shard *shard, struct bytes bounds)
 static enum problem store(struct client *client,
                           const struct grant *grant,
                           struct bytes text,
-                          uint64_t latest_ms)
+                          uint64_t latest_ms,
+                          bool all_responded)
 {
     const struct shard *shard = client->shard;
     CLEANUP(buffer_done) struct buffer room = {0};
+    CLEANUP(buffer_done) struct buffer bounds = {.cap = PAGE_BYTES};
     struct problem_words words = {0};
+    enum problem problem = PROBLEM_NONE;
     struct erasure e = {0};
     const char *member =
         survey_is_object(text) ? erasure_text_read(text, &room, &e) : "id";
@@ -238,8 +245,17 @@ static enum problem store(struct client *client,
         return PROBLEM_BUSY;
     }
     e.foreign |= latest_ms != UINT64_MAX && has_later_epoch(shard, e.bounds);
-    if (!erasure_store_put(client, grant, &e)) {
-        return PROBLEM_ERASURES_TOO_MANY;
+    if (latest_ms == UINT64_MAX) {
+        erasure_shorten(&e, &bounds);
+    }
+    if (latest_ms == UINT64_MAX &&
+        erasure_repeat_find(&shard->options, &e, all_responded)) {
+        erasure_store_audit(client, grant, &e);
+    } else {
+        problem = erasure_store_put(client, grant, &e);
+    }
+    if (problem != PROBLEM_NONE) {
+        return problem;
     }
     /* A saved list names many events that have left the log since. */
     return ask_status(client, e.id, latest_ms == UINT64_MAX, on_hidden);
@@ -274,7 +290,8 @@ static void store_early(const struct client *client,
     erasure_topic_own_scope(client->shard, question, &scope);
     join(question, buffer_view(&scope), &text);
     if (!control_api_is_full(client) &&
-        erasure_text_read(buffer_view(&text), &room, &e) == NULL) {
+        erasure_text_read(buffer_view(&text), &room, &e) == NULL &&
+        !erasure_repeat_find(&client->shard->options, &e, false)) {
         (void)erasure_store_put(client, grant, &e);
     }
 }
@@ -289,10 +306,18 @@ static enum problem on_scope(struct client *client,
     struct grant grant = {0};
 
     (void)out;
+    grant.admin = json_value_true(json_value_find(question, "admin"));
+    (void)text_hex_u64(
+        json_value_inside(json_value_find(question, "principal")),
+        &grant.terms.principal);
     grant.terms.mode = json_value_number_at(question, "mode") & UINT8_MAX;
     (void)snprintf(grant.id, sizeof(grant.id), "%s", who != NULL ? who : "");
     join(question, result, &text);
-    return store(client, &grant, buffer_view(&text), UINT64_MAX);
+    return store(client,
+                 &grant,
+                 buffer_view(&text),
+                 UINT64_MAX,
+                 bytes_equal_text(json_value_find(result, "missing"), "[]"));
 }
 
 enum problem erasure_api_erase(struct client *client, struct moment now)
@@ -324,6 +349,8 @@ enum problem erasure_api_erase(struct client *client, struct moment now)
     json_edit_string(&question, "time", bytes_of(time, sizeof(time)));
     json_edit_text(&question, "who", auth.grant->id);
     json_edit_number(&question, "mode", auth.grant->terms.mode);
+    json_edit_hex(&question, "principal", auth.grant->terms.principal);
+    json_edit_flag(&question, "admin", auth.grant->admin);
     if (q.identifier_count > 0) {
         json_edit_hex(
             &question, "id", hash_seeded(buffer_view(&question), o->node));
@@ -360,16 +387,18 @@ enum problem erasure_api_status(struct client *client, struct moment now)
     CLEANUP(query_done) struct erasure_query q = {0};
     struct authorization auth;
     enum problem problem = read_query(client, true, &q, &auth);
-    const struct erasure *e;
+    CLEANUP(buffer_done) struct buffer room = {.cap = PAGE_BYTES};
+    struct erasure e;
 
     (void)now;
     if (problem != PROBLEM_NONE) {
         return problem;
     }
     /* An admin applies the erasures of all APIs, also of deleted ones. */
-    e = erasure_store_find(client->shard, q.id);
-    return e != NULL && (auth.grant->admin ||
-                         bytes_equal(e->pattern, channel_name_view(&q.channel)))
+    e = erasure_store_find(client->shard, q.id, &room);
+    return e.pattern.len > 0 &&
+                   (auth.grant->admin ||
+                    bytes_equal(e.pattern, channel_name_view(&q.channel)))
                ? ask_status(client, q.id, false, on_status)
                : PROBLEM_ERASURE_UNKNOWN;
 }
@@ -388,7 +417,7 @@ enum problem erasure_api_apply(struct client *client,
     }
     /* A later time would cover events that are yet to be published. */
     return store(
-        client, grant, http_request_body(client->request), now.wall_ms);
+        client, grant, http_request_body(client->request), now.wall_ms, false);
 }
 
 static enum problem take_start(void *context,
@@ -411,23 +440,30 @@ enum problem erasure_api_list(struct client *client, struct moment now)
     const struct shard *shard = client->shard;
     char name[REGISTRY_KEY_BYTES_MAX] = "";
     enum problem problem = http_query_read(client, &begin, take_start, name);
+    CLEANUP(buffer_done) struct buffer room = {.cap = PAGE_BYTES};
+    int rc = 0;
 
     if (problem != PROBLEM_NONE || begin.kind != REPLAY_NONE) {
         return PROBLEM_QUERY_MALFORMED;
     }
     buffer_text(&out, "{\"erasures\":[");
     while (out.len < PAGE_BYTES &&
-           registry_next(shard->options.registry, ERASURE_PREFIX, name)) {
-        const struct erasure *e;
+           (rc = erasure_store_next(shard, name)) == 0) {
+        struct erasure e = {0};
         uint64_t id;
 
-        if (text_hex_u64(bytes_text(name), &id) &&
-            (e = erasure_store_find(shard, id)) != NULL) {
+        if (text_hex_u64(bytes_text(name), &id)) {
+            e = erasure_store_find(shard, id, &room);
+        }
+        if (e.pattern.len > 0) {
             json_edit_next(&out);
             buffer_u8(&out, '{');
-            erasure_text_print(e, true, &out);
+            erasure_text_print(&e, true, &out);
             buffer_u8(&out, '}');
         }
+    }
+    if (rc == RC_IO) {
+        return PROBLEM_STORAGE_READ;
     }
     buffer_u8(&out, ']');
     if (out.len > PAGE_BYTES) {

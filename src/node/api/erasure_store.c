@@ -3,80 +3,168 @@
 #include "src/node/api/erasure_store.h"
 
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
+#include "src/node/erasure/erasure_archive.h"
 #include "src/node/erasure/erasure_table.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
-#define DAY_MS UINT64_C(86400000)
+#define SHARES 64
+#define FORGOTTEN_MAX 16
+#define REFILL_MS_MAX \
+    UINT64_C(17280000000) /* 200 days; the limiter has no more */
 #define AUDIT_BYTES_MAX ((size_t)512 << 10)
 
-const struct erasure *erasure_store_find(const struct shard *shard, uint64_t id)
+struct erasure erasure_store_find(const struct shard *shard,
+                                  uint64_t id,
+                                  struct buffer *room)
 {
-    const struct erasure_entry *entry;
-
     erasure_table_follow(shard->options.erasures, shard->options.registry);
-    entry = erasure_table_find(shard->options.erasures, id);
-    return entry != NULL ? &entry->erasure : NULL;
+    return erasure_table_get(shard->options.erasures, id, room);
+}
+
+static void keep_lower(char *lowest, const char *name)
+{
+    if (lowest[0] == '\0' || strcmp(name, lowest) < 0) {
+        memcpy(lowest, name, strlen(name) + 1);
+    }
+}
+
+/* The archive is read last, because erasures move there meanwhile. */
+int erasure_store_next(const struct shard *shard,
+                       char name[REGISTRY_KEY_BYTES_MAX])
+{
+    struct registry *r = shard->options.registry;
+    const struct registry_archive *a = registry_archive_of(r);
+    char lowest[REGISTRY_KEY_BYTES_MAX] = "";
+    char next[REGISTRY_KEY_BYTES_MAX];
+    int rc = RC_NOT_FOUND;
+    uint64_t id = 0;
+
+    for (int i = 0; i < 2; i++) {
+        memcpy(next, name, sizeof(next));
+        if (registry_next(
+                r, i == 0 ? ERASURE_PREFIX : ERASURE_FETCHED_PREFIX, next)) {
+            keep_lower(lowest, next);
+        }
+    }
+    if (a != NULL && (name[0] == '\0' ||
+                      (text_hex_u64(bytes_text(name), &id) && ++id != 0))) {
+        rc = a->items->next_id(a->items, &id);
+    }
+    if (rc == 0) {
+        (void)snprintf(next, sizeof(next), "%016" PRIx64, id);
+        keep_lower(lowest, next);
+    }
+    memcpy(name, lowest, sizeof(lowest));
+    return rc == RC_NOT_FOUND && name[0] != '\0' ? 0 : rc;
 }
 
 struct oldest {
-    const struct config_snapshot *config;
-    const struct erasure *erasure;
-    uint64_t since_ms;
+    const struct shard_options *options;
+    uint64_t id;
+    uint64_t until_ms;
 };
 
-/* A member that is away can have values of any age, until it is forgotten. A
- * source of values reads its whole topic, so those erasures must stay. */
+/* A source of values reads its whole topic, so those erasures must stay. An
+ * erasure from a saved list can be old before it is applied. */
 static void find_oldest(struct map_node *node, void *context)
 {
-    const struct erasure *e =
-        &map_entry(node, struct erasure_entry, node)->erasure;
+    const struct erasure_entry *e = map_entry(node, struct erasure_entry, node);
     struct oldest *oldest = context;
+    const struct shard_options *o = oldest->options;
     const struct log_window *w =
-        apis_window(oldest->config, event_namespace(e->pattern));
+        apis_window(o->config, event_namespace(e->erasure.pattern));
     bool values = w != NULL && w->channel.latest;
-    uint64_t since_ms = e->time_ms + (values ? 7 * DAY_MS : 0);
+    uint64_t ms =
+        e->erasure.time_ms + erasure_kept_ms(o->log_age_max_ms, values);
 
-    if (values && w->channel.source != 0) {
-        return;
-    }
-    if (oldest->erasure == NULL || since_ms < oldest->since_ms) {
-        oldest->erasure = e;
-        oldest->since_ms = since_ms;
+    if (ms < oldest->until_ms && !(values && w->channel.source != 0) &&
+        !e->fetched &&
+        (o->progress == NULL || o->progress->wiped >= e->edition)) {
+        oldest->id = e->erasure.id;
+        oldest->until_ms = ms;
     }
 }
 
-/* Forget old erasures until another fits. Every log has trimmed their events.
- */
-static bool make_room(const struct shard *shard)
+/* Forget a few old erasures if the table is full. A search walks all entries,
+ * so one that finds nothing is not repeated for a second. */
+static void make_room(const struct shard *shard)
 {
     const struct shard_options *o = &shard->options;
-    uint64_t kept_ms = o->log_age_max_ms + DAY_MS;
+    struct erasure_table *t = o->erasures;
 
-    for (;;) {
-        struct oldest oldest = {.config = o->config};
+    for (int n = 0; n < FORGOTTEN_MAX && t->bytes >= ERASURE_TABLE_BYTES_MAX &&
+                    shard->now.mono_ms >= t->forgets_ms;
+         n++) {
+        struct oldest oldest = {.options = o, .until_ms = UINT64_MAX};
 
-        erasure_table_follow(o->erasures, o->registry);
-        if (o->erasures->bytes < ERASURE_TABLE_BYTES_MAX) {
-            return true;
+        map_each(&t->entries, find_oldest, &oldest);
+        if (oldest.until_ms > shard->now.wall_ms) {
+            t->forgets_ms = shard->now.mono_ms + 1000;
+            return;
         }
-        map_each(&o->erasures->entries, find_oldest, &oldest);
-        if (oldest.erasure == NULL ||
-            oldest.since_ms + kept_ms > shard->now.wall_ms) {
-            return false;
-        }
-        erasure_remove(o->registry, shard->now.wall_ms, oldest.erasure->id);
+        erasure_remove(o->registry, shard->now.wall_ms, oldest.id);
+        erasure_table_follow(t, o->registry);
     }
 }
 
-static void write_audit(const struct client *client,
+/* Spend the user's share of the room beyond `limit`. The limiter counts it in
+ * milliseconds of the time that a share takes to refill. */
+static bool spend_share(const struct shard *shard,
                         const struct grant *grant,
-                        const struct erasure *e)
+                        uint64_t limit,
+                        uint64_t bytes)
+{
+    const struct shard_options *o = &shard->options;
+    uint64_t refill_ms =
+        smaller(erasure_kept_ms(o->log_age_max_ms, false), REFILL_MS_MAX);
+    const struct limiter_cost cost = {
+        .whose = hash_seeded(bytes_text(ERASURE_PREFIX),
+                             grant->terms.principal +
+                                 (limit == ERASURE_TABLE_BYTES_MAX)),
+        .amount = 1 + bytes * refill_ms / (limit / 2 / SHARES),
+        .per_s = 1000,
+        .burst = refill_ms};
+
+    return limiter_spend(o->limiter, shard->now, &cost, 1, LIMITER_TRY) == 1;
+}
+
+static enum problem admit(const struct shard *shard,
+                          const struct grant *grant,
+                          const struct erasure *e)
+{
+    const struct erasure_table *t = shard->options.erasures;
+    size_t bytes =
+        ERASURE_ENTRY_BYTES + e->pattern.len + e->names.len + e->bounds.len;
+    uint64_t used;
+    uint64_t limit;
+
+    make_room(shard);
+    if (grant->admin) {
+        return t->bytes < ERASURE_TABLE_ADMINS_BYTES_MAX
+                   ? PROBLEM_NONE
+                   : PROBLEM_ERASURES_TOO_MANY;
+    }
+    erasure_archive_usage(shard->options.registry, &used, &limit);
+    if (t->bytes >= ERASURE_TABLE_USERS_BYTES_MAX || used / 3 >= limit / 2 ||
+        (t->bytes >= ERASURE_TABLE_BYTES_MAX &&
+         !spend_share(shard, grant, ERASURE_TABLE_BYTES_MAX, bytes)) ||
+        (used >= limit && !spend_share(shard, grant, limit, 2 * bytes))) {
+        return PROBLEM_ERASURES_SHARE;
+    }
+    return PROBLEM_NONE;
+}
+
+void erasure_store_audit(const struct client *client,
+                         const struct grant *grant,
+                         const struct erasure *e)
 {
     CLEANUP(buffer_done) struct buffer what = {.cap = AUDIT_BYTES_MAX};
     struct bytes names = e->names;
@@ -104,21 +192,24 @@ static void write_audit(const struct client *client,
                                 .target = (const char *)what.data});
 }
 
-bool erasure_store_put(const struct client *client,
-                       const struct grant *grant,
-                       const struct erasure *e)
+enum problem erasure_store_put(const struct client *client,
+                               const struct grant *grant,
+                               const struct erasure *e)
 {
+    CLEANUP(buffer_done) struct buffer room = {.cap = ARCHIVE_ITEM_BYTES_MAX};
     const struct shard *shard = client->shard;
-    const struct erasure *old = erasure_store_find(shard, e->id);
+    const struct erasure old = erasure_store_find(shard, e->id, &room);
+    bool is_new = old.pattern.len == 0;
+    enum problem problem = is_new ? admit(shard, grant, e) : PROBLEM_NONE;
 
-    if (old == NULL && !make_room(shard)) {
-        return false;
+    if (problem != PROBLEM_NONE) {
+        return problem;
     }
-    if (old == NULL || (old->nodes.len == 0 && e->nodes.len > 0)) {
+    if (erasure_replaces(e, &old)) {
         erasure_put(shard->options.registry, shard->now.wall_ms, e);
     }
-    if (old == NULL) {
-        write_audit(client, grant, e);
+    if (is_new) {
+        erasure_store_audit(client, grant, e);
     }
-    return true;
+    return PROBLEM_NONE;
 }

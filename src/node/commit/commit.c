@@ -353,9 +353,7 @@ static void blank_erased(const struct commit *c,
 {
     const struct erasure_table *erasures = c->options.erasures;
 
-    for (size_t i = 0;
-         erasures != NULL && erasures->entries.count > 0 && i < count;
-         i++) {
+    for (size_t i = 0; erasures != NULL && erasures->any && i < count; i++) {
         if (erasure_table_covers_event(erasures, events[i])) {
             event_make_blank(events[i], EVENT_BLANK_ERASED);
         }
@@ -367,8 +365,8 @@ static void erase_copies(const struct commit_turn *turn, uint64_t wall_ms)
 {
     struct erasure_copies *copies = turn->commit->options.copies;
 
-    for (size_t i = 0; copies != NULL && copies->table->entries.count > 0 &&
-                       i < turn->event_count;
+    for (size_t i = 0;
+         copies != NULL && copies->table->any && i < turn->event_count;
          i++) {
         (void)erasure_copies_erase(copies, turn->events[i], wall_ms);
     }

@@ -42,17 +42,11 @@ static inline enum event_state eligibility_live(
         !erasure_table_may_cover(erasures, event->sequence)) {
         return EVENT_RETAINED;
     }
-    return eligibility_state(
-        erasures,
-        &(struct erasure_event){
-            event->channel,
-            event->origin,
-            event->sequence,
-            event->key_digest | event_key_digest(event->channel, event->key),
-            event->time_ms},
-        event->blank,
-        EVENT_RETAINED,
-        false);
+    if (event->blank == EVENT_BLANK_ERASED ||
+        erasure_table_covers_event(erasures, event)) {
+        return EVENT_ERASED;
+    }
+    return event->blank == EVENT_BLANK_EXPIRED ? EVENT_EXPIRED : EVENT_RETAINED;
 }
 
 struct eligibility_reader {

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/event/event.h"
+#include "base/larger.h"
 #include "base/splitmix.h"
 #include "base/text.h"
 #include "proto/appsync/channel_name.h"
@@ -19,6 +20,8 @@
 #define AHEAD_MS UINT64_C(3600000)
 #define AHEAD_AFTER_LOSS_MS UINT64_C(2000)
 
+#define DAY_MS UINT64_C(86400000)
+
 bool erasure_take_pair(struct bytes *rest, struct vector_entry *ret)
 {
     return bytes_take_u64(rest, &ret->origin) &&
@@ -31,7 +34,39 @@ void erasure_add_pair(struct buffer *out, struct vector_entry pair)
     buffer_u64(out, pair.sequence);
 }
 
-static bool existed(const struct erasure *e, uint64_t origin, uint64_t sequence)
+struct bytes erasure_prefix(const struct erasure *e)
+{
+    return bytes_of(e->pattern.data,
+                    e->pattern.len -
+                        (e->pattern.data[e->pattern.len - 1] == '*'));
+}
+
+bool erasure_next_prefix(struct bytes channel, struct bytes *key)
+{
+    size_t len = key->len + 1;
+
+    while (len < channel.len && (len == 1 || channel.data[len - 1] != '/')) {
+        len++;
+    }
+    *key = bytes_of(channel.data, len);
+    return len <= channel.len;
+}
+
+bool erasure_replaces(const struct erasure *e, const struct erasure *old)
+{
+    return old->pattern.len == 0 || (old->nodes.len == 0 && e->nodes.len > 0);
+}
+
+/* By then every log has trimmed its events. A member that is away can have
+ * values of any age, until it is forgotten. */
+uint64_t erasure_kept_ms(uint64_t log_age_max_ms, bool values)
+{
+    return smaller(log_age_max_ms, 36500 * DAY_MS) + (values ? 8 : 1) * DAY_MS;
+}
+
+bool erasure_existed(const struct erasure *e,
+                     uint64_t origin,
+                     uint64_t sequence)
 {
     struct bytes rest = e->bounds;
     struct vector_entry bound;
@@ -123,7 +158,7 @@ bool erasure_reaches(const struct erasure *e, const struct erasure_event *event)
     return channel_name_covers(e->pattern, event->channel) &&
            (e->foreign && event_is_engine(event->sequence)
                 ? existed_elsewhere(e, event) && !names_another(e, event)
-                : existed(e, event->origin, event->sequence));
+                : erasure_existed(e, event->origin, event->sequence));
 }
 
 bool erasure_reaches_silent(const struct erasure *e,
@@ -150,6 +185,23 @@ static uint64_t find_pair(struct bytes pairs,
     return otherwise;
 }
 
+/* The survey of an erasure's status needs the bounds of its names. */
+void erasure_shorten(struct erasure *e, struct buffer *room)
+{
+    struct bytes rest = e->bounds;
+    struct vector_entry bound;
+
+    e->bounds.len = 0;
+    while (erasure_take_pair(&rest, &bound)) {
+        if (bound.sequence == 0 || find_pair(e->names, bound.origin, 0) != 0 ||
+            !erasure_existed(e, bound.origin, bound.sequence)) {
+            erasure_add_pair(room, bound);
+        }
+    }
+    check(!room->overflowed);
+    e->bounds = buffer_view(room);
+}
+
 bool erasure_reaches_again(const struct erasure *e,
                            const struct erasure_event *event)
 {
@@ -163,15 +215,16 @@ bool erasure_reaches_again(const struct erasure *e,
             event->time_ms <= find_pair(e->dates, event->origin, e->time_ms));
 }
 
-static void put(struct registry *r,
-                uint64_t wall_ms,
-                uint64_t id,
-                struct bytes value)
+struct erasure_key erasure_key(uint64_t id, bool fetched)
 {
-    char key[REGISTRY_KEY_BYTES_MAX];
+    struct erasure_key key;
 
-    (void)snprintf(key, sizeof(key), ERASURE_PREFIX "%016" PRIx64, id);
-    registry_put(r, wall_ms, key, value);
+    (void)snprintf(key.text,
+                   sizeof(key.text),
+                   "%s%016" PRIx64,
+                   fetched ? ERASURE_FETCHED_PREFIX : ERASURE_PREFIX,
+                   id);
+    return key;
 }
 
 static void encode_names(struct bytes pairs, bool foreign, struct buffer *out)
@@ -224,21 +277,31 @@ void erasure_put(struct registry *r, uint64_t wall_ms, const struct erasure *e)
 
     encode(e, &value);
     check(!value.overflowed);
-    put(r, wall_ms, e->id, buffer_view(&value));
+    registry_put(
+        r, wall_ms, erasure_key(e->id, false).text, buffer_view(&value));
 }
 
 void erasure_remove(struct registry *r, uint64_t wall_ms, uint64_t id)
 {
-    put(r, wall_ms, id, bytes_of(NULL, 0));
+    registry_put(r, wall_ms, erasure_key(id, false).text, bytes_of(NULL, 0));
 }
 
 struct erasure erasure_decode(struct bytes key, struct bytes value)
 {
-    struct erasure e = {0};
+    struct bytes prefix;
+    uint64_t id;
+
+    return bytes_split(&key, '/', &prefix) && text_hex_u64(key, &id)
+               ? erasure_decode_value(id, value)
+               : (struct erasure){0};
+}
+
+struct erasure erasure_decode_value(uint64_t id, struct bytes value)
+{
+    struct erasure e = {.id = id};
     uint8_t foreign = 0;
 
-    if (!text_hex_u64(bytes_from(key, strlen(ERASURE_PREFIX)), &e.id) ||
-        !bytes_take_u64(&value, &e.time_ms) ||
+    if (!bytes_take_u64(&value, &e.time_ms) ||
         !bytes_take_blob(&value, &e.pattern) ||
         !bytes_take_blob(&value, &e.names) ||
         !bytes_take_blob(&value, &e.nodes) ||

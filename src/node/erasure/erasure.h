@@ -33,7 +33,11 @@
 #include "cluster/shared/registry.h"
 
 #define ERASURE_PREFIX "erased/"
+#define ERASURE_FETCHED_PREFIX "." ERASURE_PREFIX /* erasure_archive.h */
 #define ERASURE_IDENTIFIERS_MAX 100
+
+/* What an erasure counts in memory beside its value. */
+#define ERASURE_ENTRY_BYTES 128
 
 /* The origin of a name that is an event_key_digest(). It names the duplicates
  * that other nodes have stored of an event. */
@@ -63,6 +67,31 @@ struct erasure_event {
 /* Take the next pair of `names` or `bounds`; false at the end. */
 bool erasure_take_pair(struct bytes *rest, struct vector_entry *ret);
 void erasure_add_pair(struct buffer *out, struct vector_entry pair);
+
+/* For searches, which end when it returns true. */
+typedef bool erasure_match(void *context, const struct erasure *e);
+
+/* Its pattern, without the star of a wildcard. */
+struct bytes erasure_prefix(const struct erasure *e);
+
+/* The next longer prefix that a pattern of `channel` can have: "/a/", "/a/b/",
+ * and last the channel itself. `key` begins empty. */
+bool erasure_next_prefix(struct bytes channel, struct bytes *key);
+
+/* Whether `old` is absent, or only `e` is from after its survey. */
+bool erasure_replaces(const struct erasure *e, const struct erasure *old);
+
+/* For how long an erasure is needed, by whether it may cover values. */
+uint64_t erasure_kept_ms(uint64_t log_age_max_ms, bool values);
+
+/* Whether the event existed, for an erasure that is not foreign. */
+bool erasure_existed(const struct erasure *e,
+                     uint64_t origin,
+                     uint64_t sequence);
+
+/* Leave out the bounds that its time implies, so that it does not grow with
+ * each node that was replaced. The others go to `room`. */
+void erasure_shorten(struct erasure *e, struct buffer *room);
 
 /* Whether the event is of the pattern and existed; its name is not checked. */
 bool erasure_reaches(const struct erasure *e,
@@ -99,6 +128,11 @@ bool erasure_make_foreign(struct bytes key,
                           struct bytes value,
                           struct buffer *out);
 
+struct erasure_key {
+    char text[sizeof(ERASURE_FETCHED_PREFIX) + 16];
+};
+struct erasure_key erasure_key(uint64_t id, bool fetched);
+
 /* Store it, and remove it. */
 void erasure_put(struct registry *r, uint64_t wall_ms, const struct erasure *e);
 void erasure_remove(struct registry *r, uint64_t wall_ms, uint64_t id);
@@ -106,5 +140,6 @@ void erasure_remove(struct registry *r, uint64_t wall_ms, uint64_t id);
 /* Decode an entry. A removed or unreadable one has only its ID, and an empty
  * pattern. */
 struct erasure erasure_decode(struct bytes key, struct bytes value);
+struct erasure erasure_decode_value(uint64_t id, struct bytes value);
 
 #endif

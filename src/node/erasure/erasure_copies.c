@@ -3,18 +3,22 @@
 #include "src/node/erasure/erasure_copies.h"
 
 #include "base/cleanup.h"
+#include "src/node/erasure/erasure_archive.h"
 
 #define COPIES_MAX 32
 
 /* Beyond the limit for requests, which a table can stay at for good. */
-#define ROOM_BYTES (ERASURE_TABLE_BYTES_MAX + ERASURE_TABLE_BYTES_MAX / 4)
+#define ROOM_BYTES \
+    (ERASURE_TABLE_ADMINS_BYTES_MAX + ERASURE_TABLE_BYTES_MAX / 4)
 
+/* With an archive, the log is the cheaper one to ask. */
 static size_t find(const struct erasure_copies *c,
                    const struct erasure_event *event,
                    struct vector_entry ret[COPIES_MAX])
 {
     return event->key_digest != 0 &&
-                   erasure_table_concerns(c->table, event->channel)
+                   (c->table->archive != NULL ||
+                    erasure_table_concerns(c->table, event->channel))
                ? c->log.copies(
                      c->log.context,
                      event->key_digest,
@@ -46,7 +50,7 @@ static bool is_erased(const struct erasure_copies *c,
     copy->sequence = name.sequence;
     copy->time_ms = there ? e->time_ms : UINT64_MAX;
     event_unref(e);
-    return blank || erasure_table_covers(c->table, copy);
+    return blank || erasure_table_covers_ever(c->table, copy);
 }
 
 static bool put(struct erasure_copies *c,
@@ -82,8 +86,9 @@ bool erasure_copies_erase(struct erasure_copies *c,
     struct vector_entry names[COPIES_MAX];
     size_t count = find(c, &copy, names);
     size_t erased = 0;
-    bool added = erasure_table_names_retry(c->table, &copy) &&
-                 !erasure_table_covers(c->table, &copy) &&
+    bool added = (erasure_table_names_retry(c->table, &copy) ||
+                  erasure_archive_names_retry(c->table->archive, &copy)) &&
+                 !erasure_table_covers_ever(c->table, &copy) &&
                  put(c, &copy, wall_ms);
 
     for (size_t i = 0; i < count; i++) {

@@ -7,11 +7,9 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "src/node/erasure/erasure_archive.h"
 
 #include <stdlib.h>
-
-/* What an entry counts beside its value, for its key and its rows. */
-#define ENTRY_BYTES 128
 
 struct erasure_row {
     struct map_node node;
@@ -53,6 +51,7 @@ static void remove_entry(struct map_node *node, void *context)
     }
     t->named_count -= e->erasure.names.len > 0;
     t->bytes -= e->bytes;
+    t->fetched_bytes -= e->fetched ? e->bytes : 0;
     map_remove(&t->entries, node);
     list_remove(&e->arrival);
     free(e->links);
@@ -122,8 +121,9 @@ static void link_row(struct erasure_table *t,
 }
 
 static void add_entry(struct erasure_table *t,
-                      struct bytes key,
-                      struct bytes value)
+                      uint64_t id,
+                      struct bytes value,
+                      bool fetched)
 {
     struct erasure_entry *e = alloc_zero(sizeof(*e) + value.len);
     uint8_t *copy = (uint8_t *)(e + 1);
@@ -131,11 +131,12 @@ static void add_entry(struct erasure_table *t,
     struct bytes prefix;
     struct bytes names;
 
-    e->erasure = erasure_decode(key, bytes_keep(&copy, value));
+    e->value = bytes_keep(&copy, value);
+    e->erasure = erasure_decode_value(id, e->value);
+    e->fetched = fetched;
     e->edition = t->added_edition = t->edition;
-    e->bytes = ENTRY_BYTES + value.len;
-    prefix = e->erasure.pattern;
-    prefix.len -= prefix.data[prefix.len - 1] == '*';
+    e->bytes = ERASURE_ENTRY_BYTES + value.len;
+    prefix = erasure_prefix(&e->erasure);
     names = e->erasure.names;
     e->links = alloc_raw((1 + names.len / sizeof(name)) * sizeof(*e->links));
     link_row(t, e, prefix, names.len == 0);
@@ -146,10 +147,63 @@ static void add_entry(struct erasure_table *t,
     raise_horizon(t, &e->erasure);
     t->named_count += e->erasure.names.len > 0;
     t->bytes += e->bytes;
+    t->fetched_bytes += fetched ? e->bytes : 0;
     list_init(&e->arrival);
     list_push_back(t->arrivals.next, &e->arrival); /* at the front */
     map_insert(
         &t->entries, &e->node, bytes_of(&e->erasure.id, sizeof(uint64_t)));
+}
+
+/* An erasure can be under both prefixes. Its form from after the survey wins,
+ * and a fetched one leaves only for the archive. */
+static void take_change(struct erasure_table *t,
+                        struct bytes key,
+                        struct bytes value)
+{
+    const struct erasure e = erasure_decode(key, value);
+    struct erasure_entry *old =
+        (void *)map_find(&t->entries, bytes_of(&e.id, sizeof(e.id)));
+    bool fetched = bytes_starts_with(key, bytes_text(ERASURE_FETCHED_PREFIX));
+
+    if (old != NULL) {
+        fetched |= old->fetched;
+        if (fetched && erasure_replaces(&old->erasure, &e)) {
+            return;
+        }
+        remove_entry(&old->node, t);
+    }
+    if (e.pattern.len > 0) {
+        add_entry(t, e.id, value, fetched);
+    }
+}
+
+/* An erasure is in the archive before it leaves the registry, so the archive
+ * is read last. */
+static void follow_archive(struct erasure_table *t, struct registry *r)
+{
+    const struct registry_archive *a = registry_archive_of(r);
+    uint64_t version;
+
+    if (a == NULL || a->items->bytes == 0) {
+        return;
+    }
+    version = registry_get(r, ERASURE_ARCHIVE_KEY, NULL);
+    for (struct list *node = t->arrivals.next;
+         version != t->archive_version && node != &t->arrivals;) {
+        struct erasure_entry *e =
+            list_entry(node, struct erasure_entry, arrival);
+        uint64_t id = e->erasure.id;
+
+        node = node->next;
+        if (registry_get(r, erasure_key(id, false).text, NULL) == 0 &&
+            registry_get(r, erasure_key(id, true).text, NULL) == 0) {
+            t->archived_edition = larger(t->archived_edition, e->edition);
+            remove_entry(&e->node, t);
+        }
+    }
+    t->archive_version = version;
+    t->archive = a->items;
+    t->newest[0] = larger(t->newest[0], a->items->newest_ms << 16 | UINT16_MAX);
 }
 
 void erasure_table_follow(struct erasure_table *t, struct registry *r)
@@ -157,6 +211,7 @@ void erasure_table_follow(struct erasure_table *t, struct registry *r)
     CLEANUP(buffer_done) struct buffer changes = {.cap = SIZE_MAX / 4};
     struct bytes key;
     struct bytes value;
+    bool known;
 
     if (r == NULL || t->histories.edition == registry_edition(r)) {
         return;
@@ -165,22 +220,21 @@ void erasure_table_follow(struct erasure_table *t, struct registry *r)
     if (source_history_follow(&t->histories, r)) {
         t->edition = 0;
     }
-    if (!registry_copy_since(r, ERASURE_PREFIX, &t->edition, &changes)) {
+    known = registry_copy_both_since(
+        r, ERASURE_PREFIX, ERASURE_FETCHED_PREFIX, &t->edition, &changes);
+    if (!known) {
         map_each(&t->entries, remove_entry, t);
     }
     for (struct bytes rest = buffer_view(&changes);
          bytes_take_blob(&rest, &key) && bytes_take_blob(&rest, &value);) {
-        const struct erasure e = erasure_decode(key, value);
-        struct map_node *old =
-            map_find(&t->entries, bytes_of(&e.id, sizeof(e.id)));
-
-        if (old != NULL) {
-            remove_entry(old, t);
-        }
-        if (e.pattern.len > 0) {
-            add_entry(t, key, value);
-        }
+        take_change(t, key, value);
     }
+    follow_archive(t, r);
+    if (!known && t->archive != NULL) {
+        /* Some may have come and gone unseen. */
+        t->added_edition = t->archived_edition = t->edition;
+    }
+    t->any = t->entries.count > 0 || t->archive != NULL;
 }
 
 typedef bool erasure_test(const struct erasure *e,
@@ -216,19 +270,6 @@ static bool row_covers(const struct erasure_table *t,
     return false;
 }
 
-/* The next longer key under which a pattern of `channel` would be: "/a/",
- * "/a/b/", and last the channel itself. `key` begins empty. */
-static bool next_key(struct bytes channel, struct bytes *key)
-{
-    size_t len = key->len + 1;
-
-    while (len < channel.len && (len == 1 || channel.data[len - 1] != '/')) {
-        len++;
-    }
-    *key = bytes_of(channel.data, len);
-    return len <= channel.len;
-}
-
 static bool name_covers(const struct erasure_table *t,
                         struct vector_entry name,
                         erasure_test *reaches,
@@ -248,7 +289,7 @@ static bool any_covers(const struct erasure_table *t,
     struct bytes key = {0};
 
     while (t->entries.count > t->named_count &&
-           next_key(event->channel, &key)) {
+           erasure_next_prefix(event->channel, &key)) {
         if (row_covers(t, key, reaches, event)) {
             return true;
         }
@@ -312,6 +353,13 @@ bool erasure_table_covers(const struct erasure_table *t,
             other_history_covers(t, event));
 }
 
+bool erasure_table_covers_ever(const struct erasure_table *t,
+                               const struct erasure_event *event)
+{
+    return t != NULL && (erasure_table_covers(t, event) ||
+                         erasure_archive_covers(t->archive, event));
+}
+
 bool erasure_table_names_retry(const struct erasure_table *t,
                                const struct erasure_event *event)
 {
@@ -327,7 +375,7 @@ bool erasure_table_covers_event(const struct erasure_table *t,
                                 const struct event *event)
 {
     return erasure_table_may_cover(t, event->sequence) && !event->gone &&
-           erasure_table_covers(
+           erasure_table_covers_ever(
                t,
                &(struct erasure_event){
                    event->channel,
@@ -342,12 +390,45 @@ bool erasure_table_concerns(const struct erasure_table *t, struct bytes channel)
 {
     struct bytes key = {0};
 
-    while (t != NULL && t->rows.count > 0 && next_key(channel, &key)) {
+    while (t != NULL && t->rows.count > 0 &&
+           erasure_next_prefix(channel, &key)) {
         if (map_find(&t->rows, key) != NULL) {
             return true;
         }
     }
-    return false;
+    return t != NULL && erasure_archive_concerns(t->archive, channel);
+}
+
+void erasure_table_search(const struct erasure_table *t,
+                          struct bytes row,
+                          erasure_match *match,
+                          void *context)
+{
+    const struct erasure_row *found = (void *)map_find(&t->rows, row);
+
+    if (found != NULL) {
+        list_each(node, &found->links)
+        {
+            if (match(context,
+                      list_entry(node, struct erasure_link, node)->erasure)) {
+                return;
+            }
+        }
+    }
+    erasure_archive_search(t->archive, row, match, context);
+}
+
+struct erasure erasure_table_get(const struct erasure_table *t,
+                                 uint64_t id,
+                                 struct buffer *room)
+{
+    const struct erasure_entry *entry = erasure_table_find(t, id);
+    struct erasure e = {0};
+
+    if (entry == NULL || entry->erasure.nodes.len == 0) {
+        e = erasure_archive_find(t->archive, id, room);
+    }
+    return entry != NULL && e.nodes.len == 0 ? entry->erasure : e;
 }
 
 const struct erasure_entry *erasure_table_find(const struct erasure_table *t,

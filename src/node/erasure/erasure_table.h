@@ -2,7 +2,10 @@
 /* One thread's copy of the erasures, which follows the registry. A lookup costs
  * a few hashes however many erasures there are, and one comparison for an event
  * that is newer than all of them. Foreign erasures go by an event's time, and
- * so do all where a topic has several histories. */
+ * so do all where a topic has several histories.
+ *
+ * The table has no entries for archived erasures (erasure_archive.h), but its
+ * lookups read the archive unless they say otherwise. */
 #ifndef NODE_ERASURE_ERASURE_TABLE_H
 #define NODE_ERASURE_ERASURE_TABLE_H
 
@@ -12,8 +15,13 @@
 #include "src/node/config/source_history.h"
 #include "src/node/erasure/erasure.h"
 
-/* Of all entries; a new erasure needs room below it. */
+/* Of all entries. From the first size on, each user has only a share. From the
+ * second, only admins can erase, up to the third. */
 #define ERASURE_TABLE_BYTES_MAX ((size_t)16 << 20)
+#define ERASURE_TABLE_USERS_BYTES_MAX ((size_t)24 << 20)
+#define ERASURE_TABLE_ADMINS_BYTES_MAX ((size_t)48 << 20)
+
+struct archive;
 
 /* What the threads that write files tell a node's shards. The first three are
  * editions of the registry, up to which every erasure is applied. */
@@ -30,7 +38,9 @@ struct erasure_entry {
     struct map_node node; /* by ID */
     struct list arrival;
     struct erasure erasure;
-    uint64_t edition; /* of the registry, when the table got it */
+    struct bytes value; /* in the registry */
+    bool fetched;       /* from a peer's archive */
+    uint64_t edition;   /* of the registry, when the table got it */
     size_t bytes;
     size_t link_count;
     struct erasure_link *links;
@@ -48,6 +58,12 @@ struct erasure_table {
     uint64_t edition;    /* of the registry, as far as it was followed */
     uint64_t added_edition; /* that of the newest entry */
     struct source_history_list histories;
+    size_t fetched_bytes;
+    struct archive *archive;   /* NULL while it is empty */
+    uint64_t archived_edition; /* the latest of the entries that went there */
+    uint64_t archive_version;  /* of ERASURE_ARCHIVE_KEY */
+    bool any;                  /* it has an entry or an archive */
+    uint64_t forgets_ms; /* for erasure_store: no entry is old enough before */
 };
 
 struct erasure_table *erasure_table_new(uint64_t seed);
@@ -64,19 +80,36 @@ static inline bool erasure_table_may_cover(const struct erasure_table *t,
                          (t->horizon_ms > 0 && event_is_engine(sequence)));
 }
 
+/* A view for lookups of events that were checked when `added_edition` was
+ * `checked`. It spares them the archive if nothing newer is there. */
+static inline struct erasure_table erasure_table_newer(
+    const struct erasure_table *t, uint64_t checked)
+{
+    struct erasure_table view = *t;
+
+    view.archive = t->archived_edition > checked ? t->archive : NULL;
+    return view;
+}
+
+/* For a record of this node's log, so without the archive. */
 bool erasure_table_covers(const struct erasure_table *t,
                           const struct erasure_event *event);
+
+/* The same for an event from anywhere else. */
+bool erasure_table_covers_ever(const struct erasure_table *t,
+                               const struct erasure_event *event);
 
 /* Whether it covers a record of another history under this channel and origin.
  */
 bool erasure_table_covers_again(const struct erasure_table *t,
                                 const struct erasure_event *event);
 
-/* Whether a node's event is a retry as ERASURE_RETRY_MS describes it. */
+/* Whether a node's event is a retry as ERASURE_RETRY_MS describes it, without
+ * the archive. */
 bool erasure_table_names_retry(const struct erasure_table *t,
                                const struct erasure_event *event);
 
-/* As erasure_table_covers(), for an event in memory. */
+/* As erasure_table_covers_ever(), for an event in memory. */
 bool erasure_table_covers_event(const struct erasure_table *t,
                                 const struct event *event);
 
@@ -84,7 +117,19 @@ bool erasure_table_covers_event(const struct erasure_table *t,
 bool erasure_table_concerns(const struct erasure_table *t,
                             struct bytes channel);
 
-/* NULL: there is none. */
+/* As erasure_archive_search(), but it begins with the entries. */
+void erasure_table_search(const struct erasure_table *t,
+                          struct bytes row,
+                          erasure_match *match,
+                          void *context);
+
+/* The erasure with this ID, as erasure_archive_find() returns it. It is valid
+ * until the table follows the registry again. */
+struct erasure erasure_table_get(const struct erasure_table *t,
+                                 uint64_t id,
+                                 struct buffer *room);
+
+/* NULL: there is none, or it is archived. */
 const struct erasure_entry *erasure_table_find(const struct erasure_table *t,
                                                uint64_t id);
 

@@ -266,7 +266,7 @@ static bool predates_process(const struct shard *shard,
             l->told_ms + log->keep_ms < log->opened_ms + log->lag_ms) &&
            (marks->expired_before > 0 ||
             (channel.len > 0 ? erasure_table_concerns(t, channel)
-                             : t != NULL && t->entries.count > 0));
+                             : t != NULL && t->any));
 }
 
 bool replay_ended_lost(struct shard *shard,

@@ -111,7 +111,7 @@ static void erase(struct sink_attempt *a, const struct erasure_table *erasures)
          i++) {
         e.origin = a->events[i].origin;
         e.sequence = a->events[i].sequence;
-        a->erased = erasure_table_covers(erasures, &e);
+        a->erased = erasure_table_covers_ever(erasures, &e);
     }
     if (a->erased) {
         buffer_done(&a->body);

@@ -62,6 +62,7 @@ static bool is_erased(const struct erasure_table *erasures, struct bytes value)
 /* Remove the erased ones among the entries that changed after `edition`; 0 is
  * for all. */
 static void remove_erased(struct sink_parked_sweep *s,
+                          const struct erasure_table *erasures,
                           struct registry *registry,
                           uint64_t wall_ms,
                           uint64_t edition)
@@ -75,7 +76,7 @@ static void remove_erased(struct sink_parked_sweep *s,
          bytes_take_blob(&rest, &key) && bytes_take_blob(&rest, &value);) {
         char text[REGISTRY_KEY_BYTES_MAX] = "";
 
-        if (is_erased(s->erasures, value)) {
+        if (is_erased(erasures, value)) {
             memcpy(text, key.data, key.len);
             registry_put(registry, wall_ms, text, bytes_of(NULL, 0));
             s->rewrite = true;
@@ -97,12 +98,16 @@ void sink_parked_sweep(struct sink_parked_sweep *s,
     changed = registry_changed(registry, PREFIX, &edition);
     s->in_file |= changed;
     if (s->erasures->added_edition > before) {
+        const struct erasure_table newer =
+            erasure_table_newer(s->erasures, before);
+
         s->rewrite |= s->in_file;
-        remove_erased(s, registry, wall_ms, 0);
-    } else if (changed && s->erasures->entries.count > 0) {
+        remove_erased(s, &newer, registry, wall_ms, 0);
+    }
+    if (changed && s->erasures->any) {
         /* The last save may have taken an entry that no sweep had seen, and
          * that a peer has removed since. */
         s->rewrite |= saved > before;
-        remove_erased(s, registry, wall_ms, before);
+        remove_erased(s, s->erasures, registry, wall_ms, before);
     }
 }

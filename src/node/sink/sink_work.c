@@ -64,13 +64,15 @@ static void count_bytes(struct sink_work *w, size_t bytes)
 static void discard_erased(struct sink_sender *s)
 {
     const struct erasure_table *erasures = sink_record_erasures(s->record);
+    struct erasure_table newer;
 
     if (s->erased_edition == erasures->added_edition) {
         return;
     }
+    newer = erasure_table_newer(erasures, s->erased_edition);
     s->erased_edition = erasures->added_edition;
     sink_check_erase(&s->check, erasures);
-    if (sink_batch_erase(&s->batches, erasures, s->latest)) {
+    if (sink_batch_erase(&s->batches, &newer, s->latest)) {
         sink_redact_cut(s->failure);
     }
     if (list_empty(&s->batches.failed)) {

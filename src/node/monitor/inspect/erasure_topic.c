@@ -2,6 +2,7 @@
 /* Every shard gives its scope, as each knows what it has written to engines. */
 #include "src/node/monitor/inspect/erasure_topic.h"
 
+#include "base/archive.h"
 #include "base/cleanup.h"
 #include "base/input/timestamp.h"
 #include "base/larger.h"
@@ -257,7 +258,10 @@ static void print_found(const struct shard_lookup *lookup,
 static bool step_status(struct shard *shard, struct survey_part *part)
 {
     const struct shard_options *o = &shard->options;
-    const struct erasure_entry *entry = NULL;
+    CLEANUP(buffer_done) struct buffer room = {.cap = ARCHIVE_ITEM_BYTES_MAX};
+    const struct erasure_entry *entry = NULL; /* none if it is archived */
+    struct erasure e = {0};
+    bool lacks;
     uint64_t *until_ms = part->state;
     bool locates = o->lookup.locate != NULL &&
                    json_value_true(json_value_find(part->question, "locate"));
@@ -267,28 +271,27 @@ static bool step_status(struct shard *shard, struct survey_part *part)
     if (text_hex_u64(json_value_inside(json_value_find(part->question, "id")),
                      &id)) {
         entry = erasure_table_find(o->erasures, id);
+        e = erasure_table_get(o->erasures, id, &room);
     }
-    if (entry != NULL && locates && entry->erasure.nodes.len == 0) {
-        entry = NULL; /* its form from after the survey has yet to arrive */
-    }
+    /* Its form from after the survey may have yet to arrive. */
+    lacks = e.pattern.len == 0 || (locates && e.nodes.len == 0);
     *until_ms = *until_ms != 0 ? *until_ms : shard->now.mono_ms + AWAIT_MS;
-    if ((entry == NULL ||
-         (locates && expects_event(&o->lookup, &entry->erasure))) &&
+    if ((lacks || (locates && expects_event(&o->lookup, &e))) &&
         shard->now.mono_ms < *until_ms &&
         json_value_true(json_value_find(part->question, "await"))) {
         return false;
     }
     buffer_u8(&part->out, '{');
-    if (entry == NULL || o->progress == NULL ||
-        o->progress->wiped < entry->edition ||
-        o->progress->swept < entry->edition) {
+    if (lacks || (entry != NULL &&
+                  (o->progress == NULL || o->progress->wiped < entry->edition ||
+                   o->progress->swept < entry->edition))) {
         buffer_printf(&part->out,
                       "\"%s\":[\"%016" PRIx64 "\"]",
-                      entry == NULL ? "lacking" : "scrubbing",
+                      lacks ? "lacking" : "scrubbing",
                       o->node);
     }
-    if (entry != NULL && locates) {
-        print_found(&o->lookup, &entry->erasure, &part->out);
+    if (!lacks && locates) {
+        print_found(&o->lookup, &e, &part->out);
     }
     buffer_u8(&part->out, '}');
     return true;

@@ -382,8 +382,8 @@ bool sink_fate_next(struct shard *shard,
     q.sent = sink_call_name_of(&q.record, event->key_digest, q.name);
     event_uuid(q.sent.origin, q.sent.sequence, id);
     text_uuid(id, q.id);
-    q.erased = event->erased ||
-               erasure_table_covers(sink_record_erasures(&q.record),
+    q.erased = event->erased || erasure_table_covers_ever(
+                                    sink_record_erasures(&q.record),
                                     &(struct erasure_event){event->channel,
                                                             event->origin,
                                                             event->sequence,

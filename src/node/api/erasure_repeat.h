@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A request *repeats* a stored erasure if both have the same channel and
+ * identifiers, and the stored one covers every event that the request would.
+ * It then stores nothing, and gets the stored erasure as its response. */
+#ifndef NODE_API_ERASURE_REPEAT_H
+#define NODE_API_ERASURE_REPEAT_H
+
+#include "src/node/config/shard_options.h"
+#include "src/node/erasure/erasure.h"
+
+/* Give `e` the ID of the erasure that it repeats, if there is one.
+ * `all_responded` is about the survey that made `e`. */
+bool erasure_repeat_find(const struct shard_options *o,
+                         struct erasure *e,
+                         bool all_responded);
+
+#endif

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The erasures that a node has applied and moved out of its registry
+ * (erasure_retire.h). Whatever an archived erasure covers is blank in this
+ * node's log, so only events from elsewhere are checked against the archive.
+ *
+ * An erasure from a peer's archive must therefore be applied first. It waits in
+ * the registry under ERASURE_FETCHED_PREFIX, which no link carries.
+ *
+ * An item is u64 ID and the entry's value. Its time is that of the newest event
+ * that it can cover. Its terms are those of its rows in an erasure_table. */
+#ifndef NODE_ERASURE_ERASURE_ARCHIVE_H
+#define NODE_ERASURE_ERASURE_ARCHIVE_H
+
+#include "cluster/shared/registry_archive.h"
+#include "src/node/erasure/erasure.h"
+
+#define ERASURE_ARCHIVE_NAME "erasures.mdb" /* in the data directory */
+
+/* This key changes after erasures have left the registry. */
+#define ERASURE_ARCHIVE_KEY ".archived"
+
+uint64_t erasure_archive_describe(struct bytes item, struct buffer *keys);
+
+/* Fill in `ret` and attach it to the registry. */
+void erasure_archive_attach(struct registry *r,
+                            struct archive *items,
+
+                            struct registry_archive *ret);
+
+/* Set the limit: room for 25 erasures a second for as long as they are kept,
+ * but at most half of the bytes that the volume can spare. */
+void erasure_archive_limit(struct registry_archive *a,
+                           uint64_t kept_ms,
+                           uint64_t spare_bytes);
+
+/* Its bytes, and the size from which each user has only a share. */
+void erasure_archive_usage(const struct registry *r,
+                           uint64_t *ret_used,
+                           uint64_t *ret_limit);
+
+/* The functions below accept NULL as an empty archive. */
+
+/* Visit the erasures of a name, or those of a prefix that have no names, newest
+ * first. */
+void erasure_archive_search(struct archive *a,
+                            struct bytes row,
+                            erasure_match *match,
+                            void *context);
+
+/* As the functions of erasure_table.h with these names. */
+bool erasure_archive_covers(struct archive *a,
+                            const struct erasure_event *event);
+bool erasure_archive_names_retry(struct archive *a,
+                                 const struct erasure_event *event);
+bool erasure_archive_concerns(struct archive *a, struct bytes channel);
+
+/* The erasure with this ID, in its form from after the survey if the archive
+ * has that. Its views point into `room`. Its pattern is empty if there is none.
+ */
+struct erasure erasure_archive_find(struct archive *a,
+                                    uint64_t id,
+                                    struct buffer *room);
+
+#endif

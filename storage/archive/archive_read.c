@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A summary is little-endian u64: the position at which it begins, and pairs of
+ * a span and its sum. The last pair is the span at which it ends. */
+#include "storage/archive/archive_read.h"
+
+#include "base/hash.h"
+
+#define SUMMARY_SPANS (ARCHIVE_SUMMARY_BYTES_MAX / 16 - 2)
+#define SPAN_END ((ARCHIVE_TIME_MAX >> ARCHIVE_SPAN_BITS) + 1)
+#define PAGE_BYTES (ARCHIVE_PAGE_BYTES_MAX - ARCHIVE_ITEM_BYTES_MAX - 4)
+
+/* After an error, every further step finds nothing. */
+struct archive_reader {
+    struct archive_file *file;
+    MDB_txn *txn;
+    MDB_cursor *cursors[ARCHIVE_DATABASES];
+    MDB_val key;
+    MDB_val value;
+    int error;
+};
+
+static uint64_t number_at(MDB_val v, size_t index)
+{
+    uint64_t number = 0;
+
+    if (v.mv_size >= (index + 1) * sizeof(number)) {
+        memcpy(&number,
+               (const uint8_t *)v.mv_data + index * sizeof(number),
+               sizeof(number));
+    }
+    return be64toh(number);
+}
+
+struct archive_position archive_read_position(MDB_val key)
+{
+    return (struct archive_position){number_at(key, 0) >> 16,
+                                     number_at(key, 1)};
+}
+
+int archive_read_number(MDB_txn *txn, MDB_dbi dbi, uint64_t key, uint64_t *ret)
+{
+    uint64_t stored = htobe64(key);
+    MDB_val value = {0};
+    int error = mdb_get(txn, dbi, &(MDB_val){sizeof(stored), &stored}, &value);
+
+    *ret = number_at(value, 0);
+    return error == MDB_NOTFOUND ? 0 : error;
+}
+
+/* Only another process's reader, which has one thread, meets a larger file. */
+int archive_read_begin(struct archive_file *f, MDB_txn **ret)
+{
+    while (f->broken == 0) {
+        int error = mdb_txn_begin(f->env, NULL, MDB_RDONLY, ret);
+
+        if (error != MDB_MAP_RESIZED || !f->options.read_only) {
+            return error;
+        }
+        f->broken = mdb_env_set_mapsize(f->env, 0);
+    }
+    return f->broken;
+}
+
+static struct archive_reader begin(struct archive *a)
+{
+    struct archive_reader r = {.file = (struct archive_file *)a};
+
+    pthread_rwlock_rdlock(&r.file->lock);
+    if (r.file->env != NULL || r.file->broken != 0) {
+        r.error = archive_read_begin(r.file, &r.txn);
+    }
+    return r;
+}
+
+static void report(const struct archive_file *f, const char *reason)
+{
+    struct why why;
+
+    if (f->options.on_failed_read != NULL) {
+        (void)why_set(&why, RC_IO, "cannot read '%s': %s", f->path, reason);
+        f->options.on_failed_read(why.text);
+    }
+}
+
+static int end(struct archive_reader *r)
+{
+    for (size_t i = 0; i < ARCHIVE_DATABASES; i++) {
+        if (r->cursors[i] != NULL) {
+            mdb_cursor_close(r->cursors[i]);
+        }
+    }
+    if (r->txn != NULL) {
+        mdb_txn_abort(r->txn);
+    }
+    pthread_rwlock_unlock(&r->file->lock);
+    if (r->error != 0) {
+        report(r->file, mdb_strerror(r->error));
+    }
+    return r->error;
+}
+
+static bool move(struct archive_reader *r,
+                 enum archive_database d,
+                 MDB_cursor_op op)
+{
+    int error = r->error;
+
+    if (r->txn == NULL) {
+        return false;
+    }
+    if (error == 0 && r->cursors[d] == NULL) {
+        error = mdb_cursor_open(r->txn, r->file->databases[d], &r->cursors[d]);
+    }
+    if (error == 0) {
+        error = mdb_cursor_get(r->cursors[d], &r->key, &r->value, op);
+    }
+    r->error = error == MDB_NOTFOUND ? 0 : error;
+    return error == 0;
+}
+
+/* Go to the first key that is not below the first `len` bytes of `key`. */
+static bool seek(struct archive_reader *r,
+                 enum archive_database d,
+                 struct archive_pair key,
+                 size_t len)
+{
+    r->key = (MDB_val){len, &key};
+    if (move(r, d, MDB_SET_RANGE)) {
+        return true;
+    }
+    r->key = (MDB_val){0};
+    return false;
+}
+
+static bool seek_number(struct archive_reader *r,
+                        enum archive_database d,
+                        uint64_t number)
+{
+    return seek(
+        r, d, (struct archive_pair){htobe64(number), 0}, sizeof(number));
+}
+
+static bool seek_item(struct archive_reader *r, struct archive_position p)
+{
+    return seek(r, ARCHIVE_ITEMS, archive_key(p), sizeof(struct archive_pair));
+}
+
+/* The item at the cursor. False: it is damaged. */
+static bool take_item(const struct archive_reader *r, struct bytes *ret)
+{
+    *ret = bytes_of(r->value.mv_data, r->value.mv_size);
+    if (ret->len > ARCHIVE_ITEM_BYTES_MAX ||
+        hash_checksum(*ret) != number_at(r->key, 1)) {
+        report(r->file, "an entry is damaged");
+        return false;
+    }
+    return true;
+}
+
+static bool has(struct archive *a, struct bytes item)
+{
+    struct archive_reader r = begin(a);
+    const struct archive_position p = {r.file->options.describe(item, NULL),
+                                       hash_checksum(item)};
+    bool found = seek_item(&r, p) &&
+                 bytes_equal(item, bytes_of(r.value.mv_data, r.value.mv_size));
+
+    (void)end(&r);
+    return found;
+}
+
+static bool match_stamp(struct archive_reader *r,
+                        uint64_t stamp,
+                        const struct archive_search *s)
+{
+    struct bytes item;
+
+    for (bool more = seek_number(r, ARCHIVE_ITEMS, stamp);
+         more && number_at(r->key, 0) == stamp;
+         more = move(r, ARCHIVE_ITEMS, MDB_NEXT)) {
+        if (take_item(r, &item) && s->match(s->context, item)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool search(struct archive *a, const struct archive_search *s)
+{
+    struct archive_reader r = begin(a);
+    uint64_t kind = htobe64(s->by != ARCHIVE_TERM);
+    struct archive_pair first = {htobe64(s->key), 0};
+    bool found = false;
+
+    r.key = (MDB_val){sizeof(kind), &kind};
+    r.value = (MDB_val){sizeof(first), &first};
+    for (MDB_cursor_op op = MDB_GET_BOTH_RANGE;
+         !found && move(&r, ARCHIVE_INDEX, op) &&
+         number_at(r.value, 0) == s->key &&
+         ~number_at(r.value, 1) >> 16 >= s->since_ms;
+         op = MDB_NEXT_DUP) {
+        found = match_stamp(&r, ~number_at(r.value, 1), s);
+    }
+    (void)end(&r);
+    return found;
+}
+
+static int next_id(struct archive *a, uint64_t *id)
+{
+    struct archive_reader r = begin(a);
+    uint64_t kind = htobe64(1);
+    struct archive_pair first = {htobe64(*id), 0};
+    bool found;
+
+    r.key = (MDB_val){sizeof(kind), &kind};
+    r.value = (MDB_val){sizeof(first), &first};
+    found = move(&r, ARCHIVE_INDEX, MDB_GET_BOTH_RANGE);
+    *id = found ? number_at(r.value, 0) : *id;
+    return end(&r) != 0 ? RC_IO : found ? 0 : RC_NOT_FOUND;
+}
+
+static void summarize(struct archive *a,
+                      struct archive_position from,
+                      struct buffer *out)
+{
+    struct archive_reader r = begin(a);
+    bool more;
+
+    if (seek_number(&r, ARCHIVE_META, ARCHIVE_META_FORGOTTEN) &&
+        number_at(r.value, 0) > from.time_ms) {
+        from = (struct archive_position){number_at(r.value, 0), 0};
+    }
+    buffer_u64(out, from.time_ms);
+    buffer_u64(out, from.checksum);
+    more = seek_number(&r, ARCHIVE_SPANS, from.time_ms >> ARCHIVE_SPAN_BITS);
+    for (size_t n = 0; more && n < SUMMARY_SPANS; n++) {
+        buffer_u64(out, number_at(r.key, 0));
+        buffer_u64(out, number_at(r.value, 0));
+        more = move(&r, ARCHIVE_SPANS, MDB_NEXT);
+    }
+    buffer_u64(out, more ? number_at(r.key, 0) : SPAN_END);
+    buffer_u64(out, 0);
+    (void)end(&r);
+}
+
+static struct archive_position span_start(uint64_t span)
+{
+    return (struct archive_position){span << ARCHIVE_SPAN_BITS, 0};
+}
+
+/* Append the items from `*at` up to a span. False: the page is full. */
+static bool copy_until(struct archive_reader *r,
+                       struct archive_position *at,
+                       uint64_t span,
+                       struct buffer *items)
+{
+    struct bytes item;
+
+    for (bool more = seek_item(r, *at); more;
+         more = move(r, ARCHIVE_ITEMS, MDB_NEXT)) {
+        *at = archive_read_position(r->key);
+        if (at->time_ms >> ARCHIVE_SPAN_BITS >= span) {
+            break;
+        }
+        if (items->len >= PAGE_BYTES) {
+            return false;
+        }
+        if (take_item(r, &item)) {
+            buffer_blob(items, item);
+        }
+    }
+    *at = span_start(span);
+    return true;
+}
+
+static int compare(struct archive *a,
+                   struct bytes summary,
+                   struct buffer *items,
+                   struct archive_position *at)
+{
+    struct archive_reader r;
+    bool valid = summary.len >= 32 && summary.len % 16 == 0 &&
+                 bytes_take_u64(&summary, &at->time_ms) &&
+                 bytes_take_u64(&summary, &at->checksum);
+    uint64_t span;
+    uint64_t sum;
+
+    r = begin(a);
+    while (valid && bytes_take_u64(&summary, &span) &&
+           bytes_take_u64(&summary, &sum)) {
+        uint64_t current = at->time_ms >> ARCHIVE_SPAN_BITS;
+
+        valid = span >= current && span <= SPAN_END;
+        if (!valid || (span > current && !copy_until(&r, at, span, items))) {
+            break;
+        }
+        if (summary.len > 0 && seek_number(&r, ARCHIVE_SPANS, span) &&
+            number_at(r.key, 0) == span && number_at(r.value, 0) == sum) {
+            *at = span_start(span + 1);
+        }
+    }
+    return end(&r) != 0 ? RC_IO : valid ? 0 : RC_MALFORMED;
+}
+
+int archive_read_page(struct archive_file *f,
+                      struct archive_position *at,
+                      struct buffer *items)
+{
+    struct archive_reader r = begin(&f->archive);
+
+    (void)copy_until(&r, at, SPAN_END, items);
+    return end(&r);
+}
+
+void archive_read_init(struct archive *a)
+{
+    a->has = has;
+    a->search = search;
+    a->next_id = next_id;
+    a->summarize = summarize;
+    a->compare = compare;
+}

@@ -1,0 +1,297 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Erasures on their way through registries, archives and links. */
+#include "src/node/erasure/erasure_retire.h"
+
+#include "base/cleanup.h"
+#include "base/splitmix.h"
+#include "src/node/erasure/erasure_archive.h"
+#include "storage/archive/archive_file.h"
+#include "tests/lib/tap.h"
+
+#include <stdio.h>
+
+#define NEAR 8 /* a node that responded */
+#define FAR 16 /* and one that did not */
+#define AT(ms) ((uint64_t)(ms) << 16)
+#define DAY_MS UINT64_C(86400000)
+#define ROUND 70 /* so many of put_large() begin one */
+
+struct node {
+    struct registry *registry;
+    struct registry_archive archive;
+    struct erasure_progress progress;
+    struct erasure_retire retire;
+    struct erasure_table *table;
+    struct namespace_table namespaces;
+    struct shard_rules rules;
+    struct config_snapshot config;
+    struct moment now;
+    struct registry_feed feed;
+    struct registry_exchange exchange;
+};
+
+static void node_init(struct node *n)
+{
+    static unsigned count;
+    struct archive *items = NULL;
+    char name[16];
+
+    (void)snprintf(name, sizeof(name), "%u", ++count);
+    *n = (struct node){.registry = registry_new(count, (struct guard){0}),
+                       .table = erasure_table_new(count)};
+    n->rules.namespaces = &n->namespaces;
+    n->config.apis = &n->rules;
+    n->config.api_count = 1;
+    tap_equal(
+        archive_file_open(
+            &(struct archive_file_options){
+                tap_temp_dir(), name, .describe = erasure_archive_describe},
+            &items,
+            NULL),
+        0);
+    erasure_archive_attach(n->registry, items, &n->archive);
+    registry_feed_prepare(n->registry);
+    registry_feed_begin(&n->feed, n->registry);
+    n->retire = (struct erasure_retire){n->registry,
+                                        n->table,
+                                        &n->progress,
+                                        .log_age_max_ms = 30 * DAY_MS,
+                                        .spare_bytes = UINT64_MAX};
+}
+
+static void node_done(struct node *n)
+{
+    erasure_table_free(n->table);
+    registry_free(n->registry);
+    archive_file_close(n->archive.items);
+}
+
+/* Returns how many erasures are left in memory. */
+static size_t run(struct node *n)
+{
+    for (int waits = 0; waits < 3;) {
+        uint64_t wait_ms;
+
+        tap_equal(
+            erasure_retire_step(&n->retire, &n->config, n->now, &wait_ms, NULL),
+            0);
+        waits += wait_ms > 1;
+        n->now.mono_ms += 1000;
+    }
+    return n->table->entries.count;
+}
+
+static size_t apply(struct node *n)
+{
+    n->progress.blanked = n->progress.wiped = n->progress.swept =
+        registry_edition(n->registry);
+    return run(n);
+}
+
+static void put_large(struct node *n, uint64_t first, uint64_t count)
+{
+    static const uint8_t nodes[16000];
+
+    for (uint64_t id = first; id < first + count; id++) {
+        erasure_put(n->registry,
+                    1,
+                    &(struct erasure){id,
+                                      n->now.wall_ms,
+                                      bytes_text("/large/a"),
+                                      .nodes = bytes_of(nodes, sizeof(nodes))});
+    }
+}
+
+static bool knows(const struct node *n, uint64_t id)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = ARCHIVE_ITEM_BYTES_MAX};
+
+    return erasure_table_get(n->table, id, &room).pattern.len > 0;
+}
+
+static const char *const patterns[] = {
+    "/a/b", "/a/bc", "/a/b/c", "/ab/b", "/a/*", "/a/b/*"};
+
+static void put_random(struct node *n, struct registry *plain, uint64_t x)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = 64};
+    const uint64_t node = htole64(NEAR);
+    const uint64_t name[] = {htole64((x >> 8) % 3 * NEAR),
+                             htole64(AT(1 + (x >> 16) % 9))};
+    const uint64_t bounds[] = {node,
+                               htole64(AT(1 + x % 9)),
+                               htole64(FAR),
+                               htole64(AT(1 + (x >> 48) % 5))};
+    struct erasure e = {x,
+                        1 + (x >> 24) % 9,
+                        bytes_text(patterns[(x >> 32) % 6]),
+                        bytes_of(name, (x >> 40) % 8 != 0 ? sizeof(name) : 0),
+                        bytes_of(&node, sizeof(node)),
+                        .bounds = bytes_of(bounds, sizeof(bounds))};
+
+    erasure_put(plain, 1, &e);
+    erasure_shorten(&e, &room);
+    erasure_put(n->registry, 1, &e);
+}
+
+TAP_CASE(archived_erasures_cover_the_same_events_also_for_an_idle_thread)
+{
+    size_t counts[2] = {0};
+    uint64_t random = 1;
+
+    for (int round = 0; round < 8; round++) {
+        CLEANUP(node_done) struct node plain;
+        CLEANUP(node_done) struct node n;
+        struct erasure_table *idle = erasure_table_new(1);
+        uint64_t edition;
+
+        node_init(&plain);
+        node_init(&n);
+        put_large(&n, 0, ROUND);
+        erasure_table_follow(idle, n.registry);
+        edition = idle->added_edition;
+        for (int i = 0; i < 2 + 4 * round; i++) {
+            put_random(&n, plain.registry, splitmix_next(&random));
+        }
+        tap_check(apply(&n) == 0 && apply(&plain) > 0);
+        erasure_table_follow(idle, n.registry);
+        tap_check(idle->any && idle->bytes == 0 &&
+                  idle->added_edition > edition);
+        tap_check(erasure_table_newer(idle, edition).archive != NULL &&
+                  erasure_table_newer(idle, idle->added_edition).archive ==
+                      NULL);
+        for (uint64_t i = 0; i < 800; i++) {
+            const struct erasure_event e = {bytes_text(patterns[i % 4]),
+                                            i / 4 % 2 != 0 ? NEAR : FAR,
+                                            AT(1 + i / 8 % 10),
+                                            AT(i / 80),
+                                            0};
+            bool covered = erasure_table_covers(plain.table, &e);
+
+            tap_equal(erasure_table_covers_ever(idle, &e), covered);
+            tap_check(!covered || erasure_table_may_cover(idle, e.sequence));
+            tap_equal(erasure_table_concerns(idle, e.channel),
+                      erasure_table_concerns(plain.table, e.channel));
+            tap_check(e.sequence > AT(idle->archive->newest_ms) ||
+                      erasure_archive_names_retry(idle->archive, &e) ==
+                          erasure_table_names_retry(plain.table, &e));
+            counts[covered]++;
+        }
+        erasure_table_free(idle);
+    }
+    tap_check(counts[0] > 500 && counts[1] > 500);
+}
+
+TAP_CASE(an_erasure_stays_until_it_is_applied_and_the_upgrade_is_final)
+{
+    CLEANUP(node_done) struct node n;
+    char cell[] = "east";
+
+    node_init(&n);
+    put_large(&n, 0, 10);
+    tap_equal(apply(&n), 10);
+    put_large(&n, 10, ROUND - 10);
+    rollout_note_silent(n.registry, 1, FAR, RELEASE_0_17);
+    tap_equal(apply(&n), ROUND);
+    rollout_finalize(n.registry, 2);
+    n.config.cell_name = cell;
+    tap_equal(apply(&n), ROUND);
+    n.config.cell_name = NULL;
+    n.progress.wiped = 0;
+    tap_equal(run(&n), ROUND);
+    tap_equal(n.archive.items->bytes, 0);
+    put_large(&n, 5, 1); /* it changes after the round has begun */
+    tap_equal(apply(&n), 1);
+}
+
+TAP_CASE(foreign_erasures_and_those_of_a_former_source_stay)
+{
+    CLEANUP(node_done) struct node n;
+
+    node_init(&n);
+    registry_put(
+        n.registry, 1, SOURCE_HISTORY_PREFIX "0/0", bytes_of("\1\0\0\0s", 5));
+    erasure_put(
+        n.registry, 1, &(struct erasure){1, .pattern = bytes_text("/s/a")});
+    erasure_put(
+        n.registry,
+        1,
+        &(struct erasure){2, .pattern = bytes_text("/t/a"), .foreign = true});
+    put_large(&n, 3, ROUND);
+    tap_equal(apply(&n), 2);
+}
+
+static bool send_next(struct node *from, struct node *to)
+{
+    CLEANUP(buffer_done) struct buffer out = {.cap = REGISTRY_NEWS_BYTES_MAX};
+
+    while (registry_feed_next(&from->feed, SIZE_MAX, &out)) {
+        tap_equal(registry_merge(to->registry, buffer_view(&out)), 0);
+    }
+    from->exchange.ticks += 10;
+    if (!registry_archive_next(&from->exchange, &from->feed, true, &out)) {
+        return false;
+    }
+    tap_equal(
+        registry_archive_hear(&to->exchange, to->registry, buffer_view(&out)),
+        0);
+    return true;
+}
+
+static void exchange(struct node *a, struct node *b)
+{
+    while (send_next(a, b) || send_next(b, a)) {
+    }
+}
+
+TAP_CASE(a_peer_fetches_what_its_link_missed_as_fast_as_it_applies_that)
+{
+    CLEANUP(node_done) struct node a;
+    CLEANUP(node_done) struct node b;
+    int batches = 0;
+
+    node_init(&a);
+    node_init(&b);
+    exchange(&a, &b);
+    put_large(&a, 0, 600);
+    tap_equal(apply(&a), 0);
+    do {
+        exchange(&a, &b);
+        tap_check(run(&b) > 0 && b.table->bytes < (size_t)5 << 20);
+        tap_equal(apply(&b), 0);
+        batches++;
+    } while (registry_archive_owes(&a.exchange));
+    tap_equal(batches, 3);
+    for (uint64_t id = 0; id < 600; id++) {
+        tap_check(knows(&b, id));
+    }
+    put_large(&b, 599, 2);
+    exchange(&a, &b);
+    tap_equal(run(&a), 1); /* an archived one is not taken back */
+    tap_equal(
+        registry_archive_hear(&a.exchange, a.registry, bytes_text("\2short")),
+        RC_MALFORMED);
+}
+
+TAP_CASE(a_large_archive_forgets_by_age_but_not_for_a_jump_of_the_clock)
+{
+    CLEANUP(node_done) struct node n;
+
+    node_init(&n);
+    for (uint64_t day = 0; day < 19; day++) {
+        n.now.wall_ms = 2 * day * DAY_MS;
+        put_large(&n, 100 * day, ROUND);
+        tap_equal(apply(&n), 0);
+    }
+    tap_check(!knows(&n, 200) && knows(&n, 300));
+    tap_check(registry_bytes(n.registry) < 1000);
+    tap_check(n.archive.bytes_max > 31 * DAY_MS / 1000 * 20 * 600);
+    n.now.wall_ms *= 10;
+    for (int minute = 0; minute < 2; minute++) {
+        n.now.mono_ms += 60000;
+        tap_equal(run(&n), 0);
+        tap_equal(knows(&n, 300), minute == 0);
+    }
+}
+
+TAP_MAIN()
