@@ -7,6 +7,7 @@
 #include "cluster/shared/roster.h"
 #include "src/node/common/intake.h"
 #include "src/node/config/source_rules.h"
+#include "src/node/erasure/erasure_archive.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/mode/keys_in_use.h"
 #include "src/node/mode/mode.h"
@@ -84,6 +85,18 @@ TAP_CASE(a_fixed_limit_warns_from_80_percent)
     WARNS_FROM("queue", queue.bytes, 80);
     WARNS_FROM(
         "erasures", in.erasure_bytes, (ERASURE_TABLE_BYTES_MAX * 4 + 4) / 5);
+    end();
+}
+
+TAP_CASE(the_archive_of_erasures_warns_by_what_the_volume_can_spare)
+{
+    struct registry_archive archive;
+    struct archive items = {0};
+
+    begin();
+    erasure_archive_attach(in.registry, &items, &archive);
+    erasure_archive_limit(&archive, erasure_kept_ms(0, false), 200000000);
+    WARNS_FROM("erasure_archive", items.bytes, 80000000);
     end();
 }
 

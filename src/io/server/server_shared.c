@@ -74,6 +74,26 @@ static void on_archive_failure(const char *reason)
     logger_flood(LOGGER_FLOOD_ARCHIVE, 1, "reason=\"%s\"", reason);
 }
 
+/* What the archive could take without costing a full log any event. */
+static uint64_t spare_bytes(const struct server_shared *s)
+{
+    const struct log_options *log = &s->options->log;
+    char path[FILE_PATH_BYTES_MAX];
+    struct statvfs disk;
+    struct stat file;
+    uint64_t bytes;
+
+    if (file_join(log->dir, "data.mdb", path, NULL) != 0 ||
+        stat(path, &file) != 0 || statvfs(path, &disk) != 0) {
+        return s->retire.spare_bytes;
+    }
+    bytes = (uint64_t)disk.f_bavail * disk.f_frsize + s->archive.items->bytes +
+            (uint64_t)file.st_size;
+    return bytes -
+           smaller(bytes,
+                   larger((uint64_t)file.st_size, log->bytes_max / 4 * 5));
+}
+
 static int open_archive(struct server_shared *s,
                         const struct server_options *options,
                         struct why *why)
@@ -96,6 +116,10 @@ static int open_archive(struct server_shared *s,
                          "file away, the node fetches it from its peers)");
     }
     erasure_archive_attach(s->registry, items, &s->archive);
+    erasure_archive_limit(
+        &s->archive,
+        erasure_kept_ms(options->log_thread.age_max_ms, false),
+        spare_bytes(s));
     s->retire = (struct erasure_retire){.registry = s->registry,
                                         .table = s->sweep.erasures,
                                         .progress = s->progress,
@@ -235,26 +259,6 @@ static void save_registry(struct server_shared *s)
     if (!s->file.rewrite) {
         s->progress->swept = sweep->edition;
     }
-}
-
-/* What the archive could take without costing a full log any event. */
-static uint64_t spare_bytes(const struct server_shared *s)
-{
-    const struct log_options *log = &s->options->log;
-    char path[FILE_PATH_BYTES_MAX];
-    struct statvfs disk;
-    struct stat file;
-    uint64_t bytes;
-
-    if (file_join(log->dir, "data.mdb", path, NULL) != 0 ||
-        stat(path, &file) != 0 || statvfs(path, &disk) != 0) {
-        return s->retire.spare_bytes;
-    }
-    bytes = (uint64_t)disk.f_bavail * disk.f_frsize + s->archive.items->bytes +
-            (uint64_t)file.st_size;
-    return bytes -
-           smaller(bytes,
-                   larger((uint64_t)file.st_size, log->bytes_max / 4 * 5));
 }
 
 static void on_retire(uv_timer_t *timer)

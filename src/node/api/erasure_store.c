@@ -143,8 +143,8 @@ static enum problem admit(const struct shard *shard,
     const struct erasure_table *t = shard->options.erasures;
     size_t bytes =
         ERASURE_ENTRY_BYTES + e->pattern.len + e->names.len + e->bounds.len;
-    uint64_t used;
-    uint64_t limit;
+    struct erasure_archive_usage file =
+        erasure_archive_usage(shard->options.registry);
 
     make_room(shard);
     if (grant->admin) {
@@ -152,11 +152,12 @@ static enum problem admit(const struct shard *shard,
                    ? PROBLEM_NONE
                    : PROBLEM_ERASURES_TOO_MANY;
     }
-    erasure_archive_usage(shard->options.registry, &used, &limit);
-    if (t->bytes >= ERASURE_TABLE_USERS_BYTES_MAX || used / 3 >= limit / 2 ||
+    if (t->bytes >= ERASURE_TABLE_USERS_BYTES_MAX ||
+        file.used / 3 >= file.limit / 2 ||
         (t->bytes >= ERASURE_TABLE_BYTES_MAX &&
          !spend_share(shard, grant, ERASURE_TABLE_BYTES_MAX, bytes)) ||
-        (used >= limit && !spend_share(shard, grant, limit, 2 * bytes))) {
+        (file.used >= file.limit &&
+         !spend_share(shard, grant, file.limit, 2 * bytes))) {
         return PROBLEM_ERASURES_SHARE;
     }
     return PROBLEM_NONE;

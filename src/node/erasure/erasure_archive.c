@@ -111,14 +111,13 @@ void erasure_archive_limit(struct registry_archive *a,
                smaller(kept_ms * LIMIT_BYTES_PER_MS, spare_bytes / 2));
 }
 
-void erasure_archive_usage(const struct registry *r,
-                           uint64_t *ret_used,
-                           uint64_t *ret_limit)
+struct erasure_archive_usage erasure_archive_usage(const struct registry *r)
 {
     const struct registry_archive *a = registry_archive_of(r);
 
-    *ret_used = a != NULL ? a->items->bytes : 0;
-    *ret_limit = a != NULL ? a->bytes_max : LIMIT_BYTES_MIN;
+    return a != NULL
+               ? (struct erasure_archive_usage){a->items->bytes, a->bytes_max}
+               : (struct erasure_archive_usage){0, LIMIT_BYTES_MIN};
 }
 
 struct row_search {

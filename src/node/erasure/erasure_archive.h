@@ -34,9 +34,11 @@ void erasure_archive_limit(struct registry_archive *a,
                            uint64_t spare_bytes);
 
 /* Its bytes, and the size from which each user has only a share. */
-void erasure_archive_usage(const struct registry *r,
-                           uint64_t *ret_used,
-                           uint64_t *ret_limit);
+struct erasure_archive_usage {
+    uint64_t used;
+    uint64_t limit;
+};
+struct erasure_archive_usage erasure_archive_usage(const struct registry *r);
 
 /* The functions below accept NULL as an empty archive. */
 

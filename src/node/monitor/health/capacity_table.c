@@ -12,6 +12,7 @@
 #include "src/node/common/intake.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/source_rules.h"
+#include "src/node/erasure/erasure_archive.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/mode/keys_in_use.h"
 #include "src/node/sink/sink_record.h"
@@ -220,6 +221,8 @@ SINGLE(values, in->values.bytes,
 SINGLE(value_index, in->values.memory,
        USAGE_VALUES_MEMORY_MAX(GAUGE(log_index_bytes_max)))
 SINGLE(erasures, in->erasure_bytes, ERASURE_TABLE_BYTES_MAX)
+SINGLE(erasure_archive, erasure_archive_usage(in->registry).used,
+       erasure_archive_usage(in->registry).limit)
 SINGLE(revocations, registry_count(in->registry, REVOCATION_PREFIX),
        REVOCATION_COUNT_MAX)
 SINGLE(registry, registry_bytes(in->registry), SINK_RECORD_BYTES_MAX)
@@ -281,6 +284,10 @@ static const struct capacity_row rows[] = {
     {"erasures", CAPACITY_BYTES, measure_erasures, "The list of erasures",
      "Finalize a pending upgrade, and look for log.scrub_failed; with sources "
      "or cells, lower log.age_max", .shared = true},
+    {"erasure_archive", CAPACITY_BYTES, measure_erasure_archive,
+     "The archive of erasures",
+     "Enlarge the volume, or look in the audit log for who erases so much",
+     .shared = false},
     {"revocations", CAPACITY_COUNT, measure_revocations,
      "The list of revocations",
      "Undo the revocations of credentials that have expired", .shared = true},
