@@ -125,6 +125,8 @@ libprogram_a_SOURCES = \
 	%D%/cli/key/key_text.h \
 	%D%/cli/log/backup_dir.c \
 	%D%/cli/log/backup_dir.h \
+	%D%/cli/log/backup_erasures.c \
+	%D%/cli/log/backup_erasures.h \
 	%D%/cli/log/backup_file.c \
 	%D%/cli/log/backup_file.h \
 	%D%/cli/log/backup_stream.c \

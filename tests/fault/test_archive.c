@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The archive's file after power cuts, failed writes and damage. Item n has the
- * ID n, the term n / 2, and a time of n minutes. */
+ * ID n, a term that it shares with a neighbor, and a time of n minutes. */
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "storage/archive/archive_file.h"
@@ -31,6 +31,11 @@ static struct {
     bool checking;
 } world;
 
+static uint64_t term_of(uint64_t n)
+{
+    return splitmix_next(&(uint64_t){n / 2});
+}
+
 static uint64_t describe(struct bytes item, struct buffer *keys)
 {
     uint64_t n = 0;
@@ -38,7 +43,7 @@ static uint64_t describe(struct bytes item, struct buffer *keys)
     (void)bytes_take_u64(&item, &n);
     if (keys != NULL) {
         buffer_u64(keys, n);
-        buffer_u64(keys, n / 2);
+        buffer_u64(keys, term_of(n));
     }
     return n * MINUTE_MS;
 }
@@ -95,10 +100,11 @@ static bool finds(struct archive *a, uint64_t n)
     bool found =
         a->search(a, &(struct archive_search){ARCHIVE_ID, n, 0, is_item, &n});
 
-    tap_equal(a->search(a,
-                        &(struct archive_search){
-                            ARCHIVE_TERM, n / 2, n * MINUTE_MS, is_item, &n}),
-              found);
+    tap_equal(
+        a->search(a,
+                  &(struct archive_search){
+                      ARCHIVE_TERM, term_of(n), n * MINUTE_MS, is_item, &n}),
+        found);
     return found;
 }
 
@@ -268,6 +274,7 @@ TAP_CASE(the_file_levels_off_while_items_come_and_go)
         sizes[n >= 20] = lseek(fd, 0, SEEK_END);
         close(fd);
     }
+    tap_check(holds(a, (struct range){26000, 30000}));
     tap_check(sizes[1] <= sizes[0] + sizes[0] / 10);
     archive_file_close(a);
 }

@@ -7,6 +7,7 @@
 #include "src/io/cluster/cluster_table.h"
 #include "src/io/cluster/registry_file.h"
 #include "src/io/os/token_secret.h"
+#include "src/node/erasure/erasure_archive.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -27,7 +28,14 @@ const char *const backup_dir_names[BACKUP_DIR_FILES] = {
     CLUSTER_ISSUERS_FILE,
     TOKEN_SECRET_FILE,
     REGISTRY_FILE_NAME,
+    BACKUP_DIR_ERASURES,
 };
+
+/* The other files of a finished backup or data directory. */
+static const char *const others[] = {SUMS_NAME,
+                                     FORMAT_NAME,
+                                     ERASURE_ARCHIVE_NAME,
+                                     (ERASURE_ARCHIVE_NAME "-lock")};
 
 /* What else stands in a directory until it is finished, in the order in which
  * it can be removed. */
@@ -37,6 +45,7 @@ static const char *const temporary[] = {
     BACKUP_DIR_UNFINISHED "/lock",
     BACKUP_DIR_UNFINISHED,
     "lock.mdb",
+    ERASURE_ARCHIVE_NAME "-new",
 };
 
 /* The sum of the file `name` in a line "<hex>  <name>", one of `text`. */
@@ -200,8 +209,9 @@ static void remove_from(const struct backup_dir *d, const char *name)
 
 static void take_back(const struct backup_dir *d)
 {
-    remove_from(d, SUMS_NAME);
-    remove_from(d, FORMAT_NAME);
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        remove_from(d, others[i]);
+    }
     for (size_t i = BACKUP_DIR_FILES; i-- > 0;) {
         remove_from(d, backup_dir_names[i]);
     }
@@ -213,7 +223,6 @@ static void take_back(const struct backup_dir *d)
 /* What root puts into somebody's directory is for them. */
 static int give(const struct backup_dir *d, struct why *why)
 {
-    static const char *const others[] = {FORMAT_NAME, SUMS_NAME};
     const size_t count = BACKUP_DIR_FILES + sizeof(others) / sizeof(others[0]);
     struct stat owner;
 

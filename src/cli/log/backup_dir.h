@@ -13,8 +13,9 @@
 
 /* What may stand in a backup: the log, which always does, then lists. */
 #define BACKUP_DIR_LOG "data.mdb"
-#define BACKUP_DIR_FILES 5
-#define BACKUP_DIR_SECRET 3 /* from this one on they are secret */
+#define BACKUP_DIR_ERASURES "erasures" /* the last; see backup_erasures.h */
+#define BACKUP_DIR_FILES 6
+#define BACKUP_DIR_SECRET 3 /* this one and the next are secret */
 extern const char *const backup_dir_names[BACKUP_DIR_FILES];
 
 struct backup_dir_sums {

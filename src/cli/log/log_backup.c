@@ -4,9 +4,11 @@
 #include "src/cli/args/options.h"
 #include "src/cli/args/say.h"
 #include "src/cli/log/backup_dir.h"
+#include "src/cli/log/backup_erasures.h"
 #include "src/cli/log/backup_stream.h"
 #include "src/cli/log/log_dir.h"
 #include "src/cli/log/log_rules.h"
+#include "src/node/erasure/erasure_archive.h"
 #include "storage/log/log_trap.h"
 #include "storage/upkeep/log_copy.h"
 
@@ -104,7 +106,9 @@ static int copy_file(struct backup *b, size_t i, struct why *why)
     const char *name = backup_dir_names[i];
     char source[FILE_PATH_BYTES_MAX];
     char path[FILE_PATH_BYTES_MAX];
-    int rc = file_join(b->from, name, source, why);
+    bool erasures = strcmp(name, BACKUP_DIR_ERASURES) == 0;
+    int rc =
+        file_join(b->from, erasures ? ERASURE_ARCHIVE_NAME : name, source, why);
 
     b->sums.there[i] = rc == 0 && file_exists(source);
     if (!b->sums.there[i]) {
@@ -114,9 +118,15 @@ static int copy_file(struct backup *b, size_t i, struct why *why)
         rc =
             backup_stream_write(&b->stream, BACKUP_FILE, bytes_text(name), why);
         return rc != 0 ? rc
-                       : backup_file_read(source, send_data, &b->stream, why);
+               : erasures
+                   ? backup_erasures_read(b->from, send_data, &b->stream, why)
+                   : backup_file_read(source, send_data, &b->stream, why);
     }
     rc = file_join(b->to, name, path, why);
+    if (rc == 0 && erasures) {
+        rc = backup_erasures_copy(b->from, path, why);
+        return rc != 0 ? rc : backup_file_sum(path, b->sums.sum[i], why);
+    }
     return rc != 0 ? rc : backup_file_copy(source, path, b->sums.sum[i], why);
 }
 
@@ -203,7 +213,9 @@ static void report(const struct backup *b, FILE *out)
             fprintf(out,
                     "with %s%s\n",
                     backup_dir_names[i],
-                    i >= BACKUP_DIR_SECRET ? ", which contains secrets" : "");
+                    i == BACKUP_DIR_SECRET || i == BACKUP_DIR_SECRET + 1
+                        ? ", which contains secrets"
+                        : "");
         }
     }
     if (b->copy.missed_count > 0) {

@@ -7,6 +7,7 @@
 #include "src/cli/args/commands.h"
 #include "src/cli/args/options.h"
 #include "src/cli/log/backup_dir.h"
+#include "src/cli/log/backup_erasures.h"
 #include "src/cli/log/backup_stream.h"
 #include "src/cli/log/log_dir.h"
 #include "storage/upkeep/log_copy.h"
@@ -170,6 +171,9 @@ static int restore_log(struct restore_source *from,
         rc = from->dir != NULL
                  ? copy_files(from, to, dir, why)
                  : backup_stream_extract(&from->stream, to, whole, why);
+    }
+    if (rc == 0) {
+        rc = backup_erasures_restore(to, why);
     }
     if (rc == 0) {
         rc = settle_log(dir, ret, ret_origin, why);
