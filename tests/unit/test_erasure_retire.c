@@ -4,8 +4,12 @@
 
 #include "base/cleanup.h"
 #include "base/splitmix.h"
+#include "proto/peer/peer.h"
+#include "src/io/log/log_mend.h"
 #include "src/node/erasure/erasure_archive.h"
 #include "storage/archive/archive_file.h"
+#include "tests/lib/damage.h"
+#include "tests/lib/log_fixture.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>
@@ -292,6 +296,57 @@ TAP_CASE(a_large_archive_forgets_by_age_but_not_for_a_jump_of_the_clock)
         tap_equal(run(&n), 0);
         tap_equal(knows(&n, 300), minute == 0);
     }
+}
+
+static int repair_event(struct log *log,
+                        const struct log_scrubber *scrubber,
+                        bool blank)
+{
+    CLEANUP(buffer_done) struct buffer frame = {.cap = 4096};
+    AUTO_FREE struct log_mend *mend = NULL;
+    struct event *event = fixture_event(1005, 100);
+    struct peer_events_writer writer;
+    struct peer_events events = {.origin = event->origin, .count = 1};
+    struct hole hole;
+    struct why why;
+    size_t count = 0;
+
+    (void)log_hole_find(
+        log, &(struct log_hole_walk){0}, &hole, 1, &count, &why);
+    tap_equal(count, 1);
+    if (blank) {
+        event_make_blank(event, EVENT_BLANK_ERASED);
+    }
+    peer_events_begin(&writer, event->origin, &frame);
+    record_encode(event, peer_events_add(&writer, record_len(event)));
+    event_unref(event);
+    events.fields = bytes_from(buffer_view(&frame), PEER_HEAD_BYTES);
+    mend = log_mend_new(&hole, &events);
+    return log_mend_run(log, mend, scrubber, &why);
+}
+
+TAP_CASE(a_repair_does_not_bring_back_what_an_archived_erasure_covers)
+{
+    CLEANUP(node_done) struct node n;
+    const char *dir = fixture_of_ten();
+    struct log_scrubber *scrubber;
+    struct log *log;
+
+    node_init(&n);
+    erasure_put(n.registry,
+                1,
+                &(struct erasure){1, 1, .pattern = fixture_channel(1005)});
+    put_large(&n, 2, ROUND);
+    tap_equal(apply(&n), 0);
+    tap_check(damage_flip(dir, "\"1005:", 8) > 0);
+    log = fixture_open(dir);
+    scrubber = log_scrubber_new(
+        &(struct log_scrubber_options){.log = log, .registry = n.registry});
+    tap_equal(log_scrubber_follow(scrubber, NULL), 0);
+    tap_equal(repair_event(log, scrubber, false), 0);
+    tap_equal(repair_event(log, scrubber, true), 1);
+    log_scrubber_free(scrubber);
+    fixture_close(log);
 }
 
 TAP_MAIN()
