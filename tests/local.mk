@@ -561,6 +561,7 @@ E2E_TESTS = \
 	%D%/compat/old_sources.test \
 	%D%/compat/old_split.test \
 	%D%/compat/old_state.test \
+	%D%/e2e/aging.test \
 	%D%/e2e/console_cluster.test \
 	%D%/e2e/console_inspect.test \
 	%D%/e2e/keys.test \
@@ -877,6 +878,13 @@ sessions: weir
 	  $(srcdir)/tests/fuzz/sessions --nodes $$nodes \
 	    --seconds $(SESSIONS_SECONDS) $(SESSIONS_OPTIONS) || exit 1; \
 	done
+
+# Three nodes through AGING_DAYS compressed days, with 2,500 deletes on each.
+AGING_DAYS = 400
+.PHONY: aging
+aging: all
+	@$(AM_TESTS_ENVIRONMENT) WEIR_AGING_DAYS='$(AGING_DAYS)' \
+	  $(srcdir)/tests/e2e/aging.test
 
 # The share of each file's lines that `make check` reaches. Needs configure
 # --enable-coverage, with gcc.
