@@ -337,11 +337,14 @@ TAP_CASE(a_repair_does_not_bring_back_what_an_archived_erasure_covers)
                 1,
                 &(struct erasure){1, 1, .pattern = fixture_channel(1005)});
     put_large(&n, 2, ROUND);
-    tap_equal(apply(&n), 0);
     tap_check(damage_flip(dir, "\"1005:", 8) > 0);
     log = fixture_open(dir);
     scrubber = log_scrubber_new(
         &(struct log_scrubber_options){.log = log, .registry = n.registry});
+    tap_equal(log_scrubber_follow(scrubber, NULL), 0);
+    tap_equal(apply(&n), 0);
+    /* Before and after the log thread learns that the erasure has moved. */
+    tap_equal(repair_event(log, scrubber, false), 0);
     tap_equal(log_scrubber_follow(scrubber, NULL), 0);
     tap_equal(repair_event(log, scrubber, false), 0);
     tap_equal(repair_event(log, scrubber, true), 1);

@@ -4,7 +4,6 @@
 
 #include "base/alloc.h"
 #include "src/io/os/logger.h"
-#include "src/node/erasure/erasure_archive.h"
 
 #include <stdlib.h>
 
@@ -23,20 +22,22 @@ struct log_mend *log_mend_new(const struct hole *hole,
     return m;
 }
 
-/* No pass would make such a record blank. Its sender is about to, and the
+/* An erasure can move to the archive before the next pass, which would then
+ * leave the record as it is. Its sender is about to make it blank, and the
  * repair is then tried again. */
-static bool is_erased(struct archive *erasures, struct bytes bytes)
+static bool is_erased(const struct erasure_table *erasures, struct bytes bytes)
 {
     struct record r;
 
-    return erasures != NULL && record_decode(bytes, &r) == 0 && !r.gone &&
+    return erasures->any && record_decode(bytes, &r) == 0 && !r.gone &&
            r.blank == EVENT_NOT_BLANK &&
-           erasure_archive_covers(erasures,
-                                  &(struct erasure_event){r.channel,
-                                                          r.origin,
-                                                          r.sequence,
-                                                          record_key_digest(&r),
-                                                          r.time_ms});
+           erasure_table_covers_ever(
+               erasures,
+               &(struct erasure_event){r.channel,
+                                       r.origin,
+                                       r.sequence,
+                                       record_key_digest(&r),
+                                       r.time_ms});
 }
 
 int log_mend_run(struct log *log,
@@ -44,7 +45,7 @@ int log_mend_run(struct log *log,
                  const struct log_scrubber *scrubber,
                  struct why *why)
 {
-    struct archive *erasures = log_scrubber_erasures(scrubber)->archive;
+    const struct erasure_table *erasures = log_scrubber_erasures(scrubber);
     struct peer_events rest = m->events;
     struct bytes *records = alloc_raw((rest.count + 1) * sizeof(*records));
     size_t count = 0;
