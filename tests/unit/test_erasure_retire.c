@@ -352,4 +352,28 @@ TAP_CASE(a_repair_does_not_bring_back_what_an_archived_erasure_covers)
     fixture_close(log);
 }
 
+TAP_CASE(a_pass_follows_a_repair_also_if_every_erasure_is_archived)
+{
+    static struct metrics metrics;
+    CLEANUP(node_done) struct node n;
+    struct log *log = fixture_open(fixture_of_ten());
+    struct log_scrubber *scrubber;
+
+    node_init(&n);
+    put_large(&n, 0, ROUND);
+    tap_equal(apply(&n), 0);
+    scrubber = log_scrubber_new(&(struct log_scrubber_options){
+        .log = log, .registry = n.registry, .metrics = &metrics});
+    tap_equal(log_scrubber_follow(scrubber, NULL), 0);
+    for (int steps = 0; log_scrubber_due_ms(scrubber) != MOMENT_NEVER;
+         steps++) {
+        tap_check(steps < 100);
+        tap_equal(log_scrubber_step(scrubber, false, NULL), 0);
+    }
+    log_scrubber_repairing(scrubber);
+    tap_check(log_scrubber_due_ms(scrubber) != MOMENT_NEVER);
+    log_scrubber_free(scrubber);
+    fixture_close(log);
+}
+
 TAP_MAIN()

@@ -333,7 +333,7 @@ int log_scrubber_review(struct log_scrubber *s,
 
 void log_scrubber_repairing(struct log_scrubber *s)
 {
-    s->repaired |= s->erasures->entries.count > 0;
+    s->repaired |= s->erasures->any;
     tell_progress(s);
 }
 
