@@ -14,6 +14,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -170,6 +171,27 @@ static bool is_absent(const struct archive_file *f)
     return access(f->path, F_OK) != 0 && errno == ENOENT;
 }
 
+/* Reading a page beyond the end of a truncated file raises SIGBUS, while zeros
+ * are reported as damage. A short file cannot be refused, because LMDB may not
+ * have written the free pages at its end. */
+static int extend(const struct archive_file *f)
+{
+    MDB_envinfo info;
+    MDB_stat pages;
+    struct stat file;
+    off_t bytes;
+    int fd;
+
+    check(mdb_env_info(f->env, &info) == 0);
+    check(mdb_env_stat(f->env, &pages) == 0);
+    check(mdb_env_get_fd(f->env, &fd) == 0);
+    bytes = (off_t)((info.me_last_pgno + 1) * pages.ms_psize);
+    if (fstat(fd, &file) != 0) {
+        return errno;
+    }
+    return file.st_size >= bytes || ftruncate(fd, bytes) == 0 ? 0 : errno;
+}
+
 static int load(struct archive_file *f)
 {
     bool read_only = f->options.read_only;
@@ -177,6 +199,7 @@ static int load(struct archive_file *f)
     int error = read_only ? 0 : prepare(f);
 
     error = error ? error : open_env(f, f->path, read_only ? MDB_RDONLY : 0);
+    error = error || read_only ? error : extend(f);
     error = error ? error : archive_read_begin(f, &txn);
     error = error ? error : open_databases(f, txn, 0);
     error = error ? error : measure(f, txn);
