@@ -39,8 +39,11 @@ static void set(struct membership *m,
                 const struct gossip_member *record)
 {
     bool was_live = membership_is_live(m, member);
+    bool was_back =
+        (record->state == GOSSIP_DEAD || record->state == GOSSIP_LEFT) &&
+        record->incarnation > member->record.incarnation;
 
-    if (member->record.state != record->state ||
+    if (member->record.state != record->state || was_back ||
         record->state == GOSSIP_SUSPECT) {
         member->since_ms = m->now_ms;
     }

@@ -76,4 +76,29 @@ TAP_CASE(a_member_that_has_been_back_starts_from_zero)
     registry_free(r);
 }
 
+TAP_CASE(a_node_that_has_missed_a_return_does_not_spread_the_old_time)
+{
+    struct registry *r = registry_new(8, (struct guard){0});
+    struct membership_settings settings = settings_of_test();
+    struct gossip_member dead = record_of(1, GOSSIP_DEAD);
+    struct buffer table = {.cap = GOSSIP_TABLE_BYTES_MAX};
+    struct bench *b;
+
+    tap_equal(run(r, 5, BENCH_WALL_MS, HOUR_MS), HOUR_MS);
+    b = bench_with(&settings);
+
+    /* It reads its own file, and then a peer's table. */
+    for (dead.incarnation = 5; dead.incarnation <= 6; dead.incarnation++) {
+        buffer_clear(&table);
+        gossip_table_append(&dead, &table);
+        tap_equal(membership_table_merge(b->m, b->now_ms, buffer_view(&table)),
+                  0);
+        absence_sync(b->m, r, BENCH_WALL_MS + HOUR_MS, dead.incarnation == 5);
+    }
+    membership_free(b->m);
+    tap_equal(run(r, 6, BENCH_WALL_MS + HOUR_MS, 0), 0);
+    buffer_done(&table);
+    registry_free(r);
+}
+
 TAP_MAIN()
