@@ -9,6 +9,7 @@
 #include "base/larger.h"
 #include "cluster/shared/registry.h"
 #include "proto/appsync/cursor.h"
+#include "proto/appsync/cursor_fold.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/source_rules.h"
 #include "src/node/fanout/fanout_state.h"
@@ -293,6 +294,21 @@ CELL_CASE(an_ordinary_namespace_lists_no_partition)
                        1);
     configure(c, CHAT, NULL);
     (void)cursor_now(w, "/default/a", 1);
+}
+
+CELL_CASE(a_cursor_that_another_cell_has_folded_is_valid_for_its_partitions)
+{
+    struct vector cursor = only(chat_origin(c, "/chat/a"), NUMBER(1));
+    const char *lines;
+
+    chat(c, "/chat/a/x", 1);
+    chat(c, "/chat/a/x", 2);
+    tap_check(vector_set(&cursor, CURSOR_FOLD, 7));
+    lines = lines_of(after(w, "/chat/a/x", cursor));
+    says(lines, "\"2:");
+    tap_check(strstr(lines, "\"1:") == NULL);
+    (void)cursors_have(lines, 1);
+    is_refused(after(w, "/default/a", cursor));
 }
 
 CELL_CASE(wider_subscriptions_list_the_union)

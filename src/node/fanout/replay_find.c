@@ -360,6 +360,10 @@ enum problem replay_find_scoped(struct shard *shard,
         &shard->fanout->scopes, options->config, patterns, pattern_count);
     struct vector have;
 
+    /* Only nodes are folded, so partitions need no table of another cell. */
+    if (problem == PROBLEM_CURSOR_UNKNOWN && scope != NULL && !scope->nodes) {
+        problem = PROBLEM_NONE;
+    }
     (void)options->lookup.vector(options->lookup.context, &have);
     if (request->kind == REPLAY_AFTER && !snapshot && problem == PROBLEM_NONE) {
         vector_copy(&ret->at, &request->after);
