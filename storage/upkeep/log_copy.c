@@ -352,8 +352,11 @@ int log_copy(struct log *log, struct log_copy *copy, struct why *why)
 int log_copy_rename(struct log *log, uint64_t origin, struct why *why)
 {
     MDB_txn *txn;
-    int error = log_flush_begin(log, &txn);
+    int error;
 
+    /* The copy may exceed the log's budget, and have no free pages. */
+    (void)log_grow_use_reserve(log);
+    error = log_flush_begin(log, &txn);
     if (error == 0) {
         error = log_txn_end(txn, log_meta_rename(log, txn, origin));
     }

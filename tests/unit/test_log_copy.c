@@ -5,6 +5,7 @@
 #include "storage/index/index_latest.h"
 #include "storage/log/log_readers.h"
 #include "storage/log/log_trap.h"
+#include "storage/upkeep/log_compact.h"
 #include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_live.h"
 #include "tests/lib/log_child.h"
@@ -352,6 +353,23 @@ TAP_CASE(a_renamed_log_is_another_node_with_the_same_events)
     fixture_put_of(log, OTHER, 0, 500, 100);
     tap_equal(fixture_stat(log).event_count, 12);
     fixture_close(log);
+}
+
+/* A restore opens every copy with the smallest budget. */
+TAP_CASE(a_log_above_its_budget_and_without_free_pages_is_renamed)
+{
+    struct log_options options = fixture_options(fixture_dir());
+    struct log *log = fixture_open_with(&options);
+
+    for (uint64_t n = 1; log_grow_used(log) < LOG_MAP_BYTES(SIZE); n += 40) {
+        fixture_append(log, n, 40, EVENT_BYTES);
+    }
+    log_close(log);
+    tap_equal(log_compact(&(struct log_compact){.dir = options.dir}, NULL), 0);
+    options.bytes_max = LOG_BYTES_MIN;
+    log = fixture_open_with(&options);
+    tap_equal(log_copy_rename(log, OTHER, NULL), 0);
+    log_close(log);
 }
 
 TAP_MAIN()
