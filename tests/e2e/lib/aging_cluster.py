@@ -61,7 +61,9 @@ class AgingCluster(Cluster):
         self.issuer = self.path / "issuer"
         weir("key", "issuer", self.issuer)
         self.admin_key = self.issue("--admin", "--expires", "never")
-        super().__init__(make=AgingMember, config="", namespaces=settings)
+        # The nodes notice a new day at different moments.
+        super().__init__(make=AgingMember, config="clock_difference_max = 2d",
+                         namespaces=settings)
         for node in self:
             node.cluster, node.before = self, self.clock.before
 
@@ -85,14 +87,8 @@ class AgingCluster(Cluster):
                             *words).strip()
 
     def next_day(self):
-        """After a jump of the clock, the nodes first compare their times."""
         def has_new_time(node):
-            with Http(node, timeout_s=SETTLE_S) as http:
-                response = http.post(node.key(), {"channel": "/default/probe",
-                                                  "events": ["1"]})
-            if response.status == 503:
-                return False
-            identifier = response.json()["successful"][0]["identifier"]
+            identifier, = node.publish("/default/probe", "1")
             accepted_s = int(identifier.replace("-", "")[:12], 16) / 1000
             return accepted_s > self.now() - DAY_S / 2
 
@@ -151,7 +147,7 @@ class AgingCluster(Cluster):
 
     def forget(self, identity):
         self.await_links()
-        tap.wait_until(lambda: self[0].believes().get(identity) == "dead",
+        tap.wait_until(lambda: self[0].believes().get(identity) == "died",
                        "the replaced member's failure", SETTLE_S)
         self[0].ask("POST", "/cluster/forget", {"node": identity})
 
