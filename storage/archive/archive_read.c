@@ -205,6 +205,14 @@ static bool search(struct archive *a, const struct archive_search *s)
     return found;
 }
 
+static bool matches_any(void *context, struct bytes item)
+{
+    (void)context;
+    (void)item;
+    return true;
+}
+
+/* A list must fail rather than leave out an item that is damaged. */
 static int next_id(struct archive *a, uint64_t *id)
 {
     struct archive_reader r = begin(a);
@@ -216,6 +224,13 @@ static int next_id(struct archive *a, uint64_t *id)
     r.value = (MDB_val){sizeof(first), &first};
     found = move(&r, ARCHIVE_INDEX, MDB_GET_BOTH_RANGE);
     *id = found ? number_at(r.value, 0) : *id;
+    if (found &&
+        !match_stamp(&r,
+                     ~number_at(r.value, 1),
+                     &(struct archive_search){.match = matches_any}) &&
+        r.error == 0) {
+        r.error = MDB_CORRUPTED;
+    }
     return end(&r) != 0 ? RC_IO : found ? 0 : RC_NOT_FOUND;
 }
 

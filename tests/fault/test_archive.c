@@ -283,6 +283,7 @@ TAP_CASE(a_damaged_item_is_reported_and_never_used)
 {
     const uint8_t *found;
     struct archive *a;
+    uint64_t id = 0;
     int fd;
 
     begin();
@@ -294,6 +295,10 @@ TAP_CASE(a_damaged_item_is_reported_and_never_used)
     tap_equal(pwrite(fd, "x", 1, found - world.durable), 1);
     close(fd);
     tap_check(!finds(a, 5) && finds(a, 4) && world.failed_reads > 0);
+    while (a->next_id(a, &id) == 0) {
+        id++;
+    }
+    tap_equal(a->next_id(a, &id), RC_IO);
     tap_equal(add(a, 5, 6), 0);
     tap_check(holds(a, (struct range){0, 9}));
     archive_file_close(a);

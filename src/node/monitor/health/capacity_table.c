@@ -293,7 +293,8 @@ static const struct capacity_row rows[] = {
      "Undo the revocations of credentials that have expired", .shared = true},
     {"registry", CAPACITY_BYTES, measure_registry,
      "The shared state, in which sinks park events,",
-     "Retry or drop parked events with 'weir sink'", .shared = true},
+     "Retry or drop parked events with 'weir sink'; revocations and erasures "
+     "count here too", .shared = true},
     {"catalog", CAPACITY_BYTES, measure_catalog, "The catalog",
      "Delete unused resources, or shrink handler code", .shared = true},
     {"resources", CAPACITY_COUNT, measure_resources, "The quota for",
