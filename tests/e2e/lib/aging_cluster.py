@@ -147,8 +147,10 @@ class AgingCluster(Cluster):
 
     def forget(self, identity):
         self.await_links()
-        tap.wait_until(lambda: self[0].believes().get(identity) == "died",
-                       "the replaced member's failure", SETTLE_S)
+        tap.wait_until(
+            lambda: any((m["node"], m["state"]) == (identity, "dead")
+                        for m in self[0].ask("GET", "/cluster")["members"]),
+            "the replaced member's failure", SETTLE_S)
         self[0].ask("POST", "/cluster/forget", {"node": identity})
 
     def usage(self):
