@@ -56,7 +56,7 @@ class AgingMember(Member):
 
 class AgingCluster(Cluster):
     def __init__(self, settings):
-        self.clock, self.day = Clock(), 0
+        self.clock, self.day = Clock(cached=True), 0
         self.path = directory()
         self.issuer = self.path / "issuer"
         weir("key", "issuer", self.issuer)
@@ -154,7 +154,8 @@ class AgingCluster(Cluster):
         self[0].ask("POST", "/cluster/forget", {"node": identity})
 
     def usage(self):
-        """The highest figures of any node."""
+        """The highest figures of any node, and the memory of the one that is
+        never replaced: a catch-up leaves the others with a varying peak."""
         def size(file):
             try:
                 return file.stat().st_blocks * 512
@@ -162,5 +163,5 @@ class AgingCluster(Cluster):
                 return 0  # a temporary file
 
         return {"files": max(sum(map(size, n.data.iterdir())) for n in self),
-                "memory": max(node.memory() for node in self),
+                "memory": self[0].memory(),
                 "descriptors": max(node.descriptors() for node in self)}

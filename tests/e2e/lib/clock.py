@@ -14,7 +14,8 @@ class Clock:
     """Wall time as one program sees it; what measures how long something takes
     is right. `before` goes before the words of the program's command line."""
 
-    def __init__(self, ahead_s=0):
+    def __init__(self, ahead_s=0, cached=False):
+        """A cached clock costs less, and changes up to a second late."""
         if SANITIZED:
             raise Skip("sanitizers and faketime do not go together")
         # Only the MT library is right for threads. The faketime command fails
@@ -25,7 +26,8 @@ class Clock:
         self.file = directory() / "clock"
         self.set(ahead_s)
         self.before = [
-            "env", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_NO_CACHE=1",
+            "env", "FAKETIME_DONT_FAKE_MONOTONIC=1",
+            "FAKETIME_CACHE_DURATION=0" if cached else "FAKETIME_NO_CACHE=1",
             "FAKETIME_FORCE_MONOTONIC_FIX=0",  # or timed waits return at once
             f"FAKETIME_TIMESTAMP_FILE={self.file}", f"LD_PRELOAD={found[0]}"]
 
