@@ -87,7 +87,6 @@ int log_pack(struct log *log, uint64_t from, uint64_t until, struct why *why)
     check(!log->read_only && until <= log->base_end);
     buffer_init(&p.records, 2 * PART_BYTES);
     while (error == 0 && p.next < until) {
-        from = p.next;
         p.pages = p.bytes = 0;
         buffer_clear(&p.records);
         error = log_read_events(log, read_part, &p);
