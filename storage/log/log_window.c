@@ -309,6 +309,22 @@ int log_window_expire(struct log *log, uint64_t now_ms, struct why *why)
     return 0;
 }
 
+int log_window_expire_all(struct log *log, uint64_t before_ms, struct why *why)
+{
+    uint64_t place;
+    int rc = log_window_first_since(log, before_ms, &place, why);
+
+    list_each(node, &log->spaces.order)
+    {
+        const struct log_space *s = space_at(node);
+
+        if (rc == 0 && !s->window.channel.latest) {
+            index_expire_before(log->index, s->node.key, place);
+        }
+    }
+    return rc;
+}
+
 static bool is_same(const struct log_window *a, const struct log_window *b)
 {
     return a->age_max_ms == b->age_max_ms &&

@@ -39,6 +39,10 @@ uint64_t log_window_taken_before(struct log *log, uint64_t ms);
  */
 int log_window_expire(struct log *log, uint64_t now_ms, struct why *why);
 
+/* The same for what is older than `before_ms` in any namespace, except values.
+ * It hides the events that log_trim() has yet to delete for their age. */
+int log_window_expire_all(struct log *log, uint64_t before_ms, struct why *why);
+
 /* These are the namespaces' windows from now on, as if the log had been opened
  * with them: what is on disk is in its window again where that has grown,
  * unless a floor keeps it expired (storage/upkeep/log_floor.h), and a namespace

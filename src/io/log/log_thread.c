@@ -470,7 +470,7 @@ void log_thread_start(struct log_thread *t, struct mailbox *const *shards)
 {
     t->shards = shards;
     t->started = true;
-    log_trimmer_tick(&t->trimmer);
+    log_trimmer_start(&t->trimmer);
     machine_start_thread(&t->thread, "weir log", run, t);
 }
 

@@ -36,7 +36,7 @@ static bool is_complete(const struct log_trimmer *t)
 }
 
 /* Ended values count in the quota while they are kept, and must not fill it. */
-void log_trimmer_tick(struct log_trimmer *t)
+static void tick(struct log_trimmer *t)
 {
     struct index *index = log_index(t->log);
     struct usage_values usage =
@@ -61,16 +61,45 @@ void log_trimmer_tick(struct log_trimmer *t)
             .complete = is_complete(t)});
 }
 
+static uint64_t older_than_ms(struct log_trimmer *t, uint64_t wall_ms)
+{
+    if (log_trimmer_lacks_catalog(t)) {
+        return 0;
+    }
+    return t->age_max_ms == 0 || t->age_max_ms > wall_ms
+               ? t->crowd_ms
+               : larger(t->crowd_ms, wall_ms - t->age_max_ms);
+}
+
+/* Only the trim enforces log.age_max, and it needs many runs after a downtime
+ * or a burst of events. Readers must not get those events meanwhile. */
+static int hide_backlog(struct log_trimmer *t, struct why *why)
+{
+    uint64_t before_ms = t->backlog ? older_than_ms(t, clock_now().wall_ms) : 0;
+
+    return before_ms > 0 ? log_window_expire_all(t->log, before_ms, why) : 0;
+}
+
+void log_trimmer_start(struct log_trimmer *t)
+{
+    struct why why;
+
+    t->backlog = true;
+    tick(t);
+    (void)hide_backlog(t, &why); /* the first review repeats a failed read */
+}
+
 int log_trimmer_review(struct log_trimmer *t, struct why *why)
 {
     const struct log_inbox *in = t->inbox;
 
-    log_trimmer_tick(t);
+    tick(t);
     if (log_trimmer_lacks_catalog(t)) {
         return log_scrubber_review(t->scrubber, 1, 1, 1, why);
     }
     /* A starting node has expired nothing while its clock was unchecked. */
-    if (log_window_expire(t->log, clock_now().wall_ms, why) != 0) {
+    if (log_window_expire(t->log, clock_now().wall_ms, why) != 0 ||
+        hide_backlog(t, why) != 0) {
         return RC_IO;
     }
     return log_scrubber_review(
@@ -85,16 +114,6 @@ static int count_trimmed(struct log_trimmer *t, int count)
         metrics_add(t->metrics, log_trimmed, (uint64_t)count - kept);
     }
     return count;
-}
-
-static uint64_t older_than_ms(struct log_trimmer *t, uint64_t wall_ms)
-{
-    if (log_trimmer_lacks_catalog(t)) {
-        return 0;
-    }
-    return t->age_max_ms == 0 || t->age_max_ms > wall_ms
-               ? t->crowd_ms
-               : larger(t->crowd_ms, wall_ms - t->age_max_ms);
 }
 
 static int give_up(struct log_trimmer *t, struct why *why)
@@ -200,5 +219,6 @@ int log_trimmer_run(struct log_trimmer *t,
              (rounds++ < appended / TRIM_EVENTS_MAX ||
               log_budget_overrun(t->log) > overrun));
     report_lost_keys(t);
-    return count == RC_IO ? RC_IO : 0;
+    t->backlog = count == TRIM_EVENTS_MAX || (t->backlog && before_ms == 0);
+    return count == RC_IO ? RC_IO : hide_backlog(t, why);
 }

@@ -19,13 +19,14 @@ struct log_trimmer {
     uint64_t age_max_ms; /* 0: no limit */
     uint64_t crowd_ms;   /* what is older goes, for the room of its origins */
     bool joining;        /* it may not have heard of the peers' catalog yet */
+    bool backlog;        /* more may be too old than one run deletes */
 };
 
 /* Whether events that seem to have expired may be values. */
 bool log_trimmer_lacks_catalog(struct log_trimmer *t);
 
-/* index_ended_tick() with the log's limits. The review does it too. */
-void log_trimmer_tick(struct log_trimmer *t);
+/* Before a single node has readers: hide what expired while it was stopped. */
+void log_trimmer_start(struct log_trimmer *t);
 
 /* log_scrubber_review() with what the cluster is owed. RC_IO. */
 int log_trimmer_review(struct log_trimmer *t, struct why *why);
