@@ -154,14 +154,14 @@ class AgingCluster(Cluster):
         self[0].ask("POST", "/cluster/forget", {"node": identity})
 
     def usage(self):
-        """The highest figures of any node, and the memory of the one that is
-        never replaced: a catch-up leaves the others with a varying peak."""
+        """Of the node that is never replaced. The others are young, and their
+        catch-up leaves a varying peak."""
         def size(file):
             try:
                 return file.stat().st_blocks * 512
             except FileNotFoundError:
                 return 0  # a temporary file
 
-        return {"files": max(sum(map(size, n.data.iterdir())) for n in self),
+        return {"files": sum(map(size, self[0].data.iterdir())),
                 "memory": self[0].memory(),
-                "descriptors": max(node.descriptors() for node in self)}
+                "descriptors": self[0].descriptors()}
