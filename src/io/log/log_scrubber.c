@@ -414,7 +414,7 @@ static void end_pass(struct log_scrubber *s)
     s->stage = s->expiring.from != UINT64_MAX ? STAGE_SCRUB : STAGE_IDLE;
 }
 
-/* Only an erasure is worth a failed backup. */
+/* Only an erasure is worth detaching a reader. */
 static int wipe(struct log_scrubber *s, uint64_t now_ms, struct why *why)
 {
     struct log *log = s->options.log;

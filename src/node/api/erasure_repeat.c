@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* In any doubt, a request is no repeat. */
+/* A request counts as a repeat only if it certainly covers nothing new. */
 #include "src/node/api/erasure_repeat.h"
 
 #include "src/node/config/apis.h"

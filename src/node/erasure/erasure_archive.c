@@ -94,7 +94,6 @@ static void take(struct registry *r, struct bytes item)
 
 void erasure_archive_attach(struct registry *r,
                             struct archive *items,
-
                             struct registry_archive *ret)
 {
     *ret = (struct registry_archive){

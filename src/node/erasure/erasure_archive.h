@@ -24,7 +24,6 @@ uint64_t erasure_archive_describe(struct bytes item, struct buffer *keys);
 /* Fill in `ret` and attach it to the registry. */
 void erasure_archive_attach(struct registry *r,
                             struct archive *items,
-
                             struct registry_archive *ret);
 
 /* Set the limit: room for 25 erasures a second for as long as they are kept,
