@@ -2,6 +2,7 @@
 /* What is remembered of origins that were forgotten. */
 #include "storage/index/log_pruned.h"
 
+#include "base/event/event.h"
 #include "base/larger.h"
 
 static void forget_oldest(struct log_pruned *pruned)
@@ -42,7 +43,8 @@ bool log_pruned_knows(const struct log_pruned *pruned, uint64_t origin)
     bool known = origin == VECTOR_FLOOR;
 
     for (size_t n = 0; n < pruned->count; n++) {
-        known |= pruned->last[n].origin == origin;
+        known |= event_origin_node(pruned->last[n].origin) ==
+                 event_origin_node(origin);
     }
     return known;
 }

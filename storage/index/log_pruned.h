@@ -22,7 +22,8 @@ struct log_pruned {
  * event before the others is listed no more. */
 void log_pruned_note(struct log_pruned *pruned, struct vector_entry last);
 
-/* Whether `origin` is listed, or VECTOR_FLOOR. */
+/* Whether `origin` is VECTOR_FLOOR or of a listed node. Cursors also name the
+ * origins of that node that never had an event. */
 bool log_pruned_knows(const struct log_pruned *pruned, uint64_t origin);
 
 /* Whether somebody who has `after` may miss events of them. */

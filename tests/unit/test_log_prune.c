@@ -80,6 +80,7 @@ TAP_CASE(the_oldest_go_until_few_are_left)
             tap_equal(vector_knows(&v, origin_of(n)), n > 10);
             tap_check(vector_get(&v, origin_of(n)) >= sequence_of(n));
             tap_check(log_seek_knows(log, origin_of(n)));
+            tap_check(log_seek_knows(log, origin_of(n) ^ 1)); /* same node */
             tap_check(log_seek_last(log, origin_of(n)) >= sequence_of(n));
         }
         tap_equal(vector_get(&v, VECTOR_FLOOR), sequence_of(10));
