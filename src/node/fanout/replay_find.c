@@ -59,6 +59,32 @@ static uint64_t seek(const struct shard_lookup *lookup,
     return lookup->seek(lookup->context, &wide);
 }
 
+/* A new node never hears of the origins that its peers have forgotten, whose
+ * events all left at the head. An unknown origin is harmless if its sequence is
+ * from that time, and the cursor has since reached an event behind the head. */
+static bool has_passed_forgotten(const struct shard_lookup *lookup,
+                                 const struct vector *cursor,
+                                 uint64_t sequence)
+{
+    bool passed = false;
+    uint64_t head = 0;
+    struct vector low;
+
+    lookup->low_water(lookup->context, bytes_of(NULL, 0), &low);
+    vector_remove_partitions(&low);
+    for (size_t i = 0; i < low.count; i++) {
+        head = larger(head, low.entries[i].sequence);
+    }
+    for (size_t i = 0; i < cursor->count; i++) {
+        const struct vector_entry *e = &cursor->entries[i];
+
+        passed |= e->origin != VECTOR_FLOOR && !event_is_engine(e->sequence) &&
+                  e->sequence > head &&
+                  lookup->knows(lookup->context, e->origin);
+    }
+    return passed && sequence < head;
+}
+
 /* A partition's sequence can be any distance ahead, as its cell may lag. */
 static enum problem place_after(const struct shard *shard,
                                 const struct scope *scope,
@@ -76,9 +102,10 @@ static enum problem place_after(const struct shard *shard,
 
         if (!event_is_engine(e->sequence) &&
             scope_meets(scope, e->origin, e->sequence) &&
-            (!lookup->knows(lookup->context, e->origin) ||
-             (e->sequence > vector_get(have, e->origin) &&
-              !may_come(options, shard->now, have, e->sequence)))) {
+            (lookup->knows(lookup->context, e->origin)
+                 ? e->sequence > vector_get(have, e->origin) &&
+                       !may_come(options, shard->now, have, e->sequence)
+                 : !has_passed_forgotten(lookup, &start->at, e->sequence))) {
             return PROBLEM_CURSOR_UNKNOWN;
         }
     }
@@ -384,13 +411,23 @@ enum problem replay_find_scoped(struct shard *shard,
 }
 
 void replay_find_before(const struct shard_options *options,
-                        const struct vector *before,
+                        struct vector *before,
                         uint64_t count,
                         size_t bytes_max,
                         struct replay_start *start)
 {
     const struct shard_lookup *lookup = &options->lookup;
 
+    /* The page must not wait for origins that the cluster has forgotten. */
+    for (size_t i = before->count; i-- > 0;) {
+        const struct vector_entry e = before->entries[i];
+
+        if (e.origin != VECTOR_FLOOR && !event_is_engine(e.sequence) &&
+            !lookup->knows(lookup->context, e.origin) &&
+            has_passed_forgotten(lookup, before, e.sequence)) {
+            vector_remove(before, e.origin);
+        }
+    }
     start->before = before;
     start->position.mode = REPLAY_MODE_LAST;
     start->position.back.bytes = bytes_max;
