@@ -138,6 +138,7 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_partition.c \
 	%D%/upkeep/log_partition.h \
 	%D%/upkeep/log_prune.c \
+	%D%/upkeep/log_prune.h \
 	%D%/upkeep/log_repair.c \
 	%D%/upkeep/log_repair.h \
 	%D%/upkeep/log_snapshot.c \

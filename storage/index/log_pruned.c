@@ -18,6 +18,18 @@ static void forget_oldest(struct log_pruned *pruned)
     pruned->last[oldest] = pruned->last[--pruned->count];
 }
 
+bool log_pruned_covers(const struct log_pruned *pruned,
+                       struct vector_entry last)
+{
+    bool covers = last.sequence <= pruned->unlisted;
+
+    for (size_t n = 0; n < pruned->count; n++) {
+        covers |= pruned->last[n].origin == last.origin &&
+                  pruned->last[n].sequence >= last.sequence;
+    }
+    return covers;
+}
+
 void log_pruned_note(struct log_pruned *pruned, struct vector_entry last)
 {
     size_t at = 0;
@@ -34,8 +46,31 @@ void log_pruned_note(struct log_pruned *pruned, struct vector_entry last)
         forget_oldest(pruned);
         at = pruned->count;
     }
-    pruned->last[at] = last;
+    if (at == pruned->count || pruned->last[at].sequence < last.sequence) {
+        pruned->last[at] = last;
+    }
     pruned->count += at == pruned->count;
+}
+
+void log_pruned_write(const struct log_pruned *pruned, struct buffer *out)
+{
+    buffer_u64(out, VECTOR_FLOOR);
+    buffer_u64(out, pruned->unlisted);
+    for (size_t n = 0; n < pruned->count; n++) {
+        buffer_u64(out, pruned->last[n].origin);
+        buffer_u64(out, pruned->last[n].sequence);
+    }
+}
+
+bool log_pruned_read(struct log_pruned *pruned, struct bytes entries)
+{
+    struct vector_entry last;
+
+    while (bytes_take_u64(&entries, &last.origin) &&
+           bytes_take_u64(&entries, &last.sequence)) {
+        log_pruned_note(pruned, last);
+    }
+    return entries.len == 0;
 }
 
 bool log_pruned_knows(const struct log_pruned *pruned, uint64_t origin)

@@ -3,6 +3,7 @@
  * events, so that neither a place nor a sequence is ever used twice. */
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
 #include "storage/log/log_state.h"
@@ -93,29 +94,21 @@ static bool load_vector(struct log *log, MDB_txn *txn)
 /* Without the key, none ever was. */
 static bool load_pruned(struct log *log, MDB_txn *txn)
 {
-    struct vector_entry last;
     struct bytes value;
 
-    if (!log_txn_get_key(txn, log->meta, KEY_PRUNED, &value)) {
-        return true;
-    }
-    while (take_entry(&value, &last)) {
-        log_pruned_note(&log->pruned, last);
-    }
-    return value.len == 0;
+    return !log_txn_get_key(txn, log->meta, KEY_PRUNED, &value) ||
+           log_pruned_read(&log->pruned, value);
 }
 
 static int save_pruned(struct log *log, MDB_txn *txn)
 {
-    const struct log_pruned *pruned = &log->pruned;
-    struct vector_entry entries[LOG_PRUNED_LISTED_MAX + 1] = {
-        {.origin = VECTOR_FLOOR, .sequence = pruned->unlisted}};
+    CLEANUP(buffer_done) struct buffer value = {.cap = LOG_PRUNED_BYTES_MAX};
 
-    if (pruned->floor == 0) {
+    if (log->pruned.floor == 0) {
         return 0;
     }
-    memcpy(entries + 1, pruned->last, pruned->count * sizeof(entries[0]));
-    return put_entries(log, txn, KEY_PRUNED, entries, pruned->count + 1);
+    log_pruned_write(&log->pruned, &value);
+    return log_txn_put_key(txn, log->meta, KEY_PRUNED, value.data, value.len);
 }
 
 /* Without the key, none did. An origin that was pruned since is done with. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Forgetting origins: a cluster whose nodes are replaced now and then would
  * have more of them with each, in every vector and every cursor, for ever. */
+#include "storage/upkeep/log_prune.h"
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/larger.h"
@@ -12,6 +14,7 @@
 struct pruning {
     struct log *log;
     const struct log_nodes *nodes;
+    const struct log_pruned *shared; /* NULL: prune down to `kept` */
     size_t kept;
     uint64_t before;
     uint64_t first_place;
@@ -93,14 +96,54 @@ static int forget_all(const struct pruning *p)
     return count;
 }
 
-int log_prune(struct log *log,
-              const struct log_nodes *nodes,
-              size_t kept,
-              uint64_t before_ms,
-              struct why *why)
+/* The floor would cover the events of an origin that has no visible one yet. */
+static bool is_pending(const struct pruning *p, const struct log_origin *o)
 {
-    struct pruning p = {
-        .log = log, .nodes = nodes, .kept = kept, .before = before_ms << 16};
+    uint64_t first = o->mark_begin < o->mark_end
+                         ? o->marks[o->mark_begin].sequence
+                         : o->sequence;
+
+    return first > p->log->pruned.floor && first <= p->shared->floor &&
+           !vector_knows(&p->log->visible.vector, o->origin);
+}
+
+static int forget_shared(const struct pruning *p)
+{
+    HOLD(&p->log->known_lock);
+    struct log *log = p->log;
+    int count = 0;
+
+    for (size_t n = 0; n < log->origin_count; n++) {
+        if (is_pending(p, &log->origins[n])) {
+            return RC_BUSY;
+        }
+    }
+    for (size_t n = 0; n < p->shared->count; n++) {
+        struct vector_entry last = p->shared->last[n];
+        struct log_origin *o = log_origin_find(log, last.origin);
+
+        if (last.sequence >= p->before ||
+            log_pruned_covers(&log->pruned, last) ||
+            (o != NULL && (o->sequence > last.sequence || !may_go(p, o)))) {
+            continue;
+        }
+        if (o != NULL) {
+            log_origin_remove(log, o);
+        }
+        log_pruned_note(&log->pruned, last);
+        count++;
+    }
+    if (count > 0 && p->shared->unlisted <= log->pruned.floor) {
+        log_pruned_note(
+            &log->pruned,
+            (struct vector_entry){VECTOR_FLOOR, p->shared->unlisted});
+    }
+    return count;
+}
+
+static int prune(struct pruning *p, struct why *why)
+{
+    struct log *log = p->log;
     struct log_stat stat;
     int count;
     int error;
@@ -110,13 +153,54 @@ int log_prune(struct log *log,
         return 0;
     }
     log_stat(log, &stat);
-    p.first_place = stat.head_place;
-    count = forget_all(&p);
-    if (count == 0) {
-        return 0;
+    p->first_place = stat.head_place;
+    count = p->shared != NULL ? forget_shared(p) : forget_all(p);
+    if (count <= 0) {
+        return count;
     }
     error = log_flush_origins(log, NULL);
     return error == 0 ? count : log_append_failed(log, error, 0, why);
+}
+
+int log_prune(struct log *log,
+              const struct log_nodes *nodes,
+              size_t kept,
+              uint64_t before_ms,
+              struct why *why)
+{
+    struct pruning p = {
+        .log = log, .nodes = nodes, .kept = kept, .before = before_ms << 16};
+
+    return prune(&p, why);
+}
+
+int log_prune_import(struct log *log,
+                     const struct log_pruned *shared,
+                     uint64_t before_ms,
+                     struct why *why)
+{
+    static const struct log_nodes none;
+    struct pruning p = {.log = log,
+                        .nodes = &none,
+                        .shared = shared,
+                        .before = before_ms << 16};
+
+    return prune(&p, why);
+}
+
+bool log_prune_export(struct log *log, struct log_pruned *shared)
+{
+    const struct log_pruned *own = &log->pruned;
+    bool added = own->unlisted > shared->unlisted;
+
+    log_pruned_note(shared, (struct vector_entry){VECTOR_FLOOR, own->unlisted});
+    for (size_t n = 0; n < own->count; n++) {
+        if (!log_pruned_covers(shared, own->last[n])) {
+            log_pruned_note(shared, own->last[n]);
+            added = true;
+        }
+    }
+    return added;
 }
 
 static int compare(const void *a, const void *b)

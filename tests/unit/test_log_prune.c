@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Origins of nodes that are gone for good are forgotten, and what was had of
  * them stays had. */
+#include "storage/upkeep/log_prune.h"
 #include "tests/lib/log_fixture.h"
 
 /* Ten more than are kept. */
@@ -136,6 +137,66 @@ TAP_CASE(who_missed_their_events_is_told_and_nobody_else)
         log = fixture_open(dir);
     }
     fixture_close(log);
+}
+
+TAP_CASE(a_log_imports_forgotten_origins_unless_it_has_their_events)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct log_pruned shared = {0};
+    struct vector v;
+
+    for (uint64_t n = 1; n <= 4; n++) {
+        log_pruned_note(
+            &shared, (struct vector_entry){origin_of(n), sequence_of(n) + 1});
+    }
+    append(log, 1, 1);
+    trim(log, 1);
+    log_visible_set(log,
+                    &(struct log_visible){.place = 1, .vector = have(log)});
+    append(log, 2, 2);
+    v = have(log);
+    tap_equal(log_prune_import(log, &shared, 4, NULL), RC_BUSY);
+    log_visible_set(log, &(struct log_visible){.place = 2, .vector = v});
+    tap_equal(log_prune_import(log, &shared, 4, NULL), 2);
+    tap_equal(log_prune_import(log, &shared, 4, NULL), 0);
+    fixture_close(log);
+    log = fixture_open(dir);
+    tap_check(misses(log, &v));
+    v = have(log);
+    tap_check(!misses(log, &v) && !vector_knows(&v, origin_of(1)));
+    tap_equal(vector_get(&v, origin_of(2)), sequence_of(2));
+    tap_check(log_seek_knows(log, origin_of(3)));
+    tap_check(!log_seek_knows(log, origin_of(4))); /* too recent */
+    fixture_close(log);
+}
+
+TAP_CASE(the_exchange_of_full_lists_ends)
+{
+    struct log *logs[] = {fixture_open(fixture_dir()),
+                          fixture_open(fixture_dir())};
+    struct log_pruned shared = {0};
+    int rounds = 0;
+
+    for (uint64_t n = 0; n < 2; n++) {
+        append(logs[n], 1 + 200 * n, 300 + 200 * n);
+        trim(logs[n], 300);
+        log_visible_set(
+            logs[n],
+            &(struct log_visible){.place = 300, .vector = have(logs[n])});
+        tap_equal(prune(logs[n], 0, 1000), 300 - LOG_ORIGINS_KEPT);
+    }
+    for (bool changed = true; changed && rounds < 10; rounds++) {
+        changed = false;
+        for (size_t n = 2; n-- > 0;) {
+            changed |= log_prune_import(logs[n], &shared, 1000, NULL) != 0;
+            changed |= log_prune_export(logs[n], &shared);
+        }
+    }
+    tap_check(rounds < 5);
+    tap_check(log_seek_knows(logs[0], origin_of(400)));
+    fixture_close(logs[0]);
+    fixture_close(logs[1]);
 }
 
 TAP_CASE(what_a_pruned_node_sends_when_it_is_back_is_taken)

@@ -351,46 +351,6 @@ REPLAY_CASE(bad_cursors_are_refused_by_name)
             "UnknownCursorError");
 }
 
-/* Resume from `cursor` with an origin that the node has never heard of. */
-static const char *from_with_unknown(const char *cursor, uint64_t sequence)
-{
-    const char *members;
-    struct buffer text;
-    struct vector v;
-
-    tap_equal(cursor_parse(bytes_text(cursor), &v), 0);
-    tap_check(vector_set(&v, 0x777000, sequence));
-    buffer_init(&text, 1024);
-    cursor_print(&v, &text);
-    buffer_u8(&text, 0);
-    members = replay_from((const char *)text.data);
-    buffer_done(&text);
-    return members;
-}
-
-REPLAY_CASE(a_cursor_behind_the_head_may_name_an_origin_that_peers_forgot)
-{
-    struct shard_peer *p = replay_subscriber(w, "/default/a", REPLAY_CURSORS);
-    char early[1024];
-    char late[1024];
-
-    replay_publish(w, "/default/a", 0, 2);
-    replay_last_cursor(shard_peer_lines(p), "cursor", early);
-    replay_publish(w, "/default/a", 2, 3);
-    replay_last_cursor(shard_peer_lines(p), "cursor", late);
-    replay_publish(w, "/default/a", 5, 5);
-    shard_world_trim(w, 4);
-    replay_gets(
-        replay_subscriber(w, "/default/*", from_with_unknown(late, 1)), 5, 10);
-    tap_equal(w->metrics.gaps, 0);
-    refused(shard_world_websocket(w),
-            from_with_unknown(early, 1),
-            "UnknownCursorError");
-    refused(shard_world_websocket(w),
-            from_with_unknown(late, INT64_MAX),
-            "UnknownCursorError");
-}
-
 REPLAY_CASE(what_is_not_a_replay_is_refused)
 {
     static const char *const members[] = {

@@ -129,6 +129,7 @@ static void take_event(struct cluster_loop *c, const struct hub_event *event)
     case HUB_READY: /* what it has caught up with may not be visible yet */
         /* The sources start now, and must know the peers. */
         cluster_status_write(c->options.status, c->inlet.hub, &c->members);
+        c->options.log_inbox->complete = hub_values_complete(c->inlet.hub);
         log_inbox_flush(c->options.log_inbox, &c->mailbox);
         break;
     case HUB_HANDED_ON:
@@ -276,6 +277,7 @@ static void on_mail(void *context)
             atomic_store(&c->committed, false);
             step(c, &(struct hub_input){.kind = HUB_INPUT_COMMITTED});
         } else if (mail[i].kind == MAIL_SHOWN) {
+            c->members.prune_due_ms = 0;
             post(c, MAIL_READY);
         } else if (mail[i].kind == MAIL_FORGET) {
             forget(c, mail[i].number);

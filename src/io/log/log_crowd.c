@@ -2,10 +2,17 @@
 /* An origin can be forgotten only when the log has none of its events. */
 #include "src/io/log/log_crowd.h"
 
+#include "base/cleanup.h"
 #include "base/larger.h"
+#include "cluster/shared/registry.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "storage/upkeep/log_partition.h"
+#include "storage/upkeep/log_prune.h"
+
+#include <stdlib.h>
+
+#define SHARED_KEY "origins-forgotten"
 
 /* A node whose clock is behind by so much would not be heard. */
 #define PRUNE_AGE_MS (UINT64_C(24) * 3600 * 1000)
@@ -28,10 +35,10 @@ static int prune_to(struct log *log,
     return count > 0 || count == RC_IO ? count : 0;
 }
 
-int log_crowd_prune(struct log *log,
-                    const struct log_nodes *nodes,
-                    uint64_t *crowd_ms,
-                    struct why *why)
+static int prune_own(struct log *log,
+                     const struct log_nodes *nodes,
+                     uint64_t *crowd_ms,
+                     struct why *why)
 {
     const uint64_t wall_ms = clock_now().wall_ms;
     const bool was_crowded = *crowd_ms > 0;
@@ -53,4 +60,48 @@ int log_crowd_prune(struct log *log,
                     (unsigned long long)((wall_ms - *crowd_ms) / 3600000));
     }
     return old + recent;
+}
+
+static int share(struct log_crowd *c, struct why *why)
+{
+    CLEANUP(buffer_done)
+    struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    const uint64_t wall_ms = clock_now().wall_ms;
+    struct log_pruned shared = {0};
+    int count;
+
+    c->version = registry_get(c->inbox->registry, SHARED_KEY, &value);
+    if (!log_pruned_read(&shared, buffer_view(&value))) {
+        return 0; /* a later release's format */
+    }
+    count = log_prune_import(
+        c->log, &shared, wall_ms - smaller(wall_ms, PRUNE_AGE_CROWDED_MS), why);
+    if (count == RC_BUSY) {
+        c->version = 0;
+    }
+    if (log_prune_export(c->log, &shared)) {
+        buffer_clear(&value);
+        log_pruned_write(&shared, &value);
+        registry_put(
+            c->inbox->registry, wall_ms, SHARED_KEY, buffer_view(&value));
+    }
+    return count > 0 || count == RC_IO ? count : 0;
+}
+
+int log_crowd_prune(struct log_crowd *c, struct log_work *work, struct why *why)
+{
+    const struct log_nodes nodes = {work->nodes, work->node_count};
+    struct registry *registry = c->inbox->registry;
+    bool asked = nodes.list != NULL;
+    int own = asked ? prune_own(c->log, &nodes, c->trim_before_ms, why) : 0;
+    int shared;
+
+    free(work->nodes);
+    work->nodes = NULL;
+    if (own < 0 || registry == NULL || !c->inbox->complete ||
+        (!asked && c->version == registry_get(registry, SHARED_KEY, NULL))) {
+        return own;
+    }
+    shared = share(c, why);
+    return shared < 0 ? shared : own + shared;
 }

@@ -1,17 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keeps the number of origins in the log bounded when many nodes have joined
- * and left. Only the log thread. */
+ * and left. Nodes share what they forget through the registry:
+ *
+ *     "origins-forgotten"     see log_pruned_write()
+ *
+ * Each node adds what that value lacks, which repairs concurrent writes. Only
+ * the log thread. */
 #ifndef IO_LOG_LOG_CROWD_H
 #define IO_LOG_LOG_CROWD_H
 
+#include "src/io/log/log_inbox.h"
 #include "storage/log/log.h"
 
-/* Forget old origins that are not among `nodes`. Returns how many, or RC_IO. If
- * that leaves too many, `*crowd_ms` becomes the Unix time before which events
- * are to be trimmed early; otherwise 0. */
-int log_crowd_prune(struct log *log,
-                    const struct log_nodes *nodes,
-                    uint64_t *crowd_ms,
+/* Zero it, and set the pointers. */
+struct log_crowd {
+    struct log *log;
+    struct log_inbox *inbox;
+    uint64_t *trim_before_ms; /* Unix time; not 0 while origins are too many */
+    uint64_t version;         /* of the value that was imported last */
+};
+
+/* Forget the origins that other nodes have forgotten. If `work` has a list of
+ * members, free it and forget old origins of other nodes too. Returns how many,
+ * or RC_IO. */
+int log_crowd_prune(struct log_crowd *c,
+                    struct log_work *work,
                     struct why *why);
 
 #endif

@@ -38,6 +38,7 @@ struct log_thread {
     struct commit *commit;
     struct log_scrubber *own_scrubber; /* if the options have none */
     struct log_work work;              /* mends wait here for their turns */
+    struct log_crowd crowd;
     struct log_ready ready;
     struct log_sources sources;
     struct log_trimmer trimmer;
@@ -208,6 +209,36 @@ static bool ask_cluster(struct log_thread *t)
     return is_new;
 }
 
+static void wake_cluster(const struct log_thread *t)
+{
+    if (t->on_append != NULL) {
+        t->on_append(t->on_append_context);
+    }
+}
+
+static void tell_pruned(struct log_thread *t, int count, struct why *why)
+{
+    struct vector have;
+
+    if (count == RC_IO) {
+        end_process(why);
+    }
+    if (count > 0) {
+        log_seek_vector(t->options.log, &have);
+        commit_prune(t->commit, &have);
+        deliver(t);
+        wake_cluster(t);
+        logger_line(LOGGER_LOG_PRUNED, "origins=%d", count);
+    }
+}
+
+static void prune(struct log_thread *t)
+{
+    struct why why;
+
+    tell_pruned(t, log_crowd_prune(&t->crowd, &t->work, &why), &why);
+}
+
 /* One turn: what waits goes into the log, what has become visible out to the
  * shards. */
 static void commit(struct log_thread *t, bool appends)
@@ -233,7 +264,10 @@ static void commit(struct log_thread *t, bool appends)
         follow_registry(t, true);
         log_ready_begin(&t->ready, t->options.log, t->work.shown, now.mono_ms);
     }
-    log_ready_step(&t->ready, t->options.log, now.mono_ms);
+    if (t->ready.waiting != NULL) {
+        prune(t); /* the first cursors must cover what peers have forgotten */
+        log_ready_step(&t->ready, t->options.log, now.mono_ms);
+    }
     t->appended += appended;
     if (t->on_append != NULL && (ask_cluster(t) || appended > 0)) {
         t->on_append(t->on_append_context);
@@ -279,13 +313,6 @@ static void trim(struct log_thread *t)
 }
 
 /* Replication looks again at what the log has and wants. */
-static void wake_cluster(const struct log_thread *t)
-{
-    if (t->on_append != NULL) {
-        t->on_append(t->on_append_context);
-    }
-}
-
 static void change_windows(struct log_thread *t)
 {
     struct why why;
@@ -333,48 +360,11 @@ static void mend(struct log_thread *t)
     atomic_fetch_sub(&t->inbox.mending, 1);
 }
 
-static void tell_pruned(struct log_thread *t, int count)
-{
-    struct vector have;
-
-    log_seek_vector(t->options.log, &have);
-    commit_prune(t->commit, &have);
-    logger_line(LOGGER_LOG_PRUNED, "origins=%d", count);
-}
-
 static void retire(struct log_thread *t)
 {
     struct why why;
-    int count = log_sources_retire(&t->sources, t->options.log, &why);
 
-    if (count == RC_IO) {
-        end_process(&why);
-    }
-    if (count > 0) {
-        tell_pruned(t, count);
-        wake_cluster(t);
-    }
-}
-
-static void prune(struct log_thread *t)
-{
-    const struct log_nodes nodes = {.list = t->work.nodes,
-                                    .count = t->work.node_count};
-    struct why why;
-    int count;
-
-    if (nodes.list == NULL) {
-        return;
-    }
-    count = log_crowd_prune(t->options.log, &nodes, &t->trimmer.crowd_ms, &why);
-    if (count == RC_IO) {
-        end_process(&why);
-    }
-    free(t->work.nodes);
-    t->work.nodes = NULL;
-    if (count > 0) {
-        tell_pruned(t, count);
-    }
+    tell_pruned(t, log_sources_retire(&t->sources, t->options.log, &why), &why);
 }
 
 /* A trim first moves the journal's events to LMDB, so a busy log trims right
@@ -421,9 +411,9 @@ static void *run(void *argument)
         if (log_trimmer_drop_stale(&t->trimmer, &t->work)) {
             wake_cluster(t);
         }
-        prune(t);
-        if (trim_is_due(t)) {
+        if (trim_is_due(t) || t->work.nodes != NULL) {
             trim(t);
+            prune(t);
             retire(t);
         } else if (t->sources.deleting) {
             retire(t);
@@ -452,6 +442,9 @@ struct log_thread *log_thread_new(const struct log_thread_options *options)
                                       .scrubber = t->options.scrubber,
                                       .metrics = options->metrics,
                                       .age_max_ms = options->age_max_ms};
+    t->crowd = (struct log_crowd){.log = options->log,
+                                  .inbox = &t->inbox,
+                                  .trim_before_ms = &t->trimmer.crowd_ms};
     if (options->clustered) {
         log_inbox_join(&t->inbox, log_scrubber_registry(t->options.scrubber));
         t->trimmer.joining = t->inbox.registry != NULL;

@@ -59,33 +59,9 @@ static uint64_t seek(const struct shard_lookup *lookup,
     return lookup->seek(lookup->context, &wide);
 }
 
-/* A new node never hears of the origins that its peers have forgotten, whose
- * events all left at the head. An unknown origin is harmless if its sequence is
- * from that time, and the cursor has since reached an event behind the head. */
-static bool has_passed_forgotten(const struct shard_lookup *lookup,
-                                 const struct vector *cursor,
-                                 uint64_t sequence)
-{
-    bool passed = false;
-    uint64_t head = 0;
-    struct vector low;
-
-    lookup->low_water(lookup->context, bytes_of(NULL, 0), &low);
-    vector_remove_partitions(&low);
-    for (size_t i = 0; i < low.count; i++) {
-        head = larger(head, low.entries[i].sequence);
-    }
-    for (size_t i = 0; i < cursor->count; i++) {
-        const struct vector_entry *e = &cursor->entries[i];
-
-        passed |= e->origin != VECTOR_FLOOR && !event_is_engine(e->sequence) &&
-                  e->sequence > head &&
-                  lookup->knows(lookup->context, e->origin);
-    }
-    return passed && sequence < head;
-}
-
-/* A partition's sequence can be any distance ahead, as its cell may lag. */
+/* A partition's sequence can be any distance ahead, as its cell may lag. No log
+ * remembers a node that never published, so an origin without events makes a
+ * cursor foreign only if no other origin is known. */
 static enum problem place_after(const struct shard *shard,
                                 const struct scope *scope,
                                 const struct vector *have,
@@ -93,6 +69,8 @@ static enum problem place_after(const struct shard *shard,
 {
     const struct shard_options *options = &shard->options;
     const struct shard_lookup *lookup = &options->lookup;
+    bool known = false;
+    bool unknown = false;
 
     if (!scope_accepts(scope, options->config, &start->at)) {
         return PROBLEM_CURSOR_SOURCE;
@@ -100,17 +78,22 @@ static enum problem place_after(const struct shard *shard,
     for (size_t i = 0; i < start->at.count; i++) {
         const struct vector_entry *e = &start->at.entries[i];
 
-        if (!event_is_engine(e->sequence) &&
-            scope_meets(scope, e->origin, e->sequence) &&
-            (lookup->knows(lookup->context, e->origin)
-                 ? e->sequence > vector_get(have, e->origin) &&
-                       !may_come(options, shard->now, have, e->sequence)
-                 : !has_passed_forgotten(lookup, &start->at, e->sequence))) {
+        if (event_is_engine(e->sequence) ||
+            !scope_meets(scope, e->origin, e->sequence)) {
+            continue;
+        }
+        if (lookup->knows(lookup->context, e->origin) &&
+            (e->sequence <= vector_get(have, e->origin) ||
+             may_come(options, shard->now, have, e->sequence))) {
+            known |= e->origin != VECTOR_FLOOR;
+        } else if (e->sequence == 0) {
+            unknown = true;
+        } else {
             return PROBLEM_CURSOR_UNKNOWN;
         }
     }
     start->position.place = seek(lookup, scope, have, &start->at);
-    return PROBLEM_NONE;
+    return unknown && !known ? PROBLEM_CURSOR_UNKNOWN : PROBLEM_NONE;
 }
 
 /* A partition goes by its engine's times, which costs a read of the log. So
@@ -411,23 +394,13 @@ enum problem replay_find_scoped(struct shard *shard,
 }
 
 void replay_find_before(const struct shard_options *options,
-                        struct vector *before,
+                        const struct vector *before,
                         uint64_t count,
                         size_t bytes_max,
                         struct replay_start *start)
 {
     const struct shard_lookup *lookup = &options->lookup;
 
-    /* The page must not wait for origins that the cluster has forgotten. */
-    for (size_t i = before->count; i-- > 0;) {
-        const struct vector_entry e = before->entries[i];
-
-        if (e.origin != VECTOR_FLOOR && !event_is_engine(e.sequence) &&
-            !lookup->knows(lookup->context, e.origin) &&
-            has_passed_forgotten(lookup, before, e.sequence)) {
-            vector_remove(before, e.origin);
-        }
-    }
     start->before = before;
     start->position.mode = REPLAY_MODE_LAST;
     start->position.back.bytes = bytes_max;

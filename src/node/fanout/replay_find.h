@@ -69,7 +69,7 @@ void replay_find_snapshot(struct replay_start *start);
  * that this cursor covers, and no others. They take less than `bytes_max` and
  * one more event. `before` must last until replay_begin(). */
 void replay_find_before(const struct shard_options *options,
-                        struct vector *before,
+                        const struct vector *before,
                         uint64_t count,
                         size_t bytes_max,
                         struct replay_start *start);

@@ -268,12 +268,23 @@ static bool pass_others(const struct shard *shard,
 static void add_gone(const struct shard *shard, struct replay_page *page)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
+    const struct subscription *s = page->representative->subscription;
     struct vector low;
 
-    lookup->low_water(lookup->context,
-                      subscription_channel(page->representative->subscription),
-                      &low);
+    lookup->low_water(lookup->context, subscription_channel(s), &low);
     replay_gap_add(page, &low, "retention");
+
+    /* The floor covers a forgotten origin only once the cursor omits it. */
+    for (size_t i = page->at.count; i-- > 0;) {
+        const struct vector_entry e = page->at.entries[i];
+
+        if (e.origin < CURSOR_CHECKS &&
+            e.sequence < vector_get(&page->at, VECTOR_FLOOR) &&
+            !vector_knows(&shard->fanout->vector, e.origin)) {
+            vector_remove(&page->at, e.origin);
+        }
+    }
+    subscriber_cursor(s, &page->at, &page->gap.to);
 }
 
 void replay_gap_begin(const struct shard *shard, struct replay_page *page)

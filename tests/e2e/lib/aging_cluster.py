@@ -145,12 +145,14 @@ class AgingCluster(Cluster):
         node.start()
         return identity
 
+    def state(self, identity):
+        members = self[0].ask("GET", "/cluster")["members"]
+        return {m["node"]: m["state"] for m in members}.get(identity)
+
     def forget(self, identity):
         self.await_links()
-        tap.wait_until(
-            lambda: any((m["node"], m["state"]) == (identity, "dead")
-                        for m in self[0].ask("GET", "/cluster")["members"]),
-            "the replaced member's failure", SETTLE_S)
+        tap.wait_until(lambda: self.state(identity) == "dead",
+                       "the replaced member's failure", SETTLE_S)
         self[0].ask("POST", "/cluster/forget", {"node": identity})
 
     def usage(self):
