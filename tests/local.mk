@@ -298,7 +298,6 @@ UNIT_NODE = \
 	%D%/unit/test_erasure \
 	%D%/unit/test_rollout \
 	%D%/unit/test_cell \
-	%D%/unit/test_cell_topic \
 	%D%/unit/test_grant_cache \
 	%D%/unit/test_history \
 	%D%/unit/test_http_answer \
@@ -365,6 +364,7 @@ UNIT_IO = \
 	%D%/unit/test_acceptor \
 	%D%/unit/test_backend_fields \
 	%D%/unit/test_backend_reach \
+	%D%/unit/test_cell_topic \
 	%D%/unit/test_erasure_retire \
 	%D%/unit/test_ip \
 	%D%/unit/test_certificate \

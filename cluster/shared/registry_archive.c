@@ -39,6 +39,16 @@ void registry_archive_drop(struct registry *r,
     guard_unlock(&r->guard, false);
 }
 
+uint64_t registry_archive_edition(struct registry *r)
+{
+    uint64_t edition;
+
+    guard_lock(&r->guard);
+    edition = r->archived_edition;
+    guard_unlock(&r->guard, false);
+    return edition;
+}
+
 /* An error ends the exchange, so that the peer can start. The archive's owner
  * reports a failed read. */
 static void write_page(struct registry_exchange *x,

@@ -33,6 +33,10 @@ struct registry_archive {
     /* The thread that moves entries resets the first and raises the second. */
     _Atomic size_t fetched_bytes;
     _Atomic uint64_t fetched_count; /* of fetched items that were archived */
+
+    /* Of all entries that have yet to move; it is reset like `fetched_bytes`.
+     */
+    _Atomic size_t waiting_bytes;
 };
 
 /* Call it before the registry is used. `a` is borrowed. */
@@ -46,6 +50,9 @@ struct registry_archive *registry_archive_of(const struct registry *r);
 void registry_archive_drop(struct registry *r,
                            const char *key,
                            uint64_t edition);
+
+/* The highest edition of a key that was dropped; 0: none was. */
+uint64_t registry_archive_edition(struct registry *r);
 
 /* One link's state, which begins zeroed. */
 struct registry_exchange {

@@ -403,8 +403,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_ERASURES_TOO_MANY] =
         ALIKE(409,
               "ConflictException",
-              "The erasure limit is reached: an erasure makes room a day after "
-              "log.age_max has passed, unless its namespace keeps values"),
+              "The erasure limit is reached: finalize a pending upgrade, or "
+              "look for log.scrub_failed and log.archive_failed in the log"),
     [PROBLEM_ERASURES_SHARE] = ALIKE(
         429,
         "LimitExceededError",

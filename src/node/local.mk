@@ -58,6 +58,8 @@ libnode_a_SOURCES = \
 	%D%/auth/token.h \
 	%D%/cell/cell_announce.c \
 	%D%/cell/cell_announce.h \
+	%D%/cell/cell_archive.c \
+	%D%/cell/cell_archive.h \
 	%D%/cell/cell_entry.c \
 	%D%/cell/cell_entry.h \
 	%D%/cell/cell_mirror.c \
@@ -374,6 +376,7 @@ libnode_a_SOURCES = \
 	%D%/erasure/erasure_retire.h \
 	%D%/erasure/erasure_table.c \
 	%D%/erasure/erasure_table.h \
+	%D%/erasure/erasure_table_covers.c \
 	%D%/erasure/erasure_text.c \
 	%D%/erasure/erasure_text.h \
 	%D%/erasure/floor.c \

@@ -30,7 +30,10 @@ struct archive_change {
     MDB_txn *txn;
     struct bytes items; /* to add */
     uint64_t before_ms; /* to forget */
-    int forgotten;
+    archive_match *keeps;
+    void *context;
+    struct archive_position examined;
+    int count;
 };
 
 static int put_number(MDB_txn *txn, MDB_dbi dbi, uint64_t key, uint64_t value)
@@ -55,7 +58,7 @@ static int finish(MDB_txn *txn, int error)
     return error;
 }
 
-/* Update `bytes` and `newest_ms`. */
+/* Update the numbers of struct archive. */
 static int measure(struct archive_file *f, MDB_txn *txn)
 {
     MDB_cursor *cursor = NULL;
@@ -63,8 +66,12 @@ static int measure(struct archive_file *f, MDB_txn *txn)
     MDB_stat index;
     MDB_val key;
     MDB_val value;
-    int error = mdb_stat(txn, f->databases[ARCHIVE_ITEMS], &items);
+    uint64_t ms;
+    int error = archive_read_number(
+        txn, f->databases[ARCHIVE_META], ARCHIVE_META_FORGOTTEN, &ms);
 
+    f->archive.forgotten_ms = ms;
+    error = error ? error : mdb_stat(txn, f->databases[ARCHIVE_ITEMS], &items);
     error = error ? error : mdb_stat(txn, f->databases[ARCHIVE_INDEX], &index);
     error = error ? error
                   : mdb_cursor_open(txn, f->databases[ARCHIVE_ITEMS], &cursor);
@@ -249,6 +256,9 @@ static int add_item(const struct archive_change *c, struct bytes item)
     bool is_new = mdb_get(c->txn, items, &k, &v) == MDB_NOTFOUND;
     int error;
 
+    if (p.time_ms <= c->file->examined.time_ms) {
+        c->file->examined = (struct archive_position){p.time_ms, 0};
+    }
     /* The stored copy may be damaged, so it is written in any case. */
     v = (MDB_val){item.len, NULL};
     error = mdb_put(c->txn, items, &k, &v, MDB_RESERVE);
@@ -281,30 +291,38 @@ static int forget_items(struct archive_change *c)
     MDB_cursor *cursor = NULL; /* the transaction frees it */
     uint64_t ms;
     int error = archive_read_number(c->txn, meta, ARCHIVE_META_FORGOTTEN, &ms);
-    MDB_val k;
+    const uint64_t stored_ms = ms;
     MDB_val v;
 
     if (error == 0) {
         error = mdb_cursor_open(c->txn, f->databases[ARCHIVE_ITEMS], &cursor);
     }
-    c->forgotten = 0;
-    for (size_t bytes = 0; error == 0 && bytes < FORGET_BYTES; c->forgotten++) {
+    c->count = 0;
+    c->examined = f->examined;
+    for (size_t bytes = 0; error == 0 && bytes < FORGET_BYTES; c->count++) {
         CLEANUP(buffer_done) struct buffer keys = {.cap = SIZE_MAX / 4};
+        struct archive_pair from = archive_key(c->examined);
+        MDB_val k = {sizeof(from), &from};
         struct archive_position p;
 
-        error = mdb_cursor_get(cursor, &k, &v, MDB_FIRST);
+        error = mdb_cursor_get(cursor, &k, &v, MDB_SET_RANGE);
         if (error != 0 || archive_read_position(k).time_ms >= c->before_ms) {
             break;
         }
-        p = archive_read_position(k);
-        (void)f->options.describe(bytes_of(v.mv_data, v.mv_size), &keys);
+        c->examined = p = archive_read_position(k);
+        c->examined.time_ms += ++c->examined.checksum == 0;
         bytes += v.mv_size;
+        if (c->keeps != NULL &&
+            c->keeps(c->context, bytes_of(v.mv_data, v.mv_size))) {
+            continue;
+        }
+        (void)f->options.describe(bytes_of(v.mv_data, v.mv_size), &keys);
         ms = larger(ms, p.time_ms + 1);
         error = mdb_cursor_del(cursor, 0);
         error = error ? error : account(c, p, buffer_view(&keys), false);
     }
     error = error == MDB_NOTFOUND ? 0 : error;
-    return error != 0 || c->forgotten == 0
+    return error != 0 || ms == stored_ms
                ? error
                : put_number(c->txn, meta, ARCHIVE_META_FORGOTTEN, ms);
 }
@@ -405,13 +423,20 @@ static int add(struct archive *a, struct bytes items, struct why *why)
     return items.len > 0 ? commit(&c, add_items, why) : 0;
 }
 
-static int forget(struct archive *a, uint64_t before_ms, struct why *why)
+static int forget(struct archive *a,
+                  uint64_t before_ms,
+                  archive_match *keeps,
+                  void *context,
+                  struct why *why)
 {
     struct archive_change c = {(struct archive_file *)a,
-                               .before_ms = before_ms};
+                               .before_ms = before_ms,
+                               .keeps = keeps,
+                               .context = context};
     int rc = a->bytes > 0 ? commit(&c, forget_items, why) : 0;
 
-    return rc != 0 ? rc : c.forgotten;
+    c.file->examined = rc == 0 ? c.examined : c.file->examined;
+    return rc != 0 ? rc : c.count;
 }
 
 int archive_file_open(const struct archive_file_options *options,

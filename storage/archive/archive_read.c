@@ -327,8 +327,33 @@ int archive_read_page(struct archive_file *f,
     return end(&r);
 }
 
+static bool next_span(struct archive *a, uint64_t *span, uint64_t *ret_sum)
+{
+    struct archive_reader r = begin(a);
+    bool found = seek_number(&r, ARCHIVE_SPANS, *span);
+
+    if (found) {
+        *span = number_at(r.key, 0);
+        *ret_sum = number_at(r.value, 0);
+    }
+    (void)end(&r);
+    return found;
+}
+
+static int read_span(struct archive *a,
+                     struct archive_position *at,
+                     struct buffer *items)
+{
+    struct archive_reader r = begin(a);
+
+    (void)copy_until(&r, at, (at->time_ms >> ARCHIVE_SPAN_BITS) + 1, items);
+    return end(&r) != 0 ? RC_IO : 0;
+}
+
 void archive_read_init(struct archive *a)
 {
+    a->next_span = next_span;
+    a->read_span = read_span;
     a->has = has;
     a->search = search;
     a->next_id = next_id;

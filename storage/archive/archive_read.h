@@ -10,8 +10,6 @@
 #include <lmdb.h>
 #include <pthread.h>
 
-#define ARCHIVE_SPAN_BITS 18
-
 enum archive_database {
     ARCHIVE_ITEMS,
     ARCHIVE_INDEX,
@@ -30,6 +28,7 @@ struct archive_file {
     pthread_rwlock_t lock; /* exclusive while `env` or its map changes */
     MDB_env *env;          /* NULL: there is no file */
     MDB_dbi databases[ARCHIVE_DATABASES];
+    struct archive_position examined; /* forget() continues here */
     int broken; /* the error with which the file could not be mapped again */
 };
 

@@ -181,7 +181,8 @@ TAP_CASE(a_power_cut_leaves_each_change_whole_or_undone)
         tap_equal(add(a, world.before.until, world.after.until), 0);
         world.before = world.after;
         world.after.from += 25;
-        tap_equal(a->forget(a, world.after.from * MINUTE_MS, NULL), 25);
+        tap_equal(a->forget(a, world.after.from * MINUTE_MS, NULL, NULL, NULL),
+                  25);
         world.before = world.after;
     }
     fault_io_watch(NULL);
@@ -245,7 +246,7 @@ TAP_CASE(a_comparison_sends_what_is_lacking_and_nothing_that_was_forgotten)
     tap_equal(add(a, 0, 6000) | add(b, 1000, 3000) | add(b, 3001, 7000), 0);
     tap_check(fetch(b, a) < 1020 && fetch(a, b) < 1020);
     tap_check(holds(a, (struct range){0, 7000}));
-    tap_equal(b->forget(b, UINT64_C(100) * MINUTE_MS, NULL), 100);
+    tap_equal(b->forget(b, UINT64_C(100) * MINUTE_MS, NULL, NULL, NULL), 100);
     tap_check(fetch(b, a) < 5);
     tap_check(holds(b, (struct range){100, 7000}));
     tap_equal(a->compare(a,
@@ -269,7 +270,8 @@ TAP_CASE(the_file_levels_off_while_items_come_and_go)
 
         tap_equal(add(a, n * 500, n * 500 + 500), 0);
         tap_check(n < 8 ||
-                  a->forget(a, (n - 7) * 500 * MINUTE_MS, NULL) == 500);
+                  a->forget(a, (n - 7) * 500 * MINUTE_MS, NULL, NULL, NULL) ==
+                      500);
         fd = open_file("steady", O_RDONLY);
         sizes[n >= 20] = lseek(fd, 0, SEEK_END);
         close(fd);

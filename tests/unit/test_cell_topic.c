@@ -3,8 +3,11 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "proto/engine/engine_write.h"
-#include "src/node/cell/cell_topic.h"
+#include "src/node/cell/cell_state.h"
 #include "src/node/config/cell_list.h"
+#include "src/node/erasure/erasure_archive.h"
+#include "src/node/erasure/erasure_retire.h"
+#include "storage/archive/archive_file.h"
 #include "tests/lib/tap.h"
 
 #include <inttypes.h>
@@ -13,7 +16,7 @@
 #define BYTES_MAX ((size_t)1 << 20)
 #define NOW_MS UINT64_C(1800000000000)
 #define STEP_MS 50
-#define RECORDS_MAX 64
+#define RECORDS_MAX 512
 #define NODES 2
 
 enum { ENTRIES, ANNOUNCEMENTS };
@@ -28,6 +31,9 @@ struct node {
     uint32_t read_serial[CELL_TOPIC_PARTITIONS];
     uint64_t next[CELL_TOPIC_PARTITIONS];
     bool refused[CELL_TOPIC_PARTITIONS]; /* its writes there */
+    struct registry_archive archive;     /* these three after add_archive() */
+    struct erasure_retire retire;
+    size_t peak_bytes; /* of the registry */
 };
 
 struct world {
@@ -97,6 +103,8 @@ static void world_done(struct world *w)
         cell_topic_free(w->nodes[i].topic);
         registry_free(w->nodes[i].registry);
         buffer_done(&w->nodes[i].sent);
+        erasure_table_free(w->nodes[i].retire.table);
+        archive_file_close(w->nodes[i].archive.items);
     }
     for (size_t p = 0; p < CELL_TOPIC_PARTITIONS; p++) {
         for (size_t i = 0; i < w->count[p]; i++) {
@@ -175,6 +183,15 @@ static void step(struct world *w, struct node *n)
         }
     }
     cell_topic_tick(n->topic, w->now);
+    if (n->retire.table != NULL) {
+        struct shard_rules rules = {.namespaces = &(struct namespace_table){0}};
+        const struct config_snapshot config = {.apis = &rules, .api_count = 1};
+
+        n->peak_bytes = larger(n->peak_bytes, registry_bytes(n->registry));
+        tap_equal(erasure_retire_step(
+                      &n->retire, &config, w->now, &(uint64_t){0}, NULL),
+                  0);
+    }
 }
 
 /* Returns for how long node `index` was up. */
@@ -390,6 +407,73 @@ TAP_CASE(old_changes_of_a_cell_that_was_away_count_after_many_removals)
     (void)run(&w, 5000, 0);
     tap_equal(holders(&w, "revoked/unread"), NODES);
     tap_equal(holders(&w, "revoked/unwritten"), NODES);
+}
+
+static void add_archive(struct node *n, const char *name)
+{
+    static struct erasure_progress done = {
+        UINT64_MAX, UINT64_MAX, UINT64_MAX, 0};
+    const struct archive_file_options file = {
+        tap_temp_dir(), name, .describe = erasure_archive_describe};
+    struct archive *items = NULL;
+
+    tap_equal(archive_file_open(&file, &items, NULL), 0);
+    erasure_archive_attach(n->registry, items, &n->archive);
+    n->retire = (struct erasure_retire){
+        n->registry, erasure_table_new(1), .progress = &done};
+}
+
+TAP_CASE(archived_erasures_are_written_once_for_each_loss_and_leave_memory)
+{
+    static const uint8_t nodes[16000];
+    CLEANUP(buffer_done) struct buffer room = {.cap = BYTES_MAX};
+    CLEANUP(world_done) struct world w;
+    struct node *late = &w.nodes[1];
+    size_t count;
+
+    world_init(&w);
+    add_archive(&w.nodes[0], "first");
+    add_archive(late, "late");
+    cell_topic_unlinked(late->topic, NULL);
+    w.nodes[0].refused[ENTRIES] = true;
+    for (uint64_t id = 0; id < 500; id++) {
+        erasure_put(w.nodes[0].registry,
+                    NOW_MS,
+                    &(struct erasure){id,
+                                      NOW_MS - id * 5000,
+                                      bytes_text("/a/b"),
+                                      .nodes = bytes_of(nodes, sizeof(nodes))});
+    }
+    (void)run(&w, 4000, 0);
+    tap_equal(registry_count(w.nodes[0].registry, ERASURE_PREFIX), 0);
+    w.nodes[0].refused[ENTRIES] = false;
+    (void)run(&w, 10000, 0);
+    add_entry(&w, 0, "revoked/1");
+    (void)run(&w, 500, 0);
+    count = w.count[ENTRIES];
+
+    cell_topic_free(late->topic);
+    start(&w, late);
+    (void)run(&w, 500, 0);
+    tap_check(holders(&w, "revoked/1") == NODES &&
+              !cell_topic_ready(late->topic));
+    (void)run(&w, 130000, 0);
+    for (uint64_t id = 0; id < 500; id++) {
+        tap_check(erasure_table_get(late->retire.table, id, &room).foreign);
+        tap_check(
+            !erasure_table_get(w.nodes[0].retire.table, id, &room).foreign);
+    }
+    tap_check(late->peak_bytes < (size_t)6 << 20);
+    tap_check(late->topic->mirror.versions.count < 100);
+    tap_equal(w.count[ENTRIES], count);
+
+    w.trimmed = 1; /* a part of the oldest span */
+    (void)run(&w, 10000, 0);
+    tap_check(w.count[ENTRIES] > count && w.count[ENTRIES] <= count + 6);
+    w.trimmed = w.count[ENTRIES];
+    (void)run(&w, 20000, 0);
+    tap_check(w.count[ENTRIES] - w.trimmed >= count &&
+              w.count[ENTRIES] - w.trimmed < count * 3 / 2);
 }
 
 TAP_MAIN()

@@ -6,6 +6,7 @@
 #include "base/splitmix.h"
 #include "proto/peer/peer.h"
 #include "src/io/log/log_mend.h"
+#include "src/node/config/source_rules.h"
 #include "src/node/erasure/erasure_archive.h"
 #include "storage/archive/archive_file.h"
 #include "tests/lib/damage.h"
@@ -134,7 +135,7 @@ static void put_random(struct node *n, struct registry *plain, uint64_t x)
                         .bounds = bytes_of(bounds, sizeof(bounds))};
 
     erasure_put(plain, 1, &e);
-    erasure_shorten(&e, &room);
+    erasure_shorten(&e, true, &room);
     erasure_put(n->registry, 1, &e);
 }
 
@@ -189,7 +190,6 @@ TAP_CASE(archived_erasures_cover_the_same_events_also_for_an_idle_thread)
 TAP_CASE(an_erasure_stays_until_it_is_applied_and_the_upgrade_is_final)
 {
     CLEANUP(node_done) struct node n;
-    char cell[] = "east";
 
     node_init(&n);
     put_large(&n, 0, 10);
@@ -198,9 +198,7 @@ TAP_CASE(an_erasure_stays_until_it_is_applied_and_the_upgrade_is_final)
     rollout_note_silent(n.registry, 1, FAR, RELEASE_0_17);
     tap_equal(apply(&n), ROUND);
     rollout_finalize(n.registry, 2);
-    n.config.cell_name = cell;
-    tap_equal(apply(&n), ROUND);
-    n.config.cell_name = NULL;
+    n.progress.blanked = n.progress.swept = registry_edition(n.registry);
     n.progress.wiped = 0;
     tap_equal(run(&n), ROUND);
     tap_equal(n.archive.items->bytes, 0);
@@ -208,21 +206,84 @@ TAP_CASE(an_erasure_stays_until_it_is_applied_and_the_upgrade_is_final)
     tap_equal(apply(&n), 1);
 }
 
-TAP_CASE(foreign_erasures_and_those_of_a_former_source_stay)
+/* Returns the origin of its only partition. */
+static uint64_t put_history(struct node *n, uint64_t generation, bool latest)
 {
-    CLEANUP(node_done) struct node n;
+    char name[] = "a";
+    const struct source_rules s = {
+        .name_space = name,
+        .count = 1,
+        .options = {.topic = name, .generation = generation, .latest = latest}};
 
-    node_init(&n);
-    registry_put(
-        n.registry, 1, SOURCE_HISTORY_PREFIX "0/0", bytes_of("\1\0\0\0s", 5));
-    erasure_put(
-        n.registry, 1, &(struct erasure){1, .pattern = bytes_text("/s/a")});
-    erasure_put(
-        n.registry,
-        1,
-        &(struct erasure){2, .pattern = bytes_text("/t/a"), .foreign = true});
-    put_large(&n, 3, ROUND);
-    tap_equal(apply(&n), 2);
+    source_history_put(n->registry, 1, &s);
+    return source_history_origin(&s, 0);
+}
+
+static const uint64_t dates[] = {1, 5, 9, 60000, DAY_MS};
+
+static void put_of_source(struct node *n, uint64_t origin, uint64_t x)
+{
+    const struct vector_entry name = {
+        origin, event_engine_sequence(x % 2, 1 + (x >> 8) % 6)};
+    const uint64_t ms = dates[(x >> 16) % 5];
+    const uint64_t date[] = {htole64(origin), htole64(ms)};
+    const uint64_t names[] = {htole64(origin),
+                              htole64(name.sequence),
+                              0,
+                              htole64(erasure_record_digest(name, 0)),
+                              0,
+                              htole64(erasure_record_digest(name, ms))};
+
+    erasure_put(n->registry,
+                1,
+                &(struct erasure){
+                    x,
+                    1 + (x >> 24) % 9,
+                    bytes_text(patterns[(x >> 32) % 6]),
+                    bytes_of(names, (x >> 40) % 4 != 0 ? sizeof(names) : 0),
+                    .bounds = bytes_of(names, sizeof(name)),
+                    .foreign = (x >> 44) % 2 != 0,
+                    .dates = bytes_of(date, (x >> 48) % 2 * sizeof(date))});
+}
+
+TAP_CASE(archived_erasures_cover_the_same_records_in_any_epoch_and_history)
+{
+    size_t counts[2] = {0};
+
+    for (uint64_t random = 1, round = 0; round < 16; round++) {
+        CLEANUP(node_done) struct node n;
+        struct erasure_table *plain = erasure_table_new(1);
+        struct erasure_table *fresh = erasure_table_new(1);
+        uint64_t origins[2];
+
+        node_init(&n);
+        origins[0] = put_history(&n, 0, false);
+        origins[1] = put_history(&n, 1, false);
+        for (uint64_t i = 0; i <= round; i++) {
+            put_of_source(&n, origins[0], splitmix_next(&random));
+        }
+        erasure_table_follow(plain, n.registry);
+        put_large(&n, 0, ROUND);
+        tap_equal(apply(&n), 0);
+        erasure_table_follow(fresh, n.registry);
+        for (uint64_t i = 0; i < 840; i++) {
+            const struct erasure_event e = {
+                bytes_text(patterns[i % 4]),
+                origins[i / 4 % 2],
+                event_engine_sequence(i % 3, 1 + i % 7),
+                0,
+                dates[i % 5]};
+            bool covered = erasure_table_covers(plain, &e);
+
+            tap_equal(erasure_table_covers_ever(fresh, &e), covered);
+            tap_equal(erasure_table_covers_again(fresh, &e),
+                      erasure_table_covers_again(plain, &e));
+            counts[covered]++;
+        }
+        erasure_table_free(plain);
+        erasure_table_free(fresh);
+    }
+    tap_check(counts[0] > 1000 && counts[1] > 1000);
 }
 
 static bool send_next(struct node *from, struct node *to)

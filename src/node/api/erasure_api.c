@@ -15,6 +15,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
+#include "src/node/config/source_rules.h"
 #include "src/node/erasure/erasure_text.h"
 #include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
@@ -216,7 +217,7 @@ static enum problem store(struct client *client,
                           const struct grant *grant,
                           struct bytes text,
                           uint64_t latest_ms,
-                          bool all_responded)
+                          struct bytes scope)
 {
     const struct shard *shard = client->shard;
     CLEANUP(buffer_done) struct buffer room = {0};
@@ -246,10 +247,17 @@ static enum problem store(struct client *client,
     }
     e.foreign |= latest_ms != UINT64_MAX && has_later_epoch(shard, e.bounds);
     if (latest_ms == UINT64_MAX) {
-        erasure_shorten(&e, &bounds);
+        const struct namespace_rules *n =
+            apis_namespace(shard->options.config, event_namespace(e.pattern));
+
+        /* With `publish`, the channel selects the partition. */
+        erasure_shorten(&e,
+                        n != NULL && n->source != NULL &&
+                            !n->source->options.publish,
+                        &bounds);
     }
     if (latest_ms == UINT64_MAX &&
-        erasure_repeat_find(&shard->options, &e, all_responded)) {
+        erasure_repeat_find(&shard->options, &e, scope)) {
         erasure_store_audit(client, grant, &e);
     } else {
         problem = erasure_store_put(client, grant, &e);
@@ -291,7 +299,7 @@ static void store_early(const struct client *client,
     join(question, buffer_view(&scope), &text);
     if (!control_api_is_full(client) &&
         erasure_text_read(buffer_view(&text), &room, &e) == NULL &&
-        !erasure_repeat_find(&client->shard->options, &e, false)) {
+        !erasure_repeat_find(&client->shard->options, &e, bytes_of(NULL, 0))) {
         (void)erasure_store_put(client, grant, &e);
     }
 }
@@ -313,11 +321,7 @@ static enum problem on_scope(struct client *client,
     grant.terms.mode = json_value_number_at(question, "mode") & UINT8_MAX;
     (void)snprintf(grant.id, sizeof(grant.id), "%s", who != NULL ? who : "");
     join(question, result, &text);
-    return store(client,
-                 &grant,
-                 buffer_view(&text),
-                 UINT64_MAX,
-                 bytes_equal_text(json_value_find(result, "missing"), "[]"));
+    return store(client, &grant, buffer_view(&text), UINT64_MAX, result);
 }
 
 enum problem erasure_api_erase(struct client *client, struct moment now)
@@ -416,8 +420,11 @@ enum problem erasure_api_apply(struct client *client,
         return PROBLEM_NONE;
     }
     /* A later time would cover events that are yet to be published. */
-    return store(
-        client, grant, http_request_body(client->request), now.wall_ms, false);
+    return store(client,
+                 grant,
+                 http_request_body(client->request),
+                 now.wall_ms,
+                 bytes_of(NULL, 0));
 }
 
 static enum problem take_start(void *context,

@@ -9,9 +9,9 @@
 #include "src/node/erasure/erasure.h"
 
 /* Give `e` the ID of the erasure that it repeats, if there is one.
- * `all_responded` is about the survey that made `e`. */
+ * `scope` is the result of the survey that made `e`, or empty. */
 bool erasure_repeat_find(const struct shard_options *o,
                          struct erasure *e,
-                         bool all_responded);
+                         struct bytes scope);
 
 #endif

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Erasures are forgotten only when the list is full. */
+/* The table fills only while erasures cannot move to the archive. */
 #include "src/node/api/erasure_store.h"
 
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "base/larger.h"
 #include "base/text.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/config/apis.h"
 #include "src/node/erasure/erasure_archive.h"
 #include "src/node/erasure/erasure_table.h"
 
@@ -16,7 +16,6 @@
 #include <stdio.h>
 
 #define SHARES 64
-#define FORGOTTEN_MAX 16
 #define REFILL_MS_MAX \
     UINT64_C(17280000000) /* 200 days; the limiter has no more */
 #define AUDIT_BYTES_MAX ((size_t)512 << 10)
@@ -66,55 +65,6 @@ int erasure_store_next(const struct shard *shard,
     return rc == RC_NOT_FOUND && name[0] != '\0' ? 0 : rc;
 }
 
-struct oldest {
-    const struct shard_options *options;
-    uint64_t id;
-    uint64_t until_ms;
-};
-
-/* A source of values reads its whole topic, so those erasures must stay. An
- * erasure from a saved list can be old before it is applied. */
-static void find_oldest(struct map_node *node, void *context)
-{
-    const struct erasure_entry *e = map_entry(node, struct erasure_entry, node);
-    struct oldest *oldest = context;
-    const struct shard_options *o = oldest->options;
-    const struct log_window *w =
-        apis_window(o->config, event_namespace(e->erasure.pattern));
-    bool values = w != NULL && w->channel.latest;
-    uint64_t ms =
-        e->erasure.time_ms + erasure_kept_ms(o->log_age_max_ms, values);
-
-    if (ms < oldest->until_ms && !(values && w->channel.source != 0) &&
-        !e->fetched &&
-        (o->progress == NULL || o->progress->wiped >= e->edition)) {
-        oldest->id = e->erasure.id;
-        oldest->until_ms = ms;
-    }
-}
-
-/* Forget a few old erasures if the table is full. A search walks all entries,
- * so one that finds nothing is not repeated for a second. */
-static void make_room(const struct shard *shard)
-{
-    const struct shard_options *o = &shard->options;
-    struct erasure_table *t = o->erasures;
-
-    for (int n = 0; n < FORGOTTEN_MAX && t->bytes >= ERASURE_TABLE_BYTES_MAX &&
-                    shard->now.mono_ms >= t->forgets_ms;
-         n++) {
-        struct oldest oldest = {.options = o, .until_ms = UINT64_MAX};
-
-        map_each(&t->entries, find_oldest, &oldest);
-        if (oldest.until_ms > shard->now.wall_ms) {
-            t->forgets_ms = shard->now.mono_ms + 1000;
-            return;
-        }
-        erasure_remove(o->registry, shard->now.wall_ms, oldest.id);
-        erasure_table_follow(t, o->registry);
-    }
-}
-
 /* Spend the user's share of the room beyond `limit`. The limiter counts it in
  * milliseconds of the time that a share takes to refill. */
 static bool spend_share(const struct shard *shard,
@@ -146,7 +96,6 @@ static enum problem admit(const struct shard *shard,
     struct erasure_archive_usage file =
         erasure_archive_usage(shard->options.registry);
 
-    make_room(shard);
     if (grant->admin) {
         return t->bytes < ERASURE_TABLE_ADMINS_BYTES_MAX
                    ? PROBLEM_NONE

@@ -48,6 +48,17 @@ void cell_entry_put(struct buffer *out, const struct cell_entry *e)
     buffer_blob(out, e->value);
 }
 
+bool cell_entry_is_erasure(const struct cell_entry *e)
+{
+    return e->value.len > 0 &&
+           bytes_starts_with(e->key, bytes_text(ERASURE_PREFIX));
+}
+
+bool cell_entry_is_receipt(const struct cell_entry *e)
+{
+    return bytes_starts_with(e->key, bytes_text(CELL_ENTRY_RECEIPT));
+}
+
 bool cell_entry_changed(struct registry *r, bool catalog, uint64_t edition)
 {
     for (size_t i = 0; i < KIND_COUNT; i++) {

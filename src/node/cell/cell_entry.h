@@ -14,6 +14,7 @@
 #include "cluster/shared/registry.h"
 
 #define CELL_ENTRY_HORIZON "cell-horizon" /* see cell_mirror.h */
+#define CELL_ENTRY_RECEIPT "erased-span/" /* see cell_archive.h */
 
 /* As registry_news() has it. */
 struct cell_entry {
@@ -26,6 +27,9 @@ struct cell_entry {
 /* Splits one off the front. False: the bytes are not an entry. */
 bool cell_entry_take(struct bytes *rest, struct cell_entry *ret);
 void cell_entry_put(struct buffer *out, const struct cell_entry *e);
+
+bool cell_entry_is_erasure(const struct cell_entry *e);
+bool cell_entry_is_receipt(const struct cell_entry *e);
 
 /* Whether a shared entry may have changed after `edition`. */
 bool cell_entry_changed(struct registry *r, bool catalog, uint64_t edition);

@@ -19,11 +19,13 @@ struct version {
     uint64_t node;
     uint64_t number;
     uint64_t horizon; /* that its group names */
+    bool erasure;
 };
 
 struct trim {
     struct map *versions;
     uint64_t first;
+    struct registry *registry;
 };
 
 void cell_mirror_init(struct cell_mirror *m, uint64_t seed)
@@ -46,8 +48,27 @@ bool cell_mirror_trim(struct cell_mirror *m, uint64_t first)
 {
     size_t before = m->versions.count;
 
-    map_each(&m->versions, trim_version, &(struct trim){&m->versions, first});
+    map_each(
+        &m->versions, trim_version, &(struct trim){&m->versions, first, NULL});
     return m->versions.count < before;
+}
+
+static void drop_archived(struct map_node *node, void *context)
+{
+    const struct trim *trim = context;
+    char key[REGISTRY_KEY_BYTES_MAX] = "";
+
+    memcpy(key, node->key.data, node->key.len);
+    if (map_entry(node, struct version, by_key)->erasure &&
+        registry_get(trim->registry, key, NULL) == 0) {
+        map_remove(trim->versions, node);
+        free(node);
+    }
+}
+
+void cell_mirror_drop_archived(struct cell_mirror *m, struct registry *r)
+{
+    map_each(&m->versions, drop_archived, &(struct trim){&m->versions, 0, r});
 }
 
 static void end_group(struct cell_group *g)
@@ -125,7 +146,9 @@ static void add_entries(struct cell_mirror *m,
         v = v != NULL ? v : map_add(&m->versions, sizeof(*v), e.key);
         v->stamp = e.stamp;
         v->node = e.node;
-        v->number = number;
+        v->number =
+            cell_entry_is_receipt(&e) ? smaller(e.stamp, number) : number;
+        v->erasure = cell_entry_is_erasure(&e);
         v->horizon = horizon;
         if (order > 0) {
             cell_entry_put(&m->news, &e);

@@ -57,6 +57,10 @@ void cell_mirror_merge(struct cell_mirror *m, struct registry *r, bool catalog);
 /* The records below `first` are gone. False: no key's latest version was. */
 bool cell_mirror_trim(struct cell_mirror *m, uint64_t first);
 
+/* Drops the erasures that have left the registry (cell_archive.h). Nothing may
+ * wait for cell_mirror_merge(). */
+void cell_mirror_drop_archived(struct cell_mirror *m, struct registry *r);
+
 /* Appends the entries that changed after `*edition` and that the topic lacks.
  */
 void cell_mirror_lacking(const struct cell_mirror *m,

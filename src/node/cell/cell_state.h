@@ -1,15 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Private state of cell_topic and cell_write. */
+/* Private state of cell_topic, cell_write and cell_archive. */
 #ifndef NODE_CELL_CELL_STATE_H
 #define NODE_CELL_CELL_STATE_H
 
 #include "base/larger.h"
+#include "src/node/cell/cell_archive.h"
 #include "src/node/cell/cell_mirror.h"
 #include "src/node/cell/cell_topic.h"
 #include "src/node/common/engine_call.h"
 
 #define CELL_RANK_MS 250
 #define CELL_RANK_MAX 4
+
+/* That clients wait at most, from the start or the last unknown erasure. */
+#define CELL_START_MS 30000
 
 enum { CELL_ENTRIES, CELL_ANNOUNCEMENTS }; /* the partitions */
 
@@ -37,6 +41,9 @@ struct cell_topic {
     struct cell_part parts[CELL_TOPIC_PARTITIONS];
     struct cell_mirror mirror;
     uint64_t horizon; /* the mirror's, at the last tick */
+    struct cell_archive archive;
+    uint64_t archive_version; /* of ERASURE_ARCHIVE_KEY, for the mirror */
+    uint64_t repair_delay_ms; /* by the ranks of this cell and this node */
     uint32_t ask_serial;
     uint64_t ask_ms;   /* when the next ASK is due */
     uint64_t heard_ms; /* when the reader last owed no BOUNDS */

@@ -7,13 +7,13 @@
 #include "base/cleanup.h"
 #include "src/node/cell/cell_write.h"
 #include "src/node/config/cell_list.h"
+#include "src/node/erasure/erasure_archive.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 #define ASK_MS 1000
 #define RESPONSE_MS 5000
-#define START_MS_MAX 30000 /* that clients wait, even with progress */
 #define ANNOUNCEMENTS_READ 512
 #define NEWS_BYTES_MAX                                    \
     ((size_t)64 << 20) /* that wait for the end of a read \
@@ -35,6 +35,15 @@ static uint64_t repair_delay_ms(const struct cell_topic *t)
            cell_state_node_delay_ms(t);
 }
 
+static void read_from(struct cell_topic *t, uint32_t partition, uint64_t number)
+{
+    t->parts[partition].serial =
+        cell_state_send(t,
+                        (struct engine_frame){.kind = ENGINE_FRAME_READ,
+                                              .partition = partition,
+                                              .number = number});
+}
+
 static void begin_read(struct cell_topic *t, uint32_t partition)
 {
     struct cell_part *p = &t->parts[partition];
@@ -43,13 +52,13 @@ static void begin_read(struct cell_topic *t, uint32_t partition)
     p->next = larger(p->first, 1);
     if (partition == CELL_ENTRIES) {
         cell_mirror_clear(&t->mirror);
+        cell_archive_doubt(t);
+        t->archive.deferred = 0;
+        t->archive.rereads = false;
     } else if (p->last > ANNOUNCEMENTS_READ) {
         p->next = larger(p->next, p->last - ANNOUNCEMENTS_READ);
     }
-    p->serial = cell_state_send(t,
-                                (struct engine_frame){.kind = ENGINE_FRAME_READ,
-                                                      .partition = partition,
-                                                      .number = p->next});
+    read_from(t, partition, p->next);
 }
 
 static void take_bounds(struct cell_topic *t, const struct engine_frame *frame)
@@ -68,6 +77,13 @@ static void take_bounds(struct cell_topic *t, const struct engine_frame *frame)
     } else if (trimmed && frame->partition == CELL_ENTRIES &&
                cell_mirror_trim(&t->mirror, p->first)) {
         cell_state_compare_in(t, repair_delay_ms(t));
+        t->archive.pass_ms = 0;
+    }
+    if (frame->partition == CELL_ENTRIES) {
+        t->repair_delay_ms = repair_delay_ms(t);
+        if (trimmed && p->first >= p->next_asked) { /* it was emptied */
+            cell_archive_doubt(t);
+        }
     }
 }
 
@@ -130,7 +146,7 @@ static void take_record(struct cell_topic *t, const struct engine_frame *frame)
     if (wrong != NULL) {
         o->host.tell(o->host.context, CELL_TOPIC_REJECTED, wrong);
     } else if (frame->partition == CELL_ENTRIES) {
-        cell_mirror_add(&t->mirror, frame->number, &record);
+        cell_archive_take(t, frame->number, record);
     } else {
         take_announcement(t, record.entries);
     }
@@ -147,6 +163,10 @@ static void take_read(struct cell_topic *t, const struct engine_frame *frame)
     }
     if (frame->kind == ENGINE_FRAME_RECORD) {
         take_record(t, frame);
+    }
+    if (frame->partition == CELL_ENTRIES && t->archive.rereads) {
+        t->archive.rereads = frame->number + 1 < p->next;
+        p->progress_ms = t->now.mono_ms;
     }
     if (frame->number >= p->next) {
         p->next = frame->number + 1;
@@ -182,6 +202,21 @@ void cell_topic_frame(struct cell_topic *t,
     } else if (of_part && frame->serial != 0 &&
                frame->serial == t->parts[frame->partition].serial) {
         take_read(t, frame);
+    }
+}
+
+static void follow_archive(struct cell_topic *t)
+{
+    struct registry *r = t->options.registry;
+    uint64_t version = registry_get(r, ERASURE_ARCHIVE_KEY, NULL);
+    uint64_t number = cell_archive_seek(t);
+
+    if (version != t->archive_version && t->mirror.news.len == 0) {
+        t->archive_version = version;
+        cell_mirror_drop_archived(&t->mirror, r);
+    }
+    if (number != 0) {
+        read_from(t, CELL_ENTRIES, number);
     }
 }
 
@@ -248,10 +283,11 @@ void cell_topic_tick(struct cell_topic *t, struct moment now)
     t->now = now;
     if (t->linked) {
         keep_reading(t);
+        follow_archive(t);
         cell_write_turn(t);
     }
-    t->ready |= (parts[CELL_ENTRIES].caught_up &&
-                 parts[CELL_ANNOUNCEMENTS].caught_up) ||
+    t->ready |= (parts[CELL_ENTRIES].caught_up && t->archive.deferred == 0 &&
+                 !t->archive.rereads && parts[CELL_ANNOUNCEMENTS].caught_up) ||
                 t->failed || now.mono_ms >= t->ready_ms ||
                 cell_topic_silence_ms(t, now) >= RESPONSE_MS;
 }
@@ -297,7 +333,7 @@ struct cell_topic *cell_topic_new(const struct cell_topic_options *options,
     options->host.random(&seed, sizeof(seed));
     cell_mirror_init(&t->mirror, seed);
     buffer_init(&t->description, REGISTRY_VALUE_BYTES_MAX);
-    t->ready_ms = now.mono_ms + START_MS_MAX;
+    t->ready_ms = now.mono_ms + CELL_START_MS;
     t->changes_ms = t->compare_ms = MOMENT_NEVER;
     cell_topic_linked(t, now);
     cell_topic_unlinked(t, NULL);
@@ -307,6 +343,7 @@ struct cell_topic *cell_topic_new(const struct cell_topic_options *options,
 void cell_topic_free(struct cell_topic *t)
 {
     cell_mirror_clear(&t->mirror);
+    cell_archive_done(&t->archive);
     buffer_wipe(&t->queue);
     buffer_done(&t->description);
     free(t);

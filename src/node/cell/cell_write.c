@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "base/event/event.h"
+#include "cluster/shared/registry_archive.h"
 #include "src/node/cell/cell_announce.h"
 #include "src/node/config/cell_list.h"
 
@@ -39,6 +40,7 @@ void cell_write_written(struct cell_topic *t, struct bytes body)
         t->write_ms = t->now.mono_ms + RETRY_MS;
         if (of_entries) {
             cell_state_compare_in(t, 0);
+            cell_archive_doubt(t);
         } else {
             t->announce_ms = smaller(t->announce_ms, t->write_ms + RETRY_MS);
         }
@@ -155,6 +157,7 @@ static void collect(struct cell_topic *t)
 {
     const struct cell_topic_options *o = &t->options;
     uint64_t edition = registry_edition(o->registry);
+    uint64_t compared = t->edition;
 
     if (t->now.mono_ms >= t->compare_ms) {
         t->compare_ms = MOMENT_NEVER;
@@ -170,9 +173,16 @@ static void collect(struct cell_topic *t)
         t->changes_ms = MOMENT_NEVER;
         cell_mirror_lacking(
             &t->mirror, o->registry, o->catalog, &t->edition, &t->queue);
-        if (t->queue.len == 0) { /* as when another node has written them */
-            t->write_failures[CELL_ENTRIES][0] = '\0';
-        }
+    }
+    /* An erasure may have left the registry before it was compared. */
+    t->archive.doubts |= registry_archive_edition(o->registry) > compared;
+    if (t->queue.len == 0) {
+        cell_archive_collect(t);
+    }
+    /* Nothing is left, as when another node has written the entries. */
+    if (t->queue.len == 0 && t->changes_ms == MOMENT_NEVER &&
+        t->archive.end_span == 0) {
+        t->write_failures[CELL_ENTRIES][0] = '\0';
     }
 }
 

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 
 #define NAME_BYTES_MAX ((size_t)64 << 10)
+#define LATEST_BIT 1 /* of the flags */
 
 /* So many earlier generations are recorded too, because an older release or a
  * cluster that has lost its disks may have read them. */
@@ -30,7 +31,7 @@ static void put_name(const struct source_rules *s,
     buffer_blob(out, bytes_text(o->topic));
     buffer_blob(out, bytes_text(o->channel != NULL ? o->channel : ""));
     /* Tombstones make other events, and values need the older records. */
-    buffer_u8(out, (uint8_t)(o->publish | o->latest << 1));
+    buffer_u8(out, (uint8_t)(o->publish | o->latest << LATEST_BIT));
     buffer_u64(out, generation);
 }
 
@@ -86,6 +87,26 @@ void source_history_put(struct registry *r,
                        hash_checksum(buffer_view(&value)));
         if (registry_get(r, key, NULL) == 0) {
             registry_put(r, wall_ms, key, buffer_view(&value));
+        }
+    }
+}
+
+void source_history_of_values(struct registry *r, struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer all = {.cap = SIZE_MAX / 4};
+    struct bytes name_space;
+    struct bytes other;
+    struct bytes value;
+    uint8_t flags;
+
+    registry_copy(r, SOURCE_HISTORY_PREFIX, &all);
+    for (struct bytes rest = buffer_view(&all);
+         bytes_take_blob(&rest, &other) && bytes_take_blob(&rest, &value);) {
+        if (bytes_take_blob(&value, &name_space) &&
+            bytes_take_blob(&value, &other) &&
+            bytes_take_blob(&value, &other) && bytes_take_u8(&value, &flags) &&
+            (flags >> LATEST_BIT & 1) != 0) {
+            buffer_blob(out, name_space);
         }
     }
 }

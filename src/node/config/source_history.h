@@ -11,7 +11,7 @@
 #ifndef NODE_CONFIG_SOURCE_HISTORY_H
 #define NODE_CONFIG_SOURCE_HISTORY_H
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 
 #define SOURCE_HISTORY_PREFIX "history/"
 
@@ -40,6 +40,10 @@ uint64_t source_history_origin(const struct source_rules *s,
 void source_history_put(struct registry *r,
                         uint64_t wall_ms,
                         const struct source_rules *s);
+
+/* Append a blob with the namespace of each history that keeps values. Such a
+ * history reads records of any age. */
+void source_history_of_values(struct registry *r, struct buffer *out);
 
 /* Returns whether the list has changed. */
 bool source_history_follow(struct source_history_list *l, struct registry *r);

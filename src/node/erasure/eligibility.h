@@ -43,7 +43,7 @@ static inline enum event_state eligibility_live(
         return EVENT_RETAINED;
     }
     if (event->blank == EVENT_BLANK_ERASED ||
-        erasure_table_covers_event(erasures, event)) {
+        erasure_table_covers_live(erasures, event)) {
         return EVENT_ERASED;
     }
     return event->blank == EVENT_BLANK_EXPIRED ? EVENT_EXPIRED : EVENT_RETAINED;

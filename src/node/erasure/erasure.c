@@ -64,6 +64,25 @@ uint64_t erasure_kept_ms(uint64_t log_age_max_ms, bool values)
     return smaller(log_age_max_ms, 36500 * DAY_MS) + (values ? 8 : 1) * DAY_MS;
 }
 
+bool erasure_outlasts(const struct erasure *e,
+                      uint64_t before_ms,
+                      struct bytes lasting)
+{
+    bool needed = e->time_ms >= before_ms;
+    struct vector_entry date;
+    struct bytes name;
+
+    /* A new history reads a record for as long as its date is recent. */
+    for (struct bytes rest = e->dates; erasure_take_pair(&rest, &date);) {
+        needed |=
+            date.sequence >= before_ms && date.sequence > erasure_horizon_ms(e);
+    }
+    while (!needed && e->pattern.len > 0 && bytes_take_blob(&lasting, &name)) {
+        needed = bytes_equal(name, event_namespace(e->pattern));
+    }
+    return needed;
+}
+
 bool erasure_existed(const struct erasure *e,
                      uint64_t origin,
                      uint64_t sequence)
@@ -170,10 +189,9 @@ bool erasure_reaches_silent(const struct erasure *e,
     return erasure_reaches(&unbounded, event);
 }
 
-/* The second number of the origin's pair, or `otherwise`. */
-static uint64_t find_pair(struct bytes pairs,
-                          uint64_t origin,
-                          uint64_t otherwise)
+uint64_t erasure_find_pair(struct bytes pairs,
+                           uint64_t origin,
+                           uint64_t otherwise)
 {
     struct vector_entry pair;
 
@@ -185,16 +203,34 @@ static uint64_t find_pair(struct bytes pairs,
     return otherwise;
 }
 
-/* The survey of an erasure's status needs the bounds of its names. */
-void erasure_shorten(struct erasure *e, struct buffer *room)
+/* Whether it has a key besides the two digests of each record. */
+static bool has_key(const struct erasure *e)
 {
+    struct vector_entry name;
+    int count = 0;
+
+    for (struct bytes rest = e->names; erasure_take_pair(&rest, &name);) {
+        count += name.origin == ERASURE_NAME_KEY
+                     ? 1
+                     : -2 * has_digest(e, erasure_record_digest(name, 0));
+    }
+    return count != 0;
+}
+
+/* The survey of an erasure's status needs the bounds of its names. */
+void erasure_shorten(struct erasure *e, bool retries_move, struct buffer *room)
+{
+    bool all_partitions = e->names.len == 0 || (retries_move && has_key(e));
     struct bytes rest = e->bounds;
     struct vector_entry bound;
 
     e->bounds.len = 0;
     while (erasure_take_pair(&rest, &bound)) {
-        if (bound.sequence == 0 || find_pair(e->names, bound.origin, 0) != 0 ||
-            !erasure_existed(e, bound.origin, bound.sequence)) {
+        if (bound.sequence == 0 ||
+            erasure_find_pair(e->names, bound.origin, 0) != 0 ||
+            (event_is_engine(bound.sequence)
+                 ? all_partitions
+                 : !erasure_existed(e, bound.origin, bound.sequence))) {
             erasure_add_pair(room, bound);
         }
     }
@@ -211,8 +247,9 @@ bool erasure_reaches_again(const struct erasure *e,
     }
     return (e->foreign && event->time_ms <= e->time_ms) ||
            (event_number(event->sequence) <=
-                event_number(find_pair(e->bounds, event->origin, 0)) &&
-            event->time_ms <= find_pair(e->dates, event->origin, e->time_ms));
+                event_number(erasure_find_pair(e->bounds, event->origin, 0)) &&
+            event->time_ms <=
+                erasure_find_pair(e->dates, event->origin, e->time_ms));
 }
 
 struct erasure_key erasure_key(uint64_t id, bool fetched)
@@ -279,11 +316,6 @@ void erasure_put(struct registry *r, uint64_t wall_ms, const struct erasure *e)
     check(!value.overflowed);
     registry_put(
         r, wall_ms, erasure_key(e->id, false).text, buffer_view(&value));
-}
-
-void erasure_remove(struct registry *r, uint64_t wall_ms, uint64_t id)
-{
-    registry_put(r, wall_ms, erasure_key(id, false).text, bytes_of(NULL, 0));
 }
 
 struct erasure erasure_decode(struct bytes key, struct bytes value)

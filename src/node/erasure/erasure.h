@@ -71,6 +71,14 @@ void erasure_add_pair(struct buffer *out, struct vector_entry pair);
 /* For searches, which end when it returns true. */
 typedef bool erasure_match(void *context, const struct erasure *e);
 
+typedef bool erasure_test(const struct erasure *e,
+                          const struct erasure_event *event);
+
+/* The second number of the origin's pair, or `otherwise`. */
+uint64_t erasure_find_pair(struct bytes pairs,
+                           uint64_t origin,
+                           uint64_t otherwise);
+
 /* Its pattern, without the star of a wildcard. */
 struct bytes erasure_prefix(const struct erasure *e);
 
@@ -84,14 +92,22 @@ bool erasure_replaces(const struct erasure *e, const struct erasure *old);
 /* For how long an erasure is needed, by whether it may cover values. */
 uint64_t erasure_kept_ms(uint64_t log_age_max_ms, bool values);
 
+/* Whether it is still needed when those from before a time are forgotten.
+ * `lasting` is the result of source_history_of_values(). */
+bool erasure_outlasts(const struct erasure *e,
+                      uint64_t before_ms,
+                      struct bytes lasting);
+
 /* Whether the event existed, for an erasure that is not foreign. */
 bool erasure_existed(const struct erasure *e,
                      uint64_t origin,
                      uint64_t sequence);
 
 /* Leave out the bounds that its time implies, so that it does not grow with
- * each node that was replaced. The others go to `room`. */
-void erasure_shorten(struct erasure *e, struct buffer *room);
+ * each node that was replaced. With names, also leave out those of other
+ * partitions, unless it has a key and `retries_move` to other partitions. The
+ * rest goes to `room`. */
+void erasure_shorten(struct erasure *e, bool retries_move, struct buffer *room);
 
 /* Whether the event is of the pattern and existed; its name is not checked. */
 bool erasure_reaches(const struct erasure *e,
@@ -133,9 +149,7 @@ struct erasure_key {
 };
 struct erasure_key erasure_key(uint64_t id, bool fetched);
 
-/* Store it, and remove it. */
 void erasure_put(struct registry *r, uint64_t wall_ms, const struct erasure *e);
-void erasure_remove(struct registry *r, uint64_t wall_ms, uint64_t id);
 
 /* Decode an entry. A removed or unreadable one has only its ID, and an empty
  * pattern. */

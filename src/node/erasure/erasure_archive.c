@@ -10,6 +10,9 @@
 #define LIMIT_BYTES_MIN ((uint64_t)32 << 20)
 #define LIMIT_BYTES_PER_MS 16 /* 640 for each erasure */
 
+/* See struct cover_search. */
+#define EARLIER_MAX 16
+
 /* These are stored, as the seeds of terms. */
 enum row_kind {
     ROW_COVERS, /* a name, or the prefix of an erasure without names */
@@ -21,7 +24,7 @@ static enum row_kind prefix_kind(const struct erasure *e)
     return e->names.len > 0 ? ROW_NAMED : ROW_COVERS;
 }
 
-static struct erasure decode(struct bytes item)
+struct erasure erasure_archive_decode(struct bytes item)
 {
     uint64_t id = 0;
 
@@ -29,9 +32,25 @@ static struct erasure decode(struct bytes item)
     return erasure_decode_value(id, item);
 }
 
+/* A partition's records have adjacent terms, so a source that looks them up in
+ * order reads few pages. The text of a prefix is never an origin. */
+static uint64_t term_of(struct bytes row, enum row_kind kind)
+{
+    struct vector_entry name;
+    struct bytes rest = row;
+
+    return erasure_take_pair(&rest, &name) && rest.len == 0 &&
+                   name.origin != ERASURE_NAME_KEY &&
+                   name.origin <= EVENT_ORIGIN_MAX &&
+                   event_is_engine(name.sequence)
+               ? hash_seeded(bytes_of(row.data, sizeof(name.origin)), kind) +
+                     event_number(name.sequence)
+               : hash_seeded(row, kind);
+}
+
 uint64_t erasure_archive_describe(struct bytes item, struct buffer *keys)
 {
-    struct erasure e = decode(item);
+    struct erasure e = erasure_archive_decode(item);
     struct vector_entry bound;
     struct bytes name;
     uint64_t ms = e.time_ms;
@@ -43,9 +62,9 @@ uint64_t erasure_archive_describe(struct bytes item, struct buffer *keys)
     }
     if (keys != NULL && e.pattern.len > 0) {
         buffer_u64(keys, e.id);
-        buffer_u64(keys, hash_seeded(erasure_prefix(&e), prefix_kind(&e)));
+        buffer_u64(keys, term_of(erasure_prefix(&e), prefix_kind(&e)));
         while (bytes_take(&e.names, sizeof(bound), &name)) {
-            buffer_u64(keys, hash_seeded(name, ROW_COVERS));
+            buffer_u64(keys, term_of(name, ROW_COVERS));
         }
     }
     return smaller(ms, ARCHIVE_TIME_MAX);
@@ -54,13 +73,20 @@ uint64_t erasure_archive_describe(struct bytes item, struct buffer *keys)
 static bool has(struct archive *a, struct bytes key, struct bytes value)
 {
     CLEANUP(buffer_done) struct buffer item = {.cap = ARCHIVE_ITEM_BYTES_MAX};
+    struct erasure e;
 
     if (a->bytes == 0 ||
         !(bytes_starts_with(key, bytes_text(ERASURE_PREFIX)) ||
           bytes_starts_with(key, bytes_text(ERASURE_FETCHED_PREFIX)))) {
         return false;
     }
-    buffer_u64(&item, erasure_decode(key, value).id);
+    e = erasure_decode(key, value);
+    if (e.foreign) { /* it may be this cell's own, from the control topic */
+        const struct erasure old = erasure_archive_find(a, e.id, &item);
+
+        return !erasure_replaces(&e, &old);
+    }
+    buffer_u64(&item, e.id);
     buffer_append(&item, value);
     return !item.overflowed && a->has(a, buffer_view(&item));
 }
@@ -75,13 +101,13 @@ static bool is_known(struct registry *r,
 
     (void)registry_get(r, key, &value);
     old = erasure_decode_value(e->id, buffer_view(&value));
-    return !erasure_replaces(e, &old);
+    return !erasure_replaces(e, &old) && (e->foreign || !old.foreign);
 }
 
 static void take(struct registry *r, struct bytes item)
 {
     struct registry_archive *a = registry_archive_of(r);
-    const struct erasure e = decode(item);
+    const struct erasure e = erasure_archive_decode(item);
     const struct erasure_key key = erasure_key(e.id, true);
 
     if (e.pattern.len > 0 && !is_known(r, key.text, &e) &&
@@ -130,7 +156,7 @@ struct row_search {
 static bool match_row(void *context, struct bytes item)
 {
     const struct row_search *s = context;
-    const struct erasure e = decode(item);
+    const struct erasure e = erasure_archive_decode(item);
     struct bytes rest = e.names;
     struct bytes name;
     bool listed = e.pattern.len > 0 && s->kind == prefix_kind(&e) &&
@@ -145,7 +171,7 @@ static bool match_row(void *context, struct bytes item)
 static bool search(struct archive *a, uint64_t since_ms, struct row_search s)
 {
     const struct archive_search terms = {
-        ARCHIVE_TERM, hash_seeded(s.row, s.kind), since_ms, match_row, &s};
+        ARCHIVE_TERM, term_of(s.row, s.kind), since_ms, match_row, &s};
 
     return a != NULL && a->search(a, &terms);
 }
@@ -158,61 +184,86 @@ void erasure_archive_search(struct archive *a,
     (void)search(a, 0, (struct row_search){ROW_COVERS, row, match, context});
 }
 
-static bool reaches(void *event, const struct erasure *e)
+/* An erasure from before a record's date covers it only by its bounds, which
+ * grow with time. So the search of a prefix ends after some whose bounds are
+ * too low, however often its channel was erased. */
+struct cover_search {
+    erasure_test *reaches;
+    const struct erasure_event *event;
+    unsigned earlier_count;
+    bool covered;
+};
+
+static bool match_cover(void *context, const struct erasure *e)
 {
-    return erasure_reaches(e, event);
+    struct cover_search *s = context;
+    const struct erasure_event *event = s->event;
+
+    s->covered = s->reaches(e, event);
+    s->earlier_count +=
+        event_is_engine(event->sequence) && e->names.len == 0 &&
+        e->time_ms < event->time_ms &&
+        (erasure_horizon_ms(e) < event->time_ms ||
+         erasure_find_pair(e->bounds, event->origin, UINT64_MAX) <
+             event->sequence);
+    return s->covered || s->earlier_count == EARLIER_MAX;
 }
 
-static bool reaches_silent(void *event, const struct erasure *e)
-{
-    return erasure_reaches_silent(e, event);
-}
-
-static bool row_covers(struct archive *a,
-                       struct bytes row,
-                       erasure_match *match,
-                       struct erasure_event event)
-{
-    return search(a,
-                  event_sequence_ms(event.sequence),
-                  (struct row_search){ROW_COVERS, row, match, &event});
-}
-
-static bool name_covers(struct archive *a,
-                        struct vector_entry name,
-                        erasure_match *match,
-                        struct erasure_event event)
-{
-    const uint64_t row[] = {htole64(name.origin), htole64(name.sequence)};
-
-    return name.sequence != 0 &&
-           row_covers(a, bytes_of(row, sizeof(row)), match, event);
-}
-
-/* A live event costs no read of the file. */
+/* A node's live event costs no read of the file. */
 static bool is_old(const struct archive *a, const struct erasure_event *event)
 {
     return a != NULL && !event_is_engine(event->sequence) &&
            event_sequence_ms(event->sequence) <= a->newest_ms;
 }
 
-bool erasure_archive_covers(struct archive *a,
-                            const struct erasure_event *event)
+bool erasure_archive_row_covers(struct archive *a,
+                                struct bytes row,
+                                erasure_test *reaches,
+                                const struct erasure_event *event)
 {
-    const struct vector_entry name = {event->origin, event->sequence};
-    const struct vector_entry digest = {ERASURE_NAME_KEY, event->key_digest};
-    struct bytes row = {0};
+    struct cover_search s = {.reaches = reaches, .event = event};
+    bool engine = event_is_engine(event->sequence);
 
-    if (!is_old(a, event)) {
-        return false;
-    }
-    while (erasure_next_prefix(event->channel, &row)) {
-        if (row_covers(a, row, reaches, *event)) {
-            return true;
-        }
-    }
-    return name_covers(a, name, reaches, *event) ||
-           name_covers(a, digest, reaches, *event);
+    return a != NULL && (engine || is_old(a, event)) &&
+           search(a,
+                  engine ? 0 : event_sequence_ms(event->sequence),
+                  (struct row_search){ROW_COVERS, row, match_cover, &s}) &&
+           s.covered;
+}
+
+static bool match_any(void *context, struct bytes item)
+{
+    (void)context;
+    (void)item;
+    return true;
+}
+
+/* A digest leads to a random page. A live record is spared that, unless an
+ * erasure names its number in some epoch. If it is a retry's copy,
+ * erasure_copies finds it. */
+static bool skips_digests(struct archive *a, const struct erasure_event *event)
+{
+    const uint64_t row[] = {htole64(event->origin), htole64(event->sequence)};
+
+    return event_is_engine(event->sequence) && event->time_ms > a->newest_ms &&
+           !a->search(a,
+                      &(struct archive_search){
+                          ARCHIVE_TERM,
+                          term_of(bytes_of(row, sizeof(row)), ROW_COVERS),
+                          .match = match_any});
+}
+
+bool erasure_archive_name_covers(struct archive *a,
+                                 struct vector_entry name,
+                                 erasure_test *reaches,
+                                 const struct erasure_event *event)
+{
+    const uint64_t row[] = {htole64(name.origin), htole64(name.sequence)};
+
+    return a != NULL && name.sequence != 0 &&
+           !(name.origin == ERASURE_NAME_KEY && skips_digests(a, event)) &&
+           erasure_archive_row_covers(
+               a, bytes_of(row, sizeof(row)), reaches, event);
 }
 
 /* The node that was cut off finds a newer copy when it applies the erasure. */
@@ -223,7 +274,8 @@ bool erasure_archive_names_retry(struct archive *a,
     struct erasure_event earlier = *event;
 
     earlier.sequence -= smaller(event->sequence, ERASURE_RETRY_MS << 16);
-    return is_old(a, event) && name_covers(a, digest, reaches_silent, earlier);
+    return is_old(a, event) && erasure_archive_name_covers(
+                                   a, digest, erasure_reaches_silent, &earlier);
 }
 
 bool erasure_archive_concerns(struct archive *a, struct bytes channel)
@@ -247,7 +299,7 @@ struct id_search {
 static bool match_id(void *context, struct bytes item)
 {
     const struct id_search *s = context;
-    const struct erasure e = decode(item);
+    const struct erasure e = erasure_archive_decode(item);
 
     if (e.id == s->id) {
         buffer_clear(s->room);
@@ -267,5 +319,5 @@ struct erasure erasure_archive_find(struct archive *a,
             &(struct archive_search){
                 ARCHIVE_ID, id, 0, match_id, &(struct id_search){id, room}});
     }
-    return decode(buffer_view(room));
+    return erasure_archive_decode(buffer_view(room));
 }

@@ -7,7 +7,8 @@
  * the registry under ERASURE_FETCHED_PREFIX, which no link carries.
  *
  * An item is u64 ID and the entry's value. Its time is that of the newest event
- * that it can cover. Its terms are those of its rows in an erasure_table. */
+ * of a node that it can cover. Its terms are those of its rows in an
+ * erasure_table. An engine's record can have any date, so each is looked up. */
 #ifndef NODE_ERASURE_ERASURE_ARCHIVE_H
 #define NODE_ERASURE_ERASURE_ARCHIVE_H
 
@@ -19,6 +20,7 @@
 /* This key changes after erasures have left the registry. */
 #define ERASURE_ARCHIVE_KEY ".archived"
 
+struct erasure erasure_archive_decode(struct bytes item);
 uint64_t erasure_archive_describe(struct bytes item, struct buffer *keys);
 
 /* Fill in `ret` and attach it to the registry. */
@@ -48,9 +50,17 @@ void erasure_archive_search(struct archive *a,
                             erasure_match *match,
                             void *context);
 
+/* Whether an erasure of the prefix, or one with the name, passes the test. */
+bool erasure_archive_row_covers(struct archive *a,
+                                struct bytes row,
+                                erasure_test *reaches,
+                                const struct erasure_event *event);
+bool erasure_archive_name_covers(struct archive *a,
+                                 struct vector_entry name,
+                                 erasure_test *reaches,
+                                 const struct erasure_event *event);
+
 /* As the functions of erasure_table.h with these names. */
-bool erasure_archive_covers(struct archive *a,
-                            const struct erasure_event *event);
 bool erasure_archive_names_retry(struct archive *a,
                                  const struct erasure_event *event);
 bool erasure_archive_concerns(struct archive *a, struct bytes channel);

@@ -19,8 +19,6 @@
 #define FEEDS_MS 1000
 
 struct retire_choice {
-    const struct config_snapshot *config;
-    struct bytes histories;
     bool allowed;
     uint64_t edition;
     const struct erasure_entry **entries;
@@ -28,36 +26,17 @@ struct retire_choice {
     size_t kept_bytes;
 };
 
-static bool is_allowed(const struct erasure_retire *r,
-                       const struct config_snapshot *config)
+static bool is_allowed(const struct erasure_retire *r)
 {
-    return config->cell_name == NULL &&
-           rollout_formats(r->registry) >= RELEASE_0_18;
-}
-
-static bool has_had_source(const struct retire_choice *c, struct bytes space)
-{
-    const struct log_window *w = apis_window(c->config, space);
-    struct bytes rest = c->histories;
-    struct bytes value;
-    struct bytes name;
-
-    while (bytes_take_blob(&rest, &name) && bytes_take_blob(&rest, &value)) {
-        if (bytes_take_blob(&value, &name) && bytes_equal(name, space)) {
-            return true;
-        }
-    }
-    return w != NULL && w->channel.source != 0;
+    return rollout_formats(r->registry) >= RELEASE_0_18;
 }
 
 static void choose(struct map_node *node, void *context)
 {
     const struct erasure_entry *e = map_entry(node, struct erasure_entry, node);
     struct retire_choice *c = context;
-    bool stays = e->erasure.foreign || e->bytes > ARCHIVE_ITEM_BYTES_MAX ||
-                 has_had_source(c, event_namespace(e->erasure.pattern));
 
-    if (stays && !e->fetched) {
+    if (e->bytes > ARCHIVE_ITEM_BYTES_MAX && !e->fetched) {
         c->kept_bytes += e->bytes;
     } else if (e->edition <= c->edition && (c->allowed || e->fetched)) {
         c->entries[c->count++] = e;
@@ -89,24 +68,17 @@ static void drop(struct erasure_retire *r,
     registry_put(r->registry, 1, ERASURE_ARCHIVE_KEY, bytes_text("1"));
 }
 
-static int move_some(struct erasure_retire *r,
-                     const struct config_snapshot *config,
-                     struct why *why)
+static int move_some(struct erasure_retire *r, struct why *why)
 {
     struct archive *a = registry_archive_of(r->registry)->items;
-    CLEANUP(buffer_done) struct buffer histories = {.cap = SIZE_MAX / 4};
     CLEANUP(buffer_done) struct buffer items = {.cap = SIZE_MAX / 4};
     AUTO_FREE const struct erasure_entry **entries =
         alloc_raw((r->table->entries.count + 1) * sizeof(void *));
-    struct retire_choice c = {.config = config,
-                              .allowed = is_allowed(r, config),
-                              .edition = r->edition,
-                              .entries = entries};
+    struct retire_choice c = {
+        .allowed = is_allowed(r), .edition = r->edition, .entries = entries};
     size_t count = 0;
     int rc;
 
-    registry_copy(r->registry, SOURCE_HISTORY_PREFIX, &histories);
-    c.histories = buffer_view(&histories);
     map_each(&r->table->entries, choose, &c);
     qsort(entries, c.count, sizeof(void *), by_time);
     for (; count < c.count && items.len < STEP_BYTES; count++) {
@@ -140,8 +112,22 @@ static bool keeps_values(const struct config_snapshot *config)
     return any;
 }
 
+struct retire_trim {
+    uint64_t before_ms;
+    struct buffer lasting;
+};
+
+static bool outlasts(void *context, struct bytes item)
+{
+    const struct retire_trim *trim = context;
+    const struct erasure e = erasure_archive_decode(item);
+
+    return erasure_outlasts(&e, trim->before_ms, buffer_view(&trim->lasting));
+}
+
 /* A clock that has jumped ahead counts only after a minute, or with a new
- * erasure. The peers have corrected it by then. */
+ * erasure. The peers have corrected it by then. Whole spans are forgotten,
+ * because a cell sends a span again whenever it changes. */
 static int trim_some(struct erasure_retire *r,
                      const struct config_snapshot *config,
                      uint64_t wall_ms,
@@ -151,12 +137,19 @@ static int trim_some(struct erasure_retire *r,
     struct archive *a = archive->items;
     uint64_t kept_ms = erasure_kept_ms(r->log_age_max_ms, keeps_values(config));
     uint64_t ms = smaller(wall_ms, larger(a->newest_ms, r->wall_ms[1]));
+    struct retire_trim trim = {(ms - smaller(ms, kept_ms)) >>
+                                   ARCHIVE_SPAN_BITS << ARCHIVE_SPAN_BITS,
+                               {.cap = SIZE_MAX / 4}};
     int count = 0;
 
-    erasure_archive_limit(archive, kept_ms, r->spare_bytes);
+    source_history_of_values(r->registry, &trim.lasting);
+    erasure_archive_limit(archive,
+                          trim.lasting.len > 0 ? ARCHIVE_TIME_MAX : kept_ms,
+                          r->spare_bytes);
     if (a->bytes > ERASURE_TABLE_BYTES_MAX) {
-        count = a->forget(a, ms - smaller(ms, kept_ms), why);
+        count = a->forget(a, trim.before_ms, outlasts, &trim, why);
     }
+    buffer_done(&trim.lasting);
     r->trimmed = count <= 0;
     return count < 0 ? count : 0;
 }
@@ -179,9 +172,10 @@ int erasure_retire_step(struct erasure_retire *r,
     erasure_table_follow(r->table, r->registry);
     registry_archive_of(r->registry)->fetched_bytes = t->fetched_bytes;
     r->kept_bytes = smaller(r->kept_bytes, t->bytes);
-    if (r->edition == 0 && (t->fetched_bytes > 0 ||
-                            (t->bytes >= r->kept_bytes + ERASURE_RETIRE_BYTES &&
-                             is_allowed(r, config)))) {
+    registry_archive_of(r->registry)->waiting_bytes = t->bytes - r->kept_bytes;
+    if (r->edition == 0 &&
+        (t->fetched_bytes > 0 ||
+         (t->bytes >= r->kept_bytes + ERASURE_RETIRE_BYTES && is_allowed(r)))) {
         r->edition = t->edition;
         r->due_ms = now.mono_ms + (t->fetched_bytes > 0 ? 0 : FEEDS_MS);
     }
@@ -193,7 +187,7 @@ int erasure_retire_step(struct erasure_retire *r,
     }
     *ret_wait_ms = 1;
     if (r->edition != 0 && now.mono_ms >= r->due_ms && is_applied(r)) {
-        rc = move_some(r, config, why);
+        rc = move_some(r, why);
         r->due_ms = now.mono_ms + (rc != 0 ? RETRY_MS : 0);
     } else if (!r->trimmed) {
         rc = trim_some(r, config, now.wall_ms, why);

@@ -7,8 +7,8 @@
  * from a peer. It waits until the files have no trace of those events, moves
  * the erasures in steps, and then lets a large archive forget old ones.
  *
- * Some erasures stay in the registry. An engine can deliver a record again at
- * any age, and a control topic brings back every erasure that it has. */
+ * A source of values reads records of any age, so the archive never forgets the
+ * erasures of a namespace that has had one. */
 #ifndef NODE_ERASURE_ERASURE_RETIRE_H
 #define NODE_ERASURE_ERASURE_RETIRE_H
 
@@ -29,7 +29,7 @@ struct erasure_retire {
 
     uint64_t edition;  /* that the round covers; 0: there is no round */
     uint64_t due_ms;   /* monotonic; the round moves nothing earlier */
-    size_t kept_bytes; /* of the erasures that the last round had to leave */
+    size_t kept_bytes; /* of the erasures that are too large for the archive */
     uint64_t
         review_ms; /* monotonic; when the archive's ages are next checked */
     uint64_t wall_ms[2]; /* at the last two of those reviews */

@@ -155,7 +155,8 @@ static void add_entry(struct erasure_table *t,
 }
 
 /* An erasure can be under both prefixes. Its form from after the survey wins,
- * and a fetched one leaves only for the archive. */
+ * and then the one that is not foreign. A fetched one leaves only for the
+ * archive. */
 static void take_change(struct erasure_table *t,
                         struct bytes key,
                         struct bytes value)
@@ -167,7 +168,9 @@ static void take_change(struct erasure_table *t,
 
     if (old != NULL) {
         fetched |= old->fetched;
-        if (fetched && erasure_replaces(&old->erasure, &e)) {
+        if (fetched && (erasure_replaces(&old->erasure, &e) ||
+                        (e.foreign && !old->erasure.foreign &&
+                         !erasure_replaces(&e, &old->erasure)))) {
             return;
         }
         remove_entry(&old->node, t);
@@ -203,6 +206,7 @@ static void follow_archive(struct erasure_table *t, struct registry *r)
     }
     t->archive_version = version;
     t->archive = a->items;
+    t->horizon_ms = larger(t->horizon_ms, 1); /* for erasure_table_may_cover */
     t->newest[0] = larger(t->newest[0], a->items->newest_ms << 16 | UINT16_MAX);
 }
 
@@ -237,19 +241,10 @@ void erasure_table_follow(struct erasure_table *t, struct registry *r)
     t->any = t->entries.count > 0 || t->archive != NULL;
 }
 
-typedef bool erasure_test(const struct erasure *e,
-                          const struct erasure_event *event);
-
-static bool reaches_if_foreign(const struct erasure *e,
-                               const struct erasure_event *event)
-{
-    return e->foreign && erasure_reaches(e, event);
-}
-
-static bool row_covers(const struct erasure_table *t,
-                       struct bytes key,
-                       erasure_test *reaches,
-                       const struct erasure_event *event)
+bool erasure_table_row_covers(const struct erasure_table *t,
+                              struct bytes key,
+                              erasure_test *reaches,
+                              const struct erasure_event *event)
 {
     const struct erasure_row *row = (void *)map_find(&t->rows, key);
     bool engine = event_is_engine(event->sequence);
@@ -268,122 +263,6 @@ static bool row_covers(const struct erasure_table *t,
         }
     }
     return false;
-}
-
-static bool name_covers(const struct erasure_table *t,
-                        struct vector_entry name,
-                        erasure_test *reaches,
-                        const struct erasure_event *event)
-{
-    return t->named_count > 0 && name.sequence != 0 &&
-           row_covers(t, bytes_of(&name, sizeof(name)), reaches, event);
-}
-
-/* By the event's channel, its name or its key. */
-static bool any_covers(const struct erasure_table *t,
-                       erasure_test *reaches,
-                       const struct erasure_event *event)
-{
-    const struct vector_entry name = {event->origin, event->sequence};
-    const struct vector_entry digest = {ERASURE_NAME_KEY, event->key_digest};
-    struct bytes key = {0};
-
-    while (t->entries.count > t->named_count &&
-           erasure_next_prefix(event->channel, &key)) {
-        if (row_covers(t, key, reaches, event)) {
-            return true;
-        }
-    }
-    return name_covers(t, name, reaches, event) ||
-           name_covers(t, digest, reaches, event);
-}
-
-/* Histories count their epochs apart. A record's digest has none. */
-bool erasure_table_covers_again(const struct erasure_table *t,
-                                const struct erasure_event *event)
-{
-    const struct vector_entry name = {event->origin, event->sequence};
-    const struct vector_entry digest = {
-        ERASURE_NAME_KEY, erasure_record_digest(name, event->time_ms)};
-    struct erasure_event plain = *event;
-
-    plain.sequence = erasure_without_epoch(event->sequence);
-    return any_covers(t, erasure_reaches_again, &plain) ||
-           name_covers(t, digest, erasure_reaches_again, &plain);
-}
-
-static bool other_history_covers(const struct erasure_table *t,
-                                 const struct erasure_event *event)
-{
-    struct erasure_event other = *event;
-    size_t p;
-    const struct source_history *own = source_history_find(
-        &t->histories, event_namespace(event->channel), event->origin, &p);
-
-    for (size_t i = 0; own != NULL && i < t->histories.count; i++) {
-        const struct source_history *h = &t->histories.items[i];
-
-        if (h->topic == own->topic && p < h->count &&
-            h->origins[p] != event->origin) {
-            other.origin = h->origins[p];
-            if (erasure_table_covers_again(t, &other)) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-bool erasure_table_covers(const struct erasure_table *t,
-                          const struct erasure_event *event)
-{
-    const struct vector_entry abroad = {event->origin,
-                                        erasure_without_epoch(event->sequence)};
-    bool engine = event_is_engine(event->sequence);
-
-    if (!erasure_table_may_cover(t, event->sequence) ||
-        (event->sequence > t->newest[1] && engine &&
-         event->time_ms > t->horizon_ms)) {
-        return false;
-    }
-    return any_covers(t, erasure_reaches, event) ||
-           (abroad.sequence != event->sequence &&
-            name_covers(t, abroad, reaches_if_foreign, event)) ||
-           (engine && event->time_ms <= t->horizon_ms &&
-            other_history_covers(t, event));
-}
-
-bool erasure_table_covers_ever(const struct erasure_table *t,
-                               const struct erasure_event *event)
-{
-    return t != NULL && (erasure_table_covers(t, event) ||
-                         erasure_archive_covers(t->archive, event));
-}
-
-bool erasure_table_names_retry(const struct erasure_table *t,
-                               const struct erasure_event *event)
-{
-    const struct vector_entry digest = {ERASURE_NAME_KEY, event->key_digest};
-    struct erasure_event earlier = *event;
-
-    earlier.sequence -= smaller(event->sequence, ERASURE_RETRY_MS << 16);
-    return !event_is_engine(event->sequence) &&
-           name_covers(t, digest, erasure_reaches_silent, &earlier);
-}
-
-bool erasure_table_covers_event(const struct erasure_table *t,
-                                const struct event *event)
-{
-    return erasure_table_may_cover(t, event->sequence) && !event->gone &&
-           erasure_table_covers_ever(
-               t,
-               &(struct erasure_event){
-                   event->channel,
-                   event->origin,
-                   event->sequence,
-                   event->key_digest |
-                       event_key_digest(event->channel, event->key),
-                   event->time_ms});
 }
 
 bool erasure_table_concerns(const struct erasure_table *t, struct bytes channel)

@@ -63,7 +63,6 @@ struct erasure_table {
     uint64_t archived_edition; /* the latest of the entries that went there */
     uint64_t archive_version;  /* of ERASURE_ARCHIVE_KEY */
     bool any;                  /* it has an entry or an archive */
-    uint64_t forgets_ms; /* for erasure_store: no entry is old enough before */
 };
 
 struct erasure_table *erasure_table_new(uint64_t seed);
@@ -91,6 +90,12 @@ static inline struct erasure_table erasure_table_newer(
     return view;
 }
 
+/* Whether an entry of a prefix or a name passes the test. */
+bool erasure_table_row_covers(const struct erasure_table *t,
+                              struct bytes key,
+                              erasure_test *reaches,
+                              const struct erasure_event *event);
+
 /* For a record of this node's log, so without the archive. */
 bool erasure_table_covers(const struct erasure_table *t,
                           const struct erasure_event *event);
@@ -112,6 +117,11 @@ bool erasure_table_names_retry(const struct erasure_table *t,
 /* As erasure_table_covers_ever(), for an event in memory. */
 bool erasure_table_covers_event(const struct erasure_table *t,
                                 const struct event *event);
+
+/* The same for one that was checked at its commit, and has just become visible.
+ * An engine's new record costs no read of the archive. */
+bool erasure_table_covers_live(const struct erasure_table *t,
+                               const struct event *event);
 
 /* Whether any erasure's pattern includes the channel. `t` may be NULL. */
 bool erasure_table_concerns(const struct erasure_table *t,

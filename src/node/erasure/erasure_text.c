@@ -111,7 +111,7 @@ static struct bytes text_at(struct bytes object, const char *name)
     return json_value_inside(json_value_find(object, name));
 }
 
-static bool read_pattern(struct bytes object, struct buffer *out)
+bool erasure_text_pattern(struct bytes object, struct buffer *out)
 {
     struct bytes api = text_at(object, "api");
     char id[API_ID_LEN + 1] = "";
@@ -192,7 +192,7 @@ const char *erasure_text_read(struct bytes object,
     if (!timestamp_parse_ms(text_at(object, "time"), &ret->time_ms)) {
         return "time";
     }
-    if (!read_pattern(object, room)) {
+    if (!erasure_text_pattern(object, room)) {
         return "channel";
     }
     ret->pattern = take_view(room, &at);

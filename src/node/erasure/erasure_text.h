@@ -20,6 +20,9 @@ const char *erasure_text_read(struct bytes object,
                               struct buffer *room,
                               struct erasure *ret);
 
+/* Append the pattern of "api" and "channel". False: they are malformed. */
+bool erasure_text_pattern(struct bytes object, struct buffer *out);
+
 /* The event that an identifier names. False: it can name none. */
 bool erasure_text_identifier(struct bytes text, struct vector_entry *ret);
 

@@ -282,8 +282,8 @@ static const struct capacity_row rows[] = {
      "The channel quota of namespace", "Raise its channels_max",
      "channels_max", .shared = true},
     {"erasures", CAPACITY_BYTES, measure_erasures, "The list of erasures",
-     "Finalize a pending upgrade, and look for log.scrub_failed; with sources "
-     "or cells, lower log.age_max", .shared = true},
+     "Finalize a pending upgrade, and look for log.scrub_failed and "
+     "log.archive_failed", .shared = true},
     {"erasure_archive", CAPACITY_BYTES, measure_erasure_archive,
      "The archive of erasures",
      "Enlarge the volume, or look in the audit log for who erases so much",

@@ -11,6 +11,7 @@
 #include "proto/json/json_edit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish_accept.h"
+#include "src/node/config/apis.h"
 #include "src/node/config/usage_lookup.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/erasure/erasure_text.h"
@@ -20,6 +21,10 @@
 
 /* Well within the survey's own time limit. */
 #define AWAIT_MS 2000
+
+/* Beyond these limits, an erasure is stored even if it might be a repeat. */
+#define REPEAT_WAIT_MS 500
+#define REPEAT_READS_MAX 1024
 
 static void print_vector(const char *name,
                          const struct vector *v,
@@ -103,6 +108,25 @@ static void print_dates(const struct shard_options *o,
     print_vector("dates", &dates, out);
 }
 
+/* What the node has stored or acknowledged. */
+static void read_existing(const struct shard *shard,
+                          bool of_engines,
+                          struct vector *ret)
+{
+    const struct shard_options *o = &shard->options;
+
+    /* First, because the commit that follows takes it into the log. */
+    uint64_t acknowledged = o->progress != NULL ? o->progress->acknowledged : 0;
+
+    read_stored(&o->lookup, ret);
+    (void)vector_raise(ret, o->node, acknowledged);
+    if (of_engines) {
+        vector_merge(ret, &shard->publishes->engine.written);
+    }
+    vector_remove(ret, VECTOR_FLOOR);
+}
+
+/* Leaves the object open. */
 static void print_scope(const struct shard *shard,
                         struct bytes question,
                         bool with_keys,
@@ -112,20 +136,13 @@ static void print_scope(const struct shard *shard,
     struct vector named = {0};
     struct vector have;
 
-    /* First, because the commit that follows takes it into the log. */
-    uint64_t acknowledged = o->progress != NULL ? o->progress->acknowledged : 0;
-
-    read_stored(&o->lookup, &have);
-    (void)vector_raise(&have, o->node, acknowledged);
-    vector_merge(&have, &shard->publishes->engine.written);
-    vector_remove(&have, VECTOR_FLOOR);
+    read_existing(shard, true, &have);
     buffer_u8(out, '{');
     print_vector("cursor", &have, out);
     if (with_keys) {
         print_keys(&o->lookup, question, &named, out);
     }
     print_dates(o, &have, question, &named, out);
-    buffer_u8(out, '}');
 }
 
 void erasure_topic_own_scope(const struct shard *shard,
@@ -133,11 +150,129 @@ void erasure_topic_own_scope(const struct shard *shard,
                              struct buffer *out)
 {
     print_scope(shard, question, true, out);
+    buffer_u8(out, '}');
 }
 
+/* For a wildcard, any event of its namespace counts. */
+static bool may_have_lost(const struct shard_lookup *lookup,
+                          const struct erasure *e,
+                          const struct vector *after)
+{
+    struct bytes prefix = erasure_prefix(e);
+    struct vector low;
+
+    if (prefix.len == e->pattern.len) {
+        return lookup->gone(lookup->context, prefix, after);
+    }
+    lookup->low_water(lookup->context, prefix, &low);
+    return !vector_covers(after, &low);
+}
+
+/* Whether the log has had no event of the pattern that `e` does not cover. One
+ * that has left the log counts, because a sink may still hold it. */
+static bool covers_log(const struct shard_lookup *lookup,
+                       const struct erasure *e)
+{
+    const uint64_t by_time = e->time_ms << 16 | UINT16_MAX;
+    struct channel_name pattern;
+    struct usage_event event;
+    struct vector covered;
+    uint64_t place;
+
+    channel_name_of(e->pattern, &pattern);
+    read_stored(lookup, &covered);
+    for (size_t n = 0; n < covered.count; n++) {
+        struct vector_entry *v = &covered.entries[n];
+
+        if (!erasure_existed(e, v->origin, v->sequence)) {
+            v->sequence = erasure_find_pair(e->bounds, v->origin, 1);
+        }
+    }
+    (void)vector_set(&covered, VECTOR_FLOOR, by_time);
+    place = lookup->seek(lookup->context, &covered);
+    for (size_t n = 0; n < REPEAT_READS_MAX; n++, place++) {
+        place = lookup->usage->next(lookup->context, &pattern, place);
+        if (place == UINT64_MAX) {
+            return !may_have_lost(lookup, e, &covered);
+        }
+        if (!lookup->usage->event(lookup->context, place, &event) ||
+            (channel_name_covers(e->pattern,
+                                 channel_name_view(&event.channel)) &&
+             !erasure_existed(e, event.name.origin, event.name.sequence))) {
+            break;
+        }
+    }
+    return false;
+}
+
+struct scope_state {
+    uint64_t until_ms;
+    bool may_repeat;
+    uint64_t id; /* of the pattern's newest erasure */
+    struct vector existing;
+};
+
+static bool take_newest(void *context, const struct erasure *e)
+{
+    struct scope_state *s = context;
+
+    s->id = e->id;
+    s->may_repeat = !e->foreign && e->names.len == 0 && e->nodes.len > 0;
+    return true;
+}
+
+/* Other cells and histories may have events that this cluster has not seen. */
+static void begin_scope(const struct shard *shard,
+                        struct bytes question,
+                        struct scope_state *s)
+{
+    CLEANUP(buffer_done)
+    struct buffer pattern = {.cap = CHANNEL_NAME_BYTES_MAX};
+    const struct shard_options *o = &shard->options;
+    const struct log_window *w;
+    struct erasure e = {0};
+
+    s->until_ms = shard->now.mono_ms + REPEAT_WAIT_MS;
+    if (o->config->cell_name != NULL || o->lookup.usage == NULL ||
+        !bytes_equal_text(json_value_find(question, "identifiers"), "[]") ||
+        !erasure_text_pattern(question, &pattern)) {
+        return;
+    }
+    e.pattern = buffer_view(&pattern);
+    w = apis_window(o->config, event_namespace(e.pattern));
+    read_existing(shard, w != NULL && w->channel.source != 0, &s->existing);
+    erasure_table_follow(o->erasures, o->registry);
+    erasure_table_search(o->erasures, erasure_prefix(&e), take_newest, s);
+    for (size_t i = 0; i < o->erasures->histories.count; i++) {
+        s->may_repeat &=
+            !bytes_equal_text(event_namespace(e.pattern),
+                              o->erasures->histories.items[i].name_space);
+    }
+}
+
+/* An acknowledged event shows its channel only when it reaches the log. */
 static bool step_scope(struct shard *shard, struct survey_part *part)
 {
-    print_scope(shard, part->question, shard->options.index == 0, &part->out);
+    CLEANUP(buffer_done) struct buffer room = {.cap = ARCHIVE_ITEM_BYTES_MAX};
+    const struct shard_options *o = &shard->options;
+    struct scope_state *s = part->state;
+    struct erasure e = {0};
+    struct vector stored;
+
+    if (s->until_ms == 0) {
+        begin_scope(shard, part->question, s);
+    }
+    read_stored(&o->lookup, &stored);
+    if (s->may_repeat && vector_covers(&stored, &s->existing)) {
+        e = erasure_table_get(o->erasures, s->id, &room);
+    } else if (s->may_repeat && shard->now.mono_ms < s->until_ms) {
+        return false;
+    }
+    print_scope(shard, part->question, o->index == 0, &part->out);
+    if (e.pattern.len > 0 && covers_log(&o->lookup, &e)) {
+        json_edit_hex(&part->out, "repeats", e.id);
+    }
+    buffer_u8(&part->out, '}');
     return true;
 }
 
@@ -191,8 +326,18 @@ static void merge_scope(struct bytes question,
                         size_t count,
                         struct buffer *out)
 {
+    struct bytes repeats = {0};
+
     (void)question;
+    for (size_t n = 0; n < count; n++) {
+        struct bytes id = json_value_find(parts[n], "repeats");
+
+        repeats = n == 0 || bytes_equal(id, repeats) ? id : bytes_of(NULL, 0);
+    }
     buffer_u8(out, '{');
+    if (repeats.len > 0) {
+        json_edit_value(out, "repeats", repeats);
+    }
     merge_vectors("cursor", parts, count, out);
     merge_vectors("dates", parts, count, out);
     merge_lists("keys", parts, count, out);
@@ -201,6 +346,7 @@ static void merge_scope(struct bytes question,
 
 const struct survey_topic erasure_topic_scope = {
     .name = "erasure.scope",
+    .state_bytes = sizeof(struct scope_state),
     .step = step_scope,
     .merge = merge_scope,
 };

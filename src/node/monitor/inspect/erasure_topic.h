@@ -8,7 +8,9 @@
 /* Before it is made: which events exist. The question has "identifiers". The
  * result has "cursor", which covers every event that the nodes have stored or
  * acknowledged, and "keys", the key digests of the identified events. Its
- * "dates" are those of struct erasure. */
+ * "dates" are those of struct erasure. Without identifiers, "repeats" is the ID
+ * of an erasure that already covers all that the nodes have had of the channel.
+ */
 extern const struct survey_topic erasure_topic_scope;
 
 /* Append that result as this shard alone knows it. */
