@@ -242,6 +242,19 @@ TAP_CASE(readers_skip_events_that_were_erased_in_any_order_also_after_a_restart)
     end();
 }
 
+TAP_CASE(a_reader_of_scattered_erased_events_reads_few_records_twice)
+{
+    begin(1, event_at);
+    for (uint64_t place = 1; place < PLACES; place += 40) {
+        erase(place, place + 32);
+    }
+    free(history("channel=/default/a&limit=1000", LOG_SEEK_SLACK));
+    tap_check(world.read_count <= PLACES / 2 + PLACES / 40);
+    free(history("channel=/default/room/*&limit=1000", LOG_SEEK_SLACK));
+    tap_check(world.read_count <= PLACES + PLACES / 40);
+    end();
+}
+
 static struct event *mostly_blank(uint64_t place)
 {
     struct event *event = event_at(place);

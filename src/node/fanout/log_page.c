@@ -8,11 +8,6 @@
 #include "src/node/fanout/subscription.h"
 #include "src/node/scope/scope.h"
 
-#include <stdlib.h>
-
-/* Far more than a request allows. */
-#define TEXT_BYTES_MAX ((size_t)64 << 20)
-
 /* A scan tries to jump when it has read so many records of other channels in a
  * row. */
 #define OTHERS_MAX 8
@@ -36,6 +31,7 @@ struct log_page_reading {
     uint64_t last_place; /* taken, or passed over as pending; 0: none yet */
     uint64_t count;      /* of the subscription's events */
     bool full;
+    bool gaps[2]; /* it has missed events, by whether they are erased */
 
     /* Of a scan that may jump. */
     const struct channel_name *patterns;
@@ -51,19 +47,6 @@ struct log_page_reading {
     size_t next;             /* of them */
     uint64_t nameless_place; /* the next corrupt one of an unknown channel */
 };
-
-void log_page_init(struct log_page *page)
-{
-    *page = (struct log_page){0};
-    buffer_init(&page->text, TEXT_BYTES_MAX);
-}
-
-void log_page_done(struct log_page *page)
-{
-    free(page->records);
-    buffer_done(&page->text);
-    *page = (struct log_page){0};
-}
 
 /* What of the record is the subscription's. The windows are only looked at for
  * its own events. */
@@ -205,6 +188,20 @@ static bool scans_on(struct log_page_reading *r, enum event_state state)
     return !r->paused;
 }
 
+/* The shard takes one gap from a page, before its events. Reading on after any
+ * other gap would be wasted. */
+static bool ends_page(struct log_page_reading *r, enum event_state state)
+{
+    const struct log_page_request *q = r->request;
+
+    if (state != EVENT_OTHER && !r->back &&
+        log_page_state_is_gap(q->cursors, &q->position, state, r->last_place)) {
+        r->gaps[state == EVENT_ERASED] = true;
+        r->full = r->count > 0 || r->gaps[state != EVENT_ERASED];
+    }
+    return r->full;
+}
+
 bool log_page_take(struct log_page_reading *reading,
                    const struct log_page_record *record)
 {
@@ -239,7 +236,8 @@ bool log_page_take(struct log_page_reading *reading,
         add(r, record, state);
     }
     if (state != EVENT_RETAINED) {
-        return scans_on(r, r->back && record->blank ? EVENT_OTHER : state);
+        return !ends_page(r, state) &&
+               scans_on(r, r->back && record->blank ? EVENT_OTHER : state);
     }
     r->others = 0;
     r->count++;
@@ -273,15 +271,9 @@ static uint64_t jump_end(const struct log_page_reading *r, uint64_t from)
     const struct log_page_source *source = r->source;
     const struct vector *at = r->request->at;
     uint64_t place = source->first_corrupt(source->context, at);
-    bool lost;
 
     place = smaller(place, nearest(r, from));
-    lost = log_page_state_dropped(source, r->request, from, place);
-    for (size_t i = 0; i < r->pattern_count && source->evicted != NULL; i++) {
-        lost |= source->evicted(
-            source->context, channel_name_prefix(&r->patterns[i]), at);
-    }
-    return lost ? from : place;
+    return log_page_state_lost(source, r->request, from, place) ? from : place;
 }
 
 /* Without the events that are pending there, which come at later places. */

@@ -25,6 +25,7 @@ struct subscription;
 /* What a page is to hold. All that it points to is borrowed. */
 struct log_page_request {
     const struct subscription *subscription;
+    bool cursors; /* as in its format */
 
     /* Its place is the first to read. Backwards it is the last, and only places
      * are looked for: those of the last `count_max` events. */
@@ -207,6 +208,18 @@ bool log_page_state_dropped(const struct log_page_source *source,
                             const struct log_page_request *request,
                             uint64_t from,
                             uint64_t to);
+
+/* The same, or evicted events anywhere. */
+bool log_page_state_lost(const struct log_page_source *source,
+                         const struct log_page_request *request,
+                         uint64_t from,
+                         uint64_t to);
+
+/* Whether the reader gets a gap for a visible event in this state. */
+bool log_page_state_is_gap(bool cursors,
+                           const struct replay_position *position,
+                           enum event_state state,
+                           uint64_t place);
 
 /* The state of a record in a page of values: EVENT_RETAINED or
  * EVENT_OTHER. A winner that is erased or expired becomes the event `null`. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a record means to a page's reader, where the windows do not say. */
 #include "base/larger.h"
-#include "src/node/erasure/erasure_table.h"
+#include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/log_page.h"
 #include "src/node/fanout/subscription.h"
 
@@ -52,6 +52,35 @@ bool log_page_state_dropped(const struct log_page_source *source,
         }
     }
     return false;
+}
+
+bool log_page_state_lost(const struct log_page_source *source,
+                         const struct log_page_request *request,
+                         uint64_t from,
+                         uint64_t to)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = subscription_patterns(request->subscription, patterns);
+    bool lost = log_page_state_dropped(source, request, from, to);
+
+    for (size_t i = 0; i < count && source->evicted != NULL; i++) {
+        lost |= source->evicted(
+            source->context, channel_name_prefix(&patterns[i]), request->at);
+    }
+    return lost;
+}
+
+bool log_page_state_is_gap(bool cursors,
+                           const struct replay_position *position,
+                           enum event_state state,
+                           uint64_t place)
+{
+    const struct eligibility_reader reader = {
+        .since_place = position->since_place,
+        .only_retained = position->only_retained,
+        .cursors = cursors};
+
+    return eligibility_of(reader, state, place) == ELIGIBILITY_GAP;
 }
 
 /* The index has chosen the records, so few need another look there. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Asking the log costs a read, so it happens at most once for each origin of a
- * page, and only when several origins may have ended. */
+ * page, and only near the last event of an origin that has ended. */
 #include "src/node/fanout/replay_fold.h"
 
 #include "src/node/client/shard_state.h"
@@ -33,6 +33,22 @@ static void find_ended(struct fanout *f,
     }
 }
 
+/* No event of `ended` has a lower place. This needs no read. */
+static uint64_t first_place(const struct shard *shard,
+                            const struct vector *ended)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct vector others;
+
+    vector_copy(&others, &shard->fanout->vector);
+    for (size_t i = 0; i < ended->count; i++) {
+        struct vector_entry e = ended->entries[i];
+
+        (void)vector_set(&others, e.origin, e.sequence - 1);
+    }
+    return lookup->seek(lookup->context, &others);
+}
+
 void replay_fold_advance(const struct shard *shard,
                          struct replay_page *page,
                          const struct log_page_record *record)
@@ -53,6 +69,7 @@ void replay_fold_advance(const struct shard *shard,
 
     /* After a failed read the cursor is longer, but still right. */
     if (ended.count < ENDED_MIN ||
+        (!s->latest && first_place(shard, &ended) >= record->place) ||
         lookup->passed(lookup->context, record->place - 1, &passed) != 0 ||
         (s->latest &&
          lookup->passed(lookup->context, shard->fanout->place, &stored) != 0)) {

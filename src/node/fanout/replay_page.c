@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/erasure/eligibility.h"
+#include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
@@ -157,6 +157,7 @@ bool replay_page_next(struct shard *shard, struct log_page_request *ret)
                                   .bytes_max = page->bytes_max,
                                   .event_bytes = delivery_page_overhead(
                                       representative->subscription, &page->at)};
+    ret->cursors = ret->subscription->format->cursors;
     if (replay_mode_is_back(page->mode)) {
         request_back(shard, page, ret);
     }
@@ -168,18 +169,6 @@ bool replay_page_next(struct shard *shard, struct log_page_request *ret)
 static const char *reason_of(const struct replay *replay)
 {
     return replay->position.since_place == REPLAY_SLOW ? "slow" : "retention";
-}
-
-static enum eligibility judge(const struct replay *replay,
-                              enum event_state state,
-                              uint64_t place)
-{
-    const struct eligibility_reader reader = {
-        .since_place = replay->position.since_place,
-        .only_retained = replay->position.only_retained,
-        .cursors = replay->subscription->format->cursors};
-
-    return eligibility_of(reader, state, place);
 }
 
 static void note_passed(struct replay_page *page, uint64_t from, uint64_t to)
@@ -206,11 +195,12 @@ static void add_window_gap(const struct shard *shard,
         page->ended = true;
         return;
     }
-    if (judge(replay,
-              missed->erased    ? EVENT_ERASED
-              : missed->earlier ? EVENT_EXPIRED_BEFORE
-                                : EVENT_EXPIRED,
-              missed->place) == ELIGIBILITY_SKIP) {
+    if (!log_page_state_is_gap(replay->subscription->format->cursors,
+                               &replay->position,
+                               missed->erased    ? EVENT_ERASED
+                               : missed->earlier ? EVENT_EXPIRED_BEFORE
+                                                 : EVENT_EXPIRED,
+                               missed->place)) {
         replay_gap_pass(page, &missed->to);
         if (!missed->earlier) {
             note_passed(page, page->next.place, missed->place);
@@ -371,8 +361,10 @@ static bool add_record(struct shard *shard,
         return false;
     }
     if (record->state != EVENT_RETAINED &&
-        judge(page->representative, record->state, record->place) ==
-            ELIGIBILITY_GAP) {
+        log_page_state_is_gap(s->format->cursors,
+                              &page->representative->position,
+                              record->state,
+                              record->place)) {
         bool added = add_missed(page, record);
 
         page->finished = added && finishes;
