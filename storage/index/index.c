@@ -246,6 +246,7 @@ void index_remove(struct index *i,
                   uint64_t place,
                   uint64_t record_bytes)
 {
+    index_erased_uncount(i, channel, place);
     take_out(i, channel, place, record_bytes, true);
 }
 

@@ -12,9 +12,17 @@
 /* Of a pattern that gets runs. */
 #define EVENTS_MIN 64
 
+#define PART_EVENTS_MAX (2 * INDEX_ERASED_RUN_MIN)
+#define UNCOUNTED (PART_EVENTS_MAX + 1)
+
+/* About as many blocks as one page of the log has. */
+#define LOOKAHEAD_PARTS 128
+
 struct erased_pattern {
     struct map_node node;
-    struct index_erased_traits traits;
+    uint64_t stream_end;
+    uint64_t *partitions;
+    size_t partition_count;
     struct index_erased_run *runs;
     size_t count;
 };
@@ -26,6 +34,7 @@ static void free_pattern(struct map_node *node, void *context)
 
     map_remove(&i->erased.patterns, node);
     free(p->runs);
+    free(p->partitions);
     free(p);
 }
 
@@ -91,6 +100,21 @@ static void remove_runs(struct index *i,
     i->erased.run_count -= count;
 }
 
+static bool is_prefix(struct bytes pattern)
+{
+    return pattern.data[pattern.len - 1] == '/';
+}
+
+static bool has_partition(const struct erased_pattern *p, uint64_t partition)
+{
+    for (size_t n = 0; n < p->partition_count; n++) {
+        if (p->partitions[n] == partition) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Lower bounds for a pattern's events on disk. */
 struct extent {
     uint64_t count;
@@ -112,7 +136,7 @@ static struct extent extent_of(struct index *i, struct bytes pattern)
     struct extent e = {.first = UINT64_MAX};
     struct index_prefix *p = NULL;
 
-    if (pattern.data[pattern.len - 1] == '/') {
+    if (is_prefix(pattern)) {
         p = index_prefix_groups(i, pattern, extend, &e);
     } else {
         extend(&e, index_channel_find(i, pattern));
@@ -138,10 +162,11 @@ static void prune(struct map_node *node, void *context)
 }
 
 /* NULL: the block gets no new run. */
-static struct erased_pattern *add_block(struct index *i,
-                                        struct bytes pattern,
-                                        uint64_t first,
-                                        struct index_erased_traits traits)
+static struct erased_pattern *add_block(
+    struct index *i,
+    struct bytes pattern,
+    uint64_t first,
+    const struct index_erased_traits *traits)
 {
     INDEX_HOLD(i);
     struct erased_pattern *p;
@@ -153,17 +178,26 @@ static struct erased_pattern *add_block(struct index *i,
     p = find_pattern(i, pattern);
     if (p == NULL && extent_of(i, pattern).count >= EVENTS_MIN) {
         p = map_add(&i->erased.patterns, sizeof(*p), pattern);
-        p->traits = traits;
+        p->stream_end = UINT64_MAX;
     }
     if (p == NULL || run_at(p, first) != NULL) {
         return NULL;
     }
-    p->traits.engine |= traits.engine;
-    p->traits.stream_end = smaller(p->traits.stream_end, traits.stream_end);
-    insert_run(i,
-               p,
-               rank_of(p, first),
-               (struct index_erased_run){first, first + BLOCK_SET_PLACES});
+    for (size_t n = 0; n < traits->count; n++) {
+        if (!has_partition(p, traits->partitions[n])) {
+            p->partitions = alloc_resize(
+                p->partitions, (p->partition_count + 1) * sizeof(uint64_t));
+            p->partitions[p->partition_count++] = traits->partitions[n];
+        }
+    }
+    p->stream_end = smaller(p->stream_end, traits->stream_end);
+    insert_run(
+        i,
+        p,
+        rank_of(p, first),
+        (struct index_erased_run){first,
+                                  first + BLOCK_SET_PLACES,
+                                  is_prefix(pattern) ? traits->count : 0});
     return p;
 }
 
@@ -179,7 +213,12 @@ static void merge(struct index *i, struct erased_pattern *p, size_t at)
              run[1].first)) {
         INDEX_HOLD(i);
 
+        if (run->count + run[1].count > PART_EVENTS_MAX) {
+            run->end = run[1].first;
+            return;
+        }
         run->end = run[1].end;
+        run->count += run[1].count;
         remove_runs(i, p, at + 1, 1);
     }
 }
@@ -187,7 +226,7 @@ static void merge(struct index *i, struct erased_pattern *p, size_t at)
 void index_erased_add(struct index *i,
                       struct bytes pattern,
                       uint64_t place,
-                      struct index_erased_traits traits)
+                      const struct index_erased_traits *traits)
 {
     struct erased_pattern *p =
         add_block(i, pattern, place - place % BLOCK_SET_PLACES, traits);
@@ -202,7 +241,20 @@ void index_erased_add(struct index *i,
     }
 }
 
-/* Either part of a run may be empty afterwards. */
+void index_erased_uncount(struct index *i, struct bytes channel, uint64_t place)
+{
+    /* Only this thread changes runs. */
+    while (i->erased.run_count > 0 && index_erased_shorten(&channel)) {
+        INDEX_HOLD(i);
+        struct index_erased_run *run = run_at(find_pattern(i, channel), place);
+
+        if (run != NULL) {
+            run->count = UNCOUNTED;
+        }
+    }
+}
+
+/* Either half of a run may be empty afterwards. */
 void index_erased_forget(struct index *i, struct bytes channel, uint64_t place)
 {
     INDEX_HOLD(i);
@@ -213,8 +265,10 @@ void index_erased_forget(struct index *i, struct bytes channel, uint64_t place)
         struct index_erased_run *run = run_at(p, place);
 
         if (run != NULL) {
-            const struct index_erased_run before = {run->first, first};
+            const struct index_erased_run before = {
+                run->first, first, is_prefix(channel) ? UNCOUNTED : 0};
 
+            run->count = before.count;
             run->first = first + BLOCK_SET_PLACES;
             insert_run(i, p, (size_t)(run - p->runs), before);
         }
@@ -227,13 +281,76 @@ bool index_erased_find(struct index *i,
                        struct index_erased_run *ret)
 {
     INDEX_HOLD(i);
-    const struct index_erased_run *run =
-        run_at(find_pattern(i, pattern), place);
+    const struct erased_pattern *p = find_pattern(i, pattern);
+    const struct index_erased_run *run = run_at(p, place);
 
-    if (run != NULL) {
-        *ret = *run;
+    if (run == NULL) {
+        return false;
     }
-    return run != NULL;
+    *ret = *run;
+    for (size_t n = run - p->runs; n-- > 0 && p->runs[n].end == ret->first;) {
+        ret->first = p->runs[n].first;
+    }
+    while (++run < p->runs + p->count && run->first == ret->end) {
+        ret->end = run->end;
+    }
+    return true;
+}
+
+bool index_erased_may_have(struct index *i,
+                           struct bytes pattern,
+                           uint64_t partition)
+{
+    INDEX_HOLD(i);
+    const struct erased_pattern *p = find_pattern(i, pattern);
+
+    return p == NULL || has_partition(p, partition);
+}
+
+uint64_t index_erased_next(struct index *i, struct bytes prefix, uint64_t place)
+{
+    INDEX_HOLD(i);
+    const struct erased_pattern *p = find_pattern(i, prefix);
+    size_t at = p == NULL ? 0 : RANK_OF(p->runs, p->count, first, place + 1);
+    size_t end = p == NULL ? 0 : smaller(p->count, at + LOOKAHEAD_PARTS);
+
+    while (at < end && p->runs[at].count < INDEX_ERASED_RUN_MIN) {
+        at++;
+    }
+    return at < end ? p->runs[at].first : UINT64_MAX;
+}
+
+static bool retains_from(const struct index_space *s, uint64_t place)
+{
+    return s->values == NULL && !index_channel_keeps_none(s) &&
+           place >= s->expired_before &&
+           place > larger(s->last_expired, s->last_trimmed);
+}
+
+struct index_lost index_erased_sum(struct index *i,
+                                   struct bytes prefix,
+                                   uint64_t from,
+                                   uint64_t until)
+{
+    INDEX_HOLD(i);
+    const struct erased_pattern *p = find_pattern(i, prefix);
+    struct index_lost sum = {.place = from - 1};
+
+    if (p == NULL ||
+        !retains_from(index_channel_space(i, event_namespace(prefix)), from)) {
+        return sum;
+    }
+    for (size_t n = rank_of(p, from); n < p->count; n++) {
+        const struct index_erased_run *part = &p->runs[n];
+
+        if (larger(part->first, 1) != sum.place + 1 || part->end - 1 > until ||
+            part->count == UNCOUNTED) {
+            break;
+        }
+        sum.place = part->end - 1;
+        sum.count += part->count;
+    }
+    return sum;
 }
 
 struct index_lost index_erased_count(struct index *i,
@@ -250,10 +367,10 @@ struct index_lost index_erased_count(struct index *i,
     uint32_t first;
     uint32_t end;
 
-    if (c == NULL || p->traits.engine) {
+    if (c == NULL) {
         return (struct index_lost){0};
     }
-    until = until_end ? smaller(until, p->traits.stream_end - 1) : until;
+    until = until_end ? smaller(until, p->stream_end - 1) : until;
     first = index_channel_rank(c, from - 1);
     end = index_channel_rank(c, smaller(until, run->end - 1));
     return first < end ? (struct index_lost){index_channel_place(c, end - 1),

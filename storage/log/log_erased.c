@@ -19,8 +19,8 @@ struct erased_block {
     size_t count;
     struct erased_member {
         uint64_t place;
+        uint64_t partition;
         bool erased;
-        bool engine;
         bool end;
         uint8_t channel_len;
         uint8_t channel[UINT8_MAX];
@@ -46,7 +46,7 @@ static bool collect(uint64_t place, const struct record *record, void *context)
         m->place = place;
         m->erased = record->blank == EVENT_BLANK_ERASED &&
                     (record->key_digest == 0 || !has_copies(b->log, place));
-        m->engine = event_is_engine(record->sequence);
+        m->partition = event_is_engine(record->sequence) ? record->origin : 0;
         m->end = record->end;
         m->channel_len = (uint8_t)record->channel.len;
         memcpy(m->channel, record->channel.data, m->channel_len);
@@ -74,11 +74,11 @@ static bool add_pattern(const struct erased_block *b,
         if (n < first || !m->erased) {
             return false;
         }
-        traits.engine |= m->engine;
+        traits.partitions[traits.count++] = m->partition;
         traits.stream_end =
             smaller(traits.stream_end, m->end ? m->place : UINT64_MAX);
     }
-    index_erased_add(b->log->index, pattern, b->members[first].place, traits);
+    index_erased_add(b->log->index, pattern, b->members[first].place, &traits);
     return true;
 }
 

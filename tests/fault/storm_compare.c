@@ -287,21 +287,24 @@ static void reading_done(struct reading *r)
 
 /* The records that a skipped run of erased events stands for. */
 static void add_run(struct pair *p,
-                    struct bytes channel,
+                    const struct log_page_request *q,
                     const struct log_page_missed *run,
                     struct reading *r)
 {
-    uint64_t first = run->place;
+    const struct bytes channel = subscription_channel(q->subscription);
+    uint64_t first = channel.len > 0 ? run->place : q->position.place;
+    /* The page of a single channel has the last one. */
+    const uint64_t last = run->place - (channel.len > 0);
 
-    for (uint64_t n = 1; n < run->count; n++) {
+    for (uint64_t n = 1; channel.len > 0 && n < run->count; n++) {
         first = index_before(p->disk.index, channel, first);
     }
     for (size_t n = 0; n < pair_model_count(p); n++) {
         const struct disk_record *m = pair_model_at(p, n);
 
-        /* The page has the last one. */
-        if (m->place >= first && m->place < run->place &&
-            index_has(p->disk.index, channel, m->place)) {
+        if (m->place >= first && m->place <= last &&
+            subscription_matches(q->subscription, pair_channel(m)) &&
+            index_has(p->disk.index, pair_channel(m), m->place)) {
             buffer_u64(&r->records, m->place);
             buffer_u8(&r->records, EVENT_ERASED);
             buffer_u8(&r->records, m->end);
@@ -369,7 +372,7 @@ static void read_pages(struct pair *p,
         pair_expect(
             p, page.covered_place >= q.position.place, "a reader gets stuck");
         if (page.missed.erased) {
-            add_run(p, subscription_channel(s), &page.missed, ret);
+            add_run(p, &q, &page.missed, ret);
         }
         add_page(p, &page, ret);
     }

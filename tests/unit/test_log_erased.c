@@ -10,6 +10,9 @@
 #include "src/io/log/log_targets.h"
 #include "src/io/log/log_view.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/subscription.h"
+#include "src/node/scope/origin_table.h"
+#include "src/node/scope/scope.h"
 #include "storage/index/index_erased.h"
 #include "tests/lib/log_scrubbing.h"
 #include "tests/lib/replay_world.h"
@@ -25,6 +28,7 @@ static struct {
     uint64_t origins[PLACES + 1];
     bool erased[PLACES + 1];
     size_t read_count;
+    size_t seek_count; /* calls of shard_lookup.passed() */
 } world;
 
 static uint64_t below(uint64_t bound)
@@ -64,6 +68,9 @@ static void begin(uint64_t seed, struct event *(*make)(uint64_t place))
             size_t o = below(ORIGINS - (place / 100 != PLACES / 200));
 
             events[n] = make(place);
+            if (events[n]->origin != 0) {
+                continue;
+            }
             events[n]->origin = world.origins[place] = FIXTURE_ORIGIN + 8 * o;
             events[n]->predecessor = last[o];
             events[n]->sequence = last[o] = place;
@@ -108,6 +115,12 @@ static void erase(uint64_t from, uint64_t until)
     }
 }
 
+static int passed(void *log, uint64_t place, struct vector *ret)
+{
+    world.seek_count++;
+    return log_seek_passed(log, place, ret, NULL);
+}
+
 /* The response to a history request, which the caller frees. */
 static char *history(const char *query, uint64_t jump_min)
 {
@@ -122,6 +135,7 @@ static char *history(const char *query, uint64_t jump_min)
     char *copy;
 
     options.lookup = log_view_lookup(world.log);
+    options.lookup.passed = passed;
     options.last_place = PLACES;
     shard = shard_new(&options);
     shard_step(shard, w->now, &in);
@@ -228,6 +242,8 @@ static void expect_few_reads(void)
     tap_check(compare("/default/a", cursor("after", 9, 9)) < FEW);
     tap_check(compare("/default/a", cursor("before", PLACES, PLACES)) < FEW);
     tap_check(compare("/default/room/*", "last=20") < FEW);
+    tap_check(compare("/default/room/*", "all=true") < FEW);
+    tap_check(compare("/default/room/*", cursor("after", 9, 9)) < PLACES / 2);
 }
 
 TAP_CASE(readers_skip_events_that_were_erased_in_any_order_also_after_a_restart)
@@ -327,6 +343,211 @@ TAP_CASE(a_reader_that_skips_gets_the_same_events_and_gaps_from_any_cursor)
     }
 }
 
+static void set_window(uint64_t events_max)
+{
+    const struct log_window window = {.name_space = bytes_text("default"),
+                                      .channel = {.events_max = events_max,
+                                                  .bytes_max = INDEX_UNLIMITED,
+                                                  .share = 1},
+                                      .age_max_ms = INDEX_UNLIMITED};
+
+    tap_equal(log_window_change(world.log, &window, 1, 0, NULL), 0);
+}
+
+TAP_CASE(a_wildcard_counts_no_event_that_has_expired_or_left_as_erased)
+{
+    begin(1, event_at);
+    erase(1, PLACES);
+    tap_equal(log_trim(world.log, UINT64_MAX, 100, NULL), 100);
+    (void)compare("/default/room/*", "all=true");
+    set_window(4);
+    (void)compare("/default/room/*", "all=true");
+    (void)compare("/default/room/*", cursor("after", 200, 200));
+    end();
+}
+
+/* A new node has fetched 8 pairs of origins, the newest first. */
+static struct event *caught_up(uint64_t place)
+{
+    struct event *event = event_at(place);
+    const uint64_t age = (place - 1) / (PLACES / 8) * 2 + place % 2;
+    const uint64_t number = (place - 1) % (PLACES / 8) / 2;
+
+    event->origin = FIXTURE_ORIGIN + 8 * (age + 1);
+    event->sequence = (16 - age) * PLACES + number;
+    event->predecessor = number > 0 ? event->sequence - 1 : 0;
+    if (place % 20 == 1) {
+        event_make_blank(event, EVENT_BLANK_ERASED);
+    }
+    return event;
+}
+
+TAP_CASE(folding_cursors_does_not_read_the_log_for_each_page)
+{
+    struct origin_table table = {0};
+    struct vector have;
+
+    begin(1, caught_up);
+    table.registry = world.shards->registry;
+    log_seek_vector(world.log, &have);
+    origin_table_renew(table.registry, 1, &have, false);
+    origin_table_renew(table.registry, 2, &have, false);
+    tap_check(origin_table_used(&table) != NULL);
+    free(history("channel=/default/*&limit=600", LOG_SEEK_SLACK));
+    tap_equal(world.seek_count, 0);
+    end();
+}
+
+enum { PARTITION = 8000, CHANGE = 3001 };
+
+/* Odd places are erased records of one partition, and even ones those of a
+ * second. */
+static struct event *of_engine(uint64_t place)
+{
+    struct event *event =
+        event_new(bytes_text(place % 2 == 1 ? "/default/x/a" : "/default/y/a"),
+                  bytes_text("1"));
+
+    event_make_blank(event, EVENT_BLANK_ERASED);
+    event->origin = PARTITION + (place % 2 == 1 ? 0 : 8);
+    event->sequence = event_engine_sequence(0, place);
+    event->predecessor = place > 2 ? event->sequence - 2 : 0;
+    return event;
+}
+
+static struct event *with_epoch(uint64_t place)
+{
+    struct event *event = of_engine(place);
+
+    event->sequence |= event_engine_sequence(place >= CHANGE, 0);
+    event->predecessor |= place >= CHANGE + 2 ? event_engine_sequence(1, 0) : 0;
+    return event;
+}
+
+static struct event *with_loss(uint64_t place)
+{
+    struct event *event = of_engine(place);
+    struct event *lost;
+
+    if (place != CHANGE) {
+        return event;
+    }
+    lost =
+        event_new(bytes_text("/default" EVENT_GONE_UNREAD), bytes_of(NULL, 0));
+    lost->origin = event->origin;
+    lost->sequence = event->sequence;
+    lost->predecessor = event->predecessor;
+    lost->gone = true;
+    lost->blank = EVENT_BLANK_EXPIRED;
+    event_unref(event);
+    return lost;
+}
+
+struct tally {
+    uint64_t erased;
+    uint64_t read_count;
+    bool met_change; /* the record at CHANGE was not skipped */
+};
+
+static void add_page(const struct log_page *page,
+                     struct vector *at,
+                     struct tally *t)
+{
+    tap_check(!page->failed);
+    t->read_count += page->read_count;
+    if (page->missed.count > 0) {
+        t->erased += page->missed.erased ? page->missed.count : 0;
+        t->met_change |= !page->missed.erased && page->missed.place == CHANGE;
+        vector_merge(at, &page->missed.to);
+    }
+    for (size_t n = 0; n < page->count; n++) {
+        const struct log_page_record *r = &page->records[n];
+
+        if (vector_get(at, r->origin) < r->sequence) {
+            t->erased += r->state == EVENT_ERASED;
+            t->met_change |= r->place == CHANGE;
+            tap_check(vector_raise(at, r->origin, r->sequence));
+        }
+    }
+}
+
+/* The scope has one partition for each pattern. `second` may be NULL. */
+static struct tally read_source(const char *first, const char *second)
+{
+    const uint64_t partitions[] = {PARTITION, PARTITION + 8};
+    struct scope scope = {.count = second == NULL ? 1 : 2,
+                          .partitions = partitions};
+    const struct vector have = fixture_vector_at(world.log, PLACES);
+    struct vector at = {0};
+    struct log_page_request q = {.cursors = true,
+                                 .position.place = 1,
+                                 .until = PLACES,
+                                 .until_at = &have,
+                                 .at = &at,
+                                 .count_max = 1};
+    struct channel_name names[2];
+    struct subscription_table table;
+    struct subscription *s;
+    struct log_page page;
+    struct tally t = {0};
+
+    tap_equal(log_erased_index(world.log, UINT64_MAX, NULL), 0);
+    for (size_t n = 0; n < scope.count; n++) {
+        tap_equal(channel_name_parse_pattern(
+                      bytes_text(n == 0 ? first : second), &names[n]),
+                  0);
+    }
+    subscription_table_init(&table, 1);
+    q.subscription = s = subscription_new(
+        &table, NULL, bytes_of(NULL, 0), names, scope.count, 0);
+    s->scope = &scope;
+    scope_widen(&scope, &have, &at);
+    log_page_init(&page);
+    for (; q.position.place <= PLACES;
+         q.position.place = page.covered_place + 1) {
+        log_view_read(world.log, &q, &page);
+        add_page(&page, &at, &t);
+    }
+    log_page_done(&page);
+    s->scope = NULL;
+    subscription_end(&table, s);
+    subscription_free(s);
+    subscription_table_done(&table);
+    return t;
+}
+
+TAP_CASE(readers_of_a_source_skip_erased_records_but_no_epoch_or_loss)
+{
+    struct event *(*const makers[])(uint64_t) = {
+        of_engine, with_epoch, with_loss};
+
+    for (size_t n = 0; n < 3; n++) {
+        begin(1, makers[n]);
+        for (int scan = 0; scan < 2; scan++) {
+            struct tally t =
+                read_source(scan ? "/default/x/*" : "/default/x/a", NULL);
+
+            tap_equal(t.erased, PLACES / 2 - (makers[n] == with_loss));
+            tap_check(n == 0 ? t.read_count < PLACES / 4 : t.met_change);
+        }
+        end();
+    }
+}
+
+TAP_CASE(a_gap_counts_each_record_of_the_scope_and_patterns_once)
+{
+    begin(1, of_engine);
+    tap_equal(read_source("/default/*", NULL).erased, PLACES / 2);
+    tap_equal(read_source("/default/x/*", "/default/y/a").erased, PLACES);
+    tap_equal(read_source("/default/x/*", "/default/*").erased, PLACES);
+    tap_check(read_source("/default/x/*", "/default/z").read_count <
+              PLACES / 4);
+    index_erased_uncount(
+        log_index(world.log), bytes_text("/default/x/a"), CHANGE);
+    tap_check(read_source("/default/x/*", NULL).met_change);
+    end();
+}
+
 /* Of one event, or with 0 of the whole channel. */
 static void put_erasure(struct registry *r, uint64_t place)
 {
@@ -381,17 +602,12 @@ TAP_CASE(an_erasure_reads_only_its_own_events_and_their_copies)
 
 TAP_CASE(a_pass_for_an_erasure_leaves_expired_events_to_the_regular_pass)
 {
-    const struct log_window window = {.name_space = bytes_text("default"),
-                                      .channel = {.events_max = 1000,
-                                                  .bytes_max = INDEX_UNLIMITED,
-                                                  .share = 1},
-                                      .age_max_ms = INDEX_UNLIMITED};
     struct registry *r = registry_new(FIXTURE_ORIGIN, (struct guard){0});
     struct erasure_progress progress = {0};
     struct log_scrubber *s;
 
     begin(1, with_retries);
-    tap_equal(log_window_change(world.log, &window, 1, 0, NULL), 0);
+    set_window(1000);
     s = log_scrubber_new(&(struct log_scrubber_options){
         .log = world.log,
         .registry = r,

@@ -9,7 +9,6 @@
 #include "storage/log/log_gone.h"
 #include "storage/log/log_newest.h"
 #include "storage/log/log_start.h"
-#include "storage/upkeep/log_dropped.h"
 #include "storage/upkeep/log_latest.h"
 
 static uint64_t vector(void *context, struct vector *ret)
@@ -88,11 +87,7 @@ static int vector_at(void *context, uint64_t place, struct vector *ret)
 
     log_visible_now(context, &visible);
     vector_limit(ret, &visible.vector);
-
-    if (rc != 0) {
-        logger_flood(LOGGER_FLOOD_LOG_READ, 1, "reason=\"%s\"", why.text);
-    }
-    return rc;
+    return read_failed(rc, &why);
 }
 
 static int passed(void *context, uint64_t place, struct vector *ret)
@@ -313,17 +308,19 @@ static int read_places(void *context,
 
 static struct log_page_dropped dropped(void *context, struct bytes pattern)
 {
-    struct log *log = ((struct source *)context)->log;
-    struct log_page_dropped d = {0};
+    return log_view_channel_dropped(((struct source *)context)->log, pattern);
+}
 
-    d.place = log_dropped_until(log, pattern, &d.since);
-    if (d.place > 0) {
-        d.trimmed = log_dropped_damaged_until(log);
-        d.aged_before =
-            index_expired_before(log_index(log), event_namespace(pattern));
-        d.aged_before = d.aged_before == INDEX_UNLIMITED ? 0 : d.aged_before;
-    }
-    return d;
+static int erased(void *context,
+                  const struct log_page_request *request,
+                  struct log_page *page)
+{
+    const struct source *s = context;
+    struct why why;
+
+    return read_failed(
+        log_view_erased_scan(s->log, request, &s->visible.vector, page, &why),
+        &why);
 }
 
 static int find_places(void *context,
@@ -485,6 +482,7 @@ void log_view_read_jumping(struct log *log,
                                   .nearest = nearest,
                                   .first_corrupt = first_corrupt,
                                   .evicted = evicted,
+                                  .erased = source.jumps ? erased : NULL,
                                   .vector_at = page_vector_at},
         request,
         page);

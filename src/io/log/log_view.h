@@ -48,6 +48,10 @@ int log_view_channel_lacks(struct log *log,
                            struct log_page_missed *missed,
                            struct why *why);
 
+/* log_page_source.dropped() of a real log. */
+struct log_page_dropped log_view_channel_dropped(struct log *log,
+                                                 struct bytes pattern);
+
 /* For log_page_source.find_places(): if nothing is missed and `places` begin
  * with a long run of erased events, put that into `missed`. RC_IO. */
 int log_view_erased_skip(struct log *log,
@@ -55,6 +59,13 @@ int log_view_erased_skip(struct log *log,
                          const struct vector *visible,
                          struct log_page_places *places,
                          struct log_page_missed *missed,
+                         struct why *why);
+
+/* log_page_source.erased() of a real log. RC_IO. */
+int log_view_erased_scan(struct log *log,
+                         const struct log_page_request *request,
+                         const struct vector *visible,
+                         struct log_page *page,
                          struct why *why);
 
 /* As index_prefix_nearest(), but it skips such runs on the way back. */

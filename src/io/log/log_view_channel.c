@@ -46,6 +46,21 @@ uint64_t log_view_channel_last(const struct log_view_channel *c, uint64_t count)
     return place <= c->visible_place ? place : 0;
 }
 
+struct log_page_dropped log_view_channel_dropped(struct log *log,
+                                                 struct bytes pattern)
+{
+    struct log_page_dropped d = {0};
+
+    d.place = log_dropped_until(log, pattern, &d.since);
+    if (d.place > 0) {
+        d.trimmed = log_dropped_damaged_until(log);
+        d.aged_before =
+            index_expired_before(log_index(log), event_namespace(pattern));
+        d.aged_before = d.aged_before == INDEX_UNLIMITED ? 0 : d.aged_before;
+    }
+    return d;
+}
+
 /* Add what a full log has dropped of the channel before its first event that
  * is retained, or without history, that the reader gets. */
 static int add_dropped(struct log *log,

@@ -213,7 +213,8 @@ bool log_page_take(struct log_page_reading *reading,
     if (record->place > r->end_place) {
         return take_part(r, record);
     }
-    if (lost_place(r, record->place)) {
+    if (lost_place(r, record->place) ||
+        (record->place >= r->page->run_place && r->last_place > 0)) {
         r->full = true;
         return false;
     }
@@ -251,7 +252,7 @@ static uint64_t nearest(const struct log_page_reading *r, uint64_t from)
 {
     const struct log_page_source *source = r->source;
     bool back = r->back;
-    uint64_t place = back ? 0 : r->end_place;
+    uint64_t place = back ? 0 : smaller(r->end_place, r->page->run_place);
 
     for (size_t i = 0; i < r->pattern_count && place != from; i++) {
         uint64_t found = source->nearest(
@@ -481,7 +482,8 @@ void log_page_read(const struct log_page_source *source,
     } else if (r.listed) {
         rc = read_channel(&r);
     } else {
-        rc = read_scan(&r);
+        rc = log_page_state_skip(source, request, page);
+        rc = rc != 0 || page->missed.count > 0 ? rc : read_scan(&r);
     }
     page->failed = rc != 0;
     page->damaged =

@@ -65,7 +65,8 @@ struct log_page_record {
     struct bytes content; /* and, unless it was read back */
 };
 
-/* What left the window of the one channel that is read, before its records. */
+/* What left the window of the one channel that is read, or a run of erased
+ * events. It comes before the page's records. */
 struct log_page_missed {
     uint64_t count;   /* 0: nothing */
     bool exact;       /* otherwise there may be fewer */
@@ -89,6 +90,7 @@ struct log_page {
     struct latest_marks marks; /* of values, from after the read */
     uint64_t complete_place; /* it may lack a value that was superseded there */
     size_t read_count;       /* of the log's records that were looked at */
+    uint64_t run_place;      /* a scan leaves the run there to the next page */
     struct buffer text;      /* what the records' bytes point into */
 };
 
@@ -188,6 +190,12 @@ struct log_page_source {
                     struct bytes pattern,
                     const struct vector *at);
 
+    /* If a scan begins with a long run of erased events, put that into the
+     * page's `missed`. Lower its `run_place`. May be NULL. */
+    int (*erased)(void *context,
+                  const struct log_page_request *request,
+                  struct log_page *page);
+
     /* Of each origin, the highest sequence at or before `place`. */
     int (*vector_at)(void *context, uint64_t place, struct vector *ret);
 };
@@ -214,6 +222,12 @@ bool log_page_state_lost(const struct log_page_source *source,
                          const struct log_page_request *request,
                          uint64_t from,
                          uint64_t to);
+
+/* Make the page of a scan from the run of erased events at its place, if there
+ * is one that has no other gap. Fails like the source. */
+int log_page_state_skip(const struct log_page_source *source,
+                        const struct log_page_request *request,
+                        struct log_page *page);
 
 /* Whether the reader gets a gap for a visible event in this state. */
 bool log_page_state_is_gap(bool cursors,

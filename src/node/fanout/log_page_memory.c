@@ -30,6 +30,7 @@ void log_page_memory_clear(struct log_page *page)
     page->missed.count = 0;
     page->missed.earlier = page->missed.erased = false;
     page->count = 0;
+    page->run_place = UINT64_MAX;
     page->read_count = 0;
     page->corrupt = false;
     page->marks = (struct latest_marks){0};

@@ -70,6 +70,31 @@ bool log_page_state_lost(const struct log_page_source *source,
     return lost;
 }
 
+/* The questions have the same order as for a jump (log_page.c). */
+int log_page_state_skip(const struct log_page_source *source,
+                        const struct log_page_request *request,
+                        struct log_page *page)
+{
+    struct log_page_missed *run = &page->missed;
+    uint64_t corrupt;
+    int rc;
+
+    if (source->erased == NULL) {
+        return 0;
+    }
+    corrupt = source->first_corrupt(source->context, request->at);
+    rc = source->erased(source->context, request, page);
+    if (run->count > 0 && run->place < corrupt &&
+        !log_page_state_lost(
+            source, request, request->position.place, run->place)) {
+        page->covered_place = run->place;
+    } else {
+        run->count = 0;
+        run->erased = false;
+    }
+    return rc;
+}
+
 bool log_page_state_is_gap(bool cursors,
                            const struct replay_position *position,
                            enum event_state state,
