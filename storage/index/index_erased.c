@@ -322,7 +322,7 @@ uint64_t index_erased_next(struct index *i, struct bytes prefix, uint64_t place)
 
 static bool retains_from(const struct index_space *s, uint64_t place)
 {
-    return s->values == NULL && !index_channel_keeps_none(s) &&
+    return s != NULL && s->values == NULL && !index_channel_keeps_none(s) &&
            place >= s->expired_before &&
            place > larger(s->last_expired, s->last_trimmed);
 }
@@ -337,7 +337,8 @@ struct index_lost index_erased_sum(struct index *i,
     struct index_lost sum = {.place = from - 1};
 
     if (p == NULL ||
-        !retains_from(index_channel_space(i, event_namespace(prefix)), from)) {
+        !retains_from((void *)map_find(&i->spaces, event_namespace(prefix)),
+                      from)) {
         return sum;
     }
     for (size_t n = rank_of(p, from); n < p->count; n++) {

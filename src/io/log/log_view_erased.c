@@ -27,7 +27,7 @@ uint64_t log_view_erased_nearest(struct index *index,
 }
 
 /* An attempt to skip the run of one pattern. */
-struct skip {
+struct erased_skip {
     struct log *log;
     const struct log_page_request *request;
     const struct vector *visible;
@@ -39,14 +39,14 @@ struct skip {
 
 static void end_at_unread(void *context, const struct log_dropped_unread *u)
 {
-    struct skip *s = context;
+    struct erased_skip *s = context;
 
     s->until = smaller(s->until, u->next_place - 1);
 }
 
 /* End before a record that is damaged, stands for an engine's loss, is pending,
  * or belongs to a later page. */
-static void limit(struct skip *s, const struct vector *wanted)
+static void limit(struct erased_skip *s, const struct vector *wanted)
 {
     const struct log_page_request *q = s->request;
     struct vector stored;
@@ -66,7 +66,9 @@ static void limit(struct skip *s, const struct vector *wanted)
 }
 
 /* Whether the reader's cursor may cover an event of the origin in the run. */
-static bool covers_some(const struct skip *s, uint64_t origin, uint64_t before)
+static bool covers_some(const struct erased_skip *s,
+                        uint64_t origin,
+                        uint64_t before)
 {
     struct vector at;
 
@@ -80,7 +82,7 @@ static bool covers_some(const struct skip *s, uint64_t origin, uint64_t before)
 
 /* Raise `at` by an origin's events after `before`, up to `last`. False: the gap
  * would count too many, or would hide a hole or a new epoch. */
-static bool advance(const struct skip *s,
+static bool advance(const struct erased_skip *s,
                     const struct vector *wanted,
                     uint64_t before,
                     struct vector_entry last,
@@ -104,7 +106,7 @@ static bool advance(const struct skip *s,
            vector_raise(at, last.origin, to);
 }
 
-static struct index_lost count_run(const struct skip *s)
+static struct index_lost count_run(const struct erased_skip *s)
 {
     struct index *index = log_index(s->log);
 
@@ -116,7 +118,7 @@ static struct index_lost count_run(const struct skip *s)
                                         s->request->subscription->until_end);
 }
 
-static int skip_run(struct skip *s,
+static int skip_run(struct erased_skip *s,
                     struct log_page_missed *missed,
                     struct why *why)
 {
@@ -160,12 +162,13 @@ int log_view_erased_skip(struct log *log,
                          struct log_page_missed *missed,
                          struct why *why)
 {
-    struct skip s = {.log = log,
-                     .request = request,
-                     .visible = visible,
-                     .pattern = subscription_channel(request->subscription),
-                     .from = places->list[0],
-                     .until = request->until};
+    struct erased_skip s = {.log = log,
+                            .request = request,
+                            .visible = visible,
+                            .pattern =
+                                subscription_channel(request->subscription),
+                            .from = places->list[0],
+                            .until = request->until};
     int rc;
 
     if (!places->more || missed->count > 0 ||
@@ -190,12 +193,12 @@ int log_view_erased_scan(struct log *log,
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     const size_t count = subscription_patterns(request->subscription, patterns);
     struct index *index = log_index(log);
-    struct skip s = {.log = log,
-                     .request = request,
-                     .visible = visible,
-                     .scan = true,
-                     .from = request->position.place,
-                     .until = request->until};
+    struct erased_skip s = {.log = log,
+                            .request = request,
+                            .visible = visible,
+                            .scan = true,
+                            .from = request->position.place,
+                            .until = request->until};
     size_t found = count;
 
     for (size_t n = 0; n < count; n++) {

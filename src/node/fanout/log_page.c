@@ -8,6 +8,11 @@
 #include "src/node/fanout/subscription.h"
 #include "src/node/scope/scope.h"
 
+#include <stdlib.h>
+
+/* Far more than a request allows. */
+#define TEXT_BYTES_MAX ((size_t)64 << 20)
+
 /* A scan tries to jump when it has read so many records of other channels in a
  * row. */
 #define OTHERS_MAX 8
@@ -47,6 +52,19 @@ struct log_page_reading {
     size_t next;             /* of them */
     uint64_t nameless_place; /* the next corrupt one of an unknown channel */
 };
+
+void log_page_init(struct log_page *page)
+{
+    *page = (struct log_page){0};
+    buffer_init(&page->text, TEXT_BYTES_MAX);
+}
+
+void log_page_done(struct log_page *page)
+{
+    free(page->records);
+    buffer_done(&page->text);
+    *page = (struct log_page){0};
+}
 
 /* What of the record is the subscription's. The windows are only looked at for
  * its own events. */
@@ -290,22 +308,6 @@ static int vector_before(const struct log_page_reading *r,
     return rc;
 }
 
-/* Whether the reader has come by the origin's events up to `sequence`. */
-static bool has_passed(const struct log_page_reading *r,
-                       uint64_t origin,
-                       uint64_t sequence)
-{
-    if (vector_get(r->request->at, origin) >= sequence) {
-        return true;
-    }
-    for (size_t i = r->page->count; i-- > 0;) {
-        if (r->page->records[i].origin == origin) {
-            return r->page->records[i].sequence >= sequence;
-        }
-    }
-    return false;
-}
-
 /* Add what the origins came to in the places [from, to). There is no jump if
  * the reader lacks an earlier event of one of them: only that origin's next
  * record shows the hole. */
@@ -324,7 +326,7 @@ static int jump_over(struct log_page_reading *r, uint64_t from, uint64_t to)
         if (e.origin == VECTOR_FLOOR || e.sequence <= had) {
             continue;
         }
-        if (!has_passed(r, e.origin, had)) {
+        if (!log_page_state_passed(r->request, r->page, e.origin, had)) {
             r->page->count = count;
             return 0;
         }

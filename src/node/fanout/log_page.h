@@ -223,6 +223,12 @@ bool log_page_state_lost(const struct log_page_source *source,
                          uint64_t from,
                          uint64_t to);
 
+/* Whether the cursor or the page has the origin's events up to `sequence`. */
+bool log_page_state_passed(const struct log_page_request *request,
+                           const struct log_page *page,
+                           uint64_t origin,
+                           uint64_t sequence);
+
 /* Make the page of a scan from the run of erased events at its place, if there
  * is one that has no other gap. Fails like the source. */
 int log_page_state_skip(const struct log_page_source *source,

@@ -3,26 +3,8 @@
 #include "base/check.h"
 #include "src/node/fanout/log_page.h"
 
-#include <stdlib.h>
-
-/* Far more than a request allows. */
-#define TEXT_BYTES_MAX ((size_t)64 << 20)
-
 /* From one page to the next. */
 #define TEXT_KEPT_BYTES_MAX ((size_t)512 << 10)
-
-void log_page_init(struct log_page *page)
-{
-    *page = (struct log_page){0};
-    buffer_init(&page->text, TEXT_BYTES_MAX);
-}
-
-void log_page_done(struct log_page *page)
-{
-    free(page->records);
-    buffer_done(&page->text);
-    *page = (struct log_page){0};
-}
 
 void log_page_memory_clear(struct log_page *page)
 {

@@ -70,6 +70,22 @@ bool log_page_state_lost(const struct log_page_source *source,
     return lost;
 }
 
+bool log_page_state_passed(const struct log_page_request *request,
+                           const struct log_page *page,
+                           uint64_t origin,
+                           uint64_t sequence)
+{
+    if (vector_get(request->at, origin) >= sequence) {
+        return true;
+    }
+    for (size_t i = page->count; i-- > 0;) {
+        if (page->records[i].origin == origin) {
+            return page->records[i].sequence >= sequence;
+        }
+    }
+    return false;
+}
+
 /* The questions have the same order as for a jump (log_page.c). */
 int log_page_state_skip(const struct log_page_source *source,
                         const struct log_page_request *request,
