@@ -45,6 +45,7 @@ char *log_directory_path(const struct log *log, const char *name);
 int log_directory_sync(const char *path);
 
 #define LOG_COMPACT_NAME "data.mdb-new" /* see log_compact.h */
+#define LOG_VIA_NAME "data.mdb-via"
 
 /* LMDB's table of readers. */
 #define LOG_TABLE_NAME "lock.mdb"

@@ -144,8 +144,18 @@ static int hold_readers(const struct log *log, struct why *why)
 {
     AUTO_FREE char *path = log_directory_path(log, LOG_TABLE_NAME);
     AUTO_FREE char *unfinished = log_directory_path(log, LOG_COMPACT_NAME);
+    AUTO_FREE char *via = log_directory_path(log, LOG_VIA_NAME);
+    struct stat link;
     int error;
 
+    if (lstat(via, &link) == 0 && S_ISLNK(link.st_mode)) {
+        return why_set(why,
+                       RC_BUSY,
+                       "a compaction of the log '%s' was interrupted, and may "
+                       "have left a copy on another volume; repeat 'weir log "
+                       "compact'",
+                       log->dir);
+    }
     (void)unlink(unfinished); /* it takes space, and no erasure reaches it */
     error = log_directory_allocate_table(path);
     if (error == 0) {

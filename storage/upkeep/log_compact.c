@@ -163,26 +163,29 @@ static int open_data(struct compaction *c)
     return error == 0 ? 0 : failed(c, error, "open the log", c->data);
 }
 
-/* Recognize the link of an interrupted compaction. */
-static int find_link(struct compaction *c)
+/* Set c->away from a link of an interrupted compaction. Returns 1, or 0 if
+ * `name` is no link. */
+static int read_link(struct compaction *c, const char *name)
 {
-    ssize_t len = readlink(c->data, c->away, sizeof(c->away) - 1);
+    ssize_t len = readlinkat(c->dir_fd, name, c->away, sizeof(c->away) - 1);
     char end[NAME_BYTES_MAX];
 
     if (len < 0) {
-        return errno == EINVAL ? 0 : failed(c, errno, "read", c->data);
+        return errno == EINVAL || errno == ENOENT
+                   ? 0
+                   : failed(c, errno, "read a link in", c->job->dir);
     }
     (void)snprintf(end, sizeof(end), AWAY_FORMAT "/" DATA_NAME, c->origin);
     if (!bytes_ends_with(bytes_of(c->away, (size_t)len), bytes_text(end))) {
         return why_set(c->why,
                        RC_UNSUPPORTED,
-                       "'%s' is a symbolic link; keep the node stopped, and "
+                       "'%s/%s' is a symbolic link; keep the node stopped, and "
                        "compact the directory that has the file",
-                       c->data);
+                       c->job->dir,
+                       name);
     }
     c->away[(size_t)len - strlen("/" DATA_NAME)] = '\0';
-    c->linked = true;
-    return 0;
+    return 1;
 }
 
 /* Errors are LMDB's, and leave no file. */
@@ -226,15 +229,33 @@ static bool is_in_memory(const char *path)
             (uint32_t)volume.f_type == RAMFS_TYPE);
 }
 
+static int link_away(const struct compaction *c, const char *name)
+{
+    char target[sizeof(c->away) + NAME_BYTES_MAX];
+
+    /* The link may need a block, and the file's reserve has no data. */
+    (void)snprintf(target, sizeof(target), "%s/" DATA_NAME, c->away);
+    (void)unlinkat(c->dir_fd, LOG_COMPACT_NAME, 0);
+    return truncate(c->data, (off_t)c->used_bytes) == 0 &&
+                   symlinkat(target, c->dir_fd, name) == 0 &&
+                   fsync(c->dir_fd) == 0
+               ? 0
+               : failed(c, errno, "create a link in", c->job->dir);
+}
+
 /* The file gets a directory of its own. If the volume is missing later, LMDB
  * thus cannot create an empty log at the link's target. */
 static int copy_away(struct compaction *c)
 {
     CLEANUP(close_fd) int fd = -1;
+    char given[PATH_MAX + NAME_BYTES_MAX];
     char via[PATH_MAX];
     int error;
+    int rc;
 
-    if (realpath(c->job->via, via) == NULL) {
+    /* The suffix fails unless it is a directory that can be searched. */
+    (void)snprintf(given, sizeof(given), "%s/.", c->job->via);
+    if (access(given, W_OK) != 0 || realpath(c->job->via, via) == NULL) {
         return failed(c, errno, "use", c->job->via);
     }
     if (is_in_memory(via) && !is_in_memory(c->job->dir)) {
@@ -245,6 +266,10 @@ static int copy_away(struct compaction *c)
                        c->job->via);
     }
     (void)snprintf(c->away, sizeof(c->away), "%s" AWAY_FORMAT, via, c->origin);
+    rc = link_away(c, LOG_VIA_NAME);
+    if (rc != 0) {
+        return rc;
+    }
     if (mkdir(c->away, 0700) != 0 && errno != EEXIST) {
         return failed(c, errno, "create", c->away);
     }
@@ -256,33 +281,70 @@ static int copy_away(struct compaction *c)
     return error == 0 ? 0 : failed(c, error, "copy the log to", c->away);
 }
 
-static void remove_away(const struct compaction *c)
+/* Returns an errno. A missing parent may be a volume that is not mounted. */
+static int remove_copy(const char *away)
 {
     CLEANUP(close_fd)
-    int fd = open(c->away, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    int fd = open(away, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    int via_len = (int)(strlen(away) - strlen(basename(away)));
+    char via[PATH_MAX + NAME_BYTES_MAX];
 
-    if (fd >= 0) {
-        (void)unlinkat(fd, DATA_NAME, 0);
-        (void)rmdir(c->away);
+    if ((fd < 0 || unlinkat(fd, DATA_NAME, 0) != 0) && errno != ENOENT) {
+        return errno;
     }
+    if (fd >= 0 && fsync(fd) != 0) {
+        return errno;
+    }
+    (void)rmdir(away);
+    (void)snprintf(via, sizeof(via), "%.*s", via_len, away);
+    return access(via, F_OK) == 0 ? 0 : errno;
+}
+
+/* The copy goes only when no power cut can bring back data.mdb as a link. */
+static int remove_away(const struct compaction *c, struct why *why)
+{
+    int error = fsync(c->dir_fd) == 0 ? remove_copy(c->away) : errno;
+
+    if (error == 0 &&
+        ((unlinkat(c->dir_fd, LOG_VIA_NAME, 0) != 0 && errno != ENOENT) ||
+         fsync(c->dir_fd) != 0)) {
+        error = errno;
+    }
+    return error == 0
+               ? 0
+               : why_set(why,
+                         log_error_rc(error),
+                         "cannot remove the copy of the log in '%s': %s; "
+                         "repeat the command when this is solved, or delete "
+                         "'%s/" LOG_VIA_NAME "' if the copy no longer exists",
+                         c->away,
+                         strerror(error),
+                         c->job->dir);
+}
+
+/* After an interruption, the other volume has the log or an unused copy. */
+static int recover(struct compaction *c)
+{
+    int rc = read_link(c, DATA_NAME);
+
+    c->linked = rc > 0;
+    if (rc != 0) {
+        return c->linked ? 0 : rc;
+    }
+    rc = read_link(c, LOG_VIA_NAME);
+    rc = rc > 0 ? remove_away(c, c->why) : rc;
+    c->away[0] = '\0';
+    return rc;
 }
 
 static int move_away(struct compaction *c)
 {
-    char target[sizeof(c->away) + NAME_BYTES_MAX];
     int rc = copy_away(c);
 
-    /* The link may need a block, and the file's reserve has no data. */
-    (void)snprintf(target, sizeof(target), "%s/" DATA_NAME, c->away);
-    (void)unlinkat(c->dir_fd, LOG_COMPACT_NAME, 0);
-    if (rc == 0 && (truncate(c->data, (off_t)c->used_bytes) != 0 ||
-                    symlinkat(target, c->dir_fd, LOG_COMPACT_NAME) != 0 ||
-                    fsync(c->dir_fd) != 0)) {
-        rc = failed(c, errno, "create a link in", c->job->dir);
-    }
+    rc = rc != 0 ? rc : link_away(c, LOG_COMPACT_NAME);
     rc = rc != 0 ? rc : replace_data(c, true);
-    if (!c->linked) {
-        remove_away(c);
+    if (!c->linked && c->away[0] != '\0') {
+        (void)remove_away(c, NULL); /* the first error is reported */
     }
     return rc != 0 ? rc : open_data(c); /* this frees the old file's space */
 }
@@ -296,8 +358,8 @@ static int compact(struct compaction *c)
         rc = failed(c, error, "write a compacted log in", c->job->dir);
     }
     rc = rc != 0 ? rc : replace_data(c, false);
-    if (rc == 0) {
-        remove_away(c);
+    if (rc == 0 && c->away[0] != '\0') {
+        rc = remove_away(c, c->why);
     }
     /* A reader that waits for the table has opened the old file. */
     (void)unlinkat(c->dir_fd, LOG_TABLE_NAME, 0);
@@ -320,7 +382,7 @@ int log_compact(struct log_compact *job, struct why *why)
     (void)snprintf(c.data, sizeof(c.data), "%s/" DATA_NAME, job->dir);
     rc = lock(&c);
     rc = rc != 0 ? rc : open_data(&c);
-    rc = rc != 0 ? rc : find_link(&c);
+    rc = rc != 0 ? rc : recover(&c);
     job->bytes_before = (uint64_t)c.file.st_size;
     rc = rc != 0 ? rc : compact(&c);
     mdb_env_close(c.env);

@@ -7,7 +7,11 @@
  * If the volume cannot hold both files, the first copy goes to a directory on
  * another volume, and a symbolic link to it replaces data.mdb. A second copy
  * then replaces the link. After an interruption, the next compaction brings the
- * file back. A node's sandbox keeps it from following the link. */
+ * file back.
+ *
+ * No erasure reaches that copy, and a node's sandbox cannot remove it. So a
+ * second link, data.mdb-via, exists for as long as the copy may, and no node
+ * starts until a compaction has removed both. */
 #ifndef STORAGE_UPKEEP_LOG_COMPACT_H
 #define STORAGE_UPKEEP_LOG_COMPACT_H
 

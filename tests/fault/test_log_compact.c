@@ -11,7 +11,7 @@
 
 #include <errno.h>
 
-#define SYNCS_MAX 16
+#define SYNCS_MAX 24
 #define PATH_BYTES 400
 #define AWAY_NAME "weir-compact-0000000000001230"
 
@@ -27,6 +27,9 @@ static struct {
     char data[PATH_BYTES];
     char fresh[PATH_BYTES];
     char durable[PATH_BYTES]; /* what data.mdb was at the directory's sync */
+    char marker[PATH_BYTES];
+    char durable_marker[PATH_BYTES];
+    char durable_copy[PATH_BYTES]; /* away_data at its directory's sync */
     char away[PATH_BYTES];
     char away_data[PATH_BYTES];
 } world;
@@ -55,6 +58,11 @@ static void cut_power(void)
     }
     if (world.fault == CUT_WITH_OLD_NAMES) {
         require(rename(world.durable, world.data) == 0);
+        (void)unlink(world.marker);
+        (void)rename(world.durable_marker, world.marker);
+    } else if (access(world.durable_copy, F_OK) == 0) {
+        (void)mkdir(world.away, 0700);
+        require(rename(world.durable_copy, world.away_data) == 0);
     }
     _exit(0);
 }
@@ -71,6 +79,11 @@ static void note_sync(int fd)
     if (file.st_ino == dir.st_ino) {
         (void)unlink(world.durable);
         require(link(world.data, world.durable) == 0);
+        (void)unlink(world.durable_marker);
+        (void)link(world.marker, world.durable_marker);
+    } else if (stat(world.away, &dir) == 0 && file.st_ino == dir.st_ino) {
+        (void)unlink(world.durable_copy);
+        (void)link(world.away_data, world.durable_copy);
     }
 }
 
@@ -92,7 +105,7 @@ int fsync(int fd)
 
 static unsigned sync_count(void)
 {
-    return world.job.via != NULL ? 7 : 2;
+    return world.job.via != NULL ? 11 : 2;
 }
 
 static void compact_until_fault(const char *dir)
@@ -120,13 +133,21 @@ static void fill_and_crash(const char *dir)
     require(log_append_waits(log));
 }
 
+/* No node may start while the other volume has a copy. */
 static void expect_whole(void)
 {
     struct log_options options = fixture_options(world.job.dir);
     struct fixture_found found;
+    struct stat marker;
     struct log *log;
 
     options.new_origin = 8;
+    if (lstat(world.marker, &marker) == 0) {
+        fixture_open_fails(&options, RC_BUSY, "repeat 'weir log compact'");
+        tap_equal(log_compact(&(struct log_compact){.dir = options.dir}, NULL),
+                  0);
+    }
+    tap_check(access(world.away_data, F_OK) != 0);
     log = fixture_open_with(&options);
     found = fixture_read_all(log);
     tap_equal(found.count, 11);
@@ -148,6 +169,9 @@ static void prepare(bool with_via)
     snprintf(world.data, PATH_BYTES, "%s/data.mdb", dir);
     snprintf(world.fresh, PATH_BYTES, "%s/" LOG_COMPACT_NAME, dir);
     snprintf(world.durable, PATH_BYTES, "%s/durable", dir);
+    snprintf(world.marker, PATH_BYTES, "%s/" LOG_VIA_NAME, dir);
+    snprintf(world.durable_marker, PATH_BYTES, "%s/durable-via", dir);
+    snprintf(world.durable_copy, PATH_BYTES, "%s/durable", via);
     snprintf(world.away, PATH_BYTES, "%s/" AWAY_NAME, via);
     snprintf(world.away_data, PATH_BYTES, "%s/" AWAY_NAME "/data.mdb", via);
     log_child(fill_and_crash, dir);
@@ -181,6 +205,23 @@ TAP_CASE(an_interrupted_compaction_loses_nothing_and_can_be_repeated)
 TAP_CASE(an_interrupted_compaction_through_another_volume_loses_nothing)
 {
     interrupt_everywhere(true);
+}
+
+TAP_CASE(a_copy_on_a_volume_that_is_missing_is_not_forgotten)
+{
+    const char *unmounted = fixture_dir();
+    struct why why;
+
+    prepare(true);
+    world.fault = CUT_WITH_NEW_NAMES;
+    world.syncs_left = sync_count() - 3;
+    log_child(compact_until_fault, world.job.dir);
+    tap_equal(access(world.away_data, F_OK), 0);
+    tap_equal(rename(world.job.via, unmounted), 0);
+    tap_check(log_compact(&world.job, &why) != 0);
+    tap_check(strstr(why.text, "cannot remove the copy") != NULL);
+    tap_equal(rename(unmounted, world.job.via), 0);
+    expect_whole();
 }
 
 static void expect_busy(const char *dir)
