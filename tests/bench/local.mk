@@ -17,7 +17,7 @@ BENCH_TARGETS = $(BUDGET_TARGETS) %D%/bench_auth %D%/load
 EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/compare %D%/comparison %D%/distance %D%/engine_ratios %D%/hostile \
 	%D%/crowd %D%/crowd_world.py \
-	%D%/delete_ratios \
+	%D%/backup_load %D%/delete_ratios \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
 	%D%/shards %D%/shards_locks.c %D%/slow_subscribers
 E2E_TESTS += tests/e2e/compare.test tests/e2e/crowd.test

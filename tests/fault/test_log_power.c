@@ -31,6 +31,7 @@ static struct {
     unsigned kept; /* and that kept it */
     unsigned seed;
     bool checking;
+    bool wiped; /* up to erased_until */
 } world;
 
 static unsigned any(unsigned below)
@@ -107,6 +108,19 @@ static void check_gap(struct log *log, uint64_t trimmed)
     tap_check(!log_window_gone(log, fixture_channel(trimmed + 1), &at));
 }
 
+/* A finished wipe is durable, and the next start completes any other. */
+static void check_wipe(struct log *log)
+{
+    uint64_t last = world.erased_until - world.erased_until % FIXTURE_CHANNELS;
+    char text[64] = {0};
+
+    if (!world.wiped) {
+        (void)scrubbing_pass(log, &(struct log_wipe){0}, last, NULL);
+    }
+    text[fixture_content(last, 0, text) - 1] = '\0';
+    tap_check(!scrubbing_finds(world.after, text));
+}
+
 static void cut_power(unsigned percent)
 {
     struct fixture_found found;
@@ -133,6 +147,9 @@ static void cut_power(unsigned percent)
     if (world.in_progress > world.acknowledged) {
         world.torn += found.last_sequence == world.acknowledged;
         world.kept += found.last_sequence == world.in_progress;
+    }
+    if (world.erased_until > 0) {
+        check_wipe(log);
     }
     fixture_close(log);
     world.checking = false;
@@ -163,6 +180,18 @@ static void on_sync(int fd, off_t at, size_t len)
     }
 }
 
+static uint64_t erase(struct log *log, struct log_wipe *wipe)
+{
+    uint64_t count;
+
+    world.erased_until = world.acknowledged;
+    world.wiped = false;
+    count = scrubbing_pass(log, wipe, world.erased_until, NULL);
+    world.wiped = true;
+    cut_power(0);
+    return count;
+}
+
 /* With one size of event, what a generation leaves in the journal lies exactly
  * where the next one expects its own records. */
 static void work(struct log *log, bool same_size, bool scrubs)
@@ -182,8 +211,7 @@ static void work(struct log *log, bool same_size, bool scrubs)
             tap_equal(log_trim(log, UINT64_MAX, 1, NULL), 1);
         }
         if (scrubs && n % 5 == 4) {
-            world.erased_until = world.acknowledged;
-            tap_check(scrubbing_pass(log, &wipe, world.erased_until, NULL) > 0);
+            tap_check(erase(log, &wipe) > 0);
         }
     }
 }
@@ -205,8 +233,7 @@ static void work_in_parts(struct log *log)
     }
     world.trimmed_max = 6;
     tap_equal(log_trim(log, UINT64_MAX, 6, NULL), 6);
-    world.erased_until = world.acknowledged;
-    tap_equal(scrubbing_pass(log, &wipe, world.erased_until, NULL), 2);
+    tap_equal(erase(log, &wipe), 2);
 }
 
 static void run(bool same_size, bool scrubs, bool splits)

@@ -178,6 +178,9 @@ static int restore_log(struct restore_source *from,
     if (rc == 0) {
         rc = settle_log(dir, ret, ret_origin, why);
     }
+    if (rc == 0) { /* no power cut may leave the log without the registry */
+        rc = file_sync_directory(to, why);
+    }
     if (rc == 0) {
         rc = file_join(to, BACKUP_DIR_LOG, path, why);
     }
