@@ -123,6 +123,7 @@ UNIT_PROTO = \
 
 UNIT_STORAGE = \
 	%D%/fault/test_log_compact \
+	%D%/fault/test_log_mix \
 	%D%/fault/test_archive \
 	%D%/fault/test_log_damage \
 	%D%/fault/test_log_full \
@@ -166,6 +167,8 @@ tests_fault_test_log_io_SOURCES = %D%/fault/test_log_io.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
 tests_fault_test_log_journal_SOURCES = %D%/fault/test_log_journal.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
+tests_fault_test_log_mix_SOURCES = %D%/fault/test_log_mix.c \
+	%D%/lib/log_reader.h
 tests_fault_test_log_scrub_SOURCES = %D%/fault/test_log_scrub.c \
 	%D%/lib/log_scrubbing.h
 tests_fault_test_log_storm_SOURCES = %D%/fault/test_log_storm.c \
@@ -555,6 +558,7 @@ E2E_TESTS = \
 	%D%/e2e/cluster.test \
 	%D%/e2e/failover.test \
 	%D%/e2e/kafka_truth.test \
+	%D%/e2e/backup_power.test \
 	%D%/e2e/backup_stream.test \
 	%D%/compat/old_cluster.test \
 	%D%/compat/old_data.test \

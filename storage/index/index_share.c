@@ -149,7 +149,8 @@ void index_share_walked(struct index *i,
     if (node != NULL) {
         struct index_space *s = map_entry(node, struct index_space, node);
 
-        s->from = larger(s->from, place);
+        /* A walk passes values, so it may have to begin again. */
+        s->from = larger(s->values == NULL ? s->from : s->first_place, place);
         s->first_place = s->values == NULL ? s->from : s->first_place;
     }
 }

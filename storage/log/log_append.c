@@ -165,6 +165,19 @@ void log_append_settle(struct log *log,
     }
 }
 
+/* The pages that the last transaction has freed, or that a reader has held,
+ * may be enough for a batch that found no room. */
+static int flush_again(struct log *log,
+                       const struct log_flush *f,
+                       uint64_t pages)
+{
+    int error = log_flush_release_pages(log);
+
+    (void)log_readers_make_room(log);
+    (void)log_grow_prepare(log, log->journaling.pages + pages);
+    return error != 0 ? error : log_flush(log, f);
+}
+
 /* The journal takes a batch only if the file has room for all of its records,
  * so that a full disk refuses a batch before it is acknowledged. */
 static int store(struct log *log,
@@ -197,6 +210,7 @@ static int store(struct log *log,
     }
     if (log_error_rc(error) == RC_NO_SPACE) {
         error = log_flush(log, f);
+        error = error == MDB_MAP_FULL ? flush_again(log, f, pages) : error;
     }
     return error == 0 ? 0 : log_append_failed(log, error, pages, why);
 }

@@ -161,6 +161,10 @@ static int commit_all(struct log *log,
         return error;
     }
     error = put_records(log, txn, f);
+    if (error == 0 && log->room.exhausted && f->count > 0 && !f->moves &&
+        !log_grow_keeps_reserve(log, txn)) {
+        error = MDB_MAP_FULL;
+    }
     if (error == 0 && f->skip != NULL) {
         bool engine; /* put_state() saves the format again */
 
@@ -241,6 +245,9 @@ int log_flush_release_pages(struct log *log)
 {
     int error = log_flush_origins(log, NULL);
 
+    if (error == MDB_MAP_FULL && log_grow_use_reserve(log)) {
+        error = log_flush_origins(log, NULL);
+    }
     pthread_rwlock_wrlock(&log->map_lock);
     pthread_rwlock_unlock(&log->map_lock);
     return error;

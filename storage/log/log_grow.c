@@ -75,6 +75,27 @@ uint64_t log_grow_window(struct log *log, MDB_txn *txn)
            log->page_bytes;
 }
 
+bool log_grow_keeps_reserve(struct log *log, MDB_txn *txn)
+{
+    uint64_t meta_bytes = pages_of(txn, log->meta) * log->page_bytes;
+
+    return log_grow_window(log, txn) + meta_bytes + log->room.reserve_bytes <=
+           log->room.file_bytes;
+}
+
+/* The used part of the file, if no transaction can begin. */
+static uint64_t window_now(struct log *log)
+{
+    uint64_t window = log_grow_used(log);
+    MDB_txn *txn;
+
+    if (log_txn_read(log->env, &txn) == 0) {
+        window = log_grow_window(log, txn);
+        mdb_txn_abort(txn);
+    }
+    return window;
+}
+
 static uint64_t round_up(uint64_t bytes, uint64_t unit)
 {
     return (bytes + unit - 1) / unit * unit;
@@ -154,6 +175,7 @@ int log_grow_init(struct log *log, struct why *why)
         round_up(RESERVE_BYTES(log->budget.bytes_max), log->page_bytes);
     log->room.map_bytes = round_up(bytes, log->page_bytes);
     log->room.file_bytes = file_bytes_now(log);
+    log->room.opened_bytes = window_now(log);
     log->budget.bytes_fit = log->budget.bytes_max;
     log_budget_review(log, promised(log));
     error = probe_map(log, end_max(log));
@@ -228,19 +250,14 @@ static bool has_stuck_reader(struct log *log)
 
 /* A file may reach its limit although the records leave room in it: its free
  * pages are scattered, or its budget was lowered. The limit then moves, unless
- * a reader holds those pages. */
+ * a reader holds those pages. Trims need time to reach a lowered budget, so
+ * the room is measured from what the log had when it was opened. */
 static void raise_limit(struct log *log, uint64_t more)
 {
-    uint64_t window;
-    MDB_txn *txn;
+    uint64_t budget = larger(log->budget.bytes_max, log->room.opened_bytes);
 
-    if (has_stuck_reader(log) || log_txn_read(log->env, &txn) != 0) {
-        return;
-    }
-    window = log_grow_window(log, txn);
-    mdb_txn_abort(txn);
-    if (window + more + 2 * GROW_STEP_BYTES <=
-        LOG_MAP_BYTES(log->budget.bytes_max)) {
+    if (!has_stuck_reader(log) &&
+        window_now(log) + more + 2 * GROW_STEP_BYTES <= LOG_MAP_BYTES(budget)) {
         log->room.map_bytes =
             round_up(log_grow_used(log) + more, GROW_STEP_BYTES);
     }

@@ -89,6 +89,7 @@ struct log_room {
     uint64_t limit_bytes;   /* the size that LMDB has been told */
     int map_error;          /* why raising that failed last; 0: it did not */
     uint64_t file_bytes;
+    uint64_t opened_bytes; /* of the records' pages when the log was opened */
     uint64_t volume_bytes; /* the end for appends that the volume allows */
     uint64_t other_bytes;  /* see log_budget_configure() */
     uint64_t split_bytes;  /* a file that is used beyond it splits values */

@@ -423,6 +423,10 @@ uint64_t log_grow_oldest_reader(struct log *log, long except_pid);
 /* Let LMDB use the reserve as well; false when it already may. */
 bool log_grow_use_reserve(struct log *log);
 
+/* Whether the file still has a reserve after `txn`. On a full disk, the part
+ * that trims have used cannot be replaced, and lies among the free pages. */
+bool log_grow_keeps_reserve(struct log *log, MDB_txn *txn);
+
 /* Return `bytes` of the reserve to the file system; false if that fails. */
 bool log_grow_release(struct log *log, uint64_t bytes);
 

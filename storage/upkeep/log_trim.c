@@ -22,6 +22,7 @@
 /* LMDB lists the pages that a transaction frees in one value. For so many bytes
  * of records, that needs no adjacent pages. */
 #define STEP_BYTES (UINT64_C(768) << 10)
+#define STEP_PART 16 /* of the budget; then another may be the heaviest */
 #define SMALL_STEP_EVENTS 16
 
 /* One step of trimming. That its events are about to go is said at once, before
@@ -44,6 +45,7 @@ struct step {
                      who has most there may have little on disk */
     bool shared;  /* only whose `evict.heavy` is, while there are any */
     bool spared;  /* the head is another's */
+    bool rewound; /* the walk has begun again, and evicted nothing since */
     struct log_evict evict;
     struct log *log;
 };
@@ -271,12 +273,18 @@ static int evict(struct log *log,
     step->heads_end = step->gone.len;
     error = log_evict(log, cursor, e);
     step->count += e->count;
-    if (error == 0 && e->count == 0 && !e->more && e->expired_until == 0) {
-        step->shared = false; /* it has none that may go */
-        step->heads_end = SIZE_MAX;
-        error = delete_heads(log, txn, cursor, step);
+    step->rewound &= e->count == 0;
+    if (error != 0 || e->count > 0 || e->more || e->expired_until != 0) {
+        return error;
     }
-    return error;
+    if (e->heavy.latest && !step->rewound) {
+        e->from = 0; /* values that it has passed may be superseded by now */
+        step->rewound = e->more = true;
+        return 0;
+    }
+    step->shared = false; /* it has none that may go */
+    step->heads_end = SIZE_MAX;
+    return delete_heads(log, txn, cursor, step);
 }
 
 static int delete_events(struct log *log, MDB_txn *txn, struct step *step)
@@ -322,7 +330,8 @@ static void begin(struct log *log, struct step *step)
     if (step->small) {
         step->count_max = smaller(step->count_max, SMALL_STEP_EVENTS);
     }
-    step->bytes_left = bounded ? STEP_BYTES : UINT64_MAX;
+    step->bytes_left =
+        larger(STEP_BYTES, bounded ? 0 : log->budget.bytes_fit / STEP_PART);
     step->count = 0;
     step->head = 0;
     step->lost = false;
@@ -352,6 +361,9 @@ static int trim(struct log *log, struct step *step)
     if (error == 0 && step->count > 0) {
         log_budget_review(log, log_grow_window(log, txn));
         error = log_meta_save(log, txn);
+    }
+    if (error == 0 && log->start.postponed && step->evict.count > 0) {
+        error = log_summary_outdate(log, txn);
     }
     if (error == 0 && step->kept.count > 0) {
         error = log_meta_save_base(log, txn, step->kept.base_end);
@@ -387,12 +399,10 @@ static int trim_once(struct log *log, struct step *step)
         step->small = true;
         error = trim(log, step);
     }
-    if (error == MDB_MAP_FULL) { /* the head takes the fewest new pages */
-        step->shared = false;
+    if (error == MDB_MAP_FULL) {
         log->start.postponed = true;
         error = trim(log, step);
         log->start.postponed = false;
-        step->shared = true;
     }
     if (error != 0) {
         return error;

@@ -4,62 +4,17 @@
 
 #include "tests/lib/log_child.h"
 #include "tests/lib/log_fixture.h"
+#include "tests/lib/log_reader.h"
 
 #include <fcntl.h>
 #include <lmdb.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 
 #define BATCH 5
 #define EVENT_BYTES 100000
-
-struct reader {
-    pid_t pid;
-    int end;
-    uint64_t txn_id;
-};
-
-static _Noreturn void read_until_closed(const char *dir, int end)
-{
-    MDB_env *env;
-    MDB_txn *txn;
-    uint64_t id;
-
-    require(mdb_env_create(&env) == 0);
-    require(mdb_env_open(env, dir, MDB_RDONLY, 0600) == 0);
-    require(mdb_txn_begin(env, NULL, MDB_RDONLY, &txn) == 0);
-    id = mdb_txn_id(txn);
-    require(write(end, &id, sizeof(id)) == sizeof(id));
-    require(read(end, &id, 1) == 0);
-    _exit(0); /* its entry stays in the table */
-}
-
-static struct reader start_reader(const char *dir)
-{
-    struct reader r;
-    int ends[2];
-
-    require(socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
-    r.pid = fork();
-    require(r.pid >= 0);
-    if (r.pid == 0) {
-        close(ends[0]);
-        read_until_closed(dir, ends[1]);
-    }
-    close(ends[1]);
-    r.end = ends[0];
-    require(read(r.end, &r.txn_id, sizeof(r.txn_id)) == sizeof(r.txn_id));
-    return r;
-}
-
-static void end_reader(struct reader r)
-{
-    require(shutdown(r.end, SHUT_WR) == 0 && close(r.end) == 0);
-    require(waitpid(r.pid, NULL, 0) == r.pid);
-}
 
 struct node {
     struct log *log;
