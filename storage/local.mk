@@ -64,6 +64,7 @@ libstorage_a_SOURCES = \
 	%D%/log/log_find.c \
 	%D%/log/log_gone.c \
 	%D%/log/log_gone.h \
+	%D%/log/log_gone_peer.c \
 	%D%/log/log_grow.c \
 	%D%/log/log_flush.c \
 	%D%/log/log_journal.c \

@@ -175,6 +175,7 @@ tests_fault_test_log_storm_SOURCES = %D%/fault/test_log_storm.c \
 	%D%/fault/storm_compare.c %D%/fault/storm_files.c \
 	%D%/fault/storm_pair.c %D%/fault/storm_pair.h \
 	%D%/fault/storm_upkeep.c %D%/sim/cluster_base.c \
+	%D%/sim/cluster_names.c \
 	%D%/sim/cluster_blank.c %D%/sim/cluster_disk.c \
 	%D%/sim/cluster_mend.c %D%/sim/cluster_pages.c
 tests_fault_test_log_power_SOURCES = %D%/fault/test_log_power.c \
@@ -232,6 +233,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_erase.c %D%/sim/cluster_erase.h \
 	%D%/sim/cluster_excuse.c %D%/sim/cluster_excuse.h \
 	%D%/sim/cluster_expiry.c \
+	%D%/sim/cluster_fold.c %D%/sim/cluster_fold.h \
 	%D%/sim/cluster_gone.c %D%/sim/cluster_gone.h \
 	%D%/sim/cluster_scrub.c %D%/sim/cluster_scrub.h \
 	%D%/sim/cluster_survey.c %D%/sim/cluster_survey.h \
@@ -245,6 +247,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_map.c %D%/sim/cluster_map.h \
 	%D%/sim/cluster_mend.c %D%/sim/cluster_mend.h \
 	%D%/sim/cluster_message.c %D%/sim/cluster_message.h \
+	%D%/sim/cluster_names.c %D%/sim/cluster_names.h \
 	%D%/sim/cluster_net.c %D%/sim/cluster_net.h \
 	%D%/sim/cluster_node.c \
 	%D%/sim/cluster_order.c %D%/sim/cluster_order.h \

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The namespaces of a run of deleted events of one origin, as a node describes
- * them to a peer that has to skip the run (storage/log/log_gone.h). */
+/* The namespaces of all deleted events of one origin, as a node describes
+ * them to a peer that has to skip some (storage/log/log_gone.h). */
 #ifndef BASE_EVENT_GONE_SPACES_H
 #define BASE_EVENT_GONE_SPACES_H
 

@@ -70,7 +70,7 @@ struct replication_record {
     void (*remove_version)(uint8_t *record, size_t len);
 };
 
-#define REPLICATION_STAND_IN_BYTES_MAX 64
+#define REPLICATION_STAND_IN_BYTES_MAX 320
 
 /* Holes that are asked for at once. */
 #define REPLICATION_HOLES_MAX 64
@@ -107,13 +107,13 @@ struct replication_options {
                               const struct replication_record *r),
                 void *visitor);
 
-    /* Write a stand-in for any channel into `room`, for the events after
-     * `after` up to the predecessor of a record of the base, and return a view
-     * of it. Empty: one of them may be a damaged record, which another peer
-     * has. It may be NULL if no record is of the base. */
+    /* Write a stand-in into `room` for the `hole` before a record of the base,
+     * and return a view of it. It may cover only the start of the hole, and
+     * then lowers hole->sequence. Empty: one of the events may be a damaged
+     * record, which another peer has. It may be NULL if no record is of the
+     * base. */
     struct bytes (*stand_in)(void *context,
-                             const struct replication_record *record,
-                             uint64_t after,
+                             struct replication_record *hole,
                              uint8_t room[REPLICATION_STAND_IN_BYTES_MAX]);
 
     /* Each origin's last record in the base; it counts as safe. May be NULL. */

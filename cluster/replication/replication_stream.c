@@ -155,7 +155,7 @@ static bool bridge(struct stream_walk *w,
         .gone = true};
 
     if (record->base) {
-        hole.bytes = o->stand_in(o->context, record, hole.predecessor, room);
+        hole.bytes = o->stand_in(o->context, &hole, room);
     }
     if (hole.bytes.len > 0) {
         return put(w, &hole);
@@ -249,9 +249,10 @@ static bool visit(void *context, const struct replication_record *record)
     }
     if (vector_knows(sent, record->origin) &&
         record->sequence > vector_get(sent, record->origin)) {
-        if (record->predecessor > vector_get(sent, record->origin) &&
-            !bridge(w, record)) {
-            return false;
+        while (record->predecessor > vector_get(sent, record->origin)) {
+            if (!bridge(w, record)) {
+                return false;
+            }
         }
         look_for_fork(w, record, vector_get(sent, record->origin));
         if (!put(w, record)) {

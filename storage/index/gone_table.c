@@ -270,10 +270,13 @@ void gone_table_list(const struct gone_table *t,
                      const struct hole *range,
                      struct gone_spaces *spaces)
 {
-    for (size_t n = 0; n < t->spaces.count; n++) {
-        const uint64_t *row = row_at(&t->spaces, n);
+    for (size_t n = 0; n < 2 * t->spaces.count; n++) {
+        bool first_pass = n < t->spaces.count;
+        const uint64_t *row =
+            row_at(&t->spaces, first_pass ? n : n - t->spaces.count);
 
-        if (row[SPACE_ORIGIN] != range->origin || row[LAST] <= range->after) {
+        if (row[SPACE_ORIGIN] != range->origin ||
+            (row[LAST] > range->after) != first_pass) {
             continue;
         }
         if (spaces->count == GONE_SPACES_MAX) {
@@ -282,6 +285,46 @@ void gone_table_list(const struct gone_table *t,
             spaces->keys[spaces->count] = row[KEY];
             spaces->lasts[spaces->count++] = row[LAST];
         }
+    }
+}
+
+void gone_table_name(const struct gone_table *t,
+                     const struct bytes *names,
+                     size_t count,
+                     uint64_t unnamed,
+                     struct gone_table_run *run)
+{
+    struct hole *range = &run->range;
+    size_t missing = 0;
+
+    if (unnamed > range->after) {
+        range->until = smaller(range->until, unnamed);
+        missing++;
+    }
+    for (size_t n = 0; n < t->spaces.count; n++) {
+        const uint64_t *row = row_at(&t->spaces, n);
+
+        if (row[SPACE_ORIGIN] == range->origin && row[LAST] > range->after) {
+            range->until = smaller(range->until, row[LAST]);
+            missing++;
+        }
+    }
+    run->len = 0;
+    for (size_t n = 0; n < count; n++) {
+        const uint64_t *row =
+            find(&t->spaces, gone_table_space_key(names[n], range->origin));
+
+        if (row != NULL && row[LAST] > range->after && names[n].len > 0 &&
+            run->len + 1 + names[n].len <= sizeof(run->channel)) {
+            run->channel[run->len++] = '/';
+            memcpy(run->channel + run->len, names[n].data, names[n].len);
+            run->len += names[n].len;
+            missing--;
+        }
+    }
+    if (missing > 0 || run->len == 0) {
+        run->channel[0] = EVENT_GONE_ANY[0];
+        run->len = 1;
     }
 }
 

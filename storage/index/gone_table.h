@@ -65,10 +65,28 @@ struct vector_entry gone_table_note_space(struct gone_table *t,
                                           uint64_t key,
                                           struct vector_entry last);
 
-/* Add the namespaces that may have events in the range of sequences. */
+/* Add the namespaces of all of the origin's events. If they are too many, those
+ * that may have events in the range have priority. */
 void gone_table_list(const struct gone_table *t,
                      const struct hole *range,
                      struct gone_spaces *spaces);
+
+/* Deleted events, and their namespaces as the channel of a stand-in. */
+struct gone_table_run {
+    struct hole range;
+    size_t len;
+    uint8_t channel[UINT8_MAX];
+};
+
+/* Fill in the channel, and end the range where fewer namespaces remain. The
+ * table has only hashes, so the caller supplies the `names` that it knows. The
+ * channel is EVENT_GONE_ANY if one is missing or does not fit, and up to the
+ * sequence `unnamed`. */
+void gone_table_name(const struct gone_table *t,
+                     const struct bytes *names,
+                     size_t count,
+                     uint64_t unnamed,
+                     struct gone_table_run *run);
 
 /* Replace all names by the floors of their namespaces. */
 void gone_table_drop_names(struct gone_table *t);

@@ -208,3 +208,21 @@ void index_window_mark_pattern(struct index *i,
         }
     }
 }
+
+static void add_name(struct map_node *node, void *context)
+{
+    struct bytes **next = context;
+
+    *(*next)++ = node->key;
+}
+
+struct bytes *index_window_names(struct index *i, size_t *ret_count)
+{
+    INDEX_HOLD(i);
+    struct bytes *names = alloc_raw((i->spaces.count + 1) * sizeof(*names));
+    struct bytes *next = names;
+
+    map_each(&i->spaces, add_name, (void *)&next);
+    *ret_count = i->spaces.count;
+    return names;
+}

@@ -63,4 +63,8 @@ void index_window_mark_pattern(struct index *i,
 /* Whether the channel's namespace has keep = latest. */
 bool index_window_is_latest(struct index *i, struct bytes channel);
 
+/* The namespaces that have had a window or an event. The caller frees the
+ * array; the names live as long as the index. Any thread may call this. */
+struct bytes *index_window_names(struct index *i, size_t *ret_count);
+
 #endif

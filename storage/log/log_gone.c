@@ -3,7 +3,6 @@
  * it without the lock. doc/internals/log-format.md describes the keys. */
 #include "storage/log/log_gone.h"
 
-#include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/larger.h"
@@ -27,11 +26,6 @@
 #define NAMES_MAX 250000
 #define NAMES_PER_SPACE 4
 
-struct log_gone_told {
-    struct hole range;
-    struct gone_spaces spaces;
-};
-
 void log_gone_init(struct log *log, const struct log_options *options)
 {
     size_t names = larger(
@@ -51,7 +45,7 @@ void log_gone_done(struct log *log)
 
 /* A restart makes all deleted events nameless, but the table knows those up to
  * `named_low`: the stored low-water mark, or the end of a described skip. */
-static uint64_t unnamed(const struct log *log, const struct log_origin *o)
+uint64_t log_gone_unnamed(const struct log *log, const struct log_origin *o)
 {
     return larger(larger(o->unnamed, vector_get(&log->forked, o->origin)),
                   o->nameless > o->named_low ? o->nameless : 0);
@@ -63,7 +57,7 @@ bool log_gone_concerns(const struct log *log,
                        uint64_t after)
 {
     /* The records that an engine has lost were of any channel. */
-    return name.len <= 1 || after < unnamed(log, o) ||
+    return name.len <= 1 || after < log_gone_unnamed(log, o) ||
            event_epoch(after) < event_epoch(o->sequence) ||
            after < gone_table_last(&log->gone, name, o->origin);
 }
@@ -94,7 +88,7 @@ bool log_gone_after(struct log *log,
     return o == NULL || log_gone_concerns(log, o, name, after.sequence);
 }
 
-static void raise_unnamed(struct log *log, struct vector_entry last)
+void log_gone_raise_unnamed(struct log *log, struct vector_entry last)
 {
     struct log_origin *o =
         last.sequence > 0 ? log_origin_find(log, last.origin) : NULL;
@@ -115,7 +109,8 @@ void log_gone_note(struct log *log, const struct record *record)
         return;
     }
     if (!record->gone) {
-        raise_unnamed(log, gone_table_note(&log->gone, record->channel, event));
+        log_gone_raise_unnamed(
+            log, gone_table_note(&log->gone, record->channel, event));
         return;
     }
     (void)log_origin_get(log, event.origin);
@@ -123,83 +118,15 @@ void log_gone_note(struct log *log, const struct record *record)
     do {
         name_space = bytes_of(NULL, 0);
         (void)bytes_split(&rest, '/', &name_space);
-        raise_unnamed(log,
-                      name_space.len > 0
-                          ? gone_table_note_space(
-                                &log->gone,
-                                gone_table_space_key(name_space, event.origin),
-                                event)
-                          : event);
+        log_gone_raise_unnamed(
+            log,
+            name_space.len > 0
+                ? gone_table_note_space(
+                      &log->gone,
+                      gone_table_space_key(name_space, event.origin),
+                      event)
+                : event);
     } while (rest.len > 0);
-}
-
-/* Nodes can have different records under a partition's numbers. */
-void log_gone_describe(struct log *log,
-                       const struct hole *range,
-                       struct gone_spaces *ret)
-{
-    HOLD(&log->known_lock);
-    const struct log_origin *o = log_origin_find(log, range->origin);
-
-    ret->count = 0;
-    ret->others = 0;
-    if (o != NULL && range->until <= o->low && !log_origin_is_partition(o)) {
-        ret->others = unnamed(log, o);
-        gone_table_list(&log->gone, range, ret);
-    }
-}
-
-static struct log_gone_told *find_told(const struct log *log, uint64_t origin)
-{
-    for (size_t n = 0; n < log->told_count; n++) {
-        if (log->told[n].range.origin == origin) {
-            return &log->told[n];
-        }
-    }
-    return NULL;
-}
-
-void log_gone_expect(struct log *log,
-                     const struct hole *range,
-                     const struct gone_spaces *spaces)
-{
-    HOLD(&log->known_lock);
-    struct log_gone_told *told = find_told(log, range->origin);
-
-    if (spaces->count == 0) {
-        return;
-    }
-    if (told == NULL) {
-        log->told_count %= VECTOR_ORIGINS_MAX; /* a full list starts again */
-        log->told = alloc_resize(log->told, ++log->told_count * sizeof(*told));
-        told = &log->told[log->told_count - 1];
-    }
-    *told = (struct log_gone_told){*range, *spaces};
-}
-
-void log_gone_skip(struct log *log, uint64_t origin, uint64_t sequence)
-{
-    HOLD(&log->known_lock);
-    struct log_origin *o = log_origin_get(log, origin);
-    const struct log_gone_told *told = find_told(log, origin);
-
-    if (told == NULL || sequence > told->range.until) {
-        return;
-    }
-    o->unnamed =
-        larger(unnamed(log, o), smaller(told->spaces.others, sequence));
-    /* The low-water mark also passes what lies before the described range. */
-    if (o->low < larger(o->sequence, told->range.after)) {
-        o->unnamed = larger(o->unnamed, larger(o->sequence, told->range.after));
-    }
-    o->named_low = larger(o->named_low, sequence);
-    for (size_t n = 0; n < told->spaces.count; n++) {
-        const struct vector_entry last = {
-            origin, smaller(told->spaces.lasts[n], sequence)};
-
-        raise_unnamed(
-            log, gone_table_note_space(&log->gone, told->spaces.keys[n], last));
-    }
 }
 
 static size_t chunk_count(const struct gone_table_rows *rows)
@@ -334,7 +261,7 @@ static void print_head(struct log *log, struct buffer *out)
 
         buffer_u64(out, o->origin);
         buffer_u64(out, larger(o->low, o->named_low));
-        buffer_u64(out, unnamed(log, o));
+        buffer_u64(out, log_gone_unnamed(log, o));
     }
 }
 

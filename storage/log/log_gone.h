@@ -8,7 +8,7 @@
  * all deleted events are unnamed.
  *
  * A peer that cannot send some events describes their namespaces, so that a
- * skip of them concerns only those.
+ * skip of them, or a stand-in for them, concerns only those.
  *
  * A `name` is a channel, or the prefix of a wildcard ("/a/b/"). */
 #ifndef STORAGE_LOG_LOG_GONE_H
@@ -20,6 +20,7 @@
 #include "base/event/vector.h"
 
 struct MDB_txn;
+struct gone_table_run;
 struct log;
 struct log_options;
 struct log_origin;
@@ -37,14 +38,18 @@ bool log_gone_after(struct log *log,
                     struct bytes name,
                     struct vector_entry after);
 
-/* Describe a range of sequences for a peer; and remember a peer's description
- * until the log skips that range. Any thread. */
+/* Describe an origin's events up to the end of a range for a peer; and remember
+ * a peer's description until the log skips them. Any thread. */
 void log_gone_describe(struct log *log,
                        const struct hole *range,
                        struct gone_spaces *ret);
 void log_gone_expect(struct log *log,
                      const struct hole *range,
                      const struct gone_spaces *spaces);
+
+/* Name the namespaces of `run->range` for a stand-in. The range may become
+ * shorter, but not empty. Any thread. */
+void log_gone_name(struct log *log, struct gone_table_run *run);
 
 /* The rest is for storage/. */
 
@@ -53,6 +58,10 @@ bool log_gone_concerns(const struct log *log,
                        const struct log_origin *o,
                        struct bytes name,
                        uint64_t after);
+
+/* The origin's last unnamed event; and raise that. Under known_lock. */
+uint64_t log_gone_unnamed(const struct log *log, const struct log_origin *o);
+void log_gone_raise_unnamed(struct log *log, struct vector_entry last);
 
 void log_gone_init(struct log *log, const struct log_options *options);
 void log_gone_done(struct log *log);

@@ -499,14 +499,14 @@ static bool is_overtaken(const struct pair *p, const struct reader *reader)
     return any;
 }
 
-/* The model forgets the channels of deleted events when it opens. So the events
+/* The model is asked without its table of deleted channels. So the events
  * themselves decide whether the log may leave out one of the model's gaps. */
 static void compare_gaps(struct pair *p,
                          const struct shard_lookup l[2],
                          const struct reader *reader)
 {
     bool real = l[0].gone(l[0].context, channel_of(reader), &reader->at);
-    bool model = l[1].gone(l[1].context, channel_of(reader), &reader->at);
+    bool model = pages_may_be_gone(&p->disk, channel_of(reader), &reader->at);
 
     pair_expect(
         p,

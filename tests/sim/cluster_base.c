@@ -151,6 +151,7 @@ void base_drop(struct disk *d, struct disk_record *r)
                                .blank = EVENT_BLANK_EXPIRED,
                                .gone = true};
 
+    names_note(d, r);
     index_remove(d->index, channel_of(r), r->place, r->weight);
     duplicates_leave(&d->duplicates, r->place);
     r->len = record_len(&gone);
@@ -165,27 +166,28 @@ void base_drop(struct disk *d, struct disk_record *r)
 }
 
 struct bytes base_stand_in(const struct disk *d,
-                           const struct replication_record *record,
-                           uint64_t after,
+                           struct replication_record *hole,
                            uint8_t room[REPLICATION_STAND_IN_BYTES_MAX])
 {
-    const struct event gone = {.origin = record->origin,
-                               .sequence = record->predecessor,
-                               .predecessor = after,
-                               .channel = bytes_text(EVENT_GONE_ANY),
+    const struct gone_table_run run = names_run(d, hole);
+    const struct event gone = {.origin = hole->origin,
+                               .sequence = run.range.until,
+                               .predecessor = hole->predecessor,
+                               .channel = bytes_of(run.channel, run.len),
                                .gone = true};
     bool damaged = false;
 
-    for (size_t i = 0; d->base.records[i].place < record->place; i++) {
+    for (size_t i = 0; d->base.records[i].place < hole->place; i++) {
         const struct disk_record *r = &d->base.records[i];
 
-        if (!r->nameless && r->origin == record->origin &&
-            r->sequence <= after) {
+        if (!r->nameless && r->origin == hole->origin &&
+            r->sequence <= hole->predecessor) {
             damaged = false;
         } else {
             damaged |= r->damaged;
         }
     }
+    hole->sequence = gone.sequence;
     record_encode(&gone, room);
     return bytes_of(room, damaged ? 0 : record_len(&gone));
 }

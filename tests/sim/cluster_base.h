@@ -37,8 +37,7 @@ void base_find_damaged(const struct disk *d,
 
 /* For replication_options.stand_in and .base. */
 struct bytes base_stand_in(const struct disk *d,
-                           const struct replication_record *record,
-                           uint64_t after,
+                           struct replication_record *hole,
                            uint8_t room[REPLICATION_STAND_IN_BYTES_MAX]);
 void base_vector(const struct disk *d, struct vector *ret);
 

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/event/vector.h"
+#include "cluster/shared/registry.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_latest.h"
@@ -53,6 +54,7 @@ void check_tell(struct check *c, size_t node, const char *format, ...)
 void check_init(struct check *c, struct world *w, uint64_t fact_max)
 {
     *c = (struct check){.world = w, .fact_max = fact_max};
+    c->tables = registry_new(1, (struct guard){0});
     c->event_max = 2 * fact_max;
     c->facts = alloc_zero((fact_max + 1) * sizeof(c->facts[0]));
     c->events = alloc_zero(c->event_max * sizeof(c->events[0]));
@@ -74,6 +76,7 @@ void check_done(struct check *c)
         event_unref(c->requests[i / CLIENT_MSG_EVENTS_MAX]
                         .events[i % CLIENT_MSG_EVENTS_MAX]);
     }
+    registry_free(c->tables);
     free(c->lost_ever);
     free(c->requests);
     free(c->views);

@@ -113,6 +113,7 @@ struct check {
     size_t scan_count;            /* of disks, so far */
     struct check_view *views;     /* CHECK_VIEWS of them */
     struct gone *gone;            /* cluster_gone.c */
+    struct registry *tables;      /* cluster_fold.c */
     bool trace;                   /* tell what the subscribers see */
     char wrong[CHECK_TEXT_BYTES]; /* empty: nothing */
     size_t damages;               /* calls of check_damaged() */

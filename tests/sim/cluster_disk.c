@@ -39,6 +39,7 @@ void disk_init(struct disk *d,
                        .windows = windows,
                        .window_count = window_count};
     d->random = identity;
+    names_init(&d->gone, identity);
     set(&d->have, identity, 0);
     disk_open(d);
 }
@@ -49,7 +50,7 @@ void disk_done(struct disk *d)
         free(d->records[i].bytes);
     }
     base_done(&d->base);
-    gone_table_done(&d->gone);
+    names_done(&d->gone);
     buffer_done(&d->registry);
     free(d->room);
     index_free(d->index);
@@ -65,7 +66,7 @@ void disk_copy(struct disk *to, const struct disk *from)
     to->capacity = from->count + 1;
     to->fault = DISK_GOOD;
     to->index = NULL;
-    to->gone = (struct gone_table){0};
+    names_copy(&to->gone, &from->gone);
     base_copy(&to->base, &from->base);
     to->duplicates = (struct duplicates){0};
     buffer_init(&to->registry, SIZE_MAX / 4);
@@ -217,11 +218,10 @@ void disk_open(struct disk *d)
     d->fault = DISK_GOOD;
     d->taken.runs = false;
     d->awaited.next = 0;
+    names_restart(d);
     d->low = (struct vector){0};
     d->nameless = (struct vector){0};
     d->expected = (struct vector){0};
-    gone_table_done(&d->gone);
-    gone_table_init(&d->gone, d->identity, 16, SIZE_MAX);
     open_index(d);
     find_lows(d);
     disk_expect(d, d->identity);
@@ -295,6 +295,9 @@ static void add(struct disk *d, struct event *event)
     keep_text(r, &record);
     base_index(d, r);
     link_duplicates(d, r, d->count);
+    if (r->gone) {
+        names_note(d, r);
+    }
     set(&d->have, event->origin, event->sequence);
     if (!vector_knows(&d->low, event->origin)) {
         know_low(d, event->origin, event->predecessor);
@@ -506,6 +509,7 @@ static int skip(void *context, const struct batch *skip, struct why *why)
     if (rc != 0) {
         return rc;
     }
+    names_skip(d, skip->origin, skip->skip_to);
     add_placeholders(d, skip);
     set(&d->have, skip->origin, skip->skip_to);
     know_low(d, skip->origin, skip->skip_to);
@@ -783,10 +787,9 @@ void disk_trim_head(struct disk *d, size_t count)
                 know_low(d, r->origin, r->predecessor);
             }
             set(&d->low, r->origin, r->sequence);
-            (void)gone_table_note(
-                &d->gone,
-                r->gone ? bytes_text(DISK_STAND_INS) : channel_of(r),
-                (struct vector_entry){r->origin, r->sequence});
+            if (!r->gone) {
+                names_note(d, r);
+            }
         }
         if (r->nameless) {
             vector_copy(&d->base.lost, &d->have);
@@ -862,6 +865,7 @@ void disk_replace(struct disk *d,
                   const struct record *stand_in)
 {
     check(stand_in->gone && !r->damaged);
+    names_note(d, r);
     unlist(d, r);
     rewrite(r, stand_in);
     base_index(d, r);

@@ -13,12 +13,12 @@
 #include "cluster/replication/replication.h"
 #include "src/node/commit/commit.h"
 #include "storage/index/duplicates.h"
-#include "storage/index/gone_table.h"
 #include "storage/index/log_taken.h"
 #include "storage/log/log.h"
 #include "storage/log/log_placeholder.h"
+#include "tests/sim/cluster_names.h"
 
-#define DISK_CHANNEL_BYTES_MAX 16
+#define DISK_CHANNEL_BYTES_MAX 64
 
 struct disk_record {
     uint64_t place;
@@ -77,9 +77,10 @@ struct disk {
     bool visible_saved;
     struct vector kept; /* what was visible */
     struct log_taken taken;
-    uint64_t reserved;      /* names that may have been given away */
-    struct vector damaged;  /* up to there, events left damaged or skipped */
-    struct vector skipped;  /* the last skip of each origin */
+    uint64_t reserved;     /* names that may have been given away */
+    struct vector damaged; /* up to there, events left damaged or skipped */
+    struct vector skipped; /* the last skip of each origin */
+    struct disk_names gone;
     struct buffer registry; /* its news */
     struct issuer_set issuers;
     bool names_stolen;    /* the configuration that was there last; see */
@@ -90,7 +91,6 @@ struct disk {
     struct duplicates duplicates;
     struct vector low;
     struct vector nameless; /* up to there, whose events have gone is unknown */
-    struct gone_table gone; /* what has left since the disk was opened */
     struct vector expected; /* origins of which events may come */
     struct log_visible visible;
     struct log_placeholder_names awaited;
@@ -109,9 +109,6 @@ void disk_init(struct disk *d,
                const struct log_window *windows,
                size_t window_count);
 void disk_done(struct disk *d);
-
-/* The name under which `gone` has all stand-ins. */
-#define DISK_STAND_INS "/_any/_any"
 void disk_copy(struct disk *to, const struct disk *from);
 
 /* Read it as after a start. */

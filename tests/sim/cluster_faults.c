@@ -331,6 +331,7 @@ static const struct {
     [FAULTS_DISTANCE] = {"distance", 3},
     [FAULTS_OLD_PEERS] = {"old-peers", 8},
     [FAULTS_ONE_CHANNEL] = {"one-channel", 6},
+    [FAULTS_FOLD] = {"fold", 2},
 };
 
 const char *faults_name(size_t kind)

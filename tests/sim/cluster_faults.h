@@ -28,6 +28,7 @@ enum {
     FAULTS_DISTANCE, /* cluster_distance.h */
     FAULTS_OLD_PEERS,   /* some processes have an earlier release's leases */
     FAULTS_ONE_CHANNEL, /* publishers share a channel, which tests its order */
+    FAULTS_FOLD,        /* cluster_fold.h; only with replaced nodes */
     FAULTS_COUNT,
 };
 

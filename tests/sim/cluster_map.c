@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "proto/ws/ws_frame.h"
+#include "tests/sim/cluster_fold.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -64,7 +65,8 @@ static void parse_cursor(const struct sim_map *r, struct vector *ret)
 {
     ret->count = 0;
     check(r->cursor_len == 0 ||
-          cursor_parse(bytes_of(r->cursor, r->cursor_len), ret) == 0);
+          fold_parse(r->map.check, bytes_of(r->cursor, r->cursor_len), ret) ==
+              0);
 }
 
 static bool is_in_snapshot(const struct sim_map *r)
@@ -88,7 +90,7 @@ static void note_request(struct sim_map *r)
     struct vector at;
 
     parse_cursor(r, &at);
-    r->known = true;
+    r->known = fold_is_known(r->map.check, r->client.node);
     for (size_t i = 0; i < at.count; i++) {
         r->known &=
             vector_knows(&d->have, at.entries[i].origin & ~CURSOR_SNAPSHOT);

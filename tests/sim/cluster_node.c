@@ -111,13 +111,12 @@ static int read(void *context,
 }
 
 static struct bytes stand_in(void *context,
-                             const struct replication_record *record,
-                             uint64_t after,
+                             struct replication_record *hole,
                              uint8_t room[REPLICATION_STAND_IN_BYTES_MAX])
 {
     const struct world_node *n = context;
 
-    return base_stand_in(&n->disk, record, after, room);
+    return base_stand_in(&n->disk, hole, room);
 }
 
 static void base(void *context, struct vector *ret)
@@ -209,6 +208,7 @@ static void find_damaged(void *context, struct peer_gap *gap)
         .origin = gap->origin, .after = gap->from, .until = gap->to};
 
     base_find_damaged(&n->disk, &range, &gap->damaged);
+    names_describe(&n->disk, &range, &gap->spaces);
 }
 
 static void note_damaged(void *context, const struct peer_gap *gap)
@@ -216,6 +216,7 @@ static void note_damaged(void *context, const struct peer_gap *gap)
     struct world_node *n = context;
 
     log_placeholder_names_add(&n->disk.awaited, gap->origin, &gap->damaged);
+    names_expect(&n->disk, gap);
 }
 
 static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)

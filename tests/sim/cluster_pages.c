@@ -3,6 +3,7 @@
 #include "tests/sim/cluster_pages.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 #include "src/io/log/log_view.h"
 #include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
@@ -162,56 +163,52 @@ static uint64_t retained_from(void *context,
 }
 
 /* As log_window_gone() has it. */
-static bool gone(void *context,
-                 struct bytes channel,
-                 const struct vector *after)
+static bool is_gone(const struct disk *d,
+                    struct bytes channel,
+                    struct bytes name,
+                    const struct vector *after)
 {
-    const struct disk *d = context;
     struct index_gone left = {.sequence = UINT64_MAX};
 
     if (channel.len > 0) {
         left = index_gone(d->index, channel);
-        if (!vector_covers(after, &d->base.evicted)) {
-            return true;
-        }
     }
     for (size_t i = 0; i < d->low.count; i++) {
         const struct vector_entry *low = &d->low.entries[i];
-        uint64_t nameless = vector_get(&d->nameless, low->origin);
-        uint64_t up_to =
-            low->sequence < left.sequence ? low->sequence : left.sequence;
+        struct vector_entry had = {low->origin, vector_get(after, low->origin)};
+        uint64_t up_to = smaller(low->sequence, left.sequence);
 
         if (left.origin != 0 && left.origin != low->origin) {
             up_to = 0;
         }
-        up_to = up_to > nameless ? up_to : nameless;
-        if (vector_get(after, low->origin) < up_to) {
+        up_to = larger(up_to, vector_get(&d->nameless, low->origin));
+        if (channel.len > 0) {
+            up_to = larger(up_to, vector_get(&d->base.evicted, low->origin));
+        }
+        if (had.sequence < up_to && names_after(d, name, had)) {
             return true;
         }
     }
     return false;
 }
 
-/* As log_gone_at_head(), but a stand-in counts for all namespaces. */
+bool pages_may_be_gone(const struct disk *d,
+                       struct bytes channel,
+                       const struct vector *after)
+{
+    return is_gone(d, channel, bytes_of(NULL, 0), after);
+}
+
+static bool gone(void *disk, struct bytes channel, const struct vector *after)
+{
+    return is_gone(disk, channel, channel, after);
+}
+
 static bool gone_at_head(void *disk,
                          struct bytes name,
                          const struct vector *after)
 {
-    const struct disk *d = disk;
-    bool any = false;
-
-    for (size_t i = 0; i < d->low.count; i++) {
-        uint64_t origin = d->low.entries[i].origin;
-        uint64_t had = vector_get(after, origin);
-
-        any |= had < d->low.entries[i].sequence &&
-               (had < vector_get(&d->nameless, origin) ||
-                event_epoch(had) < event_epoch(vector_get(&d->have, origin)) ||
-                had < gone_table_last(&d->gone, name, origin) ||
-                had < gone_table_last(
-                          &d->gone, bytes_text(DISK_STAND_INS), origin));
-    }
-    return any;
+    return is_gone(disk, bytes_of(NULL, 0), name, after);
 }
 
 static void stored(void *context, struct vector *ret)
@@ -585,6 +582,11 @@ static bool evicted(void *context,
     return !vector_covers(at, &((struct source *)context)->disk->base.evicted);
 }
 
+static bool gone_after(void *source, struct bytes name, struct vector_entry at)
+{
+    return names_after(((struct source *)source)->disk, name, at);
+}
+
 static int page_vector_at(void *context, uint64_t place, struct vector *ret)
 {
     const struct source *source = context;
@@ -620,6 +622,7 @@ void pages_read(const struct disk *d,
                                   .nearest = nearest,
                                   .first_corrupt = first_corrupt,
                                   .evicted = evicted,
+                                  .gone_after = gone_after,
                                   .vector_at = page_vector_at},
         request,
         page);

@@ -19,4 +19,9 @@ void pages_read(const struct disk *d,
                 const struct log_page_request *request,
                 struct log_page *page);
 
+/* The lookup's `gone` without what cluster_names.h knows. */
+bool pages_may_be_gone(const struct disk *d,
+                       struct bytes channel,
+                       const struct vector *after);
+
 #endif

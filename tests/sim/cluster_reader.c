@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/splitmix.h"
 #include "tests/sim/cluster_excuse.h"
+#include "tests/sim/cluster_fold.h"
 
 #include <inttypes.h>
 
@@ -36,7 +37,7 @@ static void move_to(struct sim_reader *r, struct bytes cursor)
     r->view.at = (struct vector){0};
     r->cursor_len = cursor.len;
     if (cursor.len > 0) {
-        check(cursor_parse(cursor, &r->view.at) == 0);
+        check(fold_parse(r->view.check, cursor, &r->view.at) == 0);
         memcpy(r->cursor, cursor.data, cursor.len);
     }
 }
@@ -152,7 +153,7 @@ static void take_live(struct sim_reader *r, const struct message *m)
         sim_client_wrong(&r->client, "is live twice", m->text);
     }
     r->live = true;
-    check(cursor_parse(m->cursor, &at) == 0);
+    check(fold_parse(r->view.check, m->cursor, &at) == 0);
     check_span(r, &r->view.at, &at, &none, false);
     if (r->kind == READER_LIVE) {
         check_span(r, &r->view.at, &r->shown, &none, false);

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/splitmix.h"
 #include "tests/sim/cluster_excuse.h"
+#include "tests/sim/cluster_fold.h"
 #include "tests/sim/cluster_gone.h"
 
 #include <inttypes.h>
@@ -170,6 +171,10 @@ void sim_step(struct sim *sim)
     sim_erase_step(&sim->erase);
     sim_readers_step(&sim->readers);
     sim_maps_step(&sim->maps);
+    if (faults_has(&sim->faults, FAULTS_FOLD) &&
+        faults_has(&sim->faults, FAULTS_REPLACE)) {
+        fold_step(&sim->check);
+    }
 }
 
 /* Also those that were about to leave when the faults ended. */

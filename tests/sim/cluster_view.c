@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "proto/appsync/cursor.h"
 #include "tests/sim/cluster_excuse.h"
+#include "tests/sim/cluster_fold.h"
 #include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_order.h"
 
@@ -284,7 +285,7 @@ static void advance(struct check_view *v,
 
 static bool parse(struct check_view *v, struct bytes text, struct vector *ret)
 {
-    if (cursor_parse(text, ret) == 0) {
+    if (fold_parse(v->check, text, ret) == 0) {
         return true;
     }
     check_wrong(v->check, "subscriber %zu: not a cursor", v->index);
@@ -616,6 +617,63 @@ static bool is_miscounted(const struct check_view *v,
                       "`missed` can leave out damaged events")));
 }
 
+/* What a reader at `from` lacks. */
+struct lacked {
+    bool own;     /* an event for it, within the gap */
+    bool sibling; /* one of its namespace that some node has deleted */
+    bool unseen;  /* one that its node never had */
+    bool broken;  /* one that a disk has damaged */
+};
+
+static struct lacked find_lacked(const struct check_view *v,
+                                 const struct vector *from,
+                                 const struct vector *to)
+{
+    const struct check *c = v->check;
+    const struct world_namespace *space = world_rules_of(v->pattern);
+    struct lacked l = {0};
+
+    for (size_t i = c->event_count; !l.own && i-- > 0;) {
+        const struct check_event *e = &c->events[i];
+
+        if (e->sequence <= vector_get(from, e->origin)) {
+            continue;
+        }
+        l.own = matches(v, fact_of(v, e)->channel) &&
+                e->sequence <= vector_get(to, e->origin);
+        l.sibling |= e->left != 0 && world_rules_of(channel_of(v, e)) == space;
+        l.unseen |= (e->skipped >> v->node & 1) != 0;
+        l.broken |= e->damaged != 0;
+    }
+    return l;
+}
+
+/* A gap covers one of the reader's own events. */
+static void check_cause(const struct check_view *v,
+                        const struct vector *from,
+                        const struct vector *to,
+                        struct bytes reason)
+{
+    struct lacked l = find_lacked(v, from, to);
+    /* A damaged record has no known origin, so it can concern any cursor. */
+    bool damage = v->check->flipped &&
+                  (l.broken || l.unseen || bytes_equal_text(reason, "corrupt"));
+
+    if (!l.own &&
+        !excused(l.sibling && (l.unseen || names_overflow(v->asked_identity)),
+                 "A gap can concern other channels of the namespace") &&
+        !excused(damage, "A gap can concern other namespaces")) {
+        check_wrong(v->check,
+                    "subscriber %zu (%s) at node %zu gets a %.*s gap, but has "
+                    "missed nothing",
+                    v->index,
+                    v->pattern,
+                    v->node,
+                    (int)reason.len,
+                    (const char *)reason.data);
+    }
+}
+
 void view_gap(struct check_view *v, const struct view_gap *gap)
 {
     struct check *c = v->check;
@@ -644,6 +702,7 @@ void view_gap(struct check_view *v, const struct view_gap *gap)
         advance(v, &to, NULL);
         return;
     }
+    check_cause(v, &from, &to, gap->reason);
     for (size_t i = 0; i < to.count; i++) {
         tell(v, &to.entries[i], &told);
     }
@@ -698,7 +757,7 @@ bool view_knows(const struct check_view *v, size_t node)
             return false;
         }
     }
-    return true;
+    return fold_is_known(v->check, node);
 }
 
 static bool is_due(const struct check_view *v, const struct check_event *e)

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Logs that trim events before a peer has them, are damaged or are restored. */
+#include "proto/appsync/cursor_fold.h"
+#include "tests/sim/cluster_fold.h"
 #include "tests/sim/scenario.h"
 
 #define REPAIRS_MS 15000 /* in which a node looks for holes several times */
@@ -250,4 +252,83 @@ SCENARIO(a_restored_node_gets_its_own_events_back_before_it_serves, .nodes = 3)
     AWAIT(sim->world.nodes[0].ready);
     EXPECT(scenario_holds(sim, 0, e));
     EXPECT(scenario_commit(sim, c, ON_QUORUM)->predecessor == e->sequence);
+}
+
+/* Client 1 is away from node 1, and misses only events of another namespace. */
+static void leave_quiet_reader(struct sim *sim, struct sim_client *c)
+{
+    struct sim_client *reader = channel_reader(sim, ON_QUORUM, 1);
+    const struct check_event *e = scenario_commit(sim, c, ON_DISK);
+
+    AWAIT(scenario_got(reader, e));
+    scenario_drop(reader);
+    e = scenario_commit(sim, c, ON_LIVE);
+    AWAIT(scenario_holds(sim, 1, e));
+}
+
+static void expect_no_gap(struct sim *sim, struct sim_client *c)
+{
+    const struct check_event *e = scenario_commit(sim, c, ON_DISK);
+    struct sim_client *reader;
+
+    AWAIT(scenario_holds(sim, 1, e));
+    reader = scenario_client(sim, 1, 1);
+    AWAIT(scenario_got(reader, e));
+    EXPECT(sim->check.gaps == 0);
+}
+
+SCENARIO(a_node_that_missed_a_busy_namespace_gives_others_no_gap, .nodes = 2)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+
+    leave_quiet_reader(sim, c);
+    scenario_fault(sim, "crash", 1);
+    scenario_trim(sim, c, ON_LIVE, 0, scenario_commit(sim, c, ON_LIVE));
+    scenario_fault(sim, "start", 1);
+    expect_no_gap(sim, c);
+}
+
+SCENARIO(a_new_node_gives_no_gap_for_other_events_before_a_value,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+
+    leave_quiet_reader(sim, c);
+    scenario_trim(sim, c, ON_LIVE, 0, scenario_commit(sim, c, ON_STATE));
+    scenario_fault(sim, "replace", 1);
+    expect_no_gap(sim, c);
+}
+
+static bool has_folded_cursor(const struct sim_client *c)
+{
+    const struct sim_subscription *s = &c->subscriptions[0];
+    struct vector at;
+
+    return cursor_parse(bytes_of(s->cursor, s->cursor_len), &at) == 0 &&
+           vector_knows(&at, CURSOR_FOLD);
+}
+
+/* Each new node adds two origins. */
+SCENARIO(readers_with_folded_cursors_miss_nothing_at_new_nodes, .nodes = 2)
+{
+    struct sim_client *late = channel_reader(sim, ON_QUORUM, 0);
+    const struct check_event *e = NULL;
+
+    scenario_drop(late);
+    for (size_t i = 0; i < CURSOR_FOLD_ENTRIES; i++) {
+        struct sim_client *c;
+
+        scenario_fault(sim, "replace", 1);
+        AWAIT(sim->world.nodes[1].ready && sim->world.nodes[1].told.reach == 2);
+        c = scenario_client(sim, 0, 1);
+        e = scenario_commit(sim, c, ON_DISK);
+        AWAIT(scenario_holds(sim, 0, e));
+        e = scenario_commit(sim, c, ON_QUORUM);
+        fold_renew(&sim->check, 0);
+    }
+    EXPECT(has_folded_cursor(&sim->clients.clients[0]));
+    (void)scenario_client(sim, 1, 1);
+    AWAIT(scenario_got(late, e));
+    EXPECT(has_folded_cursor(late) && sim->check.gaps == 0);
 }

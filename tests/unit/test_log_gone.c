@@ -154,22 +154,94 @@ TAP_CASE(a_skip_counts_for_the_namespaces_that_a_peer_names)
 
 TAP_CASE(a_skip_counts_for_all_where_the_peer_has_not_described_it)
 {
+    const char *dir = fixture_dir();
     struct log *peer = open_trimmed(fixture_dir());
+    struct log *log = fixture_open(dir);
 
-    for (int n = 0; n < 3; n++) {
-        const char *dir = fixture_dir();
-        struct log *log = fixture_open(dir);
-
-        if (n == 2) { /* it stays on the disk, below the low-water mark */
-            put(log, B, "/own/a");
-        }
-        skip(log, peer, n > 0, n == 0 ? 3 : 2);
-        tap_check(lacks(log, "/own/", 0, 0));
-        log = reopen(log, dir);
-        tap_check(lacks(log, "/own/", 0, 0));
-        fixture_close(log);
-    }
+    skip(log, peer, 0, 3);
+    tap_check(lacks(log, "/own/", 0, 0));
+    log = reopen(log, dir);
+    tap_check(lacks(log, "/own/", 0, 0));
+    fixture_close(log);
     fixture_close(peer);
+}
+
+TAP_CASE(a_later_description_also_serves_an_earlier_skip)
+{
+    struct log *peer = open_trimmed(fixture_dir());
+    struct log *log = fixture_open(fixture_dir());
+
+    skip(log, peer, 1, 1);
+    tap_check(lacks(log, "/inbox/ann/y", 0, 0));
+    tap_check(!lacks(log, "/never/", 0, 0));
+    fixture_close(log);
+    fixture_close(peer);
+}
+
+/* The peer has never had these events, as after a fork. */
+TAP_CASE(stored_events_before_a_skip_count_only_for_their_namespaces)
+{
+    const struct hole range = {.origin = B, .after = 3, .until = 9};
+    const struct gone_spaces spaces = {
+        .count = 1,
+        .keys = {gone_table_space_key(bytes_text("busy"), B)},
+        .lasts = {9}};
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct why why;
+
+    put(log, B, "/expired/a");
+    put(log, B, "/bare");
+    put(log, B, "/busy/a");
+    put(log, A, "/later/a");
+    index_expire_before(log->index, bytes_text("expired"), 2);
+    log_gone_expect(log, &range, &spaces);
+    tap_equal(log_append_skip(log, B, 9, &why), 0);
+    for (int n = 0; n < 2; n++) {
+        tap_check(lacks(log, "/expired/", 0, 0));
+        tap_check(!lacks(log, "/expired/", 0, 1));
+        tap_check(lacks(log, "/bare", 0, 1) && !lacks(log, "/bare", 0, 2));
+        tap_check(lacks(log, "/busy/b", 0, 8));
+        tap_check(!lacks(log, "/later/", 0, 0) && !lacks(log, "/never/", 0, 0));
+        log = reopen(log, dir);
+    }
+    fixture_close(log);
+}
+
+/* Whether the stand-in for A's events in (after, 3] ends at `until`, and has
+ * one of the two channels. */
+static bool is_named(struct log *log,
+                     uint64_t after,
+                     uint64_t until,
+                     const char *one,
+                     const char *other)
+{
+    struct gone_table_run run = {
+        .range = {.origin = A, .after = after, .until = 3}};
+
+    log_gone_name(log, &run);
+    return run.range.after == after && run.range.until == until &&
+           (bytes_equal_text(bytes_of(run.channel, run.len), one) ||
+            bytes_equal_text(bytes_of(run.channel, run.len), other));
+}
+
+TAP_CASE(a_stand_in_names_a_namespace_only_up_to_its_last_event)
+{
+    const char *dir = fixture_dir();
+    struct log *log = open_trimmed(dir);
+
+    tap_check(is_named(log, 2, 3, "/other", ""));
+    tap_check(is_named(log, 0, 2, "/inbox/other", "/other/inbox"));
+    tap_check(is_named(log, 1, 2, "/inbox/other", "/other/inbox"));
+    log = reopen(log, dir); /* it has only the hash of "inbox" now */
+    put(log, A, "/other/a");
+    tap_check(is_named(log, 0, 2, "/", ""));
+    tap_check(is_named(log, 2, 3, "/other", ""));
+    shorten(log, "gone");
+    log = reopen(log, dir);
+    fixture_trim_all(log, UINT64_MAX);
+    tap_check(is_named(log, 2, 3, "/", ""));
+    fixture_close(log);
 }
 
 static struct bytes name_of(unsigned name_space, unsigned number)
@@ -178,6 +250,27 @@ static struct bytes name_of(unsigned name_space, unsigned number)
 
     (void)snprintf(name, sizeof(name), "/s%u/c%u", name_space, number);
     return bytes_text(name);
+}
+
+TAP_CASE(a_stand_in_is_for_all_namespaces_while_their_names_do_not_fit)
+{
+    enum { COUNT = 70, FIT = UINT8_MAX / 4 };
+    struct log *log = fixture_open(fixture_dir());
+
+    for (unsigned n = 0; n < COUNT; n++) {
+        put(log, A, (const char *)name_of(10 + n, 0).data);
+    }
+    fixture_trim_all(log, UINT64_MAX);
+    for (unsigned n = 0; n < COUNT; n++) {
+        struct gone_table_run run = {
+            .range = {.origin = A, .after = n, .until = COUNT}};
+
+        log_gone_name(log, &run);
+        tap_equal(run.len, COUNT - n > FIT ? 1 : 4 * (COUNT - n));
+        tap_check(
+            event_gone_of(bytes_of(run.channel, run.len), name_of(10 + n, 0)));
+    }
+    fixture_close(log);
 }
 
 TAP_CASE(a_full_table_loses_no_gap_across_restarts)

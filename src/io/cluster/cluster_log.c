@@ -6,6 +6,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "storage/index/gone_table.h"
 #include "storage/index/index_latest.h"
 #include "storage/log/log_gone.h"
 #include "storage/log/log_placeholder.h"
@@ -198,20 +199,23 @@ static void base(void *context, struct vector *ret)
 }
 
 static struct bytes stand_in(void *context,
-                             const struct replication_record *record,
-                             uint64_t after,
+                             struct replication_record *hole,
                              uint8_t room[REPLICATION_STAND_IN_BYTES_MAX])
 {
     const struct cluster_log *l = context;
-    const struct event event = {.origin = record->origin,
-                                .sequence = record->predecessor,
-                                .predecessor = after,
-                                .channel = bytes_text(EVENT_GONE_ANY),
-                                .gone = true};
+    struct gone_table_run run = {.range = {.origin = hole->origin,
+                                           .after = hole->predecessor,
+                                           .until = hole->sequence}};
+    struct event event = {
+        .origin = hole->origin, .predecessor = hole->predecessor, .gone = true};
 
-    if (log_hole_in_base(l->log, record->origin, after, record->place)) {
+    if (log_hole_in_base(
+            l->log, hole->origin, hole->predecessor, hole->place)) {
         return bytes_of(NULL, 0);
     }
+    log_gone_name(l->log, &run);
+    event.sequence = hole->sequence = run.range.until;
+    event.channel = bytes_of(run.channel, run.len);
     record_encode(&event, room);
     return bytes_of(room, record_len(&event));
 }
