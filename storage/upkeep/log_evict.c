@@ -457,8 +457,10 @@ int log_evict(struct log *log, MDB_cursor *cursor, struct log_evict *e)
     if (error != 0) {
         return error;
     }
-    return e->kept_bytes < 3 * e->bytes ? write_anew(e, cursor)
-                                        : write_runs(e, cursor);
+    /* A record frees at most half a leaf. This also keeps small steps small. */
+    return e->kept_bytes < 3 * smaller(e->bytes, e->count * log->page_bytes / 2)
+               ? write_anew(e, cursor)
+               : write_runs(e, cursor);
 }
 
 static void count_evicted(struct log *log, size_t count)

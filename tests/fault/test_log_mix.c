@@ -359,4 +359,50 @@ TAP_CASE(superseded_values_are_evicted_before_a_quiet_event)
     log_child(with_a_stuck_sink, fixture_dir());
 }
 
+static int append(const char *channel, size_t count, size_t len)
+{
+    static const char content[EVENT_BYTES_MAX];
+    static struct event *batch[BATCH_EVENTS];
+    uint64_t sequence = log_seek_last(m.log, FIXTURE_ORIGIN);
+    int rc;
+
+    for (size_t n = 0; n < count; n++) {
+        batch[n] = event_new(bytes_text(channel), bytes_of(content, len));
+        batch[n]->origin = FIXTURE_ORIGIN;
+        batch[n]->predecessor = sequence++;
+        batch[n]->sequence = sequence;
+    }
+    rc = log_append(m.log, batch, count, NULL);
+    while (count > 0) {
+        event_unref(batch[--count]);
+    }
+    return rc;
+}
+
+/* The quiet events among 16 large ones do not fit in the reserve. */
+static void with_large_among_small(const char *dir)
+{
+    const struct rlimit quota = {16 * MB, 16 * MB};
+    int rc = 0;
+
+    require(signal(SIGXFSZ, SIG_IGN) != SIG_ERR &&
+            setrlimit(RLIMIT_FSIZE, &quota) == 0);
+    m = (struct mix){.dir = dir, .bytes_max = 64 * MB, .may_split = true};
+    open_log();
+    while (rc == 0) {
+        rc = append("/quiet/a", 150, 900);
+        rc = rc != 0 ? rc : append("/busy/a", 1, 60000);
+    }
+    require(rc == RC_NO_SPACE);
+    m.quiet_bytes = held("/quiet/a");
+    trim();
+    require(append("/busy/a", 1, 60000) == 0);
+    close_log();
+}
+
+TAP_CASE(a_full_disk_evicts_large_events_among_small_ones)
+{
+    log_child(with_large_among_small, fixture_dir());
+}
+
 TAP_MAIN()
