@@ -98,6 +98,23 @@ void index_share_take(struct index *i,
     }
 }
 
+static uint64_t beside_values(const struct index_space *s)
+{
+    return s->bytes - smaller(s->bytes, s->values->usage.bytes);
+}
+
+bool index_latest_rewinds(struct index *i, struct bytes name_space, bool whole)
+{
+    INDEX_HOLD(i);
+    const struct index_space *s = (void *)map_find(&i->spaces, name_space);
+    struct index_values *v = s != NULL ? s->values : NULL;
+
+    if (v != NULL && whole) {
+        v->stuck_bytes = beside_values(s);
+    }
+    return v != NULL && beside_values(s) > v->stuck_bytes + v->stuck_bytes / 4;
+}
+
 struct heaviest {
     bool in_memory;
     const struct index_space *space;
@@ -115,6 +132,8 @@ static void weigh(struct map_node *node, void *context)
     if (s->values != NULL && s->count > 0) {
         const struct usage_values *kept = &s->values->usage;
 
+        s->values->stuck_bytes =
+            smaller(s->values->stuck_bytes, beside_values(s));
         weight -= smaller(weight,
                           h->in_memory ? (weight / s->count + 1) * kept->count
                                        : kept->bytes);

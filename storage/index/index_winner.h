@@ -52,6 +52,8 @@ struct index_values {
     /* Where index_latest_due() goes on, for expiry and in each list. */
     uint64_t expired_from;
     uint64_t freed_from[2];
+
+    uint64_t stuck_bytes; /* beside the values, that no walk could evict */
 };
 
 /* The namespace's window is about to be `window`. */

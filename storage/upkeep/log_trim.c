@@ -273,11 +273,12 @@ static int evict(struct log *log,
     step->heads_end = step->gone.len;
     error = log_evict(log, cursor, e);
     step->count += e->count;
-    step->rewound &= e->count == 0;
+    step->rewound &= step->count == 0;
     if (error != 0 || e->count > 0 || e->more || e->expired_until != 0) {
         return error;
     }
-    if (e->heavy.latest && !step->rewound) {
+    if (e->heavy.latest &&
+        index_latest_rewinds(log->index, e->heavy.name_space, step->rewound)) {
         e->from = 0; /* values that it has passed may be superseded by now */
         step->rewound = e->more = true;
         return 0;

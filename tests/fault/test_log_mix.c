@@ -405,4 +405,27 @@ TAP_CASE(a_full_disk_evicts_large_events_among_small_ones)
     log_child(with_large_among_small, fixture_dir());
 }
 
+static void set_values(size_t len)
+{
+    for (char name[] = "/v/a"; name[3] < 'q'; name[3]++) {
+        tap_equal(append(name, 1, len), 0);
+    }
+}
+
+/* Only the sweep deletes superseded values that the head has passed. */
+TAP_CASE(a_walk_that_found_nothing_is_not_repeated_by_each_trim)
+{
+    m = (struct mix){.dir = fixture_dir(), .bytes_max = 4 * MB};
+    open_log();
+    set_values(100000);
+    tap_equal(append("/quiet/a", 100, 60000), 0);
+    tap_check(fixture_trim_all(m.log, 0) > 0);
+    set_values(10);
+    tap_equal(append("/quiet/a", 100, 60000), 0);
+    tap_check(fixture_trim_all(m.log, 0) > 0);
+    tap_equal(append("/quiet/a", 8, 60000), 0);
+    tap_check(log_trim(m.log, 0, TRIM_EVENTS, NULL) > 0);
+    fixture_close(m.log);
+}
+
 TAP_MAIN()
