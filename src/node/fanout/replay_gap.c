@@ -75,6 +75,13 @@ void replay_gap_check(const struct shard *shard, struct replay_page *page)
         subscriber_cursor(s, page->representative->at, &page->gap.from);
         subscriber_cursor(s, &page->at, &page->gap.to);
     }
+
+    /* A seek can end before the cursor, so a short page would repeat for as
+     * long as a check is pending. */
+    if (page->mode == REPLAY_MODE_FORWARD &&
+        vector_equal(&page->at, page->representative->at)) {
+        return;
+    }
     vector_copy(&wide, &page->at);
     cursor_flatten(&wide, false);
     scope_widen(s->scope, &shard->fanout->vector, &wide);
