@@ -78,9 +78,12 @@ uint64_t log_grow_window(struct log *log, MDB_txn *txn)
 bool log_grow_keeps_reserve(struct log *log, MDB_txn *txn)
 {
     uint64_t meta_bytes = pages_of(txn, log->meta) * log->page_bytes;
+    uint64_t file = log->room.file_bytes;
 
-    return log_grow_window(log, txn) + meta_bytes + log->room.reserve_bytes <=
-           log->room.file_bytes;
+    /* The budget may have been raised far beyond what the disk can hold. */
+    return log_grow_window(log, txn) + meta_bytes +
+               smaller(log->room.reserve_bytes, RESERVE_BYTES(file)) <=
+           file;
 }
 
 /* The used part of the file, if no transaction can begin. */

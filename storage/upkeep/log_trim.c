@@ -403,8 +403,15 @@ static int trim_once(struct log *log, struct step *step)
     if (error == MDB_MAP_FULL) {
         log->start.postponed = true;
         error = trim(log, step);
-        log->start.postponed = false;
     }
+    /* A log that cannot trim would refuse every publish for good. The head
+     * takes the fewest new pages. */
+    if (error == MDB_MAP_FULL) {
+        step->shared = false;
+        error = trim(log, step);
+        step->shared = true;
+    }
+    log->start.postponed = false;
     if (error != 0) {
         return error;
     }

@@ -397,6 +397,10 @@ static void with_large_among_small(const char *dir)
     m.quiet_bytes = held("/quiet/a");
     trim();
     require(append("/busy/a", 1, 60000) == 0);
+    log_close(m.log);
+    m.bytes_max = 8192 * (uint64_t)MB; /* its reserve exceeds the quota */
+    open_log();
+    require(append("/busy/a", 1, 60000) == 0);
     close_log();
 }
 
