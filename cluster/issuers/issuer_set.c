@@ -157,10 +157,11 @@ static bool names(struct bytes keys, const uint8_t *key)
 }
 
 void issuer_set_configure(struct issuer_set *s,
+                          uint64_t wall_ms,
                           struct bytes before,
                           struct bytes now)
 {
-    uint64_t order = 1;
+    uint64_t order = wall_ms + 1;
 
     check(before.len % ISSUER_SET_KEY_BYTES == 0);
     check(now.len % ISSUER_SET_KEY_BYTES == 0);

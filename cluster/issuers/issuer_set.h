@@ -51,8 +51,13 @@ enum issuer_set_state issuer_set_state(const struct issuer_set *s,
  * last ran, and names now: keys, one behind the other. An issuer that is new
  * there is believed, one that is gone is withdrawn; all others stay what they
  * are. Only one that the set does not know is believed although it was named
- * before: its place may have been needed. */
+ * before: its place may have been needed.
+ *
+ * `wall_ms` orders the changes after those that this copy has not received yet,
+ * so that a new node's issuer does not displace an older one from a full set.
+ */
 void issuer_set_configure(struct issuer_set *s,
+                          uint64_t wall_ms,
                           struct bytes before,
                           struct bytes now);
 

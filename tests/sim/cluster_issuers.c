@@ -43,6 +43,7 @@ void world_issuers_begin(struct world_node *n)
 
     n->distrusts = n->distrusts || (!first && n->run % 8 < 2);
     issuer_set_configure(&d->issuers,
+                         0,
                          first ? bytes_of(NULL, 0)
                                : named(n, d->names_stolen, before),
                          named(n, !n->distrusts, now));

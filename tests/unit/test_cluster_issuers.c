@@ -66,7 +66,7 @@ TAP_CASE(what_others_said_is_known_after_a_restart)
     start(&i, dir, FIRST);
     heard = i.set;
     tap_check(!cluster_issuers_follow(&i, &heard));
-    issuer_set_configure(&heard, FIRST, SECOND);
+    issuer_set_configure(&heard, 0, FIRST, SECOND);
     tap_check(cluster_issuers_follow(&i, &heard));
     tap_check(!cluster_issuers_follow(&i, &heard));
     start(&i, dir, FIRST);
@@ -83,7 +83,7 @@ TAP_CASE(what_cannot_be_written_is_kept_in_memory_and_written_later)
 
     start(&i, dir, NONE);
     (void)snprintf(i.path, sizeof(i.path), "%s/later/issuers", dir);
-    issuer_set_configure(&heard, NONE, FIRST);
+    issuer_set_configure(&heard, 0, NONE, FIRST);
     tap_check(cluster_issuers_follow(&i, &heard));
     tap_check(i.unsaved);
     (void)snprintf(path, sizeof(path), "%s/later", dir);

@@ -49,10 +49,10 @@ TAP_CASE(whom_one_node_believes_all_do_until_one_withdraws_it)
 
     begin(&w, 1);
     tap_equal(issuer_at(&w, 0, issuer), ISSUER_SET_UNKNOWN);
-    issuer_set_configure(&issuers, none, issuer);
+    issuer_set_configure(&issuers, 0, none, issuer);
     start_with_issuers(&w, 1, &issuers);
     tap_equal(issuer_at(&w, 0, issuer), ISSUER_SET_BELIEVED);
-    issuer_set_configure(&issuers, issuer, none);
+    issuer_set_configure(&issuers, 0, issuer, none);
     start_with_issuers(&w, 2, &issuers);
     for (size_t i = 0; i < 3; i++) {
         tap_equal(issuer_at(&w, i, issuer), ISSUER_SET_WITHDRAWN);
@@ -68,7 +68,7 @@ TAP_CASE(what_a_node_hears_of_issuers_it_tells_on)
     begin(&w, 2);
     join(&w);
     issuer_set_configure(
-        &w.nodes[2].issuers, bytes_of(NULL, 0), bytes_of(key, sizeof(key)));
+        &w.nodes[2].issuers, 0, bytes_of(NULL, 0), bytes_of(key, sizeof(key)));
     start(&w, 2, id(2), secret, true);
     connect_nodes(&w, 0, 2, id(2));
     while (carry_bytes(&w, 0) || carry_bytes(&w, 1) || carry_bytes(&w, 2)) {

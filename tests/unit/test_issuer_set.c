@@ -28,7 +28,7 @@ static struct bytes keys(const char *letters)
 
 static void configure(struct issuer_set *s, const char *before, const char *now)
 {
-    issuer_set_configure(s, keys(before), keys(now));
+    issuer_set_configure(s, 0, keys(before), keys(now));
     issuer_set_check(s);
 }
 
@@ -230,14 +230,14 @@ TAP_CASE(with_as_many_as_fit_another_waits_for_a_place)
     static struct issuer_set a, b;
 
     for (uint32_t i = 0; i < ISSUER_SET_BELIEVED_MAX; i++) {
-        issuer_set_configure(&a, bytes_of(NULL, 0), numbered(i));
+        issuer_set_configure(&a, 0, bytes_of(NULL, 0), numbered(i));
     }
     meet(&a, &b);
-    issuer_set_configure(&b, bytes_of(NULL, 0), keys("a"));
+    issuer_set_configure(&b, 0, bytes_of(NULL, 0), keys("a"));
     tap_equal(issuer_set_state(&b, keys("a").data), ISSUER_SET_UNKNOWN);
     meet(&a, &b);
     tap_check(equal(&a, &b));
-    issuer_set_configure(&a, numbered(7), bytes_of(NULL, 0));
+    issuer_set_configure(&a, 0, numbered(7), bytes_of(NULL, 0));
     meet(&a, &b);
     tap_equal(issuer_set_state(&b, numbered(7).data), ISSUER_SET_WITHDRAWN);
     configure(&b, "a", "a");
@@ -250,8 +250,8 @@ TAP_CASE(of_those_named_at_once_all_nodes_leave_out_the_same)
     static struct issuer_set a, b;
 
     for (uint32_t i = 0; i < ISSUER_SET_BELIEVED_MAX; i++) {
-        issuer_set_configure(&a, bytes_of(NULL, 0), numbered(2 * i));
-        issuer_set_configure(&b, bytes_of(NULL, 0), numbered(2 * i + 1));
+        issuer_set_configure(&a, 0, bytes_of(NULL, 0), numbered(2 * i));
+        issuer_set_configure(&b, 0, bytes_of(NULL, 0), numbered(2 * i + 1));
     }
     meet(&a, &b);
     tap_check(equal(&a, &b));
@@ -270,8 +270,8 @@ TAP_CASE(past_the_bound_the_oldest_withdrawal_is_forgotten)
             tap_equal(issuer_set_state(&a, numbered(0).data),
                       ISSUER_SET_WITHDRAWN);
         }
-        issuer_set_configure(&a, bytes_of(NULL, 0), numbered(i));
-        issuer_set_configure(&a, numbered(i), bytes_of(NULL, 0));
+        issuer_set_configure(&a, 0, bytes_of(NULL, 0), numbered(i));
+        issuer_set_configure(&a, 0, numbered(i), bytes_of(NULL, 0));
         issuer_set_check(&a);
     }
     for (int i = 0; i < 2; i++) {

@@ -138,7 +138,7 @@ int cluster_issuers_open(struct cluster_issuers *i,
         return rc;
     }
     edition = i->set.edition;
-    issuer_set_configure(&i->set, before, named);
+    issuer_set_configure(&i->set, clock_now().wall_ms, before, named);
     i->unsaved = i->set.edition != edition || !bytes_equal(before, named);
     save(i);
     tell_refused(named, &i->set, NULL);
@@ -149,7 +149,7 @@ void cluster_issuers_name(struct cluster_issuers *i,
                           struct issuer_set *set,
                           struct bytes named)
 {
-    issuer_set_configure(set, i->named, named);
+    issuer_set_configure(set, clock_now().wall_ms, i->named, named);
     i->unsaved |= !bytes_equal(i->named, named);
     keep_named(i, named);
 }
