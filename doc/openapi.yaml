@@ -1748,6 +1748,7 @@ components:
         id: {type: string, description: A key's ID or a token's `sub` or `jti`.}
         until: {type: [integer, 'null'], format: int64, description: Unix time.}
         undo: {type: boolean}
+        force: {type: boolean, description: Ignore `limits.revocations_max`.}
     Revocation:
       type: object
       required: [id, all, until]

@@ -293,7 +293,6 @@ UNIT_NODE = \
 	%D%/unit/test_connection_record \
 	%D%/unit/test_client_table \
 	%D%/unit/test_cluster_api \
-	%D%/unit/test_capacity \
 	%D%/unit/test_stats \
 	%D%/unit/test_commit \
 	%D%/unit/test_holdback \
@@ -414,6 +413,7 @@ tests_unit_test_log_thread_SOURCES = %D%/unit/test_log_thread.c \
 
 UNIT_PROGRAM = \
 	%D%/unit/test_top \
+	%D%/unit/test_capacity \
 	%D%/unit/test_bench \
 	%D%/unit/test_bench_channel \
 	%D%/unit/test_bench_event \

@@ -197,33 +197,56 @@ bool registry_next(struct registry *r,
     return e != NULL;
 }
 
-size_t registry_count(struct registry *r, const char *prefix)
+static struct registry_usage measure(const struct registry *r,
+                                     const char *prefix,
+                                     size_t count_max)
 {
-    size_t count = 0;
-    size_t at;
+    struct registry_usage u = {.prefix = bytes_text(prefix)};
+    size_t at = registry_table_rank(r, u.prefix);
+    const struct registry_entry *e;
 
-    guard_lock(&r->guard);
-    at = registry_table_rank(r, bytes_text(prefix));
-    while (next_below(r, bytes_text(prefix), &at) != NULL) {
-        count++;
+    while (u.count < count_max && (e = next_below(r, u.prefix, &at)) != NULL) {
+        u.count++;
+        u.bytes += registry_table_size_of(e);
     }
+    return u;
+}
+
+static size_t count_up_to(struct registry *r, const char *prefix, size_t count)
+{
+    guard_lock(&r->guard);
+    count = measure(r, prefix, count).count;
     guard_unlock(&r->guard, false);
     return count;
 }
 
+size_t registry_count(struct registry *r, const char *prefix)
+{
+    return count_up_to(r, prefix, SIZE_MAX);
+}
+
 bool registry_reaches(struct registry *r, const char *prefix, size_t count)
 {
-    struct bytes start = bytes_text(prefix);
-    size_t found = 0;
-    size_t at;
+    return count_up_to(r, prefix, count) == count;
+}
+
+struct registry_usage registry_usage(struct registry *r, const char *prefix)
+{
+    struct registry_usage usage;
+    size_t i = 0;
 
     guard_lock(&r->guard);
-    at = registry_table_rank(r, start);
-    while (found < count && next_below(r, start, &at) != NULL) {
-        found++;
+    while (i < r->usage_count &&
+           !bytes_equal_text(r->usages[i].prefix, prefix)) {
+        i++;
     }
+    if (i == r->usage_count) {
+        check(i < REGISTRY_USAGES_MAX);
+        r->usages[r->usage_count++] = measure(r, prefix, SIZE_MAX);
+    }
+    usage = r->usages[i];
     guard_unlock(&r->guard, false);
-    return found == count;
+    return usage;
 }
 
 void registry_forget(struct registry *r, const char *key)

@@ -94,6 +94,17 @@ bool registry_next(struct registry *r,
 /* How many such names there are. */
 size_t registry_count(struct registry *r, const char *prefix);
 
+/* The number and memory of the keys that begin with `prefix` and have a value.
+ * Only the first call walks them; the registry then keeps both figures current.
+ * `prefix` is a constant, and at most REGISTRY_USAGES_MAX are in use. */
+#define REGISTRY_USAGES_MAX 4
+struct registry_usage {
+    struct bytes prefix;
+    size_t count;
+    size_t bytes;
+};
+struct registry_usage registry_usage(struct registry *r, const char *prefix);
+
 /* Whether there are `count` or more. It counts no further. */
 bool registry_reaches(struct registry *r, const char *prefix, size_t count);
 
@@ -104,7 +115,7 @@ void registry_forget(struct registry *r, const char *key);
  * forgotten. For a key that is not there, whether any may. */
 bool registry_forgot_since(struct registry *r, const char *key);
 
-/* The memory that it takes, about. Who adds keys looks at it first. */
+/* The memory that it takes, about. */
 size_t registry_bytes(struct registry *r);
 
 uint64_t registry_edition(const struct registry *r);

@@ -129,6 +129,22 @@ static uint64_t whole_before(struct registry *r, struct list *node)
     return 0;
 }
 
+/* `sign` is 1 for a new entry, and -1 for one that is freed. */
+static void account(struct registry *r,
+                    const struct registry_entry *e,
+                    int sign)
+{
+    size_t bytes = (size_t)sign * registry_table_size_of(e);
+
+    r->bytes += bytes;
+    for (size_t i = 0; e->value.len > 0 && i < r->usage_count; i++) {
+        if (bytes_starts_with(e->key, r->usages[i].prefix)) {
+            r->usages[i].count += (size_t)sign;
+            r->usages[i].bytes += bytes;
+        }
+    }
+}
+
 static void release(struct registry *r, struct registry_entry *e)
 {
     if (*bookmark_of(r, e->edition) == e) {
@@ -140,7 +156,7 @@ static void release(struct registry *r, struct registry_entry *e)
     if (is_shared(r, e)) {
         r->digests[e->bucket] -= digest_of(e);
     }
-    r->bytes -= registry_table_size_of(e);
+    account(r, e, -1);
     r->removals[registry_table_is_whole(e)].count -= e->value.len == 0;
     list_remove(&e->by_edition);
     list_remove(&e->removal);
@@ -201,7 +217,7 @@ void registry_table_replace(struct registry *r,
         r->count++;
     }
     r->entries[at] = e;
-    r->bytes += registry_table_size_of(e);
+    account(r, e, 1);
     list_push_back(&r->editions, &e->by_edition);
     list_init(&e->removal);
     if (e->value.len == 0) {

@@ -7,6 +7,7 @@
 #include "base/buffer.h"
 #include "base/container/list.h"
 #include "base/guard.h"
+#include "cluster/shared/registry.h"
 
 #include <stdatomic.h>
 
@@ -45,6 +46,9 @@ struct registry {
     struct registry_removals removals[2]; /* of whole keys: the second */
     uint64_t deleted_edition; /* the latest of the deleted entries */
     uint64_t whole_edition;   /* the latest of the whole keys */
+
+    struct registry_usage usages[REGISTRY_USAGES_MAX];
+    size_t usage_count;
 
     struct registry_archive *archive; /* may be NULL */
     uint64_t archived_edition; /* the latest of the entries that went there */

@@ -450,9 +450,9 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_REVOCATIONS_TOO_MANY] =
         ALIKE(409,
               "ConflictException",
-              "The revocation limit is reached: revoke the credential instead "
-              "of its ID or the reverse, undo some revocations, or "
-              "withdraw the issuer of the revoked keys"),
+              "The revocation limit is reached: repeat the request with "
+              "--force (in JSON, set force to true), and raise "
+              "limits.revocations_max"),
 #define X(name, setting)     \
     [PROBLEM_LIMIT_##name] = \
         ALIKE(429, "LimitExceededError", "Limit exceeded: " setting),

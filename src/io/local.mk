@@ -192,6 +192,8 @@ libio_a_SOURCES = \
 	%D%/server/server_common.h \
 	%D%/server/server_control.c \
 	%D%/server/server_control.h \
+	%D%/server/server_expiry.c \
+	%D%/server/server_expiry.h \
 	%D%/server/server_limits.c \
 	%D%/server/server_limits.h \
 	%D%/server/server_ports.c \

@@ -37,6 +37,7 @@ struct shard_world_options shard_world_defaults(void)
                    .presence_bytes_max = 1 << 20,
                    .resume_bytes_max = 1 << 20,
                    .resume_principal_max = 1000,
+                   .revocations_max = 1000,
                    .publish_events_max = CLIENT_MSG_EVENTS_MAX,
                    .request_timeout_ms = 15000,
                    .idle_timeout_ms = 75000,

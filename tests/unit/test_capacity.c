@@ -5,15 +5,28 @@
 #include "base/event/vector.h"
 #include "cluster/shared/registry.h"
 #include "cluster/shared/roster.h"
+#include "src/config/catalog/change.h"
+#include "src/config/compile/compile_quotas.h"
+#include "src/io/log/log_crowd.h"
+#include "src/node/api/erasure_store.h"
+#include "src/node/client/shard_state.h"
 #include "src/node/common/intake.h"
 #include "src/node/config/source_rules.h"
 #include "src/node/erasure/erasure_archive.h"
+#include "src/node/erasure/erasure_retire.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/mode/keys_in_use.h"
 #include "src/node/mode/mode.h"
 #include "src/node/monitor/health/capacity_table.h"
 #include "src/node/sink/sink_record.h"
+#include "storage/archive/archive_file.h"
+#include "tests/lib/log_fixture.h"
+#include "tests/lib/shard_world.h"
 #include "tests/lib/tap.h"
+
+/* The log has a function of that name too. */
+#define record_of member_record_of
+#include "tests/lib/membership_bench.h"
 
 #include <stdio.h>
 
@@ -22,7 +35,7 @@
 
 static struct config_snapshot config;
 static struct keys_in_use keys;
-static struct intake queue;
+static struct shard_world *world;
 static struct vector have;
 static struct capacity_inputs in;
 
@@ -33,21 +46,20 @@ static void begin(void)
 
     config = (struct config_snapshot){.apis = &rules};
     keys.count = 0;
-    in =
-        (struct capacity_inputs){.now_ms = NOW_MS,
-                                 .config = &config,
-                                 .registry = registry_new(8, (struct guard){0}),
-                                 .roster = roster_new(1, 2, (struct guard){0}),
-                                 .keys = &keys,
-                                 .queue = &queue,
-                                 .unfinished = &queue,
-                                 .have = &have};
+    world = shard_world_new(NULL);
+    in = (struct capacity_inputs){.now_ms = NOW_MS,
+                                  .config = &config,
+                                  .registry = world->registry,
+                                  .roster = world->roster,
+                                  .keys = &keys,
+                                  .queue = &world->intake,
+                                  .unfinished = &world->unfinished,
+                                  .have = &have};
 }
 
 static void end(void)
 {
-    registry_free(in.registry);
-    roster_free(in.roster);
+    shard_world_free(world);
 }
 
 static size_t warnings(const char *resource)
@@ -63,73 +75,223 @@ static size_t warnings(const char *resource)
     return count;
 }
 
-#define WARNS_FROM(resource, figure, first) \
-    do {                                    \
-        (figure) = (first)-1;               \
-        tap_equal(warnings(resource), 0);   \
-        (figure)++;                         \
-        tap_equal(warnings(resource), 1);   \
-    } while (0)
+/* Steps succeed up to the warning and beyond it, and one fails before twice as
+ * many have run. Returns the number of steps that caused the warning. */
+static unsigned fill(const char *resource,
+                     bool (*add)(void *context, unsigned n),
+                     void *context)
+{
+    unsigned warned = 0;
 
-TAP_CASE(a_fixed_limit_warns_from_80_percent)
+    while (warnings(resource) == 0) {
+        tap_check(add(context, ++warned));
+    }
+    tap_check(warned > 1 && add(context, warned + 1));
+    for (unsigned n = warned + 2; add(context, n); n++) {
+        tap_check(n < 2 * warned);
+    }
+    tap_equal(warnings(resource), 1);
+    return warned;
+}
+
+/* The log commits nothing, so any response is a refusal. */
+static bool publish(void *peer, unsigned n)
+{
+    (void)n;
+    shard_peer_publish(peer, "p", "/default/a", "1");
+    (void)shard_world_turn(world);
+    return shard_peer_lines(peer)[0] == '\0';
+}
+
+TAP_CASE(the_publish_queue_warns_before_it_refuses)
 {
     begin();
-    in.members_max = 32;
-    in.origins_max = 384;
-    config.size.limit = 4;
-    queue.bytes_max = 100;
-    WARNS_FROM("members", in.members, 26);
-    WARNS_FROM("origins", in.origins, 308);
-    WARNS_FROM("issuers", in.issuers, 205);
-    WARNS_FROM("catalog", config.size.used, 4);
-    WARNS_FROM("queue", queue.bytes, 80);
-    WARNS_FROM(
-        "erasures", in.erasure_bytes, (ERASURE_TABLE_BYTES_MAX * 4 + 4) / 5);
+    world->intake.bytes_max = 8192;
+    (void)fill("queue", publish, shard_world_websocket(world));
+    tap_equal(world->intake.refused, 1);
+    shard_world_settle(world);
+    tap_equal(warnings("queue"), 0);
     end();
 }
 
-TAP_CASE(the_archive_of_erasures_warns_by_what_the_volume_can_spare)
+static bool add_member(void *context, unsigned n)
 {
+    struct bench *b = context;
+
+    say_state(b, n, 5, GOSSIP_ALIVE);
+    in.members = membership_reachable(b->m);
+    return membership_find(b->m, n) != NULL;
+}
+
+TAP_CASE(the_member_limit_warns_before_a_node_is_refused)
+{
+    struct bench *b = bench_with(&membership_settings_default);
+
+    begin();
+    in.members_max = membership_settings_default.members_max;
+    tap_equal(fill("members", add_member, b), 25);
+    membership_free(b->m);
+    end();
+}
+
+static bool add_origin(void *log, unsigned n)
+{
+    static struct log_inbox inbox;
+    uint64_t crowd_ms = 0;
+    struct log_crowd crowd = {
+        .log = log, .inbox = &inbox, .trim_before_ms = &crowd_ms};
+    struct log_work work = {.nodes = alloc_zero(sizeof(uint64_t))};
+    struct vector all;
+
+    fixture_put_of(
+        log, FIXTURE_ORIGIN + 8 * (uint64_t)n, 0, (uint64_t)n << 16, 10);
+    log_seek_vector(log, &all);
+    in.origins = all.count;
+    tap_equal(log_crowd_prune(&crowd, &work, NULL), 0);
+    return crowd_ms == 0;
+}
+
+TAP_CASE(origins_warn_before_events_are_deleted_early)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    begin();
+    in.origins_max = LOG_ORIGINS_CROWDED(0);
+    tap_equal(fill("origins", add_origin, log), 307); /* and its own */
+    fixture_close(log);
+    end();
+}
+
+/* One user's request. */
+static bool erase(void *context, unsigned n)
+{
+    static const uint8_t nodes[16000];
+    const struct shard_peer *peer = context;
+    enum problem problem = erasure_store_put(
+        peer->client,
+        &(struct grant){.terms.principal = 1},
+        &(struct erasure){n,
+                          world->now.wall_ms,
+                          bytes_text("/default/a"),
+                          .nodes = bytes_of(nodes, sizeof(nodes))});
+
+    tap_check(problem == PROBLEM_NONE || problem == PROBLEM_ERASURES_SHARE);
+    in.erasure_bytes = world->shard->options.erasures->bytes;
+    return problem == PROBLEM_NONE;
+}
+
+TAP_CASE(erasures_in_memory_warn_before_a_user_is_refused)
+{
+    begin();
+    (void)fill("erasures", erase, shard_world_websocket(world));
+    end();
+}
+
+static bool erase_and_archive(void *retire, unsigned n)
+{
+    struct moment now = {.mono_ms = n * UINT64_C(100),
+                         .wall_ms = world->now.wall_ms};
+    uint64_t wait_ms = 0;
+
+    while (wait_ms <= 1) {
+        tap_equal(
+            erasure_retire_step(retire, &world->config, now, &wait_ms, NULL),
+            0);
+    }
+    return erase(world->peers[0], n);
+}
+
+TAP_CASE(the_archive_of_erasures_warns_before_a_user_is_refused)
+{
+    const struct archive_file_options file = {
+        tap_temp_dir(), "erasures", .describe = erasure_archive_describe};
+    struct erasure_progress applied = {
+        .blanked = UINT64_MAX, .wiped = UINT64_MAX, .swept = UINT64_MAX};
+    struct erasure_table *table = erasure_table_new(1);
     struct registry_archive archive;
-    struct archive items = {0};
+    struct archive *items = NULL;
 
     begin();
-    erasure_archive_attach(in.registry, &items, &archive);
-    erasure_archive_limit(&archive, erasure_kept_ms(0, false), 200000000);
-    WARNS_FROM("erasure_archive", items.bytes, 80000000);
+    (void)shard_world_websocket(world);
+    tap_equal(archive_file_open(&file, &items, NULL), 0);
+    erasure_archive_attach(in.registry, items, &archive);
+    (void)fill("erasure_archive",
+               erase_and_archive,
+               &(struct erasure_retire){
+                   in.registry, table, &applied, .spare_bytes = 70000000});
+    tap_equal(erasure_archive_usage(in.registry).limit, 35000000);
+    tap_equal(warnings("erasures"), 0);
+    erasure_table_free(table);
     end();
+    archive_file_close(items);
 }
 
-static void put(const char *prefix, unsigned number, struct bytes value)
+static const uint8_t large[200000];
+
+static bool park(void *sink, unsigned n)
 {
+    char id[16];
+
+    (void)snprintf(id, sizeof(id), "%u", n);
+    if (!sink_record_can_park(sink, id, SIZE_MAX)) {
+        return false;
+    }
+    sink_record_put(
+        sink, SINK_RECORD_PARKED, id, bytes_of(large, sizeof(large)));
+    return true;
+}
+
+TAP_CASE(parked_events_have_their_own_memory_and_warn_before_it_is_full)
+{
+    struct sink_record sink = {.name = "a"};
     char key[REGISTRY_KEY_BYTES_MAX];
 
-    (void)snprintf(key, sizeof(key), "%s%016x", prefix, number);
-    registry_put(in.registry, NOW_MS, key, value);
-}
-
-TAP_CASE(revocations_warn_until_one_is_undone)
-{
     begin();
-    for (unsigned n = 0; n * 5 < REVOCATION_COUNT_MAX * 4; n++) {
-        put(REVOCATION_PREFIX, n, bytes_text("revoked"));
+    sink.shard = world->shard;
+    for (int n = 0; registry_bytes(in.registry) < SINK_RECORD_BYTES_MAX; n++) {
+        (void)snprintf(key, sizeof(key), REVOCATION_PREFIX "%016x", n);
+        registry_put(in.registry, NOW_MS, key, bytes_of(large, sizeof(large)));
     }
-    tap_equal(warnings("revocations"), 1);
-    put(REVOCATION_PREFIX, 0, bytes_text(""));
-    tap_equal(warnings("revocations"), 0);
+    tap_equal(fill("parked", park, &sink), 135);
+    sink_record_remove(&sink, SINK_RECORD_PARKED, "1");
+    tap_check(park(&sink, 0) && !park(&sink, 1));
     end();
 }
 
-TAP_CASE(the_registry_warns_before_sinks_cannot_park)
+static const struct resource *accept_all(void *context,
+                                         const struct catalog *c,
+                                         struct why *why)
 {
-    static uint8_t value[200000];
+    (void)context;
+    (void)c;
+    (void)why;
+    return NULL;
+}
+
+static bool add_namespace(void *context, unsigned n)
+{
+    struct change *c = context;
+    char name[16];
+
+    (void)snprintf(name, sizeof(name), "n%u", n);
+    (void)catalog_put(
+        &c->catalog,
+        &(struct resource){.kind = RESOURCE_NAMESPACE,
+                           .api = "default",
+                           .name = name,
+                           .spec = bytes_of(large, sizeof(large))});
+    compile_quotas_count(&config, &c->catalog);
+    return change_finish(c);
+}
+
+TAP_CASE(the_catalog_warns_before_a_change_is_refused)
+{
+    struct change c = {.world = &(struct change_world){.judge = accept_all}};
 
     begin();
-    for (unsigned n = 0; warnings("registry") == 0; n++) {
-        put("parked/", n, bytes_of(value, sizeof(value)));
-        tap_check(registry_bytes(in.registry) < SINK_RECORD_BYTES_MAX);
-    }
-    tap_check(registry_bytes(in.registry) > SINK_RECORD_BYTES_MAX / 4 * 3);
+    tap_equal(fill("catalog", add_namespace, &c), 68);
+    tap_check(strstr(c.why.text, "the total size") != NULL);
+    catalog_done(&c.catalog);
     end();
 }
 

@@ -475,9 +475,7 @@ TAP_CASE(revocations_that_arrive_together_all_end_their_connections)
         }
         for (size_t n = 0; n < counts[round]; n++) {
             tap_check(revocation_of_credential(bytes_text(keys[n]), &r));
-            tap_equal(revocation_put(
-                          &(struct revocation_table){0}, w->registry, 1, &r),
-                      0);
+            revocation_put(w->registry, 1, &r);
         }
         shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_TICK});
         shard_world_settle(w);

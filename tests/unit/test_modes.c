@@ -181,10 +181,7 @@ static void take_back(unsigned who, bool undo)
     struct revocation r;
 
     tap_check(revocation_of_credential(bytes_text(token(who)), &r));
-    tap_equal(
-        revocation_put(
-            &(struct revocation_table){0}, w->registry, w->now.wall_ms, &r),
-        0);
+    revocation_put(w->registry, w->now.wall_ms, &r);
     tap_check(!undo || revocation_undo(w->registry, w->now.wall_ms, r.name));
     shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_TICK});
 }

@@ -13,6 +13,7 @@
 
 #include <stdio.h>
 
+#define COUNT_MAX 1000
 #define HOUR_MS UINT64_C(3600000)
 
 /* One shard's view of a registry. */
@@ -41,13 +42,22 @@ static bool hits(struct view *v, const char *id, uint64_t wall_ms)
     return revocation_hits(&v->t, &g.terms, wall_ms);
 }
 
+static int store(struct view *v, uint64_t wall_ms, struct revocation *one)
+{
+    if (!revocation_fits(v->r, one, COUNT_MAX)) {
+        return RC_TOO_LARGE;
+    }
+    revocation_put(v->r, wall_ms, one);
+    return 0;
+}
+
 static int put(struct view *v, const char *id, uint64_t end_ms)
 {
     struct revocation one;
 
     revocation_of_id(bytes_text(id), &one);
     one.end_ms = end_ms;
-    return revocation_put(&v->t, v->r, 1, &one);
+    return store(v, 1, &one);
 }
 
 static bool undo(struct view *v, const char *id)
@@ -87,7 +97,7 @@ static int put_many(struct view *v, enum revocation_kind kind, int count)
             tap_check(revocation_of_credential(bytes_text(text), &one));
         }
         one.end_ms = 24 * HOUR_MS;
-        if (revocation_put(&v->t, v->r, 1, &one) != 0) {
+        if (store(v, 1, &one) != 0) {
             return i;
         }
         (void)revocation_look(&v->t, v->r);
@@ -95,16 +105,63 @@ static int put_many(struct view *v, enum revocation_kind kind, int count)
     return count;
 }
 
-TAP_CASE(no_kind_takes_the_reserve_of_another_and_none_gives_way)
+TAP_CASE(only_keys_get_the_reserve_and_no_revocation_makes_room)
 {
     CLEANUP(view_done) struct view v = view_new();
-    const int all = REVOCATION_COUNT_MAX + 1;
+    const int all = 2 * REVOCATION_RESERVE;
 
-    tap_equal(put_many(&v, REVOCATION_ID, all), REVOCATION_COUNT_MAX);
-    tap_equal(put_many(&v, REVOCATION_TOKEN, all), REVOCATION_RESERVE);
+    tap_equal(put_many(&v, REVOCATION_ID, all), COUNT_MAX);
+    tap_equal(put_many(&v, REVOCATION_TOKEN, all), 0);
     tap_equal(put_many(&v, REVOCATION_KEY, all), REVOCATION_RESERVE);
-    tap_equal(v.t.rows.count, REVOCATION_COUNT_MAX + 2 * REVOCATION_RESERVE);
+    tap_equal(v.t.rows.count, COUNT_MAX + REVOCATION_RESERVE);
     tap_check(hits(&v, "user-0-0", 0));
+    revocation_sweep(&v.t, v.r, 26 * HOUR_MS);
+    tap_equal(registry_usage(v.r, REVOCATION_PREFIX).count,
+              COUNT_MAX + REVOCATION_RESERVE - REVOCATION_SWEEP_MAX);
+}
+
+TAP_CASE(a_year_of_logouts_keeps_only_the_tokens_that_are_still_valid)
+{
+    CLEANUP(view_done) struct view v = view_new();
+
+    for (uint64_t n = 1; n <= 365 * 24 * 3; n++) {
+        uint64_t now_ms = n * HOUR_MS / 3;
+        struct revocation one = {.name = n, .end_ms = now_ms + 24 * HOUR_MS};
+
+        revocation_sweep(&v.t, v.r, now_ms);
+        tap_equal(store(&v, now_ms, &one), 0);
+        tap_equal(revocation_look(&v.t, v.r), 1);
+        tap_equal(registry_usage(v.r, REVOCATION_PREFIX).count,
+                  smaller(n, 25 * 3 + 1));
+    }
+}
+
+static void replicate(struct view *from, struct view *to)
+{
+    CLEANUP(buffer_done) struct buffer news = {.cap = REGISTRY_NEWS_BYTES_MAX};
+
+    tap_check(registry_news(from->r, &(uint64_t){0}, true, &news));
+    tap_equal(registry_merge(to->r, buffer_view(&news)), 0);
+}
+
+TAP_CASE(a_sweep_does_not_undo_a_renewal_on_the_other_side_of_a_partition)
+{
+    CLEANUP(view_done) struct view a = view_new();
+    CLEANUP(view_done) struct view b = view_new();
+    struct revocation renewal;
+
+    tap_equal(put(&a, "renewed", 9000), 0);
+    tap_equal(put(&a, "expired", 9000), 0);
+    replicate(&a, &b);
+    tap_check(hits(&b, "renewed", 0));
+    revocation_of_id(bytes_text("renewed"), &renewal);
+    revocation_put(a.r, HOUR_MS, &renewal);
+    revocation_sweep(&b.t, b.r, 2 * HOUR_MS);
+    replicate(&b, &a);
+    replicate(&a, &b);
+    tap_check(hits(&a, "renewed", 3 * HOUR_MS));
+    tap_check(hits(&b, "renewed", 3 * HOUR_MS));
+    tap_equal(registry_usage(a.r, REVOCATION_PREFIX).count, 1);
 }
 
 TAP_CASE(one_holds_until_its_end_is_never_shortened_and_is_swept_later)
@@ -136,9 +193,8 @@ TAP_CASE(there_are_so_many_and_the_cursors_of_sinks_are_no_news)
 {
     CLEANUP(view_done) struct view v = view_new();
 
-    fill(&v, REVOCATION_COUNT_MAX - REVOCATION_RESERVE, "?");
-    tap_equal(put_many(&v, REVOCATION_ID, REVOCATION_RESERVE - 1),
-              REVOCATION_RESERVE - 1);
+    fill(&v, COUNT_MAX - 1, "?");
+    tap_equal(revocation_look(&v.t, v.r), COUNT_MAX - 1);
     tap_equal(put(&v, "last", 9), 0);
     tap_equal(revocation_look(&v.t, v.r), 1); /* no other is read again */
     tap_equal(put(&v, "more", 9), RC_TOO_LARGE);
@@ -149,7 +205,7 @@ TAP_CASE(there_are_so_many_and_the_cursors_of_sinks_are_no_news)
 
     revocation_sweep(&v.t, v.r, 2 * HOUR_MS);
     tap_equal(put(&v, "more", 9), 0);
-    tap_equal(registry_count(v.r, REVOCATION_PREFIX), REVOCATION_COUNT_MAX);
+    tap_equal(registry_count(v.r, REVOCATION_PREFIX), COUNT_MAX);
 }
 
 TAP_CASE(an_undo_is_seen_even_if_the_registry_has_forgotten_it)
@@ -200,6 +256,8 @@ TAP_CASE(a_table_follows_random_changes)
             }
             revocation_sweep(&v.t, v.r, HOUR_MS + now);
         }
+        tap_equal(registry_usage(v.r, REVOCATION_PREFIX).count,
+                  registry_count(v.r, REVOCATION_PREFIX));
     }
 }
 

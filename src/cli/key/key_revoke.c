@@ -38,6 +38,7 @@ static const struct options_entry revoke_entries[] = {
      "When the revocation ends: 2026-12-31, 2026-12-31T12:00:00Z or Unix "
      "seconds (default: when the key expires; never for an ID).",
      false},
+    {"force", NULL, "Revoke even above limits.revocations_max.", false},
     {"undo", NULL, "Cancel the revocation.", false},
 };
 
@@ -132,6 +133,7 @@ static int run_revoke(const struct options *o)
     if (until != NULL) {
         buffer_printf(&body, ",\"until\":%" PRIu64, until_s);
     }
+    buffer_text(&body, options_has(o, "force") ? ",\"force\":true" : "");
     buffer_text(&body, options_has(o, "undo") ? ",\"undo\":true}" : "}");
     status = ask(o, buffer_view(&body), &answer);
     if (status == 0) {

@@ -206,6 +206,11 @@ static const struct settings_entry node_entries[] = {
            "5", CLIENT_MSG_EVENTS_MAX, CLIENT_MSG_EVENTS_MOST,
            "Maximum number of events per publish (5 at AWS). Their total size "
            "is still limited to that of five events.", EITHER),
+    NUMBER("limits.revocations_max", api.limits.revocations_max, "200000", 1,
+           1000000,
+           "Number of revocations at which this node refuses further IDs and "
+           "tokens, unless the request is forced. API keys have a reserve "
+           "above it.", AGAIN),
     SIZE("limits.presence_bytes_max", api.limits.presence_bytes_max,
          "64M", 1 * K, 64 * G,
          "Memory for the presence of this node's subscribers, which is copied "

@@ -20,6 +20,7 @@
 #include "src/io/server/server_cluster.h"
 #include "src/io/server/server_common.h"
 #include "src/io/server/server_control.h"
+#include "src/io/server/server_expiry.h"
 #include "src/io/server/server_limits.h"
 #include "src/io/server/server_ports.h"
 #include "src/io/server/server_shards.h"
@@ -349,7 +350,9 @@ static int prepare(struct server *server)
 
     server_ports_init(ports, options, server->common.shard_count);
     rc = server_ports_open(ports, server->why);
-    server_control_note_expiry(&server->common, server->tls_context);
+    server_expiry_note_tls(&server->common, server->tls_context);
+    server_expiry_note_backends(&server->common);
+    server_expiry_note_engines(&server->common);
     if (rc != 0) {
         return rc;
     }

@@ -361,6 +361,9 @@ void server_common_close(struct server_common *c)
     for (size_t i = 0; i < c->all_metrics_count; i++) {
         free(c->all_metrics[i]);
     }
+    for (size_t i = 0; i < SERVER_CERTIFICATES_COUNT; i++) {
+        buffer_done(&c->certificates[i]);
+    }
     config_snapshot_unref(c->config);
     cluster_status_done(&c->status);
 }

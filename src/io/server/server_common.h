@@ -18,6 +18,14 @@
 #define SERVER_ISSUERS_BYTES_MAX \
     (ISSUER_SET_BELIEVED_MAX * ISSUER_SET_KEY_BYTES)
 
+/* Groups of files that are reloaded independently (server_expiry.h). */
+enum server_certificates {
+    SERVER_CERTIFICATES_TLS,
+    SERVER_CERTIFICATES_BACKENDS,
+    SERVER_CERTIFICATES_ENGINES,
+    SERVER_CERTIFICATES_COUNT,
+};
+
 struct server_common {
     const struct server_options *options; /* of the start */
     const struct server_options
@@ -42,6 +50,9 @@ struct server_common {
     atomic_size_t connections; /* of clients */
 
     atomic_size_t erasure_bytes; /* of the main thread's table */
+
+    /* Arrays of struct capacity_certificate, under status.lock. */
+    struct buffer certificates[SERVER_CERTIFICATES_COUNT];
 
     /* A thread writes its own; all are summed up for who asks. */
     struct metrics *log_metrics;

@@ -9,6 +9,7 @@
 #include "proto/json/json_value.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
+#include "src/io/server/server_expiry.h"
 #include "src/io/tls/tls_self_test.h"
 #include "src/node/api/control_api.h"
 #include "src/node/common/disk_stall.h"
@@ -89,19 +90,6 @@ static void watch(struct server_control *c, const struct server_options *o)
     }
 }
 
-void server_control_note_expiry(const struct server_common *common,
-                                const struct tls_context *context)
-{
-    if (context != NULL) {
-        metrics_set(common->server_metrics,
-                    certificate_start_s,
-                    tls_context_start_s(context));
-        metrics_set(common->server_metrics,
-                    certificate_expiry_timestamp_seconds,
-                    tls_context_expiry_s(context));
-    }
-}
-
 int server_control_tls_context(const struct server_tls *tls,
                                struct tls_context **ret,
                                struct why *why)
@@ -125,7 +113,7 @@ int server_control_tls_context(const struct server_tls *tls,
 }
 
 /* Every shard gets it for new connections. An unusable one changes nothing. */
-static void reload_certificate(const struct server_common *common,
+static void reload_certificate(struct server_common *common,
                                const struct server_shards *shards)
 {
     const struct server_tls *tls = common->options->tls;
@@ -148,7 +136,7 @@ static void reload_certificate(const struct server_common *common,
 
         mailbox_post(shards->mailboxes[i], &mail, 1);
     }
-    server_control_note_expiry(common, context);
+    server_expiry_note_tls(common, context);
     tls_context_unref(context);
     logger_line(
         LOGGER_TLS_RELOADED, "file=\"%s\"", tls->context.certificate_file);
@@ -156,7 +144,7 @@ static void reload_certificate(const struct server_common *common,
 
 /* Make outbound requests read the CA certificates again, unless
  * backends.ca_file is unusable. `backends` may be NULL. */
-static void reload_backend_ca(const struct server_common *common,
+static void reload_backend_ca(struct server_common *common,
                               struct backend_loop *backends)
 {
     const char *ca_file = common->options->backends.http.ca_file;
@@ -169,9 +157,12 @@ static void reload_backend_ca(const struct server_common *common,
                     "reason=\"backends.ca_file: %s\" action=\"the CA "
                     "certificates that were already read stay in use\"",
                     why.text);
-    } else if (backends != NULL) {
+        return;
+    }
+    if (backends != NULL) {
         backend_loop_renew(backends);
     }
+    server_expiry_note_backends(common);
     tls_context_unref(context);
 }
 
@@ -196,6 +187,7 @@ static bool reload(struct server_control *c,
         server_control_follow(c);
         server_control_tell_sources(c);
         server_cluster_name_issuers(c->threads, next->issuers);
+        server_expiry_note_engines(common);
         watch(c, next);
         audit_log_note(&common->audit, "reload");
     }

@@ -33,10 +33,6 @@ int server_control_tls_context(const struct server_tls *tls,
                                struct tls_context **ret,
                                struct why *why);
 
-/* Set the gauge of the certificate's expiry. `context` is NULL without TLS. */
-void server_control_note_expiry(const struct server_common *common,
-                                const struct tls_context *context);
-
 /* Answer a call for the control plane (control_api.h): behind the rules that
  * follow from it, and once what it has changed is on disk. The cluster's thread
  * waits for the other copies and then responds. */

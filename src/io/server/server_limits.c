@@ -41,6 +41,7 @@ static void measure_log(struct server_common *c, struct capacity_inputs *in)
 void server_limits_measure(struct server_common *c, struct capacity_list *ret)
 {
     CLEANUP(buffer_done) struct buffer usage = {.cap = SIZE_MAX / 4};
+    CLEANUP(buffer_done) struct buffer certificates = {.cap = SIZE_MAX / 4};
     struct config_snapshot *config;
     struct vector have;
     struct capacity_inputs in = {
@@ -63,7 +64,12 @@ void server_limits_measure(struct server_common *c, struct capacity_list *ret)
     in.config = config = config_snapshot_ref(c->config);
     in.issuers = c->status.issuer_count;
     in.members = c->status.live_count;
+    for (size_t i = 0; i < SERVER_CERTIFICATES_COUNT; i++) {
+        buffer_append(&certificates, buffer_view(&c->certificates[i]));
+    }
     pthread_mutex_unlock(&c->status.lock);
+    in.certificates = (const void *)certificates.data;
+    in.certificate_count = certificates.len / sizeof(*in.certificates);
     index_usage_namespaces(log_index(c->log), copy_usage, &usage);
     in.namespaces = (const void *)usage.data;
     in.namespace_count = usage.len / sizeof(*in.namespaces);

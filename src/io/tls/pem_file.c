@@ -10,6 +10,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
+#include <time.h>
 
 #define PEM_BYTES_MAX ((size_t)16 << 20)
 
@@ -135,6 +136,46 @@ int pem_file_trust(SSL_CTX *ssl,
     }
     sk_X509_INFO_pop_free(items, X509_INFO_free);
     return good && any ? 0 : RC_MALFORMED;
+}
+
+static uint64_t seconds_of(const ASN1_TIME *time)
+{
+    struct tm parts;
+    time_t seconds = ASN1_TIME_to_tm(time, &parts) ? timegm(&parts) : 0;
+
+    return seconds > 0 ? (uint64_t)seconds : 0;
+}
+
+void pem_file_describe(X509 *x, struct pem_file_certificate *ret)
+{
+    *ret = (struct pem_file_certificate){
+        .subject = X509_subject_name_hash(x),
+        .start_s = seconds_of(X509_get0_notBefore(x)),
+        .expiry_s = seconds_of(X509_get0_notAfter(x))};
+    (void)X509_NAME_get_text_by_NID(
+        X509_get_subject_name(x), NID_commonName, ret->name, sizeof(ret->name));
+}
+
+size_t pem_file_certificates(const char *path,
+                             struct pem_file_certificate *ret,
+                             size_t max)
+{
+    CLEANUP(pem_close) struct pem_file f = {0};
+    char passphrase[] = ""; /* so that OpenSSL never prompts for one */
+    size_t count = 0;
+    struct why why;
+    X509 *x;
+
+    if (pem_open(&f, path, &why) != 0) {
+        return 0;
+    }
+    while (count < max &&
+           (x = PEM_read_bio_X509_AUX(f.bio, NULL, NULL, passphrase)) != NULL) {
+        pem_file_describe(x, &ret[count++]);
+        X509_free(x);
+    }
+    ERR_clear_error();
+    return count;
 }
 
 int pem_file_check_encoding(const char *path, struct why *why)

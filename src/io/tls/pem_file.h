@@ -11,8 +11,11 @@
 #include "base/why.h"
 
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 struct ssl_ctx_st;
+struct x509_st;
 
 /* The context's own certificate, followed by its chain. */
 int pem_file_use_chain(struct ssl_ctx_st *ssl,
@@ -28,6 +31,21 @@ int pem_file_trust(struct ssl_ctx_st *ssl,
                    const char *path,
                    bool for_clients,
                    struct why *why);
+
+struct pem_file_certificate {
+    char name[48];         /* the start of its common name; any bytes */
+    unsigned long subject; /* a hash */
+    uint64_t start_s;      /* Unix time */
+    uint64_t expiry_s;
+};
+
+/* Describe the first `max` certificates, and return their number. A file that
+ * cannot be read has none: whoever uses it reports that. */
+size_t pem_file_certificates(const char *path,
+                             struct pem_file_certificate *ret,
+                             size_t max);
+
+void pem_file_describe(struct x509_st *x, struct pem_file_certificate *ret);
 
 /* For a file that libcurl opens itself. RC_UNSUPPORTED, with a message: it is
  * UTF-16 or UTF-32. */

@@ -16,7 +16,6 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 struct tls_context {
     SSL_CTX *ssl;
@@ -281,24 +280,10 @@ void tls_context_unref(struct tls_context *context)
     }
 }
 
-static uint64_t seconds_of(const ASN1_TIME *time)
+void tls_context_certificate(const struct tls_context *context,
+                             struct pem_file_certificate *ret)
 {
-    struct tm parts;
-    time_t seconds = ASN1_TIME_to_tm(time, &parts) ? timegm(&parts) : 0;
-
-    return seconds > 0 ? (uint64_t)seconds : 0;
-}
-
-uint64_t tls_context_start_s(const struct tls_context *context)
-{
-    return seconds_of(
-        X509_get0_notBefore(SSL_CTX_get0_certificate(context->ssl)));
-}
-
-uint64_t tls_context_expiry_s(const struct tls_context *context)
-{
-    return seconds_of(
-        X509_get0_notAfter(SSL_CTX_get0_certificate(context->ssl)));
+    pem_file_describe(SSL_CTX_get0_certificate(context->ssl), ret);
 }
 
 struct ssl_ctx_st *tls_context_openssl(const struct tls_context *context)

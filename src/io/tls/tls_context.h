@@ -56,9 +56,10 @@ int tls_context_new_client(const char *ca_file,
 struct tls_context *tls_context_ref(struct tls_context *context);
 void tls_context_unref(struct tls_context *context); /* accepts NULL */
 
-/* When a server's certificate starts and ends, in Unix time. */
-uint64_t tls_context_start_s(const struct tls_context *context);
-uint64_t tls_context_expiry_s(const struct tls_context *context);
+/* Describe a server's own certificate. */
+struct pem_file_certificate;
+void tls_context_certificate(const struct tls_context *context,
+                             struct pem_file_certificate *ret);
 
 /* For src/io/tls/tls only: OpenSSL's SSL_CTX, owned by the context. */
 struct ssl_ctx_st *tls_context_openssl(const struct tls_context *context);

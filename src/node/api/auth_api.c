@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cluster/shared/registry.h"
 #include "config.h"
+#include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
 #include "proto/http/http_request.h"
@@ -28,8 +29,6 @@
 #include "src/node/mode/modes.h"
 
 #include <inttypes.h>
-
-#define LIST_BYTES_MAX ((size_t)16 << 20)
 
 static void print(const struct revocation *r, struct buffer *out)
 {
@@ -108,6 +107,7 @@ enum problem auth_api_revoke(struct client *client,
     struct shard *shard = client->shard;
     const struct shard_options *o = &shard->options;
     struct revocation_table *table = modes_revocations(&shard->modes);
+    struct bytes body = http_request_body(client->request);
     struct revocation r;
     bool undo;
 
@@ -117,7 +117,7 @@ enum problem auth_api_revoke(struct client *client,
     if (control_api_is_full(client)) {
         return PROBLEM_BUSY;
     }
-    if (!read_request(http_request_body(client->request), now, &r, &undo)) {
+    if (!read_request(body, now, &r, &undo)) {
         return PROBLEM_REVOCATION_MALFORMED;
     }
     if (METRICS_SUM(
@@ -127,8 +127,13 @@ enum problem auth_api_revoke(struct client *client,
     if (undo && !revocation_undo(o->registry, now.wall_ms, r.name)) {
         return PROBLEM_REVOCATION_UNKNOWN;
     }
-    if (!undo && revocation_put(table, o->registry, now.wall_ms, &r) != 0) {
-        return PROBLEM_REVOCATIONS_TOO_MANY;
+    if (!undo) {
+        if (!json_value_true(json_value_find(body, "force")) &&
+            !revocation_fits(
+                o->registry, &r, o->rules.limits->revocations_max)) {
+            return PROBLEM_REVOCATIONS_TOO_MANY;
+        }
+        revocation_put(o->registry, now.wall_ms, &r);
     }
     audit(
         client,
@@ -150,7 +155,7 @@ enum problem auth_api_list(struct client *client, struct moment now)
 
     buffer_init(&copy, SIZE_MAX / 4);
     registry_copy(client->shard->options.registry, REVOCATION_PREFIX, &copy);
-    buffer_init(&out, LIST_BYTES_MAX);
+    buffer_init(&out, ANSWER_CONTROL_BYTES_MAX);
     buffer_text(&out, "{\"revocations\":[");
     for (struct bytes rest = buffer_view(&copy); revocation_take(&rest, &r);) {
         if (r.end_ms > now.wall_ms) {
@@ -160,7 +165,13 @@ enum problem auth_api_list(struct client *client, struct moment now)
     }
     buffer_text(&out, "]}");
     if (out.overflowed) {
-        return PROBLEM_REVOCATIONS_TOO_MANY;
+        const struct problem_words words = {
+            .message = "There are too many revocations to list. All of them "
+                       "are in effect"};
+
+        http_answer_problem(
+            client, now, PROBLEM_REVOCATIONS_TOO_MANY, &words, NULL);
+        return PROBLEM_NONE;
     }
     http_answer(client, now, 200, "application/json", buffer_view(&out));
     return PROBLEM_NONE;

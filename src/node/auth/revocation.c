@@ -7,7 +7,6 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "base/moment.h"
-#include "base/rc.h"
 #include "base/text.h"
 #include "cluster/shared/registry.h"
 #include "proto/appsync/credentials.h"
@@ -26,7 +25,6 @@
 struct revocation_row {
     struct map_node node; /* by name */
     struct heap_node end;
-    enum revocation_kind kind;
 };
 
 static bool of_key(struct bytes text, struct revocation *ret)
@@ -133,26 +131,31 @@ bool revocation_holds(struct registry *r, uint64_t wall_ms, uint64_t name)
     return stored_end_ms(r, name) > wall_ms;
 }
 
-int revocation_put(const struct revocation_table *t,
-                   struct registry *r,
-                   uint64_t wall_ms,
-                   struct revocation *revocation)
+bool revocation_fits(struct registry *r,
+                     const struct revocation *revocation,
+                     size_t count_max)
+{
+    if (revocation_kind_of(revocation) == REVOCATION_KEY) {
+        count_max += REVOCATION_RESERVE;
+    }
+    return registry_usage(r, REVOCATION_PREFIX).count < count_max ||
+           stored_end_ms(r, revocation->name) > 0;
+}
+
+void revocation_put(struct registry *r,
+                    uint64_t wall_ms,
+                    struct revocation *revocation)
 {
     CLEANUP(buffer_done) struct buffer value;
     char key[REGISTRY_KEY_BYTES_MAX];
     uint64_t before_ms = stored_end_ms(r, revocation->name);
 
     buffer_init(&value, REGISTRY_VALUE_BYTES_MAX);
-    if (before_ms == 0 && t->rows.count >= REVOCATION_COUNT_MAX &&
-        t->counts[revocation_kind_of(revocation)] >= REVOCATION_RESERVE) {
-        return RC_TOO_LARGE;
-    }
     revocation->end_ms = larger(revocation->end_ms, before_ms);
     buffer_u64(&value, revocation->end_ms);
     buffer_blob(&value, bytes_text(revocation->id));
     registry_put(
         r, wall_ms, key_of(revocation->name, key), buffer_view(&value));
-    return 0;
 }
 
 bool revocation_undo(struct registry *r, uint64_t wall_ms, uint64_t name)
@@ -186,28 +189,31 @@ static void remove_row(struct map_node *node, void *context)
     struct revocation_table *t = context;
     struct revocation_row *row = map_entry(node, struct revocation_row, node);
 
-    t->counts[row->kind]--;
     heap_remove(&t->ends, &row->end);
     map_remove(&t->rows, node);
     free(node);
 }
 
-/* The registry decides, because another thread may just have extended one. */
+/* The registry decides, because another thread may just have extended one. A
+ * removal gets the earliest possible stamp, so that it loses against a renewal
+ * that this node has not received yet. */
 void revocation_sweep(struct revocation_table *t,
                       struct registry *r,
                       uint64_t wall_ms)
 {
     uint64_t before_ms = wall_ms - smaller(wall_ms, KEPT_MS);
+    size_t left = REVOCATION_SWEEP_MAX;
     struct heap_node *first;
 
-    while ((first = heap_first(&t->ends)) != NULL && first->due < before_ms) {
+    while (left-- > 0 && (first = heap_first(&t->ends)) != NULL &&
+           first->due < before_ms) {
         struct map_node *node =
             &list_entry(first, struct revocation_row, end)->node;
         uint64_t name;
 
         memcpy(&name, node->key.data, sizeof(name));
         if (stored_end_ms(r, name) < before_ms) {
-            (void)revocation_undo(r, wall_ms, name);
+            (void)revocation_undo(r, 0, name);
         }
         remove_row(node, t);
     }
@@ -235,8 +241,6 @@ static size_t follow(struct revocation_table *t, struct registry *r)
             continue;
         }
         row = map_add(&t->rows, sizeof(*row), key);
-        row->kind = revocation_kind_of(&one);
-        t->counts[row->kind]++;
         heap_node_init(&row->end);
         heap_insert(&t->ends, &row->end, one.end_ms);
         if (t->recent_count++ < REVOCATION_RECENT_MAX) {

@@ -17,17 +17,17 @@
 #define REVOCATION_PREFIX "revoked/"
 #define REVOCATION_RECENT_MAX 16
 
-/* All kinds share the first limit. Beyond it, a kind is refused only if it has
- * used its own reserve, so deleted users or logouts cannot keep an admin from
- * revoking a key. No revocation ever gives way to another. */
-#define REVOCATION_COUNT_MAX 100000
+/* API keys may exceed the limit by this number, so that deleted users and
+ * logouts do not take the room for a leaked key. */
 #define REVOCATION_RESERVE 16384
+
+/* One sweep removes at most this number, so that it does not stall a shard. */
+#define REVOCATION_SWEEP_MAX 256
 
 enum revocation_kind {
     REVOCATION_ID,
     REVOCATION_TOKEN,
     REVOCATION_KEY, /* or a warrant */
-    REVOCATION_KINDS,
 };
 
 struct registry;
@@ -42,7 +42,6 @@ struct revocation {
 struct revocation_table {
     struct map rows;
     struct heap ends;
-    size_t counts[REVOCATION_KINDS];
     uint64_t edition; /* of the registry */
 
     /* The number of names added or rewritten since the owner last reset it, and
@@ -63,12 +62,16 @@ enum revocation_kind revocation_kind_of(const struct revocation *revocation);
 /* Whether the name is revoked, for a thread that has no table. */
 bool revocation_holds(struct registry *r, uint64_t wall_ms, uint64_t name);
 
-/* One that lasts longer is not shortened. RC_TOO_LARGE: `t`, which is up to
- * date, has no room for this kind. */
-int revocation_put(const struct revocation_table *t,
-                   struct registry *r,
-                   uint64_t wall_ms,
-                   struct revocation *revocation);
+/* Whether it fits within `count_max`, or replaces a stored one. No revocation
+ * is ever removed to make room. */
+bool revocation_fits(struct registry *r,
+                     const struct revocation *revocation,
+                     size_t count_max);
+
+/* One that lasts longer is not shortened. */
+void revocation_put(struct registry *r,
+                    uint64_t wall_ms,
+                    struct revocation *revocation);
 
 /* False: there was none. */
 bool revocation_undo(struct registry *r, uint64_t wall_ms, uint64_t name);

@@ -26,6 +26,7 @@ struct shard_limits {
     size_t presence_bytes_max;   /* of the node's seats */
     size_t resume_bytes_max;     /* of this node's resume state */
     size_t resume_principal_max; /* its records of one principal; 0: any */
+    size_t revocations_max;
     uint64_t request_timeout_ms;
     uint64_t idle_timeout_ms;
     uint64_t write_timeout_ms;

@@ -407,7 +407,8 @@ bool sink_record_can_park(const struct sink_record *r,
 {
     return sink_record_get(r, SINK_RECORD_PARKED, id, NULL) != 0 ||
            (sink_record_count(r, SINK_RECORD_PARKED) < count_max &&
-            registry_bytes(r->shard->options.registry) < SINK_RECORD_BYTES_MAX);
+            registry_usage(r->shard->options.registry, SINK_RECORD_PARKED "/")
+                    .bytes < SINK_RECORD_BYTES_MAX);
 }
 
 /* Each entry is an identifier and a u64 time, the oldest first. */

@@ -82,7 +82,7 @@ struct shard;
 #define SINK_RECORD_SKIP "~skip"
 #define SINK_RECORD_SKIP_ALL "all"
 
-/* Above this size of the registry nothing is parked. */
+/* The memory for the parked events of all sinks. */
 #define SINK_RECORD_BYTES_MAX ((size_t)32 << 20)
 
 /* One sink's records. */

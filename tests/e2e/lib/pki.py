@@ -7,8 +7,10 @@ from lib.node import directory
 
 
 class Authority:
-    def __init__(self):
-        self.file, self.key = self._create(f"ca-{id(self)}")
+    def __init__(self, name=None, days=30, parent=None):
+        signer = ("-CA", parent.file, "-CAkey", parent.key) if parent else ()
+        self.file, self.key = self._create(name or f"ca-{id(self)}",
+                                           "-days", str(days), *signer)
 
     @staticmethod
     def _create(name, *more):

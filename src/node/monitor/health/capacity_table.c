@@ -208,6 +208,18 @@ MEASURE(certificate)
     capacity_add(list, &e);
 }
 
+MEASURE(other_certificate)
+{
+    for (size_t i = 0; i < in->certificate_count; i++) {
+        const struct capacity_certificate *c = &in->certificates[i];
+        struct capacity_entry e = capacity_of_expiry(
+            c->start_s * 1000, c->expiry_s * 1000, in->now_ms);
+
+        memcpy(e.name, c->name, sizeof(e.name));
+        capacity_add(list, &e);
+    }
+}
+
 /* clang-format off */
 SINGLE(connections, in->connections, LIMITS->connections_max)
 SINGLE(descriptors, GAUGE(process_open_fds), GAUGE(process_max_fds))
@@ -223,9 +235,10 @@ SINGLE(value_index, in->values.memory,
 SINGLE(erasures, in->erasure_bytes, ERASURE_TABLE_BYTES_MAX)
 SINGLE(erasure_archive, erasure_archive_usage(in->registry).used,
        erasure_archive_usage(in->registry).limit)
-SINGLE(revocations, registry_count(in->registry, REVOCATION_PREFIX),
-       REVOCATION_COUNT_MAX)
-SINGLE(registry, registry_bytes(in->registry), SINK_RECORD_BYTES_MAX)
+SINGLE(revocations, registry_usage(in->registry, REVOCATION_PREFIX).count,
+       LIMITS->revocations_max)
+SINGLE(parked, registry_usage(in->registry, SINK_RECORD_PARKED "/").bytes,
+       SINK_RECORD_BYTES_MAX)
 SINGLE(catalog, in->config->size.used, in->config->size.limit)
 SINGLE(issuers, in->issuers, AUTHORITY_ISSUERS_MAX)
 SINGLE(members, in->members, in->members_max)
@@ -290,17 +303,17 @@ static const struct capacity_row rows[] = {
      .shared = false},
     {"revocations", CAPACITY_COUNT, measure_revocations,
      "The list of revocations",
-     "Undo the revocations of credentials that have expired", .shared = true},
-    {"registry", CAPACITY_BYTES, measure_registry,
-     "The shared state, in which sinks park events,",
-     "Retry or drop parked events with 'weir sink'; revocations and erasures "
-     "count here too", .shared = true},
+     "Raise limits.revocations_max, and revoke users with --until",
+     "limits.revocations_max", .shared = true},
+    {"parked", CAPACITY_BYTES, measure_parked, "The memory for parked events",
+     "Retry or drop them with 'weir sink'", .shared = true},
     {"catalog", CAPACITY_BYTES, measure_catalog, "The catalog",
      "Delete unused resources, or shrink handler code", .shared = true},
     {"resources", CAPACITY_COUNT, measure_resources, "The quota for",
      "Delete unused resources of this type", .shared = true},
     {"issuers", CAPACITY_COUNT, measure_issuers, "The list of trusted issuers",
-     "Remove unused issuers from keys.issuers and keys.issuer_files",
+     "Remove unused issuers from keys.issuers and keys.issuer_files; for one "
+     "that only a former node listed, first add it and reload",
      "keys.issuers", .shared = true},
     {"members", CAPACITY_COUNT, measure_members, "The limit on live nodes",
      "Use larger nodes, or divide the cluster into cells", .shared = true},
@@ -316,6 +329,10 @@ static const struct capacity_row rows[] = {
      "Renew it, and reload the node",
      "tls.certificate", "certificate_expiring",
      .fatal = true, .in_gauges = true},
+    {"other_certificate", CAPACITY_EXPIRY, measure_other_certificate,
+     "The certificate",
+     "Renew it, or remove it from its file if it is unused, and reload the "
+     "node", .code = "certificate_expiring"},
     {0},
 };
 /* clang-format on */

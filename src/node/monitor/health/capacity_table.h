@@ -2,12 +2,18 @@
 /* The table of everything that fills or expires. A row there is all that the
  * status, the console, the metrics and the node's log need. A row's limit is
  * the point at which the first request is refused or the first event is lost.
- */
+ * tests/e2e/capacity.test fails for a row that no test takes to that point. */
 #ifndef NODE_MONITOR_HEALTH_CAPACITY_TABLE_H
 #define NODE_MONITOR_HEALTH_CAPACITY_TABLE_H
 
 #include "base/event/usage.h"
 #include "src/node/monitor/health/capacity.h"
+
+struct capacity_certificate {
+    char name[CAPACITY_NAME_BYTES];
+    uint64_t start_s; /* Unix time */
+    uint64_t expiry_s;
+};
 
 struct capacity_inputs {
     uint64_t now_ms; /* Unix time */
@@ -30,6 +36,8 @@ struct capacity_inputs {
     const struct vector *have;                /* the log's version vector */
     const struct usage_namespace *namespaces; /* in the log */
     size_t namespace_count;
+    const struct capacity_certificate *certificates; /* but the node's own */
+    size_t certificate_count;
 
     /* Figures from layers that a core cannot include. */
     uint64_t connections;
