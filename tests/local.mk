@@ -148,7 +148,6 @@ UNIT_STORAGE = \
 	%D%/unit/test_log_find \
 	%D%/unit/test_log_seek \
 	%D%/unit/test_log_gone \
-	%D%/unit/test_log_prune \
 	%D%/unit/test_log_share \
 	%D%/unit/test_log_start \
 	%D%/unit/test_log_taken \
@@ -381,6 +380,7 @@ UNIT_IO = \
 	%D%/unit/test_issuer \
 	%D%/unit/test_listener \
 	%D%/unit/test_liveness \
+	%D%/unit/test_log_prune \
 	%D%/unit/test_log_thread \
 	%D%/unit/test_log_ready \
 	%D%/unit/test_log_trimmer \

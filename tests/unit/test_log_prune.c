@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Origins of nodes that are gone for good are forgotten, and what was had of
  * them stays had. */
+#include "base/cleanup.h"
+#include "cluster/shared/registry.h"
+#include "src/io/log/log_crowd.h"
 #include "storage/upkeep/log_prune.h"
 #include "tests/lib/log_fixture.h"
 
@@ -169,6 +172,28 @@ TAP_CASE(a_log_imports_forgotten_origins_unless_it_has_their_events)
     tap_check(log_seek_knows(log, origin_of(3)));
     tap_check(!log_seek_knows(log, origin_of(4))); /* too recent */
     fixture_close(log);
+}
+
+TAP_CASE(the_list_of_a_new_peer_waits_until_the_node_has_caught_up_with_it)
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = LOG_PRUNED_BYTES_MAX};
+    struct log_inbox inbox = {.registry = registry_new(1, (struct guard){0})};
+    struct log_crowd c = {.log = fixture_open(fixture_dir()), .inbox = &inbox};
+    struct log_pruned shared = {0};
+    struct log_work work = {0};
+
+    log_pruned_note(&shared,
+                    (struct vector_entry){origin_of(2), sequence_of(2)});
+    log_pruned_write(&shared, &value);
+    log_crowd_set_complete(&inbox, true); /* while it was alone */
+    registry_put(inbox.registry, 1, "origins-forgotten", buffer_view(&value));
+    tap_equal(log_crowd_prune(&c, &work, NULL), 0);
+    log_crowd_set_complete(&inbox, false);
+    tap_equal(log_crowd_prune(&c, &work, NULL), 0);
+    log_crowd_set_complete(&inbox, true);
+    tap_equal(log_crowd_prune(&c, &work, NULL), 1);
+    fixture_close(c.log);
+    registry_free(inbox.registry);
 }
 
 TAP_CASE(the_exchange_of_full_lists_ends)

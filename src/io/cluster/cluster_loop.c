@@ -129,7 +129,7 @@ static void take_event(struct cluster_loop *c, const struct hub_event *event)
     case HUB_READY: /* what it has caught up with may not be visible yet */
         /* The sources start now, and must know the peers. */
         cluster_status_write(c->options.status, c->inlet.hub, &c->members);
-        c->options.log_inbox->complete = hub_values_complete(c->inlet.hub);
+        cluster_members_settle(&c->members, c->inlet.hub);
         log_inbox_flush(c->options.log_inbox, &c->mailbox);
         break;
     case HUB_HANDED_ON:

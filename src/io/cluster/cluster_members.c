@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "cluster/hub/absence.h"
 #include "src/io/cluster/cluster_table.h"
+#include "src/io/log/log_crowd.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
@@ -62,13 +63,14 @@ static bool keeps_values(const struct cluster_members *m)
     return log_inbox_is_behind(m->inbox) || index_latest_any(log_index(m->log));
 }
 
-static void tell_settled(const struct cluster_members *m, const struct hub *hub)
+void cluster_members_settle(const struct cluster_members *m,
+                            const struct hub *hub)
 {
     struct vector settled;
 
     hub_values_settled(hub, &settled);
     m->inbox->removals_from = log_seek(m->log, &settled);
-    m->inbox->complete = hub_values_complete(hub);
+    log_crowd_set_complete(m->inbox, hub_values_complete(hub));
 }
 
 /* Returns whether all members agree that the upgrade is final. A member that is
@@ -199,7 +201,7 @@ void cluster_members_look(struct cluster_members *m,
         m->table_due_ms = now_ms + TABLE_INTERVAL_MS;
         renew_table(hub, registry);
     }
-    tell_settled(m, hub);
+    cluster_members_settle(m, hub);
     if (now_ms >= m->prune_due_ms) {
         m->prune_due_ms = now_ms + PRUNE_INTERVAL_MS;
         if (!keeps_values(m) || hub_values_complete(hub)) {

@@ -70,4 +70,9 @@ void cluster_members_measure(struct cluster_members *m, const struct hub *hub);
 enum problem cluster_members_forgettable(struct cluster_members *m,
                                          uint64_t node);
 
+/* The part of cluster_members_look() that tells the log thread how far the node
+ * has caught up. */
+void cluster_members_settle(const struct cluster_members *m,
+                            const struct hub *hub);
+
 #endif

@@ -62,6 +62,15 @@ static int prune_own(struct log *log,
     return old + recent;
 }
 
+void log_crowd_set_complete(struct log_inbox *inbox, bool complete)
+{
+    if (complete && inbox->registry != NULL) {
+        inbox->forgotten_version =
+            registry_get(inbox->registry, SHARED_KEY, NULL);
+    }
+    inbox->complete = complete;
+}
+
 static int share(struct log_crowd *c, struct why *why)
 {
     CLEANUP(buffer_done)
@@ -71,6 +80,10 @@ static int share(struct log_crowd *c, struct why *why)
     int count;
 
     c->version = registry_get(c->inbox->registry, SHARED_KEY, &value);
+    if (c->version != c->inbox->forgotten_version) {
+        c->version = 0;
+        return 0;
+    }
     if (!log_pruned_read(&shared, buffer_view(&value))) {
         return 0; /* a later release's format */
     }

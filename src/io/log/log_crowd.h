@@ -20,6 +20,11 @@ struct log_crowd {
     uint64_t version;         /* of the value that was imported last */
 };
 
+/* For the cluster thread: set the inbox's `complete`. It permits the import of
+ * the current value only. A later one may come from a new peer, whose old
+ * events and values the floor would cover before they have arrived. */
+void log_crowd_set_complete(struct log_inbox *inbox, bool complete);
+
 /* Forget the origins that other nodes have forgotten. If `work` has a list of
  * members, free it and forget old origins of other nodes too. Returns how many,
  * or RC_IO. */

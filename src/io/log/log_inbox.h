@@ -69,6 +69,8 @@ struct log_inbox {
     atomic_bool complete; /* see hub_values_complete() */
     atomic_size_t mended; /* records, ever */
 
+    _Atomic uint64_t forgotten_version; /* see log_crowd_set_complete() */
+
     atomic_bool clock_unchecked; /* see src/io/cluster/cluster_clock.h */
 
     struct registry *registry; /* NULL: no catalog comes from peers */
