@@ -83,10 +83,9 @@ struct archive {
      * RC_MALFORMED. */
     int (*add)(struct archive *a, struct bytes items, struct why *why);
 
-    /* Delete some of the items from before a time, oldest first. Summaries no
-     * longer ask for them. `keeps`, which may be NULL, exempts an item until
-     * the archive is opened again. Returns how many items it has examined, or
-     * an error as above. */
+    /* Delete some of the items from before a time, oldest first. `keeps`, which
+     * may be NULL, exempts an item until the archive is opened again. Returns
+     * how many items it has examined, or an error as above. */
     int (*forget)(struct archive *a,
                   uint64_t before_ms,
                   archive_match *keeps,

@@ -101,6 +101,11 @@ bool registry_archive_next(struct registry_exchange *x,
         write_page(x, a->items, out);
     } else if (x->wants &&
                a->fetched_bytes < REGISTRY_ARCHIVE_FETCHED_BYTES_MAX) {
+        uint64_t from_ms = a->needed_from_ms(feed->registry);
+
+        if (from_ms > x->from.time_ms) {
+            x->from = (struct archive_position){from_ms, 0};
+        }
         x->wants = false;
         buffer_u8(out, SUMMARY);
         a->items->summarize(a->items, x->from, out);

@@ -27,6 +27,9 @@ struct registry_archive {
      * runs under the registry's lock. */
     bool (*has)(struct archive *items, struct bytes key, struct bytes value);
 
+    /* The time before which this node needs no item of a peer. */
+    uint64_t (*needed_from_ms)(struct registry *r);
+
     /* Take a peer's item. One that has to wait counts in `fetched_bytes`. */
     void (*take)(struct registry *r, struct bytes item);
 

@@ -241,10 +241,6 @@ static void summarize(struct archive *a,
     struct archive_reader r = begin(a);
     bool more;
 
-    if (seek_number(&r, ARCHIVE_META, ARCHIVE_META_FORGOTTEN) &&
-        number_at(r.value, 0) > from.time_ms) {
-        from = (struct archive_position){number_at(r.value, 0), 0};
-    }
     buffer_u64(out, from.time_ms);
     buffer_u64(out, from.checksum);
     more = seek_number(&r, ARCHIVE_SPANS, from.time_ms >> ARCHIVE_SPAN_BITS);

@@ -217,7 +217,7 @@ TAP_CASE(a_write_that_failed_at_any_call_can_be_repeated)
 /* Returns how many items were sent. */
 static size_t fetch(struct archive *to, struct archive *from)
 {
-    struct archive_position at = {0};
+    struct archive_position at = {to->forgotten_ms, 0};
     size_t bytes = 0;
 
     while (at.time_ms <= ARCHIVE_TIME_MAX) {

@@ -359,6 +359,55 @@ TAP_CASE(a_large_archive_forgets_by_age_but_not_for_a_jump_of_the_clock)
     }
 }
 
+static void put_old(struct node *n, uint64_t id, const char *channel)
+{
+    erasure_put(
+        n->registry,
+        1,
+        &(struct erasure){id, id * DAY_MS, .pattern = bytes_text(channel)});
+}
+
+TAP_CASE(with_a_source_expired_erasures_stay_while_there_is_room)
+{
+    CLEANUP(node_done) struct node n;
+
+    node_init(&n);
+    (void)put_history(&n, 0, true);
+    n.now.wall_ms = 100 * DAY_MS;
+    put_old(&n, 1, "/a/value");
+    put_old(&n, 2, "/other/b");
+    put_large(&n, 3, 1100);
+    tap_equal(apply(&n), 0);
+    tap_check(knows(&n, 2));
+    n.retire.spare_bytes = 0;
+    n.now.mono_ms += 60000;
+    tap_equal(run(&n), 0);
+    tap_check(knows(&n, 1) && !knows(&n, 2));
+}
+
+TAP_CASE(a_peer_fetches_erasures_of_values_although_later_ones_have_expired)
+{
+    CLEANUP(node_done) struct node a;
+    CLEANUP(node_done) struct node b;
+
+    node_init(&a);
+    node_init(&b);
+    (void)put_history(&b, 0, true);
+    put_old(&a, 1, "/a/b");
+    put_large(&a, 10, ROUND);
+    put_old(&b, 2, "/other/b");
+    put_large(&b, 100, ROUND);
+    tap_equal(apply(&a) + apply(&b), 0);
+    while (knows(&b, 2)) {
+        struct archive *items = b.archive.items;
+
+        tap_check(items->forget(items, 3 * DAY_MS, NULL, NULL, NULL) > 0);
+    }
+    exchange(&a, &b);
+    tap_equal(run(&b), 1);
+    tap_check(knows(&b, 1));
+}
+
 static int repair_event(struct log *log,
                         const struct log_scrubber *scrubber,
                         bool blank)

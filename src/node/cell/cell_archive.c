@@ -7,7 +7,6 @@
 #include "base/splitmix.h"
 #include "src/node/cell/cell_state.h"
 #include "src/node/config/rollout.h"
-#include "src/node/config/source_history.h"
 #include "src/node/erasure/erasure_archive.h"
 
 #include <inttypes.h>
@@ -26,7 +25,6 @@
 
 void cell_archive_done(struct cell_archive *c)
 {
-    buffer_done(&c->lasting);
     buffer_done(&c->spans);
     buffer_done(&c->known);
 }
@@ -43,16 +41,9 @@ static bool is_needed(struct cell_topic *t,
 {
     CLEANUP(buffer_done) struct buffer room = {.cap = ARCHIVE_ITEM_BYTES_MAX};
     const struct erasure old = erasure_archive_find(a, e->id, &room);
-    struct registry *r = t->options.registry;
-    struct cell_archive *c = &t->archive;
 
-    if (registry_changed(r, SOURCE_HISTORY_PREFIX, &c->lasting_edition)) {
-        buffer_done(&c->lasting);
-        buffer_init(&c->lasting, SIZE_MAX / 4);
-        source_history_of_values(r, &c->lasting);
-    }
     return erasure_replaces(e, &old) &&
-           erasure_outlasts(e, a->forgotten_ms, buffer_view(&c->lasting));
+           !erasure_archive_has_expired(t->options.registry, e);
 }
 
 /* Until an upgrade is final, no erasure leaves the registry to make room. */

@@ -23,8 +23,6 @@ struct cell_topic;
 struct cell_archive {
     uint64_t deferred; /* the first record that must be read again; 0: none */
     bool rereads;      /* the READ is behind the partition's `next` */
-    struct buffer lasting; /* source_history_of_values() */
-    uint64_t lasting_edition;
 
     bool doubts;       /* the next pass includes the newest spans */
     uint64_t pass_ms;  /* when it is due */

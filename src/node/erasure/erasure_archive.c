@@ -6,6 +6,7 @@
 #include "base/event/event.h"
 #include "base/hash.h"
 #include "base/larger.h"
+#include "src/node/config/source_history.h"
 
 #define LIMIT_BYTES_MIN ((uint64_t)32 << 20)
 #define LIMIT_BYTES_PER_MS 16 /* 640 for each erasure */
@@ -104,6 +105,26 @@ static bool is_known(struct registry *r,
     return !erasure_replaces(e, &old) && (e->foreign || !old.foreign);
 }
 
+/* The erasures of a source of values can be older than forgotten ones. */
+static uint64_t needed_from_ms(struct registry *r)
+{
+    CLEANUP(buffer_done) struct buffer lasting = {.cap = SIZE_MAX / 4};
+
+    source_history_of_values(r, &lasting);
+    return lasting.len > 0 ? 0 : registry_archive_of(r)->items->forgotten_ms;
+}
+
+bool erasure_archive_has_expired(struct registry *r, const struct erasure *e)
+{
+    CLEANUP(buffer_done) struct buffer lasting = {.cap = SIZE_MAX / 4};
+    uint64_t forgotten_ms = registry_archive_of(r)->items->forgotten_ms;
+
+    if (e->time_ms < forgotten_ms) {
+        source_history_of_values(r, &lasting);
+    }
+    return !erasure_outlasts(e, forgotten_ms, buffer_view(&lasting));
+}
+
 static void take(struct registry *r, struct bytes item)
 {
     struct registry_archive *a = registry_archive_of(r);
@@ -112,7 +133,7 @@ static void take(struct registry *r, struct bytes item)
 
     if (e.pattern.len > 0 && !is_known(r, key.text, &e) &&
         !is_known(r, erasure_key(e.id, false).text, &e) &&
-        !a->items->has(a->items, item)) {
+        !a->items->has(a->items, item) && !erasure_archive_has_expired(r, &e)) {
         a->fetched_bytes += ERASURE_ENTRY_BYTES + item.len;
         registry_put(r, 1, key.text, bytes_from(item, sizeof(e.id)));
     }
@@ -122,8 +143,11 @@ void erasure_archive_attach(struct registry *r,
                             struct archive *items,
                             struct registry_archive *ret)
 {
-    *ret = (struct registry_archive){
-        .items = items, .bytes_max = LIMIT_BYTES_MIN, .has = has, .take = take};
+    *ret = (struct registry_archive){.items = items,
+                                     .bytes_max = LIMIT_BYTES_MIN,
+                                     .has = has,
+                                     .needed_from_ms = needed_from_ms,
+                                     .take = take};
     registry_archive_attach(r, ret);
 }
 

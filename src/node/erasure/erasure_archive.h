@@ -41,6 +41,9 @@ struct erasure_archive_usage {
 };
 struct erasure_archive_usage erasure_archive_usage(const struct registry *r);
 
+/* Whether the registry's archive has forgotten erasures like this one. */
+bool erasure_archive_has_expired(struct registry *r, const struct erasure *e);
+
 /* The functions below accept NULL as an empty archive. */
 
 /* Visit the erasures of a name, or those of a prefix that have no names, newest

@@ -125,6 +125,17 @@ static bool outlasts(void *context, struct bytes item)
     return erasure_outlasts(&e, trim->before_ms, buffer_view(&trim->lasting));
 }
 
+/* A smaller archive forgets nothing. An engine may still have the records of an
+ * expired erasure, and a source reads them again if its settings change. An
+ * erasure takes up to four times as much here as in the table of 0.17.0. */
+static uint64_t small_bytes(struct registry *r)
+{
+    return registry_count(r, SOURCE_HISTORY_PREFIX) == 0
+               ? ERASURE_TABLE_BYTES_MAX
+               : smaller(4 * ERASURE_TABLE_BYTES_MAX,
+                         erasure_archive_usage(r).limit / 2);
+}
+
 /* A clock that has jumped ahead counts only after a minute, or with a new
  * erasure. The peers have corrected it by then. Whole spans are forgotten,
  * because a cell sends a span again whenever it changes. */
@@ -146,7 +157,7 @@ static int trim_some(struct erasure_retire *r,
     erasure_archive_limit(archive,
                           trim.lasting.len > 0 ? ARCHIVE_TIME_MAX : kept_ms,
                           r->spare_bytes);
-    if (a->bytes > ERASURE_TABLE_BYTES_MAX) {
+    if (a->bytes > small_bytes(r->registry)) {
         count = a->forget(a, trim.before_ms, outlasts, &trim, why);
     }
     buffer_done(&trim.lasting);
