@@ -42,6 +42,7 @@ struct world {
     struct buffer records[CELL_TOPIC_PARTITIONS][RECORDS_MAX];
     size_t count[CELL_TOPIC_PARTITIONS];
     size_t trimmed; /* records of entries */
+    bool slow;      /* the engine responds only in every fifth step */
 };
 
 static void send_frame(void *context, const struct engine_frame *frame)
@@ -203,7 +204,9 @@ static uint64_t run(struct world *w, uint64_t ms, size_t index)
         w->now.mono_ms += STEP_MS;
         w->now.wall_ms += STEP_MS;
         for (size_t i = 0; i < NODES; i++) {
-            step(w, &w->nodes[i]);
+            if (!w->slow || w->now.mono_ms / STEP_MS % 5 == 0) {
+                step(w, &w->nodes[i]);
+            }
         }
         up_ms += cell_topic_up(w->nodes[index].topic) ? STEP_MS : 0;
     }
@@ -423,6 +426,23 @@ static void add_archive(struct node *n, const char *name)
         n->registry, erasure_table_new(1), .progress = &done};
 }
 
+/* As from a member that is further ahead in the topic. */
+static void hear_from_peer(struct node *n, struct archive *a, uint64_t id)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer value = {.cap = BYTES_MAX};
+    const struct erasure_key name = erasure_key(id, false);
+    struct cell_entry e = {.stamp = 3, .key = bytes_text(name.text)};
+
+    (void)erasure_archive_find(a, id, &room);
+    tap_check(erasure_make_foreign(
+        e.key, bytes_from(buffer_view(&room), sizeof(id)), &value));
+    e.value = buffer_view(&value);
+    buffer_clear(&room);
+    cell_entry_put(&room, &e);
+    tap_equal(registry_merge(n->registry, buffer_view(&room)), 0);
+}
+
 TAP_CASE(archived_erasures_are_written_once_for_each_loss_and_leave_memory)
 {
     static const uint8_t nodes[16000];
@@ -457,6 +477,7 @@ TAP_CASE(archived_erasures_are_written_once_for_each_loss_and_leave_memory)
     (void)run(&w, 500, 0);
     tap_check(holders(&w, "revoked/1") == NODES &&
               !cell_topic_ready(late->topic));
+    hear_from_peer(late, w.nodes[0].archive.items, 100); /* still unread */
     (void)run(&w, 130000, 0);
     for (uint64_t id = 0; id < 500; id++) {
         tap_check(erasure_table_get(late->retire.table, id, &room).foreign);
@@ -471,7 +492,8 @@ TAP_CASE(archived_erasures_are_written_once_for_each_loss_and_leave_memory)
     (void)run(&w, 10000, 0);
     tap_check(w.count[ENTRIES] > count && w.count[ENTRIES] <= count + 6);
     w.trimmed = w.count[ENTRIES];
-    (void)run(&w, 20000, 0);
+    w.slow = true;
+    (void)run(&w, 60000, 0);
     tap_check(w.count[ENTRIES] - w.trimmed >= count &&
               w.count[ENTRIES] - w.trimmed < count * 3 / 2);
 }

@@ -19,6 +19,7 @@
 #define SETTLED_MS 600000            /* an older span rarely changes */
 #define PASS_MS 60000
 #define YIELD_MS 1000
+#define BACKOFF_MS 10000
 
 /* The `node` of an entry that a pass has written. */
 #define FROM_ARCHIVE 0
@@ -85,6 +86,19 @@ static bool admit(struct cell_topic *t,
     return c->deferred == 0;
 }
 
+/* Writing a span can take seconds, and ranks can be equal. Without a long and
+ * random wait, every node would write every span. */
+static uint64_t yield_ms(const struct cell_topic *t)
+{
+    uint32_t random;
+
+    if (t->repair_delay_ms == 0 || !t->parts[CELL_ENTRIES].caught_up) {
+        return YIELD_MS + t->repair_delay_ms;
+    }
+    t->options.host.random(&random, sizeof(random));
+    return BACKOFF_MS + random % BACKOFF_MS;
+}
+
 void cell_archive_take(struct cell_topic *t,
                        uint64_t number,
                        struct cell_record record)
@@ -104,7 +118,7 @@ void cell_archive_take(struct cell_topic *t,
             cell_entry_put(&taken, &e);
         }
         if (cell_entry_is_receipt(&e) && e.node != t->options.members->self) {
-            c->yield_ms = t->now.mono_ms + YIELD_MS + t->repair_delay_ms;
+            c->yield_ms = t->now.mono_ms + yield_ms(t);
         }
     }
     record.entries = buffer_view(&taken);

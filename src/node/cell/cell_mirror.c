@@ -242,6 +242,10 @@ static bool lacks(const struct cell_mirror *m, const struct cell_entry *e)
 {
     int order = compare(e, (void *)map_find(&m->versions, e->key));
 
+    if (m->backlog_node != 0 && e->node != m->backlog_node &&
+        cell_entry_is_erasure(e)) {
+        return false;
+    }
     return order > 0 || (order == 0 && is_outdated(m, e));
 }
 

@@ -32,6 +32,10 @@ struct cell_mirror {
     struct cell_group groups[CELL_MIRROR_GROUPS_MAX];
     struct buffer news; /* not merged yet */
     uint64_t horizon;   /* the highest that was read or followed; 0: none */
+
+    /* Not 0: the topic has erasures that are yet to be taken, so only those
+     * that this node has made count as lacking. */
+    uint64_t backlog_node;
 };
 
 void cell_mirror_init(struct cell_mirror *m, uint64_t seed);

@@ -158,7 +158,12 @@ static void collect(struct cell_topic *t)
     const struct cell_topic_options *o = &t->options;
     uint64_t edition = registry_edition(o->registry);
     uint64_t compared = t->edition;
+    bool backlog = t->archive.deferred != 0 || t->archive.rereads;
 
+    if (!backlog && t->mirror.backlog_node != 0) {
+        cell_state_compare_in(t, t->repair_delay_ms);
+    }
+    t->mirror.backlog_node = backlog ? o->members->self : 0;
     if (t->now.mono_ms >= t->compare_ms) {
         t->compare_ms = MOMENT_NEVER;
         t->changes_ms = t->edition = 0;
