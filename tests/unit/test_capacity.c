@@ -361,4 +361,20 @@ TAP_CASE(many_keys_do_not_hide_those_that_expire_first)
     end();
 }
 
+TAP_CASE(many_erasures_warn_only_in_a_cell_that_the_control_topic_is_slow)
+{
+    struct archive items = {.bytes = 210 << 20};
+    struct registry_archive archive;
+    char name[] = "east";
+
+    begin();
+    erasure_archive_attach(in.registry, &items, &archive);
+    tap_equal(warnings("control_topic"), 0);
+    config.cell_name = name;
+    tap_equal(warnings("control_topic"), 1);
+    items.bytes = 200 << 20;
+    tap_equal(warnings("control_topic"), 0);
+    end();
+}
+
 TAP_MAIN()

@@ -20,6 +20,10 @@
 /* The most that the log leaves free on its volume for the other files. */
 #define VOLUME_RESERVE_BYTES (UINT64_C(64) << 20)
 
+/* With an archive of this size, reading the control topic takes about as long
+ * as a starting node waits for it (CELL_START_MS). */
+#define CELL_ARCHIVE_BYTES (UINT64_C(256) << 20)
+
 #define GAUGE(name) METRICS_SUM(in->metrics, in->metrics_count, name)
 #define LIMITS (in->config->apis->limits)
 
@@ -232,6 +236,8 @@ SINGLE(values, in->values.bytes,
        USAGE_VALUES_BYTES_MAX(GAUGE(log_window_bytes_max)))
 SINGLE(value_index, in->values.memory,
        USAGE_VALUES_MEMORY_MAX(GAUGE(log_index_bytes_max)))
+SINGLE(control_topic, erasure_archive_usage(in->registry).used,
+       in->config->cell_name != NULL ? CELL_ARCHIVE_BYTES : 0)
 SINGLE(erasures, in->erasure_bytes, ERASURE_TABLE_BYTES_MAX)
 SINGLE(erasure_archive, erasure_archive_usage(in->registry).used,
        erasure_archive_usage(in->registry).limit)
@@ -288,6 +294,10 @@ static const struct capacity_row rows[] = {
     {"retention_age", CAPACITY_RETENTION, measure_retention_age, "Namespace",
      "Raise log.age_max on every node, or lower the namespace's age_max",
      "log.age_max", "retention_short", .shared = true},
+    {"control_topic", CAPACITY_BYTES, measure_control_topic,
+     "The control topic's budget for erasures",
+     "Lower log.age_max in every cell, or erase less often; otherwise "
+     "revocations reach a restarted node late", "log.age_max", .shared = true},
     {"namespace_bytes", CAPACITY_BYTES, measure_namespace,
      "The disk quota of namespace", "Raise its log_bytes_max",
      "log_bytes_max", .shared = true},
