@@ -16,6 +16,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+/* Clearing up after readers that were killed, once in so many steps. */
+#define READER_CHECK_STEPS 64
+
 /* The name that LMDB gives to the lock file with MDB_NOSUBDIR. */
 #define NEW_TABLE_NAME "data.mdb-lock"
 
@@ -199,6 +202,16 @@ int log_readers_detach(struct log *log, const char *reason, struct why *why)
 }
 
 /* A reader of the last transaction keeps only pages that LMDB keeps anyway. */
+void log_readers_clear_dead(struct log *log)
+{
+    int dead;
+
+    if (log->budget.pressed ||
+        ++log->budget.trim_steps % READER_CHECK_STEPS == 0) {
+        (void)mdb_reader_check(log->env, &dead);
+    }
+}
+
 bool log_readers_make_room(struct log *log)
 {
     MDB_envinfo info;

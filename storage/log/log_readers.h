@@ -33,6 +33,9 @@ int log_readers_detach(struct log *log, const char *reason, struct why *why);
  * after that leaves no environment, so the process reports it and exits. */
 int log_readers_reopen(struct log *log, struct why *why);
 
+/* Before each trim: release the pages of readers that were killed. */
+void log_readers_clear_dead(struct log *log);
+
 /* The log is short of space: detach the readers if one of them keeps freed
  * pages from being reused. True: they are detached, so try again. */
 bool log_readers_make_room(struct log *log);

@@ -16,9 +16,6 @@
 /* How far a corrupt head is looked past to learn how old it is. */
 #define LOOK_PAST_MAX 64
 
-/* Clearing up after readers that were killed, once in so many steps. */
-#define READER_CHECK_STEPS 64
-
 /* LMDB lists the pages that a transaction frees in one value. For so many bytes
  * of records, that needs no adjacent pages. */
 #define STEP_BYTES (UINT64_C(768) << 10)
@@ -376,16 +373,6 @@ static int trim(struct log *log, struct step *step)
     return log_summary_commit(log, txn);
 }
 
-static void clear_dead_readers(struct log *log)
-{
-    int dead;
-
-    if (log->budget.pressed ||
-        ++log->budget.trim_steps % READER_CHECK_STEPS == 0) {
-        (void)mdb_reader_check(log->env, &dead);
-    }
-}
-
 static int trim_once(struct log *log, struct step *step)
 {
     int error = trim(log, step);
@@ -492,7 +479,7 @@ int log_trim(struct log *log,
     if (log->failed) {
         return log_error_before(log, why);
     }
-    clear_dead_readers(log);
+    log_readers_clear_dead(log);
     buffer_init(&step.left, count_max * sizeof(struct log_left));
     buffer_init(&step.gone, count_max * GONE_BYTES_MAX);
     buffer_init(&step.kept.names, count_max * 3 * sizeof(uint64_t));
