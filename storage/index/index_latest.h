@@ -92,7 +92,7 @@ void index_latest_forget(struct index *i, struct bytes channel, uint64_t place);
 
 /* An eviction walk has ended without a result: whether it should begin again.
  * `whole`: it began at the start, so the next one waits for more to evict. */
-bool index_latest_rewinds(struct index *i, struct bytes name_space, bool whole);
+bool index_share_rewinds(struct index *i, struct bytes name_space, bool whole);
 
 /* Events below `base_end` are not marked with INDEX_TO_DROP from now on.
  * Returns how many such events were superseded since the last call. */

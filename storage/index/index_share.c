@@ -103,7 +103,7 @@ static uint64_t beside_values(const struct index_space *s)
     return s->bytes - smaller(s->bytes, s->values->usage.bytes);
 }
 
-bool index_latest_rewinds(struct index *i, struct bytes name_space, bool whole)
+bool index_share_rewinds(struct index *i, struct bytes name_space, bool whole)
 {
     INDEX_HOLD(i);
     const struct index_space *s = (void *)map_find(&i->spaces, name_space);

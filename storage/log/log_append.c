@@ -307,7 +307,7 @@ int log_append_skip(struct log *log,
         return log_error_before(log, why);
     }
     log_summary_skip(log, origin, sequence);
-    log_gone_skip(log, origin, sequence);
+    log_gone_peer_skip(log, origin, sequence);
     log_table_missed(log, sequence); /* first, so that it is saved too */
     error = log_placeholder_store(log, &skip);
     if (error != 0) {

@@ -40,16 +40,16 @@ bool log_gone_after(struct log *log,
 
 /* Describe an origin's events up to the end of a range for a peer; and remember
  * a peer's description until the log skips them. Any thread. */
-void log_gone_describe(struct log *log,
-                       const struct hole *range,
-                       struct gone_spaces *ret);
-void log_gone_expect(struct log *log,
-                     const struct hole *range,
-                     const struct gone_spaces *spaces);
+void log_gone_peer_describe(struct log *log,
+                            const struct hole *range,
+                            struct gone_spaces *ret);
+void log_gone_peer_expect(struct log *log,
+                          const struct hole *range,
+                          const struct gone_spaces *spaces);
 
 /* Name the namespaces of `run->range` for a stand-in. The range may become
  * shorter, but not empty. Any thread. */
-void log_gone_name(struct log *log, struct gone_table_run *run);
+void log_gone_peer_name(struct log *log, struct gone_table_run *run);
 
 /* The rest is for storage/. */
 
@@ -67,7 +67,7 @@ void log_gone_init(struct log *log, const struct log_options *options);
 void log_gone_done(struct log *log);
 
 /* The origin's events up to `sequence` are about to be skipped. */
-void log_gone_skip(struct log *log, uint64_t origin, uint64_t sequence);
+void log_gone_peer_skip(struct log *log, uint64_t origin, uint64_t sequence);
 
 /* An event is about to leave or to join the base, or a stand-in has come that
  * this log did not make. */

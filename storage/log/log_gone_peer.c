@@ -19,9 +19,9 @@ struct log_gone_told {
 };
 
 /* Nodes can have different records under a partition's numbers. */
-void log_gone_describe(struct log *log,
-                       const struct hole *range,
-                       struct gone_spaces *ret)
+void log_gone_peer_describe(struct log *log,
+                            const struct hole *range,
+                            struct gone_spaces *ret)
 {
     HOLD(&log->known_lock);
     const struct log_origin *o = log_origin_find(log, range->origin);
@@ -78,7 +78,7 @@ static bool name_run(struct log *log,
     return true;
 }
 
-void log_gone_name(struct log *log, struct gone_table_run *run)
+void log_gone_peer_name(struct log *log, struct gone_table_run *run)
 {
     if (!name_run(log, NULL, 0, run)) {
         size_t count;
@@ -89,9 +89,9 @@ void log_gone_name(struct log *log, struct gone_table_run *run)
     }
 }
 
-void log_gone_expect(struct log *log,
-                     const struct hole *range,
-                     const struct gone_spaces *spaces)
+void log_gone_peer_expect(struct log *log,
+                          const struct hole *range,
+                          const struct gone_spaces *spaces)
 {
     HOLD(&log->known_lock);
     struct log_gone_told *told = told_of(log, range->origin);
@@ -184,7 +184,7 @@ static void note_stored(struct log *log,
 /* The low-water mark also passes the origin's stored events. After a fork the
  * peer does not know those, and reading them all would take too long, so the
  * index tells how far each namespace reaches. */
-void log_gone_skip(struct log *log, uint64_t origin, uint64_t sequence)
+void log_gone_peer_skip(struct log *log, uint64_t origin, uint64_t sequence)
 {
     uint64_t end = note_told(log, origin, sequence);
     size_t count = 0;

@@ -201,7 +201,6 @@ int log_readers_detach(struct log *log, const char *reason, struct why *why)
     return why_set(why, log_error_rc(error), "%s", failure.text);
 }
 
-/* A reader of the last transaction keeps only pages that LMDB keeps anyway. */
 void log_readers_clear_dead(struct log *log)
 {
     int dead;
@@ -212,6 +211,7 @@ void log_readers_clear_dead(struct log *log)
     }
 }
 
+/* A reader of the last transaction keeps only pages that LMDB keeps anyway. */
 bool log_readers_make_room(struct log *log)
 {
     MDB_envinfo info;

@@ -275,7 +275,7 @@ static int evict(struct log *log,
         return error;
     }
     if (e->heavy.latest &&
-        index_latest_rewinds(log->index, e->heavy.name_space, step->rewound)) {
+        index_share_rewinds(log->index, e->heavy.name_space, step->rewound)) {
         e->from = 0; /* values that it has passed may be superseded by now */
         step->rewound = e->more = true;
         return 0;

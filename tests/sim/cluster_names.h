@@ -39,7 +39,7 @@ void names_describe(const struct disk *d,
 void names_expect(struct disk *d, const struct peer_gap *gap);
 void names_skip(struct disk *d, uint64_t origin, uint64_t sequence);
 
-/* As log_gone_name(). */
+/* As log_gone_peer_name(). */
 struct gone_table_run names_run(const struct disk *d,
                                 const struct replication_record *hole);
 

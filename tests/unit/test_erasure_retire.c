@@ -179,7 +179,7 @@ TAP_CASE(archived_erasures_cover_the_same_events_also_for_an_idle_thread)
                       erasure_table_concerns(plain.table, e.channel));
             tap_check(e.sequence > AT(idle->archive->newest_ms) ||
                       erasure_archive_names_retry(idle->archive, &e) ==
-                          erasure_table_names_retry(plain.table, &e));
+                          erasure_table_covers_retry(plain.table, &e));
             counts[covered]++;
         }
         erasure_table_free(idle);

@@ -129,8 +129,8 @@ static void skip(struct log *log, struct log *peer, uint64_t from, uint64_t to)
     struct gone_spaces spaces;
     struct why why;
 
-    log_gone_describe(peer, &range, &spaces);
-    log_gone_expect(log, &range, &spaces);
+    log_gone_peer_describe(peer, &range, &spaces);
+    log_gone_peer_expect(log, &range, &spaces);
     tap_equal(log_append_skip(log, B, to, &why), 0);
 }
 
@@ -195,7 +195,7 @@ TAP_CASE(stored_events_before_a_skip_count_only_for_their_namespaces)
     put(log, B, "/busy/a");
     put(log, A, "/later/a");
     index_expire_before(log->index, bytes_text("expired"), 2);
-    log_gone_expect(log, &range, &spaces);
+    log_gone_peer_expect(log, &range, &spaces);
     tap_equal(log_append_skip(log, B, 9, &why), 0);
     for (int n = 0; n < 2; n++) {
         tap_check(lacks(log, "/expired/", 0, 0));
@@ -219,7 +219,7 @@ static bool is_named(struct log *log,
     struct gone_table_run run = {
         .range = {.origin = A, .after = after, .until = 3}};
 
-    log_gone_name(log, &run);
+    log_gone_peer_name(log, &run);
     return run.range.after == after && run.range.until == until &&
            (bytes_equal_text(bytes_of(run.channel, run.len), one) ||
             bytes_equal_text(bytes_of(run.channel, run.len), other));
@@ -265,7 +265,7 @@ TAP_CASE(a_stand_in_is_for_all_namespaces_while_their_names_do_not_fit)
         struct gone_table_run run = {
             .range = {.origin = A, .after = n, .until = COUNT}};
 
-        log_gone_name(log, &run);
+        log_gone_peer_name(log, &run);
         tap_equal(run.len, COUNT - n > FIT ? 1 : 4 * (COUNT - n));
         tap_check(
             event_gone_of(bytes_of(run.channel, run.len), name_of(10 + n, 0)));

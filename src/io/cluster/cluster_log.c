@@ -54,7 +54,7 @@ static void find_damaged(void *context, struct peer_gap *gap)
         .origin = gap->origin, .after = gap->from, .until = gap->to};
 
     log_placeholder_find(l->log, &range, &gap->damaged);
-    log_gone_describe(l->log, &range, &gap->spaces);
+    log_gone_peer_describe(l->log, &range, &gap->spaces);
 }
 
 static void note_damaged(void *context, const struct peer_gap *gap)
@@ -64,7 +64,7 @@ static void note_damaged(void *context, const struct peer_gap *gap)
         .origin = gap->origin, .after = gap->from, .until = gap->to};
 
     log_placeholder_note(l->log, gap->origin, &gap->damaged);
-    log_gone_expect(l->log, &range, &gap->spaces);
+    log_gone_peer_expect(l->log, &range, &gap->spaces);
 }
 
 static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)
@@ -213,7 +213,7 @@ static struct bytes stand_in(void *context,
             l->log, hole->origin, hole->predecessor, hole->place)) {
         return bytes_of(NULL, 0);
     }
-    log_gone_name(l->log, &run);
+    log_gone_peer_name(l->log, &run);
     event.sequence = hole->sequence = run.range.until;
     event.channel = bytes_of(run.channel, run.len);
     record_encode(&event, room);

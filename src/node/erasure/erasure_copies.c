@@ -34,7 +34,7 @@ bool erasure_copies_concern(const struct erasure_copies *c,
     struct vector_entry names[COPIES_MAX];
 
     return find(c, event, names) > 0 ||
-           erasure_table_names_retry(c->table, event);
+           erasure_table_covers_retry(c->table, event);
 }
 
 /* Gives `copy` this name, and its time. */
@@ -86,7 +86,7 @@ bool erasure_copies_erase(struct erasure_copies *c,
     struct vector_entry names[COPIES_MAX];
     size_t count = find(c, &copy, names);
     size_t erased = 0;
-    bool added = (erasure_table_names_retry(c->table, &copy) ||
+    bool added = (erasure_table_covers_retry(c->table, &copy) ||
                   erasure_archive_names_retry(c->table->archive, &copy)) &&
                  !erasure_table_covers_ever(c->table, &copy) &&
                  put(c, &copy, wall_ms);

@@ -111,8 +111,8 @@ bool erasure_table_covers_again(const struct erasure_table *t,
 
 /* Whether a node's event is a retry as ERASURE_RETRY_MS describes it, without
  * the archive. */
-bool erasure_table_names_retry(const struct erasure_table *t,
-                               const struct erasure_event *event);
+bool erasure_table_covers_retry(const struct erasure_table *t,
+                                const struct erasure_event *event);
 
 /* As erasure_table_covers_ever(), for an event in memory. */
 bool erasure_table_covers_event(const struct erasure_table *t,

@@ -121,8 +121,8 @@ bool erasure_table_covers_ever(const struct erasure_table *t,
     return t != NULL && covers(t, t->archive, event);
 }
 
-bool erasure_table_names_retry(const struct erasure_table *t,
-                               const struct erasure_event *event)
+bool erasure_table_covers_retry(const struct erasure_table *t,
+                                const struct erasure_event *event)
 {
     const struct vector_entry digest = {ERASURE_NAME_KEY, event->key_digest};
     struct erasure_event earlier = *event;
