@@ -80,10 +80,12 @@ static void note_sync(int fd)
         (void)unlink(world.durable);
         require(link(world.data, world.durable) == 0);
         (void)unlink(world.durable_marker);
-        (void)link(world.marker, world.durable_marker);
+        require(link(world.marker, world.durable_marker) == 0 ||
+                errno == ENOENT);
     } else if (stat(world.away, &dir) == 0 && file.st_ino == dir.st_ino) {
         (void)unlink(world.durable_copy);
-        (void)link(world.away_data, world.durable_copy);
+        require(link(world.away_data, world.durable_copy) == 0 ||
+                errno == ENOENT);
     }
 }
 
