@@ -272,6 +272,22 @@ static bool pass_others(const struct shard *shard,
     return true;
 }
 
+void replay_gap_shed(const struct shard *shard, struct vector *at)
+{
+    const struct vector *have = &shard->fanout->vector;
+    uint64_t floor =
+        smaller(vector_get(at, VECTOR_FLOOR), vector_get(have, VECTOR_FLOOR));
+
+    for (size_t i = floor > 0 ? at->count : 0; i-- > 0;) {
+        const struct vector_entry e = at->entries[i];
+
+        if (e.origin < CURSOR_CHECKS && e.sequence <= floor &&
+            !vector_knows(have, e.origin)) {
+            vector_remove(at, e.origin);
+        }
+    }
+}
+
 static void add_gone(const struct shard *shard, struct replay_page *page)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
@@ -280,17 +296,7 @@ static void add_gone(const struct shard *shard, struct replay_page *page)
 
     lookup->low_water(lookup->context, subscription_channel(s), &low);
     replay_gap_add(page, &low, "retention");
-
-    /* The floor covers a forgotten origin only once the cursor omits it. */
-    for (size_t i = page->at.count; i-- > 0;) {
-        const struct vector_entry e = page->at.entries[i];
-
-        if (e.origin < CURSOR_CHECKS &&
-            e.sequence < vector_get(&page->at, VECTOR_FLOOR) &&
-            !vector_knows(&shard->fanout->vector, e.origin)) {
-            vector_remove(&page->at, e.origin);
-        }
-    }
+    replay_gap_shed(shard, &page->at);
     subscriber_cursor(s, &page->at, &page->gap.to);
 }
 

@@ -58,4 +58,8 @@ void replay_gap_begin(const struct shard *shard, struct replay_page *page);
  * are, unless it is read again itself. */
 bool replay_gap_trimmed(struct shard *shard, struct replay_page *page);
 
+/* Remove the forgotten origins from a cursor, so that its floor covers them.
+ * The reader must have had their events, or a gap. */
+void replay_gap_shed(const struct shard *shard, struct vector *at);
+
 #endif

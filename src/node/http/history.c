@@ -13,6 +13,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_gap.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/handler/handler_gate.h"
 #include "src/node/http/http_answer.h"
@@ -354,6 +355,9 @@ static bool page_end(struct subscription *s,
     vector_copy(&behind, at);
     if (!s->latest) {
         vector_merge(&behind, h->backward ? s->replay->before : &f->vector);
+    }
+    if (!h->backward) {
+        replay_gap_shed(s->client->shard, &behind);
     }
     answer(s->client, now, &behind, false);
     return false;
