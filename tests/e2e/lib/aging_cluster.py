@@ -61,8 +61,8 @@ class AgingCluster(Cluster):
         self.issuer = self.path / "issuer"
         weir("key", "issuer", self.issuer)
         self.admin_key = self.issue("--admin", "--expires", "never")
-        # The nodes notice a new day at different moments.
-        super().__init__(make=AgingMember, config="clock_difference_max = 2d",
+        # Days can pass faster than the nodes compare their clocks.
+        super().__init__(make=AgingMember, config="clock_difference_max = 7d",
                          namespaces=settings)
         for node in self:
             node.cluster, node.before = self, self.clock.before
