@@ -9,6 +9,10 @@
 
 #include <errno.h>
 
+/* The log whose map_lock this thread holds. A visitor may read the log too, and
+ * must not lock again: it would wait behind a writer that waits for it. */
+static _Thread_local const struct log *locked;
+
 static MDB_txn *take_idle(struct log *log)
 {
     HOLD(&log->known_lock);
@@ -39,6 +43,9 @@ static int begin(struct log *log, MDB_txn **ret_txn)
 {
     int error;
 
+    if (locked == log) {
+        return renew(log, ret_txn);
+    }
     pthread_rwlock_rdlock(&log->map_lock);
     error = renew(log, ret_txn);
     if (error == MDB_MAP_RESIZED) {
@@ -73,7 +80,9 @@ static void end(struct log *log, MDB_txn *txn)
     if (!keep_idle(log, txn)) {
         mdb_txn_abort(txn);
     }
-    pthread_rwlock_unlock(&log->map_lock);
+    if (locked != log) {
+        pthread_rwlock_unlock(&log->map_lock);
+    }
 }
 
 int log_read_events(struct log *log,
@@ -91,7 +100,11 @@ int log_read_events(struct log *log,
     }
     error = mdb_cursor_open(txn, log->events, &cursor);
     if (error == 0) {
+        const struct log *outer = locked;
+
+        locked = log;
         error = step(log, cursor, context);
+        locked = outer;
         mdb_cursor_close(cursor);
     }
     end(log, txn);

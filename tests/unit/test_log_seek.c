@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From cursors to places and back, with one origin and with several, trimmed
  * and opened again. */
+#include "storage/log/log_state.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/log_fixture.h"
 
@@ -283,6 +284,48 @@ TAP_CASE(what_a_step_of_trimming_takes_is_under_low_water_at_once)
     pthread_join(thread, NULL);
     tap_check(w.marks <= STEPS);
     fixture_close(log);
+}
+
+struct nested {
+    struct log *log;
+    pthread_t writer;
+    struct vector at;
+};
+
+static void *lock_for_writing(void *lock)
+{
+    pthread_rwlock_wrlock(lock);
+    pthread_rwlock_unlock(lock);
+    return NULL;
+}
+
+static bool seek_behind_a_writer(uint64_t place,
+                                 const struct record *record,
+                                 void *context)
+{
+    struct nested *n = context;
+    pthread_rwlock_t *lock = &n->log->map_lock;
+
+    (void)record;
+    if (pthread_create(&n->writer, NULL, lock_for_writing, lock) == 0) {
+        while (pthread_rwlock_tryrdlock(lock) == 0) {
+            pthread_rwlock_unlock(lock);
+            sched_yield();
+        }
+        (void)log_seek_vector_at(n->log, place + 4, &n->at, NULL);
+    }
+    return false;
+}
+
+TAP_CASE(a_visitor_can_read_the_log_while_a_writer_waits)
+{
+    struct nested n = {.log = fixture_open(fixture_dir())};
+
+    append_both(n.log, 1, 10);
+    tap_equal(log_read(n.log, 1, 4096, seek_behind_a_writer, &n, NULL), 0);
+    tap_equal(vector_get(&n.at, OTHER), at_ms(5));
+    pthread_join(n.writer, NULL);
+    fixture_close(n.log);
 }
 
 TAP_MAIN()
