@@ -12,22 +12,9 @@
 /* Longer than replication takes to fetch events again after a failed write. */
 #define BLOCKED_MS 5000
 
-/* A log reports its floor for an origin without events. As the predecessor of
- * the first event, that would be a gap for every cursor with a lower floor. */
-static bool is_unused(const struct commit_options *o,
-                      uint64_t origin,
-                      uint64_t last)
-{
-    return last > 0 &&
-           (!vector_knows(&o->visible, origin) ||
-            vector_get(&o->visible, origin) == 0) &&
-           last == o->log.last_sequence(o->log.context, VECTOR_FLOOR);
-}
-
 struct commit *commit_new(const struct commit_options *options)
 {
     struct commit *c = alloc_zero(sizeof(*c));
-    const struct commit_log *log = &options->log;
 
     c->options = *options;
     c->reach = 1;
@@ -39,18 +26,7 @@ struct commit *commit_new(const struct commit_options *options)
                     options->visible_place,
                     options->quorum_timeout_ms,
                     options->alone);
-    for (unsigned i = 0; i < OWN_COUNT; i++) {
-        uint64_t origin = event_origin_of(options->identity, i + 1);
-        uint64_t last = log->last_sequence(log->context, origin);
-        uint64_t reserved = i == LOCAL ? log->reserved(log->context) : 0;
-
-        list_init(&c->publishes[i]);
-        gate_init(&c->gates[i], i + 1);
-        sequencer_init(&c->sequencers[i],
-                       origin,
-                       is_unused(options, origin, last) ? 0 : last,
-                       larger(last, reserved));
-    }
+    commit_own_init(c);
     holdback_init(&c->foreign);
     return c;
 }

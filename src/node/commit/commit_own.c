@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* This node's publishes in a turn: through the gate, then named or refused. */
+#include "base/larger.h"
 #include "base/rc.h"
 #include "src/node/commit/commit_state.h"
 #include "src/node/commit/repeats.h"
@@ -230,4 +231,35 @@ uint64_t commit_own_missing(const struct commit *c, uint64_t now_ms)
         }
     }
     return 0;
+}
+
+/* A log reports its floor for an origin without events. As the predecessor of
+ * the first event, that would be a gap for every cursor with a lower floor. */
+static bool is_unused(const struct commit_options *o,
+                      uint64_t origin,
+                      uint64_t last)
+{
+    return last > 0 &&
+           (!vector_knows(&o->visible, origin) ||
+            vector_get(&o->visible, origin) == 0) &&
+           last == o->log.last_sequence(o->log.context, VECTOR_FLOOR);
+}
+
+void commit_own_init(struct commit *c)
+{
+    const struct commit_options *options = &c->options;
+    const struct commit_log *log = &options->log;
+
+    for (unsigned i = 0; i < OWN_COUNT; i++) {
+        uint64_t origin = event_origin_of(options->identity, i + 1);
+        uint64_t last = log->last_sequence(log->context, origin);
+        uint64_t reserved = i == LOCAL ? log->reserved(log->context) : 0;
+
+        list_init(&c->publishes[i]);
+        gate_init(&c->gates[i], i + 1);
+        sequencer_init(&c->sequencers[i],
+                       origin,
+                       is_unused(options, origin, last) ? 0 : last,
+                       larger(last, reserved));
+    }
 }

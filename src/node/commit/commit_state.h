@@ -44,6 +44,8 @@ struct commit_turn {
 
 /* commit_own.c: this node's publishes. */
 
+void commit_own_init(struct commit *c);
+
 /* Whether some can be named or refused now. */
 bool commit_own_waiting(const struct commit *c);
 

@@ -214,6 +214,17 @@ static void look_at_head(struct holdback *h,
     }
 }
 
+/* The position of an unknown origin is the floor. Its first stand-in must not
+ * be cut there: the log would report a loss to cursors with a lower floor. */
+static bool begins_origin(const struct batch *b,
+                          const struct holdback_log *log,
+                          uint64_t position)
+{
+    return b->event_count > 0 && b->events[0]->predecessor == 0 &&
+           b->events[0]->sequence > position &&
+           position == log->position(log->context, VECTOR_FLOOR);
+}
+
 /* The head of the queue if it can be stored now; NULL. Drops what the log has,
  * or what does not follow from it. */
 static struct batch *ready_head(struct holdback *h,
@@ -230,7 +241,7 @@ static struct batch *ready_head(struct holdback *h,
             q->waits = false;
             return NULL;
         }
-        if (batch_begin_after(b, position)) {
+        if (begins_origin(b, log, position) || batch_begin_after(b, position)) {
             look_at_head(h, q, b, log, now_ms);
             return q->waits ? NULL : b;
         }
