@@ -19,4 +19,10 @@ module.exports = [
       'prefer-const': 'error',
     },
   },
+  {
+    files: ['**/*.jsx'],
+    languageOptions: {parserOptions: {ecmaFeatures: {jsx: true}}},
+    // eslint does not count <Component /> as a use.
+    rules: {'no-unused-vars': ['error', {varsIgnorePattern: '^[A-Z][a-z]'}]},
+  },
 ];

@@ -6,7 +6,7 @@ const { readFileSync } = require('node:fs');
 const path = require('node:path');
 
 // Both tools need a suffix, which a script may lack.
-const withSuffix = (name) => (/\.([cm]?js|ts)$/.test(name) ? name : `${name}.js`);
+const withSuffix = (name) => (/\.([cm]?js|jsx|ts)$/.test(name) ? name : `${name}.js`);
 
 function eslint() {
   const { ESLint } = require('eslint');
@@ -23,10 +23,18 @@ function tsc() {
   const { options } = ts.convertCompilerOptionsFromJson({
     noEmit: true, allowJs: true, checkJs: true, strict: true,
     skipLibCheck: true, target: 'es2022', module: 'preserve', types: ['node'],
-    paths: { react: [path.join(process.env.NODE_PATH, '@types/react')] },
+    jsx: 'react-jsx',
     typeRoots: [path.join(process.env.NODE_PATH, '@types')],
   }, '.');
   const host = ts.createCompilerHost(options);
+  // weir-client is this tree, and the other packages are the analyzers' own.
+  const importer = (name, file) => {
+    if (name.startsWith('.') || file.includes('/node_modules/')) return file;
+    return path.resolve(
+      name.startsWith('weir-client') ? '.' : process.env.NODE_PATH, 'index.js');
+  };
+  host.resolveModuleNameLiterals = (names, file) => names.map(({ text }) =>
+    ts.resolveModuleName(text, importer(text, file), options, host));
   const libraries = new Map();
   return (name) => {
     const root = withSuffix(name);
