@@ -521,6 +521,11 @@ paths:
           in: query
           description: '`rate` lists up to 50 of the busiest, on one page.'
           schema: {type: string, enum: [name, rate], default: name}
+        - name: events
+          in: query
+          description: With `retained`, a list by name omits channels that have
+            only expired events and no subscribers.
+          schema: {type: string, enum: [stored, retained], default: stored}
         - $ref: '#/components/parameters/limit'
         - $ref: '#/components/parameters/page'
       responses:

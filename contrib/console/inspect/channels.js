@@ -113,7 +113,9 @@ function nothingFound(view, {window_ms: windowMs}) {
     }
     return empty(view.params.get('pattern') || view.params.get('api')
         ? 'No channel matches' : 'No channels yet',
-    'A channel is listed while it has events in the log or subscribers.');
+    'A channel is listed while it has retained events or subscribers.',
+    !view.params.get('events') && link('Include expired events', view.path,
+        {...paramsOf(view, ['pattern', 'api']), events: 'stored'}));
 }
 
 /**
@@ -156,10 +158,13 @@ export const channels = {
                 wide: true, placeholder: '/chat/*'},
             {name: 'order', label: 'Order',
                 options: [['', 'By name'], ['rate', 'Busiest first']]},
+            {name: 'events', label: 'Events',
+                options: [['', 'Retained'], ['stored', 'Also expired']]},
             apiField(),
         ]), live(view, {
             load: (get) => get('/channels', {limit: PAGE_ITEMS,
                 channel: view.params.get('pattern'),
+                events: view.params.get('events') || 'retained',
                 ...paramsOf(view, ['api', 'order', 'after'])}),
             draw: (list) => draw(view, list, tell),
             everyMs: byRate ? BY_RATE_POLL_MS : BY_NAME_POLL_MS,

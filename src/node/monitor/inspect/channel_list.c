@@ -33,6 +33,7 @@ struct listing {
     struct shard *shard; /* during a step */
     enum phase phase;
     struct channel_row_filter filter;
+    bool retained; /* expired events do not count as stored */
     struct map_scan scan;
     struct survey_list *keys;
     struct survey_keys *all;
@@ -65,9 +66,12 @@ static void offer(struct listing *l, struct bytes key)
 static bool is_stored(const struct listing *l, struct bytes key)
 {
     const struct shard_lookup *log = &l->shard->options.lookup;
+    struct usage_channel usage = {0};
 
-    return log->usage != NULL &&
-           log->usage->channel(log->context, key, UINT64_MAX).disk_events > 0;
+    if (log->usage != NULL) {
+        usage = log->usage->channel(log->context, key, UINT64_MAX);
+    }
+    return (l->retained ? usage.events : usage.disk_events) > 0;
 }
 
 /* A single channel needs no scan, only its name in each API. */
@@ -108,7 +112,8 @@ static bool scan_stored(struct listing *l)
     buffer_clear(&l->names);
     done = log->usage->names(log->context, &l->scan, &l->names);
     for (rest = buffer_view(&l->names); bytes_take_blob(&rest, &key);) {
-        if (channel_row_selected(&l->filter, key)) {
+        if (channel_row_selected(&l->filter, key) &&
+            (!l->retained || is_stored(l, key))) {
             l->all->totals[STORED_TOTAL]++;
             offer(l, key);
         }
@@ -257,6 +262,8 @@ static bool step(struct shard *shard, struct survey_part *part)
     }
     if (l->phase == BEGIN) {
         l->filter = channel_row_filter_of(part->question);
+        l->retained = json_value_is(json_value_find(part->question, "events"),
+                                    "retained");
         l->keys = survey_list_new(&channel_row_kind, part->question);
         buffer_init(&l->names, 2 * SURVEY_PART_BYTES_MAX);
         buffer_init(&l->item, 2 * SURVEY_PART_BYTES_MAX);

@@ -13,10 +13,17 @@ static bool is_order(struct bytes value)
     return bytes_equal_text(value, "name") || bytes_equal_text(value, "rate");
 }
 
+static bool is_events(struct bytes value)
+{
+    return bytes_equal_text(value, "stored") ||
+           bytes_equal_text(value, "retained");
+}
+
 static const struct survey_query_parameter parameters[] = {
     {"channel", .type = SURVEY_QUERY_CHANNEL},
     {"api", .type = SURVEY_QUERY_API},
     {"order", .valid = is_order, .wanted = "name or rate"},
+    {"events", .valid = is_events, .wanted = "stored or retained"},
     SURVEY_QUERY_LIMIT,
     {"after", .valid = channel_row_is_key, .wanted = SURVEY_QUERY_NEXT},
     {0},
