@@ -338,7 +338,8 @@ void settings_doubts_tell(const struct settings *s,
     for (size_t i = 0; i < s->from_working_directory.count; i++) {
         tell(s->from_working_directory.items[i],
              "its relative path is resolved against the working directory, "
-             "not the configuration file's directory; use an absolute path");
+             "not the configuration file's directory; use an absolute path, "
+             "or begin the file with search_working_directory = false");
     }
     if (s->api.limits.connections_max > most) {
         (void)snprintf(reason,

@@ -134,7 +134,10 @@ static int take_setting(struct load *l,
         rc = settings_value_assign(
             entry, l->at.target, item->values, item->value_count, why);
     }
-    if (rc == 0 && settings_path_resolve(l->name, entry, l->at.target)) {
+    if (rc == 0 && settings_path_resolve(l->name,
+                                         l->settings->search_working_directory,
+                                         entry,
+                                         l->at.target)) {
         texts_add(&l->settings->from_working_directory, bytes_text(name));
     }
     if (table == &settings_titled_namespace && l->copies_line == 0 &&
@@ -323,6 +326,13 @@ static int check_together(struct load *l, struct why *why)
     const struct settings *s = l->settings;
     uint8_t key[ISSUER_PUBLIC_BYTES];
 
+    l->line = line_of(l, "search_working_directory");
+    if (!s->search_working_directory && s->from_working_directory.count > 0) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "search_working_directory: must precede %s in the file",
+                       s->from_working_directory.items[0]);
+    }
     l->line = line_of(l, "listen");
     if (s->server.listen.host[0] == 0 && s->tls.listen.host[0] == 0) {
         return why_set(why, RC_MALFORMED, "listen: none requires tls.listen");

@@ -30,15 +30,19 @@ static bool can_create(const char *path)
 }
 
 /* Returns true if `*path` stays relative to the working directory. */
-static bool resolve(const char *directory, enum settings_path kind, char **path)
+static bool resolve(const char *directory,
+                    bool search,
+                    enum settings_path kind,
+                    char **path)
 {
     char beside[FILE_PATH_BYTES_MAX];
 
     if ((*path)[0] == '/' || backend_url_valid(*path)) {
         return false;
     }
-    if (file_exists(*path) || file_join(directory, *path, beside, NULL) != 0 ||
-        (kind == SETTINGS_PATH_MADE && !file_exists(beside) &&
+    if ((search && file_exists(*path)) ||
+        file_join(directory, *path, beside, NULL) != 0 ||
+        (search && kind == SETTINGS_PATH_MADE && !file_exists(beside) &&
          can_create(*path))) {
         return true;
     }
@@ -48,6 +52,7 @@ static bool resolve(const char *directory, enum settings_path kind, char **path)
 }
 
 bool settings_path_resolve(const char *config,
+                           bool search,
                            const struct settings_entry *entry,
                            void *target)
 {
@@ -61,10 +66,10 @@ bool settings_path_resolve(const char *config,
         return false;
     }
     if (entry->type == SETTINGS_TEXT) {
-        return resolve(directory, entry->path, field);
+        return resolve(directory, search, entry->path, field);
     }
     for (size_t i = 0; i < list->count; i++) {
-        stays |= resolve(directory, entry->path, &list->items[i]);
+        stays |= resolve(directory, search, entry->path, &list->items[i]);
     }
     return stays;
 }

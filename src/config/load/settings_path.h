@@ -4,7 +4,8 @@
  *
  * Earlier releases used the working directory, so a path that works from there
  * stays as it is: one that exists there, and one that the node creates, if it
- * exists in neither place and can be created there. */
+ * exists in neither place and can be created there. The setting
+ * search_working_directory (`search`) turns that off. */
 #ifndef CONFIG_LOAD_SETTINGS_PATH_H
 #define CONFIG_LOAD_SETTINGS_PATH_H
 
@@ -15,6 +16,7 @@
  * true if a path stays relative to a working directory that is not the
  * directory of `config`. */
 bool settings_path_resolve(const char *config,
+                           bool search,
                            const struct settings_entry *entry,
                            void *target);
 

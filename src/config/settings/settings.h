@@ -27,6 +27,7 @@ struct settings {
     enum logger_level log_level;
     enum logger_format log_format;
     bool watch_files;
+    bool search_working_directory; /* see settings_path.h */
     enum compatibility compatibility;
     uint8_t late_errors; /* or SETTINGS_BOOL_UNSET, as the next */
     uint8_t resume_long_ids;
