@@ -101,6 +101,10 @@ channels:
             pace:
               type: boolean
               description: Delay publishes instead of refusing them at a limit.
+            window:
+              type: boolean
+              description: With `pace`, ask for a publish window, so that other
+                messages overtake waiting publishes.
             authorization:
               description: Renews the connection with this credential.
               allOf: [$ref: '#/components/schemas/Authorization']
@@ -114,6 +118,12 @@ channels:
             connectionTimeoutMs:
               type: integer
               description: Reconnect if nothing arrives for this long.
+            windowBytes:
+              type: integer
+              description: The size of the publish window, if there is one.
+            expiresInMs:
+              type: integer
+              description: With a window, the time until the credential expires.
       connection_error:
         summary: The connection is refused, or a renewal failed. A client that
           uses extensions also gets it when its connection ends.
@@ -129,8 +139,10 @@ channels:
           properties:
             type: {const: ka}
             delayed: {type: string, description: The `id` of a paced publish.}
+            limit: {type: string, description: What delays it; needs a window.}
       subscribe:
         summary: With the `id` and channel of a subscription, it renews that.
+          With a publish window, a `presence` object then replaces the `info`.
         payload:
           allOf: [$ref: '#/components/schemas/Operation']
           required: [channel, authorization]

@@ -544,10 +544,12 @@ paths:
       parameters:
         - name: state
           in: query
-          description: '`ended` is `closed`, `unsubscribed` and `refused`.'
+          description: '`ended` is `closed`, `unsubscribed` and `refused`, and
+            `all` adds `open`. `paced` lists records of delayed publishes, with
+            the limit in `message`.'
           schema:
             type: string
-            enum: [open, closed, unsubscribed, refused, ended, all]
+            enum: [open, closed, unsubscribed, refused, paced, ended, all]
         - $ref: '#/components/parameters/user'
         - $ref: '#/components/parameters/channel'
         - $ref: '#/components/parameters/api'
@@ -1616,7 +1618,7 @@ components:
         order: {type: string}
         state:
           type: string
-          enum: [open, closing, closed, unsubscribed, refused]
+          enum: [open, closing, closed, unsubscribed, refused, paced]
         transport: {type: string}
         node: {$ref: '#/components/schemas/HexId'}
         address: {type: string}
@@ -1626,6 +1628,9 @@ components:
         opened_ms: {type: integer, format: int64}
         age_ms: {type: integer, format: int64}
         expires_ms: {type: integer, format: int64}
+        paced_by:
+          type: string
+          description: The limit that delayed a publish in the last 10 seconds.
         unsent_bytes: {type: integer, format: int64}
         subscriptions: {type: array, items: {type: object}}
         subscription_count: {type: integer, format: int64}

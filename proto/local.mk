@@ -2,6 +2,8 @@ noinst_LIBRARIES += libproto.a
 libproto_a_SOURCES = \
 	%D%/appsync/answer.c \
 	%D%/appsync/answer.h \
+	%D%/appsync/answer_connection.c \
+	%D%/appsync/answer_connection.h \
 	%D%/appsync/answer_batch.c \
 	%D%/appsync/api_id.c \
 	%D%/appsync/api_id.h \

@@ -434,6 +434,7 @@ UNIT_PROGRAM = \
 	%D%/unit/test_log_walk \
 	%D%/unit/test_mode_iam \
 	%D%/unit/test_modes \
+	%D%/unit/test_pace \
 	%D%/unit/test_option_number \
 	%D%/unit/test_options \
 	%D%/unit/test_pub_batch \
@@ -671,6 +672,7 @@ E2E_TESTS = \
 	%D%/e2e/latest_reach.test \
 	%D%/e2e/lifecycle.test \
 	%D%/e2e/limits.test \
+	%D%/e2e/publish_window.test \
 	%D%/e2e/log.test \
 	%D%/e2e/log_format.test \
 	%D%/e2e/long_tokens.test \

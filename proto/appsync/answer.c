@@ -25,26 +25,6 @@ static inline __attribute__((always_inline)) void begin(struct buffer *out,
     buffer_text(out, "\"");
 }
 
-void answer_connection_ack(struct buffer *out, uint64_t timeout_ms)
-{
-    begin(out, "connection_ack", bytes_of(NULL, 0));
-    buffer_text(out, ",\"connectionTimeoutMs\":");
-    buffer_decimal(out, timeout_ms);
-    buffer_text(out, "}");
-}
-
-void answer_ka(struct buffer *out)
-{
-    buffer_text(out, "{\"type\":\"ka\"}");
-}
-
-void answer_ka_delayed(struct buffer *out, struct bytes id)
-{
-    buffer_text(out, "{\"type\":\"ka\",\"delayed\":");
-    json_value_quote(id, out);
-    buffer_text(out, "}");
-}
-
 void answer_success(struct buffer *out, const char *type, struct bytes id)
 {
     begin(out, type, id);

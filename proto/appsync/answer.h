@@ -13,14 +13,6 @@
 #include "proto/appsync/client_msg.h"
 #include "proto/appsync/problem.h"
 
-/* The connection is open. A client gives up a server that is silent for
- * `timeout_ms`, so answer_ka() is to come more often. */
-void answer_connection_ack(struct buffer *out, uint64_t timeout_ms);
-void answer_ka(struct buffer *out);
-
-/* A "ka" for a client that asked for pacing: the publish `id` is delayed. */
-void answer_ka_delayed(struct buffer *out, struct bytes id);
-
 /* `type`: "subscribe_success", "unsubscribe_success". */
 void answer_success(struct buffer *out, const char *type, struct bytes id);
 

@@ -26,6 +26,7 @@ enum member {
     MEMBER_UNTIL = 1 << 12,
     MEMBER_BATCH = 1 << 13,
     MEMBER_PROGRESS = 1 << 14,
+    MEMBER_WINDOW = 1 << 15,
     MEMBER_UNKNOWN = 0,
 };
 
@@ -54,6 +55,7 @@ static const struct {
     {BYTES_LITERAL("until"), MEMBER_UNTIL},
     {BYTES_LITERAL("batch"), MEMBER_BATCH},
     {BYTES_LITERAL("progress"), MEMBER_PROGRESS},
+    {BYTES_LITERAL("window"), MEMBER_WINDOW},
 };
 
 static const struct {
@@ -217,7 +219,7 @@ static void take_string(struct msg_reading *r,
  * a meaning, so a value that weir does not define is skipped. */
 static bool is_foreign(enum member member, const struct json_token *value)
 {
-    if ((member & MEMBERS_OF_STREAMS) == 0) {
+    if ((member & (MEMBERS_OF_STREAMS | MEMBER_WINDOW)) == 0) {
         return false;
     }
     return member == MEMBER_UNTIL
@@ -259,6 +261,9 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
         break;
     case MEMBER_PACE:
         r->msg->pace = take_flag(r, member, m->value);
+        break;
+    case MEMBER_WINDOW:
+        r->msg->window = take_flag(r, member, m->value);
         break;
     case MEMBER_END:
         r->msg->end = take_flag(r, member, m->value);

@@ -507,6 +507,8 @@ libnode_a_SOURCES = \
 	%D%/ws/ws_end.h \
 	%D%/ws/ws_format.c \
 	%D%/ws/ws_format.h \
+	%D%/ws/ws_keepalive.c \
+	%D%/ws/ws_keepalive.h \
 	%D%/ws/ws_output.c \
 	%D%/ws/ws_output.h \
 	%D%/ws/ws_pause.c \

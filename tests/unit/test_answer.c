@@ -2,6 +2,7 @@
 /* What a server answers, to the letter. */
 #include "base/buffer.h"
 #include "proto/appsync/answer.h"
+#include "proto/appsync/answer_connection.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/appsync/problem.h"
 #include "tests/lib/tap.h"
@@ -26,9 +27,9 @@ static void begin(void)
 TAP_CASE(client_msg_writes_connection_ack_and_ka)
 {
     begin();
-    answer_connection_ack(&out, 300000);
+    answer_connection_ack(&out, 300000, 0, 0);
     says("{\"type\":\"connection_ack\",\"connectionTimeoutMs\":300000}");
-    answer_ka(&out);
+    answer_connection_ka(&out);
     says("{\"type\":\"ka\"}");
 }
 

@@ -71,13 +71,15 @@ static void say(unsigned peer)
     shard_peer_say(
         s.peers[peer],
         "{\"type\":\"%s\",\"id\":\"%s%u\",\"channel\":\"/default/ann/"
-        "%u\",\"events\":[\"%u\"],\"pace\":true,\"authorization\":{"
+        "%u\",\"events\":[\"%u\"],\"pace\":true,\"window\":%s,"
+        "\"authorization\":{"
         "\"authorization\":\"%s\"}}",
         types[type],
         who < 4 ? "s" : "bad",
         n,
         n,
         who,
+        peer % 2 == 0 ? "true" : "false",
         token(who));
 }
 

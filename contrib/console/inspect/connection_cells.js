@@ -33,6 +33,7 @@ import {isolated, noted} from './cells.js';
  * @property {number} [age_ms]
  * @property {number} [expires_ms]
  * @property {number} [unsent_bytes]
+ * @property {string} [paced_by]
  * @property {string} [reason]
  * @property {string} [message]
  * @property {number} [code]
@@ -67,14 +68,17 @@ export function userName({user}) {
  * @param {Connection} item An open connection.
  * @returns {HTMLElement}
  */
-function openStatus({subscriptions = [], unsent_bytes: unsent = 0}) {
+function openStatus({subscriptions = [], unsent_bytes: unsent = 0,
+    paced_by: limit}) {
     const replaying = subscriptions.filter(({state}) => state === 'replaying');
     const behind = Math.max(0, ...replaying.map((one) => one.behind));
-    const notes = [behind > 0 && `${plural(behind, 'record')} behind`,
+    const notes = [limit && `By ${limit}`,
+        behind > 0 && `${plural(behind, 'record')} behind`,
         unsent > 0 && `${bytes(unsent)} unsent`];
 
-    return noted(replaying.length > 0 ? badge('Replaying', 'info')
-        : badge('Open', 'good'), notes.filter(Boolean).join(' · '));
+    return noted(limit ? badge('Paced', 'warn')
+        : replaying.length > 0 ? badge('Replaying', 'info')
+            : badge('Open', 'good'), notes.filter(Boolean).join(' · '));
 }
 
 /**
@@ -86,6 +90,10 @@ export function status(item) {
 
     if (state === 'open') {
         return openStatus(item);
+    }
+    if (state === 'paced') {
+        return noted([badge('Paced', 'warn'),
+            soft(` ${plural(count, 'delay')}`)], `By ${message}`);
     }
     /** @type {Tone} */
     const tone = state === 'refused' ? 'bad'

@@ -14,7 +14,7 @@ const POLL_MS = 5000;
 const CHANNELS_SHOWN = 3;
 const FILTERS = ['user', 'channel', 'address', 'node', 'api'];
 const STATES = [['', 'Open'], ['closed', 'Closed'], ['refused', 'Refused'],
-    ['unsubscribed', 'Unsubscribed'], ['all', 'All']];
+    ['paced', 'Paced'], ['unsubscribed', 'Unsubscribed'], ['all', 'All']];
 
 /** @type {Record<string, string>} */
 const NOUNS = {open: 'connection', closed: 'connection', refused: 'refusal'};
@@ -61,7 +61,8 @@ function columns(view, state) {
 
     return [
         {title: 'User', cell: (item) => noted(
-            item.id ? link(userName(item), view.path, {id: item.id})
+            item.id && !(item.state === 'paced' && item.transport === 'http')
+                ? link(userName(item), view.path, {id: item.id})
                 : userName(item),
             [item.transport, item.mode ?? ''].filter(Boolean).map(nameOf)
                 .join(' · '))},
@@ -86,8 +87,8 @@ function nothingFound(view, state) {
 
     if (state !== 'open') {
         return empty(filtered ? 'No record matches' : 'Nothing is recorded',
-            'Each node keeps its latest closed connections and refusals in ' +
-            'memory, until it restarts.');
+            'Each node keeps its latest closed connections, refusals and ' +
+            'paced clients in memory, until it restarts.');
     }
     return empty(
         filtered ? 'No open connection matches' : 'No client is connected',

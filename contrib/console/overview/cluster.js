@@ -51,6 +51,7 @@ const PLOTS = [
     {title: 'Publishes per second', format: amount, idle: NO_DATA, lines: [
         {name: 'received', of: (step) => step.rate('publishes')},
         {name: 'refused', of: (step) => step.rate('publishes_refused')},
+        {name: 'paced', of: (step) => step.rate('publishes_delayed')},
     ]},
     {title: 'Deliveries per second', format: amount, idle: NO_DATA,
         lines: [{name: 'sent', of: (step) => step.rate('deliveries')}]},

@@ -166,9 +166,10 @@ export function between(before, after, id) {
     const bounds = after.latency_bounds_ms;
 
     return {
+        // A node of an older release may lack the counter.
         rate: (name) => pairs.length === 0 ? null : sum(pairs.map(
             ({old, one}) => (one.counters[name] - old.counters[name]) * 1000 /
-                (one.uptime_ms - old.uptime_ms))),
+                (one.uptime_ms - old.uptime_ms) || 0)),
         percentile: (name, share) => percentile([...bounds, 0].map((_, i) =>
             sum(pairs.map(({old, one}) =>
                 one.latency[name].counts[i] - old.latency[name].counts[i]))),

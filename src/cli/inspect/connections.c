@@ -37,6 +37,11 @@ static const struct options_entry list_entries[] = {
      "List closed connections, ended subscriptions and refusals instead.",
      false},
     {"refused", NULL, "List only refusals instead.", false},
+    {"paced",
+     NULL,
+     "List the clients whose publishes a limit has delayed instead, also over "
+     "HTTP.",
+     false},
     FETCH_LIST_OPTIONS,
 };
 
@@ -55,9 +60,10 @@ static int list(const struct options *o)
 {
     static const char *const filters[] = {
         "user", "channel", "api", "node", "address"};
-    const char *state = options_has(o, "refused")  ? "refused"
-                        : options_has(o, "closed") ? "ended"
-                                                   : NULL;
+    const char *state = options_has(o, "paced")     ? "paced"
+                        : options_has(o, "refused") ? "refused"
+                        : options_has(o, "closed")  ? "ended"
+                                                    : NULL;
     CLEANUP(fetch_done) struct fetch f;
     int status;
 

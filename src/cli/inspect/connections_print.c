@@ -15,12 +15,14 @@
 #define CHANNELS_SHOWN_MAX 2
 #define CELL_BYTES_MAX 8192
 
-/* Its first channels, how many more it has, and its API unless the default. */
+/* Its first channels, how many more it has, its API unless the default, and
+ * the limit that paces it. */
 static void add_channels(struct table *t, struct bytes item)
 {
     CLEANUP(buffer_done) struct buffer text = {.cap = CELL_BYTES_MAX};
     uint64_t more = json_value_number_at(item, "subscriptions_omitted");
     struct bytes api = json_value_find(item, "api");
+    struct bytes limit = json_value_find(item, "paced_by");
     struct bytes s;
     struct json j;
 
@@ -40,6 +42,11 @@ static void add_channels(struct table *t, struct bytes item)
     if (api.len > 0 && !json_value_is(api, API_ID_DEFAULT)) {
         buffer_text(&text, text.len > 0 ? " (API " : "(API ");
         (void)json_value_text(api, &text);
+        buffer_u8(&text, ')');
+    }
+    if (limit.len > 0) {
+        buffer_text(&text, text.len > 0 ? " (paced by " : "(paced by ");
+        (void)json_value_text(limit, &text);
         buffer_u8(&text, ')');
     }
     table_text(t, buffer_view(&text));
@@ -216,6 +223,7 @@ static void print_members(struct bytes item)
                 {"reason", "reason", table_value},
                 {"message", "message", table_value},
                 {"code", "code", table_value},
+                {"paced by", "paced_by", table_value},
                 {"unsent", "unsent_bytes", table_size},
                 {"subscriptions", "subscription_count", table_value}};
     struct table *t = table_new((const char *[]){"", "", NULL});

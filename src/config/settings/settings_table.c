@@ -204,8 +204,8 @@ static const struct settings_entry node_entries[] = {
     NUMBER("limits.publishes_in_flight_max",
            api.limits.publishes_in_flight_max, "64", 1, 65535,
            "Maximum number of unacknowledged publishes per WebSocket "
-           "connection.",
-           AGAIN),
+           "connection. Unless it is set, a client with a publish window, such "
+           "as weir.js, gets 256.", AGAIN, OPTIONAL),
     NUMBER("limits.publish_events_max", api.limits.publish_events_max,
            "5", CLIENT_MSG_EVENTS_MAX, CLIENT_MSG_EVENTS_MOST,
            "Maximum number of events per publish (5 at AWS). Their total size "
@@ -246,7 +246,8 @@ static const struct settings_entry node_entries[] = {
     NUMBER("limits.connection_publishes_per_second",
            api.limits.connection_publishes_per_s, "25", 0, 1000000000,
            "Publishes per second per WebSocket (25 at AWS); 0 means no "
-           "limit.", EITHER),
+           "limit. Unless it is set, a client with a publish window, such as "
+           "weir.js, gets 10000.", EITHER, OPTIONAL),
     NUMBER("limits.key_events_per_second", api.limits.key.events_per_s, "0",
            0, 1000000000,
            "Events per second that one key, user or access key may publish on "

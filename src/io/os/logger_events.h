@@ -352,6 +352,11 @@
       INFO,                                                                    \
       "node.stopping",                                                         \
       "The node was asked to stop and is disconnecting its clients.")          \
+    X(PUBLISH_PACED,                                                           \
+      INFO,                                                                    \
+      "publish.paced",                                                         \
+      "A limit delays a client's publishes. At most one line a minute names "  \
+      "an address and the limit; weir connections --paced lists all clients.") \
     X(RESUME_LOST,                                                             \
       WARN,                                                                    \
       "resume.lost",                                                           \

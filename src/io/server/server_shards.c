@@ -62,6 +62,10 @@ static void tell_news(enum shard_news news,
     case SHARD_PRESENCE_DELAYED:
         logger_flood(LOGGER_FLOOD_PRESENCE, 1, NEWS);
         break;
+    case SHARD_PUBLISH_PACED:
+        logger_flood(
+            LOGGER_FLOOD_PACED, 1, "address=%s limit=\"%s\"", name, reason);
+        break;
     case SHARD_RESUME_LOST:
         logger_flood(LOGGER_FLOOD_RESUME_LOST, 1, NEWS);
         break;

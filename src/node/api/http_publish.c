@@ -70,7 +70,12 @@ static enum problem submit(struct client *c,
     if (problem == PROBLEM_NONE) {
         c->delays = 0;
     } else {
-        problem = delay_or_refuse(c, problem);
+        enum problem cause = problem;
+
+        problem = delay_or_refuse(c, cause);
+        if (c->resting) {
+            pace_report(c, auth->grant, name, cause);
+        }
     }
     c->paced = false;
     return problem;
@@ -145,15 +150,24 @@ enum problem http_publish_line(struct client *c,
                                                .channel = name,
                                                .streamed = true},
                             auth);
-    if (problem == PROBLEM_NONE) {
-        problem = limit_publish(c, auth, name, &msg, LIMITER_TRY);
-    }
-    msg.id = id;
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    return mark == LINE_CLOSING ? handler_publish_closing(c, auth, name, &msg)
-                                : handler_publish(c, auth, name, &msg);
+    msg.id = id;
+    problem = limit_publish(c, auth, name, &msg, LIMITER_TRY);
+    if (problem == PROBLEM_NONE) {
+        problem = mark == LINE_CLOSING
+                      ? handler_publish_closing(c, auth, name, &msg)
+                      : handler_publish(c, auth, name, &msg);
+    }
+    if (problem == PROBLEM_BUSY || limit_is_rate(problem)) {
+        shard_count(c->shard, publishes_delayed, c->delays == 0);
+        pace_report(c, auth->grant, name, problem);
+        c->delays = 1;
+    } else {
+        c->delays = 0;
+    }
+    return problem;
 }
 
 enum problem http_publish_line_query(struct client *c,

@@ -77,9 +77,18 @@ struct client_rare *client_rare(struct client *c)
         list_init(&c->rare->unfinished_node);
         list_init(&c->rare->close_node);
         list_init(&c->rare->read_node);
+        list_init(&c->rare->delayed);
         heap_node_init(&c->rare->delay_node);
     }
     return c->rare;
+}
+
+static void drop_delayed(struct client_rare *rare)
+{
+    for (struct list *node; (node = list_pop_front(&rare->delayed)) != NULL;) {
+        free(list_entry(node, struct client_delayed, node));
+    }
+    rare->delayed_bytes = 0;
 }
 
 static void free_rare(struct client_rare *rare)
@@ -90,7 +99,7 @@ static void free_rare(struct client_rare *rare)
         list_remove(&rare->read_node);
         heap_remove(&rare->client->shard->queues.write_delays,
                     &rare->delay_node);
-        free(rare->delayed);
+        drop_delayed(rare);
         free(rare);
     }
 }
@@ -422,9 +431,7 @@ void client_let_go(struct client *c)
     http_request_free(c->request);
     c->request = NULL;
     if (c->rare != NULL) {
-        free(c->rare->delayed);
-        c->rare->delayed = NULL;
-        c->rare->delayed_bytes = 0;
+        drop_delayed(c->rare);
     }
     client_read_past(c, buffer_view(&in));
     buffer_done(&in);
@@ -451,7 +458,9 @@ bool client_wants_read(const struct client *c)
         return !c->held && c->in.len == 0 &&
                c->out.len <= limits->send_buffer_max &&
                c->gate != CLIENT_GATE_WAITING && !c->ws.postponed &&
-               c->publishes_in_flight < limits->publishes_in_flight_max;
+               (c->windowed ? client_delayed_bytes(c) <= CLIENT_WINDOW_BYTES ||
+                                  c->rare->delayed.next == c->rare->delayed.prev
+                            : c->publishes_in_flight < shard_in_flight_max(c));
     case CLIENT_CLOSING:
         return true; /* to notice the peer's end; the bytes are dropped */
     }

@@ -71,6 +71,15 @@ enum client_gate {
 #define CLIENT_HOLD_MS 1000
 #define CLIENT_HELD_MAX 1024
 
+/* The publish messages that a windowed client may have waiting (pace.h). A
+ * single one may be larger. */
+#define CLIENT_WINDOW_BYTES ((size_t)1 << 20)
+
+struct client_delayed {
+    struct list node;
+    struct bytes message; /* in the same allocation */
+};
+
 /* What few clients need, or only at their end. It is allocated on first use
  * (client_rare()) and stays until the client is freed. */
 struct client_rare {
@@ -84,9 +93,11 @@ struct client_rare {
     struct list read_node;       /* its socket is to be read again */
     uint32_t unsent_bytes; /* of `out`, as counted; 0 while it is not blocked */
 
-    /* The delayed message of a WebSocket (pace.h), or NULL. */
+    /* Waiting publishes, oldest first, and the last delay (pace.h). */
     uint32_t delayed_bytes;
-    uint8_t *delayed;
+    struct list delayed;
+    const char *paced_by;
+    uint64_t paced_ms;
 
     uint64_t backlog_ms;   /* since when `out` has not drained; 0: it has */
     uint64_t unblocked_ms; /* when its full socket last took bytes */
@@ -129,6 +140,7 @@ struct client {
     bool websocket : 1;   /* speaks, or spoke, WebSocket */
     bool publisher : 1;   /* has all the room for what it says (unfinished.h) */
     bool paced : 1;       /* asked for pacing (pace.h) */
+    bool windowed : 1;    /* and for a publish window */
     bool resting : 1;     /* its publish is delayed until its timer */
     bool secure : 1;      /* it speaks TLS */
     bool at_admin : 1;    /* it has come to admin.listen */
@@ -218,6 +230,11 @@ void client_free(struct client *c);
 
 /* Its `rare`, which is allocated if it has none. */
 struct client_rare *client_rare(struct client *c);
+
+static inline size_t client_delayed_bytes(const struct client *c)
+{
+    return c->rare != NULL ? c->rare->delayed_bytes : 0;
+}
 
 /* The path of its request, without what says the API. */
 struct bytes client_path(const struct client *c);

@@ -176,7 +176,9 @@ static void identify(const struct client *c,
     } else {
         r->user = lease_user(&c->lease, &r->mode);
     }
-    r->kind = r->user.len > 0 ? CLIENT_RECORD_REFUSED : CLIENT_RECORD_STRANGER;
+    r->kind = refusal->paced    ? CLIENT_RECORD_PACED
+              : r->user.len > 0 ? CLIENT_RECORD_REFUSED
+                                : CLIENT_RECORD_STRANGER;
 }
 
 static bool repeats(const struct client *c,

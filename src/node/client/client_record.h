@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a shard remembers of clients for its operators: closed connections,
- * ended subscriptions and refused requests. Each kind has its own ring, bounded
- * in count and bytes, so strangers cannot push out the records of users.
+ * ended subscriptions, and refused or paced requests. Each kind has a ring,
+ * bounded in count and bytes, so strangers cannot push out users' records.
  *
  * A record holds no credential and no free text of a client or a handler,
  * except for the start of an invalid channel name. */
@@ -22,7 +22,7 @@ struct shard;
 #define CLIENT_RECORD_COUNT_MAX 4096
 #define CLIENT_RECORD_BYTES_MAX ((size_t)2 << 20)
 
-/* Of each of the two rings of refusals. */
+/* Of each ring of refused or paced requests. */
 #define CLIENT_RECORD_REFUSAL_BYTES_MAX ((size_t)512 << 10)
 
 /* Equal refusals within this time are counted in one record. */
@@ -33,6 +33,7 @@ enum client_record_kind {
     CLIENT_RECORD_UNSUBSCRIBED, /* one subscription; its connection stayed */
     CLIENT_RECORD_REFUSED,      /* a request of a known user */
     CLIENT_RECORD_STRANGER,     /* a refused request without one */
+    CLIENT_RECORD_PACED,        /* like a refusal, but it was only delayed */
     CLIENT_RECORD_OPEN,         /* has no ring: a view of an open connection */
 };
 
@@ -88,6 +89,7 @@ struct client_refusal {
     const struct grant *grant;
     struct bytes user;
     uint8_t mode;
+    bool paced;    /* for CLIENT_RECORD_PACED */
     bool rejected; /* the credential itself, not only what it asked for */
     struct bytes channel_text; /* canonical; used if `channel` is NULL */
     struct bytes sent_channel; /* for PROBLEM_CHANNEL_MALFORMED */

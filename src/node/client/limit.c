@@ -168,10 +168,10 @@ enum problem limit_publish(struct client *client,
     const struct shard *shard = client->shard;
     const struct limiter_cost one = {
         .amount = 1,
-        .per_s = shard_api_of(client)->limits->connection_publishes_per_s};
+        .per_s = client->websocket ? shard_publishes_per_s(client) : 0};
     enum problem problem = PROBLEM_NONE;
 
-    if (client->websocket && one.per_s > 0 &&
+    if (one.per_s > 0 &&
         !limiter_spend_own(&client->publishes_paid_ns, shard->now, &one)) {
         problem = refuse(client, PROBLEM_LIMIT_CONNECTION_PUBLISHES);
     } else if (use != LIMITER_OWE) {

@@ -7,14 +7,26 @@
 #include "base/alloc.h"
 #include "base/larger.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define DELAY_STEP_MS 100
 #define DELAY_MS_MAX 500
+#define RECENT_MS 10000
+
+/* The caller puts the copy into the client's list. */
+static struct list *keep(struct client *c, struct bytes message)
+{
+    struct client_delayed *d = alloc_raw(sizeof(*d) + message.len);
+    uint8_t *behind = (uint8_t *)(d + 1);
+
+    d->message = bytes_keep(&behind, message);
+    c->rare->delayed_bytes += (uint32_t)message.len;
+    return &d->node;
+}
 
 enum problem pace_delay(struct client *client,
                         enum problem problem,
@@ -23,6 +35,7 @@ enum problem pace_delay(struct client *client,
     struct shard *shard = client->shard;
     bool passes = limit_is_rate(problem) ||
                   (problem == PROBLEM_BUSY && client->delays < PACE_DELAYS_MAX);
+    struct list *delayed;
 
     if (!client->paced || !passes) {
         client->delays = 0;
@@ -32,15 +45,12 @@ enum problem pace_delay(struct client *client,
     if (client->delays < PACE_DELAYS_MAX) {
         client->delays++;
     }
-    if (message.len > 0) {
-        struct client_rare *rare = client_rare(client);
-
-        rare->delayed = alloc_raw(message.len);
-        rare->delayed_bytes = (uint32_t)message.len;
-        memcpy(rare->delayed, message.data, message.len);
-    }
+    delayed = &client_rare(client)->delayed;
+    list_push_back(delayed->next, keep(client, message)); /* to the front */
     client->resting = true;
-    client_pause(client);
+    if (!client->windowed) {
+        client_pause(client);
+    }
     client_timer_start(
         client,
         shard->now.mono_ms +
@@ -48,16 +58,91 @@ enum problem pace_delay(struct client *client,
     return PROBLEM_PENDING;
 }
 
+static void start_first(struct client *c)
+{
+    struct client_delayed *d = list_entry(
+        list_pop_front(&c->rare->delayed), struct client_delayed, node);
+
+    c->rare->delayed_bytes -= (uint32_t)d->message.len;
+    c->pauses = 0;
+    client_go_on(c, CLIENT_GATE_NONE, d->message, PROBLEM_NONE, NULL);
+    free(d);
+}
+
 void pace_retry(struct client *client)
 {
-    struct client_rare *rare = client_rare(client);
-    uint8_t *copy = rare->delayed;
-    struct bytes message = bytes_of(copy, rare->delayed_bytes);
-
-    rare->delayed = NULL;
-    rare->delayed_bytes = 0;
     client->resting = false;
-    client->pauses = 0;
-    client_go_on(client, CLIENT_GATE_NONE, message, PROBLEM_NONE, NULL);
-    free(copy);
+    if (client->windowed) {
+        pace_advance(client);
+    } else {
+        start_first(client);
+    }
+}
+
+/* A client that is sent away starts nothing, or a busy one would never go. A
+ * postponed message must not find the client paused by a queued publish. */
+static bool may_start(const struct client *c)
+{
+    return c->state == CLIENT_WS_OPEN && !c->resting && !c->held &&
+           !c->leaving && !c->ws.postponed && c->gate != CLIENT_GATE_WAITING &&
+           c->publishes_in_flight < shard_in_flight_max(c);
+}
+
+bool pace_enqueue(struct client *client, struct bytes message)
+{
+    struct list *delayed;
+
+    if (client_delayed_bytes(client) == 0 && may_start(client)) {
+        return false;
+    }
+    delayed = &client_rare(client)->delayed;
+    list_push_back(delayed, keep(client, message));
+    return true;
+}
+
+void pace_advance(struct client *client)
+{
+    while (client_delayed_bytes(client) > 0 && may_start(client)) {
+        start_first(client);
+    }
+}
+
+void pace_report(struct client *client,
+                 const struct grant *grant,
+                 const struct channel_name *channel,
+                 enum problem problem)
+{
+    static const char *const limits[PROBLEM_COUNT] = {
+#define X(name, setting) [PROBLEM_LIMIT_##name] = (setting),
+        PROBLEM_LIMIT_MAP(X)
+#undef X
+    };
+    struct client_rare *rare = client_rare(client);
+    struct bytes prefix = channel_name_view(channel);
+    char address[IP_TEXT_BYTES_MAX];
+
+    rare->paced_by = problem == PROBLEM_BUSY ? "a full queue" : limits[problem];
+    rare->paced_ms = client->shard->now.mono_ms;
+    /* "/NAMESPACE/", so that a backend with many channels has one record. */
+    prefix.len = smaller(prefix.len, channel_name_namespace(channel).len + 2);
+    (void)client_record_refusal(
+        client,
+        &(struct client_refusal){.right = RIGHT_PUBLISH,
+                                 .problem = problem,
+                                 .reason = rare->paced_by,
+                                 .grant = grant,
+                                 .paced = true,
+                                 .channel_text = prefix});
+    ip_print(&client->address, address);
+    shard_tell(client->shard, SHARD_PUBLISH_PACED, address, rare->paced_by);
+}
+
+const char *pace_limit(const struct client *client)
+{
+    const struct client_rare *rare = client->rare;
+
+    return rare != NULL &&
+                   client->shard->now.mono_ms < rare->paced_ms + RECENT_MS
+               ? rare->paced_by
+               : NULL;
 }

@@ -4,15 +4,19 @@
  * reads nothing behind it, and tries it again later. Pipelined publishes
  * therefore keep their order.
  *
- * A client has at most one delayed publish, which is charged to the budget of
- * unfinished.h. */
+ * A WebSocket with a publish window (`windowed`) is still read meanwhile. Its
+ * further publishes queue up, to CLIENT_WINDOW_BYTES, and its other messages
+ * overtake them. Waiting publishes are charged to the budget of unfinished.h.
+ */
 #ifndef NODE_CLIENT_PACE_H
 #define NODE_CLIENT_PACE_H
 
 #include "base/bytes.h"
 #include "proto/appsync/problem.h"
 
+struct channel_name;
 struct client;
+struct grant;
 
 /* About 30 seconds. After that many delays a publish is refused, except that a
  * WebSocket waits for a rate without a bound. */
@@ -29,5 +33,20 @@ enum problem pace_delay(struct client *client,
 
 /* Give the delayed publish to the protocol's `judged` again. */
 void pace_retry(struct client *client);
+
+/* For a windowed client: queue a copy of a new publish unless it can start now
+ * (false), and give those whose turn has come to `judged`. */
+bool pace_enqueue(struct client *client, struct bytes message);
+void pace_advance(struct client *client);
+
+/* Report to operators that `problem`, a rate or PROBLEM_BUSY, has delayed a
+ * publish: in the client's records and in the log. */
+void pace_report(struct client *client,
+                 const struct grant *grant,
+                 const struct channel_name *channel,
+                 enum problem problem);
+
+/* The name of the limit that was reported in the last few seconds, or NULL. */
+const char *pace_limit(const struct client *client);
 
 #endif

@@ -85,6 +85,22 @@ static inline const struct shard_rules *shard_api_of(const struct client *c)
         }                                                            \
     } while (false)
 
+/* Two limits of a WebSocket have a higher default with a publish window
+ * (pace.h). 256 in flight carry 5,000 a second at a latency of 50 ms. */
+static inline uint64_t shard_publishes_per_s(const struct client *c)
+{
+    uint64_t set = shard_api_of(c)->limits->connection_publishes_per_s;
+
+    return set != CONFIG_SNAPSHOT_UNSET ? set : c->windowed ? 10000 : 25;
+}
+
+static inline uint64_t shard_in_flight_max(const struct client *c)
+{
+    uint64_t set = c->shard->options.rules.limits->publishes_in_flight_max;
+
+    return set != CONFIG_SNAPSHOT_UNSET ? set : c->windowed ? 256 : 64;
+}
+
 #define SHARD_KEEPALIVE_CROWD 64
 #define SHARD_KEEPALIVE_STEPS 32
 

@@ -18,7 +18,7 @@ static size_t held_by(const struct client *c)
         request += c->protocol->duplex->held(c);
     }
     return request + ws_stream_held(&c->ws) + c->in.capacity +
-           (c->rare == NULL ? 0 : c->rare->delayed_bytes);
+           client_delayed_bytes(c);
 }
 
 /* What is charged for so many bytes. */

@@ -21,7 +21,7 @@ struct shard_limits {
     size_t message_bytes_max;         /* of a WebSocket message that arrives */
     size_t send_buffer_max;           /* above it a client reads from the log */
     uint16_t subscriptions_max;       /* a connection */
-    uint16_t publishes_in_flight_max; /* a WebSocket connection */
+    uint64_t publishes_in_flight_max; /* or CONFIG_SNAPSHOT_UNSET */
     size_t publish_events_max;
     size_t presence_bytes_max;   /* of the node's seats */
     size_t resume_bytes_max;     /* of this node's resume state */
@@ -42,7 +42,7 @@ struct shard_limits {
     uint64_t silence_timeout_ms;
 
     /* See limit.h; 0 is no limit. */
-    uint64_t connection_publishes_per_s;
+    uint64_t connection_publishes_per_s; /* or CONFIG_SNAPSHOT_UNSET */
     struct limiter_rates key;
     struct limiter_rates address;
     size_t address_connections_max;
@@ -51,6 +51,9 @@ struct shard_limits {
     uint64_t websockets_per_s;
     uint64_t websockets_burst;
 };
+
+/* A limit that is not set, and whose default depends on the client. */
+#define CONFIG_SNAPSHOT_UNSET UINT64_MAX
 
 /* The configuration of one API. */
 struct shard_rules {

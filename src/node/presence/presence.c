@@ -16,6 +16,7 @@
 #include "src/node/presence/presence_text.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* Two counts are a millisecond apart for each member, within these bounds. */
 #define COUNT_MS_MIN 1000
@@ -333,12 +334,14 @@ struct bytes presence_greeting(struct subscription *s)
     return catch_up(s->client->shard->presences, p);
 }
 
-/* The new seat comes first, so that the channel is never empty in between. It
- * replaces the old one, and is therefore not refused for lack of memory. */
-static void change_user(struct shard *shard,
-                        struct presence *p,
-                        const struct grant *grant)
+/* The new seat comes first, so that the member or the channel is never empty in
+ * between. Without an `update` of the info, nothing is refused. */
+static enum problem change_seat(struct shard *shard,
+                                struct presence *p,
+                                const struct grant *grant,
+                                const struct presence_wish *update)
 {
+    size_t bytes_max = SIZE_MAX;
     CLEANUP(buffer_done) struct buffer kept;
     struct buffer *text = &shard->presences->text;
     struct presence_wish wish;
@@ -349,18 +352,46 @@ static void change_user(struct shard *shard,
     buffer_init(&kept, 3 * (size_t)ROSTER_TEXT_BYTES_MAX);
     roster_read(shard->options.roster, p->seat, &kept, &old);
     check(presence_text_wish(old.text, &wish));
+    if (update != NULL) {
+        if (strlen(update->info) > strlen(wish.info)) {
+            bytes_max = shard->options.rules.limits->presence_bytes_max;
+        }
+        memcpy(wish.info, update->info, sizeof(wish.info));
+    }
     claim = (struct roster_claim){.channel = old.channel,
                                   .since_ms = shard->now.wall_ms};
     if (!presence_text_member(&wish, grant, p->by_token, NULL, text, &claim)) {
+        if (update != NULL) {
+            return PROBLEM_PRESENCE_MALFORMED;
+        }
         wish.info[0] = '\0';
         check(presence_text_member(
             &wish, grant, p->by_token, NULL, text, &claim));
     }
-    if (!bytes_equal(claim.member, old.member)) {
-        seat = roster_enter(shard->options.roster, &claim, SIZE_MAX);
+    if (!bytes_equal(claim.text, old.text)) {
+        seat = roster_enter(shard->options.roster, &claim, bytes_max);
+        if (seat == 0) {
+            return PROBLEM_BUSY;
+        }
         roster_leave(shard->options.roster, p->seat);
         p->seat = seat;
     }
+    return PROBLEM_NONE;
+}
+
+enum problem presence_update(struct subscription *s,
+                             const struct grant *grant,
+                             struct bytes wish)
+{
+    struct presence *p = s->presence;
+    struct presence_wish update;
+
+    if (!presence_text_wish(wish, &update)) {
+        return PROBLEM_PRESENCE_MALFORMED;
+    }
+    return p == NULL || p->seat == 0
+               ? PROBLEM_PRESENCE_OFF
+               : change_seat(s->client->shard, p, grant, &update);
 }
 
 void presence_renew(struct subscription *s, const struct grant *grant)
@@ -370,7 +401,7 @@ void presence_renew(struct subscription *s, const struct grant *grant)
     for (struct presence *p = s->presence; p != NULL; p = p->next) {
         if (p->seat != 0) {
             lease_hold(&shard->leases, &p->lease, LEASE_PRESENCE, grant);
-            change_user(shard, p, grant);
+            (void)change_seat(shard, p, grant, NULL);
         }
     }
 }

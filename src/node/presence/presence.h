@@ -47,6 +47,12 @@ struct bytes presence_greeting(struct subscription *s);
  * member leaves and the new one joins, with the same id and info. */
 void presence_renew(struct subscription *s, const struct grant *grant);
 
+/* Give the member of a WebSocket's subscription the info of `wish`. The
+ * problems are those of presence_enter(), and change nothing. */
+enum problem presence_update(struct subscription *s,
+                             const struct grant *grant,
+                             struct bytes wish);
+
 /* Its credential no longer holds: its members leave now, without grace. */
 void presence_revoke(struct subscription *s);
 

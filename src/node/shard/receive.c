@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "src/node/client/client.h"
+#include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/fanout/delivery.h"
@@ -96,6 +97,9 @@ void receive_waiting(struct shard *shard, struct moment now)
         delivery_render(c);
         if (c->duplex && c->state != CLIENT_CLOSING) {
             c->protocol->duplex->resume(c, now);
+        }
+        if (c->windowed) {
+            pace_advance(c);
         }
         resume(c, now);
         unfinished_settle(c, now);

@@ -3,7 +3,7 @@
 #include "src/node/ws/ws_session.h"
 
 #include "base/check.h"
-#include "proto/appsync/answer.h"
+#include "proto/appsync/answer_connection.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/ws/ws_frame.h"
 #include "proto/ws/ws_stream.h"
@@ -24,6 +24,7 @@
 #include "src/node/resume/resume_session.h"
 #include "src/node/ws/ws_budget.h"
 #include "src/node/ws/ws_end.h"
+#include "src/node/ws/ws_keepalive.h"
 #include "src/node/ws/ws_output.h"
 #include "src/node/ws/ws_pause.h"
 #include "src/node/ws/ws_renew.h"
@@ -31,30 +32,6 @@
 
 /* More than a pong and a close, with their headers. */
 #define CONTROL_BYTES_MAX 512
-
-static void send_keepalive(struct client *c, struct moment now)
-{
-    answer_ka(ws_output_begin(c));
-    ws_output_send(c);
-    shard_keepalive(c, now, c->shard->options.rules.limits->keepalive_ms);
-}
-
-/* Time for a "ka", which is left out while older output waits, or to retry a
- * delayed publish, or to end a pause. */
-static void keep_alive(struct client *client, struct moment now)
-{
-    if (!ws_pause_end(client) && !client_has_backlog(client) &&
-        !client->resting) {
-        progress_send(client);
-        send_keepalive(client, now);
-        return;
-    }
-    shard_keepalive(
-        client, now, client->shard->options.rules.limits->keepalive_ms);
-    if (client->resting) {
-        pace_retry(client);
-    }
-}
 
 static void refuse(struct client *c, struct moment now)
 {
@@ -72,20 +49,6 @@ static void leave(struct client *client, struct moment now)
         progress_send(client);
         ws_output_close(client, now, 1001, message);
     }
-}
-
-/* The client learns which publish is delayed. Repeats of that notice take the
- * place of keep-alives. */
-static enum problem pace(struct client *c,
-                         const struct client_msg *msg,
-                         enum problem problem)
-{
-    problem = pace_delay(c, problem, msg->text);
-    if (c->resting && (c->delays == 1 || !client_has_backlog(c))) {
-        answer_ka_delayed(ws_output_begin(c), msg->id);
-        ws_output_send(c);
-    }
-    return problem;
 }
 
 static enum problem publish(struct client *c, const struct client_msg *msg)
@@ -115,7 +78,25 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     if (problem == PROBLEM_NONE) {
         c->publishes_in_flight++;
     }
-    return publish_refusal_outcome(c, auth.grant, &name, pace(c, msg, problem));
+    if (pace_delay(c, problem, msg->text) != problem) {
+        pace_report(c, auth.grant, &name, problem);
+        ws_keepalive_delayed(c, msg->id);
+        return PROBLEM_PENDING;
+    }
+    return publish_refusal_outcome(c, auth.grant, &name, problem);
+}
+
+/* It lets a client with a wrong clock renew in time. 0: there is no need, as
+ * with an authorizer, which the node asks again by itself. */
+static uint64_t expires_in_ms(const struct client *c, struct moment now)
+{
+    const struct grant_terms *terms = lease_terms(&c->lease);
+
+    if (terms == NULL || terms->end_ms == MOMENT_NEVER ||
+        terms->mode == AUTH_AWS_LAMBDA) {
+        return 0;
+    }
+    return terms->end_ms > now.wall_ms ? terms->end_ms - now.wall_ms : 1;
 }
 
 static enum problem connection_init(struct client *c,
@@ -137,12 +118,15 @@ static enum problem connection_init(struct client *c,
         c->extended = true;
     }
     c->paced |= msg->pace;
+    c->windowed |= msg->pace && msg->window;
     c->extended |= msg->pace;
     answer_connection_ack(ws_output_begin(c),
-                          shard->options.rules.limits->connection_timeout_ms);
+                          shard->options.rules.limits->connection_timeout_ms,
+                          c->windowed ? CLIENT_WINDOW_BYTES : 0,
+                          c->windowed ? expires_in_ms(c, now) : 0);
     ws_output_send(c);
     /* Some clients wait for a first sign of life right after this. */
-    send_keepalive(c, now);
+    ws_keepalive_send(c, now);
     return PROBLEM_NONE;
 }
 
@@ -263,7 +247,10 @@ static bool on_message(void *context,
     } else {
         problem = parse(c, message, &msg);
         if (problem == PROBLEM_NONE) {
-            problem = act(c, now, &msg);
+            bool queued = c->windowed && msg.type == CLIENT_MSG_PUBLISH &&
+                          pace_enqueue(c, message);
+
+            problem = queued ? PROBLEM_PENDING : act(c, now, &msg);
         } else if (msg.type == CLIENT_MSG_SUBSCRIBE) {
             (void)client_record_refusal(
                 c,
@@ -345,6 +332,9 @@ static size_t read_stream(struct client *client,
     }
     if (client->state == CLIENT_WS_OPEN) {
         wait_for_rest(client, now);
+        if (client->windowed) {
+            ws_keepalive_hasten(client, now);
+        }
     }
     buffer_done(&control);
     return used;
@@ -380,6 +370,10 @@ static void timeout(struct client *client, struct moment now)
         refuse(client, now);
     } else if (client->ws.postponed) {
         read_postponed(client, now);
+    } else if (client->windowed && client->gate == CLIENT_GATE_WAITING) {
+        /* A queued publish awaits its authorizer, so the rest was not read. */
+        client_wait_stop(client);
+        client_wait_start(client, CLIENT_WAIT_MESSAGE, now);
     } else {
         shard_count(client->shard, timeouts, 1);
         connection_record_end(client, CONNECTION_END_TIMEOUT, 1008);
@@ -402,6 +396,9 @@ static void answer(struct client *client,
         client->shard, publishes_refused, publish->problem != PROBLEM_NONE);
     publish_print(publish, publish_id(publish), ws_output_begin(client));
     ws_output_send(client);
+    if (client->windowed) {
+        client_resume(client); /* for pace_advance() */
+    }
 }
 
 static void refuse_more(struct client *client, struct moment now)
@@ -421,7 +418,7 @@ static const struct protocol protocol = {
     .receive = receive,
     .answer = answer,
     .timeout = timeout,
-    .timer = keep_alive,
+    .timer = ws_keepalive_timer,
     .expire = ws_end_connection,
     .refuse = refuse_more,
     .leave = leave,

@@ -6,6 +6,7 @@
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
+#include "proto/json/json_value.h"
 #include "src/node/auth/grant.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
@@ -156,15 +157,38 @@ static bool is_for(const struct subscription *s, struct bytes channel)
            bytes_equal(channel_name_view(&own), channel_name_view(&asked));
 }
 
+/* Whether a repeated subscribe sets the info of the subscription's member. */
+static bool updates_info(const struct subscription *s,
+                         const struct client_msg *msg)
+{
+    return s->client->windowed && msg->presence.len > 0 &&
+           json_value_type(msg->presence) == JSON_OBJECT_BEGIN;
+}
+
+static unsigned renewal_rights(const struct subscription *s,
+                               const struct client_msg *msg)
+{
+    return s->more_rights | (updates_info(s, msg) ? 1U << RIGHT_PRESENCE : 0);
+}
+
 /* aws-amplify repeats all its subscribes on the open socket when the timer of
  * an earlier, interrupted subscribe fires. An error would end them for good. */
 static enum problem renew(struct subscription *s,
                           const struct grant *grant,
                           const struct client_msg *msg)
 {
-    if (!ws_renew_subscription(s, grant) && !ws_end_is_amplify_subscribe(msg)) {
+    bool updates = updates_info(s, msg);
+    enum problem problem =
+        updates ? presence_update(s, grant, msg->presence) : PROBLEM_NONE;
+
+    if (problem != PROBLEM_NONE) {
+        return problem;
+    }
+    if (!ws_renew_subscription(s, grant) && !updates &&
+        !ws_end_is_amplify_subscribe(msg)) {
         return PROBLEM_SUBSCRIPTION_EXISTS;
     }
+    s->more_rights = (uint8_t)renewal_rights(s, msg);
     s->client->extended |= !ws_end_is_amplify_subscribe(msg);
     ws_renew_own(s->client, grant);
     answer_success(
@@ -221,7 +245,7 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
         problem = PROBLEM_SUBSCRIPTION_EXISTS;
     } else if (valid) {
         ask.more_rights = s != NULL
-                              ? s->more_rights
+                              ? renewal_rights(s, msg)
                               : authorize_more(&msg->replay, msg->presence);
         problem = authorize_ask(c, &ask, &auth);
         if (problem != PROBLEM_NONE) {

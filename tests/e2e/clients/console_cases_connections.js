@@ -54,6 +54,18 @@ exports.healthy = {
         forgive(page, /status of 400/);
     },
 
+    async 'a paced client is shown with its limit'({world, asMonitor, audit}) {
+        await world.call('connect_paced', 'hasty');
+        const page = await asMonitor('#/connections');
+
+        await row(page, 'hasty', 'Paced', 'key_bytes_per_second').waitFor();
+        await audit(page, 'connections-paced');
+        await world.call('disconnect', 'hasty');
+        await page.getByLabel('State').selectOption('Paced');
+        await row(page, 'hasty', '/default/*', 'key_bytes_per_second')
+            .waitFor();
+    },
+
     async 'connections come in pages, and Back keeps the position'(
         {world, asMonitor}) {
         const names = Array.from({length: 42}, (_, n) => `crowd${n}`);

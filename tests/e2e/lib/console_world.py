@@ -198,6 +198,15 @@ class World:
             tap.equal(reply, {"type": "subscribe_success", "id": name})
         self.connections[user] = drain(socket)
 
+    def connect_paced(self, user):
+        """With more publishes than its key allows in a minute."""
+        node = self.cluster[1]
+        key = node.issue("--publish=*", "--id", user, "--bytes-per-second=1")
+        socket = Socket(node, Shown(key), pace=True, window=True)
+        for _ in range(2):
+            socket.send_publish("p", "/default/paced", "1" * 600, key=key)
+        self.connections[user] = socket
+
     def send_subscribe(self, user, channel):
         """On the user's connection, without a look at the response."""
         self.connections[user].send_message(

@@ -73,6 +73,7 @@ static const struct stats_metric counters[] = {
     METRIC(connections_refused),
     METRIC(publishes),
     METRIC(publishes_refused),
+    METRIC(publishes_delayed),
     METRIC(events),
     METRIC(peer_events),
     METRIC(deliveries),

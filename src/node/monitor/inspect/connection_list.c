@@ -43,6 +43,7 @@ unsigned connection_list_kinds(struct bytes state)
                   {"closed", KIND(CLOSED)},
                   {"unsubscribed", KIND(UNSUBSCRIBED)},
                   {"refused", REFUSALS},
+                  {"paced", KIND(PACED)},
                   {"ended", ENDED},
                   {"all", KIND(OPEN) | ENDED}};
 

@@ -23,7 +23,7 @@ static bool is_network(struct bytes value)
 static const struct survey_query_parameter parameters[] = {
     {"state",
      .valid = is_state,
-     .wanted = "open, closed, unsubscribed, refused, ended or all"},
+     .wanted = "open, closed, unsubscribed, refused, paced, ended or all"},
     {"user", .type = SURVEY_QUERY_USER},
     {"channel", .type = SURVEY_QUERY_CHANNEL},
     {"api", .type = SURVEY_QUERY_API},

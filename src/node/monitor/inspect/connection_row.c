@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "proto/json/json_edit.h"
+#include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/subscription.h"
 
@@ -104,7 +105,12 @@ static void print_connection(const struct shard *shard,
     json_edit_number(out, "opened_ms", r->opened_ms);
     json_edit_number(out, "age_ms", until_ms - smaller(r->opened_ms, until_ms));
     if (item->client != NULL) {
+        const char *limit = pace_limit(item->client);
+
         print_expiry(item->client, out);
+        if (limit != NULL) {
+            json_edit_text(out, "paced_by", limit);
+        }
     }
     if (r->code != 0) {
         json_edit_number(out, "code", r->code);
@@ -136,6 +142,9 @@ static const char *state_of(const struct client_record *r)
     }
     if (r->kind == CLIENT_RECORD_CLOSED) {
         return "closed";
+    }
+    if (r->kind == CLIENT_RECORD_PACED) {
+        return "paced";
     }
     return r->kind == CLIENT_RECORD_UNSUBSCRIBED ? "unsubscribed" : "refused";
 }

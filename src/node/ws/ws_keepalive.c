@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A "ka" is left out while older output waits. */
+#include "src/node/ws/ws_keepalive.h"
+
+#include "base/larger.h"
+#include "proto/appsync/answer_connection.h"
+#include "src/node/client/pace.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/progress.h"
+#include "src/node/ws/ws_output.h"
+#include "src/node/ws/ws_pause.h"
+
+static uint64_t interval_ms(const struct client *c)
+{
+    uint64_t ms = c->shard->options.rules.limits->keepalive_ms;
+    bool busy = c->windowed &&
+                (c->gate == CLIENT_GATE_WAITING ||
+                 client_delayed_bytes(c) > 0 || ws_stream_unfinished(&c->ws));
+
+    return busy ? smaller(ms, WS_KEEPALIVE_BUSY_MS) : ms;
+}
+
+void ws_keepalive_send(struct client *c, struct moment now)
+{
+    answer_connection_ka(ws_output_begin(c));
+    ws_output_send(c);
+    if (!c->resting) {
+        shard_keepalive(c, now, interval_ms(c));
+    }
+}
+
+void ws_keepalive_delayed(struct client *c, struct bytes id)
+{
+    if (c->delays == 1 || !client_has_backlog(c)) {
+        answer_connection_ka_delayed(
+            ws_output_begin(c), id, c->windowed ? pace_limit(c) : NULL);
+        ws_output_send(c);
+    }
+}
+
+void ws_keepalive_hasten(struct client *c, struct moment now)
+{
+    uint64_t ms = interval_ms(c);
+
+    if (c->state == CLIENT_WS_OPEN && !c->resting &&
+        c->timer.due > now.mono_ms + ms) {
+        shard_keepalive(c, now, ms);
+    }
+}
+
+void ws_keepalive_timer(struct client *client, struct moment now)
+{
+    if (!ws_pause_end(client) && !client_has_backlog(client) &&
+        !client->resting) {
+        progress_send(client);
+        ws_keepalive_send(client, now);
+        return;
+    }
+    shard_keepalive(client, now, interval_ms(client));
+    if (client->resting) {
+        pace_retry(client);
+    }
+}

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* WebSockets with a publish window, on a clock that the test moves. */
+#include "src/node/client/client.h"
+#include "src/node/client/pace.h"
+#include "src/node/ws/ws_keepalive.h"
+#include "tests/lib/auth_world.h"
+#include "tests/lib/shard_talk.h"
+
+#define INIT "{\"type\":\"connection_init\",\"pace\":true,\"window\":true}"
+
+static void open_window(struct shard_peer *p)
+{
+    shard_peer_say(p, INIT);
+    answered_with(p, "\"windowBytes\":1048576");
+}
+
+static void publish_numbers(struct shard_peer *p, int first, int end)
+{
+    char text[16];
+
+    for (int i = first; i < end; i++) {
+        (void)snprintf(text, sizeof(text), "%d", i);
+        shard_peer_publish(p, "op", "/default/a", text);
+    }
+}
+
+static void has_numbers(const struct shard_world *w, size_t count)
+{
+    char text[24];
+
+    tap_equal(w->log_count, count);
+    for (size_t i = 0; i < count; i++) {
+        (void)snprintf(text, sizeof(text), "%zu", i);
+        tap_equal_text(w->log[i]->content, text);
+    }
+}
+
+static void run(struct shard_world *w, int ms)
+{
+    for (; ms > 0; ms -= 50) {
+        shard_world_wait(w, 50);
+        shard_world_settle(w);
+    }
+}
+
+static void turn_without_commit(struct shard_world *w)
+{
+    while (shard_world_turn(w)) {
+    }
+}
+
+WS_CASE(the_defaults_are_higher_with_a_window_but_finite)
+{
+    w->options.limits.connection_publishes_per_s = CONFIG_SNAPSHOT_UNSET;
+    w->options.limits.publishes_in_flight_max = CONFIG_SNAPSHOT_UNSET;
+    open_window(p);
+    publish_numbers(p, 0, 10100);
+    turn_without_commit(w);
+    tap_equal(p->client->publishes_in_flight, 256);
+    shard_world_settle(w);
+    has_numbers(w, 10000);
+    run(w, 100);
+    has_numbers(w, 10100);
+}
+
+WS_CASE(a_plain_client_keeps_64_in_flight)
+{
+    w->options.limits.publishes_in_flight_max = CONFIG_SNAPSHOT_UNSET;
+    publish_numbers(p, 0, 100);
+    turn_without_commit(w);
+    tap_equal(p->client->publishes_in_flight, 64);
+}
+
+WS_CASE(other_messages_overtake_paced_publishes_which_keep_their_order)
+{
+    w->options.limits.connection_publishes_per_s = 10;
+    open_window(p);
+    publish_numbers(p, 0, 30);
+    shard_world_settle(w);
+    heard_of(p, "\"limit\":\"limits.connection_publishes_per_second\"");
+    subscribes(p, "s", "/default/b");
+    has_numbers(w, 10);
+    for (int i = 30; i < 50; i++) {
+        open_window(p); /* a probe does not put off the retry */
+        publish_numbers(p, i, i + 1);
+        run(w, 50);
+    }
+    has_numbers(w, 20);
+    run(w, 3000);
+    has_numbers(w, 50);
+    tap_equal(w->metrics.unfinished_bytes, 0);
+    tap_check(pace_limit(p->client) != NULL);
+    run(w, 10000);
+    tap_check(pace_limit(p->client) == NULL);
+}
+
+WS_CASE(a_subscribe_overtakes_publishes_that_wait_for_those_in_flight)
+{
+    w->options.limits.publishes_in_flight_max = 2;
+    open_window(p);
+    publish_numbers(p, 0, 9);
+    subscribes(p, "s", "/default/b");
+    tap_equal(p->client->publishes_in_flight, 2);
+    shard_peer_block(p);
+    shard_world_settle(w);
+    has_numbers(w, 9);
+}
+
+WS_CASE(a_client_beyond_its_window_is_not_read_but_gets_keep_alives)
+{
+    w->options.limits.publishes_in_flight_max = 1;
+    open_window(p);
+    publish_numbers(p, 0, 10000);
+    turn_without_commit(w);
+    tap_check(p->sent.len > 0 && !shard_wants_read(p->client));
+    tap_check(client_delayed_bytes(p->client) < CLIENT_WINDOW_BYTES + 1024);
+    tap_check(p->client->charged > CLIENT_WINDOW_BYTES);
+    shard_world_wait(w, WS_KEEPALIVE_BUSY_MS);
+    heard(p, KEEP_ALIVE);
+    shard_peer_end(p, true);
+    shard_world_settle(w);
+    tap_equal(w->metrics.unfinished_bytes, 0);
+    has_numbers(w, 1);
+}
+
+WS_CASE(a_client_that_is_sent_away_starts_no_further_publish)
+{
+    w->options.limits.publishes_in_flight_max = 2;
+    open_window(p);
+    publish_numbers(p, 0, 9);
+    shard_world_turn(w);
+    p->client->protocol->leave(p->client, w->now);
+    shard_world_settle(w);
+    has_numbers(w, 2);
+    heard_of(p, "close 1001");
+}
+
+WS_CASE(a_slow_upload_gets_keep_alives_and_an_idle_client_does_not)
+{
+    open_window(p);
+    run(w, 10000);
+    heard(p, "");
+    shard_peer_send(p,
+                    "\x81\xfd"
+                    "mask");
+    for (int i = 0; i < 10; i++) {
+        shard_peer_send(p, "m");
+        shard_world_turn(w);
+        run(w, 1000);
+    }
+    tap_equal(times_heard(p, KEEP_ALIVE), 5);
+}
+
+TAP_CASE(a_queued_publish_keeps_its_place_while_its_authorizer_is_slow)
+{
+    struct shard_peer *p;
+    struct auth_world a;
+    struct list calls;
+
+    auth_world_init(&a);
+    a.w->options.limits.connection_publishes_per_s = 1;
+    a.w->options.limits.request_timeout_ms = 3000;
+    p = shard_world_websocket(a.w);
+    open_window(p);
+    publish_numbers(p, 0, 2);
+    shard_peer_say(p,
+                   "{\"type\":\"publish\",\"id\":\"op\",\"events\":[\"2\"],"
+                   "\"channel\":\"/default/a\","
+                   "\"authorization\":{\"authorization\":\"good\"}}");
+    publish_numbers(p, 3, 4);
+    shard_peer_send(p, "\x81\xfd"); /* the node cannot read the rest in time */
+    shard_world_settle(a.w);
+    run(a.w, 7000);
+    has_numbers(a.w, 2);
+    tap_equal(times_heard(p, KEEP_ALIVE), 3);
+    list_init(&calls);
+    shard_take_calls(a.w->shard, &calls);
+    auth_world_answer(&a, list_entry(calls.next, struct call, node), 200);
+    run(a.w, 1500);
+    has_numbers(a.w, 4);
+    auth_world_done(&a);
+}
+
+WS_CASE(the_acknowledgement_has_the_time_until_the_credential_expires)
+{
+    const char *key =
+        shard_world_key(w, "*", "*", false, SHARD_WORLD_WALL_MS / 1000 + 60);
+
+    open_window(p);
+    shard_world_wait(w, 1500);
+    shard_peer_say(p,
+                   "{\"type\":\"connection_init\","
+                   "\"authorization\":{\"x-api-key\":\"%s\"}}",
+                   key);
+    answered_with(p, "\"expiresInMs\":58500}");
+}
+
+TAP_MAIN()
