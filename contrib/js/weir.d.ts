@@ -18,6 +18,15 @@ export interface StateDetail {
 
 export type StateListener = (state: State, detail: StateDetail) => void;
 
+export interface Retry {
+    operation: 'connect' | 'renew' | 'subscribe' | 'publish' | 'history' |
+        'erase';
+    channel?: string;
+    /** The number of tries so far. */
+    attempt: number;
+}
+
+/** An option that is undefined or null has its default. */
 export interface Options {
     url?: string;
     /** Nodes of one cluster. The client tries the next when one fails. */
@@ -26,11 +35,13 @@ export interface Options {
      * "listed" starts at the first. */
     urlOrder?: 'random' | 'listed';
     /** An API key or a token. The client calls a function for each connection
-     * and HTTP request, and again if a subscribe or publish is unauthorized.
-     * It retries a function that fails, except with ApiKeyRefusedError. */
+     * and HTTP request, before a token expires, and again if a subscribe or
+     * publish is unauthorized. It retries a function that fails, except with
+     * ApiKeyRefusedError. */
     apiKey: string | (() => string | Promise<string>);
     /** How long the client waits for the apiKey function before it calls it
-     * again. Default: 10000, and 60000 in renew(), which then rejects. */
+     * again. Default: 10000, and 60000 in a renewal; renew() then rejects.
+     * 0 and Infinity mean no limit. */
     apiKeyTimeoutMs?: number;
     /** After this many failures of the apiKey function before the first
      * connection, whatever waits for the connection rejects. With Infinity, it
@@ -41,12 +52,17 @@ export interface Options {
     WebSocket?: unknown;
     fetch?: typeof fetch;
     onState?(state: State, detail: StateDetail): void;
+    /** Called for each failure that the client will retry. Without it, repeated
+     * failures that no `onState` gets cause a warning on the console. */
+    onRetry?(error: WeirError, retry: Retry): void;
     /** Returns 0 to 1, to choose the first URL and the retry delays.
      * Default: Math.random. */
     random?(): number;
-    /** How long the client retries a publish. Default: 60000. */
+    /** How long the client retries a publish. Default: 60000. 0 and Infinity
+     * mean no limit. */
     publishTimeoutMs?: number;
-    /** The maximum number of pending publishes. Default: 1000. */
+    /** The maximum number of pending publishes. Default: 100000, of which 1000
+     * may use HTTP. */
     publishesMax?: number;
     /** The maximum total size of pending publishes. Default: 16 MB. */
     publishBytesMax?: number;
@@ -70,16 +86,26 @@ export interface PublishOptions {
     rejectFailed?: boolean;
     /** Marks the last event as the end of the channel's stream. */
     end?: boolean;
+    /** For state that is soon outdated, such as a pointer's position. The
+     * channel's next publish with `replace` takes its place if it has not been
+     * sent yet, and it is dropped while the client is offline or closed. It
+     * then resolves with `dropped`. Not with `end` or over HTTP. */
+    replace?: boolean;
 }
 
 export interface PublishResult {
     successful: {identifier: string; index: number}[];
     failed: {identifier: string; index: number; code: string;
         message: string}[];
+    /** With `replace`: the client gave the publish up, and both lists are
+     * empty. If only its response was lost, it is stored nevertheless. */
+    dropped?: true;
 }
 
-export type Replay = {after: string} | {last: number} | {seconds: number} |
-    {since: Date | string} | {all: true} | {complete: true};
+/** Without a value, there is no replay. Infinity means all events. */
+export type Replay = {after: string | null | undefined} |
+    {last: number | undefined} | {seconds: number | undefined} |
+    {since: Date | string | undefined} | {all: true} | {complete: true};
 
 export interface Meta {
     /** The event's own channel, even in a wildcard subscription. */
@@ -122,15 +148,15 @@ export interface Gap {
     error?: WeirError;
 }
 
-export interface Presence {
+export interface Presence<I = Json> {
     count: number;
     /** The members, or null if there are too many to list. The server verifies
      * `user`, `key`, `mode` and `issuer`, but not `id` and `info`. */
     members: {id: string; key: string; user?: string; mode?: string;
-        issuer?: string; info?: Json}[] | null;
+        issuer?: string; info?: I}[] | null;
 }
 
-export interface SubscribeOptions<T = any, M = Meta> {
+export interface SubscribeOptions<T = any, M = Meta, I = Json> {
     replay?: Replay;
     /** Closes the subscription at the end of the stream. Not for a wildcard. */
     until?: 'end';
@@ -143,9 +169,9 @@ export interface SubscribeOptions<T = any, M = Meta> {
      * may be to another cell than the client's own. */
     onState?: StateListener;
     /** Identifies this client to the other members of the channel. */
-    presence?: {id?: string; info?: Json};
+    presence?: {id?: string; info?: I};
     /** Receives the members at the start, on each change and on reconnect. */
-    onPresence?(presence: Presence): void;
+    onPresence?(presence: Presence<I>): void;
     onEvent?(event: T, meta: M): void;
     onGap?(gap: Gap): void;
     onError?(error: WeirError): void;
@@ -154,7 +180,7 @@ export interface SubscribeOptions<T = any, M = Meta> {
 export type Item<T = any, M = Meta> = (M & {event: T; gap?: undefined}) |
     {gap: Gap; event?: undefined};
 
-export class Subscription<T = any, M = Meta>
+export class Subscription<T = any, M = Meta, I = any>
 implements AsyncIterable<Item<T, M>> {
     readonly channel: string;
     /** Resolves when the server has accepted the subscription. Rejects if it
@@ -168,6 +194,10 @@ implements AsyncIterable<Item<T, M>> {
     readonly start: string | null;
     readonly closed: boolean;
     unsubscribe(): void;
+    /** Replaces this member's presence info, also for later reconnects. Call it
+     * as often as you like: the newest is sent, at most ten times a second.
+     * Over 1,024 bytes of JSON, `onError` gets "InfoTooLarge" instead. */
+    setInfo(info: I | undefined): void;
     pause(): void;
     resume(): void;
     [Symbol.asyncIterator](): AsyncIterator<Item<T, M>>;
@@ -199,14 +229,14 @@ export interface Latest<T = any> {
 }
 
 export interface HistoryOptions {
-    after?: string;
+    after?: string | null;
     /** Reads backwards from a page's `previous` or a subscription's `start`.
      * It excludes the other positions, `until` and `wait`. */
-    before?: string;
+    before?: string | null;
     last?: number;
     seconds?: number;
     /** RFC 3339 in UTC, as Date.toISOString() gives it. */
-    since?: string;
+    since?: Date | string;
     all?: boolean;
     /** As `all`, with a `gap` if earlier events have expired. */
     complete?: boolean;
@@ -298,10 +328,13 @@ export class ApiKeyRefusedError extends WeirError {
  */
 export function channelSegment(claim: string | number | bigint): string;
 
+/** Prevents inference: other members' info need not look like the first. */
+type Explicit<I> = [I][I extends unknown ? 0 : never];
+
 export class Weir {
     constructor(options: Options);
     readonly state: State;
-    /** True from close() until the client connects again. */
+    /** True from close() until connect(), subscribe() or latest(). */
     readonly closeRequested: boolean;
     readonly url: string;
     /** Calls the listener like `onState`, until you call the result. */
@@ -313,11 +346,13 @@ export class Weir {
     connect(options?: {timeoutMs?: number}): Promise<void>;
     /** With `batch`, events that are ready together arrive as one array, in
      * far fewer bytes. */
-    subscribe<T = any>(channel: string,
-        options: SubscribeOptions<T[], BatchMeta> & {batch: true}):
-        Subscription<T[], BatchMeta>;
-    subscribe<T = any>(channel: string,
-        options?: SubscribeOptions<T> & {batch?: false}): Subscription<T>;
+    subscribe<T = any, I = any>(channel: string,
+        options: SubscribeOptions<T[], BatchMeta, Explicit<I>> & {batch: true}):
+        Subscription<T[], BatchMeta, I>;
+    /** `T` is the type of an event, and `I` that of a member's `info`. */
+    subscribe<T = any, I = any>(channel: string,
+        options?: SubscribeOptions<T, Meta, Explicit<I>> & {batch?: false}):
+        Subscription<T, Meta, I>;
     /** The values of a channel or wildcard in a namespace with `keep = latest`,
      * as a map that stays current. */
     latest<T = any>(channel: string, options?: LatestOptions<T>): Latest<T>;
@@ -333,9 +368,12 @@ export class Weir {
     erase(channel: string, identifiers: readonly string[]): Promise<Erasure>;
     /** Checks the connection or reconnects now. Automatic in a browser. */
     wake(): void;
-    /** Gets a new credential from `apiKey`. Call it before the expiry. If the
-     * function fails, this rejects and the connection keeps its credential. */
+    /** Gets a new credential from `apiKey`. Await it after a change of users,
+     * and call it before an authorizer's token expires. If the function fails,
+     * this rejects and the connection keeps its credential. */
     renew(): Promise<void>;
+    /** Ends all subscriptions and pending calls. A later publish is sent, but
+     * leaves the client closed. */
     close(): void;
 }
 

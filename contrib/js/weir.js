@@ -13,19 +13,41 @@ const KEY_TIMEOUT_MS = 10000; // for the apiKey function
 const RENEW_TIMEOUT_MS = 60000; // the same in renew(), which has one try
 const KEY_LENGTH_MAX = 32768; // more than any server accepts
 const KEY_TRIES = 5; // before the first connection
-const PROBE_TIMEOUT_MS = 5000; // until a sign of life, once asked for
-const TICK_MS = 2000;
+const RENEW_AHEAD_MS = 120000; // a background tab's timer can be a minute late
+const RENEW_MS_MIN = 250;
+const WAITING_PROBE_MS = 4000; // of silence, while a request waits
+const IDLE_PROBE_MS = 30000; // a node sends a keep-alive every 25 s
+const PROBE_TIMEOUT_MS = 5000; // doubled after each timeout, up to:
+const PROBE_TIMEOUT_MS_MAX = 160000;
+const SLOW_BYTES_PER_MS = 16; // the upload rate to allow for
+const FAST_MS = 1000; // a response within this time has met no backlog
+const TICK_MS = 1000;
+const WARN_MS = 60000; // between two warnings about retries of one kind
+const INFO_MS = 100; // a node reports presence no more often
+const INFO_BYTES_MAX = 1024;
+const HISTORY_MAX = {limit: 1000, wait: 60};
 const SLEPT_MS = 10000; // a tick so late says that the machine slept
 const PUBLISH_TIMEOUT_MS = 60000;
 const REQUEST_TIMEOUT_MS = 15000;
+const FIRST_TRY_MS = 9000; // if a second try with the full time can follow
 const ERASE_TIMEOUT_MS = 30000; // a frozen node delays each of its steps
 const ERASE_IDENTIFIERS_MAX = 100;
-const PUBLISHES_WAITING_MAX = 1000;
+const PUBLISHES_WAITING_MAX = 100000;
+const HTTP_PUBLISHES_MAX = 1000; // each takes a socket
 const PUBLISHES_WAITING_BYTES_MAX = 16 << 20;
+const WINDOW_FIRST = 8; // publishes in flight
+const WINDOW_MAX = 1024;
+const OLD_WINDOW_MAX = 63; // at 64, a node before 0.18.0 reads no probe
+const WINDOW_BYTES_MIN = 64 << 10;
+const OLD_WINDOW_BYTES_MAX = 1 << 20;
+const SMALL_BYTES = 4096;
+const ENVELOPE_BYTES = 384; // a publish's type, id and host, at most
+const PACED_MS = 5000; // for how long a rate limit is assumed to apply
 const QUEUE_MAX = 1000; // events that an iterator has not taken yet
 const HOPS_AT_ONCE = 2; // referrals in a row that are followed without a pause
 const HOPS_MAX = 6; // then a reader that has not begun gives up
 
+const CLOSE_TOO_SLOW = 1008;
 const HANDLER_FAILED = 'Unable to process request'; // neither yes nor no
 const UNAUTHORIZED = 'UnauthorizedException';
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
@@ -35,7 +57,7 @@ const NAMESPACE_CHANGED = /has changed: subscribe again$/;
 
 // What went wrong. `errorType` is the server's name for it or one of ours:
 // ApiKeyError, ConnectionLost, ConnectionTimeout, PublishTimeout,
-// TooManyPublishes, EventsRefused, Gap, Closed.
+// TooManyPublishes, EventsRefused, UserChanged, InfoTooLarge, Gap, Closed.
 export class WeirError extends Error {
     constructor(errorType, message, members = {}) {
         super(message || errorType);
@@ -154,11 +176,14 @@ function credential(value) {
  */
 function abortable(promise, signal) {
     return new Promise((resolve, reject) => {
-        promise.then(resolve, reject);
+        const abort = () => reject(signal.reason);
+
+        promise.then(resolve, reject)
+            .then(() => signal.removeEventListener('abort', abort));
         if (signal.aborted) {
-            reject(signal.reason);
+            abort();
         }
-        signal.addEventListener('abort', () => reject(signal.reason));
+        signal.addEventListener('abort', abort);
     });
 }
 
@@ -266,8 +291,84 @@ export function channelSegment(claim) {
         .map((word) => word.toString(16).padStart(8, '0')).join('');
 }
 
-function pause(ms) {
-    return new Promise((resolve) => setTimeout(resolve, ms));
+/**
+ * setTimeout() fires at once for a delay of over 24 days.
+ * @param {() => void} call
+ * @param {number} ms
+ */
+function later(call, ms) {
+    return setTimeout(call, Math.min(ms, 2 ** 31 - 1));
+}
+
+/**
+ * @param {number} ms
+ * @param {AbortSignal} signal
+ */
+function pause(ms, signal) {
+    let timer;
+
+    return abortable(new Promise((resolve) => timer = later(resolve, ms)),
+        signal).finally(() => clearTimeout(timer));
+}
+
+/**
+ * Omits the options that are undefined, null or NaN, so that defaults apply.
+ * @param {any} options
+ * @returns {Record<string, any>}
+ */
+function given(options) {
+    return Object.fromEntries(Object.entries(options ?? {}).filter(
+        ([, it]) => it !== undefined && it !== null && !Number.isNaN(it)));
+}
+
+/**
+ * Translates the options of a replay or of history() for the server.
+ * @param {object} options
+ * @returns {[string, any][]}
+ */
+function position(options) {
+    return Object.entries(given(options)).filter(([, it]) => it !== false)
+        .map(([name, value]) => {
+            if (value === Infinity && ['last', 'seconds'].includes(name)) {
+                return ['all', true];
+            }
+            return [name, value === Infinity ? HISTORY_MAX[name] ?? value
+                : value.toJSON?.() ?? value];
+        });
+}
+
+/** @param {string} text */
+function utf8Length(text) {
+    return /[^\0-\x7f]/.test(text) ? new TextEncoder().encode(text).length
+        : text.length;
+}
+
+/**
+ * Reads a JWT without verifying it. Other credentials have no known user, and
+ * their times are NaN.
+ * @param {string} key
+ * @returns {{user: string | null, expiresAt: number, lifetimeMs: number}}
+ */
+function readToken(key) {
+    try {
+        const {iss, sub = null, exp, iat} = JSON.parse(
+            atob(key.split('.')[1].replace(/-/g, '+').replace(/_/g, '/')));
+
+        return {user: sub === null ? null : JSON.stringify([iss, sub]),
+            expiresAt: exp * 1000, lifetimeMs: (exp - iat) * 1000};
+    } catch {
+        return {user: null, expiresAt: NaN, lifetimeMs: NaN};
+    }
+}
+
+function userChanged() {
+    return new WeirError('UserChanged', 'the apiKey function now returns ' +
+        "another user's credential, so the request was not sent with it");
+}
+
+/** @returns {import('./weir.js').PublishResult} */
+function dropped() {
+    return {successful: [], failed: [], dropped: true};
 }
 
 // randomUUID is not there on pages that came over plain HTTP from elsewhere
@@ -289,24 +390,82 @@ function shown(key) {
         : {'x-api-key': key};
 }
 
+// Tells the application of retries, and of other trouble that fails no call.
+class Reporter {
+    #onRetry;
+    /** @type {Map<string, number>} */
+    #quietUntil = new Map();
+
+    /** @param {import('./weir.js').Options['onRetry']} onRetry */
+    constructor(onRetry) {
+        this.#onRetry = onRetry;
+    }
+
+    /**
+     * @param {string} topic
+     * @param {string} text
+     * @param {number} quietMs Until the next warning on this topic.
+     */
+    warn(topic, text, quietMs = Infinity) {
+        if (Date.now() >= (this.#quietUntil.get(topic) ?? 0)) {
+            this.#quietUntil.set(topic, Date.now() + quietMs);
+            console.warn(`weir: ${text}`);
+        }
+    }
+
+    /**
+     * A single failure is routine, and gets no warning unless it is a timeout.
+     * @param {WeirError} error
+     * @param {import('./weir.js').Retry} retry
+     * @param {unknown} [told] Another listener gets the error.
+     */
+    retry(error, retry, told) {
+        const {operation, channel, attempt} = retry;
+        const cause = error.cause?.cause?.message; // behind "fetch failed"
+
+        if (this.#onRetry) {
+            notify(() => this.#onRetry(error, retry));
+        } else if (!told &&
+            (attempt > 1 || error.silent || error.code === CLOSE_TOO_SLOW)) {
+            this.warn(operation, `retrying ${operation}` +
+                `${channel ? ` ${quote(channel)}` : ''}: ${error.message}` +
+                (cause ? ` (${cause})` : ''), WARN_MS);
+        }
+    }
+}
+
 // One socket, from its opening to its end, which is told once. Nothing that
 // comes from the socket afterwards is heard.
 class Connection {
     #socket;
     #on;
     #timer;
-    #probe = null;
     #timeoutMs = Infinity;
-    #heardAt = Date.now();
     #tickedAt = Date.now();
+    #silentMs = 0; // since the last sign of life
+    #waitedMs = 0; // the part of that time in which a request has waited
+    #probedMs = null; // since the probe, if nothing has arrived after it
+    #probeSentAt = null; // until its own response
+    /** @type {Map<string, number>} The size of each unanswered request. */
+    #requests = new Map();
+    #stream = null; // the TCP socket, with the package ws
+    #bytesRead = 0;
+    #firstKey;
+    #former = null; // the previous user and their authorization
+    #expiresAt = NaN; // of the key, by this machine's clock
+    #renewTimer;
     #ended = false;
     open = false;
     refreshing = null; // a promise, while a key is fetched after a refusal
+    renewals = 0; // tries to replace the key
+    windowBytes = 0; // announced by a node from 0.18.0 on
 
-    constructor({url, key, WebSocket, on}) {
+    constructor({url, key, WebSocket, probeTimeoutMs, on}) {
         this.url = url;
-        this.key = key;
+        this.key = this.#firstKey = key;
+        this.user = readToken(key).user;
         this.authorization = {'host': new URL(url).host, ...shown(key)};
+        this.probeTimeoutMs = probeTimeoutMs;
         this.#on = on;
         if (!WebSocket) {
             throw new TypeError('this platform has no WebSocket: pass the ' +
@@ -317,21 +476,29 @@ class Connection {
             `${url.replace(/^http/, 'ws')}/event/realtime`, [PROTOCOL,
                 `header-${base64url(JSON.stringify(this.authorization))}`]);
 
-        this.#timer = setTimeout(() => this.end(new WeirError(
-            'ConnectionTimeout', `${url} did not respond`, {silent: true})),
-        OPEN_TIMEOUT_MS);
-        socket.onopen = () => this.send({type: 'connection_init', pace: true});
+        this.#timer = setInterval(() => this.#tick(), TICK_MS);
+        socket.once?.('upgrade', (response) => this.#stream = response.socket);
+        socket.onopen = () =>
+            this.send({type: 'connection_init', pace: true, window: true});
         socket.onmessage = ({data}) => this.#take(data);
         socket.onclose = ({code, reason}) => this.end(new WeirError(
             'ConnectionLost', `${url}: closed with ${code} ${reason}`.trim(),
             {code}));
-        socket.onerror = () => {}; // a close follows
+        // Outside of browsers, this has the cause, such as a bad certificate.
+        socket.onerror = (event) => event?.message && this.end(new WeirError(
+            'ConnectionLost', `${url}: ${event.message}`,
+            {code: 1006, cause: event.error}));
         this.#socket = socket;
     }
 
     send(message) {
         if (!this.#ended) {
-            this.#socket.send(JSON.stringify(message));
+            const text = JSON.stringify(message);
+
+            if (message.type === 'publish' || message.type === 'subscribe') {
+                this.#requests.set(message.id, text.length);
+            }
+            this.#socket.send(text);
         }
     }
 
@@ -348,61 +515,181 @@ class Connection {
                 `${this.url} sent invalid JSON`));
             return;
         }
-        this.#heardAt = Date.now();
-        clearTimeout(this.#probe);
-        this.#probe = null;
+        this.#heard();
+        if (/(success|error)$/.test(message.type)) {
+            this.#requests.delete(message.id);
+        }
         if (message.type === 'connection_error') {
             this.end(WeirError.from(message.errors, {refused: true}));
         } else if (message.type === 'connection_ack') {
-            this.#acknowledge(message.connectionTimeoutMs);
+            this.#acknowledge(message);
+        } else if (message.id === 'probe') {
+            this.#probed();
         } else {
             this.#on.message(message);
         }
     }
 
-    #acknowledge(timeoutMs) {
+    #heard() {
         if (this.open) {
-            return; // the answer to check()
+            this.#silentMs = this.#waitedMs = 0;
+            this.#bytesRead = this.#stream?.bytesRead;
+            this.#probedMs = null;
+        }
+    }
+
+    #acknowledge({connectionTimeoutMs, windowBytes = 0, expiresInMs}) {
+        if (this.open) {
+            // A probe's response must not postpone the renewal.
+            const known = Math.abs(
+                Date.now() + expiresInMs - this.#expiresAt) < RENEW_MS_MIN;
+
+            this.#probed();
+            if (expiresInMs >= 0 && !known) {
+                this.#expireIn(expiresInMs);
+            }
+            return;
         }
         this.open = true;
-        this.#timeoutMs = timeoutMs > 0 ? timeoutMs : Infinity;
-        clearTimeout(this.#timer);
-        this.#tickedAt = Date.now();
-        this.#timer = setInterval(() => this.#tick(), TICK_MS);
+        this.windowBytes = windowBytes;
+        this.#timeoutMs =
+            connectionTimeoutMs > 0 ? connectionTimeoutMs : Infinity;
+        this.#heard();
+        this.#expireIn(expiresInMs ?? this.#guessExpiry(false));
+        if (this.key !== this.#firstKey) {
+            this.renew(this.key);
+        }
         this.#on.open();
     }
 
-    // A server that sends nothing for long is asked whether it is there, and
-    // so is one that we may have slept through the end of.
+    // A late tick counts for little: the program was not running, and what the
+    // server sent meanwhile may still be unread.
     #tick() {
-        const now = Date.now();
-        const slept = now - this.#tickedAt > SLEPT_MS;
-        const silent = now - this.#heardAt;
+        const elapsed = Date.now() - this.#tickedAt;
+        const ms = Math.max(TICK_MS, Math.min(elapsed, 2 * TICK_MS));
 
-        this.#tickedAt = now;
-        if (slept || silent > this.#timeoutMs / 2) {
+        this.#tickedAt += elapsed;
+        // A part of a large message is a sign of life too.
+        if (this.#stream?.bytesRead > this.#bytesRead) {
+            this.#heard();
+        }
+        this.#silentMs += ms;
+        if (this.#requests.size > 0 || this.#probeSentAt !== null) {
+            this.#waitedMs += ms;
+        }
+        if (!this.open) {
+            if (this.#silentMs >= OPEN_TIMEOUT_MS) {
+                this.end(new WeirError('ConnectionTimeout',
+                    `${this.url} did not respond`, {silent: true}));
+            }
+        } else if (this.#probedMs !== null) {
+            this.#probedMs += ms;
+            this.#endIfDead();
+        } else if (elapsed > SLEPT_MS || this.#waitedMs >= WAITING_PROBE_MS ||
+            this.#silentMs >= Math.min(IDLE_PROBE_MS, this.#timeoutMs / 2) ||
+            this.probeTimeoutMs > PROBE_TIMEOUT_MS &&
+                this.#probeSentAt === null) {
             this.check();
         }
     }
 
-    // Pages cannot ping. A second connection_init is answered like the first.
+    // Silence may also be a large message that a browser is still receiving,
+    // or an older node that awaits a handler. The next connection therefore
+    // waits twice as long, until a fast response shows that this is over.
+    #endIfDead() {
+        // Newer nodes send keep-alives during an upload.
+        const uploadMs = this.windowBytes ? 0 : [...this.#requests.values()]
+            .reduce((a, b) => Math.max(a, b), 0) / SLOW_BYTES_PER_MS;
+
+        if (this.#probedMs >= Math.max(this.probeTimeoutMs, uploadMs)) {
+            this.probeTimeoutMs =
+                Math.min(2 * this.probeTimeoutMs, PROBE_TIMEOUT_MS_MAX);
+            this.end(new WeirError('ConnectionLost', `${this.url} timed out`,
+                {silent: true}));
+        }
+    }
+
+    // Pages cannot ping. AWS documents no response to a second connection_init,
+    // but it does for an unsubscribe with an unknown id.
     check() {
-        if (this.open && !this.#ended && this.#probe === null) {
-            this.#probe = setTimeout(() => this.end(new WeirError(
-                'ConnectionLost', `${this.url} timed out`, {silent: true})),
-            Math.min(PROBE_TIMEOUT_MS, this.#timeoutMs));
-            this.send({type: 'connection_init', pace: true});
+        if (this.open && this.#probedMs === null) {
+            this.#probedMs = 0;
+            this.#probeSentAt ??= Date.now();
+            this.send(this.windowBytes ? {type: 'connection_init'}
+                : {type: 'unsubscribe', id: 'probe'});
+        }
+    }
+
+    #probed() {
+        if (Date.now() - (this.#probeSentAt ?? -Infinity) < FAST_MS) {
+            this.probeTimeoutMs = PROBE_TIMEOUT_MS;
+        }
+        this.#probeSentAt = null;
+    }
+
+    /**
+     * The time that the key has left, for a server that does not say. This
+     * machine's clock may be wrong, so the token's lifetime bounds the result.
+     * @param {boolean} fresh The apiKey function has just changed its result.
+     */
+    #guessExpiry(fresh) {
+        const {expiresAt, lifetimeMs} = readToken(this.key);
+        const leftMs = expiresAt - Date.now();
+
+        if (leftMs <= 0 || leftMs > lifetimeMs) {
+            return lifetimeMs > 0 ? lifetimeMs : RETRY_MS_MAX;
+        }
+        return fresh && leftMs < lifetimeMs / 2 ? lifetimeMs / 2 : leftMs;
+    }
+
+    /** @param {number} ms */
+    #expireIn(ms) {
+        this.#expiresAt = Date.now() + ms;
+        this.planRenewal();
+    }
+
+    // A function may return a cached token until shortly before its expiry, so
+    // the tries get closer towards that time. They continue after it, in case
+    // it was a wrong guess.
+    planRenewal() {
+        const leftMs = this.#expiresAt - Date.now();
+        const ms = leftMs > 0 ? Math.max(leftMs / 2, leftMs - RENEW_AHEAD_MS)
+            : Math.min(-leftMs / 2, RETRY_MS_MAX);
+
+        clearTimeout(this.#renewTimer);
+        if (!this.#ended && this.#on.expiring && !Number.isNaN(ms)) {
+            this.#renewTimer =
+                later(this.#on.expiring, Math.max(ms, RENEW_MS_MIN));
         }
     }
 
     // Another key takes the place of the one that it was opened with.
     renew(key) {
+        const {user} = readToken(key);
+        const fresh = key !== this.key;
+
+        if (user !== this.user) {
+            this.#former = {user: this.user, authorization: this.authorization};
+        }
         this.key = key;
+        this.user = user;
         this.authorization = {'host': this.authorization.host, ...shown(key)};
+        this.renewals = 0;
         if (this.open) {
+            this.#expireIn(this.#guessExpiry(fresh));
             this.send({type: 'connection_init',
                 authorization: this.authorization});
         }
+    }
+
+    /**
+     * What was published before a change of users keeps its user's token.
+     * @param {string | null} user
+     * @returns {object | undefined}
+     */
+    authorizationOf(user) {
+        return user === null ? this.authorization : [this, this.#former]
+            .find((it) => it?.user === user)?.authorization;
     }
 
     end(error) {
@@ -410,9 +697,8 @@ class Connection {
             return;
         }
         this.#ended = true;
-        clearTimeout(this.#timer);
         clearInterval(this.#timer);
-        clearTimeout(this.#probe);
+        clearTimeout(this.#renewTimer);
         // A dead peer would never answer a close; the package ws would wait.
         if (error.silent && this.#socket.terminate) {
             this.#socket.terminate();
@@ -421,6 +707,15 @@ class Connection {
         }
         this.#on.end(error);
     }
+}
+
+/**
+ * @param {WeirError & {urls?: string[]}} error
+ * @param {import('./weir.js').Options} options
+ */
+function isReferral({errorType, urls}, {followCells}) {
+    return errorType === 'WrongCellError' && urls !== undefined &&
+        followCells !== false;
 }
 
 // Where to look for a channel that the client's own cell does not serve: at
@@ -432,6 +727,7 @@ class Route {
     left = [];
     hops = 0; // referrals in a row
     pauses = 0;
+    probeTimeoutMs = PROBE_TIMEOUT_MS; // for the next connection
 
     // Cells that disagree, or know of no cell, need time to hear of a change.
     get mustPause() {
@@ -501,7 +797,7 @@ class Flow {
     ended = false;
     refusals = 0; // servers in a row that did not know the cursor
     queue = null; // for an iterator
-    taker = null; // an iterator that waits: {resolve, reject}
+    takers = []; // calls of an iterator that wait: {resolve, reject}
     error = null;
     members = null; // of the channel, by key and id; null: too many to tell
     client = null; // that has it: the application's, or one for another cell
@@ -509,6 +805,13 @@ class Flow {
     timer = null; // while it waits to follow its route
     awaited = false; // the application has asked for `ready`
     warned = false; // of an apiKey function that keeps failing
+    failures = 0; // subscribes in a row that were refused for now
+    retryTimer = null; // until the next of those
+    info = null; // {info}, after setInfo()
+    sentInfo = null; // the `info` that was last sent
+    infoPending = false; // and it has no response yet
+    infoTimer = null; // until it may be sent again
+    infoId = null; // of a second subscription that carries it to an older node
     #ready;
 
     constructor(channel, options) {
@@ -549,11 +852,33 @@ class Flow {
     // What to ask for: where it stopped, or where it is to begin.
     start() {
         const {replay} = this.options;
+        const entries = position(replay);
 
         if (this.cursor !== null) {
             return {replay: {after: this.cursor}};
         }
-        return replay && !this.began ? {replay} : {cursor: true};
+        if (!replay || this.began) {
+            return {cursor: true};
+        }
+        if (typeof replay !== 'object') {
+            return {replay}; // the server names the mistake
+        }
+        return entries.length > 0 ? {replay: Object.fromEntries(entries)}
+            : {cursor: true};
+    }
+
+    member() {
+        const {presence} = this.options;
+
+        return {...presence, id: presence?.id ?? undefined, ...this.info};
+    }
+
+    // The server no longer has the subscription.
+    detach() {
+        clearTimeout(this.retryTimer);
+        clearTimeout(this.infoTimer);
+        this.id = this.infoId = this.infoTimer = null;
+        this.infoPending = false;
     }
 
     // Gives up the cursor, so the next subscribe asks for all retained events.
@@ -571,8 +896,8 @@ class Flow {
         const {presence, onPresence, onLive, until, batch} = this.options;
 
         return {
-            ...(presence || onPresence) &&
-                {presence: {...presence, watch: Boolean(onPresence)}},
+            ...(presence || onPresence || this.info) &&
+                {presence: {...this.member(), watch: Boolean(onPresence)}},
             progress: true,
             ...onLive && {live: true},
             ...until && {until},
@@ -618,9 +943,8 @@ class Flow {
     }
 
     hand(item) {
-        if (this.taker !== null) {
-            this.taker.resolve({value: item, done: false});
-            this.taker = null;
+        if (this.takers.length > 0) {
+            this.takers.shift().resolve({value: item, done: false});
         } else if (this.queue !== null) {
             this.queue.push(item);
         }
@@ -695,16 +1019,16 @@ class Flow {
 
     end(error) {
         clearTimeout(this.timer);
+        this.detach();
         this.ended = true;
         this.error = error;
         this.reject(error ?? new WeirError('Closed'));
-        if (this.taker !== null) {
+        for (const {resolve, reject} of this.takers.splice(0)) {
             if (error) {
-                this.taker.reject(error);
+                reject(error);
             } else {
-                this.taker.resolve({value: undefined, done: true});
+                resolve({value: undefined, done: true});
             }
-            this.taker = null;
         }
         if (error) {
             this.fail(error);
@@ -720,6 +1044,10 @@ export class Subscription {
     constructor(flow, actions) {
         this.#flow = flow;
         this.#actions = actions;
+    }
+
+    get [Symbol.toStringTag]() {
+        return 'Subscription'; // as in Weir
     }
 
     get channel() {
@@ -744,6 +1072,24 @@ export class Subscription {
 
     unsubscribe() {
         this.#actions.end(this.#flow);
+    }
+
+    /** @param {unknown} info */
+    setInfo(info) {
+        const flow = this.#flow;
+        const text = JSON.stringify(info) ?? '';
+
+        if (flow.ended) {
+            return;
+        }
+        // The server would refuse the whole subscription at the next reconnect.
+        if (utf8Length(text) > INFO_BYTES_MAX) {
+            flow.fail(new WeirError('InfoTooLarge', `${quote(flow.channel)}: ` +
+                `presence info is limited to ${INFO_BYTES_MAX} bytes`));
+            return;
+        }
+        flow.info = {info: text ? JSON.parse(text) : undefined};
+        this.#actions.sendInfo(flow);
     }
 
     // The server keeps what comes meanwhile, as long as its window holds it.
@@ -778,7 +1124,7 @@ export class Subscription {
                         : Promise.resolve({value: undefined, done: true});
                 }
                 return new Promise((resolve, reject) => {
-                    flow.taker = {resolve, reject};
+                    flow.takers.push({resolve, reject});
                 });
             },
             return() {
@@ -803,7 +1149,7 @@ class LatestFlow extends Flow {
      */
     constructor(channel, {onChange, onLive, onGap, onError, onState}) {
         super(channel, {replay: {all: true}, onGap, onError, onState,
-            onChange: onChange ?? (() => {}), onLive: onLive ?? (() => {})});
+            onChange: onChange || (() => {}), onLive: onLive || (() => {})});
     }
 
     accepted() {} // `ready` waits for the snapshot
@@ -853,6 +1199,797 @@ class LatestFlow extends Flow {
     }
 }
 
+// Calls the apiKey function.
+class Credentials {
+    #options;
+    #onRefused;
+    /** @type {Set<AbortController>} */
+    #calls = new Set();
+    #closes = 0;
+    /** @type {string | null} The user of the latest JWT. */
+    lastUser = null;
+
+    /**
+     * @param {import('./weir.js').Options} options
+     * @param {(error: ApiKeyRefusedError) => void} onRefused
+     */
+    constructor(options, onRefused) {
+        this.#options = options;
+        this.#onRefused = onRefused;
+    }
+
+    /**
+     * Gets a credential in bounded time. A final refusal closes the client.
+     * `late` gets a call that has timed out, and `earlier` is such a call,
+     * which counts if it returns first.
+     * @param {{late?: (result: Promise<string>) => void,
+     *     earlier?: Promise<string>, defaultMs?: number}} [options]
+     */
+    async get({late, earlier, defaultMs = KEY_TIMEOUT_MS} = {}) {
+        const {apiKey} = this.#options;
+        const apiKeyTimeoutMs = this.#options.apiKeyTimeoutMs ?? defaultMs;
+
+        if (typeof apiKey !== 'function') {
+            return apiKey;
+        }
+        const closes = this.#closes;
+        const abort = new AbortController();
+        const timer = later(() => abort.abort(new WeirError('ApiKeyError',
+            `the apiKey function did not return within ${apiKeyTimeoutMs} ms`,
+            {again: true, silent: true})),
+        apiKeyTimeoutMs || Infinity);
+
+        this.#calls.add(abort);
+        const call = (async () => credential(await apiKey()))();
+        const result = earlier ? Promise.race([call, earlier]) : call;
+
+        try {
+            const key = await abortable(result, abort.signal);
+
+            this.lastUser = readToken(key).user ?? this.lastUser;
+            return key;
+        } catch (error) {
+            if (closes !== this.#closes) {
+                throw error;
+            }
+            if (error instanceof ApiKeyRefusedError) {
+                this.#onRefused(error);
+            } else if (abort.signal.aborted) {
+                late?.(result);
+            }
+            throw error;
+        } finally {
+            clearTimeout(timer);
+            this.#calls.delete(abort);
+        }
+    }
+
+    // The key of a subscribe or publish may have expired on its way. Each is
+    // tried once more with a fresh key, so a real denial is still reported.
+    mayRetry(operation, error) {
+        const may = error.errorType === UNAUTHORIZED && !operation.retried &&
+            typeof this.#options.apiKey === 'function';
+
+        operation.retried ||= may;
+        return may;
+    }
+
+    /** @param {WeirError} why */
+    abort(why) {
+        this.#closes++;
+        this.#calls.forEach((call) => call.abort(why));
+    }
+}
+
+/**
+ * @typedef {object} Context What the parts of a client share.
+ * @property {import('./weir.js').Options} options
+ * @property {Credentials} credentials
+ * @property {Reporter} reporter
+ * @property {() => number} random
+ *
+ * @typedef {{channel: string, events: string[], idempotencyKeys?: string[],
+ *     end?: true}} PublishBody
+ *
+ * @typedef {object} HttpRequest
+ * @property {'publish' | 'history' | 'erase'} operation
+ * @property {string} channel
+ * @property {string} path
+ * @property {string} method
+ * @property {PublishBody} [body]
+ * @property {number} timeoutMs For one try.
+ * @property {number} [firstMs] For the first, to leave a dead node soon.
+ * @property {number} [allMs] For all tries.
+ *
+ * @typedef {HttpRequest & {signal: AbortSignal, user: string | null,
+ *     retried: boolean, lateKey: Promise<string> | null}} RunningRequest
+ */
+
+// Sends HTTP requests to each node in turn, and again when that does no harm.
+class Http {
+    #client;
+    /** @type {Set<AbortController>} */
+    #requests = new Set();
+    publishes = 0;
+
+    /**
+     * `urls` begins with the one in use, and `failed` gets one that is down.
+     * @param {Context & {urls(): string[], failed(url: string): void}} client
+     */
+    constructor(client) {
+        this.#client = client;
+    }
+
+    /** @param {WeirError} why */
+    abort(why) {
+        this.#requests.forEach((request) => request.abort(why));
+    }
+
+    /** @param {PublishBody} body */
+    publish(body) {
+        const allMs = this.#client.options.publishTimeoutMs || Infinity;
+        const early = body.idempotencyKeys && allMs >= 2 * REQUEST_TIMEOUT_MS &&
+            body.events.every(({length}) => length <= SMALL_BYTES);
+
+        this.publishes++;
+        return this.request({operation: 'publish', channel: body.channel,
+            method: 'POST', path: '/event', body, timeoutMs: REQUEST_TIMEOUT_MS,
+            allMs, ...early && {firstMs: FIRST_TRY_MS},
+        }).finally(() => this.publishes--);
+    }
+
+    /**
+     * @param {HttpRequest} request
+     * @param {AbortSignal} [signal]
+     */
+    async request(request, signal) {
+        const abort = new AbortController();
+        const cancel = () => abort.abort(signal.reason);
+
+        signal?.throwIfAborted();
+        signal?.addEventListener('abort', cancel);
+        this.#requests.add(abort);
+        try {
+            return await this.#retry({...request, signal: abort.signal,
+                user: null, retried: false, lateKey: null});
+        } finally {
+            signal?.removeEventListener('abort', cancel);
+            this.#requests.delete(abort);
+        }
+    }
+
+    /** @param {RunningRequest} request */
+    async #retry(request) {
+        const {options, credentials, reporter, random} = this.#client;
+        const {operation, channel, body, timeoutMs, signal} = request;
+        const end = Date.now() + (request.allMs ?? timeoutMs * 2);
+        const urls = this.#client.urls();
+        const route = new Route();
+
+        for (let attempt = 0, node = 0; ;) {
+            const url = route.left[0] ?? urls[node % urls.length];
+            let error;
+
+            try {
+                return await this.#ask(url + request.path, request,
+                    Math.max(1, Math.min(timeoutMs, end - Date.now())));
+            } catch (thrown) {
+                error = thrown;
+            }
+            signal.throwIfAborted();
+            if (isReferral(error, options)) {
+                if (!route.refer(error, url, random()) ||
+                    route.hops >= HOPS_MAX || Date.now() > end) {
+                    throw error;
+                }
+                if (route.mustPause) {
+                    await pause(route.pauseMs(random()), signal);
+                }
+                continue;
+            }
+            if (!request.lateKey) {
+                node += route.left.length === 0 ? 1 : 0;
+                route.failed(url);
+                if (error.again) {
+                    this.#client.failed(url);
+                }
+            }
+            if (error.status === 401 && credentials.mayRetry(request, error)) {
+                continue;
+            }
+            const delay = random() *
+                Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** attempt++);
+            // A try that got no key in time has sent nothing.
+            const harmless = !body || body.idempotencyKeys || request.lateKey;
+
+            if (!harmless || !error.again || Date.now() + delay > end) {
+                throw explain(error, channel);
+            }
+            reporter.retry(error, {operation, channel, attempt});
+            await pause(delay, signal);
+        }
+    }
+
+    /**
+     * A write belongs to the user of its first try. If that try gets no token,
+     * as after a logout, it belongs to the user before.
+     * @param {RunningRequest} request
+     * @param {AbortSignal} signal
+     */
+    async #key(request, signal) {
+        const {credentials} = this.#client;
+        const {lastUser} = credentials;
+        const earlier = request.lateKey;
+        const late = (call) => {
+            if (!signal.aborted) {
+                request.lateKey = call;
+            }
+        };
+
+        request.lateKey = null;
+        const key = await abortable(credentials.get({late, earlier}), signal)
+            .catch((error) => {
+                request.user ??= lastUser;
+                throw error;
+            });
+        const {user} = readToken(key);
+
+        request.user ??= user;
+        if (request.user !== user && request.method !== 'GET') {
+            // What is not a JWT may be an error page of the token's server.
+            throw Object.assign(userChanged(), {again: user === null});
+        }
+        return key;
+    }
+
+    /**
+     * @param {string} url
+     * @param {RunningRequest} request
+     * @param {number} timeoutMs
+     */
+    async #ask(url, request, timeoutMs) {
+        const {method, body, signal} = request;
+
+        signal.throwIfAborted();
+        const abort = new AbortController();
+        let timer;
+        const progress = (ms = timeoutMs) => {
+            abort.signal.throwIfAborted();
+            clearTimeout(timer);
+            timer = later(() => abort.abort(new WeirError('ConnectionTimeout',
+                `${url} did not respond`, {again: true})), ms);
+        };
+        const cancel = () => abort.abort(signal.reason);
+
+        progress();
+        signal.addEventListener('abort', cancel);
+        try {
+            const key = await this.#key(request, abort.signal);
+            const {fetch} = this.#client.options;
+
+            abort.signal.throwIfAborted();
+            if (request.firstMs < timeoutMs) {
+                progress(request.firstMs);
+                request.firstMs = undefined;
+            }
+            const response = fetch(url, {
+                method,
+                headers: {...shown(key),
+                    ...body && {'content-type': 'application/json'}},
+                ...body && {body: JSON.stringify(body)},
+                signal: abort.signal,
+            });
+
+            return await abortable(Promise.resolve(response)
+                .then((it) => this.#answer(it, progress)), abort.signal);
+        } catch (error) {
+            abort.signal.throwIfAborted();
+            throw error instanceof WeirError ? error
+                : wrap('ConnectionLost', error, {again: true});
+        } finally {
+            clearTimeout(timer);
+            signal.removeEventListener('abort', cancel);
+        }
+    }
+
+    /**
+     * On a slow link, a page may take any time, as long as parts of it arrive.
+     * @param {ReadableStreamDefaultReader<Uint8Array>} reader
+     * @param {() => void} progress
+     */
+    async #read(reader, progress) {
+        const decoder = new TextDecoder();
+
+        for (let text = ''; ;) {
+            progress();
+            const {value, done} = await reader.read();
+
+            if (done) {
+                return JSON.parse(text);
+            }
+            text += decoder.decode(value, {stream: true});
+        }
+    }
+
+    async #answer(response, progress) {
+        if (response.ok) {
+            const reader = response.body?.getReader?.();
+
+            return reader ? this.#read(reader, progress) : response.json();
+        }
+        const {errors} = await response.json().catch(() => ({}));
+
+        throw WeirError.from(errors ?? [{
+            errorType: response.headers.get('x-amzn-errortype') ?? 'Unknown',
+            message: `HTTP status ${response.status}`,
+        }], {
+            status: response.status,
+            again: response.status === 429 || response.status >= 500,
+        });
+    }
+}
+
+/**
+ * A set that finds its oldest item in constant time. A new iterator would have
+ * to skip the deleted items each time.
+ * @template T
+ * @extends {Set<T>}
+ */
+class Fifo extends Set {
+    #iterator = this.values();
+    /** @type {T | undefined} */
+    #first;
+
+    get first() {
+        return this.size === 0 ? undefined
+            : this.#first ??= this.#iterator.next().value;
+    }
+
+    /** @param {T} item */
+    delete(item) {
+        if (item === this.#first) {
+            this.#first = undefined;
+        }
+        return super.delete(item);
+    }
+}
+
+/**
+ * @typedef {object} Publish
+ * @property {PublishBody} body
+ * @property {Lane} lane
+ * @property {boolean} replace
+ * @property {number} bytes
+ * @property {string | null} user Whose it is, if that is known.
+ * @property {number} failures
+ * @property {WeirError} [error] The last of those.
+ * @property {boolean} retried After an authorization error.
+ * @property {ReturnType<typeof setTimeout>} timer
+ * @property {(result: import('./weir.js').PublishResult) => void} resolve
+ * @property {(error: WeirError) => void} reject
+ *
+ * @typedef {{publish: Publish, kind: number, bytes: number, key: string,
+ *     sentAt: number}} Flight A message that awaits its response.
+ */
+
+// The kinds of publish, which take turns.
+const SINGLE = 0; // small, and its channel has nothing in flight
+const BULK = 1;
+const REPLACEABLE = 2;
+
+// The pending publishes of one channel.
+class Lane {
+    /** @type {Fifo<Publish>} */
+    all = new Fifo();
+    /** @type {Fifo<Publish>} Not yet sent on this connection. */
+    unsent = new Fifo();
+    /** @type {Set<Publish>} */
+    inFlight = new Set();
+    /** @type {Set<Publish>} Refused for now on this connection. */
+    refused = new Set();
+    /** @type {Publish | null} The newest with `replace`. */
+    replaceable = null;
+    key = null; // of those in flight
+    timer = null; // until the refused ones are sent again
+
+    /** @param {string} name */
+    constructor(name) {
+        this.name = name;
+    }
+
+    /**
+     * The publish that may be sent now. One that is in flight can be overtaken
+     * if it is refused, so where that is likely, they go one at a time.
+     * @param {Connection} connection
+     * @param {boolean} refusing The server refuses what exceeds its rate.
+     */
+    next({key, refreshing}, refusing) {
+        const busy = this.inFlight.size > 0;
+
+        if (this.refused.size > 0) {
+            return busy || this.timer !== null || refreshing ? undefined
+                : this.all.first;
+        }
+        const {first} = this.unsent;
+
+        return busy && (refusing || key !== this.key ||
+            first?.replace && this.unsent.size === 1) ? undefined : first;
+    }
+}
+
+// How much one connection may have in flight. Nothing can overtake or replace
+// what has been sent, so the window stays near what the node and the link take
+// without a backlog: it grows with responses, and halves on a delay.
+class SendWindow {
+    /** @type {Map<string, Flight>} */
+    #flights = new Map();
+    #counts = [0, 0, 0]; // of each kind
+    #bytes = 0;
+    #size = WINDOW_FIRST;
+    #sizeBytes = WINDOW_BYTES_MIN;
+    #max;
+    #maxBytes;
+    #pacedAt = -Infinity;
+
+    /** @param {Connection} connection */
+    constructor({windowBytes}) {
+        this.#max = windowBytes ? WINDOW_MAX : OLD_WINDOW_MAX;
+        this.#maxBytes = windowBytes || OLD_WINDOW_BYTES_MAX;
+    }
+
+    get paced() {
+        return Math.abs(Date.now() - this.#pacedAt) < PACED_MS;
+    }
+
+    /**
+     * Whether the node would still read what follows such a message.
+     * @param {number} bytes
+     */
+    fits(bytes) {
+        return this.#flights.size === 0 || this.#flights.size < this.#max &&
+            this.#bytes + bytes <= this.#maxBytes;
+    }
+
+    /**
+     * No kind blocks another, and a slow handler blocks no other channel.
+     * @param {number} kind
+     */
+    admits(kind) {
+        return this.#counts[kind] === 0 || kind === SINGLE && !this.paced ||
+            this.#flights.size < this.#size && this.#bytes < this.#sizeBytes;
+    }
+
+    /**
+     * @param {string} id
+     * @param {Flight} flight
+     */
+    add(id, flight) {
+        this.#flights.set(id, flight);
+        this.#counts[flight.kind]++;
+        this.#bytes += flight.bytes;
+    }
+
+    /** @param {string} id */
+    remove(id) {
+        const flight = this.#flights.get(id);
+
+        if (flight === undefined) {
+            return undefined;
+        }
+        if (this.#flights.size >= this.#size) {
+            this.#size += 0.5;
+        }
+        if (Date.now() - flight.sentAt > FAST_MS) {
+            this.#sizeBytes = Math.max(WINDOW_BYTES_MIN, this.#sizeBytes / 2);
+        } else if (this.#bytes >= this.#sizeBytes) {
+            this.#sizeBytes += flight.bytes;
+        }
+        this.#flights.delete(id);
+        this.#counts[flight.kind]--;
+        this.#bytes -= flight.bytes;
+        // The node's rate limit saves up for a burst, which proves nothing
+        // about the next one.
+        if (this.#flights.size === 0) {
+            this.#size = Math.min(this.#size, WINDOW_FIRST);
+        }
+        return flight;
+    }
+
+    shrink() {
+        this.#pacedAt = Date.now();
+        this.#size = Math.max(1, this.#size / 2);
+    }
+}
+
+// Holds WebSocket publishes until they settle, and sends them: each channel in
+// order, and the channels in turn.
+class PublishQueue {
+    #client;
+    /** @type {Map<string, Lane>} */
+    #lanes = new Map();
+    /** @type {Fifo<Lane>[]} Lanes that can send, by their next one's kind. */
+    #ready = [new Fifo(), new Fifo(), new Fifo()];
+    #turn = SINGLE;
+    /** @type {Connection | null} */
+    #connection = null;
+    /** @type {SendWindow | null} */
+    #window = null;
+    #refusing = false; // the server has refused a publish instead of pacing it
+    #lastId = 0;
+    /** @type {string | null} The owner of new publishes. */
+    user = null;
+
+    /**
+     * @param {Context & {keyError(): WeirError | null,
+     *     refreshKey(refused: string, retry: () => void): void}} client
+     */
+    constructor(client) {
+        this.#client = client;
+    }
+
+    get empty() {
+        return this.#lanes.size === 0;
+    }
+
+    /**
+     * @param {PublishBody} body
+     * @param {boolean} replace
+     * @returns {Promise<import('./weir.js').PublishResult>}
+     */
+    add(body, replace) {
+        // The slashes at both ends are optional.
+        const name = String(body.channel).replace(/^\/|\/$/g, '');
+        const lane = this.#lanes.get(name) ?? new Lane(name);
+
+        return new Promise((resolve, reject) => {
+            const publish = {body, lane, replace, resolve, reject,
+                bytes: utf8Length(JSON.stringify(body)) + ENVELOPE_BYTES,
+                user: this.user, failures: 0, retried: false,
+                timer: later(() => this.#timeOut(publish),
+                    this.#client.options.publishTimeoutMs || Infinity)};
+            const replaced = replace && lane.replaceable;
+
+            this.#lanes.set(name, lane);
+            lane.all.add(publish);
+            lane.unsent.add(publish);
+            if (replaced && !lane.inFlight.has(replaced)) {
+                this.#settle(replaced, null);
+            }
+            if (replace) {
+                lane.replaceable = publish;
+            }
+            this.#advance(lane);
+        });
+    }
+
+    /**
+     * Gives the publishes without a known owner to this user.
+     * @param {string | null} user
+     */
+    assign(user) {
+        for (const publish of this.#publishes()) {
+            publish.user ??= user;
+        }
+    }
+
+    /** @param {Connection} connection */
+    connected(connection) {
+        if (connection !== this.#connection) {
+            this.#connection = connection;
+            this.#window = new SendWindow(connection);
+            this.#refusing = false;
+        }
+        this.#lanes.forEach((lane) => this.#schedule(lane));
+        this.#send();
+    }
+
+    disconnected() {
+        this.#connection = this.#window = null;
+        for (const publish of this.#publishes()) {
+            if (publish.replace) {
+                this.#settle(publish, null);
+            } else if (publish.lane.inFlight.has(publish) &&
+                !publish.body.idempotencyKeys) {
+                // Without keys, a second try could store the events twice.
+                this.#settle(publish, new WeirError('ConnectionLost',
+                    'the connection closed before the response arrived'));
+            }
+        }
+        for (const lane of this.#lanes.values()) {
+            lane.inFlight.clear();
+            lane.refused.clear();
+            lane.unsent = new Fifo(lane.all);
+        }
+    }
+
+    // A program may publish a burst and close without waiting for responses.
+    flush() {
+        this.#send(!this.#window?.paced);
+    }
+
+    /** @param {WeirError} error */
+    rejectAll(error) {
+        this.#connection = this.#window = null;
+        for (const publish of this.#publishes()) {
+            this.#settle(publish, publish.replace ? null : error);
+        }
+    }
+
+    /** @param {string} [limit] The setting that the node names. */
+    delayed(limit = 'limits.connection_publishes_per_second, or another') {
+        this.#window?.shrink();
+        this.#client.reporter.warn('paced',
+            `the node is delaying publishes because of a limit (${limit})`);
+    }
+
+    /** @param {Record<string, any>} response */
+    take({type, id, successful, failed, errors}) {
+        const {publish, key} = this.#window?.remove(id) ?? {};
+
+        // It may have timed out.
+        if (publish?.lane.inFlight.delete(publish)) {
+            if (type === 'publish_success') {
+                this.#settle(publish, null, {successful, failed});
+            } else if (type === 'publish_error') {
+                this.#refused(publish, key, WeirError.from(errors));
+            } else {
+                this.#settle(publish, WeirError.from(errors));
+            }
+        }
+        this.#send();
+    }
+
+    #publishes() {
+        return [...this.#lanes.values()].flatMap(({all}) => [...all]);
+    }
+
+    /**
+     * @param {Publish} publish
+     * @param {WeirError | null} error
+     * @param {import('./weir.js').PublishResult} result
+     */
+    #settle(publish, error, result = dropped()) {
+        const {lane} = publish;
+
+        clearTimeout(publish.timer);
+        [lane.all, lane.unsent, lane.inFlight, lane.refused]
+            .forEach((set) => set.delete(publish));
+        if (lane.replaceable === publish) {
+            lane.replaceable = null;
+        }
+        if (lane.all.size === 0) {
+            clearTimeout(lane.timer);
+            this.#lanes.delete(lane.name);
+        }
+        this.#schedule(lane);
+        if (error) {
+            publish.reject(explain(error, publish.body.channel));
+        } else {
+            publish.resolve(result);
+        }
+    }
+
+    /** @param {Publish} publish */
+    #timeOut(publish) {
+        this.#settle(publish, publish.replace ? null
+            : this.#client.keyError() ?? new WeirError('PublishTimeout',
+                'no response; the outcome is unknown', {cause: publish.error}));
+        this.#send();
+    }
+
+    /**
+     * @param {Publish} publish
+     * @param {string} key
+     * @param {WeirError} error
+     */
+    #refused(publish, key, error) {
+        const {credentials, reporter, random, refreshKey} = this.#client;
+        const {lane, body: {channel, idempotencyKeys}} = publish;
+        const busy = BUSY_ERRORS.includes(error.errorType) && idempotencyKeys;
+
+        if (!busy && !credentials.mayRetry(publish, error)) {
+            this.#settle(publish, error);
+            return;
+        }
+        lane.refused.add(publish);
+        if (error.errorType === 'LimitExceededError' &&
+            !this.#connection.windowBytes) {
+            this.#refusing = true;
+            this.#window.shrink();
+        }
+        if (publish.replace && publish !== lane.replaceable) {
+            this.#settle(publish, null);
+        }
+        if (!busy) {
+            refreshKey(key, () => this.#advance(lane));
+            return;
+        }
+        publish.error = error;
+        publish.retried = false; // the fresh key may expire during the outage
+        if (lane.all.size > 0) {
+            lane.timer ??= setTimeout(() => {
+                lane.timer = null;
+                this.#advance(lane);
+            }, random() * RETRY_MS * 2);
+        }
+        reporter.retry(error,
+            {operation: 'publish', channel, attempt: ++publish.failures});
+    }
+
+    /** @param {Lane} lane */
+    #advance(lane) {
+        this.#schedule(lane);
+        this.#send();
+    }
+
+    /** @param {Lane} lane */
+    #next(lane) {
+        return this.#connection &&
+            lane.next(this.#connection, this.#refusing && this.#window.paced);
+    }
+
+    /** @param {Lane} lane */
+    #schedule(lane) {
+        const next = this.#next(lane);
+        const single = lane.inFlight.size === 0 && next?.bytes <= SMALL_BYTES;
+        const kind = next?.replace ? REPLACEABLE : single ? SINGLE : BULK;
+
+        this.#ready.forEach((lanes, index) =>
+            next && index === kind ? lanes.add(lane) : lanes.delete(lane));
+    }
+
+    /** @param {boolean} [all] As much as the node reads. */
+    #send(all) {
+        while (this.#connection !== null) {
+            const kind = [0, 1, 2].map((n) => (this.#turn + n) % 3).find((it) =>
+                this.#ready[it].size > 0 && (all || this.#window.admits(it)));
+
+            if (kind === undefined) {
+                return;
+            }
+            const lane = this.#ready[kind].first;
+            const publish = this.#next(lane);
+
+            // A large publish keeps its turn until there is room for it.
+            this.#turn = kind;
+            if (publish && !this.#transmit(publish, kind)) {
+                return;
+            }
+            this.#turn++;
+            this.#ready[kind].delete(lane);
+            this.#schedule(lane);
+        }
+    }
+
+    /**
+     * @param {Publish} publish
+     * @param {number} kind
+     * @returns {boolean} False if it must wait.
+     */
+    #transmit(publish, kind) {
+        const {lane, body, user} = publish;
+        const {key} = this.#connection;
+        const authorization = this.#connection.authorizationOf(user);
+        const bytes = publish.bytes + String(key).length;
+
+        if (!this.#window.fits(bytes)) {
+            return false;
+        }
+        if (authorization === undefined) {
+            this.#settle(publish, publish.replace ? null : userChanged());
+            return true;
+        }
+        const id = `p${++this.#lastId}`;
+
+        lane.key = key;
+        lane.unsent.delete(publish);
+        lane.inFlight.add(publish);
+        this.#window.add(id, {publish, kind, bytes, key, sentAt: Date.now()});
+        this.#connection.send({type: 'publish', id, ...body, authorization});
+        return true;
+    }
+}
+
 export class Weir {
     #options;
     #urls;
@@ -870,11 +2007,13 @@ export class Weir {
     #connecting = []; // who waits in connect()
     #flows = new Set();
     #byId = new Map(); // flows that the server was asked for
-    #publishes = new Map(); // by id, oldest first
-    #refusals = new Set(); // publishes that were refused for now
-    #caughtUp = false; // all that waited for this connection has been sent
-    #retryTimer = null; // until refused publishes are sent again
-    #requests = new Set(); // of HTTP or of apiKey under way, to abort
+    #probeTimeoutMs = PROBE_TIMEOUT_MS; // for the next connection
+    #reporter;
+    #credentials;
+    #http;
+    #queue;
+    #lateSender = null; // a client for publishes after close()
+    #lateTimer = null; // until that closes
     #closes = 0;
     #closeRequested = false;
     #waiting = 0;
@@ -883,19 +2022,22 @@ export class Weir {
     #watchers = new Set();
     #cells = new Set(); // a client for each other cell with subscriptions
     #home = this; // in those, the application's client
-    #wake = () => this.wake();
+    #wake = ({type}) => {
+        if (type === 'online' || document.visibilityState !== 'hidden') {
+            this.wake();
+        }
+    };
 
     constructor(options) {
-        const urls = options.urls ?? options.url;
+        const urls = options?.urls || options?.url || [];
 
         this.#urls = [urls].flat().map(baseUrl);
         this.#options = {
             publishTimeoutMs: PUBLISH_TIMEOUT_MS,
-            publishesMax: PUBLISHES_WAITING_MAX,
             publishBytesMax: PUBLISHES_WAITING_BYTES_MAX,
-            ...options,
-            apiKeyTries: options.apiKeyTries ?? KEY_TRIES,
-            fetch: options.fetch ?? globalThis.fetch?.bind(globalThis),
+            apiKeyTries: KEY_TRIES,
+            ...given(options),
+            fetch: options?.fetch || globalThis.fetch?.bind(globalThis),
         };
         if (this.#urls.length === 0) {
             throw new TypeError('weir: no url');
@@ -909,6 +2051,29 @@ export class Weir {
         this.#url = options.urlOrder === 'listed' ? 0
             : Math.min(this.#urls.length - 1,
                 Math.floor(this.#random() * this.#urls.length));
+        this.#reporter = new Reporter(options.onRetry);
+        this.#credentials =
+            new Credentials(this.#options, (error) => this.#home.#shut(error));
+        const context = {options: this.#options, reporter: this.#reporter,
+            credentials: this.#credentials, random: () => this.#random()};
+
+        this.#queue = new PublishQueue({...context,
+            keyError: () => this.#keyError,
+            refreshKey: (refused, retry) => this.#refreshKey(refused, retry)});
+        this.#http = new Http({...context,
+            urls: () => this.#urlsInTurn(),
+            // Without a socket, nothing else moves the client off a dead node.
+            failed: (url) => {
+                if (this.#state === 'closed' && url === this.url) {
+                    this.#url = (this.#url + 1) % this.#urls.length;
+                }
+            }});
+    }
+
+    // Private fields do not work through a Proxy, and Vue wraps no object that
+    // has a tag of its own.
+    get [Symbol.toStringTag]() {
+        return 'Weir';
     }
 
     get state() {
@@ -934,7 +2099,9 @@ export class Weir {
 
     // Resolves once a server has said yes. A server that cannot be reached is
     // tried again. For a credential that fails, see #keyFailed().
-    connect({timeoutMs} = {}) {
+    connect(options) {
+        const {timeoutMs = Infinity} = given(options);
+
         if (this.#state === 'open') {
             return Promise.resolve();
         }
@@ -943,12 +2110,12 @@ export class Weir {
         });
 
         this.#start();
-        if (timeoutMs === undefined) {
+        if (timeoutMs === Infinity) {
             return opened;
         }
         let timer;
         const late = new Promise((_, reject) => {
-            timer = setTimeout(() => reject(this.#keyError ?? new WeirError(
+            timer = later(() => reject(this.#keyError ?? new WeirError(
                 'ConnectionTimeout', `not connected within ${timeoutMs} ms`)),
             timeoutMs);
         });
@@ -956,12 +2123,13 @@ export class Weir {
         return Promise.race([opened, late]).finally(() => clearTimeout(timer));
     }
 
-    subscribe(channel, options = {}) {
-        const flow = new Flow(channel, options);
+    subscribe(channel, options) {
+        const flow = new Flow(channel, options ?? {});
         const actions = {
             end: (it) => it.client.#endFlow(it, null),
             pause: (it) => it.client.#pauseFlow(it),
             resume: (it) => it.client.#resumeFlow(it),
+            sendInfo: (it) => it.client.#sendInfo(it),
         };
 
         this.#addFlow(flow);
@@ -973,8 +2141,8 @@ export class Weir {
      * @param {import('./weir.js').LatestOptions} [options]
      * @returns {import('./weir.js').Latest}
      */
-    latest(channel, options = {}) {
-        const flow = new LatestFlow(channel, options);
+    latest(channel, options) {
+        const flow = new LatestFlow(channel, options ?? {});
 
         this.#addFlow(flow);
         return {
@@ -992,25 +2160,37 @@ export class Weir {
     // One event, or an array of them. Resolves to {successful, failed} once they
     // are safe on disk. With idempotencyKeys, which is the rule, it is sent again
     // when the answer is lost, and stored once.
-    async publish(channel, events, options = {}) {
-        const {transport = 'ws', idempotencyKeys = true, raw, end} = options;
+    async publish(channel, events, options) {
+        const {transport, raw, end, replace, rejectFailed} = options ?? {};
+        const idempotencyKeys = options?.idempotencyKeys ?? true;
+        const http = transport === 'http';
         const texts = (Array.isArray(events) ? events : [events])
-            .map((event) => raw ? event : JSON.stringify(event));
+            .map((event) => this.#encode(event, raw));
 
-        if (texts.some((text) => typeof text !== 'string')) {
-            throw new TypeError('weir: an event is not JSON');
+        if (replace && (http || end)) {
+            throw new TypeError('weir: replace cannot be combined with end ' +
+                "or with transport: 'http'");
         }
         const keys = idempotencyKeys === true ? texts.map(uuid)
             : idempotencyKeys || undefined;
         const body = {channel, events: texts,
             ...keys && {idempotencyKeys: keys}, ...end && {end: true}};
         const bytes = texts.reduce((sum, text) => sum + text.length, 0);
+        const limit = this.#exceeded(bytes, http);
 
-        this.#enter(bytes);
+        if (limit !== null && replace) {
+            return dropped();
+        }
+        if (limit !== null) {
+            throw new WeirError('TooManyPublishes', `${this.#waiting} ` +
+                `publishes are awaiting a response (see the option ${limit})`);
+        }
+        this.#waiting++;
+        this.#waitingBytes += bytes;
         try {
-            return checkFailed(await (transport === 'http'
-                ? this.#publishHttp(body) : this.#publishSocket(body)),
-            channel, options.rejectFailed ?? this.#options.rejectFailed);
+            return checkFailed(await (http ? this.#http.publish(body)
+                : this.#publishSocket(body, Boolean(replace))),
+            channel, rejectFailed ?? this.#options.rejectFailed);
         } finally {
             this.#waiting--;
             this.#waitingBytes -= bytes;
@@ -1019,16 +2199,16 @@ export class Weir {
 
     // One page of the past: {events: [{channel, event, time,
     // identifier, cursor}], next, gap?}, as it came.
-    async history(channel, {signal, ...query} = {}) {
-        const search = new URLSearchParams({channel});
+    async history(channel, options) {
+        const {signal, ...query} = options ?? {};
+        const search = new URLSearchParams(
+            {channel, ...Object.fromEntries(position(query))});
+        const waitMs = 1000 * Math.max(0, Number(search.get('wait')) || 0);
 
-        for (const [name, value] of Object.entries(query)) {
-            if (value !== undefined && value !== null && value !== false) {
-                search.set(name, value);
-            }
-        }
-        return this.#request(`/event?${search}`, {signal, retry: true,
-            timeoutMs: REQUEST_TIMEOUT_MS + 1000 * (query.wait ?? 0)}, channel);
+        return this.#http.request({operation: 'history', channel,
+            method: 'GET', path: `/event?${search}`,
+            firstMs: FIRST_TRY_MS + waitMs,
+            timeoutMs: REQUEST_TIMEOUT_MS + waitMs}, signal || undefined);
     }
 
     /**
@@ -1054,28 +2234,26 @@ export class Weir {
         for (const identifier of identifiers ?? []) {
             search.append('identifier', identifier);
         }
-        return this.#request(`/event?${search}`,
-            {method: 'DELETE', retry: true, timeoutMs: ERASE_TIMEOUT_MS},
-            channel);
+        return this.#http.request({operation: 'erase', channel,
+            method: 'DELETE', path: `/event?${search}`,
+            timeoutMs: ERASE_TIMEOUT_MS});
     }
 
-    // For good, until the next connect().
+    // For good, until the next connect() or subscription.
     close() {
         const why = new WeirError('Closed', 'the client was closed');
 
         this.#closes++;
         this.#closeRequested = true;
-        for (const request of this.#requests) {
-            request.abort(why);
-        }
+        this.#http.abort(why);
+        this.#credentials.abort(why);
+        this.#closeLateSender();
+        this.#queue.flush();
         this.#shut(null);
     }
 
     // Something says that the network may have changed: look now.
     wake() {
-        if (globalThis.document?.visibilityState === 'hidden') {
-            return;
-        }
         if (this.#state === 'waiting') {
             clearTimeout(this.#timer);
             this.#open();
@@ -1098,8 +2276,12 @@ export class Weir {
         const closes = this.#closes;
 
         try {
-            const key = await this.#key({defaultMs: RENEW_TIMEOUT_MS});
+            const key = await this.#credentials.get(
+                {defaultMs: RENEW_TIMEOUT_MS});
 
+            if (closes === this.#closes && this.#state !== 'closed') {
+                this.#noteUser(key);
+            }
             connections.forEach((old, client) => client.#useKey(old, key));
         } catch (error) {
             if (closes === this.#closes) {
@@ -1110,9 +2292,49 @@ export class Weir {
 
     // Keys
 
+    /**
+     * Later publishes belong to this key's user. A key that is not a JWT may be
+     * an error page, so it counts only once a connection uses it.
+     * @param {string} key
+     */
+    #noteUser(key) {
+        const {user} = readToken(key);
+
+        if (user !== null || key === this.#connection?.key) {
+            this.#queue.user = user;
+            this.#queue.assign(user);
+        }
+    }
+
+    // The current key is still valid, so a failure here ends nothing.
+    async #renewEarly() {
+        const connection = this.#connection;
+        const old = connection.key;
+        const attempt = ++connection.renewals;
+
+        try {
+            const key = await this.#credentials.get(
+                {defaultMs: RENEW_TIMEOUT_MS});
+
+            if (readToken(old).expiresAt && !readToken(key).expiresAt) {
+                throw new Error('the apiKey function returned no JWT');
+            }
+            if (key !== old && connection.key === old) {
+                this.#useKey(connection, key);
+            }
+        } catch (error) {
+            if (connection === this.#connection) {
+                this.#reporter.retry(wrap('ApiKeyError', error, {again: true}),
+                    {operation: 'renew', attempt});
+            }
+        }
+        connection.planRenewal();
+    }
+
     #useKey(connection, key) {
         if (connection !== null && connection === this.#connection) {
             connection.renew(key);
+            this.#noteUser(key);
             for (const flow of this.#byId.values()) {
                 this.#renewFlow(flow);
             }
@@ -1124,22 +2346,17 @@ export class Weir {
     #renewFlow(flow) {
         const {key, authorization} = this.#connection;
 
-        if (flow.active && flow.key !== key && authorization.authorization) {
+        // A server without cursors, such as AWS's, has no renewal either.
+        if (flow.active && flow.key !== key && authorization.authorization &&
+            flow.origin !== null) {
             flow.key = key;
             flow.renewed = true;
             this.#connection.send({type: 'subscribe', id: flow.id,
                 channel: flow.channel, cursor: true, authorization});
+            if (flow.infoId !== null) {
+                flow.sentInfo = null;
+            }
         }
-    }
-
-    // The key of a subscribe or publish may have expired on its way. Each is
-    // tried once more with a fresh key, so a real denial is still reported.
-    #mayRetry(operation, error) {
-        const may = error.errorType === UNAUTHORIZED && !operation.retried &&
-            typeof this.#options.apiKey === 'function';
-
-        operation.retried ||= may;
-        return may;
     }
 
     // Calls `retry` once the connection has a key newer than the refused one,
@@ -1148,13 +2365,14 @@ export class Weir {
         const connection = this.#connection;
 
         if (connection.key === refused) {
-            connection.refreshing ??= this.#key().then((key) => {
+            connection.refreshing ??= this.#credentials.get().then((key) => {
                 if (key !== connection.key) {
                     this.#useKey(connection, key);
                 }
             }).catch((error) => connection.end(
                 wrap('ApiKeyError', error, {again: true}))).finally(() => {
                 connection.refreshing = null;
+                this.#startQueue();
             });
         }
         await connection.refreshing;
@@ -1164,6 +2382,20 @@ export class Weir {
     }
 
     // Connecting
+
+    #urlsInTurn() {
+        return this.#urls.map((_, n, all) => all[(this.#url + n) % all.length]);
+    }
+
+    /** @param {string[]} urls */
+    #child(urls) {
+        const child = new Weir(
+            {...this.#options, urls, urlOrder: 'listed', onState: undefined});
+
+        child.#reporter = this.#reporter;
+        child.#credentials.lastUser = this.#credentials.lastUser;
+        return child;
+    }
 
     #tell(state, detail = {}) {
         this.#state = state;
@@ -1214,49 +2446,6 @@ export class Weir {
         this.#open();
     }
 
-    /**
-     * Gets a credential in bounded time. A final refusal closes the client.
-     * `late` gets a call that has timed out, and `earlier` is such a call,
-     * which counts if it returns first.
-     * @param {{late?: (result: Promise<string>) => void,
-     *     earlier?: Promise<string>, defaultMs?: number}} [options]
-     */
-    async #key({late, earlier, defaultMs = KEY_TIMEOUT_MS} = {}) {
-        const {apiKey} = this.#options;
-        const apiKeyTimeoutMs = this.#options.apiKeyTimeoutMs ?? defaultMs;
-
-        if (typeof apiKey !== 'function') {
-            return apiKey;
-        }
-        const closes = this.#closes;
-        const abort = new AbortController();
-        const timer = setTimeout(() => abort.abort(new WeirError('ApiKeyError',
-            `the apiKey function did not return within ${apiKeyTimeoutMs} ms`,
-            {again: true, silent: true})),
-        Math.min(apiKeyTimeoutMs, 2 ** 31 - 1));
-
-        this.#requests.add(abort);
-        const call = (async () => credential(await apiKey()))();
-        const result = earlier ? Promise.race([call, earlier]) : call;
-
-        try {
-            return await abortable(result, abort.signal);
-        } catch (error) {
-            if (closes !== this.#closes) {
-                throw error;
-            }
-            if (error instanceof ApiKeyRefusedError) {
-                this.#home.#shut(error);
-            } else if (abort.signal.aborted) {
-                late?.(result);
-            }
-            throw error;
-        } finally {
-            clearTimeout(timer);
-            this.#requests.delete(abort);
-        }
-    }
-
     /** @param {string} [key] */
     async #open(key) {
         const attempt = ++this.#attempt;
@@ -1267,9 +2456,12 @@ export class Weir {
             return;
         }
         try {
-            key ??= await this.#key({late: (call) => this.#openLate(call)});
+            key ??= await this.#credentials.get(
+                {late: (call) => this.#openLate(call)});
         } catch (error) {
             if (attempt === this.#attempt) {
+                // After a logout, the next token may be another user's.
+                this.#queue.assign(this.#credentials.lastUser);
                 this.#ended(wrap('ApiKeyError', error,
                     {again: true, refused: error?.silent !== true}));
             }
@@ -1278,12 +2470,16 @@ export class Weir {
         if (attempt !== this.#attempt) {
             return;
         }
+        this.#noteUser(key);
         try {
             this.#connection = new Connection({
                 url: this.url,
                 key,
-                WebSocket: this.#options.WebSocket ?? globalThis.WebSocket,
+                WebSocket: this.#options.WebSocket || globalThis.WebSocket,
+                probeTimeoutMs: this.#probeTimeoutMs,
                 on: {
+                    expiring: typeof this.#options.apiKey === 'function' &&
+                        (() => this.#renewEarly()),
                     open: () => this.#opened(),
                     message: (message) => this.#take(message),
                     end: (error) => this.#ended(error),
@@ -1321,6 +2517,7 @@ export class Weir {
         this.#openedOnce = true;
         this.#openedAt = Date.now();
         this.#keyError = null;
+        this.#noteUser(this.#connection.key);
         this.#tell('open');
         if (this.#state !== 'open') {
             return; // a listener has closed the client
@@ -1331,30 +2528,19 @@ export class Weir {
         for (const flow of this.#flows) {
             this.#sendSubscribe(flow);
         }
-        this.#sendPublishes();
+        this.#startQueue();
     }
 
     #ended(error) {
         const wasOpen = this.#connection?.open ?? false;
         const attempt = this.#attempt;
 
+        this.#probeTimeoutMs =
+            this.#connection?.probeTimeoutMs ?? this.#probeTimeoutMs;
         this.#connection = null;
         this.#byId.clear();
-        for (const flow of this.#flows) {
-            flow.id = null;
-        }
-        clearTimeout(this.#retryTimer);
-        this.#retryTimer = null;
-        this.#refusals.clear();
-        this.#caughtUp = false;
-        for (const publish of [...this.#publishes.values()]) {
-            // Sent and not answered: without keys, once more may be twice.
-            if (publish.sent && !publish.message.idempotencyKeys) {
-                publish.settle(new WeirError('ConnectionLost',
-                    'the connection closed before the response arrived'));
-            }
-            publish.sent = false;
-        }
+        this.#flows.forEach((flow) => flow.detach());
+        this.#queue.disconnected();
         if (error.errorType !== 'ApiKeyError') {
             this.#reroute(error, wasOpen);
         }
@@ -1392,9 +2578,7 @@ export class Weir {
         for (const {reject} of this.#connecting.splice(0)) {
             reject(error);
         }
-        for (const publish of [...this.#publishes.values()]) {
-            publish.settle(error);
-        }
+        this.#queue.rejectAll(error);
         for (const flow of [...this.#flows]) {
             // In another cell's client, the function has worked before.
             if (this.#home === this && flow.endsOnRejection) {
@@ -1429,6 +2613,11 @@ export class Weir {
         this.#failures++;
         this.#timer = setTimeout(() => this.#open(), retryMs);
         this.#tell('waiting', {error, retryMs, attempt: this.#failures});
+        if (this.#state === 'waiting') {
+            this.#reporter.retry(error,
+                {operation: 'connect', attempt: this.#failures},
+                this.#options.onState || this.#watchers.size > 0);
+        }
     }
 
     #shut(error) {
@@ -1440,17 +2629,14 @@ export class Weir {
         this.#state = 'closed';
         this.#attempt++;
         clearTimeout(this.#timer);
-        clearTimeout(this.#retryTimer);
-        this.#retryTimer = null;
         if (globalThis.document) {
             for (const name of ['online', 'pageshow']) {
                 removeEventListener(name, this.#wake);
             }
             document.removeEventListener('visibilitychange', this.#wake);
         }
-        for (const publish of [...this.#publishes.values()]) {
-            publish.settle(why);
-        }
+        this.#queue.rejectAll(why);
+        this.#queue.user = null;
         const flows = [this, ...this.#cells].flatMap((it) => [...it.#flows]);
 
         for (const cell of this.#cells) {
@@ -1476,74 +2662,73 @@ export class Weir {
 
     #take(message) {
         const flow = this.#byId.get(message.id);
-        const publish = this.#publishes.get(message.id);
 
+        if (message.delayed) {
+            this.#queue.delayed(message.limit);
+        } else if (flow === undefined) {
+            this.#queue.take(message);
+        } else if (message.id === flow.id) {
+            this.#takeForFlow(flow, message);
+        } else if (message.type === 'subscribe_error') {
+            // The second subscription failed, so the first carries the info.
+            this.#forget(flow);
+            this.#sendSubscribe(flow);
+        }
+        if (flow && message.type === 'subscribe_success') {
+            flow.infoPending = false;
+            this.#sendInfo(flow);
+        }
+    }
+
+    /**
+     * @param {Flow} flow
+     * @param {Record<string, any>} message
+     */
+    #takeForFlow(flow, message) {
         switch (message.type) {
         case 'data':
         case 'events':
-            if (flow) {
-                this.#deliver(flow, message);
-            }
+            this.#deliver(flow, message);
             break;
         case 'gap':
-            flow?.skip(message);
+            flow.skip(message);
             // A node sends `live` once for each subscribe, and nothing else
             // marks the end of the new snapshot.
-            if (message.reason === 'reset' && flow?.live) {
+            if (message.reason === 'reset' && flow.live) {
                 this.#forget(flow);
                 this.#sendSubscribe(flow);
             }
             break;
         case 'live':
-            flow?.caughtUp();
+            flow.caughtUp();
             break;
         case 'progress':
-            if (flow) {
-                flow.cursor = message.cursor;
-            }
+            flow.cursor = message.cursor;
             break;
         case 'end':
-            if (flow) {
-                flow.cursor = message.cursor;
-                this.#finishFlow(flow,
-                    message.empty ? 'empty' : message.reason);
-            }
+            flow.cursor = message.cursor;
+            this.#finishFlow(flow, message.empty ? 'empty' : message.reason);
             break;
         case 'broadcast_error':
-            flow?.fail(WeirError.from(message.errors));
+            flow.fail(WeirError.from(message.errors));
             break;
         case 'subscribe_success':
-            if (flow && !flow.active) {
+            if (!flow.active) {
                 this.#subscribed(flow, message.cursor ?? null);
             }
             if (message.presence) {
-                flow?.presence(message.presence);
+                flow.presence(message.presence);
             }
             break;
         case 'presence':
-            flow?.presence(message);
+            flow.presence(message);
             break;
         case 'subscribe_error':
-            if (flow) {
-                this.#refused(flow,
-                    explain(WeirError.from(message.errors), flow.channel));
-            }
-            break;
-        case 'publish_success':
-            publish?.settle(null, {successful: message.successful,
-                failed: message.failed});
-            break;
-        case 'publish_error':
-            if (publish) {
-                this.#publishFailed(publish, WeirError.from(message.errors));
-            }
+            this.#refused(flow,
+                explain(WeirError.from(message.errors), flow.channel));
             break;
         case 'error':
-            if (publish) {
-                publish.settle(WeirError.from(message.errors));
-            } else if (flow) {
-                this.#endFlow(flow, WeirError.from(message.errors));
-            }
+            this.#endFlow(flow, WeirError.from(message.errors));
             break;
         }
     }
@@ -1563,6 +2748,7 @@ export class Weir {
             const id = `s${++this.#lastId}`;
 
             flow.id = id;
+            flow.sentInfo = flow.info;
             flow.key = this.#connection.key;
             flow.active = flow.renewed = flow.live = false;
             this.#byId.set(id, flow);
@@ -1572,12 +2758,48 @@ export class Weir {
         }
     }
 
-    #forget(flow) {
-        if (flow.id !== null) {
-            this.#byId.delete(flow.id);
-            this.#connection?.send({type: 'unsubscribe', id: flow.id});
-            flow.id = null;
+    /**
+     * A repeated subscribe changes the member's info. A node before 0.18.0
+     * takes it from the member's newest subscription, so it gets a second one.
+     * @param {Flow} flow
+     */
+    #sendInfo(flow) {
+        if (flow.id === null || !flow.active || flow.info === flow.sentInfo ||
+            flow.infoPending || flow.infoTimer !== null) {
+            return;
         }
+        const {windowBytes, authorization} = this.#connection;
+        const previous = flow.infoId;
+
+        if (windowBytes) {
+            flow.renewed = true;
+        } else {
+            flow.infoId = `s${++this.#lastId}`;
+            this.#byId.set(flow.infoId, flow);
+        }
+        flow.sentInfo = flow.info;
+        flow.infoPending = true;
+        flow.infoTimer = setTimeout(() => {
+            flow.infoTimer = null;
+            flow.client.#sendInfo(flow);
+        }, INFO_MS);
+        this.#connection.send({type: 'subscribe', id: flow.infoId ?? flow.id,
+            channel: flow.channel, cursor: true, authorization,
+            presence: {...flow.member(), watch: false}});
+        this.#unsubscribe(previous);
+    }
+
+    /** @param {string | null} id */
+    #unsubscribe(id) {
+        if (this.#byId.delete(id)) {
+            this.#connection?.send({type: 'unsubscribe', id});
+        }
+    }
+
+    #forget(flow) {
+        this.#unsubscribe(flow.id);
+        this.#unsubscribe(flow.infoId);
+        flow.detach();
     }
 
     #endFlow(flow, error) {
@@ -1653,7 +2875,7 @@ export class Weir {
         } else {
             flow.route.hops = 0;
         }
-        flow.refusals = 0;
+        flow.refusals = flow.failures = 0;
         flow.began = flow.active = true;
         flow.retried = flow.warned = false;
         flow.cursor = cursor;
@@ -1665,16 +2887,14 @@ export class Weir {
     }
 
     #refused(flow, error) {
-        if (flow.renewed) {
-            if (error.errorType === 'DuplicatedOperationError') {
-                return; // the server needed no renewal
-            }
-            // A failed renewal leaves the subscription open on the server.
-            this.#forget(flow);
+        // A failed renewal leaves the subscription open on the server.
+        if (!flow.renewed) {
+            this.#byId.delete(flow.id);
+        } else if (error.errorType === 'DuplicatedOperationError') {
+            return; // the server needed no renewal
         }
-        this.#byId.delete(flow.id);
-        flow.id = null;
-        if (this.#isReferral(error)) {
+        this.#forget(flow);
+        if (isReferral(error, this.#options)) {
             this.#referred(flow, error);
             return;
         }
@@ -1699,9 +2919,7 @@ export class Weir {
     }
 
     #subscribeFailed(flow, error) {
-        const connection = this.#connection;
-
-        if (this.#mayRetry(flow, error)) {
+        if (this.#credentials.mayRetry(flow, error)) {
             this.#refreshKey(flow.key, () => this.#sendSubscribe(flow));
             return;
         }
@@ -1711,20 +2929,13 @@ export class Weir {
             return;
         }
         flow.retried = false; // the fresh key may expire during the outage
-        setTimeout(() => {
-            if (connection === this.#connection && !flow.ended) {
-                this.#sendSubscribe(flow);
-            }
-        }, this.#random() * RETRY_MS * 4);
+        flow.retryTimer = setTimeout(() => this.#sendSubscribe(flow),
+            this.#random() * RETRY_MS * 4);
+        this.#reporter.retry(error, {operation: 'subscribe',
+            channel: flow.channel, attempt: ++flow.failures});
     }
 
     // Other cells
-
-    /** @param {WeirError & {urls?: string[]}} error */
-    #isReferral({errorType, urls}) {
-        return errorType === 'WrongCellError' && urls !== undefined &&
-            this.#options.followCells !== false;
-    }
 
     /**
      * @param {Flow} flow
@@ -1761,13 +2972,14 @@ export class Weir {
                 continue;
             }
             if (rejected && !(flow.began && renews) &&
-                !this.#mayRetry(flow, error)) {
+                !this.#credentials.mayRetry(flow, error)) {
                 this.#endFlow(flow, new WeirError(error.errorType,
                     `${this.url}, which serves ${quote(flow.channel)}, ` +
                     `refused the connection: ${error.message}`,
                     {cause: error}));
             } else {
                 flow.route.failed(this.url);
+                flow.route.probeTimeoutMs = this.#probeTimeoutMs;
                 this.#park(flow, error, random ??= this.#random());
             }
         }
@@ -1793,6 +3005,11 @@ export class Weir {
         home.#addFlow(flow);
         flow.tell('waiting',
             {url: this.url, error, retryMs, attempt: flow.route.pauses});
+        if (!flow.ended) {
+            this.#reporter.retry(error, {operation: 'subscribe',
+                channel: flow.channel, attempt: flow.route.pauses},
+            flow.options.onState);
+        }
     }
 
     /**
@@ -1816,8 +3033,8 @@ export class Weir {
                 .find(({url}) => route.left.includes(url));
 
         if (client === undefined) {
-            client = new Weir(
-                {...this.#options, urls: route.left[0], onState: undefined});
+            client = this.#child([route.left[0]]);
+            client.#probeTimeoutMs = route.probeTimeoutMs;
             client.#home = this;
             this.#cells.add(client);
         } else if (client === this) {
@@ -1838,228 +3055,96 @@ export class Weir {
 
     // Publishing
 
-    #enter(bytes) {
+    /**
+     * @param {unknown} event
+     * @param {boolean} [raw]
+     */
+    #encode(event, raw) {
+        const text = raw ? event : JSON.stringify(event);
+
+        if (typeof text !== 'string') {
+            throw new TypeError('weir: an event is not JSON');
+        }
+        if (event instanceof ArrayBuffer ||
+            ArrayBuffer.isView(event) && !event.toJSON) {
+            this.#reporter.warn('binary', 'an event of binary data is stored ' +
+                'as a JSON object. Encode it as text, such as base64.');
+        }
+        return text;
+    }
+
+    /**
+     * @param {number} bytes
+     * @param {boolean} http
+     * @returns {string | null} The option that forbids another publish.
+     */
+    #exceeded(bytes, http) {
         const {publishesMax, publishBytesMax} = this.#options;
 
-        if (this.#waiting >= publishesMax || (this.#waiting > 0 &&
-            this.#waitingBytes + bytes > publishBytesMax)) {
-            throw new WeirError('TooManyPublishes',
-                `${this.#waiting} publishes are awaiting a response`);
+        if (this.#waiting >= (publishesMax ?? PUBLISHES_WAITING_MAX) || http &&
+            publishesMax === undefined &&
+            this.#http.publishes >= HTTP_PUBLISHES_MAX) {
+            return 'publishesMax';
         }
-        this.#waiting++;
-        this.#waitingBytes += bytes;
+        return this.#waiting > 0 && this.#waitingBytes + bytes > publishBytesMax
+            ? 'publishBytesMax' : null;
     }
 
-    #publishSocket(message) {
-        return new Promise((resolve, reject) => {
-            const id = `p${++this.#lastId}`;
-            const publish = {id, message, sent: false};
-            const timer = setTimeout(() => publish.settle(this.#keyError ??
-                new WeirError('PublishTimeout',
-                    'no response; the outcome is unknown')),
-            this.#options.publishTimeoutMs);
+    /**
+     * @param {PublishBody} body
+     * @param {boolean} replace
+     */
+    #publishSocket(body, replace) {
+        const offline = this.#state === 'closed' ? this.#closeRequested
+            : this.#state !== 'open' && this.#failures > 0;
 
-            publish.settle = (error, result) => {
-                clearTimeout(timer);
-                this.#publishes.delete(id);
-                if (error) {
-                    reject(explain(error, message.channel));
-                } else {
-                    resolve(result);
-                }
-                if (this.#refusals.delete(publish)) {
-                    this.#sendPublishes();
-                }
-            };
-            this.#publishes.set(id, publish);
-            this.#start();
-            if (this.#caughtUp && this.#refusals.size === 0) {
-                this.#sendPublish(publish);
-            } else {
-                this.#sendPublishes();
-            }
-        });
+        if (replace && offline) {
+            return dropped();
+        }
+        if (this.#closeRequested) {
+            return this.#publishClosed(body);
+        }
+        const result = this.#queue.add(body, replace);
+
+        this.#start();
+        return result;
     }
 
-    #sendPublish(publish) {
-        if (this.#connection?.open) {
-            publish.sent = true;
-            publish.key = this.#connection.key;
-            this.#connection.send({type: 'publish', id: publish.id,
-                ...publish.message,
-                authorization: this.#connection.authorization});
-        }
-    }
+    /**
+     * After close(), a temporary client publishes, so this one stays closed.
+     * @param {PublishBody} body
+     */
+    async #publishClosed(body) {
+        const sender = this.#lateSender ??= this.#child(this.#urlsInTurn());
 
-    // Oldest first. A refused publish holds back the later ones of its channel
-    // until it is settled, so that they do not overtake it.
-    #sendPublishes() {
-        if (!this.#connection?.open || this.#state === 'closed') {
-            return;
-        }
-        const blocked = new Set();
-        const waits = this.#retryTimer !== null ||
-            this.#connection.refreshing !== null;
-
-        for (const publish of this.#publishes.values()) {
-            const {channel} = publish.message;
-            const refused = this.#refusals.has(publish);
-
-            if (!publish.sent && !blocked.has(channel) && !(refused && waits)) {
-                this.#sendPublish(publish);
-            }
-            if (refused) {
-                blocked.add(channel);
-            }
-        }
-        this.#caughtUp = true;
-    }
-
-    #publishFailed(publish, error) {
-        if (this.#mayRetry(publish, error)) {
-            publish.sent = false;
-            this.#refusals.add(publish);
-            this.#refreshKey(publish.key, () => this.#sendPublishes());
-            return;
-        }
-        if (!BUSY_ERRORS.includes(error.errorType) ||
-            !publish.message.idempotencyKeys) {
-            publish.settle(error);
-            return;
-        }
-        publish.sent = false;
-        this.#refusals.add(publish);
-        this.#retryTimer ??= setTimeout(() => {
-            this.#retryTimer = null;
-            this.#sendPublishes();
-        }, this.#random() * RETRY_MS * 2);
-    }
-
-    #publishHttp(message) {
-        return this.#request('/event', {method: 'POST', body: message,
-            retry: Boolean(message.idempotencyKeys),
-            timeoutMs: REQUEST_TIMEOUT_MS,
-            allMs: this.#options.publishTimeoutMs}, message.channel);
-    }
-
-    // Over HTTP, at each server in turn; again, when that does no harm.
-    async #request(path, {method, body, retry, timeoutMs, allMs, signal},
-        channel) {
-        const end = Date.now() + (allMs ?? timeoutMs * 2);
-        const closes = this.#closes;
-        const request = {method, body, signal, retried: false, lateKey: null};
-        const route = new Route();
-        let node = this.#url;
-
-        for (let i = 0; ;) {
-            const url = route.left[0] ?? this.#urls[node % this.#urls.length];
-            let error;
-
-            try {
-                return await this.#ask(url + path, request,
-                    Math.max(1, Math.min(timeoutMs, end - Date.now())));
-            } catch (thrown) {
-                error = thrown;
-            }
-            if (this.#isReferral(error)) {
-                if (!route.refer(error, url, this.#random()) ||
-                    route.hops >= HOPS_MAX || Date.now() > end) {
-                    throw error;
-                }
-                if (route.mustPause) {
-                    await pause(route.pauseMs(this.#random()));
-                }
-                if (closes !== this.#closes) {
-                    throw error;
-                }
-                continue;
-            }
-            if (!request.lateKey) {
-                node += route.left.length === 0 ? 1 : 0;
-                route.failed(url);
-            }
-            // Without a socket, nothing else moves the client off a dead node.
-            if (error.again && !request.lateKey && this.#state === 'closed' &&
-                url === this.url) {
-                this.#url = (this.#url + 1) % this.#urls.length;
-            }
-            if (error.status === 401 && closes === this.#closes &&
-                this.#mayRetry(request, error)) {
-                continue;
-            }
-            const bound = Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** i++);
-            const delay = this.#random() * bound;
-
-            // A try that got no key in time has sent nothing.
-            if (!(retry || request.lateKey) || !error.again ||
-                closes !== this.#closes || Date.now() + delay > end) {
-                throw explain(error, channel);
-            }
-            await pause(delay);
-            if (closes !== this.#closes) {
-                throw error;
-            }
-        }
-    }
-
-    async #ask(url, request, timeoutMs) {
-        const {method, body, signal, lateKey: earlier} = request;
-        const abort = new AbortController();
-        const timer = setTimeout(() => abort.abort(new WeirError(
-            'ConnectionTimeout', `${url} did not respond`, {again: true})),
-        timeoutMs);
-        const cancel = () => abort.abort(signal.reason);
-        const late = (call) => {
-            if (!abort.signal.aborted) {
-                request.lateKey = call;
-            }
-        };
-
-        request.lateKey = null;
-        signal?.throwIfAborted();
-        signal?.addEventListener('abort', cancel);
-        this.#requests.add(abort);
+        clearTimeout(this.#lateTimer);
         try {
-            const key =
-                await abortable(this.#key({late, earlier}), abort.signal);
-            const response = this.#options.fetch(url, {
-                method: method ?? 'GET',
-                headers: {...shown(key),
-                    ...body && {'content-type': 'application/json'}},
-                ...body && {body: JSON.stringify(body)},
-                signal: abort.signal,
-            });
-
-            return await abortable(Promise.resolve(response)
-                .then((it) => this.#answer(it)), abort.signal);
-        } catch (error) {
-            if (abort.signal.aborted) {
-                throw abort.signal.reason;
-            }
-            if (error instanceof WeirError) {
-                throw error;
-            }
-            throw wrap('ConnectionLost', error, {again: true});
+            return await sender.#publishSocket(body, false);
         } finally {
-            clearTimeout(timer);
-            signal?.removeEventListener('abort', cancel);
-            this.#requests.delete(abort);
+            // A caller that publishes again at once keeps the socket.
+            if (sender === this.#lateSender && sender.#queue.empty) {
+                clearTimeout(this.#lateTimer);
+                this.#lateTimer = setTimeout(() => {
+                    this.#closeLateSender();
+                    this.#startQueue();
+                }, 0);
+            }
         }
     }
 
-    async #answer(response) {
-        if (response.ok) {
-            return response.json();
-        }
-        const {errors} = await response.json().catch(() => ({}));
+    #closeLateSender() {
+        clearTimeout(this.#lateTimer);
+        this.#lateSender?.close();
+        this.#lateSender = null;
+    }
 
-        throw WeirError.from(errors ?? [{
-            errorType: response.headers.get('x-amzn-errortype') ?? 'Unknown',
-            message: `HTTP status ${response.status}`,
-        }], {
-            status: response.status,
-            again: response.status === 429 || response.status >= 500,
-        });
+    // The publishes of a reopened client must not overtake the late ones.
+    #startQueue() {
+        if (this.#state === 'open' && this.#lateSender === null) {
+            this.#queue.connected(this.#connection);
+        } else {
+            this.#lateSender?.wake();
+        }
     }
 }
 
