@@ -294,6 +294,7 @@ export interface Erasure {
 }
 
 export class WeirError extends Error {
+    constructor(errorType?: string, message?: string, members?: object);
     readonly errorType: string;
     /** The status code, if the error is an HTTP response. */
     readonly status?: number;

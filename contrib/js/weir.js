@@ -49,6 +49,7 @@ const HOPS_MAX = 6; // then a reader that has not begun gives up
 
 const CLOSE_TOO_SLOW = 1008;
 const HANDLER_FAILED = 'Unable to process request'; // neither yes nor no
+const EXPIRED = /^(Token|The API key) has expired/;
 const UNAUTHORIZED = 'UnauthorizedException';
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
 const BUSY_ERRORS = ['LimitExceededError', 'InternalFailure',
@@ -502,6 +503,15 @@ class Connection {
         }
     }
 
+    // With the package ws, what is sent until the next microtask takes one
+    // system call.
+    cork() {
+        if (this.#stream?.writableCorked === 0) {
+            this.#stream.cork();
+            queueMicrotask(() => this.#stream.uncork());
+        }
+    }
+
     #take(text) {
         if (this.#ended) {
             return;
@@ -792,7 +802,7 @@ class Flow {
     active = false; // the server has confirmed `id`
     renewed = false; // `id` has been sent again, with another key
     key = null; // that was last sent for `id`
-    retried = false; // after an authorization error, and not confirmed since
+    retries = 0; // after an authorization error, and not confirmed since
     paused = false;
     ended = false;
     refusals = 0; // servers in a row that did not know the cursor
@@ -1205,6 +1215,8 @@ class Credentials {
     #onRefused;
     /** @type {Set<AbortController>} */
     #calls = new Set();
+    #started = 0; // calls
+    #newest = {number: 0, key: ''}; // the last started call that has returned
     #closes = 0;
     /** @type {string | null} The user of the latest JWT. */
     lastUser = null;
@@ -1221,11 +1233,13 @@ class Credentials {
     /**
      * Gets a credential in bounded time. A final refusal closes the client.
      * `late` gets a call that has timed out, and `earlier` is such a call,
-     * which counts if it returns first.
+     * which counts if it returns first. A slow call must not bring a former
+     * user back, so without `own` it yields to a call that has overtaken it.
      * @param {{late?: (result: Promise<string>) => void,
-     *     earlier?: Promise<string>, defaultMs?: number}} [options]
+     *     earlier?: Promise<string>, defaultMs?: number,
+     *     own?: boolean}} [options]
      */
-    async get({late, earlier, defaultMs = KEY_TIMEOUT_MS} = {}) {
+    async get({late, earlier, own, defaultMs = KEY_TIMEOUT_MS} = {}) {
         const {apiKey} = this.#options;
         const apiKeyTimeoutMs = this.#options.apiKeyTimeoutMs ?? defaultMs;
 
@@ -1240,14 +1254,11 @@ class Credentials {
         apiKeyTimeoutMs || Infinity);
 
         this.#calls.add(abort);
-        const call = (async () => credential(await apiKey()))();
+        const call = this.#call(apiKey, own);
         const result = earlier ? Promise.race([call, earlier]) : call;
 
         try {
-            const key = await abortable(result, abort.signal);
-
-            this.lastUser = readToken(key).user ?? this.lastUser;
-            return key;
+            return await abortable(result, abort.signal);
         } catch (error) {
             if (closes !== this.#closes) {
                 throw error;
@@ -1264,14 +1275,30 @@ class Credentials {
         }
     }
 
+    /**
+     * @param {() => unknown} apiKey
+     * @param {boolean} [own]
+     */
+    async #call(apiKey, own) {
+        const number = ++this.#started;
+        const key = credential(await apiKey());
+
+        if (!own && number > this.#newest.number) {
+            this.#newest = {number, key};
+        }
+        const result = own ? key : this.#newest.key;
+
+        this.lastUser = readToken(result).user ?? this.lastUser;
+        return result;
+    }
+
     // The key of a subscribe or publish may have expired on its way. Each is
     // tried once more with a fresh key, so a real denial is still reported.
+    // On a bad link, the fresh key can expire too.
     mayRetry(operation, error) {
-        const may = error.errorType === UNAUTHORIZED && !operation.retried &&
-            typeof this.#options.apiKey === 'function';
-
-        operation.retried ||= may;
-        return may;
+        return error.errorType === UNAUTHORIZED &&
+            typeof this.#options.apiKey === 'function' && operation.retries++ <
+            (EXPIRED.test(error.message) ? KEY_TRIES : 1);
     }
 
     /** @param {WeirError} why */
@@ -1302,7 +1329,7 @@ class Credentials {
  * @property {number} [allMs] For all tries.
  *
  * @typedef {HttpRequest & {signal: AbortSignal, user: string | null,
- *     retried: boolean, lateKey: Promise<string> | null}} RunningRequest
+ *     retries: number, lateKey: Promise<string> | null}} RunningRequest
  */
 
 // Sends HTTP requests to each node in turn, and again when that does no harm.
@@ -1351,7 +1378,7 @@ class Http {
         this.#requests.add(abort);
         try {
             return await this.#retry({...request, signal: abort.signal,
-                user: null, retried: false, lateKey: null});
+                user: null, retries: 0, lateKey: null});
         } finally {
             signal?.removeEventListener('abort', cancel);
             this.#requests.delete(abort);
@@ -1420,18 +1447,18 @@ class Http {
         const {credentials} = this.#client;
         const {lastUser} = credentials;
         const earlier = request.lateKey;
-        const late = (call) => {
+        const late = (result) => {
             if (!signal.aborted) {
-                request.lateKey = call;
+                request.lateKey = result;
             }
         };
 
         request.lateKey = null;
-        const key = await abortable(credentials.get({late, earlier}), signal)
-            .catch((error) => {
-                request.user ??= lastUser;
-                throw error;
-            });
+        const call = credentials.get({late, earlier, own: true});
+        const key = await abortable(call, signal).catch((error) => {
+            request.user ??= lastUser;
+            throw error;
+        });
         const {user} = readToken(key);
 
         request.user ??= user;
@@ -1531,7 +1558,8 @@ class Http {
 
 /**
  * A set that finds its oldest item in constant time. A new iterator would have
- * to skip the deleted items each time.
+ * to skip the deleted items each time. Read `first` regularly, because an idle
+ * iterator keeps the set's former tables in memory.
  * @template T
  * @extends {Set<T>}
  */
@@ -1563,7 +1591,7 @@ class Fifo extends Set {
  * @property {string | null} user Whose it is, if that is known.
  * @property {number} failures
  * @property {WeirError} [error] The last of those.
- * @property {boolean} retried After an authorization error.
+ * @property {number} retries After an authorization error.
  * @property {ReturnType<typeof setTimeout>} timer
  * @property {(result: import('./weir.js').PublishResult) => void} resolve
  * @property {(error: WeirError) => void} reject
@@ -1579,8 +1607,8 @@ const REPLACEABLE = 2;
 
 // The pending publishes of one channel.
 class Lane {
-    /** @type {Fifo<Publish>} */
-    all = new Fifo();
+    /** @type {Set<Publish>} */
+    all = new Set();
     /** @type {Fifo<Publish>} Not yet sent on this connection. */
     unsent = new Fifo();
     /** @type {Set<Publish>} */
@@ -1608,7 +1636,7 @@ class Lane {
 
         if (this.refused.size > 0) {
             return busy || this.timer !== null || refreshing ? undefined
-                : this.all.first;
+                : this.all.values().next().value;
         }
         const {first} = this.unsent;
 
@@ -1744,7 +1772,7 @@ class PublishQueue {
         return new Promise((resolve, reject) => {
             const publish = {body, lane, replace, resolve, reject,
                 bytes: utf8Length(JSON.stringify(body)) + ENVELOPE_BYTES,
-                user: this.user, failures: 0, retried: false,
+                user: this.user, failures: 0, retries: 0,
                 timer: later(() => this.#timeOut(publish),
                     this.#client.options.publishTimeoutMs || Infinity)};
             const replaced = replace && lane.replaceable;
@@ -1828,6 +1856,7 @@ class PublishQueue {
 
         // It may have timed out.
         if (publish?.lane.inFlight.delete(publish)) {
+            this.#connection.cork(); // responses come in bursts
             if (type === 'publish_success') {
                 this.#settle(publish, null, {successful, failed});
             } else if (type === 'publish_error') {
@@ -1905,7 +1934,7 @@ class PublishQueue {
             return;
         }
         publish.error = error;
-        publish.retried = false; // the fresh key may expire during the outage
+        publish.retries = 0; // the fresh key may expire during the outage
         if (lane.all.size > 0) {
             lane.timer ??= setTimeout(() => {
                 lane.timer = null;
@@ -2877,7 +2906,8 @@ export class Weir {
         }
         flow.refusals = flow.failures = 0;
         flow.began = flow.active = true;
-        flow.retried = flow.warned = false;
+        flow.retries = 0;
+        flow.warned = false;
         flow.cursor = cursor;
         this.#renewFlow(flow);
         flow.accepted();
@@ -2928,7 +2958,7 @@ export class Weir {
             this.#endFlow(flow, error);
             return;
         }
-        flow.retried = false; // the fresh key may expire during the outage
+        flow.retries = 0; // the fresh key may expire during the outage
         flow.retryTimer = setTimeout(() => this.#sendSubscribe(flow),
             this.#random() * RETRY_MS * 4);
         this.#reporter.retry(error, {operation: 'subscribe',

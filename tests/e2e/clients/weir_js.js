@@ -13,7 +13,9 @@ const {json} = require('stream/consumers');
 const {serve} = require('./providers');
 const tap = require('./tap');
 const callbacks = require('./weir_js_callbacks');
+const clock = require('./weir_js_clock');
 const latest = require('./weir_js_latest');
+const optionCases = require('./weir_js_options');
 const streams = require('./weir_js_streams');
 const {Weir: Node, stopAll} = require('./weir');
 
@@ -787,6 +789,8 @@ async function erases(node) {
 
 async function main() {
     const node = await new Node(`namespace "default" {}
+        namespace "members" { presence = true }
+        namespace "unretained" { presence = true; history = false }
         namespace "short" { events_max = 2 }
         namespace "hasty" { abandon_after = 1s }`).start();
     const bodies = {
@@ -795,6 +799,8 @@ async function main() {
         'refused events are listed, warned of, or an error': refusedEvents,
         'a wrong key is refused': wrongKey,
         ...callbacks({library, using, listen, arrived}),
+        ...clock,
+        ...optionCases({using, listen, arrived, client}),
         ...streams({using, WebSocket}),
         ...latest({using, WebSocket}),
         'a key is renewed while the connection stays': renews,

@@ -1,0 +1,449 @@
+// SPDX-License-Identifier: Apache-2.0
+// Cases of weir_js.js about time. Each loads its own copy of the library with
+// a fake clock, and sockets whose responses the case controls.
+'use strict';
+
+const assert = require('assert');
+const fs = require('fs');
+const path = require('path');
+const {compileFunction} = require('vm');
+
+const SOURCE = fs.readFileSync(
+    path.join(__dirname, '../../../contrib/js/weir.js'), 'utf8')
+    .replace('export default', 'return').replace(/^export /gm, '');
+const URLS = ['http://127.0.0.1:1', 'http://127.0.0.1:2']; // never contacted
+const NEW_NODE = {windowBytes: 1 << 20};
+const HOUR = 3600000;
+const same = assert.deepStrictEqual;
+const turn = () => new Promise(setImmediate);
+const outcome = (promise) =>
+    promise.then((it) => it?.dropped ? 'dropped' : 'ok', (it) => it.errorType);
+const jwt = (claims) =>
+    `eyJ.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.x`;
+
+class World {
+    now = 1e12;
+    timers = new Set();
+    sockets = [];
+    sent = [];
+    warnings = [];
+    page = new EventTarget(); // both the window and the document
+    serve = (message) => this.respond(message);
+
+    constructor(options, ack = NEW_NODE) {
+        const world = this;
+        const start = (repeat) => (call, ms) => {
+            const timer = {call, ms, repeat, at: this.now + ms};
+
+            assert.ok(ms < 2 ** 31, `a timer of ${ms} ms`);
+            this.timers.add(timer);
+            return timer;
+        };
+        const stop = (timer) => this.timers.delete(timer);
+        const globals = {setTimeout: start(false), setInterval: start(true),
+            clearTimeout: stop, clearInterval: stop,
+            Date: {now: () => this.now}, document: this.page,
+            globalThis: {document: this.page},
+            addEventListener: (...it) => this.page.addEventListener(...it),
+            removeEventListener: (...it) =>
+                this.page.removeEventListener(...it),
+            console: {warn: (text) => this.warnings.push(text)}};
+        const Weir = compileFunction(`'use strict'; ${SOURCE}`,
+            Object.keys(globals))(...Object.values(globals));
+
+        class WebSocket {
+            bytesRead = 0;
+
+            constructor() {
+                world.sockets.push(world.socket = this);
+                queueMicrotask(() => this.onopen());
+            }
+
+            once(_, upgraded) {
+                upgraded({socket: this});
+            }
+
+            send(text) {
+                const message = {...JSON.parse(text), socket: this};
+
+                world.sent.push(message);
+                queueMicrotask(() => this.frozen || world.serve(message));
+            }
+
+            say(message) {
+                this.bytesRead++;
+                this.onmessage({data: JSON.stringify(message)});
+            }
+
+            close() {
+                this.closed = true;
+            }
+        }
+
+        this.ack = ack;
+        this.after = globals.setTimeout;
+        this.weir = new Weir({urls: URLS, urlOrder: 'listed', apiKey: 'key',
+            random: () => 0.5, WebSocket, ...options});
+    }
+
+    respond({socket, type, id}, errorType) {
+        socket.say(errorType
+            ? {type: `${type}_error`, id, errors: [{errorType}]}
+            : type === 'connection_init' ? {type: 'connection_ack', ...this.ack}
+                : {type: `${type}_success`, id, cursor: 'c', failed: []});
+    }
+
+    // Returns the list in which messages of this type wait.
+    hold(type) {
+        const held = [];
+
+        this.serve = (it) =>
+            it.type === type ? held.push(it) : this.respond(it);
+        return held;
+    }
+
+    cut() {
+        this.socket.onclose({code: 1006, reason: ''});
+    }
+
+    get published() {
+        return this.sent.flatMap(({events = []}) => events.map(Number));
+    }
+
+    async pass(ms) {
+        for (const end = this.now + ms; ;) {
+            await turn();
+            const next = [...this.timers].reduce(
+                (a, b) => b.at < a.at ? b : a, {at: Infinity});
+
+            this.now = Math.max(this.now, Math.min(end, next.at));
+            if (next.at > end) {
+                return;
+            }
+            next.at = this.now + next.ms;
+            if (!next.repeat) {
+                this.timers.delete(next);
+            }
+            next.call();
+        }
+    }
+}
+
+async function opened(options, ack) {
+    const world = new World(options, ack);
+
+    await world.weir.connect();
+    return world;
+}
+
+const liveness = {
+    async 'a dead connection is left in 10 s, or in 40 s when idle'() {
+        for (const ack of [NEW_NODE, {}]) {
+            const world = await opened({}, ack);
+            const {weir, page} = world;
+
+            for (const [ms, act] of [[40000, () => {}],
+                [10000, () => weir.publish('/a', 1)],
+                [10000, () => weir.subscribe('/a').ready],
+                [6000, () => page.dispatchEvent(new Event('visibilitychange'))],
+                [6000, () => {
+                    page.visibilityState = 'hidden';
+                    page.dispatchEvent(new Event('online'));
+                }]]) {
+                const {url} = weir;
+
+                world.socket.say({type: 'ka'});
+                world.socket.frozen = true;
+                const result = act();
+
+                await world.pass(ms);
+                assert.notStrictEqual(weir.url, url);
+                await result;
+                await world.pass(2000);
+            }
+        }
+    },
+    async 'a slow handler, link or event loop is no dead connection'() {
+        const world = await opened({publishTimeoutMs: Infinity}, {});
+
+        world.hold('publish');
+        world.weir.publish('/a', 1);
+        await world.pass(60000);
+        world.socket.frozen = true;
+        for (let n = 0; n < 20; n++) {
+            world.socket.bytesRead++;
+            await world.pass(3000);
+        }
+        world.weir.wake();
+        world.now += HOUR; // the timer runs before the response is read
+        await world.pass(0);
+        world.socket.say({type: 'ka'});
+        world.weir.publish('/b', 'x'.repeat(200000));
+        await world.pass(14000);
+        same(world.sockets.length, 1);
+    },
+    async 'a silence that each connection meets is outlasted'() {
+        const world = await opened({}, {});
+        let ready = false;
+
+        world.serve = (message) => {
+            message.socket.frozen = message.type === 'subscribe';
+            world.after(() => world.respond(message),
+                message.socket.frozen ? 18000 : 0);
+        };
+        world.weir.subscribe('/a').ready.then(() => ready = true);
+        await world.pass(45000);
+        assert.ok(ready);
+    },
+    async 'HTTP leaves a silent node in 10 s, and awaits a slow page'() {
+        const parts = [...Buffer.from('"größer"')];
+        const pull = (stream) => new Promise((end) => world.after(end, 8000))
+            .then(() => parts.length > 0
+                ? stream.enqueue(Uint8Array.of(parts.shift()))
+                : stream.close());
+        const world = new World({fetch: (url) => url.includes(':1/')
+            ? new Promise(() => {})
+            : new Response(new ReadableStream({pull}))});
+        const page = world.weir.history('/a');
+
+        await world.pass(10000);
+        same(world.weir.url, URLS[1]);
+        await world.pass(100000);
+        same(await page, 'größer');
+    },
+};
+
+const queue = {
+    async 'a paced backlog waits in the client, and others overtake it'() {
+        const world = await opened({}, {});
+        const held = world.hold('publish');
+
+        for (let n = 0; n < 2000; n++) {
+            world.weir.publish(`/bulk/${n % 2}`, n);
+        }
+        for (let n = 0; n < 50; n++) {
+            await turn();
+            world.socket.say({type: 'ka', delayed: held[0].id});
+            world.respond(held.shift());
+        }
+        world.weir.publish('/edit', -1);
+        await turn();
+        assert.ok(held.length <= 3, `${held.length} in flight`);
+        for (let n = 0; n < 4; n++) {
+            world.respond(held.shift());
+            await turn();
+        }
+        assert.ok(world.published.includes(-1));
+        assert.ok(world.published.filter((n) => n % 2 === 1).length > 20);
+        same(world.warnings.length, 1);
+    },
+    async 'the window grows to 5,000 publishes a second at 100 ms'() {
+        const world = await opened();
+        const held = world.hold('publish');
+
+        for (let n = 0; n < 10000;) {
+            do {
+                world.weir.publish(`/answers/${n % 100}`, n);
+            } while (++n % 500 !== 0);
+            await world.pass(100);
+            held.splice(0).forEach((it) => world.respond(it));
+        }
+        same(world.published.length, 10000);
+    },
+    async 'a server that refuses above its rate stores all in order'() {
+        const world = await opened({}, {});
+        const numbers = [...Array(200).keys()];
+        const stored = [];
+        const start = world.now;
+
+        world.serve = (message) => {
+            const full = message.events &&
+                stored.length >= 25 + (world.now - start) / 40;
+
+            if (message.events && !full) {
+                stored.push(Number(message.events[0]));
+            }
+            world.respond(message, full && 'LimitExceededError');
+        };
+        numbers.forEach((n) => world.weir.publish(n % 2 ? '/a/b' : 'a/b/', n));
+        await world.pass(2000);
+        world.cut();
+        await world.pass(10000);
+        same(stored, numbers);
+    },
+    async 'replace keeps the newest event, and none while offline'() {
+        const world = await opened();
+        const move = (n) =>
+            outcome(world.weir.publish('/a', n, {replace: true}));
+
+        same(await Promise.all([move(1), move(2), move(3),
+            outcome(world.weir.publish('/a', 4)), move(5), move(6)]),
+        ['ok', 'dropped', 'ok', 'ok', 'dropped', 'ok']);
+        const pending = [move(7), move(8)];
+
+        world.cut();
+        same(await Promise.all([...pending, move(9)]),
+            Array(3).fill('dropped'));
+        await world.pass(1000);
+        same(await move(10), 'ok');
+        same(world.published, [1, 3, 4, 6, 7, 10]);
+    },
+};
+
+const tokens = {
+    async 'a token is renewed in time, whatever the clock and the cache'() {
+        for (const [seconds, skewMs, cacheUntilMs] of [[2, 0], [600, 0],
+            [60, HOUR], [60, -HOUR], [60, -59000], [60, 0, 2000], [1e8, 0]]) {
+            let claims = {exp: 0};
+            let calls = 0;
+            const leftMs = () => claims.exp * 1000 - world.now - skewMs;
+            const world = new World({apiKey() {
+                const iat = (world.now + skewMs) / 1000;
+
+                if (++calls === 2) {
+                    return 'Bad Gateway';
+                }
+                if (!(leftMs() > cacheUntilMs)) {
+                    claims = {sub: 'ann', iat, exp: iat + seconds};
+                }
+                return jwt(claims);
+            }});
+
+            await world.weir.connect();
+            for (let n = 0; n < 100; n++) {
+                await world.pass(Math.min(seconds, 600) * 30);
+                assert.ok(leftMs() > 0, `${seconds} s, off by ${skewMs} ms`);
+            }
+            const renewals = world.sent.filter((it) => it.authorization);
+
+            assert.ok(calls <= 20, `${calls} calls`);
+            assert.ok(renewals.every((it) => it.authorization.authorization));
+            same(renewals.at(-1)?.authorization.authorization,
+                seconds > 600 ? undefined : jwt(claims));
+        }
+    },
+    async 'a slow token does not bring the former user back'() {
+        let slow;
+        const results = [jwt({sub: 'ann'}), new Promise((end) => slow = end),
+            jwt({sub: 'bob'})];
+        const {weir, sent} = await opened({apiKey: () => results.shift()});
+
+        await Promise.all([weir.renew(),
+            weir.renew().then(() => slow(jwt({sub: 'ann'})))]);
+        await weir.publish('/a', 1);
+        same(sent.at(-1).authorization.authorization, jwt({sub: 'bob'}));
+    },
+    async 'a subscribe outlasts several tokens that expire on the way'() {
+        let calls = 0;
+        const world = await opened({apiKey: () => jwt({n: ++calls})});
+        const errors = [{errorType: 'UnauthorizedException',
+            message: 'Token has expired.'}];
+
+        world.serve = (it) => it.id && calls < 4
+            ? it.socket.say({type: 'subscribe_error', id: it.id, errors})
+            : world.respond(it);
+        same(await outcome(world.weir.subscribe('/a').ready), 'ok');
+    },
+    async 'no publish is sent with the token of the next user'() {
+        let sub = 'ann';
+        const posts = [];
+        const world = await opened({apiKey: () => sub && jwt({sub}),
+            fetch(_, {headers}) {
+                posts.push(headers.authorization);
+                return new Response('{}', {status: 503});
+            }});
+        const publish = (options) =>
+            outcome(world.weir.publish(`/${sub ?? 'cid'}`, 1, options));
+
+        world.cut();
+        const results = [publish(), publish({transport: 'http'})];
+
+        sub = 'bob';
+        await world.pass(1000);
+        const burst = Array.from({length: 200}, () => publish());
+
+        sub = 'cid';
+        await world.weir.renew();
+        same(new Set(await Promise.all([...burst, publish()])),
+            new Set(['ok']));
+        world.weir.close();
+        sub = null;
+        results.push(publish(), publish({transport: 'http'}));
+        sub = 'dan';
+        await world.pass(1000);
+        same(await Promise.all(results), Array(4).fill('UserChanged'));
+        same(await publish(), 'ok');
+        same(posts, [jwt({sub: 'ann'})]);
+        for (const it of world.sent.filter(({events}) => events)) {
+            same(it.authorization.authorization,
+                jwt({sub: it.channel.slice(1)}));
+        }
+    },
+};
+
+// Makes each loop of the client retry, and returns the calls' outcomes.
+async function failEverything(options) {
+    let calls = 0;
+    const world = await opened({...options,
+        apiKey: () => ++calls > 1 ? Promise.reject(new Error('down')) : 'key'},
+    {...NEW_NODE, expiresInMs: 2000});
+    const {weir} = world;
+    const items = weir.subscribe('/a')[Symbol.asyncIterator]();
+    const results = [weir.publish('/a', 1), weir.history('/a'),
+        weir.erase('/a'), items.next(), items.next()].map(outcome);
+
+    world.serve = (message) => world.respond(message, 'ServiceUnavailable');
+    await world.pass(3000);
+    return {world, results};
+}
+
+const closing = {
+    async 'each retry loop reports to onRetry, or else to the console'() {
+        const all = ['connect', 'erase', 'history', 'publish', 'renew',
+            'subscribe'];
+        const told = new Set();
+
+        for (const onRetry of [null, (_, it) => told.add(it.operation)]) {
+            const {world} = await failEverything({onRetry});
+
+            world.cut();
+            await world.pass(3000);
+            same(world.warnings.map((it) => it.match(/retrying (\w+)/)[1])
+                .sort(), onRetry ? [] : all);
+        }
+        same([...told].sort(), all);
+    },
+    async 'close() settles each call and leaves no timer'() {
+        const {world, results} = await failEverything();
+
+        world.weir.close();
+        same(await Promise.all(results),
+            ['Closed', 'Closed', 'Closed', 'ok', 'ok']);
+        same(world.timers.size, 0);
+    },
+    async 'a publish after close() is sent, and the client stays closed'() {
+        const states = [];
+        const world = await opened({onState: (state) => states.push(state)});
+        const {weir, sockets} = world;
+
+        weir.close();
+        await weir.publish('/a', 1);
+        await weir.publish('/a', 2);
+        await world.pass(0);
+        same([states, weir.closeRequested, world.timers.size],
+            [['connecting', 'open', 'closed'], true, 0]);
+        same(sockets.map(({closed}) => closed), [true, true]);
+        const held = world.hold('publish');
+
+        weir.publish('/a', 3);
+        await weir.connect();
+        weir.publish('/a', 4);
+        await world.pass(1000);
+        same(world.published, [1, 2, 3]);
+        world.respond(held[0]);
+        await world.pass(0);
+        same(world.published, [1, 2, 3, 4]);
+    },
+};
+
+module.exports = {...liveness, ...queue, ...tokens, ...closing};

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+// Cases of weir_js.js about unusual options, presence info and Vue.
+'use strict';
+
+const assert = require('assert');
+const tap = require('./tap');
+
+const same = assert.deepStrictEqual;
+const all = (names, value) =>
+    Object.fromEntries(names.split(/\s+/).map((name) => [name, value]));
+
+const options = ({using, listen, arrived}) => ({
+    async 'an option that is undefined or null has its default'(node) {
+        for (const unset of [undefined, null]) {
+            const channel = `/members/${unset}`;
+
+            await using(node, all(`urls urlOrder apiKeyTimeoutMs apiKeyTries
+                fetch onState onRetry random publishTimeoutMs publishesMax
+                publishBytesMax rejectFailed followCells`, unset),
+            async (weir) => {
+                await Promise.all([weir.connect({timeoutMs: unset}),
+                    weir.connect(unset), weir.subscribe(channel, unset).ready,
+                    weir.history(channel, unset)]);
+                const got = listen(weir, channel, {replay: {after: unset},
+                    presence: all('id info', unset),
+                    ...all('until batch onLive onState onPresence', unset)});
+
+                await got.sub.ready;
+                await Promise.all([weir.publish(channel, 1, unset),
+                    weir.publish(channel, 2, all(`transport raw end replace
+                        idempotencyKeys rejectFailed`, unset))]);
+                await arrived(got, 2);
+                await weir.history(channel, all(`after before last seconds since
+                    all complete limit wait until signal`, unset));
+            });
+        }
+    },
+    async 'Infinity, and 0 for a timeout, mean no limit'(node) {
+        for (const value of [0, 2 ** 31, Infinity]) {
+            const channel = `/default/limit-${value}`;
+
+            await using(node, {apiKey: () => tap.pause(5).then(() => node.key),
+                ...all('apiKeyTimeoutMs publishTimeoutMs', value),
+                ...all('publishesMax publishBytesMax', Infinity),
+            }, async (weir) => {
+                await Promise.all([weir.connect({timeoutMs: value || Infinity}),
+                    weir.publish(channel, 1),
+                    weir.publish(channel, 2, {transport: 'http'})]);
+                for (const name of ['last', 'seconds']) {
+                    const {events} = await weir.history(channel,
+                        all(`${name} limit wait`, Infinity));
+
+                    same(events.length, 2);
+                    await arrived(
+                        listen(weir, channel, {replay: {[name]: Infinity}}), 2);
+                    await weir.subscribe(channel,
+                        {replay: {[name]: 0}}).ready;
+                    await weir.history(channel, {[name]: 0, wait: 0});
+                }
+            });
+        }
+    },
+    async 'binary data is published as JSON, with one warning'(node) {
+        const {warn} = console;
+        const warnings = [];
+
+        console.warn = (text) => warnings.push(text);
+        await using(node, {}, async (weir) => {
+            await weir.publish('/default/binary', Uint8Array.of(1));
+            await weir.publish('/default/binary', [Uint8Array.of(2)]);
+            const {events} = await weir.history('/default/binary', {all: true});
+
+            same(events.map(({event}) => event), [{0: 1}, {0: 2}]);
+        }).finally(() => console.warn = warn);
+        same(warnings.map((text) => text.includes('base64')), [true]);
+    },
+});
+
+async function setsInfo({using, listen, arrived, client}, node, announces) {
+    const channel = `/unretained/${announces}`;
+    const lists = [];
+    let socket;
+    let subscribes = 0;
+
+    // Without `window`, a node behaves like one before 0.18.0.
+    class WebSocket extends client('ws') {
+        send(text) {
+            socket = this;
+            subscribes += text.includes('"subscribe"');
+            super.send(announces ? text : text.replace(',"window":true', ''));
+        }
+    }
+
+    await using(node, {WebSocket}, async (weir) => {
+        const got = listen(weir, channel, {presence: {id: 'ann', info: 'first'},
+            onPresence: ({members}) => lists.push(members)});
+        const shows = (info) => tap.until(() => lists.length > 0 &&
+            lists.at(-1)[0].info === info, `the info ${info}`);
+
+        for (const [n, info] of ['early', undefined, 'last'].entries()) {
+            [...Array(100).keys(), info].forEach((it) => got.sub.setInfo(it));
+            await Promise.all([weir.publish(channel, n), shows(info)]);
+        }
+        await arrived(got, 3);
+        same([got.events, got.gaps], [[0, 1, 2], []]);
+        assert.ok(subscribes <= 5, `${subscribes} subscribes`);
+        assert.ok(lists.splice(0).every(({length}) => length === 1));
+        got.sub.setInfo('é'.repeat(512));
+        socket.terminate();
+        await shows('last');
+        same(got.errors.map((it) => it.errorType), ['InfoTooLarge']);
+    });
+}
+
+module.exports = (tools) => ({
+    ...options(tools),
+    'setInfo() changes a member, and repeats or misses no event':
+        (node) => setsInfo(tools, node, true),
+    'setInfo() works with an older node':
+        (node) => setsInfo(tools, node, false),
+    async "a client and its subscriptions work in Vue's state"(node) {
+        const {reactive, ref} = tools.client('vue');
+
+        await tools.using(node, {}, async (plain) => {
+            const weir = ref(plain).value;
+
+            await weir.publish('/members/vue', reactive({n: 1}));
+            const {sub, latest} = reactive({latest: weir.latest('/members/vue'),
+                sub: weir.subscribe('/members/vue', {replay: {all: true}})});
+
+            sub.setInfo(reactive({typing: true}));
+            for await (const {event} of sub) {
+                same(event, {n: 1});
+                break;
+            }
+            await latest.ready;
+            same(latest.values.get('/members/vue').n, 1);
+            latest.unsubscribe();
+            same([weir.state, sub.closed, latest.closed], ['open', true, true]);
+        });
+    },
+});
