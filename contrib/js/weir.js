@@ -1845,7 +1845,12 @@ class PublishQueue {
 
     /** @param {string} [limit] The setting that the node names. */
     delayed(limit = 'limits.connection_publishes_per_second, or another') {
+        const begins = this.#window?.paced === false;
+
         this.#window?.shrink();
+        if (begins) {
+            this.#lanes.forEach((lane) => this.#schedule(lane));
+        }
         this.#client.reporter.warn('paced',
             `the node is delaying publishes because of a limit (${limit})`);
     }
@@ -1960,7 +1965,9 @@ class PublishQueue {
     /** @param {Lane} lane */
     #schedule(lane) {
         const next = this.#next(lane);
-        const single = lane.inFlight.size === 0 && next?.bytes <= SMALL_BYTES;
+        // Under a rate limit, a backlog must not delay the quiet channels.
+        const single = lane.inFlight.size === 0 && next?.bytes <= SMALL_BYTES &&
+            !(lane.all.size > WINDOW_FIRST && this.#window.paced);
         const kind = next?.replace ? REPLACEABLE : single ? SINGLE : BULK;
 
         this.#ready.forEach((lanes, index) =>

@@ -219,7 +219,7 @@ const queue = {
         const held = world.hold('publish');
 
         for (let n = 0; n < 2000; n++) {
-            world.weir.publish(`/bulk/${n % 2}`, n);
+            world.weir.publish(`/bulk/${n % 40}`, n);
         }
         for (let n = 0; n < 50; n++) {
             await turn();
@@ -234,7 +234,7 @@ const queue = {
             await turn();
         }
         assert.ok(world.published.includes(-1));
-        assert.ok(world.published.filter((n) => n % 2 === 1).length > 20);
+        assert.ok(world.published.every((n) => n < 3 * 40), 'turns');
         same(world.warnings.length, 1);
     },
     async 'the window grows to 5,000 publishes a second at 100 ms'() {
