@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: Apache-2.0
+// Keeps a Yjs document and its stored records equal, from a provider's
+// connect() to its disconnect(): loads it, and batches and retries its edits.
+import * as Y from 'yjs';
+import {WeirError} from './weir.js';
+import {Store} from './yjs_store.js';
+
+/** @import {Gap, Meta, State, Weir} from './weir.js' */
+/** @import {Status, WeirProvider} from './yjs.js' */
+/**
+ * @typedef {object} Listeners
+ * @property {() => void} change The status, `synced` or `saved` may be new.
+ * @property {(error: WeirError) => void} report A failure that is not final.
+ * @property {(error: WeirError) => void} unsaved A failure to save.
+ * @property {(error: WeirError) => void} lost A connection has failed.
+ * @property {(error: WeirError | null) => void} end
+ */
+
+const QUEUE_MAX = 500; // beyond it, a comparison finds the unsaved edits
+const RETRY_MS = 500; // doubled with each failure, up to:
+const RETRY_MS_MAX = 30000;
+
+export const closedError = () =>
+    new WeirError('Closed', 'the provider is disconnected');
+
+/** @param {Y.Doc} doc */
+const hasPending = ({store}) =>
+    Boolean(store.pendingStructs ?? store.pendingDs);
+
+export class Session {
+    /** @type {Status} */
+    status = 'connecting';
+    #weir;
+    #provider;
+    #options;
+    #on;
+    #store;
+    /** @type {import('./weir.js').Subscription} */
+    #subscription;
+    #live = false;
+    #verified = false; // the namespace has keep = latest
+    #verifying = false;
+    #closed = false;
+    /** @type {Uint8Array[] | null} Unsent edits; null if they are unknown. */
+    #queue;
+    #writes = 0; // in flight
+    #compacting = false;
+    #compactAt = 0; // after a failure
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    #timer;
+    /** @type {Set<() => void>} Each ends the pause before a retry. */
+    #pauses = new Set();
+
+    /**
+     * @param {Weir} weir
+     * @param {WeirProvider} provider
+     * @param {{readOnly: boolean, batchMs: number}} options
+     * @param {Listeners} on
+     */
+    constructor(weir, provider, options, on) {
+        this.#weir = weir;
+        this.#provider = provider;
+        this.#options = options;
+        this.#on = on;
+        this.#store = new Store(provider.doc, on.report);
+        this.#queue = provider.doc.store.clients.size > 0 ? null : [];
+        this.#subscription = weir.subscribe(`${provider.roomname}/*`, {
+            onEvent: (value, meta) => this.#onEvent(value, meta),
+            onLive: () => this.#onLive(),
+            onGap: (gap) => this.#onGap(gap),
+            onState: (state, {error}) => this.#onState(state, error ?? null),
+            onError: (error) =>
+                (this.#subscription?.closed ? on.end : on.report)(error),
+        });
+    }
+
+    get synced() {
+        return this.#live && this.#verified;
+    }
+
+    get saved() {
+        return this.#queue?.length === 0 && this.#writes === 0;
+    }
+
+    close() {
+        this.send();
+        this.#closed = true;
+        this.#live = false;
+        clearTimeout(this.#timer);
+        this.#pauses.forEach((end) => end());
+        this.#subscription.unsubscribe();
+    }
+
+    /**
+     * @param {State} state
+     * @param {WeirError | null} error
+     */
+    #onState(state, error) {
+        this.#live = false;
+        this.status = state === 'open' ? 'connected'
+            : state === 'connecting' ? state : 'disconnected';
+        this.#on.change();
+        if (error) {
+            this.#on.lost(error);
+        }
+    }
+
+    /**
+     * @param {unknown} value
+     * @param {Meta} meta
+     */
+    #onEvent(value, meta) {
+        const {roomname} = this.#provider;
+
+        // Without a replay option, only `keep = latest` gives a snapshot.
+        this.#verified ||= !this.#live && !this.#verifying;
+        if (!this.#store.take(meta.channel.slice(roomname.length + 1), value,
+            meta)) {
+            this.#live = false;
+            this.#queue = null;
+            this.#on.change();
+            this.#on.end(new WeirError('DocumentErased', `${roomname} was ` +
+                'erased, or has expired because its namespace sets age_max'));
+        } else if (this.synced) {
+            this.#apply();
+            if (value !== null && meta.channel.includes(this.#store.writer)) {
+                this.#compact(false);
+            }
+        }
+    }
+
+    /** @param {Gap} gap */
+    #onGap(gap) {
+        if (gap.reason === 'reset' || gap.reason === 'cursor') {
+            // After a restore, the nodes can lack edits that this client has.
+            this.#live = false;
+            this.#queue = null;
+            this.#store.reset();
+            this.#on.change();
+        } else if (gap.reason !== 'erased') {
+            this.#store.damaged = true;
+            this.#on.report(new WeirError('Gap', `${this.#provider.roomname} ` +
+                `may lack edits (${gap.reason})`, {gap}));
+        }
+    }
+
+    async #onLive() {
+        this.#live = true;
+        this.status = 'connected';
+        this.#pauses.forEach((end) => end());
+        if (!this.#verified && !this.#verifying) {
+            this.#verifying = true;
+            await this.#verify().catch(this.#on.end);
+        }
+        if (this.synced) {
+            this.#apply();
+            this.#sendNext();
+            this.#compact(true);
+            this.#on.change();
+        }
+    }
+
+    // An ordinary namespace would accept a document and lose it later. While it
+    // is empty, a client can tell them apart only by the refusal of `before`.
+    async #verify() {
+        const {roomname} = this.#provider;
+        const before = this.#subscription.cursor ?? '';
+
+        this.#verified = await this.#retry(() => this.#weir.history(
+            `${roomname}/*`, {before, limit: 1},
+        ).then(() => false, (error) => error.status === 400 &&
+            error.message.includes('keep = latest') || Promise.reject(error)));
+        if (!this.#verified) {
+            throw new WeirError('WrongNamespace', 'the namespace of ' +
+                `${roomname} needs the setting keep = latest`);
+        }
+    }
+
+    #apply() {
+        const {doc} = this.#provider;
+        const waited = hasPending(doc);
+
+        try {
+            this.#store.apply(this.#provider);
+        } catch (error) {
+            console.error('weir: an observer of the document failed:', error);
+        }
+        // Updates from elsewhere that waited for these get our origin too.
+        if (waited && !hasPending(doc)) {
+            this.add(null);
+            this.#on.change();
+        }
+    }
+
+    /** @param {Uint8Array | null} update A local edit; null if unknown. */
+    add(update) {
+        if (update && this.synced && this.#queue &&
+            this.#queue.length < QUEUE_MAX) {
+            this.#queue.push(update);
+        } else {
+            this.#queue = null;
+        }
+        queueMicrotask(() => this.#sendNext());
+    }
+
+    // An edit after a pause goes out at once. Further ones form a batch.
+    #sendNext() {
+        if (this.#timer === undefined && this.#writes === 0) {
+            this.send();
+        }
+    }
+
+    /** Ends the wait for the current batch. */
+    hurry() {
+        clearTimeout(this.#timer);
+        this.#timer = undefined;
+        this.#sendNext();
+    }
+
+    /** Sends the unsent edits, even if a write is in flight. */
+    async send() {
+        if (!this.synced || this.#options.readOnly ||
+            this.#queue?.length === 0) {
+            return;
+        }
+        const updates = this.#queue ?? this.#store.missing();
+
+        this.#queue = [];
+        if (updates.length > 0) {
+            clearTimeout(this.#timer);
+            this.#timer = setTimeout(() => {
+                this.#timer = undefined;
+                this.#sendNext();
+            }, this.#options.batchMs);
+            this.#writes++;
+            try {
+                await this.#store.write((name, value) => this.#retry(
+                    () => this.#publish(name, value)), Y.mergeUpdates(updates));
+            } catch (error) {
+                this.#live = false;
+                this.#on.end(/** @type {WeirError} */ (error));
+                return;
+            }
+            this.#writes--;
+            this.#sendNext();
+        }
+        this.#on.change();
+    }
+
+    /**
+     * @param {string} name
+     * @param {unknown} value
+     */
+    async #publish(name, value) {
+        if (this.#weir.state === 'closed') {
+            throw closedError();
+        }
+        return this.#weir.publish(`${this.#provider.roomname}/${name}`, value,
+            {rejectFailed: true});
+    }
+
+    /**
+     * Later edits depend on earlier ones, so none can be given up. A refusal
+     * can end too, with a new token or a larger quota.
+     * @template T
+     * @param {() => Promise<T>} request
+     * @returns {Promise<T>}
+     */
+    async #retry(request) {
+        for (let ms = RETRY_MS; ; ms = Math.min(2 * ms, RETRY_MS_MAX)) {
+            try {
+                return await request();
+            } catch (/** @type {any} */ error) {
+                if (this.#closed || error.errorType === 'UserChanged') {
+                    throw error;
+                }
+                await new Promise((resolve) => {
+                    const end = () => {
+                        clearTimeout(timer);
+                        resolve(this.#pauses.delete(end));
+                    };
+                    const timer = setTimeout(end, ms * (1 + Math.random()) / 2);
+
+                    this.#pauses.add(end);
+                    if (this.#live) { // else the status says why
+                        this.#on.unsaved(error.cause instanceof WeirError
+                            ? error.cause : error); // why a publish timed out
+                    }
+                });
+                if (this.#closed) {
+                    throw error;
+                }
+            }
+        }
+    }
+
+    /** @param {boolean} joined */
+    async #compact(joined) {
+        /** @type {import('./yjs_store.js').Publish} */
+        const publish = (name, value) => this.#closed
+            ? Promise.reject(closedError()) : this.#publish(name, value);
+
+        if (this.#compacting || this.#options.readOnly ||
+            Date.now() < this.#compactAt) {
+            return;
+        }
+        this.#compacting = true;
+        try {
+            while (this.synced && await this.#store.compact(publish, joined)) {
+                joined = false;
+            }
+        } catch (/** @type {any} */ error) {
+            // A user who may only read leaves the work to others.
+            const denied = /^(Unauthorized|AccessDenied)/.test(error.errorType);
+
+            if (this.#live && !denied) {
+                this.#compactAt = Date.now() + RETRY_MS_MAX;
+                this.#on.report(error);
+            }
+        }
+        this.#compacting = false;
+    }
+}

@@ -1,0 +1,382 @@
+// SPDX-License-Identifier: Apache-2.0
+// The stored form of a Yjs document; doc/reference/yjs.md specifies it.
+//
+// A document is a set of *records*. A record is one Yjs update in one or more
+// values, each on a channel that is never used again. A client removes a record
+// only after a newer record that contains it is completely stored. So clients
+// need no lock and no common order, and any of them can stop at any point.
+import * as Y from 'yjs';
+import {WeirError} from './weir.js';
+
+/** @typedef {(name: string, value: unknown) => Promise<unknown>} Publish */
+/**
+ * @typedef {object} Stored A record, as far as this client has it.
+ * @property {string} id
+ * @property {number} count The number of parts of the complete record.
+ * @property {Map<number, {data: Uint8Array, identifier: string | null}>} parts
+ * @property {number} bytes
+ * @property {number} first When a node accepted its oldest part.
+ * @property {number} last The same for its newest part.
+ * @property {string[]} replaces
+ * @property {boolean} applied It is complete, and the document contains it.
+ */
+
+const VERSION = 1;
+const PART_BYTES = 128 << 10; // fits an event in base64, with `replaces`
+const REPLACES_MAX = 1000;
+const RECORDS_MIN = 32; // a client compacts at 1 to 2 times as many
+const GROWTH = 1.5; // of the records over a snapshot, plus:
+const SLACK_BYTES = 64 << 10;
+const MEASURE_EVERY = 8; // merges for each measurement of a snapshot's size
+const REMOVALS_IN_FLIGHT = 4; // few, because an edit may wait behind them
+
+// Only time tells an abandoned upload from a slow one. An upload stops counting
+// long before any client may remove it. The first two are part of the format.
+const UPLOAD_MS_MAX = 30 * 60000;
+const ABANDONED_MS = 120 * 60000;
+const ACTIVE_MS = 5 * 60000;
+
+const NodeBuffer = globalThis.Buffer; // Node 18's atob() takes seconds for 5 MB
+
+/** @param {number} bound */
+const randomBelow = (bound) => Math.floor(Math.random() * bound);
+
+/** @param {Uint8Array} bytes */
+function toBase64(bytes) {
+    if (NodeBuffer) {
+        return NodeBuffer.from(bytes).toString('base64');
+    }
+    let text = '';
+
+    for (let at = 0; at < bytes.length; at += 4096) {
+        text += Reflect.apply(
+            String.fromCharCode, null, bytes.subarray(at, at + 4096));
+    }
+    return btoa(text);
+}
+
+/** @param {string} base64 */
+function fromBase64(base64) {
+    if (NodeBuffer) {
+        return NodeBuffer.from(base64, 'base64');
+    }
+    const text = atob(base64);
+
+    return new Uint8Array(text.length).map((_, i) => text.charCodeAt(i));
+}
+
+/** @param {Stored} record */
+function join({parts, bytes}) {
+    const update = new Uint8Array(bytes);
+    let at = 0;
+
+    for (const [, {data}] of [...parts].sort(([a], [b]) => a - b)) {
+        update.set(data, at);
+        at += data.length;
+    }
+    return update;
+}
+
+/**
+ * Chooses records to merge. A large one waits until the smaller ones add up to
+ * its size, so typing rarely rewrites a large document.
+ * @param {Stored[]} records
+ * @param {number} bytesMax
+ */
+function smallest(records, bytesMax) {
+    const sorted = [...records].sort((a, b) => a.bytes - b.bytes);
+    let [count, sum] = [0, 0];
+
+    sorted.slice(0, REPLACES_MAX).forEach(({bytes}, i) => {
+        if (bytes <= sum && sum + bytes <= bytesMax) {
+            count = i + 1;
+        }
+        sum += bytes;
+    });
+    return sorted.slice(0, count);
+}
+
+export class Store {
+    /** @type {Map<string, Stored>} */
+    #records = new Map();
+    /** @type {Map<Stored, Uint8Array>} Complete, but not yet applied. */
+    #arrived = new Map();
+    #written = 0;
+    #writtenAt = 0; // a node's time for this client's latest value
+    #recordsMax = RECORDS_MIN + randomBelow(RECORDS_MIN); // clients take turns
+    #bytesMax = SLACK_BYTES;
+    #merges = 0;
+    #doc;
+    #report;
+    // The start of this client's record IDs. Yjs has a secure random source on
+    // every platform.
+    writer = new Y.Doc().guid.replaceAll('-', '').slice(0, 24);
+    damaged = false; // a missing part may exist, and return after a repair
+
+    /**
+     * @param {Y.Doc} doc
+     * @param {(error: WeirError) => void} report
+     */
+    constructor(doc, report) {
+        this.#doc = doc;
+        this.#report = report;
+    }
+
+    /**
+     * Takes a value or a removal. Returns false if a part of the document was
+     * erased or has expired: only that `null` has the value's own identifier.
+     * @param {string} name The channel, relative to the document's.
+     * @param {any} value
+     * @param {import('./weir.js').Meta} meta
+     */
+    take(name, value, meta) {
+        const [, id, index] = /^y-([a-z0-9]+)-(0|[1-9]\d*)$/.exec(name) ?? [];
+        const known = this.#records.get(id)?.parts.get(Number(index));
+
+        if (value === null || meta.end) {
+            this.#forget(id, Number(index));
+            return !known || known.identifier !== meta.identifier;
+        }
+        if (known) {
+            known.identifier = meta.identifier;
+        } else if (id) {
+            this.#read(id, () => this.#add(id, Number(index), value, meta));
+        }
+        return true;
+    }
+
+    /** A new snapshot of the values follows. */
+    reset() {
+        this.#records.clear();
+    }
+
+    /**
+     * @param {string} id
+     * @param {() => void} read
+     */
+    #read(id, read) {
+        try {
+            read();
+        } catch (cause) {
+            this.#report(new WeirError('UnreadableUpdate', `record ${id} is ` +
+                'invalid or needs a newer weir-client, so edits may be missing',
+            {cause}));
+            this.damaged = true;
+        }
+    }
+
+    /**
+     * @param {string} id
+     * @param {number} index
+     * @param {any} value
+     * @param {import('./weir.js').Meta} meta
+     */
+    #add(id, index, {v, parts = 1, data, replaces = []}, {time, identifier}) {
+        const record = this.#records.get(id) ?? {id, count: parts, bytes: 0,
+            parts: new Map(), first: Infinity, last: 0, replaces,
+            applied: false};
+
+        if (v !== VERSION || !Number.isInteger(parts) || index >= parts ||
+            parts !== record.count || typeof data !== 'string' ||
+            !Array.isArray(replaces) || replaces.includes(id)) {
+            throw new TypeError(`not a value of format ${VERSION}`);
+        }
+        const bytes = fromBase64(data);
+
+        this.#records.set(id, record);
+        record.parts.set(index, {data: bytes, identifier});
+        record.bytes += bytes.length;
+        record.first = Math.min(record.first, Number(time));
+        record.last = Math.max(record.last, Number(time));
+        if (index === parts - 1) {
+            record.replaces = replaces;
+        }
+        if (id.startsWith(this.writer)) {
+            this.#writtenAt = Number(time);
+        }
+        if (record.parts.size === parts) {
+            this.#arrived.set(record, join(record));
+        }
+    }
+
+    /**
+     * @param {string} id
+     * @param {number} index
+     */
+    #forget(id, index) {
+        const record = this.#records.get(id);
+
+        if (record) {
+            record.bytes -= record.parts.get(index)?.data.length ?? 0;
+            if (record.parts.delete(index)) {
+                record.applied = false;
+            }
+            if (record.parts.size === 0) {
+                this.#records.delete(id);
+            }
+        }
+    }
+
+    /**
+     * Applies the records that have arrived, in one transaction.
+     * @param {unknown} origin
+     */
+    apply(origin) {
+        const arrived = this.#arrived;
+
+        if (arrived.size === 0) {
+            return;
+        }
+        this.#arrived = new Map();
+        Y.transact(this.#doc, () => arrived.forEach((update, record) =>
+            this.#read(record.id, () => {
+                Y.applyUpdate(this.#doc, update);
+                record.applied = record.parts.size === record.count;
+            })), origin, false);
+    }
+
+    /** The records that no client can have taken for abandoned. */
+    #durable() {
+        return [...this.#records.values()]
+            .filter((it) => it.applied && it.last - it.first <= UPLOAD_MS_MAX);
+    }
+
+    /**
+     * What the document has and the records lack. A state vector does not show
+     * deletions, so this finds out what changes a copy of the stored document.
+     */
+    missing() {
+        const copy = new Y.Doc({gc: false});
+        /** @type {Uint8Array[]} */
+        const updates = [];
+
+        copy.transact(() =>
+            this.#durable().forEach((it) => Y.applyUpdate(copy, join(it))));
+        copy.on('update', (update) => updates.push(update));
+        Y.applyUpdate(copy,
+            Y.encodeStateAsUpdate(this.#doc, Y.encodeStateVector(copy)));
+        copy.destroy();
+        return updates;
+    }
+
+    /**
+     * Stores an update as a new record.
+     * @param {Publish} publish
+     * @param {Uint8Array} update
+     * @param {string[]} [replaces]
+     * @returns {Promise<string>} Its ID.
+     */
+    async write(publish, update, replaces) {
+        const id = this.writer + (this.#written++).toString(36);
+        const parts = Math.ceil(update.length / PART_BYTES);
+        const began = Date.now();
+
+        if (!replaces) { // a large deletion makes the next measurement due
+            Y.decodeUpdate(update).ds.clients.forEach((ranges) =>
+                ranges.forEach(({len}) => this.#bytesMax -= GROWTH * len));
+        }
+        for (let i = 0; i < parts; i++) {
+            await publish(`y-${id}-${i}`, {
+                v: VERSION,
+                data: toBase64(
+                    update.subarray(i * PART_BYTES, (i + 1) * PART_BYTES)),
+                ...parts > 1 && {parts},
+                ...i === parts - 1 && {replaces},
+            });
+            if (parts > 1 && Math.abs(Date.now() - began) > UPLOAD_MS_MAX) {
+                return this.write(publish, update, replaces);
+            }
+        }
+        return id;
+    }
+
+    /**
+     * Does one step of compaction, and returns whether another may be due. A
+     * merge counts once this client has read it back, because a handler can
+     * drop an event that the node acknowledges.
+     * @param {Publish} publish
+     * @param {boolean} finish Also completes other clients' removals.
+     */
+    async compact(publish, finish) {
+        const all = [...this.#records.values()];
+        const durable = this.#durable();
+        const replaced = new Set(durable.flatMap((it) => it.replaces));
+        const due = finish ? replaced : new Set(durable.flatMap(
+            (it) => it.id.startsWith(this.writer) ? it.replaces : []));
+        const current = all.filter((it) => !replaced.has(it.id));
+        const uploads = current.filter((it) => !it.parts.has(it.count - 1));
+        const garbage = [
+            ...all.filter((it) => due.has(it.id)),
+            // A node that accepts this client's write is not far behind.
+            ...uploads.filter((it) => !this.damaged &&
+                this.#writtenAt - it.last > ABANDONED_MS),
+        ];
+
+        if (garbage.length > 0) {
+            await this.#remove(publish, garbage);
+            return true;
+        }
+        const now = all.reduce((time, it) => Math.max(time, it.last), 0);
+        const merge = this.#plan(current.filter((it) => it.applied),
+            uploads.some((it) => now - it.last < ACTIVE_MS));
+
+        if (merge === null) {
+            return false;
+        }
+        const id = await this.write(publish, merge.update, [...merge.records,
+            ...all.filter((it) => replaced.has(it.id))]
+            .slice(0, REPLACES_MAX).map((it) => it.id));
+
+        return Boolean(this.#records.get(id)?.applied);
+    }
+
+    /**
+     * @param {Stored[]} records
+     * @param {boolean} busy An upload is under way, and may be a compaction.
+     * @returns {{update: Uint8Array, records: Stored[]} | null}
+     */
+    #plan(records, busy) {
+        const bytes = records.reduce((sum, it) => sum + it.bytes, 0);
+        const many = records.length >= this.#recordsMax;
+
+        // Only a snapshot drops deleted content. A merge keeps it.
+        if (!busy && (bytes > this.#bytesMax ||
+            many && this.#merges++ % MEASURE_EVERY === 0)) {
+            const update = Y.encodeStateAsUpdate(this.#doc);
+
+            this.#bytesMax = GROWTH * update.length + SLACK_BYTES;
+            if (bytes > this.#bytesMax || many && bytes <= SLACK_BYTES) {
+                return {update, records};
+            }
+        }
+        const few = many ? smallest(records, busy ? PART_BYTES : Infinity) : [];
+
+        return few.length < RECORDS_MIN / 4 ? null
+            : {update: Y.mergeUpdates(few.map(join)), records: few};
+    }
+
+    /**
+     * The last part goes first, so that what an interruption leaves behind
+     * looks like an abandoned upload.
+     * @param {Publish} publish
+     * @param {Stored[]} records
+     */
+    async #remove(publish, records) {
+        const work = async () => {
+            while (records.length > 0) {
+                // In a random order, two clients share the work.
+                const [{id, parts}] =
+                    records.splice(randomBelow(records.length), 1);
+
+                while (this.#records.get(id)?.parts === parts) {
+                    const index = Math.max(...parts.keys());
+
+                    await publish(`y-${id}-${index}`, null);
+                    this.#forget(id, index);
+                }
+            }
+        };
+
+        await Promise.all(Array.from({length: REMOVALS_IN_FLIGHT}, work));
+    }
+}

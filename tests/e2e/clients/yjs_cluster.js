@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// Five editors make random edits on three nodes with a window of one second,
+// while nodes are killed and editors go offline or crash. SEED repeats a run's
+// choices, though not its timing, and STEPS sets its length.
+'use strict';
+
+const assert = require('assert');
+const fs = require('fs');
+const path = require('path');
+const {execFileSync} = require('child_process');
+const {freePort} = require('./ports');
+const tap = require('./tap');
+const {Weir: Node, program} = require('./weir');
+const {Editor, SETTINGS, closeAll, lib} = require('./yjs_world');
+
+const SEED = Number(process.env.SEED ?? Math.floor(Math.random() * 2 ** 31));
+const STEPS = Number(process.env.STEPS ?? 600);
+const KILL_EVERY = 300;
+const ROOM = '/docs/random';
+
+let state = SEED;
+
+function below(bound) {
+    state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
+    return Math.floor(state / 2 ** 32 * bound);
+}
+
+async function startCluster() {
+    const nodes = [new Node(), new Node(), new Node()];
+    const [secret, config] =
+        ['secret', 'docs.conf'].map((name) => path.join(nodes[0].dir, name));
+    const peers = await Promise.all(
+        nodes.map(async () => `127.0.0.1:${await freePort()}`));
+
+    fs.writeFileSync(secret, execFileSync(program, ['key', 'secret']),
+        {mode: 0o600});
+    fs.writeFileSync(config, `shards = 1\nlog { age_max = 1s }\n${SETTINGS}`);
+    return Promise.all(nodes.map((node, i) => {
+        node.options = ['--config', config, '--cluster-listen', peers[i],
+            '--cluster-secret-file', secret, '--join', peers.join()];
+        return node.start();
+    }));
+}
+
+// Each insertion is a character of its own, so `expected` needs no CRDT.
+function edit({text, doc}, step, expected) {
+    const [kind, at] = [below(200), below(text.length)];
+
+    if (kind === 0) {
+        doc.getMap('files').set('large', new Uint8Array(200000).fill(step));
+    } else if (kind < 50 && text.length > 0) {
+        expected.delete(text.toString()[at]);
+        text.delete(at, 1);
+    } else {
+        expected.add(String.fromCharCode(0x100 + step));
+        text.insert(at, String.fromCharCode(0x100 + step));
+    }
+}
+
+// Returns the editor, or its successor after a crash. That has a local copy of
+// the document only if `saved` was false, so a wrong `saved` loses edits.
+function disturb(editor, open) {
+    const {provider} = editor;
+    const kind = below(100);
+
+    if (kind < 2) {
+        provider.disconnect();
+    } else if (kind < 8) {
+        provider.connect();
+    } else if (kind < 10) {
+        const next = open();
+
+        if (!provider.saved) {
+            lib.Y.applyUpdate(next.doc, lib.Y.encodeStateAsUpdate(editor.doc));
+        }
+        editor.die();
+        return next;
+    }
+    return editor;
+}
+
+async function run() {
+    const nodes = await startCluster();
+    const all = [];
+    const open = (options) => {
+        const first = below(3);
+
+        all.push(new Editor([...nodes.slice(first), ...nodes.slice(0, first)],
+            ROOM, {batchMs: 0, client: {urlOrder: 'listed'}, ...options}));
+        return all.at(-1);
+    };
+    const editors = Array.from({length: 5}, () => open());
+    const expected = new Set();
+    const settle = () => tap.until(() => editors.every(({provider: it}) =>
+        !it.shouldConnect || it.synced && it.saved), 'saved edits');
+    let victim;
+
+    console.log(`# SEED=${SEED}`);
+    for (let step = 0; step < STEPS; step++) {
+        const who = below(5);
+
+        editors[who] = disturb(editors[who], open);
+        edit(editors[who], step, expected);
+        if (step % KILL_EVERY === 110) {
+            victim = nodes[below(3)];
+            await victim.stop('SIGKILL');
+        } else if (step % KILL_EVERY === 250) {
+            await victim.start();
+        }
+        await (step % 20 === 0 ? settle() : tap.pause(below(8)));
+    }
+    editors.forEach(({provider}) => provider.connect());
+    await settle();
+    await tap.until(() => editors.every(({text}) =>
+        [...text.toString()].sort().join() === [...expected].sort().join()),
+    'every edit in every editor');
+    const text = editors[0].text.toString();
+
+    editors.forEach((it) => assert.strictEqual(it.text.toString(), text));
+    assert(all.some(({sent}) => sent.includes(null)), 'no compaction ran');
+    closeAll();
+    await tap.pause(1500); // the window passes
+    for (const node of nodes.filter((it) => it.process)) {
+        await new Editor([node], ROOM, {readOnly: true}).shows(text);
+    }
+    assert.deepStrictEqual(all.flatMap(({errors}) => errors), []);
+}
+
+module.exports = {run};

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+// Editors for the tests of weir-client/yjs: a real client, provider and
+// document each, whose publishes a test can hold back.
+'use strict';
+
+const fs = require('fs');
+const path = require('path');
+const {project} = require('./example');
+const tap = require('./tap');
+
+const SETTINGS = 'namespace "docs" { keep = latest; presence = true }';
+const lib = {};
+const editors = new Set();
+
+async function load() {
+    const file = path.join(
+        project(['weir-client', 'yjs', 'y-protocols', 'ws']), 'all.mjs');
+
+    fs.writeFileSync(file, `export * from 'weir-client';
+        export * from 'weir-client/yjs';
+        export * as Y from 'yjs';
+        export {WebSocket} from 'ws';`);
+    Object.assign(lib, await import(file));
+}
+
+class Editor {
+    errors = [];
+    sent = []; // values and removals
+    gate = () => {}; // each publish waits for its result, and false drops it
+    age = () => 0; // how much older a value appears to be
+
+    constructor(nodes, room, {client, doc = new lib.Y.Doc(), ...options} = {}) {
+        const weir = new lib.Weir({urls: nodes.map(({url}) => url),
+            apiKey: nodes[0].key, WebSocket: lib.WebSocket, onRetry() {},
+            ...client});
+        const publish = weir.publish.bind(weir);
+        const subscribe = weir.subscribe.bind(weir);
+
+        weir.publish = async (channel, value, rest) => {
+            const gate = this.gate(value, channel);
+
+            if (gate !== undefined && await gate === false) {
+                return {};
+            }
+            this.sent.push(value);
+            return publish(channel, value, rest);
+        };
+        weir.subscribe = (channel, rest) => subscribe(channel, {...rest,
+            onEvent: (value, meta) => rest.onEvent(value, {...meta,
+                time: new Date(meta.time - this.age(value, meta.channel))})});
+        Object.assign(this, {weir, room, doc, text: doc.getText()});
+        this.provider = new lib.WeirProvider(weir, room, doc, options);
+        this.provider.on('error', (error) => this.errors.push(error));
+        editors.add(this);
+    }
+
+    async type(text, times = 1) {
+        for (let i = 0; i < times; i++) {
+            this.text.insert(this.text.length, text);
+            await this.provider.flush();
+        }
+    }
+
+    shows(text) {
+        return tap.until(() => this.text.toString() === text,
+            `the text ${text.slice(0, 40)}`);
+    }
+
+    reports(pattern) {
+        return tap.until(() => this.errors.some(({errorType, message}) =>
+            pattern.test(`${errorType}: ${message}`)), `the error ${pattern}`);
+    }
+
+    // Holds the publishes that match until release(), or else for ever.
+    hold(matches) {
+        const hold = {count: 0};
+        const released = new Promise((resolve) => hold.release = resolve);
+
+        this.gate = (...args) =>
+            matches(...args) ? (hold.count++, released) : undefined;
+        hold.reached = () => tap.until(() => hold.count, 'a held publish');
+        return hold;
+    }
+
+    // What a joiner loads.
+    async stored() {
+        const map = this.weir.latest(`${this.room}/*`);
+
+        await map.ready;
+        map.unsubscribe();
+        return {values: map.values, count: map.values.size};
+    }
+
+    // Sends nothing more, like a page that has crashed.
+    die() {
+        this.weir.close();
+        this.doc.destroy();
+        editors.delete(this);
+    }
+}
+
+function dataBytes(values) {
+    return values.reduce((sum, it) => sum + (it?.data?.length ?? 0) * 0.75, 0);
+}
+
+const closeAll = () => editors.forEach((editor) => editor.die());
+
+module.exports = {Editor, SETTINGS, closeAll, dataBytes, lib, load};
