@@ -586,6 +586,7 @@ E2E_TESTS = \
 	%D%/e2e/cluster_netns.test \
 	%D%/e2e/weir_js.test \
 	%D%/e2e/guides.test \
+	%D%/e2e/yjs_guide.test \
 	%D%/e2e/client_guides.test \
 	%D%/e2e/apis.test \
 	%D%/e2e/cell_routing.test \
@@ -709,6 +710,8 @@ E2E_TESTS = \
 	%D%/e2e/source_cursors.test \
 	%D%/e2e/stack_guards.test \
 	%D%/e2e/start_guides.test \
+	%D%/e2e/yjs.test \
+	%D%/e2e/yjs_editor.test \
 	%D%/e2e/status.test \
 	%D%/e2e/latest.test \
 	%D%/e2e/streams.test \
