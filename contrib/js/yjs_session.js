@@ -236,9 +236,13 @@ export class Session {
             try {
                 await this.#store.write((name, value) => this.#retry(
                     () => this.#publish(name, value)), Y.mergeUpdates(updates));
-            } catch (error) {
+            } catch (/** @type {any} */ error) {
+                if (this.#closed && error.errorType !== 'Closed') {
+                    console.warn('weir: the last write of a disconnected ' +
+                        `provider failed: ${error.message}`);
+                }
                 this.#live = false;
-                this.#on.end(/** @type {WeirError} */ (error));
+                this.#on.end(error);
                 return;
             }
             this.#writes--;

@@ -3,6 +3,7 @@
 'use strict';
 
 const assert = require('assert/strict');
+const fs = require('fs');
 const tap = require('./tap');
 const {Weir: Node, stopAll} = require('./weir');
 const {Editor, SETTINGS, closeAll, dataBytes, lib, load} =
@@ -139,6 +140,16 @@ test('an edit outlasts publishTimeoutMs and a killed node', async () => {
     ann.text.insert(1, 'b');
     await tap.until(() => ann.provider.saved, 'saved');
     await assertStored('ab');
+});
+
+test('an open editor restores what a node has lost', async () => {
+    const ann = await join();
+
+    await ann.type('a');
+    await node.stop('SIGKILL');
+    fs.rmSync(`${node.dir}/data`, {recursive: true});
+    await node.start();
+    await (await join({readOnly: true})).shows('a');
 });
 
 test('typing does not rewrite 5 MB, and deleting frees them', async () => {

@@ -79,6 +79,29 @@ function disturb(editor, open) {
     return editor;
 }
 
+function contains(doc, {sv, ds}) {
+    const {equalDeleteSets, mergeDeleteSets, snapshot} = lib.Y;
+    const own = snapshot(doc);
+
+    return [...sv].every(([client, clock]) => own.sv.get(client) >= clock) &&
+        equalDeleteSets(own.ds, mergeDeleteSets([own.ds, ds]));
+}
+
+// An editor that reconnects uploads whatever the nodes have lost. So a loss
+// shows only to a reader that joins before that.
+async function audit(editors, open) {
+    const online = editors.filter(({provider}) => provider.shouldConnect);
+
+    await Promise.all(online.map(({provider}) => provider.flush()));
+    const saved = online.map(({doc}) => lib.Y.snapshot(doc));
+    const reader = open({readOnly: true});
+
+    await reader.provider.flush();
+    await tap.until(() => saved.every((it) => contains(reader.doc, it)),
+        'every saved edit at a joiner');
+    reader.die();
+}
+
 async function run() {
     const nodes = await startCluster();
     const all = [];
@@ -91,8 +114,6 @@ async function run() {
     };
     const editors = Array.from({length: 5}, () => open());
     const expected = new Set();
-    const settle = () => tap.until(() => editors.every(({provider: it}) =>
-        !it.shouldConnect || it.synced && it.saved), 'saved edits');
     let victim;
 
     console.log(`# SEED=${SEED}`);
@@ -107,10 +128,10 @@ async function run() {
         } else if (step % KILL_EVERY === 250) {
             await victim.start();
         }
-        await (step % 20 === 0 ? settle() : tap.pause(below(8)));
+        await (step % 20 === 0 ? audit(editors, open) : tap.pause(below(8)));
     }
     editors.forEach(({provider}) => provider.connect());
-    await settle();
+    await audit(editors, open);
     await tap.until(() => editors.every(({text}) =>
         [...text.toString()].sort().join() === [...expected].sort().join()),
     'every edit in every editor');
