@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+// The channels and events that the two halves of weir-client/ai share. Below
+// /NAMESPACE/USER, where USER, CHAT and TURN are hashes:
+//
+//     CHAT/answers        the ID of each answer, when it starts
+//     CHAT/ANSWER/prompt  a stream with one Prompt
+//     CHAT/ANSWER         a stream of UI message chunks, ending in an Outcome
+//     CHAT/turns/TURN     the ID of the answer that continues a message
+//     stop/ANSWER         any event stops the answer; only here do pages publish
+//
+// A stream is lines of JSON, cut into numbered pieces. One event can therefore
+// hold many small values or a part of a large one. An empty piece is a
+// heartbeat.
+
+import {WeirError, channelSegment} from './weir.js';
+
+/**
+ * @typedef {import('./weir.js').Weir} Weir
+ * @typedef {import('ai').UIMessage} UIMessage
+ * @typedef {{index: number, text: string, outcome?: Outcome}} Piece
+ *
+ * @typedef {object} Prompt
+ * @property {UIMessage} [message] The question, or the message to continue.
+ * @property {string} [previousId] Of the message before it.
+ *
+ * @typedef {object} Outcome
+ * @property {'finished' | 'stopped' | 'failed'} status
+ * @property {string} messageId
+ * @property {number} partsBefore How many parts the message had at the start.
+ * @property {number} textLength Of the whole message at the end.
+ */
+
+// A character takes at most 4 bytes in a publish, and an event has 240 KB.
+const PIECE_LENGTH = 32768;
+
+/**
+ * @param {import('./ai.js').ChatOwner} owner
+ * @param {string} chatId
+ */
+export function chatChannels({weir, user, namespace = 'ai'}, chatId) {
+    if (typeof weir?.subscribe !== 'function') {
+        throw new TypeError('weir: the option `weir` must be a Weir client');
+    }
+    for (const [name, value] of Object.entries({user, chatId})) {
+        if (typeof value !== 'string' || value === '') {
+            throw new TypeError(`weir: ${name} must be a non-empty string`);
+        }
+    }
+    const root = `/${namespace}/${channelSegment(user)}`;
+
+    return {chat: `${root}/${channelSegment(chatId)}`, stop: `${root}/stop`};
+}
+
+/** @param {UIMessage['parts']} parts */
+export function textLength(parts) {
+    return parts.reduce((sum, part) =>
+        sum + (part.type === 'text' ? part.text.length : 0), 0);
+}
+
+// Writes a stream. Only one publish is in flight, because that is the order
+// that survives a retry on another node. Values that arrive meanwhile share the
+// next event, so a slow or paced connection gets fewer, larger events.
+export class StreamWriter {
+    #publish;
+    #buffer = '';
+    #index = 0;
+    #idle = true; // stays false after a failure, which #sending then holds
+    #sending = Promise.resolve();
+
+    /** @param {(piece: Piece, end: boolean) => Promise<unknown>} publish */
+    constructor(publish) {
+        this.#publish = publish;
+    }
+
+    /**
+     * Waits only if the buffer is full.
+     * @param {unknown} value
+     */
+    async write(value) {
+        this.#buffer += `${JSON.stringify(value)}\n`;
+        this.flush();
+        if (this.#buffer.length >= PIECE_LENGTH) {
+            await this.#sending;
+        }
+    }
+
+    // Publishes the buffer, or else a heartbeat. The caller need not wait,
+    // because end() also rejects after a failure.
+    flush() {
+        if (this.#idle) {
+            this.#idle = false;
+            this.#sending = this.#drain();
+            this.#sending.catch(() => {});
+        }
+        return this.#sending;
+    }
+
+    /** @param {Outcome} [outcome] */
+    async end(outcome) {
+        await this.#sending;
+        await this.#publish({index: this.#index, text: '', outcome}, true);
+    }
+
+    async #drain() {
+        do {
+            // Half a surrogate pair is not valid text.
+            const text = this.#buffer.slice(0, PIECE_LENGTH)
+                .replace(/[\ud800-\udbff]$/, '');
+
+            this.#buffer = this.#buffer.slice(text.length);
+            await this.#publish({index: this.#index++, text}, false);
+        } while (this.#buffer !== '');
+        this.#idle = true;
+    }
+}
+
+/**
+ * Yields the items of a subscription to a stream, until the signal aborts.
+ * @param {Weir} weir
+ * @param {string} channel
+ * @param {AbortSignal} signal
+ * @param {import('./weir.js').SubscribeOptions<Piece[], unknown>} options
+ */
+async function* subscribe(weir, channel, signal, options) {
+    signal.throwIfAborted();
+    if (weir.closeRequested) {
+        return; // a subscription would reopen the client
+    }
+    const subscription = weir.subscribe(channel, {until: 'end', batch: true,
+        onError() {}, // the iterator throws it
+        ...options});
+    const unsubscribe = () => subscription.unsubscribe();
+
+    signal.addEventListener('abort', unsubscribe);
+    try {
+        yield* subscription;
+    } finally {
+        signal.removeEventListener('abort', unsubscribe);
+    }
+    signal.throwIfAborted();
+}
+
+/**
+ * Yields the values of a stream, and throws unless it gets to an outcome.
+ * @param {Weir} weir
+ * @param {string} channel
+ * @param {AbortSignal} signal
+ * @returns {AsyncGenerator<any, Outcome>}
+ */
+export async function* readStream(weir, channel, signal) {
+    const incomplete = new WeirError('AnswerIncomplete',
+        'some or all of the answer has expired or was erased');
+    let error = new WeirError('Closed', 'the client was closed');
+    let next = 0;
+    let partial = '';
+    const items = subscribe(weir, channel, signal, {
+        replay: {all: true},
+        onEnd({reason}) {
+            error = reason === 'abandoned' ? new WeirError('AnswerAbandoned',
+                'the backend stopped sending the answer') : incomplete;
+        },
+    });
+
+    // A node can report a gap when in doubt. The numbers tell if there is one.
+    for await (const {event: pieces = []} of items) {
+        for (const {index, text, outcome} of pieces) {
+            if (index < next) {
+                continue; // two nodes stored a publish and its retry
+            }
+            if (index !== next++) {
+                throw incomplete;
+            }
+            if (outcome) {
+                return outcome;
+            }
+            const lines = text.split('\n');
+
+            lines[0] = partial + lines[0];
+            partial = lines.pop() ?? '';
+            for (const line of lines) {
+                signal.throwIfAborted();
+                yield JSON.parse(line);
+            }
+        }
+    }
+    throw error;
+}
+
+/**
+ * The outcome of an answer that has ended. A running answer has none.
+ * @param {Weir} weir
+ * @param {string} channel
+ * @param {AbortSignal} signal
+ */
+export async function readOutcome(weir, channel, signal) {
+    for await (const {event} of
+        subscribe(weir, channel, signal, {replay: {last: 1}})) {
+        return event?.at(-1)?.outcome;
+    }
+    return undefined;
+}
