@@ -585,6 +585,8 @@ E2E_TESTS = \
 	%D%/e2e/sinks_cluster.test \
 	%D%/e2e/cluster_netns.test \
 	%D%/e2e/weir_js.test \
+	%D%/e2e/ai_sdk.test \
+	%D%/e2e/ai_sdk_example.test \
 	%D%/e2e/guides.test \
 	%D%/e2e/yjs_guide.test \
 	%D%/e2e/client_guides.test \
