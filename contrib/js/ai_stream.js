@@ -6,7 +6,7 @@
 //     CHAT/ANSWER/prompt  a stream with one Prompt
 //     CHAT/ANSWER         a stream of UI message chunks, ending in an Outcome
 //     CHAT/turns/TURN     the ID of the answer that continues a message
-//     stop/ANSWER         any event stops the answer; only here do pages publish
+//     stop/ANSWER         any event stops the answer; pages publish only this
 //
 // A stream is lines of JSON, cut into numbered pieces. One event can therefore
 // hold many small values or a part of a large one. An empty piece is a
@@ -32,6 +32,7 @@ import {WeirError, channelSegment} from './weir.js';
 
 // A character takes at most 4 bytes in a publish, and an event has 240 KB.
 const PIECE_LENGTH = 32768;
+const INTERVAL_MS = 50; // between events, unless they are full
 
 /**
  * @param {import('./ai.js').ChatOwner} owner
@@ -64,6 +65,7 @@ export class StreamWriter {
     #publish;
     #buffer = '';
     #index = 0;
+    #dueAt = 0;
     #idle = true; // stays false after a failure, which #sending then holds
     #sending = Promise.resolve();
 
@@ -103,11 +105,17 @@ export class StreamWriter {
 
     async #drain() {
         do {
+            const early = this.#dueAt - performance.now();
+
+            if (early > 0 && this.#buffer.length < PIECE_LENGTH) {
+                await new Promise((resolve) => setTimeout(resolve, early));
+            }
             // Half a surrogate pair is not valid text.
             const text = this.#buffer.slice(0, PIECE_LENGTH)
                 .replace(/[\ud800-\udbff]$/, '');
 
             this.#buffer = this.#buffer.slice(text.length);
+            this.#dueAt = text === '' ? 0 : performance.now() + INTERVAL_MS;
             await this.#publish({index: this.#index++, text}, false);
         } while (this.#buffer !== '');
         this.#idle = true;

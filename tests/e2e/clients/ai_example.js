@@ -88,7 +88,8 @@ async function testExample() {
     await tap.run('Stop on the second device reaches the backend', stops);
     await tap.run('the next answer runs to its end', completes);
     if (process.env.SCREENSHOTS) {
-        await pages[0].screenshot({path: `${process.env.SCREENSHOTS}/chat.png`});
+        await pages[0].screenshot(
+            {path: `${process.env.SCREENSHOTS}/chat.png`});
     }
     await example.stop();
 }

@@ -69,7 +69,8 @@ async function start() {
 function token(sub) {
     const text = [{alg: 'HS256'},
         {iss: 'app', sub, exp: Math.floor(Date.now() / 1000) + 3600}].map(
-        (it) => Buffer.from(JSON.stringify(it)).toString('base64url')).join('.');
+        (it) => Buffer.from(JSON.stringify(it)).toString('base64url'))
+        .join('.');
 
     return `${text}.${
         crypto.createHmac('sha256', SECRET).update(text).digest('base64url')}`;
