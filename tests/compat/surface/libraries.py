@@ -25,10 +25,11 @@ def observe_javascript(_listed):
     names = subprocess.check_output(["node", EXPORTS, library.as_uri()],
                                     text=True, timeout=SETTLE_S).splitlines()
     errors = re.findall(r"new WeirError\(\s*'(\w+)'", library.read_text())
-    hooks = re.findall(r"(?m)^export function (\w+)",
-                       (TOP / "contrib/js/react.js").read_text())
-    return ({f"js {name}" for name in names} |
-            {f"js react {name}" for name in hooks} |
+    entries = {f"js {entry} {name}" for entry in ("ai", "react", "yjs")
+               for name in re.findall(
+                   r"(?m)^export (?:function|class) (\w+)",
+                   (TOP / f"contrib/js/{entry}.d.ts").read_text())}
+    return ({f"js {name}" for name in names} | entries |
             {f"js errorType {name}" for name in errors})
 
 
