@@ -1,32 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 // Types of react.js. Each hook accepts a client that is null or undefined, as
 // on a server or before a login, and then does nothing.
-import type {Gap, Json, Meta, Presence, State, Weir, WeirError}
+import type {Explicit, Gap, Json, Meta, Presence, State, Weir, WeirError}
     from './weir.js';
 
 export type Client = Weir | null | undefined;
 
 /** Identifies this client to the other members of a channel. */
-export interface Member {
-    id?: string;
-    info?: Json;
+export interface Member<I = Json> {
+    id?: string | undefined;
+    info?: I | undefined;
 }
 
-export interface FeedOptions {
+export interface FeedOptions<T = any, I = Json> {
     /** How many stored events to load, 0 to 1000. Default: 50. */
-    last?: number;
+    last?: number | undefined;
     /** How many events the list keeps; the oldest leave first. Each
      * loadOlder() raises it by the number that it loads. Default: 1000. */
-    max?: number;
+    max?: number | undefined;
     /** Watches the channel's members, and identifies this client to them. */
-    presence?: Member;
+    presence?: Member<I> | undefined;
+    /** Called once for each event after the stored ones, whereas a render can
+     * add several. Another function does not restart the subscription. */
+    onEvent?: ((event: T, meta: Meta) => unknown) | undefined;
 }
 
 export interface FeedEvent<T = any> extends Omit<Meta, 'text'> {
     event: T;
 }
 
-export interface Feed<T = any> {
+export interface Feed<T = any, I = Json> {
     /** Oldest first. Use `cursor` as the key of a list item: after an engine's
      * failover, an `identifier` can occur again. */
     readonly events: readonly FeedEvent<T>[];
@@ -46,13 +49,14 @@ export interface Feed<T = any> {
     /** The latest gap: the list lacks events that are no longer available. */
     readonly gap: Gap | null;
     /** Null without the option `presence`, and while not `live`. */
-    readonly presence: Presence | null;
+    readonly presence: Presence<I> | null;
     readonly state: State;
 }
 
 /** The newest events of a channel or wildcard. A null channel has none. */
-export function useSubscription<T = any>(weir: Client,
-    channel: string | null | undefined, options?: FeedOptions): Feed<T>;
+export function useSubscription<T = any, I = any>(weir: Client,
+    channel: string | null | undefined,
+    options?: FeedOptions<T, Explicit<I>>): Feed<T, I>;
 
 export interface Values<T = any> {
     /** The value of each channel. A map never changes: updates give a new one,
@@ -97,7 +101,8 @@ export function useStream<T = any>(weir: Client,
 
 /** The members of a channel whose events the page does not show. `count` is 0
  * and `members` is null while they are unknown. */
-export function usePresence(weir: Client, channel: string | null | undefined,
-    member?: Member): Presence & {error: WeirError | null};
+export function usePresence<I = any>(weir: Client,
+    channel: string | null | undefined, member?: Member<Explicit<I>>):
+    Presence<I> & {error: WeirError | null};
 
 export function useConnectionState(weir: Client): State;

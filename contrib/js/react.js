@@ -9,14 +9,16 @@ import {useCallback, useEffect, useMemo, useSyncExternalStore} from 'react';
 /** @import {BatchMeta, Subscription, Weir, WeirError} from './weir.js' */
 /** @import {State, StateListener} from './weir.js' */
 /** @import {Client, Feed, Member, Stream, Values} from './react.js' */
-/** @typedef {Omit<Feed, 'state' | 'loadOlder'>} Snapshot */
+/** @typedef {Omit<Feed<any, any>, 'state' | 'loadOlder'>} Snapshot */
 /** @typedef {{onError(e: WeirError): void, onState: StateListener}} Handlers */
 
 const RETRY_MS = 2000; // doubled with each failure, up to:
 const RETRY_MS_MAX = 30000;
 const CATCH_UP_MS = 5000; // the wait for a `live` message after a reconnect
-const COPY_MS = 50; // the least time between two copies of a map of values
+const RENDER_MS = 50; // between renders for events; doubled in a replay, up to:
+const REPLAY_RENDER_MS = 2000;
 const PAGE_EVENTS = 50;
+const PAGE_EVENTS_MAX = 1000;
 const OFFLINE_ERRORS = ['ConnectionLost', 'ConnectionTimeout'];
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
 const RESTART_GAPS = ['cursor', 'reset']; // all retained events follow
@@ -113,15 +115,24 @@ function keep(signal, {open, changed, report, closed}) {
     });
 }
 
-/** @template S */
+/**
+ * `snapshot` is the current state, and `shown` is the last one that React got.
+ * @template S
+ */
 class Store {
     /** @type {Set<() => void>} */
     #listeners = new Set();
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    #timer;
+    #pending = false;
+    /** True while missed events arrive, which need fewer renders. */
+    replaying = false;
 
     /** @param {S} initial */
     constructor(initial) {
         this.initial = initial;
         this.snapshot = initial;
+        this.shown = initial;
     }
 
     /** @param {() => void} listener */
@@ -130,10 +141,43 @@ class Store {
         return () => this.#listeners.delete(listener);
     };
 
-    /** @param {Partial<S>} change */
+    /**
+     * Renders the change at once.
+     * @param {Partial<S>} change
+     */
     update(change) {
-        this.snapshot = {...this.snapshot, ...change};
+        clearTimeout(this.#timer);
+        this.#timer = undefined;
+        this.#pending = false;
+        this.shown = this.snapshot = {...this.snapshot, ...change};
         this.#listeners.forEach((listener) => listener());
+    }
+
+    /**
+     * Renders the change at once, or with others if a render was recent.
+     * @param {Partial<S>} change
+     */
+    batch(change) {
+        this.snapshot = {...this.snapshot, ...change};
+        this.#pending = true;
+        if (this.#timer === undefined) {
+            this.#flush(RENDER_MS);
+        }
+    }
+
+    /** @param {number} pauseMs */
+    #flush(pauseMs) {
+        const next = () => this.#flush(this.replaying
+            ? Math.min(2 * pauseMs, REPLAY_RENDER_MS) : RENDER_MS);
+
+        this.#timer = undefined;
+        if (this.#pending) {
+            this.update({});
+            // The pause begins after the render, which may take longer than it.
+            this.#timer = setTimeout(() => {
+                this.#timer = setTimeout(next, pauseMs);
+            });
+        }
     }
 }
 
@@ -150,11 +194,13 @@ class FeedStore extends Store {
     #loadingOlder = null;
     /** @type {WeirError | null} */
     #olderError = null;
-    /** @type {Member} The client reads it again for each reconnect. */
+    /** @type {Member} */
     #member = {};
     /** @type {Subscription | null} */
-    #announcement = null;
-    #subscribed = false;
+    #subscription = null;
+    #reportsLive = false; // an older node does not say when a replay ends
+    /** @type {import('./react.js').FeedOptions['onEvent']} */
+    onEvent;
 
     /**
      * @param {string | null} channel
@@ -170,20 +216,20 @@ class FeedStore extends Store {
     }
 
     /**
-     * Shows the newest `max` events. None leaves while older ones load, because
-     * their page would no longer adjoin the list.
+     * The change that lists the newest `max` events. None leaves while older
+     * ones load, because their page would no longer adjoin the list.
      * @param {Feed['events']} events
      * @param {Partial<Snapshot>} [change]
      */
-    #show(events, change) {
+    #list(events, change) {
         const excess = this.#loadingOlder ? 0 : events.length - this.max;
 
         if (excess > 0) {
             this.#previous = events[excess - 1].cursor;
         }
-        this.update({...change,
+        return {...change,
             events: excess > 0 ? events.slice(excess) : events,
-            hasOlder: this.#previous !== null && this.max > 0});
+            hasOlder: this.#previous !== null && this.max > 0};
     }
 
     /** @param {Client} weir */
@@ -205,35 +251,26 @@ class FeedStore extends Store {
 
         this.#loadingOlder = null;
         if (before !== this.#previous || weir.closeRequested) {
-            this.#show(events); // the list has started again, or has stopped
+            this.update(this.#list(events)); // it has restarted or stopped
         } else if (result.status === 'rejected') {
             this.#olderError = result.reason;
-            this.#show(events, {error: result.reason});
+            this.update(this.#list(events, {error: result.reason}));
         } else {
             const page = result.value;
 
             this.#previous = page.previous ?? null;
             this.max += page.events.length;
-            this.#show([...eventsOf(page), ...events], {gap: page.gap ?? gap,
-                error: error === this.#olderError ? null : error});
+            this.update(this.#list([...eventsOf(page), ...events], {
+                gap: page.gap ?? gap,
+                error: error === this.#olderError ? null : error,
+            }));
         }
     }
 
-    /**
-     * A member has the `info` of its newest subscription. A second one sets it,
-     * because replacing the first could miss events.
-     * @param {Weir} weir
-     * @param {Member} member
-     */
-    announce(weir, member) {
-        const previous = this.#announcement;
-
-        Object.assign(this.#member, {id: member.id, info: member.info});
-        if (this.#subscribed && !weir.closeRequested) {
-            this.#announcement = weir.subscribe(this.channel, {presence: member,
-                onGap() {}, onError: (error) => this.update({error})});
-            previous?.unsubscribe();
-        }
+    /** @param {Member} member */
+    setMember(member) {
+        this.#member = member;
+        this.#subscription?.setInfo(member.info);
     }
 
     /**
@@ -271,8 +308,8 @@ class FeedStore extends Store {
         }
         this.#cursor = page.next;
         this.#previous = page.previous ?? null;
-        this.#show(eventsOf(page),
-            {gap: page.gap ?? this.snapshot.gap, loading: false});
+        this.update(this.#list(eventsOf(page),
+            {gap: page.gap ?? this.snapshot.gap, loading: false}));
     }
 
     /**
@@ -289,11 +326,14 @@ class FeedStore extends Store {
         const caughtUp = (byNode) => {
             clearTimeout(timer);
             reported = byNode;
+            this.#reportsLive ||= byNode;
+            this.replaying = !byNode;
             this.update({live: true});
         };
         /** @param {State} state */
         const changed = (state) => {
             clearTimeout(timer);
+            this.replaying = this.#reportsLive;
             if (reported && state === 'open') {
                 timer = setTimeout(() => caughtUp(false), CATCH_UP_MS);
             } else if (began) {
@@ -301,6 +341,7 @@ class FeedStore extends Store {
             }
         };
 
+        this.replaying = this.#reportsLive;
         return {changed, onLive: () => caughtUp(true),
             begin: () => began = true, stop: () => clearTimeout(timer)};
     }
@@ -320,15 +361,21 @@ class FeedStore extends Store {
             const subscription = weir.subscribe(this.channel, {
                 ...this.#cursor !== null && {replay: {after: this.#cursor}},
                 ...presence && {presence: this.#member,
-                    onPresence: (list) => this.update({presence: list})},
+                    onPresence: (list) => this.batch({presence: list})},
                 onLive: catchUp.onLive,
-                onEvent: (event, meta) => this.max > 0 &&
-                    this.#show([...this.snapshot.events, {event, ...meta}]),
+                onEvent: (event, meta) => {
+                    if (this.max > 0) {
+                        this.batch(this.#list(
+                            [...this.snapshot.events, {event, ...meta}]));
+                    }
+                    return this.onEvent?.(event, meta);
+                },
                 onGap: (gap) => {
                     const restart = RESTART_GAPS.includes(gap.reason);
 
                     this.#previous = restart ? null : this.#previous;
-                    this.#show(restart ? [] : this.snapshot.events, {gap});
+                    this.batch(
+                        this.#list(restart ? [] : this.snapshot.events, {gap}));
                 },
                 ...handlers,
             });
@@ -342,7 +389,7 @@ class FeedStore extends Store {
                 }
             }, () => subscription.closed || void awaitReady());
 
-            this.#subscribed = true;
+            this.#subscription = subscription;
             awaitReady();
             return subscription;
         };
@@ -353,8 +400,7 @@ class FeedStore extends Store {
             report: (error) => this.update({error}),
             closed: ({cursor}) => {
                 catchUp.stop();
-                this.#announcement?.unsubscribe();
-                this.#subscribed = false;
+                this.#subscription = null;
                 this.#cursor = this.max > 0 ? cursor ?? this.#cursor : null;
                 this.update({live: false});
             },
@@ -423,7 +469,7 @@ class StreamStore extends Store {
                 replay: after === null ? {all: true} : {after},
                 until: 'end',
                 batch: true,
-                onEvent: (events) => this.update({
+                onEvent: (events) => this.batch({
                     events: this.snapshot.events.concat(events),
                     text: this.snapshot.text +
                         events.filter((it) => typeof it === 'string').join(''),
@@ -438,13 +484,14 @@ class StreamStore extends Store {
                 },
                 onGap: (gap) => {
                     this.#partial = !RESTART_GAPS.includes(gap.reason);
-                    this.update({gap, ...!this.#partial && empty});
+                    this.batch({gap, ...!this.#partial && empty});
                 },
                 ...handlers,
             }),
             report: (error) => this.update({error}),
             closed: ({cursor}) => {
                 this.#cursor = cursor ?? this.#cursor;
+                this.update({});
             },
         });
     }
@@ -458,8 +505,6 @@ class StreamStore extends Store {
 class LatestStore extends Store {
     /** @type {ReadonlyMap<string, unknown> | null} It has unshown changes. */
     #changed = null;
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    #timer;
 
     /** @param {string | null} channel */
     constructor(channel) {
@@ -468,16 +513,13 @@ class LatestStore extends Store {
         this.channel = channel ?? '';
     }
 
-    #show() {
-        const values = this.#changed;
+    /** @param {Partial<Values>} change */
+    update(change) {
+        const values = this.#changed && new Map(this.#changed);
 
-        clearTimeout(this.#timer);
-        this.#timer = undefined;
         this.#changed = null;
-        if (values !== null) {
-            this.#timer = setTimeout(() => this.#show(), COPY_MS);
-            this.update({values: new Map(values), loading: false});
-        }
+        this.replaying = !(change.live ?? this.snapshot.live);
+        super.update({...change, ...values && {values}});
     }
 
     /**
@@ -502,15 +544,10 @@ class LatestStore extends Store {
             open: (handlers) => weir.latest(this.channel, {
                 onChange: (values) => {
                     this.#changed = values;
-                    if (this.#timer === undefined) {
-                        this.#show();
-                    }
+                    this.batch({loading: false});
                 },
-                onLive: () => {
-                    this.#show();
-                    this.update({live: true, error: null});
-                },
-                onGap: (gap) => this.update({gap}),
+                onLive: () => this.update({live: true, error: null}),
+                onGap: (gap) => this.batch({gap}),
                 ...handlers,
             }),
             changed: () => this.update({live: false}),
@@ -525,7 +562,7 @@ class LatestStore extends Store {
  * @param {Store<S>} store
  */
 function useSnapshot(store) {
-    return useSyncExternalStore(store.watch, () => store.snapshot,
+    return useSyncExternalStore(store.watch, () => store.shown,
         () => store.initial);
 }
 
@@ -550,7 +587,8 @@ export function useConnectionState(weir) {
 
 /** @type {typeof import('./react.js').useSubscription} */
 export function useSubscription(weir, channel = null, options = {}) {
-    const {last = PAGE_EVENTS, max = 1000, presence} = options;
+    const {last: wanted = PAGE_EVENTS, max = 1000, presence, onEvent} = options;
+    const last = wanted === Infinity ? PAGE_EVENTS_MAX : wanted;
     // Another client may be another user, so it starts with an empty list.
     const store = useMemo(() => new FeedStore(channel, last, max),
         [weir, channel, last, max]);
@@ -562,10 +600,13 @@ export function useSubscription(weir, channel = null, options = {}) {
     const loadOlder = useCallback(() => store.loadOlder(weir), [weir, store]);
 
     useEffect(() => {
-        if (weir && member) {
-            store.announce(weir, JSON.parse(member));
+        store.onEvent = onEvent;
+    });
+    useEffect(() => {
+        if (member) {
+            store.setMember(JSON.parse(member));
         }
-    }, [weir, store, member]);
+    }, [store, member]);
     useEffect(() => {
         const abort = new AbortController();
 

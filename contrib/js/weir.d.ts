@@ -330,7 +330,7 @@ export class ApiKeyRefusedError extends WeirError {
 export function channelSegment(claim: string | number | bigint): string;
 
 /** Prevents inference: other members' info need not look like the first. */
-type Explicit<I> = [I][I extends unknown ? 0 : never];
+export type Explicit<I> = [I][I extends unknown ? 0 : never];
 
 export class Weir {
     constructor(options: Options);

@@ -76,6 +76,8 @@ export function mistakes(): void {
     useLatest<Message>(weir, '/a/*').values.get('/a/b').text;
     // @ts-expect-error There may be too many members to list.
     usePresence(undefined, null).members.length;
+    // @ts-expect-error A member's info has what its type says.
+    usePresence<Message>(weir, '/a/b', {info: event}).members?.[0]?.info?.txt;
     // @ts-expect-error It may not be there.
     new WeirError('none').gap.reason;
 }

@@ -31,17 +31,17 @@ for word; do
 done
 """
 
-# Stands in for a bundler. It writes NAME.js for each NAME.jsx, and the result
-# needs the global React.
+# Stands in for a bundler. It writes NAME.js for each NAME.jsx or NAME.tsx, and
+# the result needs the global React.
 COMPILE_JSX = """
 const fs = require('fs');
 const ts = require(`${process.env.clients}/node_modules/typescript`);
 const compilerOptions = {jsx: 'react', target: 'es2022', module: 'es2022'};
 
-for (const name of fs.readdirSync('.').filter((it) => it.endsWith('.jsx'))) {
+for (const name of fs.readdirSync('.').filter((it) => /[.][jt]sx$/.test(it))) {
     const source = fs.readFileSync(name, 'utf8').replaceAll(".jsx'", ".js'");
 
-    fs.writeFileSync(`%s/${name.slice(0, -1)}`,
+    fs.writeFileSync(`%s/${name.slice(0, -3)}js`,
         ts.transpile(source, compilerOptions, name));
 }
 """
