@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import json
+import contextvars
+import math
 import os
 import ssl
+import time
 import weakref
-from typing import (TYPE_CHECKING, Any, AsyncGenerator, AsyncIterator,
-                    Awaitable, Callable, Coroutine, Iterable, Iterator, Literal,
-                    TypeVar, overload)
+from typing import (TYPE_CHECKING, Any, AsyncGenerator, Awaitable, Callable,
+                    Coroutine, Iterable, Iterator, Literal, Mapping, TypeVar,
+                    overload)
 
 try:
     import aiohttp
@@ -18,9 +20,11 @@ except ModuleNotFoundError as missing:
     raise ImportError("weir.AsyncClient needs aiohttp: install it, or "
                       "weir-client with the extra [asyncio]") from missing
 
-from weir import (_CONNECTIONS_MAX, _SILENCE_S, Event, Gap, Refused, Update,
-                  _Call, _Calls, _checked, _hang_up, _Item, _Nodes, _Reopen,
-                  _Request, _Subscription, _Tries, _Values, _wrap)
+from weir import (_CONNECTIONS_MAX, _GATHER_S, _PROBE_S, _SILENCE_S, _TICK_S,
+                  _TIMEOUT_S, Event, Gap, Refused, Update, _Call, _Calls,
+                  _checked, _hang_up, _Item, _Nodes, _parse, _Publishes,
+                  _Reopen, _Request, _Subscription, _timeout, _Tries, _Values,
+                  _Watch, _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -57,14 +61,15 @@ class AsyncClient:
     The tasks of one event loop may share a client. It runs 100 calls at once,
     not counting subscriptions and history(wait=N). A further call waits for
     `timeout_s`, and then raises TimeoutError without having sent anything.
+    Publishes with `replace` have another 100 turns, so they delay no others.
     After fork(), the child opens its own connections, in its own event loop."""
 
     def __init__(self, urls: str | Iterable[str],
                  key: str | Callable[[], str | Awaitable[str]], *,
                  ssl_context: ssl.SSLContext | None = None,
-                 timeout_s: float | None = 15) -> None:
+                 timeout_s: float | None = _TIMEOUT_S) -> None:
         self._nodes = _Nodes(urls)
-        self._ssl_context, self._timeout_s = ssl_context, timeout_s
+        self._ssl_context, self._timeout_s = ssl_context, _timeout(timeout_s)
         self._session: _Session | None = None
         self._closed = False
         self.key = key
@@ -90,12 +95,19 @@ class AsyncClient:
     @overload
     def subscribe(self, *channels: str, until: Literal["end"] | None = None,
                   live: Literal[False] = False, batch: Literal[False] = False,
-                  **begin: object
+                  after: str | None = None, last: float | None = None,
+                  seconds: float | None = None, since: str | None = None,
+                  all: bool = False, complete: bool = False,
+                  presence: Mapping[str, object] | None = None
                   ) -> AsyncGenerator[Event | Gap, None]: ...
 
     @overload
     def subscribe(self, *channels: str, until: Literal["end"] | None = None,
-                  live: bool = False, batch: bool = False, **begin: object
+                  live: bool = False, batch: bool = False,
+                  after: str | None = None, last: float | None = None,
+                  seconds: float | None = None, since: str | None = None,
+                  all: bool = False, complete: bool = False,
+                  presence: Mapping[str, object] | None = None
                   ) -> AsyncGenerator[_Item, None]: ...
 
     async def subscribe(self, *channels: str,
@@ -111,29 +123,44 @@ class AsyncClient:
         With until="end", it stops at the end of the channel's stream, or raises
         Abandoned. A Gap comes first if the stream's beginning has expired.
         `live` adds a Live item when the replay is over, and when the snapshot
-        after a reset is. `batch` yields Batch items instead of Event items."""
+        after a reset is. `batch` yields Batch items instead of Event items.
+        `presence` has the "id" and "info" that other members see."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch)
-        timeout = aiohttp.ClientTimeout(connect=_SILENCE_S,
-                                        sock_read=_SILENCE_S)
-        while True:
-            session = self._open()
-            try:
-                request = subscription.open(
-                    await self._current_key(subscription))
-                response = await session.send(request, timeout)
-                with session.reading(response):
+        with contextlib.ExitStack() as stream:
+            while True:
+                session = self._open()
+                try:
+                    with stream.pop_all():  # closes the previous one
+                        request = subscription.open(
+                            subscription.next_key or
+                            await self._current_key(subscription))
+                        response = await session.stream(request, subscription)
+                        stream.enter_context(session.reading(response))
+                    renewal = stream.enter_context(
+                        _task(self._renew(subscription)))
                     while not subscription.finished:
                         if not session.is_own():
                             raise _Reopen
-                        chunk = await response.content.readany()
+                        with _standard_errors():
+                            chunk = await _read(response, renewal)
                         for item in subscription.feed(chunk):
+                            session.check_open()
                             yield item
-                return
-            except Exception as error:
-                session.check_open()
-                pause_s = subscription.failed(error)
-            await self._open().sleep(pause_s)
+                    return
+                except Exception as error:
+                    session.check_open()
+                    pause_s = subscription.failed(error)
+                if not subscription.next_key:
+                    stream.close()
+                await self._open().sleep(pause_s)
+
+    async def _renew(self, subscription: _Subscription) -> None:
+        """Runs beside a stream, until it raises _Reopen with a newer token."""
+        while subscription.renew_at < math.inf:
+            await self._open().sleep(subscription.renew_at - time.monotonic())
+            with subscription.renewing():
+                subscription.next_key = await self._current_key(subscription)
 
     async def latest(self, *channels: str) -> AsyncGenerator[Update, None]:
         """Follows the values of a namespace with keep = latest. Yields an
@@ -152,23 +179,57 @@ class AsyncClient:
                 await items.aclose()
 
     async def _run(self, call: _Call[_T]) -> _T:
-        session = self._open()
+        session, tries = self._open(), _Tries(self._nodes, call.tries)
         if call.method == "GET" and call.wait_s:  # long polls block no others
-            return await self._try(session, call)
-        async with session.turn(self._timeout_s):
-            return await self._try(session, call)
+            return await self._try(session, call, tries)
+        if not call.replace:
+            await self._take_turn(session, tries)
+            try:
+                return await self._try(session, call, tries)
+            finally:
+                session.turns.release()
+        with session.publishes.replacing(call.channel) as (turn, queue):
+            try:
+                if not turn.is_set() or session.replace_turns.locked():
+                    await self._current_key(tries)  # determines the user
+                await turn.wait()
+                if turn in queue:
+                    async with session.replace_turns:
+                        if turn is queue[-1]:
+                            return await self._try(session, call, tries)
+            except Exception as error:
+                return call.dropped(error)
+        return call.dropped()
 
-    async def _try(self, session: _Session, call: _Call[_T]) -> _T:
-        tries = _Tries(self._nodes, call.tries)
-        timeout = aiohttp.ClientTimeout(total=call.timeout_s(self._timeout_s))
+    async def _take_turn(self, session: _Session, tries: _Tries) -> None:
+        if not session.turns.locked():
+            await session.turns.acquire()
+            return
+        task = asyncio.ensure_future(session.turns.acquire())
+        try:
+            with tries.despite_key_error():
+                await self._current_key(tries)  # determines the user
+            await session.finish(task, self._timeout_s, "one of "
+                                 f"{_CONNECTIONS_MAX} running calls to finish")
+        except BaseException:
+            if not task.cancel():  # it has its turn
+                session.turns.release()
+            raise
+
+    async def _try(self, session: _Session, call: _Call[_T],
+                   tries: _Tries) -> _T:
+        def fetch(request: _Request) -> Awaitable[bytes]:
+            return session.fetch(request, tries,
+                                 call.timeout_s(self._timeout_s))
+
         while True:
             try:
                 request = tries.request(await self._current_key(tries),
                                         call.method, call.path, call.body)
-                response = await session.send(request, timeout)
-                with session.reading(response):
-                    body = await response.read()
-                return call.result(json.loads(body))
+                if call.channel and tries.is_first():
+                    return call.result(
+                        await session.publish(call.channel, request, fetch))
+                return call.result(_parse(await fetch(request)))
             except Exception as error:
                 session.check_open()
                 pause_s = tries.failed(error)
@@ -187,28 +248,50 @@ class AsyncClient:
     async def _current_key(self, tries: _Tries) -> str:
         self._open()
         if not callable(self.key):
-            return self.key
+            return tries.got_key(self.key)
         with tries.getting_key():
-            return _checked(await self._await_key(self.key()))
+            try:
+                key = await self._await_key(self.key())
+                return tries.got_key(_checked(key))
+            except RuntimeError:
+                if not self._closed:
+                    raise
+        raise RuntimeError(_CLOSED)  # which is no failure of the function
 
     async def _await_key(self, key: str | Awaitable[str]) -> str:
         if not isinstance(key, Awaitable):
             return key
-        task = asyncio.ensure_future(key)
-        try:
-            await _finish(task, self._timeout_s, "the key function's result")
+        with _task(key) as task:
+            await self._open().finish(task, self._timeout_s,
+                                      "the key function's result")
             with _standard_errors():
                 return task.result()
-        finally:
-            task.cancel()
 
 
-async def _finish(task: asyncio.Future[Any], timeout_s: float | None,
-                  what: str) -> None:
-    """asyncio.wait_for() may swallow a cancellation before Python 3.12."""
-    await asyncio.wait([task], timeout=timeout_s)
-    if not task.done():
-        raise TimeoutError(f"timed out waiting for {what}")
+async def _read(response: aiohttp.ClientResponse,
+                renewal: asyncio.Future[None]) -> bytes:
+    """Returns the next chunk, or raises what the renewal raises."""
+    if renewal.done():
+        renewal.result()
+        return await response.content.readany()
+    with _task(response.content.readany()) as chunk:
+        both: list[asyncio.Future[Any]] = [chunk, renewal]
+        await asyncio.wait(both, return_when=asyncio.FIRST_COMPLETED)
+        if not chunk.done():
+            renewal.result()
+        return await chunk
+
+
+@contextlib.contextmanager
+def _task(awaitable: Awaitable[_T]) -> Iterator[asyncio.Future[_T]]:
+    """A task that ends with the block."""
+    task = asyncio.ensure_future(awaitable)
+    # Or asyncio would log an error that the block no longer needs.
+    task.add_done_callback(lambda _: task.cancelled() or task.exception())
+    try:
+        yield task
+    finally:
+        task.cancel()
 
 
 @contextlib.contextmanager
@@ -217,7 +300,7 @@ def _standard_errors() -> Iterator[None]:
     try:
         yield
     except asyncio.TimeoutError as error:
-        raise TimeoutError("timed out") from error
+        raise TimeoutError(str(error) or "timed out") from error
     except aiohttp.InvalidURL:  # a ValueError, which no retry would cure
         raise
     except aiohttp.ClientError as error:
@@ -233,19 +316,89 @@ def _abandon(response: aiohttp.ClientResponse) -> None:
             _hang_up(sock.fileno())
 
 
+class _Guard:
+    """Aborts the connection of its block's request if the watch finds it dead.
+    Most requests finish before the first tick, and never need the task."""
+    current: contextvars.ContextVar[_Guard | None] = contextvars.ContextVar(
+        "weir", default=None)
+
+    def __init__(self, session: _Session, request: _Request, tries: _Tries,
+                 timeout_s: float | None) -> None:
+        self._session, self._request = session, request
+        self.watch = tries.watch(request, timeout_s)
+        self.needs_new = tries.silences > 0  # idle connections may be dead too
+        self.transport: asyncio.Transport | None = None
+        self.error: Exception | None = None
+
+    def __enter__(self) -> _Watch:
+        self._pending: asyncio.Handle | asyncio.Task[None] = (
+            asyncio.get_running_loop().call_later(_TICK_S, self._start))
+        self.current.set(self)
+        return self.watch
+
+    def __exit__(self, _: object, error: object, __: object) -> None:
+        self.current.set(None)
+        self._pending.cancel()
+        if self.error and not isinstance(error, asyncio.CancelledError):
+            raise self.error from None
+
+    def _start(self) -> None:
+        self._pending = asyncio.create_task(self._run())
+
+    async def _run(self) -> None:
+        while True:
+            if self.transport and not self.transport.is_closing():
+                sock = self.transport.get_extra_info("socket")
+                try:
+                    if sock and self.watch.wants_probe(sock):
+                        with self.watch.probing(), _standard_errors():
+                            await self._session.probe(self._request)
+                except TimeoutError as error:
+                    self.error = error
+                    self.transport.abort()
+                    return
+            await asyncio.sleep(_TICK_S)
+
+
+class _Connector(aiohttp.TCPConnector):
+    """Shows a guard its request's connection before there is a response."""
+    _used: weakref.WeakSet[Any] = weakref.WeakSet()
+
+    async def connect(self, *args: Any, **kwargs: Any) -> Any:
+        guard = _Guard.current.get()
+        if guard and guard.error:  # aiohttp repeats some aborted requests
+            raise guard.error
+        connection = await super().connect(*args, **kwargs)
+        if guard:
+            while guard.needs_new and connection.protocol in self._used:
+                connection.close()
+                connection = await super().connect(*args, **kwargs)
+            guard.transport = connection.transport
+            guard.watch.reused = connection.protocol in self._used
+            self._used.add(connection.protocol)
+        return connection
+
+
+def _pool(ssl_context: ssl.SSLContext | None) -> aiohttp.ClientSession:
+    # ssl=True, the later default, turns verification off in aiohttp 3.8.
+    connector = (_Connector(limit=0, ssl=ssl_context) if ssl_context else
+                 _Connector(limit=0))
+    return aiohttp.ClientSession(
+        connector=connector, cookie_jar=aiohttp.DummyCookieJar(),
+        headers={"accept-encoding": "identity"},
+        skip_auto_headers=["content-type"])
+
+
 class _Session:
     """The part of a client that belongs to an event loop."""
 
     def __init__(self, ssl_context: ssl.SSLContext | None) -> None:
         self.loop = asyncio.get_running_loop()
-        # ssl=True, the later default, turns verification off in aiohttp 3.8.
-        connector = (aiohttp.TCPConnector(limit=0, ssl=ssl_context)
-                     if ssl_context else aiohttp.TCPConnector(limit=0))
-        self._http = aiohttp.ClientSession(
-            connector=connector, cookie_jar=aiohttp.DummyCookieJar(),
-            headers={"accept-encoding": "identity"},
-            skip_auto_headers=["content-type"])
-        self._turns = asyncio.Semaphore(_CONNECTIONS_MAX)
+        self._ssl_context, self._http = ssl_context, _pool(ssl_context)
+        self.turns = asyncio.Semaphore(_CONNECTIONS_MAX)
+        self.replace_turns = asyncio.Semaphore(_CONNECTIONS_MAX)
+        self.publishes = _Publishes(asyncio.Event)
+        self._awaited: set[asyncio.Future[Any]] = set()
         self._responses: set[aiohttp.ClientResponse] = set()
         self._closed: asyncio.Future[None] = self.loop.create_future()
         self._owner = os.getpid()
@@ -258,7 +411,8 @@ class _Session:
         return False
 
     async def close(self) -> None:
-        self._closed.cancel()
+        for future in self._closed, *self._awaited:
+            future.cancel()
         for response in self._responses:  # aiohttp would not wake its reader
             _abandon(response)
             response.close()
@@ -271,19 +425,59 @@ class _Session:
     async def sleep(self, seconds: float) -> None:
         await asyncio.wait([self._closed], timeout=seconds)
 
-    @contextlib.asynccontextmanager
-    async def turn(self, timeout_s: float | None) -> AsyncIterator[None]:
-        task = asyncio.ensure_future(self._turns.acquire())
+    async def finish(self, task: asyncio.Future[Any], timeout_s: float | None,
+                     what: str) -> None:
+        """asyncio.wait_for() may swallow a cancellation before Python 3.12."""
+        self._awaited.add(task)
         try:
-            await _finish(task, timeout_s,
-                          f"one of {_CONNECTIONS_MAX} running calls to finish")
-            yield
+            await asyncio.wait([task], timeout=timeout_s)
         finally:
-            if not task.cancel():  # it has its turn
-                self._turns.release()
+            self._awaited.discard(task)
+        self.check_open()
+        if not task.done():
+            raise TimeoutError(f"timed out waiting for {what}")
 
-    async def send(self, request: _Request,
-                   timeout: aiohttp.ClientTimeout) -> aiohttp.ClientResponse:
+    async def publish(self, channel: str, request: _Request,
+                      fetch: Callable[[_Request], Awaitable[bytes]]) -> Any:
+        response = None
+        with self.publishes.running(request):
+            if joined := self.publishes.join(channel, request):
+                group, index = joined
+                if index == 0:
+                    with group.sending():
+                        await asyncio.sleep(_GATHER_S)
+                        shared = self.publishes.seal(group, request)
+                        group.lines = (await fetch(shared)).splitlines()
+                await group.done.wait()
+                response = group.response(index)
+            return response or _parse(await fetch(request))
+
+    async def fetch(self, request: _Request, tries: _Tries,
+                    timeout_s: float | None) -> bytes:
+        with _Guard(self, request, tries, timeout_s) as watch:
+            response = await self._send(request, aiohttp.ClientTimeout(
+                total=timeout_s, sock_connect=watch.dead_s))
+            watch.responded()
+            with self.reading(response):
+                return await response.read()
+
+    async def stream(self, request: _Request,
+                     tries: _Tries) -> aiohttp.ClientResponse:
+        with _Guard(self, request, tries, _TIMEOUT_S) as watch:
+            return await self._send(request, aiohttp.ClientTimeout(
+                connect=_SILENCE_S, sock_connect=watch.dead_s,
+                sock_read=_SILENCE_S))
+
+    async def probe(self, request: _Request) -> None:
+        """With a pool of its own, because an idle connection may be dead."""
+        timeout = aiohttp.ClientTimeout(sock_connect=_PROBE_S,
+                                        sock_read=_PROBE_S)
+        async with _pool(self._ssl_context) as http:
+            (await http.get(request.origin + request.probe_path(),
+                            timeout=timeout, allow_redirects=False)).close()
+
+    async def _send(self, request: _Request,
+                    timeout: aiohttp.ClientTimeout) -> aiohttp.ClientResponse:
         """A redirect is an error, because it would disclose the key."""
         with _standard_errors():
             response = await self._http.request(

@@ -13,24 +13,28 @@ import base64
 import collections
 import contextlib
 import dataclasses
+import errno
 import functools
 import hashlib
 import hmac
 import http.client
 import inspect
+import io
 import json
 import logging
+import math
 import os
 import random
 import selectors
 import socket
+import sys
+import threading
 import time
 import types
 import urllib.parse
-import uuid
 from typing import (TYPE_CHECKING, Any, Callable, Generator, Generic, Iterable,
-                    Iterator, Literal, Mapping, Optional, Sequence, TypeVar,
-                    Union, get_args, overload)
+                    Iterator, Literal, Mapping, Optional, Protocol, Sequence,
+                    TypeVar, Union, cast, get_args, overload)
 
 if TYPE_CHECKING:
     import ssl
@@ -44,13 +48,32 @@ _T = TypeVar("_T")
 _F = TypeVar("_F", bound=Callable[..., object])
 _BROKEN = (OSError, http.client.HTTPException)
 _CONNECTIONS_MAX = 100  # that a client keeps for its calls
-_SILENCE_S = 45  # the server sends a comment every 15 seconds
+_TRIES = 8
+_TIMEOUT_S = 15
+_SILENCE_S = 35  # the server sends a comment every 15 seconds
+_TICK_S = 0.5  # between the checks of a request that waits
+_PROBE_AFTER_S = 3
+_PROBE_S = 5  # for the response to a probe
+_STALE_S = 9  # of silence on a reused connection to a node that is alive
+_STALE_BYTES_MAX = 32768  # a larger request may still be on its way by then
+_RENEW_S = 30  # before a token expires
+_WARN_S = 10  # between equal warnings about a node
+_ALONE_MAX = 8  # concurrent publishes; further ones share requests
+_GATHER_S = 0.003  # for which a shared request collects publishes
+_SHARED_MAX = 100  # publishes in a shared request
+_SHARED_BYTES_MAX = 4096  # of each of them
+_WAIT_MAX_S = 60
+_INFINITE = {"last": 10**6, "seconds": 2**32 - 1, "limit": 1000,
+             "wait": _WAIT_MAX_S}  # the server's maximums
 _ERASE_WAIT_S = 15  # a frozen node delays each step of an erasure
 _ERASE_IDENTIFIERS_MAX = 100
 _KEY_TRIES = 8  # then a key function that never worked may have a bug
+_EXPIRIES_MAX = 4  # likewise, if it only returns expired tokens
+_EXPIRED = "UnauthorizedException: Token has expired."
 _HOPS_AT_ONCE = 2  # referrals in a row that are followed without a pause
 _HOPS_MAX = 7  # then a reader that has not begun gives up
 _WHOLE_CHANNEL: Any = object()
+_log = logging.getLogger("weir")
 
 
 class Refused(Exception):
@@ -59,7 +82,8 @@ class Refused(Exception):
     WrongCellError, `urls` lists those that serve the channel, if known."""
     urls: Optional[list[str]] = None
 
-    def __init__(self, status, kind, message, failed=()):
+    def __init__(self, status: int, kind: str, message: Optional[str],
+                 failed: Sequence[Mapping[str, Any]] = ()) -> None:
         super().__init__(f"{kind}: {message}" if message else kind)
         self.status, self.kind, self.failed = status, kind, failed
 
@@ -113,7 +137,7 @@ class Empty(Abandoned):
 class Event:
     """`end` says that this is the last event of a stream."""
     channel: str
-    event: object
+    event: Any
     time: str
     identifier: str
     cursor: str
@@ -125,7 +149,7 @@ class Batch:
     """The payloads of consecutive events. `cursor` and `end` are those of the
     last one."""
     channel: str
-    events: list[object]
+    events: list[Any]
     cursor: str
     end: bool = False
 
@@ -142,7 +166,7 @@ class Gap:
     reason "erased" needs no reload, which would report the gap again. After
     "reset", forget all values: a new snapshot follows."""
     reason: str
-    missed: object
+    missed: Optional[int]
     cursor: str
 
 
@@ -186,12 +210,26 @@ class _Call(Generic[_T]):
     method: str
     path: str
     result: Callable[[Any], _T]
-    tries: int
+    tries: Optional[float]
     body: Optional[bytes] = None
     wait_s: float = 0
+    channel: str = ""  # of a publish, without outer slashes
+    replace: bool = False
 
     def timeout_s(self, usual_s: Optional[float]) -> Optional[float]:
         return usual_s and usual_s + self.wait_s
+
+    def dropped(self, error: Optional[Exception] = None) -> _T:
+        """The result of a publish with `replace` that was replaced, or that
+        failed with an error that another call would retry."""
+        if error and not _is_temporary(error):
+            raise error
+        return self.result({"failed": [], "successful": []})
+
+
+def _timeout(seconds: Optional[float]) -> Optional[float]:
+    """Zero and infinity mean no limit, like None."""
+    return seconds if seconds and 0 < seconds < math.inf else None
 
 
 class _Calls:
@@ -200,32 +238,41 @@ class _Calls:
 
     def publish(self, channel: str, *events: object,
                 keys: Optional[Sequence[str]] = None, end: bool = False,
-                tries: int = 8) -> _Call[list[str]]:
+                replace: bool = False,
+                tries: Optional[float] = _TRIES) -> _Call[list[str]]:
         """Publishes the events and returns their identifiers. Pass `keys`, one
         idempotency key for each event, to deduplicate across restarts.
         `end` marks the last event as the end of the channel's stream; without
-        events, it publishes None to carry the mark."""
+        events, it publishes None to carry the mark.
+
+        `replace` is for events that the next one makes obsolete. A channel has
+        one such publish running, and only the newest waits for it. One that is
+        replaced or finds the node unavailable returns [], without a retry."""
+        if replace and end:
+            raise ValueError("replace=True could drop the end of the stream")
         if end and not events:
             events = (None,)
         body = json.dumps({
             "channel": channel,
             **({"end": True} if end else {}),
             "events": [json.dumps(event) for event in events],
-            "idempotencyKeys": keys or [uuid.uuid4().hex for _ in events]})
-        return _Call("POST", "/event", _identifiers, tries, body.encode())
+            "idempotencyKeys": keys or [os.urandom(16).hex() for _ in events]})
+        return _Call("POST", "/event", _identifiers, 1 if replace else tries,
+                     body.encode(), 0, str(channel).strip("/"), replace)
 
-    def presence(self, channel: str, tries: int = 8) -> _Call[dict[str, Any]]:
+    def presence(self, channel: str,
+                 tries: Optional[float] = _TRIES) -> _Call[dict[str, Any]]:
         """Returns the channel's members as {"count": N, "members": [...]}."""
         return _Call("GET", f"/event/presence?{_query(channel=channel)}", dict,
                      tries)
 
     def history(self, channel: str, *, after: Optional[str] = None,
-                last: Optional[int] = None, seconds: Optional[int] = None,
+                last: Optional[float] = None, seconds: Optional[float] = None,
                 since: Optional[str] = None, all: bool = False,
-                before: Optional[str] = None, limit: Optional[int] = None,
-                wait: Optional[int] = None,
+                before: Optional[str] = None, limit: Optional[float] = None,
+                wait: Optional[float] = None,
                 until: Optional[Literal["end"]] = None, complete: bool = False,
-                tries: int = 8) -> _Call[Page]:
+                tries: Optional[float] = _TRIES) -> _Call[Page]:
         """Returns one page of stored events, oldest first. Give at most one of
         `after`, `before`, `last`, `seconds`, `since`, `complete` and `all`,
         which is the default. `complete` adds a gap if earlier events have
@@ -235,10 +282,11 @@ class _Calls:
         query = _query(channel=channel, after=after, last=last, seconds=seconds,
                        since=since, before=before, limit=limit, wait=wait,
                        until=until, all=bool(all), complete=bool(complete))
-        return _Call("GET", f"/event?{query}", _page, tries, wait_s=wait or 0)
+        return _Call("GET", f"/event?{query}", _page, tries,
+                     wait_s=min(wait or 0, _WAIT_MAX_S))
 
     def erase(self, channel: str, identifiers: Iterable[str] = _WHOLE_CHANNEL,
-              *, tries: int = 8) -> _Call[dict[str, Any]]:
+              *, tries: Optional[float] = _TRIES) -> _Call[dict[str, Any]]:
         """Erases 1 to 100 events, or without `identifiers` all events so far of
         a channel or a wildcard. None and an empty list are errors. The result's
         "pending" lists the nodes that have not confirmed, and "not_found" the
@@ -269,10 +317,21 @@ def _wrap(build: Callable[..., object], method: _F) -> _F:
 
 
 def _query(**given: object) -> str:
+    for name, most in _INFINITE.items():
+        if isinstance(number := given.get(name), float):
+            given[name] = most if number == math.inf else math.ceil(number)
     return urllib.parse.urlencode(
         {name: "true" if value is True else value
          for name, value in given.items()
          if value is not None and value is not False}, doseq=True)
+
+
+def _parse(body: bytes) -> Any:
+    try:
+        return json.loads(body)
+    except ValueError as error:
+        raise ConnectionError("the response is not JSON: it was cut off, or "
+                              "is not from weir") from error
 
 
 def _identifiers(response: Any) -> list[str]:
@@ -305,10 +364,15 @@ class _Request:
     headers: dict[str, str] = dataclasses.field(repr=False)
     referred: bool = False  # to another cell, so its connection is not kept
 
+    def probe_path(self) -> str:
+        """Keeps the prefix, by which a proxy may route."""
+        return self.path.partition("?")[0].rpartition("/event")[0] + "/livez"
+
     def refused(self, status: int, body: bytes) -> Refused:
         query = urllib.parse.parse_qs(self.path.partition("?")[2], True)
         if self.body:
-            query["channel"] = [str(json.loads(self.body)["channel"])]
+            first = json.loads(self.body.partition(b"\n")[0])
+            query["channel"] = [str(first["channel"])]
         return Refused.of(status, body, query.get("channel", ()))
 
 
@@ -320,13 +384,107 @@ def _checked(key: object) -> str:
                      "one line of text")
 
 
+def _claims(key: str) -> dict[str, Any]:
+    """The unverified claims of a JWT. Any other key has none."""
+    with contextlib.suppress(ValueError, TypeError):
+        head, claims, _ = key.removeprefix("Bearer ").split(".")
+        if head.startswith("eyJ"):
+            return dict(json.loads(base64.urlsafe_b64decode(claims + "==")))
+    return {}
+
+
+def _user(key: str) -> tuple[object, object]:
+    claims = _claims(key)
+    return claims.get("iss"), claims.get("sub")
+
+
+def _expiry(key: str) -> float:
+    expiry = _claims(key).get("exp")
+    return expiry if isinstance(expiry, (int, float)) else math.inf
+
+
+class _Health:
+    """What a client's calls know about one node, in monotonic time."""
+    heard = -math.inf  # its last response
+    silent = -math.inf  # the end of the last probe without a response
+    probing = -math.inf  # until when a running probe makes others unnecessary
+    warned = "", -math.inf
+
+
 class _Nodes:
     """A client's URLs, and the index of the one that new calls try first."""
 
     def __init__(self, urls: Union[str, Iterable[str]]) -> None:
-        urls = [urls] if isinstance(urls, str) else urls
+        urls = [urls] if isinstance(urls, str) else urls or ()
         self.urls = [urllib.parse.urlsplit(url) for url in urls]
         self.first = 0
+        self.health: dict[str, _Health] = collections.defaultdict(_Health)
+        self.last_key: Optional[str] = None
+
+
+class _Watch:
+    """Tells a dead node from a slow one while a request waits. HTTP has no
+    ping, so a second connection probes the node, for all of a client's calls.
+    Linux also reports whether the request's own connection makes progress."""
+
+    def __init__(self, health: _Health, patience_s: float,
+                 stale_s: float) -> None:
+        self._health, self._patience_s = health, patience_s
+        self.dead_s, self._stale_s = patience_s + _PROBE_S, stale_s
+        self.reused = False  # the connection, until the response begins
+        self._moved = time.monotonic()
+        self._counters = b""
+
+    def responded(self) -> None:
+        self._health.heard, self.reused = time.monotonic(), False
+
+    def wants_probe(self, sock: socket.socket) -> bool:
+        """Raises if the node or the connection is dead."""
+        now, info = time.monotonic(), b""
+        if sys.platform == "linux":
+            with contextlib.suppress(OSError):
+                info = sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 136)
+                if not self._counters:  # for a route that dies during the wait
+                    for name, value in ((socket.TCP_KEEPIDLE, self._patience_s),
+                                        (socket.TCP_KEEPINTVL, 1),
+                                        (socket.TCP_KEEPCNT, _PROBE_S)):
+                        sock.setsockopt(socket.SOL_TCP, name, math.ceil(value))
+                    sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        # tcpi_retransmits; tcpi_bytes_acked and tcpi_bytes_received
+        retransmits, counters = any(info[2:3]), info[120:136]
+        if self._counters and counters != self._counters:
+            self._moved = now
+        self._counters = counters
+        if retransmits and now - self._moved >= self.dead_s:
+            raise TimeoutError("timed out: the connection loses all packets")
+        if self.reused and now - self._moved >= self._stale_s:
+            raise TimeoutError("timed out: a reused connection is silent")
+        due = max(self._moved, self._health.heard) + self._patience_s
+        if self._health.silent >= due:
+            raise TimeoutError("timed out: the node does not respond to probes")
+        return now >= max(due, self._health.probing)
+
+    @contextlib.contextmanager
+    def probing(self) -> Iterator[None]:
+        """A refusal counts as a response: a node that is full or stopping still
+        serves the requests that it has."""
+        self._health.probing = time.monotonic() + _PROBE_S + _TICK_S
+        try:
+            yield
+            self._health.heard = time.monotonic()
+        except _BROKEN as error:
+            if _is_silence(error):
+                self._health.silent = time.monotonic()
+            else:
+                self._health.heard = time.monotonic()
+        finally:
+            self._health.probing = -math.inf
+
+
+def _is_silence(error: BaseException) -> bool:
+    return (isinstance(error, (TimeoutError, socket.timeout)) or
+            getattr(error.__cause__ or error, "errno", None) in
+            (errno.ETIMEDOUT, errno.EHOSTUNREACH, errno.ENETUNREACH))
 
 
 def _usable(urls: list[str], secure: bool) -> list[urllib.parse.SplitResult]:
@@ -345,9 +503,15 @@ class _Tries:
     its own position, so that concurrent failures make none skip a node. After
     a referral to another cell, it tries those URLs, and then its own again."""
 
-    def __init__(self, nodes: _Nodes, limit: float) -> None:
-        self._nodes, self._node, self._limit = nodes, nodes.first, limit
-        self._failures = 0
+    def __init__(self, nodes: _Nodes, limit: Optional[float]) -> None:
+        self._nodes, self._node = nodes, nodes.first
+        self._limit = _TRIES if limit is None else limit
+        self._failures = self.silences = 0
+        self._author: Optional[str] = None  # the key when the call was made
+        self._earlier_key = nodes.last_key
+        self._key = ""  # of the last request
+        self._key_ended: Optional[Refused] = None  # why it needs another
+        self._expiries_left: float = _EXPIRIES_MAX
         self._key_error: Optional[Exception] = None
         self._key_limit: float = _KEY_TRIES
         self._known: list[urllib.parse.SplitResult] = []  # the last referral
@@ -358,11 +522,44 @@ class _Tries:
     def _url(self) -> urllib.parse.SplitResult:
         return self._left[0] if self._left else self._nodes.urls[self._node]
 
+    def is_first(self) -> bool:
+        return not self._failures and not self._hops
+
+    def watch(self, request: _Request, timeout_s: Optional[float]) -> _Watch:
+        """If every node seems dead, the link may only be slow, so each round
+        of tries waits longer. A connection that has died behind a proxy looks
+        like a slow handler, so a call suspects that only once, if it has a try
+        left, and if its timeout does not say that responses take long."""
+        rounds = min(self.silences // len(self._nodes.urls), 2)
+        suspects = (not self.silences and self._failures + 1 < self._limit and
+                    (timeout_s or math.inf) <= _TIMEOUT_S and
+                    "&wait=" not in request.path and
+                    len(request.body or b"") <= _STALE_BYTES_MAX)
+        return _Watch(self._nodes.health[self._url().netloc],
+                      _PROBE_AFTER_S * 4.0 ** rounds,
+                      _STALE_S if suspects else math.inf)
+
+    def got_key(self, key: object) -> str:
+        """A call's first key determines its user. If the key function fails
+        before that, the client's previous key does."""
+        if not isinstance(key, str) or not (key := key.strip()).isprintable():
+            raise ValueError("the key must be an API key or a token, as one "
+                             "line of text, or a function that returns one")
+        self._nodes.last_key, self._author = key, self._author or key
+        return key
+
     def request(self, key: str, method: str, path: str,
                 body: Optional[bytes] = None) -> _Request:
         if not self._nodes.urls or not self._nodes.urls[self._node].hostname:
             raise ValueError("a URL needs a scheme and a host, as in "
                              "https://events.example.org")
+        if self._key_ended and key == self._key:
+            raise self._key_ended
+        self._key, self._key_ended = key, None
+        if (method != "GET" and self._author and key != self._author and
+                _user(key) != _user(self._author)):
+            raise Refused(401, "UserChanged", "the key now belongs to another "
+                          "user than when the call was made")
         url = self._url()
         scheme = "https" if url.scheme == "https" else "http"
         prefix = url.path.rstrip("/").removesuffix("/event")
@@ -381,14 +578,24 @@ class _Tries:
         except Exception as error:
             if not isinstance(error, Refused):
                 self._key_error = error
-                logging.getLogger("weir").warning(
-                    "the key function failed with %s", type(error).__name__)
+                self._author = self._author or self._earlier_key
+                _log.warning("the key function failed with %s",
+                             type(error).__name__)
             raise
+
+    @contextlib.contextmanager
+    def despite_key_error(self) -> Iterator[None]:
+        try:
+            yield
+        except Exception as error:
+            if error is not self._key_error:  # which has been logged
+                raise
 
     def served(self) -> None:
         """Once the client's own cell serves the channel, the last referral is
         outdated, and its URLs must not get the key again."""
         self._failures, self._hops, self._hop_limit = 0, 0, self._limit
+        self.silences, self._expiries_left = 0, math.inf
         if not self._left:
             self._known = []
 
@@ -396,9 +603,18 @@ class _Tries:
         """Returns the seconds until the next try, or raises a final error."""
         if isinstance(error, Refused) and error.urls is not None:
             return self._follow(error, error.urls)
+        if (isinstance(error, Refused) and str(error) == _EXPIRED and
+                error is not self._key_ended and self._expiries_left):
+            self._key_ended = error
+            self._expiries_left -= 1
+            self._warn(error)
+            return self._pause(error)
         if not _is_temporary(error) and (error is not self._key_error or
                                          self._failures + 1 >= self._key_limit):
             raise error
+        if error is not self._key_error:  # whose text may contain a secret
+            self._warn(error)
+            self.silences += _is_silence(error)
         self._hops = 0
         if self._left:
             self._left = self._left[1:]
@@ -408,6 +624,15 @@ class _Tries:
             if self._nodes.first == node:
                 self._nodes.first = self._node
         return self._pause(error)
+
+    def _warn(self, error: Exception) -> None:
+        node, now = self._url().netloc, time.monotonic()
+        text = f"{type(error).__name__}: {error}"
+        health = self._nodes.health[node]
+        if text != health.warned[0] or now >= health.warned[1] + _WARN_S:
+            health.warned = text, now
+            _log.warning("a request to %s failed with %s",
+                         node.rpartition("@")[2], text)
 
     def _follow(self, error: Refused, urls: list[str]) -> float:
         self._known = self._left = _usable(urls, self._url().scheme == "https")
@@ -422,7 +647,7 @@ class _Tries:
             return 0
         # Cells that disagree, or know of no cell, may yet hear of a change.
         if self._hops == _HOPS_MAX:
-            logging.getLogger("weir").warning("waiting for a cell: %s", error)
+            _log.warning("waiting for a cell: %s", error)
         return self._pause(error)
 
     def _pause(self, error: Exception) -> float:
@@ -436,6 +661,115 @@ def _is_temporary(error: Exception) -> bool:
     if isinstance(error, Refused):
         return bool(error.status == 429 or error.status >= 500)
     return isinstance(error, _BROKEN)
+
+
+class _Group:
+    """Publishes that share an NDJSON request, which the first of them sends."""
+
+    def __init__(self, done: Any) -> None:
+        self.done = done
+        self.bodies: list[bytes] = []
+        self.lines: list[bytes] = []
+        self.open = True
+        self._error: Optional[Exception] = None
+
+    @contextlib.contextmanager
+    def sending(self) -> Iterator[None]:
+        try:
+            with contextlib.suppress(Refused):  # see response()
+                yield
+        except _BROKEN as error:
+            self._error = error
+        finally:
+            self.open = False
+            self.done.set()
+
+    def response(self, index: int) -> Any:
+        """None if the publish must be repeated alone: its sender was cancelled,
+        or it was refused, and a line lacks the status of a refusal."""
+        if error := self._error:
+            kind = TimeoutError if _is_silence(error) else ConnectionError
+            raise kind(str(error)) from error
+        line = _parse(self.lines[index]) if index < len(self.lines) else {}
+        return line if "successful" in line else None
+
+
+class _Publishes:
+    """The running publishes of a client in one process. `event` is the class
+    Event of threading or asyncio.
+
+    A request costs Python far more than an event does, so many concurrent
+    publishes share requests. None waits for an earlier request, and namespaces
+    stay apart, so that a slow handler delays only its own."""
+
+    def __init__(self, event: Callable[[], Any]) -> None:
+        self._event, self._lock = event, threading.RLock()
+        self._running: set[int] = set()
+        self._accepted: object = None  # the last node and key that worked
+        self._groups: dict[str, _Group] = {}  # for those, by namespace
+        self._turns: dict[str, list[Any]] = {}  # by channel: running, waiting
+
+    @contextlib.contextmanager
+    def running(self, request: _Request) -> Iterator[None]:
+        self._running.add(id(request))
+        try:
+            yield
+        finally:
+            self._running.discard(id(request))
+        if (route := (request.origin, request.path,
+                      request.headers)) != self._accepted:
+            with self._lock:
+                self._accepted, self._groups = route, {}
+
+    def join(self, channel: str,
+             request: _Request) -> Optional[tuple[_Group, int]]:
+        """Returns the group and the index in it, or None to send it alone. An
+        authorizer would decide about the lines of a request one at a time."""
+        if (len(self._running) <= _ALONE_MAX or not request.body or
+                len(request.body) > _SHARED_BYTES_MAX or
+                request.headers.get("authorization", "").startswith("Bearer ")):
+            return None
+        route = request.origin, request.path, request.headers
+        namespace = channel.partition("/")[0]
+        with self._lock:
+            if route != self._accepted:
+                return None
+            group = self._groups.get(namespace)
+            if not group or not group.open or len(group.bodies) >= _SHARED_MAX:
+                group = self._groups[namespace] = _Group(self._event())
+            group.bodies.append(request.body)
+            return group, len(group.bodies) - 1
+
+    def seal(self, group: _Group, request: _Request) -> _Request:
+        with self._lock:
+            group.open = False
+            self._groups = {namespace: other for namespace, other
+                            in self._groups.items() if other.open}
+        return dataclasses.replace(
+            request, body=b"\n".join(group.bodies),
+            headers={**request.headers, "content-type": "application/x-ndjson"})
+
+    @contextlib.contextmanager
+    def replacing(self, channel: str) -> Iterator[tuple[Any, list[Any]]]:
+        """Yields an event to wait for, and the channel's queue. If the event is
+        then no longer in the queue, a newer publish has replaced this one."""
+        turn = self._event()
+        with self._lock:
+            queue = self._turns.setdefault(channel, [])
+            if len(queue) == 2:
+                queue.pop().set()
+            queue.append(turn)
+            queue[0].set()
+        try:
+            yield turn, queue
+        finally:
+            with self._lock:
+                if turn in queue:
+                    queue.remove(turn)
+                    if queue:
+                        queue[0].set()
+                    else:
+                        del self._turns[channel]
 
 
 class _Reopen(Exception):
@@ -452,21 +786,43 @@ class _Subscription(_Tries):
         self._channels, self._begin = begin.pop("channel", channels), begin
         self._until, self._live, self._batch = until, bool(live), bool(batch)
         self._wants_live = self._live
+        self._presence = begin.pop("presence", None)
+        if isinstance(self._presence, Mapping):
+            self._presence = json.dumps({"id": os.urandom(8).hex(),
+                                         **self._presence, "watch": False})
+        self.renew_at = math.inf  # in monotonic time
+        self.next_key: Optional[str] = None
         self.finished = False
-        self._key, self._unparsed = "", b""
-        self._key_ended: Optional[Refused] = None
+        self._unparsed = b""
 
     def open(self, key: str) -> _Request:
-        """If the server has ended the last stream's key, this needs another.
-        The rejection of a new stream is final, or the client would loop."""
-        if self._key_ended and key == self._key:
-            raise self._key_ended
-        self._key, self._key_ended, self._unparsed = key, None, b""
-        self._key_limit = self._limit
+        self._key_limit, self.next_key, self._unparsed = self._limit, None, b""
+        begin: dict[str, object] = {"progress": True, **self._begin}
         query = _query(channel=self._channels, until=self._until,
                        live=self._live, batch=self._batch,
-                       **{"progress": True, **self._begin})
-        return self.request(key, "GET", f"/event/stream?{query}")
+                       presence=self._presence, **begin)
+        request = self.request(key, "GET", f"/event/stream?{query}")
+        self._plan_renewal()
+        return request
+
+    def _plan_renewal(self) -> None:
+        """A function that caches its token is asked ever more often."""
+        left_s = min(_expiry(self._key) - time.time(), 86400)
+        self.renew_at = math.inf
+        if left_s > 1 and _expiry(self._key) < math.inf:
+            self.renew_at = time.monotonic() + max(left_s - _RENEW_S,
+                                                   left_s / 2)
+
+    @contextlib.contextmanager
+    def renewing(self) -> Iterator[None]:
+        """The block sets `next_key`. If that lasts longer, the client opens a
+        new stream before it closes this one, so the user stays present."""
+        with self.despite_key_error():
+            yield
+        if self.next_key and _expiry(self.next_key) > _expiry(self._key):
+            raise _Reopen
+        self.next_key = None
+        self._plan_renewal()
 
     def failed(self, error: Exception) -> float:
         return 0 if isinstance(error, _Reopen) else super().failed(error)
@@ -512,7 +868,7 @@ class _Subscription(_Tries):
                 raise ended
             if ended.kind != "ServiceUnavailable":  # the authorizer is down
                 self._key_ended = ended
-            raise ConnectionError("the server has ended the stream")
+            raise ConnectionError(f"the server has ended the stream: {ended}")
         elif kind == "end" and data["reason"] == "abandoned":
             raise (Empty if data.get("empty") else Abandoned)(data["cursor"])
         elif kind == "end":
@@ -563,6 +919,7 @@ class _Values:
         """Prepares for a new subscription, or raises a final error."""
         if error.kind not in ("UnknownCursorError", "InvalidCursorError"):
             raise error
+        _log.warning("loading the latest values again after %s", error)
         self._snapshot, self._gap = {}, None
 
 
@@ -578,7 +935,7 @@ def _blocking(build: "Callable[Concatenate[Any, _P], _Call[_T]]"
 
 class Client:
     """`urls` is one URL, or the URLs of several nodes, which the client tries
-    in turn. Threads may share a client: each call has a connection to itself.
+    in turn. Threads may share a client, and their calls run in parallel.
     After fork(), the child opens its own connections.
 
     `key` is an API key, a JWT, "Bearer " followed by the token of an
@@ -590,10 +947,11 @@ class Client:
     def __init__(self, urls: Union[str, Iterable[str]],
                  key: Union[str, Callable[[], str]], *,
                  ssl_context: "Optional[ssl.SSLContext]" = None,
-                 timeout_s: Optional[float] = 15) -> None:
+                 timeout_s: Optional[float] = _TIMEOUT_S) -> None:
         self._nodes = _Nodes(urls)
-        self._ssl_context, self._timeout_s = ssl_context, timeout_s
+        self._ssl_context, self._timeout_s = ssl_context, _timeout(timeout_s)
         self._idle = _Idle()
+        self._publishes: dict[int, _Publishes] = {}  # by process
         self.key = key
 
     def __enter__(self) -> "Client":
@@ -616,12 +974,19 @@ class Client:
     @overload
     def subscribe(self, *channels: str, until: Optional[Literal["end"]] = None,
                   live: Literal[False] = False, batch: Literal[False] = False,
-                  **begin: object
+                  after: Optional[str] = None, last: Optional[float] = None,
+                  seconds: Optional[float] = None, since: Optional[str] = None,
+                  all: bool = False, complete: bool = False,
+                  presence: Optional[Mapping[str, object]] = None
                   ) -> Generator[Union[Event, Gap], None, None]: ...
 
     @overload
     def subscribe(self, *channels: str, until: Optional[Literal["end"]] = None,
-                  live: bool = False, batch: bool = False, **begin: object
+                  live: bool = False, batch: bool = False,
+                  after: Optional[str] = None, last: Optional[float] = None,
+                  seconds: Optional[float] = None, since: Optional[str] = None,
+                  all: bool = False, complete: bool = False,
+                  presence: Optional[Mapping[str, object]] = None
                   ) -> Generator[_Item, None, None]: ...
 
     def subscribe(self, *channels: str,
@@ -636,20 +1001,40 @@ class Client:
         With until="end", it stops at the end of the channel's stream, or raises
         Abandoned. A Gap comes first if the stream's beginning has expired.
         `live` adds a Live item when the replay is over, and when the snapshot
-        after a reset is. `batch` yields Batch items instead of Event items."""
+        after a reset is. `batch` yields Batch items instead of Event items.
+        `presence` has the "id" and "info" that other members see."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch)
-        while True:
-            try:
-                request = subscription.open(self._current_key(subscription))
-                connection = self._connect(request)
-                with contextlib.closing(connection), \
-                        _send(connection, request, _SILENCE_S) as response:
-                    yield from _read(subscription, response)
-                return
-            except Exception as error:
-                pause_s = subscription.failed(error)
-            time.sleep(pause_s)
+
+        def renew() -> None:
+            if time.monotonic() >= subscription.renew_at:
+                with subscription.renewing():
+                    subscription.next_key = self._current_key(subscription)
+
+        with contextlib.ExitStack() as stream:
+            while True:
+                try:
+                    with stream.pop_all():  # closes the previous one
+                        request = subscription.open(
+                            subscription.next_key or
+                            self._current_key(subscription))
+                        connection = self._connect(request)
+                        stream.callback(connection.close)
+                        response, wire = self._send(connection, request,
+                                                    subscription, _SILENCE_S)
+                        stream.callback(_end, response, os.getpid())
+                    wire.tick, owner = lambda _: renew(), os.getpid()
+                    while not subscription.finished:
+                        if os.getpid() != owner:  # the parent's stream
+                            raise _Reopen
+                        renew()
+                        yield from subscription.feed(response.read1(65536))
+                    return
+                except Exception as error:
+                    pause_s = subscription.failed(error)
+                if not subscription.next_key:
+                    stream.close()
+                time.sleep(pause_s)
 
     def latest(self, *channels: str) -> Generator[Update, None, None]:
         """Follows the values of a namespace with keep = latest. Yields an
@@ -665,25 +1050,67 @@ class Client:
                 values.failed(error)
 
     def _run(self, call: _Call[_T]) -> _T:
-        tries, idle = _Tries(self._nodes, call.tries), self._idle
+        tries = _Tries(self._nodes, call.tries)
+        if not call.replace:
+            return self._try(call, tries)
+        with self._own().replacing(call.channel) as (turn, queue):
+            try:
+                if not turn.is_set():
+                    self._current_key(tries)  # determines the user
+                turn.wait()
+                if turn in queue:
+                    return self._try(call, tries)
+            except Exception as error:
+                return call.dropped(error)
+        return call.dropped()
+
+    def _try(self, call: _Call[_T], tries: _Tries) -> _T:
+        def fetch(request: _Request) -> bytes:
+            with idle.lend(request,
+                           lambda: self._connect(request)) as connection:
+                with self._send(connection, request, tries,
+                                call.timeout_s(self._timeout_s))[0] as response:
+                    return response.read()
+
+        idle = self._idle
         while True:
             try:
                 request = tries.request(self._current_key(tries), call.method,
                                         call.path, call.body)
-                with idle.lend(request,
-                               lambda: self._connect(request)) as connection:
-                    body = _send(connection, request,
-                                 call.timeout_s(self._timeout_s)).read()
-                return call.result(json.loads(body))
+                if call.channel and tries.is_first():
+                    return call.result(self._publish(call, request, fetch))
+                return call.result(_parse(fetch(request)))
             except Exception as error:
                 pause_s = tries.failed(error)
             time.sleep(pause_s)
 
+    def _publish(self, call: _Call[_T], request: _Request,
+                 fetch: Callable[[_Request], bytes]) -> Any:
+        """The main thread joins no group: a signal handler that publishes
+        could wait for the call that it has interrupted."""
+        publishes, response = self._own(), None
+        with publishes.running(request):
+            if (threading.get_ident() != threading.main_thread().ident and
+                    (joined := publishes.join(call.channel, request))):
+                group, index = joined
+                if index == 0:
+                    with group.sending():
+                        time.sleep(_GATHER_S)
+                        shared = publishes.seal(group, request)
+                        group.lines = fetch(shared).splitlines()
+                group.done.wait()
+                response = group.response(index)
+            return response or _parse(fetch(request))
+
+    def _own(self) -> _Publishes:
+        return (self._publishes.get(pid := os.getpid()) or
+                self._publishes.setdefault(pid, _Publishes(threading.Event)))
+
     def _current_key(self, tries: _Tries) -> str:
         if not callable(self.key):
-            return self.key
+            return tries.got_key(self.key)
         with tries.getting_key():
-            return _checked(self.key())
+            return tries.got_key(_checked(self.key()))
 
     def _connect(self, request: _Request) -> http.client.HTTPConnection:
         scheme, _, host = request.origin.partition("://")
@@ -691,31 +1118,97 @@ class Client:
             return http.client.HTTPSConnection(host, context=self._ssl_context)
         return http.client.HTTPConnection(host)
 
+    def _send(self, connection: http.client.HTTPConnection, request: _Request,
+              tries: _Tries, timeout_s: Optional[float]
+              ) -> "tuple[http.client.HTTPResponse, _Wire]":
+        def tick(left_s: float) -> None:
+            if watch.wants_probe(sock) and left_s > _PROBE_S:
+                with watch.probing(), \
+                        contextlib.closing(self._connect(request)) as probe:
+                    probe.timeout = _PROBE_S
+                    probe.request("GET", request.probe_path())
+                    probe.getresponse().close()
 
-def _send(connection: http.client.HTTPConnection, request: _Request,
-          timeout_s: Optional[float]) -> http.client.HTTPResponse:
-    connection.timeout = timeout_s
-    if connection.sock:
-        connection.sock.settimeout(timeout_s)
-    connection.request(request.method, request.path, request.body,
-                       request.headers)
-    response = connection.getresponse()
-    if response.status != 200:
-        raise request.refused(response.status, response.read())
-    return response
+        timeout_s = timeout_s or math.inf
+        watch = tries.watch(request, timeout_s)
+        connection.timeout = min(timeout_s, watch.dead_s)
+        if connection.sock:
+            connection.sock.settimeout(connection.timeout)
+            watch.reused = True
+        body = memoryview(request.body or b"")
+        length = {"content-length": str(len(body))} if body else {}
+        connection.request(request.method, request.path, None,
+                           {**request.headers, **length})
+        sock = connection.sock
+        wire = _Wire(sock, timeout_s, tick)
+        try:
+            while body:
+                body = body[wire.wait(sock.send, body[:65536]):]
+            connection.response_class = cast(Any, wire.response)
+            response = connection.getresponse()
+            if wire.ended:  # http.client takes that for the end of the headers
+                raise ConnectionError("the response was cut off")
+            watch.responded()
+            if response.status != 200:
+                with response:
+                    raise request.refused(response.status, response.read())
+        except BaseException:
+            connection.close()  # first, because its response uses the wire
+            wire.close()
+            raise
+        finally:  # a cycle would keep a discarded client's sockets open
+            connection.response_class = http.client.HTTPResponse
+        return response, wire
 
 
-def _read(subscription: _Subscription,
-          response: http.client.HTTPResponse) -> Iterator[_Item]:
-    owner = os.getpid()
-    try:
-        while not subscription.finished:
-            if os.getpid() != owner:  # it would take the parent's events
-                raise _Reopen
-            yield from subscription.feed(response.read1(65536))
-    finally:
-        if os.getpid() == owner and not response.isclosed():
-            _hang_up(response.fileno())
+class _Wire(io.RawIOBase):
+    """A socket for one request, which calls `tick` with the remaining seconds
+    while it waits. A socket's own file is unusable after a timeout."""
+    ended = False
+
+    def __init__(self, sock: socket.socket, timeout_s: float,
+                 tick: Callable[[float], None]) -> None:
+        self._sock, self._timeout_s, self.tick = sock, timeout_s, tick
+        self._file = sock.makefile("rb", 0)  # keeps the socket open
+        sock.settimeout(min(timeout_s, _TICK_S))
+
+    def wait(self, operation: Callable[[Any], int], data: Any) -> int:
+        deadline = time.monotonic() + self._timeout_s
+        while True:
+            try:
+                return operation(data)
+            except socket.timeout as error:
+                if error.errno or time.monotonic() >= deadline:
+                    raise
+            self.tick(deadline - time.monotonic())
+
+    def response(self, _: object, *args: Any,
+                 **kwargs: Any) -> http.client.HTTPResponse:
+        return http.client.HTTPResponse(cast(Any, self), *args, **kwargs)
+
+    def makefile(self, _: str) -> io.BufferedReader:
+        return io.BufferedReader(self)
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        count = self.wait(self._sock.recv_into, buffer)
+        self.ended = not count
+        return count
+
+    def fileno(self) -> int:
+        return self._sock.fileno()
+
+    def close(self) -> None:
+        self._file.close()
+        super().close()
+
+
+def _end(response: http.client.HTTPResponse, owner: int) -> None:
+    if os.getpid() == owner and not response.isclosed():
+        _hang_up(response.fileno())
+    response.close()
 
 
 def _hang_up(descriptor: int) -> None:
@@ -782,7 +1275,8 @@ class _Idle:
 
 
 if TYPE_CHECKING:
-    from _weir_asyncio import AsyncClient as AsyncClient  # noqa: F401
+    from _weir_asyncio import AsyncClient as AsyncClient
+    __all__ += ["AsyncClient"]
 else:
     def __getattr__(name: str) -> object:
         """AsyncClient is loaded on first use, and is not in __all__, so that
@@ -803,9 +1297,15 @@ def channel_segment(claim: Union[str, int]) -> str:
     return hashlib.sha256(f"{claim}".encode()).hexdigest()[:40]
 
 
-def verify(secret, headers, body, tolerance_s=300):
+class _Headers(Protocol):
+    def items(self) -> Iterable[tuple[str, str]]: ...
+
+
+def verify(secret: str, headers: _Headers, body: bytes,
+           tolerance_s: Optional[float] = 300) -> bool:
     """Returns whether a handler or webhook request has a valid signature and a
     timestamp within `tolerance_s` seconds. `body` is the raw request body."""
+    tolerance_s = 300 if tolerance_s is None else tolerance_s
     fields = {name.lower(): value for name, value in headers.items()}
     stamp = fields.get("webhook-timestamp", "")
     key = (base64.urlsafe_b64decode(secret[6:] + "==")
