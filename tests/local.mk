@@ -579,6 +579,8 @@ E2E_TESTS = \
 	%D%/e2e/file_mistakes.test \
 	%D%/e2e/weir_py.test \
 	%D%/e2e/weir_py_asyncio.test \
+	%D%/e2e/weir_py_network.test \
+	%D%/e2e/weir_py_package.test \
 	%D%/e2e/weir_py_threads.test \
 	%D%/e2e/replay_checker.test \
 	%D%/e2e/bundle.test \

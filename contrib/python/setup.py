@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Installs each module as a package with py.typed. Type checkers ignore an
+installed single module, but weir.py stays one file that users can copy."""
+from pathlib import Path
+
+import setuptools  # type: ignore[import]
+from setuptools.command.build_py import build_py  # type: ignore[import]
+
+
+class BuildPackages(build_py):  # type: ignore[misc]
+    def get_module_outfile(self, build_dir: str, package: object,
+                           module: str) -> str:
+        return str(Path(build_dir, module, "__init__.py"))
+
+    def build_module(self, module: str, module_file: str,
+                     package: object) -> None:
+        target = Path(self.get_module_outfile(self.build_lib, package, module))
+        target.parent.mkdir(parents=True, exist_ok=True)
+        target.write_bytes(Path(module_file).read_bytes())
+        target.with_name("py.typed").touch()
+        # The build of an earlier release may have left this.
+        target.parent.with_suffix(".py").unlink(missing_ok=True)
+
+
+if __name__ == "__main__":
+    setuptools.setup(cmdclass={"build_py": BuildPackages})
