@@ -22,9 +22,9 @@ except ModuleNotFoundError as missing:
 
 from weir import (_CONNECTIONS_MAX, _GATHER_S, _PROBE_S, _SILENCE_S, _TICK_S,
                   _TIMEOUT_S, Event, Gap, Refused, Update, _Call, _Calls,
-                  _checked, _hang_up, _Item, _Nodes, _parse, _Publishes,
-                  _Reopen, _Request, _Subscription, _timeout, _Tries, _Values,
-                  _Watch, _wrap)
+                  _checked, _hang_up, _is_silence, _Item, _Nodes, _parse,
+                  _Publishes, _Reopen, _Request, _Subscription, _timeout,
+                  _Tries, _Values, _Watch, _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -303,6 +303,8 @@ def _standard_errors() -> Iterator[None]:
         raise TimeoutError(str(error) or "timed out") from error
     except aiohttp.InvalidURL:  # a ValueError, which no retry would cure
         raise
+    except aiohttp.ServerDisconnectedError as error:  # may quote the headers
+        raise ConnectionError("Server disconnected") from error
     except aiohttp.ClientError as error:
         raise ConnectionError(str(error)) from error
 
@@ -326,7 +328,7 @@ class _Guard:
                  timeout_s: float | None) -> None:
         self._session, self._request = session, request
         self.watch = tries.watch(request, timeout_s)
-        self.needs_new = tries.silences > 0  # idle connections may be dead too
+        self.silences = session.silences
         self.transport: asyncio.Transport | None = None
         self.error: Exception | None = None
 
@@ -339,6 +341,8 @@ class _Guard:
     def __exit__(self, _: object, error: object, __: object) -> None:
         self.current.set(None)
         self._pending.cancel()
+        if self.error or isinstance(error, OSError) and _is_silence(error):
+            self._session.silences += 1
         if self.error and not isinstance(error, asyncio.CancelledError):
             raise self.error from None
 
@@ -361,8 +365,10 @@ class _Guard:
 
 
 class _Connector(aiohttp.TCPConnector):
-    """Shows a guard its request's connection before there is a response."""
-    _used: weakref.WeakSet[Any] = weakref.WeakSet()
+    """Shows a guard its request's connection before there is a response.
+    After a request has timed out, idle connections may be dead too, so each has
+    its session's count of such requests at its last use."""
+    _used: weakref.WeakKeyDictionary[Any, int] = weakref.WeakKeyDictionary()
 
     async def connect(self, *args: Any, **kwargs: Any) -> Any:
         guard = _Guard.current.get()
@@ -370,12 +376,13 @@ class _Connector(aiohttp.TCPConnector):
             raise guard.error
         connection = await super().connect(*args, **kwargs)
         if guard:
-            while guard.needs_new and connection.protocol in self._used:
+            silences = guard.silences
+            while self._used.get(connection.protocol, math.inf) < silences:
                 connection.close()
                 connection = await super().connect(*args, **kwargs)
             guard.transport = connection.transport
             guard.watch.reused = connection.protocol in self._used
-            self._used.add(connection.protocol)
+            self._used[connection.protocol] = silences
         return connection
 
 
@@ -397,6 +404,7 @@ class _Session:
         self._ssl_context, self._http = ssl_context, _pool(ssl_context)
         self.turns = asyncio.Semaphore(_CONNECTIONS_MAX)
         self.replace_turns = asyncio.Semaphore(_CONNECTIONS_MAX)
+        self.silences = 0
         self.publishes = _Publishes(asyncio.Event)
         self._awaited: set[asyncio.Future[Any]] = set()
         self._responses: set[aiohttp.ClientResponse] = set()

@@ -506,7 +506,7 @@ class _Tries:
     def __init__(self, nodes: _Nodes, limit: Optional[float]) -> None:
         self._nodes, self._node = nodes, nodes.first
         self._limit = _TRIES if limit is None else limit
-        self._failures = self.silences = 0
+        self._failures = self._silences = 0
         self._author: Optional[str] = None  # the key when the call was made
         self._earlier_key = nodes.last_key
         self._key = ""  # of the last request
@@ -530,8 +530,8 @@ class _Tries:
         of tries waits longer. A connection that has died behind a proxy looks
         like a slow handler, so a call suspects that only once, if it has a try
         left, and if its timeout does not say that responses take long."""
-        rounds = min(self.silences // len(self._nodes.urls), 2)
-        suspects = (not self.silences and self._failures + 1 < self._limit and
+        rounds = min(self._silences // len(self._nodes.urls), 2)
+        suspects = (not self._silences and self._failures + 1 < self._limit and
                     (timeout_s or math.inf) <= _TIMEOUT_S and
                     "&wait=" not in request.path and
                     len(request.body or b"") <= _STALE_BYTES_MAX)
@@ -595,7 +595,7 @@ class _Tries:
         """Once the client's own cell serves the channel, the last referral is
         outdated, and its URLs must not get the key again."""
         self._failures, self._hops, self._hop_limit = 0, 0, self._limit
-        self.silences, self._expiries_left = 0, math.inf
+        self._silences, self._expiries_left = 0, math.inf
         if not self._left:
             self._known = []
 
@@ -614,7 +614,7 @@ class _Tries:
             raise error
         if error is not self._key_error:  # whose text may contain a secret
             self._warn(error)
-            self.silences += _is_silence(error)
+            self._silences += _is_silence(error)
         self._hops = 0
         if self._left:
             self._left = self._left[1:]
