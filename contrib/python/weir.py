@@ -695,8 +695,8 @@ class _Group:
 
 
 class _Publishes:
-    """The running publishes of a client in one process. `event` is the class
-    Event of threading or asyncio.
+    """The running publishes of a client in one process. `event` is _Latch or
+    asyncio.Event.
 
     A request costs Python far more than an event does, so many concurrent
     publishes share requests. None waits for an earlier request, and namespaces
@@ -1104,7 +1104,7 @@ class Client:
 
     def _own(self) -> _Publishes:
         return (self._publishes.get(pid := os.getpid()) or
-                self._publishes.setdefault(pid, _Publishes(threading.Event)))
+                self._publishes.setdefault(pid, _Publishes(_Latch)))
 
     def _current_key(self, tries: _Tries) -> str:
         if not callable(self.key):
@@ -1159,6 +1159,27 @@ class Client:
         finally:  # a cycle would keep a discarded client's sockets open
             connection.response_class = http.client.HTTPResponse
         return response, wire
+
+
+class _Latch:
+    """An event that wakes its threads one after another. threading.Event wakes
+    all at once, and their contention costs a third of a busy client's time."""
+
+    def __init__(self) -> None:
+        self._lock, self._set = threading.Lock(), False
+        self._lock.acquire()
+
+    def is_set(self) -> bool:
+        return self._set
+
+    def set(self) -> None:
+        if not self._set:
+            self._set = True
+            self._lock.release()
+
+    def wait(self) -> None:
+        with self._lock:
+            pass
 
 
 class _Wire(io.RawIOBase):
