@@ -1601,9 +1601,8 @@ class Fifo extends Set {
  */
 
 // The kinds of publish, which take turns.
-const SINGLE = 0; // small, and its channel has nothing in flight
-const BULK = 1;
-const REPLACEABLE = 2;
+const ORDERED = 0;
+const REPLACEABLE = 1;
 
 // The pending publishes of one channel.
 class Lane {
@@ -1651,7 +1650,7 @@ class Lane {
 class SendWindow {
     /** @type {Map<string, Flight>} */
     #flights = new Map();
-    #counts = [0, 0, 0]; // of each kind
+    #counts = [0, 0]; // of each kind
     #bytes = 0;
     #size = WINDOW_FIRST;
     #sizeBytes = WINDOW_BYTES_MIN;
@@ -1679,12 +1678,20 @@ class SendWindow {
     }
 
     /**
-     * No kind blocks another, and a slow handler blocks no other channel.
+     * Neither kind blocks the other. Publishes that await a slow handler are no
+     * backlog, so without a rate limit their number matters only to an older
+     * node, where a subscribe cannot overtake them.
      * @param {number} kind
+     * @param {Publish} publish
      */
-    admits(kind) {
-        return this.#counts[kind] === 0 || kind === SINGLE && !this.paced ||
-            this.#flights.size < this.#size && this.#bytes < this.#sizeBytes;
+    admits(kind, {lane, bytes}) {
+        const room = this.#bytes < this.#sizeBytes;
+        const single = lane.inFlight.size === 0 && bytes <= SMALL_BYTES;
+
+        return this.#counts[kind] === 0 ||
+            room && this.#flights.size < this.#size ||
+            kind === ORDERED && !this.paced &&
+                (single || room && this.#max === WINDOW_MAX);
     }
 
     /**
@@ -1729,15 +1736,20 @@ class SendWindow {
     }
 }
 
-// Holds WebSocket publishes until they settle, and sends them: each channel in
-// order, and the channels in turn.
+// Holds WebSocket publishes until they settle, and sends them in call order.
+// Those with `replace`, and those of a channel that waits after a refusal, keep
+// only the order of their channel.
 class PublishQueue {
     #client;
     /** @type {Map<string, Lane>} */
     #lanes = new Map();
-    /** @type {Fifo<Lane>[]} Lanes that can send, by their next one's kind. */
-    #ready = [new Fifo(), new Fifo(), new Fifo()];
-    #turn = SINGLE;
+    /** @type {Set<Publish>} */
+    #all = new Set();
+    /** @type {Fifo<Publish>} Those that await their turn in the call order. */
+    #ordered = new Fifo();
+    /** @type {Fifo<Lane>[]} Lanes that can send any other, by its kind. */
+    #ready = [new Fifo(), new Fifo()];
+    #turn = ORDERED;
     /** @type {Connection | null} */
     #connection = null;
     /** @type {SendWindow | null} */
@@ -1778,6 +1790,7 @@ class PublishQueue {
             const replaced = replace && lane.replaceable;
 
             this.#lanes.set(name, lane);
+            this.#all.add(publish);
             lane.all.add(publish);
             lane.unsent.add(publish);
             if (replaced && !lane.inFlight.has(replaced)) {
@@ -1785,6 +1798,8 @@ class PublishQueue {
             }
             if (replace) {
                 lane.replaceable = publish;
+            } else {
+                this.#ordered.add(publish);
             }
             this.#advance(lane);
         });
@@ -1795,7 +1810,7 @@ class PublishQueue {
      * @param {string | null} user
      */
     assign(user) {
-        for (const publish of this.#publishes()) {
+        for (const publish of this.#all) {
             publish.user ??= user;
         }
     }
@@ -1813,7 +1828,7 @@ class PublishQueue {
 
     disconnected() {
         this.#connection = this.#window = null;
-        for (const publish of this.#publishes()) {
+        for (const publish of this.#all) {
             if (publish.replace) {
                 this.#settle(publish, null);
             } else if (publish.lane.inFlight.has(publish) &&
@@ -1828,6 +1843,7 @@ class PublishQueue {
             lane.refused.clear();
             lane.unsent = new Fifo(lane.all);
         }
+        this.#ordered = new Fifo(this.#all);
     }
 
     // A program may publish a burst and close without waiting for responses.
@@ -1838,19 +1854,14 @@ class PublishQueue {
     /** @param {WeirError} error */
     rejectAll(error) {
         this.#connection = this.#window = null;
-        for (const publish of this.#publishes()) {
+        for (const publish of this.#all) {
             this.#settle(publish, publish.replace ? null : error);
         }
     }
 
     /** @param {string} [limit] The setting that the node names. */
     delayed(limit = 'limits.connection_publishes_per_second, or another') {
-        const begins = this.#window?.paced === false;
-
         this.#window?.shrink();
-        if (begins) {
-            this.#lanes.forEach((lane) => this.#schedule(lane));
-        }
         this.#client.reporter.warn('paced',
             `the node is delaying publishes because of a limit (${limit})`);
     }
@@ -1873,10 +1884,6 @@ class PublishQueue {
         this.#send();
     }
 
-    #publishes() {
-        return [...this.#lanes.values()].flatMap(({all}) => [...all]);
-    }
-
     /**
      * @param {Publish} publish
      * @param {WeirError | null} error
@@ -1886,6 +1893,8 @@ class PublishQueue {
         const {lane} = publish;
 
         clearTimeout(publish.timer);
+        this.#all.delete(publish);
+        this.#ordered.delete(publish);
         [lane.all, lane.unsent, lane.inFlight, lane.refused]
             .forEach((set) => set.delete(publish));
         if (lane.replaceable === publish) {
@@ -1965,35 +1974,52 @@ class PublishQueue {
     /** @param {Lane} lane */
     #schedule(lane) {
         const next = this.#next(lane);
-        // Under a rate limit, a backlog must not delay the quiet channels.
-        const single = lane.inFlight.size === 0 && next?.bytes <= SMALL_BYTES &&
-            !(lane.all.size > WINDOW_FIRST && this.#window.paced);
-        const kind = next?.replace ? REPLACEABLE : single ? SINGLE : BULK;
+        const kind = next && !this.#ordered.has(next) &&
+            (next.replace ? REPLACEABLE : ORDERED);
 
         this.#ready.forEach((lanes, index) =>
-            next && index === kind ? lanes.add(lane) : lanes.delete(lane));
+            index === kind ? lanes.add(lane) : lanes.delete(lane));
+    }
+
+    /**
+     * @param {number} kind
+     * @returns {Publish | undefined} The one whose turn it is, if it may go.
+     */
+    #first(kind) {
+        for (const lanes = this.#ready[kind]; lanes.size > 0;) {
+            const next = this.#next(lanes.first);
+
+            if (next) {
+                return next;
+            }
+            lanes.delete(lanes.first);
+        }
+        while (kind === ORDERED && this.#ordered.size > 0) {
+            const {first} = this.#ordered;
+
+            if (first.lane.refused.size === 0) {
+                return this.#next(first.lane);
+            }
+            this.#ordered.delete(first);
+        }
+        return undefined;
     }
 
     /** @param {boolean} [all] As much as the node reads. */
     #send(all) {
-        while (this.#connection !== null) {
-            const kind = [0, 1, 2].map((n) => (this.#turn + n) % 3).find((it) =>
-                this.#ready[it].size > 0 && (all || this.#window.admits(it)));
+        for (let idle = 0; this.#connection !== null && idle < 2; idle++) {
+            const kind = this.#turn;
+            const publish = this.#first(kind);
 
-            if (kind === undefined) {
-                return;
+            if (publish && (all || this.#window.admits(kind, publish))) {
+                if (!this.#transmit(publish, kind)) {
+                    return; // a large one keeps its turn until there is room
+                }
+                this.#ready[kind].delete(publish.lane);
+                this.#schedule(publish.lane);
+                idle = -1;
             }
-            const lane = this.#ready[kind].first;
-            const publish = this.#next(lane);
-
-            // A large publish keeps its turn until there is room for it.
-            this.#turn = kind;
-            if (publish && !this.#transmit(publish, kind)) {
-                return;
-            }
-            this.#turn++;
-            this.#ready[kind].delete(lane);
-            this.#schedule(lane);
+            this.#turn = 1 - kind;
         }
     }
 
@@ -2017,6 +2043,7 @@ class PublishQueue {
         }
         const id = `p${++this.#lastId}`;
 
+        this.#ordered.delete(publish);
         lane.key = key;
         lane.unsent.delete(publish);
         lane.inFlight.add(publish);

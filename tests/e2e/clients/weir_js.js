@@ -16,6 +16,7 @@ const callbacks = require('./weir_js_callbacks');
 const clock = require('./weir_js_clock');
 const latest = require('./weir_js_latest');
 const optionCases = require('./weir_js_options');
+const queue = require('./weir_js_queue');
 const streams = require('./weir_js_streams');
 const {Weir: Node, stopAll} = require('./weir');
 
@@ -800,6 +801,7 @@ async function main() {
         'a wrong key is refused': wrongKey,
         ...callbacks({library, using, listen, arrived}),
         ...clock,
+        ...queue,
         ...optionCases({using, listen, arrived, client}),
         ...streams({using, WebSocket}),
         ...latest({using, WebSocket}),

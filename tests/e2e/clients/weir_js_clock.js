@@ -1,140 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Cases of weir_js.js about time. Each loads its own copy of the library with
-// a fake clock, and sockets whose responses the case controls.
+// Cases of weir_js.js about dead connections, tokens and close().
 'use strict';
 
 const assert = require('assert');
-const fs = require('fs');
-const path = require('path');
-const {compileFunction} = require('vm');
+const {World, NEW_NODE, URLS, jwt, opened, outcome} =
+    require('./weir_js_world');
 
-const SOURCE = fs.readFileSync(
-    path.join(__dirname, '../../../contrib/js/weir.js'), 'utf8')
-    .replace('export default', 'return').replace(/^export /gm, '');
-const URLS = ['http://127.0.0.1:1', 'http://127.0.0.1:2']; // never contacted
-const NEW_NODE = {windowBytes: 1 << 20};
 const HOUR = 3600000;
 const same = assert.deepStrictEqual;
-const turn = () => new Promise(setImmediate);
-const outcome = (promise) =>
-    promise.then((it) => it?.dropped ? 'dropped' : 'ok', (it) => it.errorType);
-const jwt = (claims) =>
-    `eyJ.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.x`;
-
-class World {
-    now = 1e12;
-    timers = new Set();
-    sockets = [];
-    sent = [];
-    warnings = [];
-    page = new EventTarget(); // both the window and the document
-    serve = (message) => this.respond(message);
-
-    constructor(options, ack = NEW_NODE) {
-        const world = this;
-        const start = (repeat) => (call, ms) => {
-            const timer = {call, ms, repeat, at: this.now + ms};
-
-            assert.ok(ms < 2 ** 31, `a timer of ${ms} ms`);
-            this.timers.add(timer);
-            return timer;
-        };
-        const stop = (timer) => this.timers.delete(timer);
-        const globals = {setTimeout: start(false), setInterval: start(true),
-            clearTimeout: stop, clearInterval: stop,
-            Date: {now: () => this.now}, document: this.page,
-            globalThis: {document: this.page},
-            addEventListener: (...it) => this.page.addEventListener(...it),
-            removeEventListener: (...it) =>
-                this.page.removeEventListener(...it),
-            console: {warn: (text) => this.warnings.push(text)}};
-        const Weir = compileFunction(`'use strict'; ${SOURCE}`,
-            Object.keys(globals))(...Object.values(globals));
-
-        class WebSocket {
-            bytesRead = 0;
-
-            constructor() {
-                world.sockets.push(world.socket = this);
-                queueMicrotask(() => this.onopen());
-            }
-
-            once(_, upgraded) {
-                upgraded({socket: this});
-            }
-
-            send(text) {
-                const message = {...JSON.parse(text), socket: this};
-
-                world.sent.push(message);
-                queueMicrotask(() => this.frozen || world.serve(message));
-            }
-
-            say(message) {
-                this.bytesRead++;
-                this.onmessage({data: JSON.stringify(message)});
-            }
-
-            close() {
-                this.closed = true;
-            }
-        }
-
-        this.ack = ack;
-        this.after = globals.setTimeout;
-        this.weir = new Weir({urls: URLS, urlOrder: 'listed', apiKey: 'key',
-            random: () => 0.5, WebSocket, ...options});
-    }
-
-    respond({socket, type, id}, errorType) {
-        socket.say(errorType
-            ? {type: `${type}_error`, id, errors: [{errorType}]}
-            : type === 'connection_init' ? {type: 'connection_ack', ...this.ack}
-                : {type: `${type}_success`, id, cursor: 'c', failed: []});
-    }
-
-    // Returns the list in which messages of this type wait.
-    hold(type) {
-        const held = [];
-
-        this.serve = (it) =>
-            it.type === type ? held.push(it) : this.respond(it);
-        return held;
-    }
-
-    cut() {
-        this.socket.onclose({code: 1006, reason: ''});
-    }
-
-    get published() {
-        return this.sent.flatMap(({events = []}) => events.map(Number));
-    }
-
-    async pass(ms) {
-        for (const end = this.now + ms; ;) {
-            await turn();
-            const next = [...this.timers].reduce(
-                (a, b) => b.at < a.at ? b : a, {at: Infinity});
-
-            this.now = Math.max(this.now, Math.min(end, next.at));
-            if (next.at > end) {
-                return;
-            }
-            next.at = this.now + next.ms;
-            if (!next.repeat) {
-                this.timers.delete(next);
-            }
-            next.call();
-        }
-    }
-}
-
-async function opened(options, ack) {
-    const world = new World(options, ack);
-
-    await world.weir.connect();
-    return world;
-}
 
 const liveness = {
     async 'a dead connection is left in 10 s, or in 40 s when idle'() {
@@ -210,83 +83,6 @@ const liveness = {
         same(world.weir.url, URLS[1]);
         await world.pass(100000);
         same(await page, 'größer');
-    },
-};
-
-const queue = {
-    async 'a paced backlog waits in the client, and others overtake it'() {
-        const world = await opened({}, {});
-        const held = world.hold('publish');
-
-        for (let n = 0; n < 2000; n++) {
-            world.weir.publish(`/bulk/${n % 40}`, n);
-        }
-        for (let n = 0; n < 50; n++) {
-            await turn();
-            world.socket.say({type: 'ka', delayed: held[0].id});
-            world.respond(held.shift());
-        }
-        world.weir.publish('/edit', -1);
-        await turn();
-        assert.ok(held.length <= 3, `${held.length} in flight`);
-        for (let n = 0; n < 4; n++) {
-            world.respond(held.shift());
-            await turn();
-        }
-        assert.ok(world.published.includes(-1));
-        assert.ok(world.published.every((n) => n < 3 * 40), 'turns');
-        same(world.warnings.length, 1);
-    },
-    async 'the window grows to 5,000 publishes a second at 100 ms'() {
-        const world = await opened();
-        const held = world.hold('publish');
-
-        for (let n = 0; n < 10000;) {
-            do {
-                world.weir.publish(`/answers/${n % 100}`, n);
-            } while (++n % 500 !== 0);
-            await world.pass(100);
-            held.splice(0).forEach((it) => world.respond(it));
-        }
-        same(world.published.length, 10000);
-    },
-    async 'a server that refuses above its rate stores all in order'() {
-        const world = await opened({}, {});
-        const numbers = [...Array(200).keys()];
-        const stored = [];
-        const start = world.now;
-
-        world.serve = (message) => {
-            const full = message.events &&
-                stored.length >= 25 + (world.now - start) / 40;
-
-            if (message.events && !full) {
-                stored.push(Number(message.events[0]));
-            }
-            world.respond(message, full && 'LimitExceededError');
-        };
-        numbers.forEach((n) => world.weir.publish(n % 2 ? '/a/b' : 'a/b/', n));
-        await world.pass(2000);
-        world.cut();
-        await world.pass(10000);
-        same(stored, numbers);
-    },
-    async 'replace keeps the newest event, and none while offline'() {
-        const world = await opened();
-        const move = (n) =>
-            outcome(world.weir.publish('/a', n, {replace: true}));
-
-        same(await Promise.all([move(1), move(2), move(3),
-            outcome(world.weir.publish('/a', 4)), move(5), move(6)]),
-        ['ok', 'dropped', 'ok', 'ok', 'dropped', 'ok']);
-        const pending = [move(7), move(8)];
-
-        world.cut();
-        same(await Promise.all([...pending, move(9)]),
-            Array(3).fill('dropped'));
-        await world.pass(1000);
-        same(await move(10), 'ok');
-        same(world.published, [1, 3, 4, 6, 7, 10]);
     },
 };
 
@@ -446,4 +242,4 @@ const closing = {
     },
 };
 
-module.exports = {...liveness, ...queue, ...tokens, ...closing};
+module.exports = {...liveness, ...tokens, ...closing};
