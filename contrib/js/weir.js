@@ -364,7 +364,8 @@ function readToken(key) {
 
 function userChanged() {
     return new WeirError('UserChanged', 'the apiKey function now returns ' +
-        "another user's credential, so the request was not sent with it");
+        "another user's credential, so the request was not sent with it " +
+        '(after a change of users, await renew() before you publish)');
 }
 
 /** @returns {import('./weir.js').PublishResult} */
@@ -2334,8 +2335,12 @@ export class Weir {
     // Asks for the key again and gives it to the server, which keeps what the
     // key before allowed, and this one does, as long as this one lasts.
     async renew() {
+        if (this.#closeRequested && this.#lateSender !== null) {
+            await this.#lateSender.renew();
+            return;
+        }
         const connections = new Map(
-            [this, ...this.#cells].map((it) => [it, it.#connection]));
+            [...this.#cells].map((it) => [it, it.#connection]));
         const closes = this.#closes;
 
         try {
@@ -2344,6 +2349,7 @@ export class Weir {
 
             if (closes === this.#closes && this.#state !== 'closed') {
                 this.#noteUser(key);
+                this.#useKey(this.#connection, key);
             }
             connections.forEach((old, client) => client.#useKey(old, key));
         } catch (error) {

@@ -129,6 +129,25 @@ const tokens = {
         await weir.publish('/a', 1);
         same(sent.at(-1).authorization.authorization, jwt({sub: 'bob'}));
     },
+    async 'renew() reaches a socket that is opening, or is temporary'() {
+        for (const closed of [false, true]) {
+            let sub = 'ann';
+            const {weir, sent} = new World({apiKey: () => jwt({sub})});
+
+            if (closed) {
+                weir.close();
+            }
+            const first = weir.publish('/a', 1);
+
+            sub = 'bob';
+            await weir.renew();
+            await Promise.all([first, weir.publish('/a', 2)]);
+            await weir.publish('/a', 3);
+            same(sent.filter(({events}) => events)
+                .map((it) => it.authorization.authorization),
+            ['ann', 'bob', 'bob'].map((it) => jwt({sub: it})));
+        }
+    },
     async 'a subscribe outlasts several tokens that expire on the way'() {
         let calls = 0;
         const world = await opened({apiKey: () => jwt({n: ++calls})});
