@@ -20,6 +20,7 @@ const IDLE_PROBE_MS = 30000; // a node sends a keep-alive every 25 s
 const PROBE_TIMEOUT_MS = 5000; // doubled after each timeout, up to:
 const PROBE_TIMEOUT_MS_MAX = 160000;
 const SLOW_BYTES_PER_MS = 16; // the upload rate to allow for
+const SLOW_LINK_MS = 300000; // for how long a slow download is remembered
 const FAST_MS = 1000; // a response within this time has met no backlog
 const TICK_MS = 1000;
 const WARN_MS = 60000; // between two warnings about retries of one kind
@@ -452,6 +453,7 @@ class Connection {
     #requests = new Map();
     #stream = null; // the TCP socket, with the package ws
     #bytesRead = 0;
+    #download = {ms: 0, at: 0}; // the last large message that delayed a probe
     #firstKey;
     #former = null; // the previous user and their authorization
     #expiresAt = NaN; // of the key, by this machine's clock
@@ -525,6 +527,9 @@ class Connection {
             this.end(new WeirError('ConnectionLost',
                 `${this.url} sent invalid JSON`));
             return;
+        }
+        if (this.#probedMs > FAST_MS && text.length > SMALL_BYTES) {
+            this.#download = {ms: this.#waitedMs, at: Date.now()};
         }
         this.#heard();
         if (/(success|error)$/.test(message.type)) {
@@ -611,8 +616,11 @@ class Connection {
         // Newer nodes send keep-alives during an upload.
         const uploadMs = this.windowBytes ? 0 : [...this.#requests.values()]
             .reduce((a, b) => Math.max(a, b), 0) / SLOW_BYTES_PER_MS;
+        const {ms, at} = this.#download;
+        const downloadMs = Date.now() - at < SLOW_LINK_MS ? 2 * ms : 0;
 
-        if (this.#probedMs >= Math.max(this.probeTimeoutMs, uploadMs)) {
+        if (this.#probedMs >=
+            Math.max(this.probeTimeoutMs, uploadMs, downloadMs)) {
             this.probeTimeoutMs =
                 Math.min(2 * this.probeTimeoutMs, PROBE_TIMEOUT_MS_MAX);
             this.end(new WeirError('ConnectionLost', `${this.url} timed out`,

@@ -68,6 +68,28 @@ const liveness = {
         await world.pass(45000);
         assert.ok(ready);
     },
+    async 'a browser remembers for a while that downloads are slow'() {
+        const world = await opened();
+        const {socket, weir} = world;
+
+        for (const ms of [8000, 14000, 20000]) {
+            const from = world.sent.length;
+
+            socket.frozen = true;
+            weir.publish('/a', 1);
+            await world.pass(ms);
+            socket.frozen = false;
+            socket.say({type: 'data', event: 'x'.repeat(10 * ms)});
+            world.sent.slice(from).forEach((it) => world.respond(it));
+            await world.pass(60000);
+            assert.ok(!socket.closed, `a download of ${ms} ms`);
+        }
+        await world.pass(300000);
+        socket.frozen = true;
+        weir.publish('/a', 1);
+        await world.pass(10000);
+        assert.ok(socket.closed);
+    },
     async 'HTTP leaves a silent node in 10 s, and awaits a slow page'() {
         const parts = [...Buffer.from('"größer"')];
         const pull = (stream) => new Promise((end) => world.after(end, 8000))
