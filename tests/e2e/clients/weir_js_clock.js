@@ -90,6 +90,17 @@ const liveness = {
         await world.pass(10000);
         assert.ok(socket.closed);
     },
+    async 'HTTP does not repeat a publish whose handler takes 9.5 s'() {
+        let posts = 0;
+        const world = new World({fetch: () => new Promise((end) => {
+            posts++;
+            world.after(() => end(new Response('{}')), 9500);
+        })});
+        const result = world.weir.publish('/a', 1, {transport: 'http'});
+
+        await world.pass(20000);
+        same([await outcome(result), posts], ['ok', 1]);
+    },
     async 'HTTP leaves a silent node in 10 s, and awaits a slow page'() {
         const parts = [...Buffer.from('"größer"')];
         const pull = (stream) => new Promise((end) => world.after(end, 8000))
