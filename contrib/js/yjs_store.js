@@ -30,10 +30,12 @@ const SLACK_BYTES = 64 << 10;
 const MEASURE_EVERY = 8; // merges for each measurement of a snapshot's size
 const REMOVALS_IN_FLIGHT = 4; // few, because an edit may wait behind them
 
-// Only time tells an abandoned upload from a slow one. An upload stops counting
-// long before any client may remove it. The first two are part of the format.
+// Only time tells an abandoned upload from a slow one, or from one that is
+// complete across a partition; a cluster forgets a member after seven days. An
+// upload stops counting long before any client may remove it. The first two are
+// part of the format.
 const UPLOAD_MS_MAX = 30 * 60000;
-const ABANDONED_MS = 120 * 60000;
+const ABANDONED_MS = 8 * 24 * 60 * 60000;
 const ACTIVE_MS = 5 * 60000;
 
 const NodeBuffer = globalThis.Buffer; // Node 18's atob() takes seconds for 5 MB
@@ -317,8 +319,10 @@ export class Store {
             return true;
         }
         const now = all.reduce((time, it) => Math.max(time, it.last), 0);
+        // Short visits must not leave half a snapshot each.
+        const pauseMs = ACTIVE_MS * uploads.length ** 2;
         const merge = this.#plan(current.filter((it) => it.applied),
-            uploads.some((it) => now - it.last < ACTIVE_MS));
+            uploads.some((it) => now - it.last < pauseMs));
 
         if (merge === null) {
             return false;

@@ -10,6 +10,7 @@ const {Editor, SETTINGS, closeAll, dataBytes, lib, load} =
     require('./yjs_world');
 
 const HOUR_MS = 3600000;
+const DAY_MS = 24 * HOUR_MS;
 const LARGE = 'x'.repeat(300000); // three parts
 const node = new Node(`${SETTINGS}
     namespace "plain" { presence = true }
@@ -213,17 +214,17 @@ test('a merge that is acknowledged but dropped removes nothing', async () => {
     await assertStored('a'.repeat(70));
 });
 
-test('half a snapshot is harmless, and goes after two hours', async () => {
+test('half a snapshot is harmless, and goes after eight days', async () => {
     const ann = await join();
 
     await ann.type(LARGE + LARGE);
     ann.text.delete(0, LARGE.length);
     await ann.hold(isLastPart).reached();
     ann.die();
-    for (const [hours, left] of [[1.9, 2], [2.1, 0]]) {
+    for (const [days, left] of [[7.9, 2], [8.1, 0]]) {
         const eve = new Editor([node], room);
 
-        eve.age = () => eve.provider.synced ? 0 : hours * HOUR_MS;
+        eve.age = () => eve.provider.synced ? 0 : days * DAY_MS;
         await eve.provider.flush();
         await eve.type('x');
         await tap.until(async () => [...(await eve.stored()).values.values()]
@@ -233,12 +234,25 @@ test('half a snapshot is harmless, and goes after two hours', async () => {
     await assertStored(`${LARGE}xx`);
 });
 
+test('each abandoned upload delays the next snapshot more', async () => {
+    const ann = await join();
+
+    ann.age = (value) => value?.parts === 9 ? HOUR_MS : 0;
+    for (const id of 'abcd') {
+        await ann.weir.publish(`${room}/y-${id}-0`, {v: 1, parts: 9, data: ''});
+    }
+    await ann.type(LARGE);
+    ann.text.delete(0, LARGE.length);
+    await ann.type('a', 3);
+    assert(!ann.sent.some((value) => value?.replaces));
+});
+
 test('a writer that sleeps through an upload repeats it', async () => {
     const [ann, bob] = [await join(), await join()];
     const hold = ann.hold(isLastPart);
     const {now} = Date;
 
-    bob.age = (value) => value?.parts ? 3 * HOUR_MS : 0;
+    bob.age = (value) => value?.parts ? 9 * DAY_MS : 0;
     const typed = ann.type(LARGE);
 
     await hold.reached();
