@@ -147,9 +147,10 @@ export class Store {
         return true;
     }
 
-    /** A new snapshot of the values follows. */
+    /** A new snapshot follows, perhaps from a node that is far behind. */
     reset() {
         this.#records.clear();
+        this.#writtenAt = 0;
     }
 
     /**

@@ -6,7 +6,7 @@ const assert = require('assert/strict');
 const fs = require('fs');
 const tap = require('./tap');
 const {Weir: Node, stopAll} = require('./weir');
-const {Editor, SETTINGS, closeAll, dataBytes, lib, load} =
+const {Editor, SETTINGS, backUp, closeAll, dataBytes, lib, load} =
     require('./yjs_world');
 
 const HOUR_MS = 3600000;
@@ -151,6 +151,26 @@ test('an open editor restores what a node has lost', async () => {
     fs.rmSync(`${node.dir}/data`, {recursive: true});
     await node.start();
     await (await join({readOnly: true})).shows('a');
+});
+
+test('half an upload on an outdated node is not removed', async () => {
+    const ann = await join();
+    const hold = ann.hold(isLastPart);
+
+    ann.text.insert(0, LARGE);
+    await hold.reached();
+    const restore = await backUp(node);
+
+    hold.release();
+    await ann.provider.flush();
+    const bob = await join();
+
+    await bob.type('b');
+    await ann.shows(`${LARGE}b`);
+    ann.die();
+    bob.age = () => 9 * DAY_MS;
+    await restore(bob);
+    assert(!bob.sent.includes(null));
 });
 
 test('typing does not rewrite 5 MB, and deleting frees them', async () => {

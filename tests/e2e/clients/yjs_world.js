@@ -99,10 +99,25 @@ class Editor {
     }
 }
 
+// The result restores the node's data, and waits for an editor to sync.
+async function backUp(node) {
+    await node.stop();
+    fs.cpSync(`${node.dir}/data`, `${node.dir}/backup`, {recursive: true});
+    await node.start();
+    return async ({provider}) => {
+        await node.stop();
+        await tap.until(() => !provider.synced, 'the disconnect');
+        fs.rmSync(`${node.dir}/data`, {recursive: true});
+        fs.renameSync(`${node.dir}/backup`, `${node.dir}/data`);
+        await node.start();
+        await provider.flush();
+    };
+}
+
 function dataBytes(values) {
     return values.reduce((sum, it) => sum + (it?.data?.length ?? 0) * 0.75, 0);
 }
 
 const closeAll = () => editors.forEach((editor) => editor.die());
 
-module.exports = {Editor, SETTINGS, closeAll, dataBytes, lib, load};
+module.exports = {Editor, SETTINGS, backUp, closeAll, dataBytes, lib, load};
