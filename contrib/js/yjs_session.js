@@ -45,6 +45,7 @@ export class Session {
     #queue;
     #writes = 0; // in flight
     #compacting = false;
+    #resets = 0;
     #compactAt = 0; // after a failure
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #timer;
@@ -135,6 +136,7 @@ export class Session {
             // After a restore, the nodes can lack edits that this client has.
             this.#live = false;
             this.#queue = null;
+            this.#resets++;
             this.#store.reset();
             this.#on.change();
         } else if (gap.reason !== 'erased') {
@@ -303,6 +305,7 @@ export class Session {
         /** @type {import('./yjs_store.js').Publish} */
         const publish = (name, value) => this.#closed
             ? Promise.reject(closedError()) : this.#publish(name, value);
+        const resets = this.#resets;
 
         if (this.#compacting || this.#options.readOnly ||
             Date.now() < this.#compactAt) {
@@ -323,5 +326,9 @@ export class Session {
             }
         }
         this.#compacting = false;
+        // A removal may have reached a restored node that lacks the merge.
+        if (resets !== this.#resets) {
+            this.add(null);
+        }
     }
 }

@@ -173,6 +173,22 @@ test('half an upload on an outdated node is not removed', async () => {
     assert(!bob.sent.includes(null));
 });
 
+test('a removal that arrives after a restore loses nothing', async () => {
+    const ann = await join();
+
+    await ann.type(LARGE);
+    const restore = await backUp(node);
+    const removal = ann.hold((value) => value === null);
+
+    ann.text.delete(1, LARGE.length - 1);
+    await removal.reached();
+    await restore(ann);
+    removal.release();
+    await tap.until(async () => ![...(await ann.stored()).values]
+        .some(([channel, value]) => isLastPart(value, channel)), 'the removal');
+    await (await join({readOnly: true})).shows('x');
+});
+
 test('typing does not rewrite 5 MB, and deleting frees them', async () => {
     const ann = await join();
 
