@@ -126,7 +126,8 @@ export class WeirProvider {
         }
         this.#flushes.push({resolve, reject});
         this.#session.hurry();
-        this.#update();
+        // Yjs reports an update only after its transaction and its observers.
+        queueMicrotask(() => this.#update());
     });
 
     /** @type {(name: string, listener: Function) => void} */

@@ -70,6 +70,16 @@ test('the events and properties are those of y-websocket', async () => {
     }
 });
 
+test('flush() in an observer waits for the observed edit', async () => {
+    const ann = await join();
+    let saved;
+
+    ann.text.observe(
+        () => saved = ann.provider.flush().then(() => ann.provider.saved));
+    ann.text.insert(0, 'a');
+    assert(await saved);
+});
+
 test('format 1 is read, and what is not understood stays', async () => {
     const ann = await join();
     const foreign = {'y-new-0': {v: 2, data: 'AAA='}, 'title': 'Notes',
