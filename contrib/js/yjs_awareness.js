@@ -124,9 +124,17 @@ export class Peers {
         /** @type {any[]} */
         const infos = members?.map(({info}) => info) ?? [];
         const listed = members && new Set(infos.map((info) => info?.client));
-        const needed = listed === null ? this.#listed !== null
-            : infos.some((info) => !this.#visits.has(info?.visit));
+        const joined = infos.filter((info) => !this.#visits.has(info?.visit));
+        const needed = listed ? joined.length > 0 : this.#listed !== null;
 
+        // A new provider for the same document starts its clock again.
+        for (const info of joined) {
+            const meta = this.#awareness.meta.get(info?.client);
+
+            if (meta && this.#known.has(info.client)) {
+                meta.clock = 0;
+            }
+        }
         this.#listed = listed;
         this.#visits = new Set(infos.map((info) => info?.visit));
         infos.forEach((info) => this.#apply(info));

@@ -352,6 +352,18 @@ test('awareness of any size reaches joiners, and leaves', async () => {
     }
 });
 
+test('a new provider for the same document shows its cursor', async () => {
+    const [ann, bob] = [await join(), await join()];
+
+    ann.provider.awareness.meta.get(ann.doc.clientID).clock = 1000;
+    rename(ann, 'Ann');
+    await sees(bob, ann, 'Ann');
+    ann.provider.destroy();
+    ann.provider = new lib.WeirProvider(ann.weir, room, ann.doc);
+    rename(ann, 'Anna');
+    await sees(bob, ann, 'Anna');
+});
+
 test('awareness works with more users than presence lists', async () => {
     room = '/crowd/a';
     const [ann, bob] = [await join(), await join()];
