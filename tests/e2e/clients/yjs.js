@@ -6,8 +6,8 @@ const assert = require('assert/strict');
 const fs = require('fs');
 const tap = require('./tap');
 const {Weir: Node, stopAll} = require('./weir');
-const {Editor, SETTINGS, backUp, closeAll, dataBytes, lib, load} =
-    require('./yjs_world');
+const {Editor, SETTINGS, backUp, closeAll, damage, dataBytes, issuer, lib,
+    load} = require('./yjs_world');
 
 const HOUR_MS = 3600000;
 const DAY_MS = 24 * HOUR_MS;
@@ -18,6 +18,7 @@ const node = new Node(`${SETTINGS}
     namespace "full" { keep = latest; presence = true; channels_max = 1 }
     namespace "crowd" { keep = latest; presence = true
         presence_members_max = 1 }`);
+const sign = issuer(node);
 const cases = [];
 const test = (name, body) => cases.push([name, body]);
 const isLastPart = (value, channel) => value && channel.endsWith('-2');
@@ -151,6 +152,39 @@ test('an edit outlasts publishTimeoutMs and a killed node', async () => {
     ann.text.insert(1, 'b');
     await tap.until(() => ann.provider.saved, 'saved');
     await assertStored('ab');
+});
+
+test('a queued edit is not stored as the next user', async () => {
+    let user = 'ann';
+    const ann = await join({client: {apiKey: () => sign(user)}});
+    const hold = ann.hold(() => true);
+
+    ann.text.insert(0, 'a');
+    await hold.reached();
+    await node.stop();
+    hold.release();
+    await tap.until(() => ann.sent.length > 0, 'the queued edit');
+    user = 'bob';
+    await node.start();
+    await ann.reports(/UserChanged/);
+    assert(!ann.provider.shouldConnect && !ann.provider.saved);
+    await assertStored('');
+});
+
+test('damage is reported, and a copy repairs the document', async () => {
+    const ann = await join();
+
+    await ann.type(`${LARGE} and the damaged end`);
+    ann.provider.disconnect();
+    await damage(node, ann.sent[2].data.slice(-24));
+    const bob = new Editor([node], room);
+
+    bob.age = (value) => value?.parts ? 9 * DAY_MS : 0;
+    await bob.reports(/Gap.*corrupt/);
+    await bob.type('b', 3);
+    assert(!bob.sent.includes(null));
+    ann.provider.connect();
+    await tap.until(() => bob.text.length > LARGE.length, 'the copy');
 });
 
 test('an open editor restores what a node has lost', async () => {

@@ -5,6 +5,7 @@
 
 const fs = require('fs');
 const path = require('path');
+const {createHmac} = require('crypto');
 const {project} = require('./example');
 const tap = require('./tap');
 
@@ -114,10 +115,42 @@ async function backUp(node) {
     };
 }
 
+// Lets a node accept JWTs, and returns a function that signs one for a user.
+function issuer(node) {
+    const secret = 's'.repeat(32);
+
+    fs.writeFileSync(`${node.dir}/secret`, secret, {mode: 0o600});
+    node.config += `
+        auth { ${['connect', 'subscribe', 'publish']
+        .map((it) => `${it} = [API_KEY, OPENID_CONNECT]`).join('; ')}
+            oidc "app" { issuer = "app"; secret_files = ["${node.dir}/secret"]
+                subscribe = ["/docs/*"]; publish = ["/docs/*"] } }`;
+    return (sub) => {
+        const iat = Math.floor(Date.now() / 1000);
+        const text = [{alg: 'HS256'}, {iss: 'app', sub, iat, exp: iat + 3600}]
+            .map((it) => Buffer.from(JSON.stringify(it)).toString('base64url'))
+            .join('.');
+
+        return `${text}.${
+            createHmac('sha256', secret).update(text).digest('base64url')}`;
+    };
+}
+
+// Damages each stored record that contains `mark`.
+async function damage(node, mark) {
+    await node.stop();
+    const file = `${node.dir}/data/data.mdb`;
+
+    fs.writeFileSync(file, fs.readFileSync(file, 'latin1')
+        .replaceAll(mark, `-${mark.slice(1)}`), 'latin1');
+    await node.start();
+}
+
 function dataBytes(values) {
     return values.reduce((sum, it) => sum + (it?.data?.length ?? 0) * 0.75, 0);
 }
 
 const closeAll = () => editors.forEach((editor) => editor.die());
 
-module.exports = {Editor, SETTINGS, backUp, closeAll, dataBytes, lib, load};
+module.exports =
+    {Editor, SETTINGS, backUp, closeAll, damage, dataBytes, issuer, lib, load};
