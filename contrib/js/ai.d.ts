@@ -22,7 +22,7 @@ export type TransportOptions<M extends UIMessage = UIMessage> = ChatOwner &
 /** The result of useChat(), or an instance of Chat. */
 export type FollowedChat<M extends UIMessage = UIMessage> = {
     readonly id: string;
-    sendMessage(message: undefined, options: {metadata: unknown}):
+    sendMessage(message: M | undefined, options: {metadata: unknown}):
         Promise<void>;
 } & ({setMessages(update: (messages: M[]) => M[]): void} | {messages: M[]});
 

@@ -229,10 +229,14 @@ class Follower {
             this.#shown = id;
             if (prompt) {
                 const metadata = {};
+                // Without a message, the SDK would add the answer to any
+                // earlier one whose approved tool has no result.
+                const message = prompt.message &&
+                    {...prompt.message, messageId: undefined};
 
                 this.#restore(prompt);
                 replays.set(metadata, {chat, id, joined: false});
-                await this.#chat.sendMessage(undefined, {metadata});
+                await this.#chat.sendMessage(message, {metadata});
             }
         } catch (error) {
             this.#queue = this.#queue.filter((other) => other !== id);
@@ -269,7 +273,7 @@ class Follower {
     }
 
     /**
-     * Removes what follows the prompt: a partial or regenerated answer.
+     * Removes the prompt and what follows: a partial or regenerated answer.
      * @param {import('./ai_stream.js').Prompt} prompt
      */
     #restore({message, previousId}) {
@@ -278,7 +282,7 @@ class Follower {
         const previous = messages.findIndex(({id}) => id === previousId);
         const found = own >= 0 ? own : previous >= 0 ? previous + 1 : undefined;
 
-        this.#messages = message ? [...messages.slice(0, found), message] : [];
+        this.#messages = message ? messages.slice(0, found) : [];
         if (found === undefined && previousId) {
             this.#onError(new WeirError('Gap',
                 'the page lacks earlier messages of this chat'));

@@ -3,34 +3,14 @@
 'use strict';
 
 const {deepStrictEqual: equal, match, ok, rejects} = require('assert');
-const {USER, World, lib, nodes, start, token} = require('./ai_world');
+const {USER, World, hold, lib, nodes, plain, shows, start, token, transcript} =
+    require('./ai_world');
 const tap = require('./tap');
 const {stopAll} = require('./weir');
 
 const QUESTION = [{id: 'q', role: 'user', parts: [{type: 'text', text: 'q'}]}];
 const LOCATE =
     {type: 'tool-call', toolCallId: 'c', toolName: 'locate', input: '{}'};
-
-const plain = (value) => JSON.parse(JSON.stringify(value));
-const transcript = (messages) => messages.map(({parts}) =>
-    parts.map((part) => part.text ?? part.output ?? '').join('')).join('|');
-
-async function shows(pages, status, text) {
-    for (const page of [pages].flat()) {
-        const view = () => `${page.status} ${transcript(page.messages)}`;
-
-        await tap.until(() => view() === `${status} ${text}`, 'the page').catch(
-            () => equal([view(), page.error], [`${status} ${text}`]));
-    }
-}
-
-// Delays the backend's requests until the result is called.
-function hold(world) {
-    let release;
-
-    world.gate = new Promise((resolve) => release = resolve);
-    return release;
-}
 
 // A page whose client-side tool returns `output`.
 function pageWithTool(world, output, weir) {
@@ -415,6 +395,8 @@ const CASES = {
         await shows(page, 'error', 'q');
         equal([page.error.errorType, page.weir.state], ['Closed', 'closed']);
     },
+
+    ...require('./ai_recovery'),
 
     // Last, because the node stays down.
     async 'an answer and its stop survive the kill of their node'(world) {

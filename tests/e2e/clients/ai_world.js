@@ -3,6 +3,7 @@
 // only what a case tells it to, and pages with the SDK's own Chat.
 'use strict';
 
+const {deepStrictEqual: equal} = require('assert');
 const crypto = require('crypto');
 const fs = require('fs');
 const path = require('path');
@@ -108,6 +109,7 @@ class World {
     requests = [];
     answers = [];
     calls = [];
+    payments = 0; // runs of the tool that needs approval
     running = [];
     errors = []; // of the backend and of follow(); a case takes what it expects
     cleanups = [];
@@ -123,6 +125,7 @@ class World {
 
     async stream(messages, abortSignal) {
         const {sdk} = lib;
+        const inputSchema = sdk.jsonSchema({type: 'object'});
         const doStream = async (options) => {
             this.calls.push(new Call(options.abortSignal));
             return {stream: this.calls.at(-1).stream};
@@ -134,7 +137,8 @@ class World {
             model: {specificationVersion: 'v2', provider: 'test',
                 modelId: 'test', supportedUrls: {}, doStream},
             messages: await sdk.convertToModelMessages(messages),
-            tools: {locate: {inputSchema: sdk.jsonSchema({type: 'object'})}},
+            tools: {locate: {inputSchema}, pay: {inputSchema,
+                needsApproval: true, execute: () => `$${++this.payments}`}},
             abortSignal,
             onError() {},
         }).toUIMessageStream({
@@ -205,4 +209,26 @@ class World {
     }
 }
 
-module.exports = {USER, World, lib, nodes, start, token};
+const plain = (value) => JSON.parse(JSON.stringify(value));
+const transcript = (messages) => messages.map(({parts}) =>
+    parts.map((part) => part.text ?? part.output ?? '').join('')).join('|');
+
+async function shows(pages, status, text) {
+    for (const page of [pages].flat()) {
+        const view = () => `${page.status} ${transcript(page.messages)}`;
+
+        await tap.until(() => view() === `${status} ${text}`, 'the page').catch(
+            () => equal([view(), page.error], [`${status} ${text}`]));
+    }
+}
+
+// Delays the backend's requests until the result is called.
+function hold(world) {
+    let release;
+
+    world.gate = new Promise((resolve) => release = resolve);
+    return release;
+}
+
+module.exports =
+    {USER, World, hold, lib, nodes, plain, shows, start, token, transcript};

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// More cases of ai_sdk.js: tool approvals, and answers that are interrupted.
+'use strict';
+
+const {deepStrictEqual: equal} = require('assert');
+const {hold, lib, plain, shows} = require('./ai_world');
+const tap = require('./tap');
+
+const PAY = {type: 'tool-call', toolCallId: 'c', toolName: 'pay', input: '{}'};
+
+const payment = (page) => page.messages[1].parts.find((it) => it.approval);
+const respond = (page, approved) =>
+    page.addToolApprovalResponse({id: payment(page).approval.id, approved});
+const approver = (world) => world.page({sendAutomaticallyWhen:
+    lib.sdk.lastAssistantMessageIsCompleteWithApprovalResponses});
+
+// Returns two pages that show a request for approval.
+async function askToPay(world) {
+    const pages = [approver(world), approver(world)];
+
+    (await world.ask(pages[0], 'q')).say('a').end(PAY);
+    await shows(pages, 'ready', 'q|a');
+    return pages;
+}
+
+module.exports = {
+    async 'a tool that two pages approve runs once'(world) {
+        const pages = [...await askToPay(world), approver(world)];
+        const release = hold(world);
+
+        pages.slice(1).forEach((page) => respond(page, true));
+        await tap.until(() => world.requests.length === 3, 'both requests');
+        (await world.called(release)).say('b').end();
+        await shows(pages, 'ready', 'q|a$1b');
+        pages.forEach((it) => equal(plain(it.messages), plain(world.saved)));
+        equal([world.payments, world.calls.length], [1, 2]);
+    },
+
+    async 'an approval after a denial does not run the tool'(world) {
+        const pages = await askToPay(world);
+        const release = hold(world);
+
+        respond(pages[0], true);
+        await tap.until(() => world.requests.length === 2, 'the approval');
+        world.gate = null;
+        (await world.called(() => respond(pages[1], false))).say('b').end();
+        await world.idle();
+        release();
+        await shows(pages, 'ready', 'q|ab');
+        equal([world.payments, payment(pages[0]).state], [0, 'output-denied']);
+    },
+
+    async 'an approval without a result does not get the next answer'(world) {
+        const pages = await askToPay(world);
+
+        world.options.stream = () => Promise.reject(new Error('down'));
+        respond(pages[0], true);
+        await shows(pages, 'error', 'q|a');
+        await world.takeError();
+        // streamText() refuses a tool call without a result.
+        world.options.stream = ({abortSignal}) =>
+            world.stream(pages[0].messages.slice(-1), abortSignal);
+        (await world.ask(pages[0], 'r')).say('b').end();
+        await shows(pages, 'ready', 'q|a|r|b');
+    },
+};
