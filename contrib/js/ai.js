@@ -27,6 +27,12 @@ const NOT_AN_ANSWER = 'weir: the backend must respond with the result of ' +
 
 /** @type {WeakMap<object, Answer>} By the metadata of a sendMessage(). */
 const replays = new WeakMap();
+/**
+ * The answer that a chat has not read to its end. It outlives a follow(). The
+ * key is the chat's sendMessage, which is the same in each render.
+ * @type {WeakMap<object, string>}
+ */
+const unread = new WeakMap();
 
 // The SDK takes this for a stop: no error, and no automatic continuation.
 function abortError() {
@@ -46,7 +52,6 @@ class Follower {
     #queue = [];
     #first = ''; // the only answer that the page may have loaded already
     #shown = ''; // the answer that was read last
-    #unread = ''; // the same, until it has been read to its end
     #reads = 0; // in progress
     #advancing = false;
     /** @type {Promise<unknown>} */
@@ -79,9 +84,9 @@ class Follower {
     }
 
     retry() {
-        if (this.#unread) {
+        if (this.#shown && this.#unread) {
             this.#enqueue(this.#unread);
-            this.#shown = this.#unread = '';
+            this.#shown = '';
         }
     }
 
@@ -256,7 +261,7 @@ class Follower {
     async #promptIfNew(id) {
         const {signal} = this.#closed;
         const channel = `${this.#channels.chat}/${id}`;
-        const outcome = id === this.#first &&
+        const outcome = id === this.#first && id !== this.#unread &&
             await readOutcome(this.#weir, channel, signal);
 
         if (outcome && outcome.status !== 'failed' && this.#messages.some(
@@ -287,6 +292,14 @@ class Follower {
             this.#onError(new WeirError('Gap',
                 'the page lacks earlier messages of this chat'));
         }
+    }
+
+    get #unread() {
+        return unread.get(this.#chat.sendMessage) ?? '';
+    }
+
+    set #unread(id) {
+        unread.set(this.#chat.sendMessage, id);
     }
 
     get #messages() {

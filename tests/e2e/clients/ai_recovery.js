@@ -63,4 +63,17 @@ module.exports = {
         (await world.ask(pages[0], 'r')).say('b').end();
         await shows(pages, 'ready', 'q|a|r|b');
     },
+
+    async 'a chat that is followed again gets what came after the text'(world) {
+        const page = approver(world);
+        const call = (await world.ask(page, 'q')).say('a');
+
+        await shows(page, 'streaming', 'q|a');
+        page.unfollow();
+        call.end(PAY);
+        await world.idle();
+        page.follow();
+        await tap.until(() => page.ends.length === 2, 'the rest');
+        equal(payment(page).state, 'approval-requested');
+    },
 };
