@@ -84,9 +84,11 @@ class Follower {
     }
 
     retry() {
-        if (this.#shown && this.#unread) {
-            this.#enqueue(this.#unread);
+        if (this.#shown && this.#unread && this.#reads === 0) {
+            this.#queue.splice(0, this.#queue.indexOf(this.#shown) + 1,
+                this.#unread);
             this.#shown = '';
+            this.#advance();
         }
     }
 

@@ -76,4 +76,20 @@ module.exports = {
         await tap.until(() => page.ends.length === 2, 'the rest');
         equal(payment(page).state, 'approval-requested');
     },
+
+    async 'resumeStream() does not repeat a running answer'(world) {
+        const [page, other] = [world.page(), world.page()];
+
+        (await world.ask(other, 'q')).say('a').end();
+        await shows(page, 'ready', 'q|a');
+        const next = (await world.ask(page, 'r')).say('b');
+
+        await shows(page, 'streaming', 'q|a|r|b');
+        await page.resumeStream();
+        next.end();
+        await shows(other, 'ready', 'q|a|r|b');
+        (await world.ask(other, 's')).say('c').end();
+        await shows(page, 'ready', 'q|a|r|b|s|c');
+        equal(page.ends.length, 3);
+    },
 };
