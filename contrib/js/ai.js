@@ -24,6 +24,9 @@ const QUEUE_MAX = 100; // missed answers; any before them are reported as a gap
 const ORDER_WAIT_MS = 10000;
 const NOT_AN_ANSWER = 'weir: the backend must respond with the result of ' +
     'publishAnswer() as JSON, for the same namespace, user and chat ID';
+const NOT_FOLLOWED = 'weir: this transport does not follow the chat. Create ' +
+    'it once, not in each render, and add after `const chat = useChat(...)`: ' +
+    'useEffect(() => transport.follow(chat), [transport, chat.id])';
 
 /** @type {WeakMap<object, Answer>} By the metadata of a sendMessage(). */
 const replays = new WeakMap();
@@ -411,7 +414,10 @@ export class WeirChatTransport extends HttpChatTransport {
         const follower = this.#followers.get(chatId);
 
         if (!follower) {
-            throw new TypeError('weir: call transport.follow(chat) first');
+            const error = new TypeError(NOT_FOLLOWED);
+
+            console.error(error); // useChat only stores it
+            throw error;
         }
         return follower;
     }

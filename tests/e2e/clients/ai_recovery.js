@@ -2,7 +2,7 @@
 // More cases of ai_sdk.js: tool approvals, and answers that are interrupted.
 'use strict';
 
-const {deepStrictEqual: equal} = require('assert');
+const {deepStrictEqual: equal, match} = require('assert');
 const {hold, lib, plain, shows} = require('./ai_world');
 const tap = require('./tap');
 
@@ -13,6 +13,13 @@ const respond = (page, approved) =>
     page.addToolApprovalResponse({id: payment(page).approval.id, approved});
 const approver = (world) => world.page({sendAutomaticallyWhen:
     lib.sdk.lastAssistantMessageIsCompleteWithApprovalResponses});
+
+function replace(world, object, name, value) {
+    const original = object[name];
+
+    object[name] = value;
+    world.cleanups.push(() => object[name] = original);
+}
 
 // Returns two pages that show a request for approval.
 async function askToPay(world) {
@@ -91,5 +98,20 @@ module.exports = {
         (await world.ask(other, 's')).say('c').end();
         await shows(page, 'ready', 'q|a|r|b|s|c');
         equal(page.ends.length, 3);
+    },
+
+    async 'without follow(), the chat and the console name the fix'(world) {
+        const page = world.page();
+        const logged = [];
+
+        replace(world, console, 'error', (error) => logged.push(error));
+        page.unfollow();
+        for (const action of ['resumeStream', 'sendMessage']) {
+            await page[action]();
+            await page.stop();
+            match(page.error.message, /useEffect.*transport\.follow/);
+            equal(logged.splice(0), [page.error]);
+        }
+        equal(world.requests, []);
     },
 };

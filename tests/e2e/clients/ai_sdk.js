@@ -369,9 +369,6 @@ const CASES = {
 
             await page.sendMessage({text: 'q'});
             match(page.error.message, message);
-            page.unfollow();
-            await page.sendMessage({text: 'q'});
-            match(page.error.message, /transport\.follow/);
         }
         for (const name of
             ['weir', 'user', 'chatId', 'messages', 'stream', 'heartbeatMs']) {
