@@ -67,8 +67,9 @@ export interface AnswerOptions extends ChatOwner {
     onError?(error: unknown): void;
     /** As for publish(). With "http", the client opens no WebSocket. */
     transport?: 'ws' | 'http';
-    /** Keep it well below the namespace's `abandon_after`. 0 and Infinity turn
-     * heartbeats off. Default: 5000. */
+    /** Keep it well below the namespace's `abandon_after`. A page also gives up
+     * after 12 missed heartbeats, but waits at least a minute. 0 and Infinity
+     * turn heartbeats off. Default: 5000. */
     heartbeatMs?: number;
 }
 

@@ -3,7 +3,8 @@
 // channels of ai_stream.js, so any backend instance can serve any request.
 
 import {generateId} from 'ai';
-import {StreamWriter, chatChannels, textLength} from './ai_stream.js';
+import {HEARTBEAT_MS, StreamWriter, chatChannels, textLength}
+    from './ai_stream.js';
 import {WeirError, channelSegment} from './weir.js';
 
 /**
@@ -11,7 +12,6 @@ import {WeirError, channelSegment} from './weir.js';
  * @typedef {import('ai').UIMessageChunk} UIMessageChunk
  */
 
-const HEARTBEAT_MS = 5000;
 const POLL_SECONDS = 10;
 const STOP_GRACE_MS = 5000; // for an aborted stream to save its message
 const NOT_CHUNKS = 'weir: stream() must return a stream of UI message ' +
@@ -22,6 +22,7 @@ class Producer {
     #options;
     #channels;
     #writer;
+    #heartbeatMs;
     #continued; // the assistant's message that this answer adds to, if any
     #model = new AbortController();
     #ended = new AbortController();
@@ -35,7 +36,9 @@ class Producer {
      */
     constructor(options, channels) {
         const last = options.messages.at(-1);
+        const {heartbeatMs = HEARTBEAT_MS} = options;
 
+        this.#heartbeatMs = Math.min(heartbeatMs || Infinity, 2 ** 31 - 1);
         this.#options = options;
         this.#channels = channels;
         this.#writer = this.#newWriter(this.id);
@@ -65,9 +68,8 @@ class Producer {
     }
 
     async run() {
-        const {heartbeatMs = HEARTBEAT_MS} = this.#options;
-        const timer = setInterval(() => this.#writer.flush(),
-            Math.min(heartbeatMs || Infinity, 2 ** 31 - 1));
+        const timer =
+            setInterval(() => this.#writer.flush(), this.#heartbeatMs);
 
         this.#watchStop().catch((error) => {
             if (!this.#ended.signal.aborted) {
@@ -95,11 +97,15 @@ class Producer {
 
     /** @param {string} path */
     #newWriter(path) {
-        return new StreamWriter((piece, end) =>
-            this.#publish(path, piece, {end}).catch((error) => {
+        return new StreamWriter((piece, end) => {
+            if (piece.index === 0) {
+                piece.heartbeatMs = this.#heartbeatMs;
+            }
+            return this.#publish(path, piece, {end}).catch((error) => {
                 this.#model.abort(); // nobody could read the rest
                 throw error;
-            }));
+            });
+        });
     }
 
     // Every open page runs a client-side tool and asks for the continuation.

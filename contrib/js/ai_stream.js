@@ -17,7 +17,12 @@ import {WeirError, channelSegment} from './weir.js';
 /**
  * @typedef {import('./weir.js').Weir} Weir
  * @typedef {import('ai').UIMessage} UIMessage
- * @typedef {{index: number, text: string, outcome?: Outcome}} Piece
+ *
+ * @typedef {object} Piece
+ * @property {number} index
+ * @property {string} text
+ * @property {number} [heartbeatMs] In the first piece.
+ * @property {Outcome} [outcome] In the last piece.
  *
  * @typedef {object} Prompt
  * @property {UIMessage} [message] The question, or the message to continue.
@@ -33,6 +38,14 @@ import {WeirError, channelSegment} from './weir.js';
 // A character takes at most 4 bytes in a publish, and an event has 240 KB.
 const PIECE_LENGTH = 32768;
 const INTERVAL_MS = 50; // between events, unless they are full
+export const HEARTBEAT_MS = 5000;
+// At least a minute, so that the client notices a dead connection first.
+const MISSED_HEARTBEATS_MAX = 12;
+
+function abandoned() {
+    return new WeirError('AnswerAbandoned',
+        'the backend stopped sending the answer');
+}
 
 /**
  * @param {import('./ai.js').ChatOwner} owner
@@ -124,6 +137,7 @@ export class StreamWriter {
 
 /**
  * Yields the items of a subscription to a stream, until the signal aborts.
+ * Throws if the heartbeats stop, because `abandon_after` may not be set.
  * @param {Weir} weir
  * @param {string} channel
  * @param {AbortSignal} signal
@@ -134,18 +148,42 @@ async function* subscribe(weir, channel, signal, options) {
     if (weir.closeRequested) {
         return; // a subscription would reopen the client
     }
+    let heartbeatMs = HEARTBEAT_MS;
+    let silentMs = 0;
+    let online = weir.state === 'open';
+    let waiting = true;
+    const dead = () =>
+        silentMs > MISSED_HEARTBEATS_MAX * Math.max(heartbeatMs, HEARTBEAT_MS);
     const subscription = weir.subscribe(channel, {until: 'end', batch: true,
         onError() {}, // the iterator throws it
+        onState: (state) => online = state === 'open',
         ...options});
     const unsubscribe = () => subscription.unsubscribe();
+    // It counts ticks, so the time that a device sleeps does not count.
+    const timer = setInterval(() => {
+        silentMs = online && waiting ? silentMs + HEARTBEAT_MS : 0;
+        if (dead()) {
+            unsubscribe();
+        }
+    }, HEARTBEAT_MS);
 
     signal.addEventListener('abort', unsubscribe);
     try {
-        yield* subscription;
+        for await (const item of subscription) {
+            heartbeatMs = item.event?.[0]?.heartbeatMs ?? heartbeatMs;
+            silentMs = 0;
+            waiting = false;
+            yield item;
+            waiting = true;
+        }
     } finally {
+        clearInterval(timer);
         signal.removeEventListener('abort', unsubscribe);
     }
     signal.throwIfAborted();
+    if (dead()) {
+        throw abandoned();
+    }
 }
 
 /**
@@ -164,8 +202,7 @@ export async function* readStream(weir, channel, signal) {
     const items = subscribe(weir, channel, signal, {
         replay: {all: true},
         onEnd({reason}) {
-            error = reason === 'abandoned' ? new WeirError('AnswerAbandoned',
-                'the backend stopped sending the answer') : incomplete;
+            error = reason === 'abandoned' ? abandoned() : incomplete;
         },
     });
 

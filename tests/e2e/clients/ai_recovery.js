@@ -3,7 +3,7 @@
 'use strict';
 
 const {deepStrictEqual: equal, match} = require('assert');
-const {hold, lib, plain, shows} = require('./ai_world');
+const {USER, hold, lib, plain, shows, token} = require('./ai_world');
 const tap = require('./tap');
 
 const PAY = {type: 'tool-call', toolCallId: 'c', toolName: 'pay', input: '{}'};
@@ -113,5 +113,45 @@ module.exports = {
             equal(logged.splice(0), [page.error]);
         }
         equal(world.requests, []);
+    },
+
+    async 'a page gives up on missed heartbeats, unless it is offline'(world) {
+        const {setInterval} = globalThis;
+        const timers = [];
+        let socket;
+        const WebSocket = class extends lib.WebSocket {
+            constructor(...args) {
+                socket = super(...args);
+            }
+        };
+        const key = async () => await world.gate ?? token(USER);
+        const page = world.page({weir: world.client(key, {WebSocket})});
+        const passHours = (hours) => {
+            for (let i = 0; i < hours * 720; i++) {
+                timers.forEach((tick) => tick());
+            }
+        };
+
+        replace(world, globalThis, 'setInterval', (tick, ms, ...args) => {
+            timers.push(...ms === 5000 ? [tick] : []);
+            return setInterval(tick, ms, ...args);
+        });
+        world.options.heartbeatMs = 3600000;
+        const call = (await world.ask(page, 'q')).say('a');
+
+        await shows(page, 'streaming', 'q|a');
+        passHours(11);
+        const release = hold(world);
+
+        socket.terminate();
+        await tap.until(() => page.weir.state !== 'open', 'the disconnect');
+        passHours(13);
+        release();
+        call.say('b');
+        await shows(page, 'streaming', 'q|ab');
+        passHours(13);
+        await shows(page, 'error', 'q|ab');
+        equal(page.error.errorType, 'AnswerAbandoned');
+        call.end();
     },
 };
