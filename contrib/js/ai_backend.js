@@ -26,6 +26,7 @@ class Producer {
     #continued; // the assistant's message that this answer adds to, if any
     #model = new AbortController();
     #ended = new AbortController();
+    #poll = {url: '', abort: new AbortController()}; // for a stop
     #reported = false;
     /** @type {import('./ai_stream.js').Outcome} */
     #outcome;
@@ -79,6 +80,7 @@ class Producer {
         await this.#copy().catch((error) => this.#fail(error));
         clearInterval(timer);
         this.#ended.abort();
+        this.#poll.abort.abort();
         await this.#writer.end(this.#outcome)
             .catch((error) => this.#fail(error));
     }
@@ -88,11 +90,15 @@ class Producer {
      * @param {unknown} event
      * @param {import('./weir.js').PublishOptions} [options]
      */
-    #publish(path, event, options) {
+    async #publish(path, event, options) {
         const {weir, transport} = this.#options;
 
-        return weir.publish(`${this.#channels.chat}/${path}`, event,
+        await weir.publish(`${this.#channels.chat}/${path}`, event,
             {transport, rejectFailed: true, ...options});
+        // A publish notices a frozen node sooner than a long poll does.
+        if (weir.url !== this.#poll.url) {
+            this.#poll.abort.abort();
+        }
     }
 
     /** @param {string} path */
@@ -144,11 +150,18 @@ class Producer {
         let page;
 
         while (!page?.events.length) {
+            const abort = new AbortController();
+
+            signal.throwIfAborted();
+            this.#poll = {url: this.#options.weir.url, abort};
             try {
                 page = await this.#options.weir.history(channel, {
                     ...page ? {after: page.next} : {all: true},
-                    wait: POLL_SECONDS, signal});
+                    wait: POLL_SECONDS, signal: abort.signal});
             } catch (error) {
+                if (abort.signal.aborted) {
+                    continue;
+                }
                 // An outage ends the answer only when a publish times out.
                 if (!(error instanceof WeirError && error.again)) {
                     throw error;

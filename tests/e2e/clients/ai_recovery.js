@@ -3,7 +3,7 @@
 'use strict';
 
 const {deepStrictEqual: equal, match} = require('assert');
-const {USER, hold, lib, plain, shows, token} = require('./ai_world');
+const {USER, hold, lib, nodes, plain, shows, token} = require('./ai_world');
 const tap = require('./tap');
 
 const PAY = {type: 'tool-call', toolCallId: 'c', toolName: 'pay', input: '{}'};
@@ -153,5 +153,24 @@ module.exports = {
         await shows(page, 'error', 'q|ab');
         equal(page.error.errorType, 'AnswerAbandoned');
         call.end();
+    },
+
+    async 'the check for a stop leaves a node when publishes do'(world) {
+        let down;
+        const weir = world.client(nodes[0].key, {fetch: (url, init) =>
+            url.startsWith(`${down}/`) ? Promise.reject(new Error('down'))
+                : fetch(url, init)});
+        const page = world.page();
+
+        weir.history = (channel, {signal}) => new Promise((_, reject) => {
+            delete weir.history;
+            down = weir.url;
+            signal.addEventListener('abort', () => reject(signal.reason));
+        });
+        world.options = {weir, transport: 'http'};
+        const call = (await world.ask(page, 'q')).say('a');
+
+        await page.stop();
+        await tap.until(() => call.signal.aborted, 'the stop');
     },
 };
