@@ -592,6 +592,7 @@ E2E_TESTS = \
 	%D%/e2e/guides.test \
 	%D%/e2e/yjs_guide.test \
 	%D%/e2e/client_guides.test \
+	%D%/e2e/client_chaos.test \
 	%D%/e2e/apis.test \
 	%D%/e2e/cell_routing.test \
 	%D%/e2e/cells.test \
