@@ -456,6 +456,7 @@ UNIT_PROGRAM = \
 	%D%/unit/test_sub_begin \
 	%D%/unit/test_sub_channels \
 	%D%/unit/test_resume_user \
+	%D%/unit/test_delivery_pause \
 	%D%/unit/test_sub_output \
 	%D%/unit/test_timestamp \
 	%D%/unit/test_url \
@@ -553,6 +554,7 @@ TESTS_MAIN = \
 	%D%/e2e/protocol.test \
 	%D%/e2e/pub_sub.test \
 	%D%/e2e/resume.test \
+	%D%/e2e/resume_outage.test \
 	%D%/e2e/write_delay.test \
 	%D%/e2e/sinks.test
 

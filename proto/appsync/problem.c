@@ -305,6 +305,10 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "type is a string, and a JSON content type needs valid JSON"),
     [PROBLEM_HANDLER_FAILED] =
         ALIKE(502, "HandlerExecutionError", "Unable to process request"),
+    [PROBLEM_HANDLER_OUTAGE] =
+        ALIKE(503,
+              "ServiceUnavailable",
+              "The onSubscribe handler is unavailable: try again later"),
     [PROBLEM_HANDLER_REFUSED] =
         ALIKE(403, "HandlerExecutionError", "Unable to process request"),
     [PROBLEM_HANDLER_DENIED] =

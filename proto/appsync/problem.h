@@ -5,6 +5,8 @@
 #ifndef PROTO_APPSYNC_PROBLEM_H
 #define PROTO_APPSYNC_PROBLEM_H
 
+#include <stdbool.h>
+
 /* X(name, the setting that its refusal names) */
 #define PROBLEM_LIMIT_MAP(X)                                                  \
     X(CONNECTION_PUBLISHES, "limits.connection_publishes_per_second")         \
@@ -90,6 +92,7 @@ enum problem {
     PROBLEM_CLOUDEVENT_DATA,
     PROBLEM_READ_ONLY,       /* a source without source.publish */
     PROBLEM_HANDLER_FAILED,  /* no answer, or none that is understood */
+    PROBLEM_HANDLER_OUTAGE,  /* of onSubscribe, for a reader that returns */
     PROBLEM_HANDLER_REFUSED, /* with a reason of its own */
     PROBLEM_HANDLER_DENIED,  /* "util.unauthorized" of a subscription */
     PROBLEM_PRESENCE_OFF,
@@ -150,5 +153,12 @@ const char *problem_message_ws(enum problem problem);
 
 /* The status of HTTP, which is the errorCode of a connection_error too. */
 int problem_status(enum problem problem);
+
+/* Whether a reader's same request can succeed later. */
+static inline bool problem_is_transient(enum problem problem)
+{
+    return problem == PROBLEM_BUSY || (problem != PROBLEM_HANDLER_FAILED &&
+                                       problem_status(problem) >= 500);
+}
 
 #endif

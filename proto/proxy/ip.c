@@ -65,6 +65,14 @@ void ip_print(const struct ip *ip, char ret[IP_TEXT_BYTES_MAX])
     }
 }
 
+bool ip_is_loopback(const struct ip *ip)
+{
+    static const uint8_t v6[] = {[15] = 1};
+
+    return is_four(ip) ? ip->bytes[sizeof(mapped)] == 127
+                       : memcmp(ip->bytes, v6, sizeof(v6)) == 0;
+}
+
 struct ip ip_site(const struct ip *ip)
 {
     struct ip ret = *ip;

@@ -31,6 +31,8 @@ void ip_print(const struct ip *ip, char ret[IP_TEXT_BYTES_MAX]);
  * whoever has one address of that has all. */
 struct ip ip_site(const struct ip *ip);
 
+bool ip_is_loopback(const struct ip *ip);
+
 /* "10.0.0.0/8", or an address. */
 bool ip_network_parse(struct bytes text, struct ip_network *ret);
 

@@ -190,6 +190,8 @@ libnode_a_SOURCES = \
 	%D%/config/sink_options.h \
 	%D%/fanout/delivery.c \
 	%D%/fanout/delivery.h \
+	%D%/fanout/delivery_pause.c \
+	%D%/fanout/delivery_pause.h \
 	%D%/fanout/fanout.c \
 	%D%/fanout/fanout.h \
 	%D%/fanout/fanout_state.h \
@@ -511,8 +513,6 @@ libnode_a_SOURCES = \
 	%D%/ws/ws_keepalive.h \
 	%D%/ws/ws_output.c \
 	%D%/ws/ws_output.h \
-	%D%/ws/ws_pause.c \
-	%D%/ws/ws_pause.h \
 	%D%/ws/ws_renew.c \
 	%D%/ws/ws_renew.h \
 	%D%/ws/ws_session.c \

@@ -150,6 +150,7 @@ int main(int argc, char **argv)
     int count;
 
     check(argc == 3);
+    options.limits.subscribe_pause_ms = 100;
     options.origins = (struct texts){.items = origins, .count = 1};
     w = shard_world_new(&options);
     mode = argv[1];

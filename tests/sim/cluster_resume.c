@@ -332,10 +332,11 @@ static void subscribe(struct sim_resume_client *c)
         splitmix_uuid(&c->all->random, random);
         text_uuid(random, id);
     }
+    memcpy(c->sent_id, c->by == SIM_RESUME_BY_ID ? c->id : id, sizeof(id));
     buffer_printf(&out,
                   "{\"type\":\"subscribe\",\"id\":\"%s\",\"channel\":\"%s\","
                   "\"authorization\":{",
-                  c->by == SIM_RESUME_BY_ID ? c->id : id,
+                  c->sent_id,
                   c->pattern);
     if (c->by == SIM_RESUME_BY_VALUE) {
         buffer_printf(&out, "\"weir-resume\":\"%s\",", c->id);
@@ -351,6 +352,15 @@ static void subscribe(struct sim_resume_client *c)
     c->visited |= 1u << c->client.node;
     c->asked = true;
     c->asked_ms = c->client.all->world->now_ms;
+    send_frame(c, WS_FRAME_TEXT, buffer_view(&out));
+}
+
+static void unsubscribe(struct sim_resume_client *c)
+{
+    CLEANUP(buffer_done) struct buffer out = {.cap = CLIENT_OUT_BYTES_MAX};
+
+    buffer_printf(&out, "{\"type\":\"unsubscribe\",\"id\":\"%s\"}", c->sent_id);
+    c->unsubscribed = true;
     send_frame(c, WS_FRAME_TEXT, buffer_view(&out));
 }
 
@@ -442,8 +452,10 @@ static bool take(struct sim_client *client, struct bytes *in)
         send_frame(c, WS_FRAME_PONG, payload);
     } else if ((first & 0x0f) == WS_FRAME_CLOSE) {
         sim_client_disconnect(client, false);
-    } else {
+    } else if (!c->unsubscribed) {
         take_text(c, payload);
+    } else if (bytes_contain_text(payload, "unsubscribe_success")) {
+        sim_client_disconnect(client, false);
     }
     return true;
 }
@@ -507,7 +519,7 @@ static void connect(struct sim_resume_client *c)
     struct world *w = client->all->world;
     size_t node = below(c->all, w->count);
 
-    c->swallows = false;
+    c->swallows = c->unsubscribed = false;
     c->shard = below(c->all, WORLD_SHARDS);
     client->socket = world_connect(w, node, c->shard, client);
     if (client->socket == NULL) {
@@ -540,11 +552,17 @@ static void step_client(struct sim_resume_client *c)
         sim_client_disconnect(client, true);
     } else if (client->all->calm) {
         client->slow_until_ms = 0;
-        if (c->swallows) {
+        if (c->swallows || c->unsubscribed) {
             sim_client_disconnect(client, true);
         }
     } else if (below(c->all, LEAVE_ONE_IN) == 0) {
-        sim_client_disconnect(client, below(c->all, 2) == 0);
+        uint64_t how = below(c->all, 3);
+
+        if (how == 2 && c->subscribed && !c->unsubscribed) {
+            unsubscribe(c);
+        } else {
+            sim_client_disconnect(client, how == 0);
+        }
     } else if (below(c->all, SLOW_ONE_IN) == 0) {
         client->slow_until_ms = now_ms + below(c->all, 12000);
     } else if (below(c->all, SWALLOW_ONE_IN) == 0) {

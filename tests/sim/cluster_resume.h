@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Clients without cursors that resume by their subscription id, by weir-resume
  * or by their user. They respond to pings, read slowly at times, lose traffic,
- * and reconnect to any node.
+ * unsubscribe (with resume_after_unsubscribe), and reconnect to any node.
  *
  * Under faults, such a client must get every event published after its first
  * subscribe_success. It may miss an event that its node no longer had when the
@@ -63,13 +63,15 @@ struct sim_resume_client {
     enum sim_resume_by by;
     char id[TEXT_UUID_LEN + 1];    /* or its value or user, as `by` says */
     struct sim_resume_client *tab; /* the other one; NULL: it is alone */
+    char sent_id[TEXT_UUID_LEN + 1];
     const char *pattern;
     size_t shard;
-    uint64_t run;    /* of its node when it connected */
-    bool known;      /* that node had to know it when it subscribed */
-    bool asked;      /* and has not responded yet */
-    bool subscribed; /* on this connection */
-    bool swallows;   /* its proxy drops all traffic */
+    uint64_t run;      /* of its node when it connected */
+    bool known;        /* that node had to know it when it subscribed */
+    bool asked;        /* and has not responded yet */
+    bool subscribed;   /* on this connection */
+    bool swallows;     /* its proxy drops all traffic */
+    bool unsubscribed; /* it discards events, but responds to pings */
     uint64_t asked_ms;
     uint64_t due_after; /* the number of the last event that it need not get */
     uint64_t event_ms;  /* when it was last subscribed or sent an event */

@@ -71,6 +71,7 @@ static const struct shard_limits limits = {
     .idle_timeout_ms = 5000,
     .write_timeout_ms = 10000,
     .close_timeout_ms = 1000,
+    .subscribe_pause_ms = 100,
     .keepalive_ms = WORLD_KEEPALIVE_MS,
     .connection_timeout_ms = 3 * WORLD_KEEPALIVE_MS,
 };
@@ -155,7 +156,7 @@ static void put_namespace(const struct world *w,
     buffer_printf(&spec,
                   "{\"name\":\"%s\",\"settings\":{\"durability\":\"%s\","
                   "\"copies\":%u,\"presence\":%s,\"resume\":\"24h\","
-                  "\"resume_by\":\"user\","
+                  "\"resume_by\":\"user\",\"resume_after_unsubscribe\":true,"
                   "\"presence_grace\":\"0\",\"presence_members_max\":0,"
                   "\"history\":%s",
                   n->name,

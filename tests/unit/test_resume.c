@@ -5,7 +5,6 @@
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
-#include "src/node/ws/ws_pause.h"
 #include "tests/lib/resume_talk.h"
 
 #include <stdio.h>
@@ -408,50 +407,41 @@ RESUME_CASE(a_short_weir_resume_is_refused_with_the_rule)
     heard_of(join_with(w, ID, "123456789012345"), "weir-resume must be");
 }
 
-static struct shard_peer *android(struct shard_world *w)
+RESUME_CASE(resume_after_unsubscribe_keeps_what_was_confirmed_before_it)
 {
-    struct shard_peer *p = shard_world_connect(w);
+    struct shard_peer *p = join_with(w, "a", ID);
 
-    shard_peer_upgrade(
-        p, NULL, "x-amz-user-agent: aws-appsync-events-android#1.0.1\r\n");
-    shard_world_turn(w);
-    tap_equal(shard_peer_answer(p, NULL), 101);
-    shard_peer_subscribe(p, ID, CHANNEL);
-    return joined(p);
-}
-
-RESUME_CASE(android_gets_events_only_a_while_after_its_last_pong)
-{
-    struct shard_peer *p;
-
-    cut(android(w));
+    w->namespace_rules[w->namespace_count - 1].resume_after_unsubscribe = true;
     publish(w, "1");
-    p = android(w);
+    listen_for(p, ROUND_MS);
     publish(w, "2");
-    shard_world_wait(w, WS_PAUSE_PONG_MS_MAX / 2);
-    heard(p, SUBSCRIBED(ID) "ping\n");
-    shard_peer_subscribe(p, "s", CHANNEL);
-    shard_world_settle(w);
+    shard_world_wait(w, ROUND_MS);
+    shard_peer_unsubscribe(p, "a");
+    receives(p, DATA("a", "2") "ping\n" UNSUBSCRIBED("a"));
     publish(w, "3");
-    shard_world_wait(w, 2 * WS_PAUSE_AFTER_PONG_MS);
-    heard(p, SUBSCRIBED("s") "ping\n");
-    shard_world_settle(w);
-    shard_world_wait(w, WS_PAUSE_AFTER_PONG_MS - 1);
-    heard(p, "");
-    shard_world_wait(w, 1);
-    receives(p, DATA(ID, "1") DATA(ID, "2") DATA(ID, "3") DATA("s", "3"));
+    listen_for(p, 2 * ROUND_MS);
+    heard(join_with(w, "b", ID), SUBSCRIBED("b") DATA("b", "2") DATA("b", "3"));
 }
 
-RESUME_CASE(android_gets_its_events_also_without_a_pong)
+RESUME_CASE(positions_that_outlive_an_unsubscribe_keep_to_the_limit)
 {
-    struct shard_peer *p = android(w);
+    struct shard_peer *p = shard_world_websocket(w);
+    char id[sizeof(ID)];
 
-    p->ignores_pings = true;
+    w->namespace_rules[w->namespace_count - 1].resume_after_unsubscribe = true;
+    w->options.limits.resume_bytes_max = 32 << 10;
+    resume_table_review(w->shard);
+    for (unsigned i = 0; i < 1000; i++) {
+        (void)snprintf(id, sizeof(id), "%08x%s", i, &ID[8]);
+        shard_peer_subscribe(p, id, CHANNEL);
+        shard_peer_unsubscribe(joined(p), id);
+        listen_for(p, 200);
+    }
+    listen_for(p, 2 * ROUND_MS);
+    tap_check(resume_store_stat(w->resumes).bytes <= 32 << 10);
+    tap_equal(w->metrics.resumes_refused, 0);
     publish(w, "1");
-    shard_world_wait(w, WS_PAUSE_PONG_MS_MAX);
-    receives(p, SUBSCRIBED(ID) "ping\n" DATA(ID, "1"));
-    publish(w, "2");
-    heard(p, DATA(ID, "2"));
+    tap_equal(times_heard(join(w, id), "\"data\""), 1);
 }
 
 TAP_MAIN()

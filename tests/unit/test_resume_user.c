@@ -177,6 +177,77 @@ USER_CASE(a_break_on_a_quiet_channel_causes_no_later_repeats)
     heard(ann(w, "c"), SUBSCRIBED("c"));
 }
 
+/* Three short connections, of which those with a bit in `noticed` are cut and
+ * the others fall silent, and then a stable one. */
+static void stumble(struct shard_world *w, unsigned noticed, uint64_t away_ms)
+{
+    struct shard_peer *p;
+
+    for (unsigned i = 0; i < 3; i++) {
+        p = ann(w, "phone");
+        publish(w, "0");
+        listen_for(p, 100 + i * ROUND_MS);
+        if (noticed >> i & 1) {
+            cut(p);
+        }
+        for (uint64_t ms = 0; ms < away_ms; ms += 1000) {
+            shard_world_wait(w, 1000);
+        }
+    }
+    publish(w, "1");
+    p = ann(w, "phone");
+    heard_of(p, DATA("phone", "1"));
+    listen_for(p, WAIT_MS);
+    cut(p);
+}
+
+USER_CASE(no_series_of_short_connections_leaves_a_place_behind)
+{
+    for (unsigned i = 0; i < 16; i++) {
+        struct shard_peer *p;
+
+        stumble(w, i, i < 8 ? 0 : WAIT_MS);
+        publish(w, "2");
+        p = ann(w, "phone");
+        heard(p, SUBSCRIBED("phone") DATA("phone", "2"));
+        listen_for(p, 2 * ROUND_MS);
+        cut(p);
+    }
+}
+
+USER_CASE(no_series_of_short_connections_takes_the_place_of_another_device)
+{
+    struct shard_peer *phone = ann(w, "phone");
+    struct shard_peer *laptop;
+
+    rules->resume_ms = NAMESPACE_RESUME_MS_MAX;
+    laptop = ann(w, "laptop");
+    listen_for(phone, WAIT_MS);
+    cut(laptop);
+    publish(w, "7");
+    listen_for(phone, 2 * ROUND_MS);
+    for (unsigned i = 0; i < 16; i++) {
+        stumble(w, i, i < 8 ? 0 : WAIT_MS);
+    }
+    heard_of(ann(w, "laptop"), SUBSCRIBED("laptop") DATA("laptop", "7"));
+}
+
+USER_CASE(a_user_keeps_one_place_through_unsubscribes)
+{
+    rules->resume_after_unsubscribe = true;
+    cut(ann(w, "a"));
+    for (int i = 0; i < 3; i++) {
+        struct shard_peer *p;
+
+        publish(w, "1");
+        p = ann(w, "a");
+        heard(p, SUBSCRIBED("a") DATA("a", "1"));
+        listen_for(p, 2 * ROUND_MS);
+        shard_peer_unsubscribe(p, "a");
+        receives(p, UNSUBSCRIBED("a"));
+    }
+}
+
 USER_CASE(a_reconnect_before_the_break_is_noticed_spares_an_absent_device)
 {
     struct shard_peer *phone = ann(w, "phone");

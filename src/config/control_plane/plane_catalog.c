@@ -103,6 +103,8 @@ static void print_namespace(const struct shard_rules *api,
     json_edit_text(out,
                    "resume_by",
                    n->resume_by == NAMESPACE_RESUME_BY_USER ? "user" : "id");
+    json_edit_flag(
+        out, "resume_after_unsubscribe", n->resume_after_unsubscribe);
     json_edit_number(out, "replay_ms", n->replay_ms);
     json_edit_number(out, "abandon_ms", n->abandon_ms);
     json_edit_number(out, "write_delay_ms", n->write_delay_ms);

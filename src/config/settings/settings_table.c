@@ -302,6 +302,11 @@ static const struct settings_entry node_entries[] = {
          "Resume a subscription whose id is long and looks random, like one "
          "whose id is a UUID. At compatibility level 0.9, the default is "
          "false.", AGAIN, OPTIONAL),
+    DURATION("websocket.subscribe_pause", api.limits.subscribe_pause_ms,
+             "100ms", 0, 1000,
+             "Time between subscribe_success and the first event, for clients "
+             "that use none of weir's extensions. Some lose earlier events; 0 "
+             "disables it.", AGAIN),
     DURATION("websocket.timeout", api.limits.connection_timeout_ms,
              "300s", 200, 1 * DAY,
              "Timeout announced to clients: they treat the connection as dead "

@@ -87,6 +87,10 @@ static const struct settings_entry namespace_entries[] = {
            "id or weir-resume value. With user, a new id also takes the place "
            "of a subscription that the same user has lost on that channel.",
            AGAIN),
+    BOOL("resume_after_unsubscribe", rules.resume_after_unsubscribe, "false",
+         "Keep a subscription's position after an unsubscribe, as after a "
+         "disconnect, for applications that unsubscribe in the background.",
+         AGAIN),
     DURATION("abandon_after", rules.abandon_ms, "0", 0, 30 * DAY,
              "How long a channel can be silent, without an end mark, before "
              "readers with until=end are told that its stream is abandoned; "

@@ -17,6 +17,7 @@
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
 #include "src/node/http/console.h"
+#include "src/node/http/event_stream.h"
 #include "src/node/http/history.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_parser.h"
@@ -77,6 +78,14 @@ static enum problem act(struct client *c,
     return problem == PROBLEM_NONE ? found->act(c, now) : problem;
 }
 
+static bool retries(struct client *c,
+                    const struct http_route *found,
+                    enum problem problem)
+{
+    return found != NULL && found->act == event_stream_open &&
+           event_stream_retry(c, c->shard->now, problem);
+}
+
 /* `whole`: with its body, without which there is no request after it. */
 static void route(struct client *c, struct moment now, bool whole)
 {
@@ -105,7 +114,8 @@ static void route(struct client *c, struct moment now, bool whole)
     } else if (console_is_elsewhere(c)) {
         problem = PROBLEM_CONSOLE_ELSEWHERE;
     }
-    if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING) {
+    if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING &&
+        !retries(c, found, problem)) {
         shard_count(c->shard, publishes_refused, post && !c->controls);
         http_answer_problem(c, now, problem, NULL, allow);
     }
@@ -190,7 +200,8 @@ static void judged(struct client *c,
     if (problem == PROBLEM_NONE) {
         problem = c->shard->draining ? PROBLEM_BUSY : act(c, now, found);
     }
-    if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING) {
+    if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING &&
+        !retries(c, found, problem)) {
         shard_count(c->shard, publishes_refused, post);
         http_answer_finish(c, now, problem, words, bytes_of(NULL, 0));
     } else if ((c->state == CLIENT_STREAM || c->websocket) && c->peer_done) {

@@ -27,6 +27,7 @@
 
 struct client_record;
 struct connection_note;
+struct delivery_pauses;
 struct history;
 struct http_route;
 struct resume_session;
@@ -103,6 +104,8 @@ struct client_rare {
     uint64_t unblocked_ms; /* when its full socket last took bytes */
     struct client_record *record; /* once it ends: connection_record.h */
 
+    enum problem outage; /* its timer closes it with this: ws_end.h */
+
     /* For write delays (walk_delay.h). */
     uint64_t event_ms; /* of its last event that had one; 0: none had */
     struct heap_node delay_node;
@@ -151,13 +154,14 @@ struct client {
     bool forwarded : 1;   /* which has said what `address` is */
     bool counted : 1;     /* as a connection of its address */
     bool unwelcome : 1;   /* one too many of those: `refusal` */
-    bool sated : 1;       /* takes no page now: a sink's, or ws_pause.h */
+    bool sated : 1;       /* takes no page now: a sink's, or `pausing` */
     bool aborted : 1;     /* to be closed without waiting for the peer */
     bool half_closed : 1; /* our half of the connection is shut */
     bool peer_done : 1;   /* the peer sends nothing more */
     bool leaving : 1;     /* sent away, once it has its answers */
     bool ignores_close : 1; /* never answers a close frame (upgrade.c) */
-    bool listens_late : 1;  /* see ws_pause.h */
+    bool remote : 1;        /* a network may be in between (upgrade.c) */
+    bool pausing : 1;       /* it has `paused`: delivery_pause.h */
     bool extended : 1;      /* has used one of weir's extensions: ws_end.h */
     bool duplex : 1;        /* see protocol_duplex */
     bool listed : 1; /* an accepted WebSocket or stream, with `opened_ms` */
@@ -185,8 +189,11 @@ struct client {
     uint64_t publishes_paid_ns; /* limiter.h */
     uint32_t verdicts;  /* that the shard had before the first of `pauses` */
     uint32_t key_fetch; /* that decides about its token (key_store.h) */
-    struct http_request *request;   /* NULL while idle or a WebSocket */
-    const struct http_route *route; /* of a request judged by its head */
+    struct http_request *request; /* NULL while idle or a WebSocket */
+    union {
+        const struct http_route *route; /* of a request judged by its head */
+        struct delivery_pauses *paused; /* of a WebSocket that is `pausing` */
+    };
     struct list subscriptions;
     struct lease_holder lease; /* a WebSocket's: of the key it was opened by */
     union {

@@ -125,7 +125,8 @@ static const char *reason_of(enum problem problem)
         problem == PROBLEM_HANDLER_REFUSED) {
         return "handler_denied";
     }
-    if (problem == PROBLEM_HANDLER_FAILED || problem == PROBLEM_AUTHORIZER) {
+    if (problem == PROBLEM_HANDLER_FAILED ||
+        problem == PROBLEM_HANDLER_OUTAGE || problem == PROBLEM_AUTHORIZER) {
         return problem == PROBLEM_AUTHORIZER ? "authorizer_failed"
                                              : "handler_failed";
     }

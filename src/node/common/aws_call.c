@@ -189,6 +189,24 @@ enum aws_error aws_call_error(const struct call *call)
     return status == 429 ? AWS_ERROR_THROTTLED : AWS_ERROR_OTHER;
 }
 
+bool aws_call_is_outage(const struct call *call)
+{
+    struct bytes body = buffer_view(&call->answer);
+    enum aws_error error = aws_call_error(call);
+    bool threw = call_field(call, "x-amz-function-error").data != NULL;
+    struct bytes type = {0};
+
+    if ((threw || call->status == 500) && json_valid(body)) {
+        type = json_value_inside(json_value_find(body, "errorType"));
+    }
+    if (threw || type.len > 0) {
+        return bytes_starts_with(type, bytes_text("Sandbox.")) ||
+               bytes_starts_with(type, bytes_text("Runtime."));
+    }
+    return call->status == 0 || call->status == 408 || call->status >= 500 ||
+           error == AWS_ERROR_THROTTLED || error == AWS_ERROR_TRANSIENT;
+}
+
 /* DynamoDB and EventBridge use status 400 for most errors. */
 static const char *advice(const struct call *call, struct bytes type)
 {

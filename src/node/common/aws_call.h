@@ -39,6 +39,10 @@ enum aws_error {
 
 enum aws_error aws_call_error(const struct call *call);
 
+/* Whether any backend was unreachable or overloaded, or crashed. A function
+ * that throws has not: that is a common way to deny a request. */
+bool aws_call_is_outage(const struct call *call);
+
 /* Whether the response is an error of an AWS service that the operator should
  * see. If so, `ret` names it. A failed DynamoDB condition is not one. */
 bool aws_call_failed(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX]);

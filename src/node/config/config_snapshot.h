@@ -33,6 +33,7 @@ struct shard_limits {
     uint64_t close_timeout_ms;
     uint64_t keepalive_ms;          /* between two ka */
     uint64_t connection_timeout_ms; /* told in connection_ack */
+    uint64_t subscribe_pause_ms;    /* delivery_pause.h; 0: none */
     bool late_errors;               /* for every client: ws_end.h */
     bool resume_uuids_only;         /* and no other random id: resume_id.h */
 

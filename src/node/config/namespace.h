@@ -56,6 +56,7 @@ struct namespace_rules {
                            whole seconds of it */
     uint64_t resume_ms; /* how long they can resume; 0: they cannot */
     enum namespace_resume_by resume_by;
+    bool resume_after_unsubscribe;
     uint64_t abandon_ms;     /* the silence that abandons a stream; 0: none */
     uint64_t write_delay_ms; /* see walk_delay.h; 0: none */
     bool presence;

@@ -8,6 +8,7 @@
 #include "proto/ws/ws_deflate.h"
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 
@@ -369,7 +370,9 @@ static void count_deliveries(const struct client *c, uint64_t count)
     shard_count_api(c, api_deliveries, count);
 }
 
-static void render_notes(struct client *c, struct buffer *out)
+/* `out` is NULL for a pausing client. */
+static inline __attribute__((always_inline)) void render_notes(
+    struct client *c, struct buffer *out)
 {
     struct delivery_arena *a = &c->shard->fanout->deliveries;
     uint64_t count = 0;
@@ -378,13 +381,16 @@ static void render_notes(struct client *c, struct buffer *out)
     uint32_t first = c->aborted ? 0 : c->first_delivery;
 
     for (uint32_t i = first; i != 0; i = a->list[i - 1].next) {
-        render_note(a, a->list[i - 1], out);
-        count += a->list[i - 1].count;
+        struct delivery d = a->list[i - 1];
+
+        render_note(
+            a, d, out != NULL ? out : delivery_pause_output(c, d.subscription));
+        count += d.count;
     }
     a->queued -= first != 0;
     c->first_delivery = 0;
     c->last_delivery = 0;
-    c->delivery_bytes = 0;
+    c->delivery_bytes = out != NULL ? 0 : delivery_pause_bytes(c);
     count_deliveries(c, count);
 }
 
@@ -393,7 +399,7 @@ void delivery_render(struct client *client)
     if (client->first_delivery == 0) {
         return;
     }
-    render_notes(client, &client->out);
+    render_notes(client, client->pausing ? NULL : &client->out);
     if (!list_empty(&client->send_node)) {
         list_remove(&client->send_node);
         client_send(client);
@@ -403,15 +409,19 @@ void delivery_render(struct client *client)
 struct buffer *delivery_output(struct client *client)
 {
     delivery_render(client);
-    return client_output(client);
+    client_send(client);
+    return client->pausing ? delivery_pause_output(client, NULL) : &client->out;
 }
 
 struct buffer *delivery_rendered(struct client *client)
 {
     struct buffer *out = &client->shard->fanout->deliveries.rendered;
 
-    if (client->out.len > 0 || client->first_delivery == 0) {
+    if (client->out.len > 0 || client->first_delivery == 0 || client->pausing) {
         delivery_render(client);
+        if (client->pausing) {
+            delivery_pause_write(client);
+        }
         return &client->out;
     }
     buffer_clear(out);
@@ -480,6 +490,7 @@ void delivery_page_give(struct subscription *subscription,
     } else if (page.count > 0) {
         struct buffer *out = delivery_output(c);
 
+        out = c->pausing ? delivery_pause_output(c, subscription) : out;
         /* Growing by steps would copy the page and need twice its memory. */
         (void)buffer_reserve(out, bytes + PAGE_TRAILER_BYTES);
         render_note(a, page, out);

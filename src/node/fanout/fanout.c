@@ -40,6 +40,7 @@ struct fanout *fanout_new(const struct shard_options *options)
     subscription_table_init(&f->subscriptions, options->seed);
     delivery_arena_init(&f->deliveries, options->rules.limits->send_buffer_max);
     f->deliveries.origins.registry = options->registry;
+    heap_init(&f->pauses);
     replay_queue_init(&f->queue, options->seed);
     map_init(&f->scopes, options->seed);
     list_init(&f->ended_subscriptions);
@@ -74,6 +75,7 @@ void fanout_free(struct fanout *fanout)
     subscription_table_done(&fanout->subscriptions);
     check(fanout->scopes.count == 0);
     map_done(&fanout->scopes);
+    heap_done(&fanout->pauses);
     replay_queue_done(&fanout->queue);
     delivery_arena_done(&fanout->deliveries);
     free(fanout->checks);

@@ -4,6 +4,7 @@
 #ifndef NODE_FANOUT_FANOUT_STATE_H
 #define NODE_FANOUT_FANOUT_STATE_H
 
+#include "base/container/heap.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/replay_ended.h"
 #include "src/node/fanout/replay_page.h"
@@ -38,6 +39,10 @@ struct fanout {
     /* What ended in this step: whoever called may still be looking at it. */
     struct list ended_subscriptions; /* by client_node */
     struct list ended_replays;       /* by node */
+
+    /* See delivery_pause.h. */
+    struct heap pauses;
+    uint64_t pause_pings;
 };
 
 #endif

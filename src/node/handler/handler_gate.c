@@ -18,6 +18,7 @@ struct handler_gate {
     struct shard *shard;
     uint64_t client_id;
     size_t awaited;
+    bool returning;
     enum problem problem;
     struct problem_words *words;
 
@@ -32,7 +33,8 @@ struct handler_gate {
 static const char *reason_of(enum problem problem)
 {
     return problem == PROBLEM_BUSY ? NULL
-           : problem == PROBLEM_HANDLER_FAILED
+           : problem == PROBLEM_HANDLER_FAILED ||
+                   problem == PROBLEM_HANDLER_OUTAGE
                ? "the onSubscribe handler failed"
                : "the onSubscribe handler refused it";
 }
@@ -57,15 +59,26 @@ static void open_gate(const struct handler_gate *gate)
     }
 }
 
+static void take_verdict(struct handler_gate *gate,
+                         const struct handler_verdict *verdict)
+{
+    if (verdict->problem == PROBLEM_NONE || gate->problem != PROBLEM_NONE) {
+        free(verdict->words);
+    } else if (verdict->outage && gate->returning) {
+        gate->problem = PROBLEM_HANDLER_OUTAGE;
+        free(verdict->words);
+    } else {
+        gate->problem = verdict->problem;
+        gate->words = verdict->words;
+    }
+}
+
 static void on_verdict(void *owner, const struct handler_verdict *verdict)
 {
     struct handler_gate *gate = owner;
 
-    if (verdict != NULL && gate->problem == PROBLEM_NONE) {
-        gate->problem = verdict->problem;
-        gate->words = verdict->words;
-    } else if (verdict != NULL) {
-        free(verdict->words);
+    if (verdict != NULL) {
+        take_verdict(gate, verdict);
     }
     if (--gate->awaited > 0) {
         return;
@@ -102,9 +115,10 @@ bool handler_gate(struct client *client,
                   const struct channel_name *patterns,
                   const struct grant *const *grants,
                   size_t pattern_count,
-                  const struct client_msg *msg,
+                  const struct handler_reader *reader,
                   enum problem *ret_problem)
 {
+    const struct client_msg *msg = reader != NULL ? reader->msg : NULL;
     const struct bytes none = {0};
     struct bytes message = msg != NULL ? msg->text : none;
     struct handler_gate *gate = NULL;
@@ -134,6 +148,7 @@ bool handler_gate(struct client *client,
             } else {
                 gate->channel.len = 0;
             }
+            gate->returning = reader != NULL && reader->returning;
             gate->awaited++;
             handler_run_start(run, on_verdict, gate);
         }

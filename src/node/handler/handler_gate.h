@@ -14,15 +14,22 @@
 struct client;
 struct grant;
 
+struct handler_reader {
+    const struct client_msg *msg; /* of a WebSocket, or NULL */
+
+    /* In an outage, it gets PROBLEM_HANDLER_OUTAGE, which it retries. Others
+     * get the error that AWS sends. */
+    bool returning;
+};
+
 /* For a client that has just been authorized for these patterns, each by its
- * grant; `msg` is what it asks with on a WebSocket, or NULL. Whether it may go
- * on now. If not, `ret_problem` is PROBLEM_NONE when it waits, or PROBLEM_BUSY.
- */
+ * grant. Whether it may go on now. If not, `ret_problem` is PROBLEM_NONE when
+ * it waits, or PROBLEM_BUSY. `reader` may be NULL. */
 bool handler_gate(struct client *client,
                   const struct channel_name *patterns,
                   const struct grant *const *grants,
                   size_t pattern_count,
-                  const struct client_msg *msg,
+                  const struct handler_reader *reader,
                   enum problem *ret_problem);
 
 #endif

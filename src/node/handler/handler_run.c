@@ -177,7 +177,8 @@ static void fail(struct handler_run *run,
     finish(run,
            &(struct handler_verdict){.problem = how == HANDLER_OPEN
                                                     ? PROBLEM_NONE
-                                                    : PROBLEM_HANDLER_FAILED});
+                                                    : PROBLEM_HANDLER_FAILED,
+                                     .outage = run->outage});
 }
 
 static const struct handler_hook *hook_of(const struct handler_run *run)
@@ -221,6 +222,7 @@ static bool refuse(struct handler_run *run, const struct bytes *answer)
 
     if (json_value_given(answer[ERROR])) {
         verdict.words = invocation_words(answer[ERROR], answer[ERROR_TYPE]);
+        verdict.outage = run->outage;
     } else if (json_value_is(answer[ERROR_TYPE], "UnauthorizedException")) {
         verdict.problem = run->operation == HANDLER_PUBLISH
                               ? PROBLEM_UNAUTHORIZED
@@ -291,6 +293,7 @@ static bool read_answer(struct handler_run *run,
     if (!call_invoked(call, failure)) {
         bool denies = call_denied(call);
 
+        run->outage = aws_call_is_outage(call);
         ret[ERROR] = bytes_of(NULL, 0); /* any framework's, and no reason */
         if (!refuse(run, ret)) {
             fail(run, denies ? HANDLER_CLOSED : hook_of(run)->fail, failure);
@@ -380,6 +383,7 @@ static void on_source(void *owner, const struct call *call)
                    run->handler->name,
                    call->status == 0 ? call->failure : failure);
     }
+    run->outage = aws_call_is_outage(call);
     charge(run, call->answer.len);
     handler_source_reply(call, &run->invocation);
     respond(run);

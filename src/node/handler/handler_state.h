@@ -25,6 +25,7 @@ struct handlers {
 
 struct handler_verdict {
     enum problem problem;
+    bool outage;                 /* is the cause of `problem` */
     struct problem_words *words; /* its receiver's, to free; may be NULL */
     /* Without a problem, what becomes of each event. NULL: the handler failed,
      * and all stay. */
@@ -47,6 +48,7 @@ struct handler_run {
     size_t charged;         /* to the handler */
     handler_done *done;     /* NULL: nobody waits */
     void *owner;
+    bool outage; /* of its endpoint, its worker or its data source */
     struct handler_caller *caller; /* NULL: there is no audit log */
 };
 

@@ -339,15 +339,26 @@ static enum problem answer(struct client *c,
     return PROBLEM_NONE;
 }
 
-/* A browser's EventSource gives up for good on any status but 200. When it
- * reconnects during a temporary failure, an empty stream makes it try again. */
-static bool must_retry(const struct client *c,
-                       const struct stream_request *request,
-                       enum problem problem)
+static bool is_returning(const struct client *c)
 {
-    return (problem == PROBLEM_AUTHORIZER || problem == PROBLEM_BUSY) &&
-           request->token.len > 0 &&
-           http_request_field(c->request, "last-event-id").len > 0;
+    return http_request_field(c->request, "last-event-id").len > 0;
+}
+
+bool event_stream_retry(struct client *client,
+                        struct moment now,
+                        enum problem problem)
+{
+    struct stream_request request = {.client = client};
+
+    if (!problem_is_transient(problem) || !is_returning(client) ||
+        stream_request_read(client, &request) != PROBLEM_NONE ||
+        request.token.len == 0) {
+        return false;
+    }
+    shard_count(client->shard, http_requests, 1);
+    answer_head(client, now);
+    client_leave(client, now);
+    return true;
 }
 
 /* For the refusals that authorization has not recorded. */
@@ -375,12 +386,6 @@ enum problem event_stream_open(struct client *client, struct moment now)
         return refuse(&request, problem);
     }
     problem = admit(client, now, &request);
-    if (must_retry(client, &request, problem)) {
-        shard_count(shard, http_requests, 1);
-        answer_head(client, now);
-        client_leave(client, now);
-        return PROBLEM_NONE;
-    }
     if (problem != PROBLEM_NONE) {
         return problem;
     }
@@ -402,7 +407,7 @@ enum problem event_stream_open(struct client *client, struct moment now)
                       request.patterns,
                       request.grants,
                       request.pattern_count,
-                      NULL,
+                      &(struct handler_reader){NULL, is_returning(client)},
                       &problem)) {
         return refuse(&request, problem);
     }

@@ -15,4 +15,11 @@ struct client;
  * the cursor is returned (http_api.h). */
 enum problem event_stream_open(struct client *client, struct moment now);
 
+/* A browser's EventSource gives up for good on any status but 200. If one that
+ * reconnects has a transient problem, respond with an empty stream, which makes
+ * it try again, and return true. */
+bool event_stream_retry(struct client *client,
+                        struct moment now,
+                        enum problem problem);
+
 #endif

@@ -97,6 +97,13 @@ static bool is_android(const struct client *c)
                              bytes_text("aws-appsync-events-android"));
 }
 
+/* A connection from loopback can come through a proxy or a tunnel. */
+static bool is_remote(const struct client *c)
+{
+    return c->secure || c->proxied || !ip_is_loopback(&c->address) ||
+           http_request_field(c->request, "x-forwarded-for").len > 0;
+}
+
 /* GET /event/realtime: RFC 6455, 4.2, and the credentials, whose fault is told
  * on the WebSocket. */
 enum problem upgrade_accept(struct client *c, struct moment now)
@@ -133,7 +140,8 @@ enum problem upgrade_accept(struct client *c, struct moment now)
     }
     http_reply_end(out);
     shard_count(shard, http_requests, 1);
-    c->ignores_close = c->listens_late = is_android(c);
+    c->ignores_close = is_android(c);
+    c->remote = is_remote(c);
     http_request_free(c->request);
     c->request = NULL;
     ws_stream_init(&c->ws, deflate);

@@ -39,6 +39,8 @@ static struct connection_words words_of(enum problem problem)
         message = "the credential was revoked or is no longer accepted";
     } else if (problem == PROBLEM_AUTHORIZER) {
         reason = "authorizer_failed";
+    } else if (problem == PROBLEM_HANDLER_OUTAGE) {
+        reason = "handler_failed";
     } else if (problem == PROBLEM_BUSY) {
         reason = "overloaded";
     } else if (problem == PROBLEM_STORAGE_READ) {

@@ -63,7 +63,7 @@ static bool start_resumed(const struct subscription *s,
     bool snapshot =
         s->latest &&
         (shard->options.clustered || claim->age != RESUME_RECORD_VALID ||
-         claim->takes_sibling ||
+         claim->takes_sibling || claim->may_lack_values ||
          cursor_first_count(confirmed) < confirmed->count);
 
     cursor_flatten(confirmed, true);
@@ -126,7 +126,7 @@ static void track(struct subscription *s,
         return;
     }
     if (claim->waits) {
-        resume_user_ask(shard, e);
+        resume_user_ask(shard, claim->key, false);
     }
     resume_entry_write(e,
                        resume_entry_covers(e, shard->resumes->mark)

@@ -98,6 +98,7 @@ bool resume_claim_init(struct resume_claim *ret,
              : resume_id_is_random(
                    msg->id, channel_name_view(pattern), shard->now.wall_ms));
     ret->by_value = value.len > 0;
+    ret->may_lack_values = ret->by_value || rules->resume_after_unsubscribe;
     ret->by_user = !ret->by_value &&
                    rules->resume_by == NAMESPACE_RESUME_BY_USER &&
                    names_user(auth->grant);

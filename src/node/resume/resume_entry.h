@@ -45,9 +45,7 @@ struct resume_entry {
     struct resume_position *confirmed;
     struct resume_position *probes[RESUME_ENTRY_PROBES_MAX]; /* oldest first */
     uint32_t pings[RESUME_ENTRY_PROBES_MAX]; /* the number of each one's ping */
-    uint64_t probed_place;  /* after_place at the last probe, if it was live */
-    uint64_t asker;         /* see resume_record_ask() */
-    uint8_t rounds_to_wait; /* for its siblings to answer (resume_user.h) */
+    uint64_t probed_place; /* after_place at the last probe, if it was live */
     uint8_t probe_count;
     uint8_t rounds_ended; /* since its subscription ended */
     uint8_t crowded;      /* enum resume_entry_crowded */

@@ -120,9 +120,6 @@ static void settle(struct shard *shard, struct resume_entry *e, bool noticed)
         resume_session_finish(e);
         return;
     }
-    if (e->rounds_to_wait > 0) {
-        resume_user_settle(shard, e);
-    }
     if (e->unprotected) {
         if (resume_entry_admit(e) == NULL) {
             resume_entry_write(e, state);
@@ -140,8 +137,7 @@ static void settle(struct shard *shard, struct resume_entry *e, bool noticed)
         }
     }
     t->calm &= state == RESUME_RECORD_FOLLOWS && e->subscription != NULL &&
-               e->rounds_to_wait == 0 && !e->unprotected && !e->displaced &&
-               !e->asked;
+               !e->unprotected && !e->displaced && !e->asked;
 }
 
 /* The wall clock counts too: it decides expiry, and it can jump. */
@@ -185,6 +181,7 @@ void resume_round_run(struct shard *shard)
     if (!t->calm || walked != t->mark || notices != t->notices || heartbeat) {
         visit(shard, walked, notices != t->notices);
     }
+    resume_user_settle(shard);
     if (t->mark != t->next_mark || heartbeat) {
         write_mark(shard);
     }

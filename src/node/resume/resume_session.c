@@ -11,6 +11,7 @@
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
 #include "src/node/resume/resume_state.h"
+#include "src/node/resume/resume_user.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -221,9 +222,14 @@ void resume_session_drop(struct subscription *s)
 {
     AUTO_FREE struct resume_claim *claim = take_claim(s);
     struct resume_entry *e = entry_of(s);
+    struct resume_record record;
 
     if (claim != NULL && !s->client->aborted) {
         provide(claim);
+    }
+    if (claim != NULL && claim->provided && claim->by_user &&
+        record_of(claim, &record)) {
+        resume_user_ask(s->client->shard, record.key, true);
     }
     if (e == NULL) {
         return;
@@ -236,7 +242,7 @@ void resume_session_drop(struct subscription *s)
     }
 }
 
-void resume_session_cancel(struct subscription *s)
+static void forget(struct subscription *s)
 {
     struct shard *shard = s->client->shard;
     AUTO_FREE struct resume_claim *claim = take_claim(s);
@@ -257,6 +263,24 @@ void resume_session_cancel(struct subscription *s)
             shard->options.resumes, shard->now.wall_ms, &e->record);
     }
     resume_entry_free(e);
+}
+
+/* A later pong must not count: the client's library discards the events that
+ * arrive after it has sent the unsubscribe. */
+void resume_session_cancel(struct subscription *s)
+{
+    struct resume_entry *e = entry_of(s);
+    struct channel_name pattern;
+    const struct namespace_rules *rules;
+
+    subscription_pattern(s, &pattern);
+    rules = shard_rules_of(s->client->shard, &pattern);
+    if (rules == NULL || !rules->resume_after_unsubscribe) {
+        forget(s);
+    } else if (e != NULL) {
+        replay_trace_confirm(s, e->confirmed->at);
+        resume_session_finish(e);
+    }
 }
 
 static void end(struct client *c, void (*dispose)(struct resume_entry *e))

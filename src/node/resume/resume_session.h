@@ -33,7 +33,8 @@ void resume_session_pong(struct client *c, struct bytes payload);
 /* The subscription ends without an unsubscribe, and can be resumed. */
 void resume_session_drop(struct subscription *s);
 
-/* The client unsubscribes: the subscription cannot be resumed. */
+/* The client unsubscribes: the subscription cannot be resumed, unless its
+ * namespace has resume_after_unsubscribe. Call it before the drop. */
 void resume_session_cancel(struct subscription *s);
 
 /* The connection has ended: write the last positions and free the session. */

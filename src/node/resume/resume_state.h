@@ -14,7 +14,8 @@ struct resume_claim {
     bool random;        /* its id or value identifies the client */
     bool by_value;
     bool by_user;
-    bool replays; /* its start needs a replay in any case */
+    bool may_lack_values; /* even if it finds its own record */
+    bool replays;         /* its start needs a replay in any case */
 
     /* Those of a value, or its id's own, sibling and taken keys. */
     struct resume_key keys[RESUME_ENTRY_VALUE_KEYS];
@@ -64,6 +65,7 @@ struct resume_table {
     struct list sessions;
     struct list waiting;
     uint64_t poll_ms;
+    struct list questions; /* resume_user.h */
 
     /* The last two are NULL while there is no session. */
     uint64_t round_ms;

@@ -10,6 +10,7 @@
 #include "src/node/resume/resume.h"
 #include "src/node/resume/resume_round.h"
 #include "src/node/resume/resume_session.h"
+#include "src/node/resume/resume_user.h"
 
 #include <stdlib.h>
 
@@ -44,6 +45,7 @@ void resume_table_init(struct shard *shard)
     t->owner = hash_name(bytes_of(run, sizeof(run)));
     list_init(&t->sessions);
     list_init(&t->waiting);
+    list_init(&t->questions);
     resume_table_review(shard);
     t->poll_ms = t->round_ms = t->sweep_ms = MOMENT_NEVER;
     if (sweeps(shard)) {
@@ -61,6 +63,7 @@ void resume_table_done(struct shard *shard)
         resume_session_free(
             list_entry(node, struct resume_session, node)->client);
     }
+    resume_user_done(shard);
     resume_round_stop(t);
     free(t);
     shard->resumes = NULL;
@@ -93,7 +96,7 @@ void resume_table_tick(struct shard *shard)
         sweep(shard);
     }
     if (now_ms >= t->round_ms) {
-        if (list_empty(&t->sessions)) {
+        if (list_empty(&t->sessions) && list_empty(&t->questions)) {
             resume_round_stop(t);
         } else {
             resume_round_run(shard);

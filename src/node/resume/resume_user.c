@@ -3,10 +3,21 @@
  * earlier one, so that causes repeats and no loss. */
 #include "src/node/resume/resume_user.h"
 
+#include "base/alloc.h"
 #include "cluster/resume/resume_lookup.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/resume/resume_state.h"
+
+#include <stdlib.h>
+
+struct question {
+    struct list node;
+    struct resume_key key; /* of the subscription that asks */
+    uint64_t stamp;        /* see resume_record_ask() */
+    unsigned rounds_left;
+    bool provisional;
+};
 
 struct siblings {
     size_t valid_count;
@@ -53,7 +64,7 @@ static void add_lost(struct siblings *s,
  * whether `best` can be taken and leave an early enough place behind. */
 static bool survey(const struct shard *shard,
                    struct resume_key key,
-                   const struct resume_entry *asker,
+                   const struct question *asker,
                    struct siblings *ret)
 {
     struct resume_store *store = shard->options.resumes;
@@ -82,9 +93,19 @@ static bool survey(const struct shard *shard,
         lower(&ret->earliest, ret->valid_count++ == 0, &at);
         ret->ended_count += record.state == RESUME_RECORD_ENDED;
         if (asker == NULL ||
-            resume_record_asker(store, record.key) <= asker->asker) {
+            resume_record_asker(store, record.key) <= asker->stamp) {
             add_lost(ret, &record, &at);
         }
+    }
+    /* The asker's own place competes once it is lost too, and either has a
+     * successor or never started at the earliest position. */
+    if (asker != NULL && ret->lost_count > 0 &&
+        (asker->provisional || resume_record_asker(store, key) != UINT64_MAX) &&
+        resume_record_get(store, shard->now.wall_ms, key, &record, &at) ==
+            RESUME_RECORD_VALID &&
+        record.state == RESUME_RECORD_ENDED) {
+        cursor_flatten(&at, true);
+        add_lost(ret, &record, &at);
     }
     return ret->lost_count == 1 ||
            (ret->lost_count > 1 && vector_covers(&ret->best_at, &ret->others));
@@ -143,34 +164,58 @@ void resume_user_take(struct shard *shard, struct resume_key key)
     }
 }
 
-void resume_user_ask(struct shard *shard, struct resume_entry *e)
+void resume_user_ask(struct shard *shard,
+                     struct resume_key key,
+                     bool provisional)
 {
+    struct question *q = alloc_raw(sizeof(*q));
     struct resume_siblings all;
 
-    e->asker = resume_entry_next_claim(shard, 0);
-    resume_record_siblings(shard->options.resumes, e->record.key, &all);
+    *q = (struct question){.key = key,
+                           .stamp = resume_entry_next_claim(shard, 0),
+                           .rounds_left = RESUME_USER_WAIT_ROUNDS,
+                           .provisional = provisional};
+    list_push_back(&shard->resumes->questions, &q->node);
+    resume_record_siblings(shard->options.resumes, key, &all);
     for (size_t i = 0; i < all.count; i++) {
-        if (all.keys[i].subscription != e->record.key.subscription) {
-            resume_record_ask(shard->options.resumes, all.keys[i], e->asker);
+        if (all.keys[i].subscription != key.subscription) {
+            resume_record_ask(shard->options.resumes, all.keys[i], q->stamp);
         }
     }
-    e->rounds_to_wait = RESUME_USER_WAIT_ROUNDS;
 }
 
 /* Each round fetches the answers for the next. */
-void resume_user_settle(struct shard *shard, struct resume_entry *e)
+static void settle(struct shard *shard, struct question *q)
 {
     struct siblings s;
-    bool found = survey(shard, e->record.key, e, &s);
+    bool found = survey(shard, q->key, q, &s);
 
-    if (--e->rounds_to_wait > 0 && s.lost_is_open) {
+    if (--q->rounds_left > 0 && s.lost_is_open) {
         (void)resume_lookup_begin(
-            shard->options.resumes, shard->now.mono_ms, e->record.key, true);
+            shard->options.resumes, shard->now.mono_ms, q->key, true);
         return;
     }
-    e->rounds_to_wait = 0;
     if (found) {
         resume_user_take(shard, s.best.key);
-        shard_count(shard, resumes, 1);
+        shard_count(shard, resumes, !q->provisional);
+    }
+    list_remove(&q->node);
+    free(q);
+}
+
+void resume_user_settle(struct shard *shard)
+{
+    list_each_safe(node, &shard->resumes->questions)
+    {
+        settle(shard, list_entry(node, struct question, node));
+    }
+}
+
+void resume_user_done(struct shard *shard)
+{
+    struct list *node;
+
+    while ((node = list_pop_front(&shard->resumes->questions)) != NULL) {
+        free(list_entry(node, struct question, node));
     }
 }

@@ -10,14 +10,15 @@
  *
  * If a sibling is open, it first asks about all of them, and chooses among
  * those whose clients have not responded. Taking a lost place at once would be
- * wrong if the new subscription were the open one's reconnect. */
+ * wrong if the new subscription were the open one's reconnect. The question
+ * outlives its subscription. Otherwise each short connection would leave one
+ * more place behind, from which all later ones would start. */
 #ifndef NODE_RESUME_RESUME_USER_H
 #define NODE_RESUME_RESUME_USER_H
 
 #include "cluster/resume/resume_record.h"
 
 struct resume_claim;
-struct resume_entry;
 struct shard;
 
 /* A sibling's owner sends its ping within one round. */
@@ -34,8 +35,14 @@ bool resume_user_find(const struct shard *shard,
 void resume_user_take(struct shard *shard, struct resume_key key);
 struct resume_key resume_user_taken_key(struct resume_key key);
 
-/* For a new entry whose claim `waits`, and then in each round of its wait. */
-void resume_user_ask(struct shard *shard, struct resume_entry *e);
-void resume_user_settle(struct shard *shard, struct resume_entry *e);
+/* Ask for the new subscription with that key: its claim `waits`, or it has
+ * ended during its lookup and left a `provisional` record. */
+void resume_user_ask(struct shard *shard,
+                     struct resume_key key,
+                     bool provisional);
+
+/* Continue the shard's questions, once in each round; and free them. */
+void resume_user_settle(struct shard *shard);
+void resume_user_done(struct shard *shard);
 
 #endif

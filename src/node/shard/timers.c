@@ -5,6 +5,7 @@
 #include "base/larger.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/replay_ended.h"
 #include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/replay_wake.h"
@@ -70,6 +71,7 @@ static const struct {
     {replay_queue_due_ms, replay_queue_tick},
     {replay_ended_due_ms, replay_wake_tick},
     {stream_end_due_ms, stream_end_tick},
+    {delivery_pause_due_ms, delivery_pause_tick},
     {due_resume, resume_table_tick},
     {sink_table_due_ms, timers_tick_sinks},
     {survey_keys_due_ms, survey_keys_tick},

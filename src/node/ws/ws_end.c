@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "proto/appsync/client_msg.h"
 #include "src/node/client/referral.h"
@@ -14,12 +15,19 @@
 #include "src/node/fanout/subscription.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/connection_record.h"
+#include "src/node/resume/resume_id.h"
 #include "src/node/resume/resume_session.h"
 #include "src/node/ws/ws_output.h"
 
 #include <stdio.h>
 
 #define CLOSE_REASON_BYTES_MAX 123 /* RFC 6455, 5.5 */
+
+/* A client restores its subscriptions within this time of connecting. */
+#define RETURNING_MS 60000
+
+/* An outage closes a connection after once to twice this time. */
+#define OUTAGE_MS 2000
 
 static bool takes_late_errors(const struct client *c)
 {
@@ -82,17 +90,59 @@ void ws_end_subscription(struct subscription *s,
     subscriber_drop(s);
 }
 
-bool ws_end_is_amplify_subscribe(const struct client_msg *msg)
+static bool is_plain_subscribe(const struct client_msg *msg)
 {
     return msg->type == CLIENT_MSG_SUBSCRIBE && !msg->cursors &&
-           !msg->stream.live && msg->replay.kind == REPLAY_NONE &&
-           text_is_uuid(msg->id);
+           !msg->stream.live && msg->replay.kind == REPLAY_NONE;
 }
 
-bool ws_end_refusal_closes(const struct client *client,
-                           const struct client_msg *msg,
-                           enum problem problem)
+bool ws_end_is_amplify_subscribe(const struct client_msg *msg)
 {
-    return (problem == PROBLEM_AUTHORIZER || problem == PROBLEM_BUSY) &&
-           !client->ignores_close && ws_end_is_amplify_subscribe(msg);
+    return is_plain_subscribe(msg) && text_is_uuid(msg->id);
+}
+
+/* aws-amplify and SST subscribe again only after a close. An application on
+ * AWS's Android library retries an error as it does a close. */
+static bool needs_close(const struct client *c, const struct client_msg *msg)
+{
+    return is_plain_subscribe(msg) && !c->ignores_close &&
+           resume_id_is_random(msg->id, msg->channel, c->shard->now.wall_ms);
+}
+
+bool ws_end_is_returning(const struct client *client,
+                         const struct client_msg *msg,
+                         bool exists)
+{
+    if (!is_plain_subscribe(msg)) {
+        return exists || msg->replay.kind == REPLAY_AFTER;
+    }
+    return (exists ||
+            client->shard->now.wall_ms < client->opened_ms + RETURNING_MS) &&
+           needs_close(client, msg);
+}
+
+bool ws_end_defer_refusal(struct client *client,
+                          const struct client_msg *msg,
+                          enum problem problem)
+{
+    uint64_t now_ms = client->shard->now.mono_ms;
+
+    if (!problem_is_transient(problem) || !needs_close(client, msg)) {
+        return false;
+    }
+    if (client_rare(client)->outage == PROBLEM_NONE) {
+        client->rare->outage = problem;
+        client_timer_start(
+            client, now_ms + OUTAGE_MS + hash_checksum(msg->id) % OUTAGE_MS);
+    }
+    return true;
+}
+
+bool ws_end_after_outage(struct client *client, struct moment now)
+{
+    if (client->rare == NULL || client->rare->outage == PROBLEM_NONE) {
+        return false;
+    }
+    ws_end_connection(client, now, client->rare->outage);
+    return true;
 }

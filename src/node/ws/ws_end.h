@@ -41,10 +41,22 @@ void ws_end_subscription(struct subscription *s,
  * and no request for cursors. */
 bool ws_end_is_amplify_subscribe(const struct client_msg *msg);
 
-/* Whether the refusal of a message must close the connection, because the
- * client would otherwise never try again. */
-bool ws_end_refusal_closes(const struct client *client,
-                           const struct client_msg *msg,
-                           enum problem problem);
+/* Whether a subscribe may continue an earlier one, whose id still `exists` or
+ * whose connection was lost. A new subscription on an established connection
+ * does not, and must not cost the others their connection. */
+bool ws_end_is_returning(const struct client *client,
+                         const struct client_msg *msg,
+                         bool exists);
+
+/* Returns true if the message gets no error, because its client would never try
+ * again. The client's timer then closes the connection. That takes a few
+ * seconds, in which its other subscriptions catch up, and which limit the rate
+ * of a client that reconnects at once. */
+bool ws_end_defer_refusal(struct client *client,
+                          const struct client_msg *msg,
+                          enum problem problem);
+
+/* The client's timer has fired. Returns whether that ended the connection. */
+bool ws_end_after_outage(struct client *client, struct moment now);
 
 #endif

@@ -6,12 +6,14 @@
 #include "base/check.h"
 #include "proto/appsync/answer.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/connection_record.h"
 #include "src/node/presence/presence.h"
 #include "src/node/resume/resume.h"
+#include "src/node/resume/resume_id.h"
 #include "src/node/resume/resume_session.h"
 #include "src/node/stream/stream_end.h"
 #include "src/node/ws/ws_end.h"
@@ -26,7 +28,8 @@ static void print_plain(struct buffer *out, const struct answer_event *event)
 
 void ws_format_subscribed(struct subscription *s, const struct vector *at)
 {
-    struct buffer *text = ws_output_begin(s->client);
+    struct client *c = s->client;
+    struct buffer *text = ws_output_begin(c);
     struct bytes present = presence_greeting(s);
 
     if (s->format->cursors) {
@@ -41,7 +44,18 @@ void ws_format_subscribed(struct subscription *s, const struct vector *at)
     if (present.len > 0) {
         answer_add_presence(text, present);
     }
-    ws_output_send(s->client);
+    if (c->extended ||
+        c->shard->options.rules.limits->subscribe_pause_ms == 0) {
+        ws_output_send(c);
+        return;
+    }
+    /* A client with a random id must expect pings anyway, for resume. */
+    delivery_pause_begin(s,
+                         buffer_view(text),
+                         c->remote &&
+                             resume_id_is_random(subscription_id(s),
+                                                 subscription_channel(s),
+                                                 c->shard->now.wall_ms));
 }
 
 /* Whether its socket has been full since it stopped being live. */
@@ -147,6 +161,7 @@ static void presence(struct subscription *s, struct bytes json)
 
 static void dropped(struct subscription *s)
 {
+    delivery_pause_drop(s);
     resume_session_drop(s);
     stream_end_drop(s);
     presence_leave(s);

@@ -7,8 +7,8 @@
 #include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/progress.h"
+#include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_output.h"
-#include "src/node/ws/ws_pause.h"
 
 static uint64_t interval_ms(const struct client *c)
 {
@@ -50,8 +50,10 @@ void ws_keepalive_hasten(struct client *c, struct moment now)
 
 void ws_keepalive_timer(struct client *client, struct moment now)
 {
-    if (!ws_pause_end(client) && !client_has_backlog(client) &&
-        !client->resting) {
+    if (ws_end_after_outage(client, now)) {
+        return;
+    }
+    if (!client_has_backlog(client) && !client->resting) {
         progress_send(client);
         ws_keepalive_send(client, now);
         return;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A WebSocket's "ka" messages, and its one timer, which also retries a delayed
- * publish (pace.h) and ends a pause (ws_pause.h).
+ * publish (pace.h) and closes after an outage (ws_end.h).
  *
  * A windowed client takes a few seconds of silence after a probe for a dead
  * node. While a probe might not be read, it therefore gets a "ka" every

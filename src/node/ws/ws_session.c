@@ -15,6 +15,7 @@
 #include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
+#include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/progress.h"
 #include "src/node/handler/handler_publish.h"
@@ -26,7 +27,6 @@
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_keepalive.h"
 #include "src/node/ws/ws_output.h"
-#include "src/node/ws/ws_pause.h"
 #include "src/node/ws/ws_renew.h"
 #include "src/node/ws/ws_subscribe.h"
 
@@ -189,9 +189,8 @@ static void tell(struct client *c,
                  enum problem problem,
                  const struct problem_words *words)
 {
-    if (ws_end_refusal_closes(c, msg, problem)) {
-        ws_end_connection(c, c->shard->now, problem);
-    } else if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING) {
+    if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING &&
+        !ws_end_defer_refusal(c, msg, problem)) {
         shard_count(
             c->shard, publishes_refused, msg->type == CLIENT_MSG_PUBLISH);
         ws_output_error(c, error_type(msg->type), msg->id, problem, words);
@@ -228,7 +227,7 @@ static bool on_message(void *context,
     enum problem problem;
 
     if (kind == WS_STREAM_PONG) {
-        ws_pause_pong(c, message);
+        delivery_pause_pong(c, message);
         resume_session_pong(c, message);
         return true;
     }

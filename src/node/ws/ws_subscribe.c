@@ -33,7 +33,6 @@
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_format.h"
 #include "src/node/ws/ws_output.h"
-#include "src/node/ws/ws_pause.h"
 #include "src/node/ws/ws_renew.h"
 
 #include <stdio.h>
@@ -128,16 +127,12 @@ static enum problem begin(struct client *c,
     if (start.position.mode != REPLAY_MODE_LAST) {
         ws_format_subscribed(s, &start.at);
     }
-    if (c->listens_late && plain && auth->rules->history) {
-        start.resumed = true; /* a close after a gap would only repeat this */
-        ws_pause_begin(c);
-    }
     start.tells_live = msg->stream.live;
     if (msg->stream.until_end) {
         stream_end_begin(s);
     }
-    replays = request->kind != REPLAY_NONE || start.resumed ||
-              start.tells_live || s->until_end || s->latest;
+    replays = request->kind != REPLAY_NONE || start.tells_live ||
+              s->until_end || s->latest;
     if (plain && resume_claim_init(&claim, c, auth, msg, pattern)) {
         claim.replays = replays;
         resume_begin(s, &claim, &start);
@@ -205,6 +200,9 @@ static enum problem admit(struct client *c,
                           struct subscription *s)
 {
     CLEANUP(referral_done) struct referral referral = {0};
+    struct handler_reader reader = {msg,
+                                    auth->rules->handler != NULL &&
+                                        ws_end_is_returning(c, msg, s != NULL)};
     enum problem problem;
 
     if (msg->stream.until_end && pattern->wildcard) {
@@ -221,7 +219,7 @@ static enum problem admit(struct client *c,
         shard_count_api(c, api_limited, 1);
         return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
     }
-    if (!handler_gate(c, pattern, &auth->grant, 1, msg, &problem)) {
+    if (!handler_gate(c, pattern, &auth->grant, 1, &reader, &problem)) {
         return problem;
     }
     return s != NULL ? renew(s, auth->grant, msg)
