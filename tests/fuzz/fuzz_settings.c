@@ -21,7 +21,8 @@ static void check_bounds(const struct settings *s)
             uint64_t value = settings_value_number(entry, s);
 
             check(value >= entry->least || (value == 0 && entry->or_zero));
-            check(value <= entry->most);
+            check(value <= entry->most ||
+                  (value == SETTINGS_UNSET && entry->optional));
         }
     }
     check(s->namespace_count > 0);
