@@ -13,6 +13,10 @@
 /* The words of a row. */
 enum { KEY, LAST, NAME_SPACE_KEY, SPACE_ORIGIN = NAME_SPACE_KEY, SPACE_FLOOR };
 
+/* An undo row has the KEY of a row that pending events have raised, its LAST
+ * without them, and the sum of their sequences. */
+enum { UNDO_SUM = LAST + 1, UNDO_WORDS };
+
 /* So many rows at the front change in place, so that a few busy channels do not
  * push out the others. */
 #define FRONT_ROWS_MAX 1024
@@ -29,7 +33,8 @@ void gone_table_init(struct gone_table *t,
     *t = (struct gone_table){
         .seed = seed,
         .names = {.width = GONE_TABLE_NAME_WORDS, .count_max = names_max},
-        .spaces = {.width = GONE_TABLE_SPACE_WORDS, .count_max = spaces_max}};
+        .spaces = {.width = GONE_TABLE_SPACE_WORDS, .count_max = spaces_max},
+        .undo = {.width = UNDO_WORDS, .count_max = names_max}};
 }
 
 static void clear(struct gone_table_rows *rows)
@@ -45,6 +50,7 @@ void gone_table_done(struct gone_table *t)
 {
     clear(&t->names);
     clear(&t->spaces);
+    clear(&t->undo);
 }
 
 static uint64_t key_of(const struct gone_table *t,
@@ -148,14 +154,43 @@ static uint64_t *least_recent(struct gone_table_rows *rows)
     return oldest;
 }
 
+/* Call it before the row of `key`, which may be NULL, is raised. */
+static void prepare_undo(struct gone_table_rows *rows,
+                         uint64_t key,
+                         const uint64_t *row,
+                         uint64_t sequence,
+                         uint64_t visible)
+{
+    uint64_t last = row != NULL ? row[LAST] : 0;
+    uint64_t *undo = rows->count > 0 ? find(rows, key) : NULL;
+
+    if (sequence <= larger(last, visible)) {
+        if (undo != NULL) {
+            undo[LAST] = larger(undo[LAST], sequence);
+        }
+    } else if (undo == NULL) {
+        if (rows->count == rows->count_max) {
+            clear(rows);
+        }
+        gone_table_load(rows, (uint64_t[UNDO_WORDS]){key, last, sequence});
+    } else if (last <= visible) {
+        undo[LAST] = last;
+        undo[UNDO_SUM] = sequence;
+    } else {
+        undo[UNDO_SUM] += sequence;
+    }
+}
+
 static uint64_t *raise_space(struct gone_table *t,
                              uint64_t key,
                              struct vector_entry event,
+                             uint64_t visible,
                              struct vector_entry *ret_displaced)
 {
     struct gone_table_rows *rows = &t->spaces;
     uint64_t *row = find(rows, key);
 
+    prepare_undo(&t->undo, key, row, event.sequence, visible);
     *ret_displaced = (struct vector_entry){0};
     if (row == NULL) {
         if (rows->count < rows->count_max) {
@@ -214,12 +249,14 @@ static bool is_at_front(const struct gone_table_rows *rows, const uint64_t *row)
 static void raise_name(struct gone_table *t,
                        struct bytes name,
                        struct vector_entry event,
+                       uint64_t visible,
                        uint64_t space_key)
 {
     struct gone_table_rows *rows = &t->names;
     uint64_t key = key_of(t, name, event.origin);
     uint64_t *row = find(rows, key);
 
+    prepare_undo(&t->undo, key, row, event.sequence, visible);
     if (row != NULL && row[LAST] >= event.sequence) {
         return;
     }
@@ -238,21 +275,57 @@ static void raise_name(struct gone_table *t,
 
 struct vector_entry gone_table_note(struct gone_table *t,
                                     struct bytes channel,
-                                    struct vector_entry event)
+                                    struct vector_entry event,
+                                    uint64_t visible)
 {
     struct bytes name_space = event_namespace(channel);
     struct vector_entry displaced;
     uint64_t space_key = gone_table_space_key(name_space, event.origin);
 
-    (void)raise_space(t, space_key, event, &displaced);
+    (void)raise_space(t, space_key, event, visible, &displaced);
     /* The namespace's row serves its own prefix. */
     for (size_t n = name_space.len + 2; n < channel.len; n++) {
         if (channel.data[n] == '/') {
-            raise_name(t, bytes_of(channel.data, n + 1), event, space_key);
+            raise_name(
+                t, bytes_of(channel.data, n + 1), event, visible, space_key);
         }
     }
-    raise_name(t, channel, event, space_key);
+    raise_name(t, channel, event, visible, space_key);
     return displaced;
+}
+
+static void restore(struct gone_table *t,
+                    struct gone_table_rows *rows,
+                    uint64_t key,
+                    uint64_t sequence)
+{
+    uint64_t *undo = find(&t->undo, key);
+    uint64_t *row = undo != NULL ? find(rows, key) : NULL;
+
+    if (row == NULL || sequence <= undo[LAST] || sequence > row[LAST]) {
+        return;
+    }
+    undo[UNDO_SUM] -= sequence;
+    if (undo[UNDO_SUM] == 0) {
+        row[LAST] = 0;
+        raise_word(rows, &row[LAST], undo[LAST]);
+    }
+}
+
+void gone_table_restore(struct gone_table *t,
+                        struct bytes channel,
+                        struct vector_entry event)
+{
+    struct bytes name_space = event_namespace(channel);
+    uint64_t key = gone_table_space_key(name_space, event.origin);
+
+    restore(t, &t->spaces, key, event.sequence);
+    for (size_t n = 1; n <= channel.len; n++) {
+        if (n == channel.len || channel.data[n - 1] == '/') {
+            key = key_of(t, bytes_of(channel.data, n), event.origin);
+            restore(t, &t->names, key, event.sequence);
+        }
+    }
 }
 
 struct vector_entry gone_table_note_space(struct gone_table *t,
@@ -260,7 +333,7 @@ struct vector_entry gone_table_note_space(struct gone_table *t,
                                           struct vector_entry last)
 {
     struct vector_entry displaced;
-    uint64_t *space = raise_space(t, key, last, &displaced);
+    uint64_t *space = raise_space(t, key, last, UINT64_MAX, &displaced);
 
     raise_word(&t->spaces, &space[SPACE_FLOOR], last.sequence);
     return displaced;

@@ -18,9 +18,8 @@
 #include "base/event/vector.h"
 #include "storage/index/key_table.h"
 
-#define GONE_TABLE_CHUNK_WORDS                    \
-    504 /* whole rows, which fit one page of LMDB \
-         */
+/* A chunk has whole rows, and fits one page of LMDB. */
+#define GONE_TABLE_CHUNK_WORDS 504
 #define GONE_TABLE_NAME_WORDS 3
 #define GONE_TABLE_SPACE_WORDS 4
 
@@ -38,6 +37,7 @@ struct gone_table {
     uint64_t seed;
     struct gone_table_rows names;
     struct gone_table_rows spaces; /* one for each namespace and origin */
+    struct gone_table_rows undo;   /* for gone_table_restore(); not stored */
 };
 
 void gone_table_init(struct gone_table *t,
@@ -51,10 +51,18 @@ void gone_table_load(struct gone_table_rows *rows, const uint64_t *row);
 
 /* An event of `channel` leaves. If that displaces a namespace's row, the result
  * is the last event of that row, and the caller must assume that any channel
- * has lost events of its origin up to there. Otherwise the result is zero. */
+ * has lost events of its origin up to there. Otherwise the result is zero.
+ * The origin's events after the sequence `visible` are pending. */
 struct vector_entry gone_table_note(struct gone_table *t,
                                     struct bytes channel,
-                                    struct vector_entry event);
+                                    struct vector_entry event,
+                                    uint64_t visible);
+
+/* A pending event is in the log again, if it had left. A name gets its earlier
+ * sequence back once all of its pending events have returned. */
+void gone_table_restore(struct gone_table *t,
+                        struct bytes channel,
+                        struct vector_entry event);
 
 /* All nodes have the same key for a namespace. */
 uint64_t gone_table_space_key(struct bytes name_space, uint64_t origin);

@@ -109,8 +109,13 @@ void log_gone_note(struct log *log, const struct record *record)
         return;
     }
     if (!record->gone) {
+        uint64_t visible =
+            log->visible.all || event_origin_copies(event.origin) == 1
+                ? UINT64_MAX
+                : vector_get(&log->visible.vector, event.origin);
+
         log_gone_raise_unnamed(
-            log, gone_table_note(&log->gone, record->channel, event));
+            log, gone_table_note(&log->gone, record->channel, event, visible));
         return;
     }
     (void)log_origin_get(log, event.origin);
@@ -127,6 +132,16 @@ void log_gone_note(struct log *log, const struct record *record)
                       event)
                 : event);
     } while (rest.len > 0);
+}
+
+void log_gone_restore(struct log *log, const struct record *record)
+{
+    HOLD(&log->known_lock);
+    const struct vector_entry event = {record->origin, record->sequence};
+
+    if (!record->gone) {
+        gone_table_restore(&log->gone, record->channel, event);
+    }
 }
 
 static size_t chunk_count(const struct gone_table_rows *rows)

@@ -73,6 +73,9 @@ void log_gone_peer_skip(struct log *log, uint64_t origin, uint64_t sequence);
  * this log did not make. */
 void log_gone_note(struct log *log, const struct record *record);
 
+/* A pending event takes a new place, and may have left its old one before. */
+void log_gone_restore(struct log *log, const struct record *record);
+
 /* Call both after the key `vector` was read or written. Errors are LMDB's. */
 void log_gone_load(struct log *log, struct MDB_txn *txn);
 int log_gone_save(struct log *log, struct MDB_txn *txn);

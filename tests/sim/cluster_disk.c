@@ -453,6 +453,12 @@ static int move(void *context,
             rewind_low(d, events[i]);
         }
         set(&moved, events[i]->origin, events[i]->sequence);
+        if (!events[i]->gone) {
+            gone_table_restore(
+                &d->gone.table,
+                events[i]->channel,
+                (struct vector_entry){events[i]->origin, events[i]->sequence});
+        }
         if (at < d->count && d->records[at].place == events[i]->place) {
             check(d->records[at].sequence == events[i]->sequence);
             index_remove(d->index,

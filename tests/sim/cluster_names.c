@@ -92,7 +92,10 @@ void names_note(struct disk *d, const struct disk_record *r)
     if (!r->gone) {
         (void)gone_table_note(&d->gone.table,
                               channel,
-                              (struct vector_entry){r->origin, r->sequence});
+                              (struct vector_entry){r->origin, r->sequence},
+                              d->visible.all
+                                  ? UINT64_MAX
+                                  : vector_get(&d->visible.vector, r->origin));
     } else if (rest.len == 0) {
         raise_unnamed(d, r->origin, r->sequence);
     }

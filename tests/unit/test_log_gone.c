@@ -329,8 +329,10 @@ TAP_CASE(a_quiet_channel_is_known_beside_200000_deleted_ones)
     options.bytes_max = UINT64_C(1) << 30;
     log = fixture_open_with(&options);
     for (unsigned n = 0; n < 300000; n++) {
-        (void)gone_table_note(
-            &log->gone, name_of(0, n), (struct vector_entry){A, n + 1});
+        (void)gone_table_note(&log->gone,
+                              name_of(0, n),
+                              (struct vector_entry){A, n + 1},
+                              UINT64_MAX);
         if (n == 200000) {
             tap_equal(gone_table_last(&log->gone, name_of(0, 0), A), 1);
         }
@@ -339,6 +341,48 @@ TAP_CASE(a_quiet_channel_is_known_beside_200000_deleted_ones)
     tap_equal(gone_table_last(&log->gone, name_of(0, 0), A), 50000);
     tap_equal(gone_table_last(&log->gone, name_of(1, 0), A), 0);
     fixture_close(log);
+}
+
+/* Events 4 to 7 wait for a second copy until the log has trimmed them. Each
+ * round brings back those from `first` on. */
+TAP_CASE(a_pending_event_that_returns_causes_no_gap)
+{
+    static const char *const channels[] = {
+        "/q/a/x", "/r/a", "/s/a", "/q/a/x", "/r/a", "/q/a/x", "/q/b"};
+    const uint64_t origin = event_origin_of(A, 2);
+    const struct log_visible visible = {
+        .place = 3, .vector = {.count = 1, .entries = {{origin, 3}}}};
+
+    for (size_t first = 4; first <= 5; first++) {
+        struct log *log = fixture_open(fixture_dir());
+        struct vector at = {.count = 1, .entries = {{origin, 1}}};
+        struct event *events[7];
+
+        for (size_t n = 0; n < 7; n++) {
+            events[n] = event_new(bytes_text(channels[n]), bytes_text("1"));
+            events[n]->origin = origin;
+            events[n]->predecessor = n;
+            events[n]->sequence = n + 1;
+        }
+        tap_equal(log_append(log, events, 7, NULL), 0);
+        log_visible_set(log, &visible);
+        for (int round = 0; round < 2; round++) {
+            fixture_trim_all(log, UINT64_MAX);
+            tap_check(log_window_gone(log, bytes_text("/q/b"), &at));
+            tap_equal(log_move(log, events + first - 1, 8 - first, NULL), 0);
+            tap_check(!log_window_gone(log, bytes_text("/q/b"), &at));
+            tap_check(log_window_gone(log, bytes_text("/r/a"), &at));
+            tap_equal(log_window_gone(log, bytes_text("/q/a/x"), &at),
+                      first > 4);
+            tap_equal(log_gone_at_head(log, bytes_text("/q/a/"), &at),
+                      first > 4);
+            tap_equal(log_gone_at_head(log, bytes_text("/q/"), &at), first > 4);
+        }
+        for (size_t n = 0; n < 7; n++) {
+            event_unref(events[n]);
+        }
+        fixture_close(log);
+    }
 }
 
 TAP_MAIN()
