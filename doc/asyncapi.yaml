@@ -249,6 +249,12 @@ channels:
           required: [authorization]
           properties:
             type: {const: publish}
+            chain:
+              type: integer
+              minimum: 1
+              description: >-
+                With a publish window, a refusal that can be retried gives the
+                later publishes with this number ChainBrokenError.
             authorization: {$ref: '#/components/schemas/Authorization'}
         examples:
           - payload: {type: publish, id: p1, channel: /default/orders,

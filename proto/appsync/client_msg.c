@@ -27,6 +27,7 @@ enum member {
     MEMBER_BATCH = 1 << 13,
     MEMBER_PROGRESS = 1 << 14,
     MEMBER_WINDOW = 1 << 15,
+    MEMBER_CHAIN = 1 << 16,
     MEMBER_UNKNOWN = 0,
 };
 
@@ -56,6 +57,7 @@ static const struct {
     {BYTES_LITERAL("batch"), MEMBER_BATCH},
     {BYTES_LITERAL("progress"), MEMBER_PROGRESS},
     {BYTES_LITERAL("window"), MEMBER_WINDOW},
+    {BYTES_LITERAL("chain"), MEMBER_CHAIN},
 };
 
 static const struct {
@@ -87,7 +89,7 @@ struct msg_reading {
  * and needs no call. */
 static enum member member_of(struct bytes name)
 {
-#pragma GCC unroll 16
+#pragma GCC unroll 32
     for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
         if (bytes_equal(members[i].name, name)) {
             return members[i].member;
@@ -219,8 +221,11 @@ static void take_string(struct msg_reading *r,
  * a meaning, so a value that weir does not define is skipped. */
 static bool is_foreign(enum member member, const struct json_token *value)
 {
-    if ((member & (MEMBERS_OF_STREAMS | MEMBER_WINDOW)) == 0) {
+    if ((member & (MEMBERS_OF_STREAMS | MEMBER_WINDOW | MEMBER_CHAIN)) == 0) {
         return false;
+    }
+    if (member == MEMBER_CHAIN) {
+        return value->type != JSON_NUMBER;
     }
     return member == MEMBER_UNTIL
                ? value->type != JSON_STRING || !json_equal_text(*value, "end")
@@ -264,6 +269,9 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
         break;
     case MEMBER_WINDOW:
         r->msg->window = take_flag(r, member, m->value);
+        break;
+    case MEMBER_CHAIN:
+        (void)text_decimal(m->value.raw, &r->msg->chain);
         break;
     case MEMBER_END:
         r->msg->end = take_flag(r, member, m->value);

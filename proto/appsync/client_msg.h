@@ -40,6 +40,7 @@ struct client_msg {
     bool pace;   /* of a connection_init: slow me down, rather than refuse */
     bool window; /* with `pace`: it asks for a publish window */
     bool events_utf8;   /* the events are known to be UTF-8 */
+    uint64_t chain;     /* of a publish on a WebSocket; 0: none */
     size_t event_count; /* as sent, also when over the limit */
     /* What follows is mostly room, which is not cleared for each message. */
     struct bytes events[CLIENT_MSG_EVENTS_MOST]; /* unescaped JSON texts */

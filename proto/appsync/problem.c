@@ -268,6 +268,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "ServiceUnavailable",
               "This node's clock differs from the other nodes: nothing was "
               "published, correct the clock or publish to another node"),
+    [PROBLEM_CHAIN_BROKEN] = ALIKE(
+        503, "ChainBrokenError", "Another publish was refused: resend this"),
     [PROBLEM_READ_ONLY] =
         ALIKE(400,
               "BadRequestException",

@@ -84,6 +84,7 @@ enum problem {
     PROBLEM_QUORUM_TIMEOUT, /* taken here, not known to be safe in time */
     PROBLEM_BEHIND,         /* this node lacks earlier events: not taken */
     PROBLEM_CLOCK,          /* this node's is wrong: not taken */
+    PROBLEM_CHAIN_BROKEN,   /* it would overtake a refused one: not taken */
     PROBLEM_EVENTS_BEYOND,  /* more than a setting above five allows */
     PROBLEM_CLOUDEVENT,
     PROBLEM_CLOUDEVENT_CHANNEL,

@@ -140,6 +140,8 @@ libnode_a_SOURCES = \
 	%D%/common/backend_auth.h \
 	%D%/common/call.c \
 	%D%/common/call.h \
+	%D%/common/chain.c \
+	%D%/common/chain.h \
 	%D%/common/disk_stall.c \
 	%D%/common/disk_stall.h \
 	%D%/common/engine_call.c \

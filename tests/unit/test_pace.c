@@ -195,4 +195,72 @@ WS_CASE(the_acknowledgement_has_the_time_until_the_credential_expires)
     answered_with(p, "\"expiresInMs\":58500}");
 }
 
+static void chained(struct shard_peer *p,
+                    int chain,
+                    const char *event,
+                    const char *key)
+{
+    shard_peer_say(p,
+                   "{\"type\":\"publish\",\"id\":\"op\",\"chain\":%d,"
+                   "\"channel\":\"/default/a\",\"events\":[\"%s\"],"
+                   "\"authorization\":{\"x-api-key\":\"%s\"}}",
+                   chain,
+                   event,
+                   key);
+    turn_without_commit(p->world);
+}
+
+WS_CASE(a_refusal_stops_the_rest_of_its_chain_and_nothing_else)
+{
+    open_window(p);
+    chained(p, 2, "0", w->key);
+    chained(p, 2, "3", "wrong");
+    chained(p, 2, "4", w->key);
+    chained(p, 1, "1", w->key);
+    publish_numbers(p, 2, 3);
+    chained(p, 2 + CHAIN_SLOTS, "3", w->key);
+    shard_world_settle(w);
+    has_numbers(w, 4);
+    tap_equal(times_heard(p, "ChainBrokenError"), 1);
+}
+
+WS_CASE(chains_that_share_a_slot_both_stay_broken)
+{
+    open_window(p);
+    chained(p, 1, "0", "wrong");
+    chained(p, 1 + CHAIN_SLOTS, "0", "wrong");
+    chained(p, 1, "1", w->key);
+    chained(p, 1 + CHAIN_SLOTS, "1", w->key);
+    tap_equal(times_heard(p, "ChainBrokenError"), 2);
+}
+
+WS_CASE(a_chain_needs_a_window_and_survives_a_final_refusal)
+{
+    chained(p, 1, "0", "wrong");
+    chained(p, 1, "0", w->key);
+    open_window(p);
+    chained(p, 1, "no JSON", w->key);
+    chained(p, 1, "1", w->key);
+    shard_world_settle(w);
+    has_numbers(w, 2);
+}
+
+WS_CASE(the_log_breaks_a_chain_before_its_shard_knows_and_after_a_close)
+{
+    struct batch *refused;
+
+    open_window(p);
+    chained(p, 1, "0", w->key);
+    w->log_refuses = true;
+    refused = shard_world_store(w);
+    w->log_refuses = false;
+    chained(p, 1, "1", w->key);
+    chained(p, 2, "0", w->key);
+    shard_peer_end(p, true);
+    turn_without_commit(w);
+    shard_world_give(w, refused);
+    shard_world_settle(w);
+    has_numbers(w, 1);
+}
+
 TAP_MAIN()

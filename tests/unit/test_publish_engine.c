@@ -435,4 +435,15 @@ CELL_CASE(a_shard_can_end_with_writes_under_way)
               0); /* the world checks that it is released */
 }
 
+CELL_CASE(a_failed_write_breaks_the_chain)
+{
+    shard_peer_say(
+        c->p, "{\"type\":\"connection_init\",\"pace\":true,\"window\":true}");
+    publish(c, "a", "\"chain\":1,\"events\":[\"1\"]");
+    respond(c, next_write(c), UNKNOWN);
+    publish(c, "b", "\"chain\":1,\"events\":[\"2\"]");
+    tap_check(next_write(c) == NULL);
+    heard_of(c->p, "ChainBrokenError");
+}
+
 TAP_MAIN()

@@ -100,6 +100,7 @@ static void free_rare(struct client_rare *rare)
         heap_remove(&rare->client->shard->queues.write_delays,
                     &rare->delay_node);
         drop_delayed(rare);
+        chain_table_unref(rare->chains);
         free(rare);
     }
 }

@@ -24,6 +24,7 @@
 #include "proto/ws/ws_stream.h"
 #include "src/node/auth/lease.h"
 #include "src/node/client/protocol.h"
+#include "src/node/common/chain.h"
 
 struct client_record;
 struct connection_note;
@@ -99,6 +100,7 @@ struct client_rare {
     struct list delayed;
     const char *paced_by;
     uint64_t paced_ms;
+    struct chain_table *chains; /* may be NULL */
 
     uint64_t backlog_ms;   /* since when `out` has not drained; 0: it has */
     uint64_t unblocked_ms; /* when its full socket last took bytes */

@@ -107,6 +107,17 @@ void pace_advance(struct client *client)
     }
 }
 
+struct chain_id pace_chain(struct client *client, uint64_t number)
+{
+    if (number == 0 || !client->windowed) {
+        return (struct chain_id){0};
+    }
+    if (client_rare(client)->chains == NULL) {
+        client->rare->chains = chain_table_new();
+    }
+    return (struct chain_id){client->rare->chains, number};
+}
+
 void pace_report(struct client *client,
                  const struct grant *grant,
                  const struct channel_name *channel,

@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "proto/appsync/problem.h"
+#include "src/node/common/chain.h"
 
 struct channel_name;
 struct client;
@@ -38,6 +39,10 @@ void pace_retry(struct client *client);
  * (false), and give those whose turn has come to `judged`. */
 bool pace_enqueue(struct client *client, struct bytes message);
 void pace_advance(struct client *client);
+
+/* The client's chain with this number, without a reference. It is none for 0,
+ * and for a client without a window. */
+struct chain_id pace_chain(struct client *client, uint64_t number);
 
 /* Report to operators that `problem`, a rate or PROBLEM_BUSY, has delayed a
  * publish: in the client's records and in the log. */

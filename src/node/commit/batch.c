@@ -266,7 +266,10 @@ void batch_fail(struct batch *batch, enum problem problem)
     for (uint32_t i = 0; i < batch->shard_count; i++) {
         list_each(node, &batch->answers[i])
         {
-            list_entry(node, struct publish, node)->problem = problem;
+            struct publish *publish = list_entry(node, struct publish, node);
+
+            publish->problem = problem;
+            chain_refused(publish->chain, CHAIN_LOG, problem);
         }
     }
     for (size_t i = 0; i < batch->event_count; i++) {

@@ -37,6 +37,7 @@ void publish_init(struct publish *p,
     p->bytes = size_of(p->count_max);
     p->words = NULL;
     p->done = NULL;
+    p->chain = (struct chain_id){0};
     p->problem = PROBLEM_NONE;
     p->copies = 1;
     p->reach = 0;
@@ -57,6 +58,10 @@ void publish_empty(struct publish *p)
     for (size_t i = 0; i < p->count; i++) {
         event_unref(p->items[i].event);
         free(p->items[i].outcome.words);
+    }
+    if (p->chain.table != NULL) {
+        chain_table_unref(p->chain.table);
+        p->chain.table = NULL;
     }
     free(p->words);
     p->words = NULL;

@@ -17,6 +17,7 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/appsync/problem.h"
+#include "src/node/common/chain.h"
 #include "src/node/common/intake.h"
 
 /* What the namespace's onPublish handler did to an event. */
@@ -61,6 +62,7 @@ struct publish {
     struct problem_words *words; /* of that; owned, as those of items */
     publish_done *done;          /* of the node's own, in place of a client */
     void *owner;
+    struct chain_id chain; /* holds a reference to its table */
     uint16_t metrics_slot; /* see namespace_metrics.h */
     size_t count;
     size_t count_max;

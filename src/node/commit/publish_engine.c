@@ -219,6 +219,7 @@ static void summarize(struct publish *p)
     }
     if (worst != NULL) {
         p->problem = worst->problem;
+        chain_refused(p->chain, CHAIN_QUEUE, p->problem);
         p->words = alloc_raw(sizeof(*p->words));
         *p->words = *worst->words;
     }

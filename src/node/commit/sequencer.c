@@ -70,6 +70,7 @@ static enum problem find_stored(struct publish *publish,
 static void refuse(struct publish *publish, enum problem problem)
 {
     publish->problem = problem;
+    chain_refused(publish->chain, CHAIN_LOG, problem);
     for (size_t i = 0; i < publish->count; i++) {
         drop(&publish->items[i]);
     }
@@ -128,7 +129,9 @@ void sequencer_fill(struct sequencer *s,
     while (!list_empty(publishes) && !batch_full(batch)) {
         struct publish *publish =
             list_entry(list_pop_front(publishes), struct publish, node);
-        enum problem problem = find_stored(publish, known, batch);
+        enum problem problem = chain_is_broken(publish->chain, CHAIN_LOG)
+                                   ? PROBLEM_CHAIN_BROKEN
+                                   : find_stored(publish, known, batch);
 
         if (problem == PROBLEM_NONE) {
             predecessor =

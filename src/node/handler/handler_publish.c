@@ -13,6 +13,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/client_table.h"
+#include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/commit/publish_accept.h"
@@ -214,11 +215,14 @@ static void pass_on(const struct handler_held *held)
             p->to_engine = rules->source != NULL;
             p->latest = rules->window.channel.latest;
         }
-        p->problem = publish_accept_queue(shard->publishes, p);
+        p->problem = chain_is_broken(p->chain, CHAIN_QUEUE)
+                         ? PROBLEM_CHAIN_BROKEN
+                         : publish_accept_queue(shard->publishes, p);
         if (p->problem == PROBLEM_NONE) {
             return;
         }
     }
+    chain_refused(p->chain, CHAIN_QUEUE, p->problem);
     namespace_metrics_add(&shard->options,
                           p->metrics_slot,
                           namespace_publishes_refused,
@@ -392,6 +396,10 @@ static inline enum problem submit(struct client *client,
         return problem;
     }
     p->client_id = client->id;
+    if (client->windowed && msg->chain != 0) {
+        p->chain = pace_chain(client, msg->chain);
+        chain_table_ref(p->chain.table);
+    }
     stored = publish_event_count(p);
     problem = handler_has(handler, HANDLER_PUBLISH) && stored > 0
                   ? invoke(client, auth, name, msg, p)

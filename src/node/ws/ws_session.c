@@ -51,6 +51,14 @@ static void leave(struct client *client, struct moment now)
     }
 }
 
+static bool follows_refusal(struct client *c, const struct client_msg *msg)
+{
+    struct chain_id chain = pace_chain(c, msg->chain);
+
+    return chain_is_broken(chain, CHAIN_ADMISSION) ||
+           chain_is_broken(chain, CHAIN_QUEUE);
+}
+
 static enum problem publish(struct client *c, const struct client_msg *msg)
 {
     struct authorization auth;
@@ -71,7 +79,9 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     if (msg->idempotency.count > 0 || msg->end) {
         c->extended = true;
     }
-    problem = limit_publish(c, &auth, &name, msg, LIMITER_TRY);
+    problem = c->windowed && follows_refusal(c, msg)
+                  ? PROBLEM_CHAIN_BROKEN
+                  : limit_publish(c, &auth, &name, msg, LIMITER_TRY);
     if (problem == PROBLEM_NONE) {
         problem = handler_publish(c, &auth, &name, msg);
     }
@@ -191,8 +201,10 @@ static void tell(struct client *c,
 {
     if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING &&
         !ws_end_defer_refusal(c, msg, problem)) {
-        shard_count(
-            c->shard, publishes_refused, msg->type == CLIENT_MSG_PUBLISH);
+        if (msg->type == CLIENT_MSG_PUBLISH) {
+            shard_count(c->shard, publishes_refused, 1);
+            chain_refused(pace_chain(c, msg->chain), CHAIN_ADMISSION, problem);
+        }
         ws_output_error(c, error_type(msg->type), msg->id, problem, words);
     }
 }
@@ -396,6 +408,8 @@ static void answer(struct client *client,
     publish_print(publish, publish_id(publish), ws_output_begin(client));
     ws_output_send(client);
     if (client->windowed) {
+        /* The rest of a broken chain need not pay rates or run a handler. */
+        chain_refused(publish->chain, CHAIN_ADMISSION, publish->problem);
         client_resume(client); /* for pace_advance() */
     }
 }
