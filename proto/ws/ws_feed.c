@@ -4,6 +4,7 @@
 #include "proto/ws/ws_feed.h"
 
 #include "base/check.h"
+#include "proto/ws/ws_frame.h"
 
 #define START_LEN 2 /* what every header has */
 #define MASK_LEN 4
@@ -104,6 +105,11 @@ struct bytes ws_feed_take(struct ws_feed *f, size_t room)
 bool ws_feed_at_start(const struct ws_feed *f)
 {
     return f->held_len == 0;
+}
+
+bool ws_feed_close_is_next(const struct ws_feed *f)
+{
+    return f->in.len > 0 && (f->in.data[0] & 0x0f) == WS_FRAME_CLOSE;
 }
 
 bool ws_feed_control(const struct ws_feed *f)

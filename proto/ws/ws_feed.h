@@ -30,6 +30,9 @@ struct bytes ws_feed_take(struct ws_feed *f, size_t room);
  * held. */
 bool ws_feed_at_start(const struct ws_feed *f);
 
+/* At the start of a frame: whether `in` begins with a close frame. */
+bool ws_feed_close_is_next(const struct ws_feed *f);
+
 /* Whether the last frame handed out is a control frame. */
 bool ws_feed_control(const struct ws_feed *f);
 

@@ -98,6 +98,9 @@ static ssize_t on_recv(wslay_event_context_ptr wslay,
     if (between && !b->in_message) {
         deliver_whole(b);
     }
+    if (between && b->stream->defers_close && !b->stream->dropped) {
+        b->stopped |= ws_feed_close_is_next(&b->feed);
+    }
     if (!between || !b->stopped) {
         taken = ws_feed_take(&b->feed, room);
     }

@@ -28,8 +28,9 @@ struct ws_stream {
     bool close_sent;  /* nothing may be sent any more */
     bool dropped : 1; /* no message is kept or told any more */
     bool faulted : 1; /* `closed` by the peer's fault, not by its close */
-    bool renewed;     /* what is unfinished began within the last receive */
-    bool postponed;   /* a whole message waits for credit (ws_inflate.h) */
+    bool defers_close : 1; /* set by the owner: stop before a close frame */
+    bool renewed;   /* what is unfinished began within the last receive */
+    bool postponed; /* a whole message waits for credit (ws_inflate.h) */
     uint16_t
         close_code; /* of the peer's close or our fault; 1005: none given */
 };
@@ -64,10 +65,11 @@ typedef bool ws_stream_on_message(void *context,
 
 /* Take bytes from the peer. Pongs and the answering close frame are appended to
  * `out`. Returns how many bytes were consumed: fewer than given only when
- * `on_message` asked to stop, a message is postponed or the stream closed. The
- * next call, for which `in` may be empty, begins with that message. Protocol
- * faults close the stream by RFC 6455, 7.4.1: 1002 for framing, 1007 for text
- * that is not UTF-8, 1009 for size. After `closed`, further bytes are ignored.
+ * `on_message` or `defers_close` asked to stop, a message is postponed or the
+ * stream closed. The next call, for which `in` may be empty, begins with that
+ * message. Protocol faults close the stream by RFC 6455, 7.4.1: 1002 for
+ * framing, 1007 for text that is not UTF-8, 1009 for size. After `closed`,
+ * further bytes are ignored.
  */
 size_t ws_stream_receive(struct ws_stream *s,
                          struct ws_stream_pool *pool,

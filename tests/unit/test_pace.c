@@ -135,6 +135,20 @@ WS_CASE(a_client_that_is_sent_away_starts_no_further_publish)
     heard_of(p, "close 1001");
 }
 
+WS_CASE(a_close_waits_behind_queued_publishes)
+{
+    w->options.limits.connection_publishes_per_s = 10;
+    w->options.limits.publishes_in_flight_max = 2;
+    open_window(p);
+    publish_numbers(p, 0, 30);
+    shard_peer_frame(p, 9, bytes_text("ping"));
+    shard_peer_frame(p, 8, bytes_text("\x03\xe8"));
+    run(w, 3000);
+    has_numbers(w, 30);
+    heard_of(p, "close 1000");
+    tap_check(p->half_closed);
+}
+
 WS_CASE(a_slow_upload_gets_keep_alives_and_an_idle_client_does_not)
 {
     open_window(p);

@@ -25,6 +25,7 @@ static struct list *keep(struct client *c, struct bytes message)
 
     d->message = bytes_keep(&behind, message);
     c->rare->delayed_bytes += (uint32_t)message.len;
+    c->ws.defers_close = c->windowed;
     return &d->node;
 }
 
@@ -64,6 +65,7 @@ static void start_first(struct client *c)
         list_pop_front(&c->rare->delayed), struct client_delayed, node);
 
     c->rare->delayed_bytes -= (uint32_t)d->message.len;
+    c->ws.defers_close = c->rare->delayed_bytes > 0;
     c->pauses = 0;
     client_go_on(c, CLIENT_GATE_NONE, d->message, PROBLEM_NONE, NULL);
     free(d);

@@ -6,8 +6,8 @@
  *
  * A WebSocket with a publish window (`windowed`) is still read meanwhile. Its
  * further publishes queue up, to CLIENT_WINDOW_BYTES, and its other messages
- * overtake them. Waiting publishes are charged to the budget of unfinished.h.
- */
+ * overtake them, except for a close. Waiting publishes are charged to the
+ * budget of unfinished.h. */
 #ifndef NODE_CLIENT_PACE_H
 #define NODE_CLIENT_PACE_H
 
