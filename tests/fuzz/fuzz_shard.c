@@ -31,6 +31,7 @@ struct who {
     unsigned asked; /* requests without an answer */
     long owed;      /* answers to messages; below 0 when a key ended */
     bool upgrading; /* what follows is frames */
+    bool windowed;  /* has asked for a publish window */
     bool left;      /* said goodbye, or was sent away */
 };
 
@@ -47,6 +48,7 @@ struct run {
     size_t stated;
     bool draining;
     bool resumable; /* subscription ids are UUIDs */
+    bool windows;   /* WebSockets ask for a publish window */
 };
 
 static uint8_t next(struct run *r)
@@ -206,13 +208,14 @@ static void read_all(struct run *r)
     }
 }
 
-/* How many requests wait for their answer. */
+/* How many requests and messages wait for their answer. */
 static unsigned asked(const struct run *r)
 {
     unsigned count = 0;
 
     for (size_t i = 0; i < r->who_count; i++) {
         count += r->whos[i].asked;
+        count += r->whos[i].owed > 0 ? (unsigned)r->whos[i].owed : 0;
     }
     return count;
 }
@@ -324,6 +327,25 @@ static void say_upgrade(struct run *r, struct who *w)
     w->asked++;
 }
 
+/* Enough to wait for a rate, or for those in flight. */
+static void say_chain(struct run *r, struct who *w, const char *id)
+{
+    const char *name = channel(r);
+    unsigned chain = next(r);
+
+    w->owed += 2;
+    for (int i = 0; i < 3; i++) {
+        shard_peer_say(w->peer,
+                       "{\"type\":\"publish\",\"id\":\"%s\",\"chain\":%u,"
+                       "\"channel\":\"%s\",\"events\":[\"1\"],"
+                       "\"authorization\":{\"x-api-key\":\"%s\"}}",
+                       id,
+                       chain,
+                       name,
+                       key(r));
+    }
+}
+
 static void say_message(struct run *r, struct who *w)
 {
     static const char *const forms[] = {",\"replay\":{\"after\":\"",
@@ -339,6 +361,12 @@ static void say_message(struct run *r, struct who *w)
     id[0] = (char)('a' + pick(r, 4));
     if (!r->resumable) {
         id[1] = '\0';
+    }
+    if (r->windows && !w->windowed) {
+        w->windowed = true;
+        shard_peer_say(
+            w->peer,
+            "{\"type\":\"connection_init\",\"pace\":true,\"window\":true}");
     }
     w->owed++;
     switch (pick(r, 5)) {
@@ -357,7 +385,11 @@ static void say_message(struct run *r, struct who *w)
         shard_peer_unsubscribe(w->peer, id);
         break;
     case 3:
-        shard_peer_publish(w->peer, id, channel(r), "{\"n\":1}");
+        if (w->windowed) {
+            say_chain(r, w, id);
+        } else {
+            shard_peer_publish(w->peer, id, channel(r), "{\"n\":1}");
+        }
         break;
     default:
         w->owed--;
@@ -601,6 +633,10 @@ static void begin_world(struct run *r)
     uint8_t kind = next(r);
 
     r->resumable = (kind & 128) != 0;
+    r->windows = (kind & 112) == 16;
+    if (r->windows) {
+        options.limits.connection_publishes_per_s = 2;
+    }
     options.compression = (kind & 1) != 0;
     options.clustered = (kind & 2) != 0;
     options.intake_bytes_max = INTAKE_BYTES_MAX;

@@ -62,6 +62,7 @@ class Pieces:
         self.random = random
         self.world = world
         self.number = 0
+        self.wants_window = self.chance(0.5)
 
     def chance(self, share):
         return self.random.random() < share
@@ -308,6 +309,9 @@ class Pieces:
             message["replay"] = {begin[0]: begin[1]}
         elif self.chance(0.5):
             message["cursor"] = True
+        if self.chance(0.1):
+            message["channel"] = pattern or "/small/fuzz/a"
+            message["presence"] = {"watch": False, "info": self.number}
         oracle.subscribes(name)
         oracle.owed.append(("subscribe", name))
         return json.dumps({**message, **self.authorization()})
@@ -327,9 +331,14 @@ class Pieces:
         if self.chance(0.1):
             message["idempotencyKeys"] = [
                 f"k{self.random.randrange(20)}" for _ in message["events"]]
+        if self.chance(0.7):
+            message["chain"] = self.number // 4
         return json.dumps(message)
 
     def message(self, oracle):
+        if self.wants_window and self.chance(0.5):
+            self.wants_window = False
+            return '{"type":"connection_init","pace":true,"window":true}'
         kind = self.random.random()
         if kind < 0.45:
             return self.subscribe(oracle)

@@ -25,7 +25,7 @@ NAMESPACES = """
 namespace "default" {}
 namespace "quiet" { history = false }
 namespace "light" { durability = memory }
-namespace "small" { events_max = 20 }
+namespace "small" { events_max = 20; presence = true }
 namespace "again" { replay = 10s }
 """
 
@@ -45,6 +45,7 @@ message_bytes_max = {"64K" if tight else "8M"}
 body_bytes_max = {"64K" if tight else "8M"}
 subscriptions_max = {5 if tight else 200}
 publishes_in_flight_max = {2 if tight else 64}
+connection_publishes_per_second = {draw.choice([0, 10])}
 request_timeout = {draw.choice(["8s", "15s"])}
 idle_timeout = {draw.choice(["10s", "75s"])}
 write_timeout = {draw.choice(["3s", "30s"])}
@@ -59,6 +60,8 @@ log {{ bytes_max = {log_bytes} }}
 
 class Hunted(Member):
     """A member, or a node of its own, that says what it says to a file."""
+
+    limits = ()
 
     def __init__(self, secret, draw):
         self.draw = draw
