@@ -78,8 +78,8 @@ export interface Answer {
     /** The prefix of the chat's channels. */
     chat: string;
     id: string;
-    /** True if another request continues the same message, so that `stream` was
-     * not called. */
+    /** True if another request continues the same message or has used its tool
+     * approval, so that `stream` was not called. */
     joined: boolean;
 }
 

@@ -171,6 +171,11 @@ class Follower {
         if (chat !== this.#channels.chat) {
             throw new TypeError(NOT_AN_ANSWER);
         }
+        if (joined && id === this.#shown) {
+            throw new WeirError('AlreadyContinued', 'an earlier request has ' +
+                'continued this message, and its tools may have run; ' +
+                'regenerate() asks again');
+        }
         if (joined) {
             // Its prompt has the tool results that the model really got.
             this.#enqueue(id);

@@ -115,15 +115,44 @@ class Producer {
     }
 
     // Every open page runs a client-side tool and asks for the continuation.
-    // They publish with the same idempotency key, so the first request wins.
+    // An approval counts once, because a failed answer may have run its tool.
     async #claimTurn() {
+        const {messageId} = this.#outcome;
+        const parts = this.#continued?.parts ?? [];
+        // The SDK runs the approved tools of the last step that is not empty.
+        const step = parts.slice(0, -1).map(({type}) => type)
+            .lastIndexOf('step-start');
+        const approvals = parts.slice(step + 1).flatMap((part) =>
+            'state' in part && part.state === 'approval-responded'
+                ? [part.approval.id] : []);
+
+        for (const approval of approvals) {
+            const winner = await this.#claim(`${messageId} ${approval}`, true);
+
+            if (winner !== this.id) {
+                return winner;
+            }
+        }
+        return approvals.length > 0 ? this.id
+            : this.#claim(`${parts.length} ${messageId}`, false);
+    }
+
+    /**
+     * Requests publish with the same idempotency key, so the first one wins.
+     * @param {string} name
+     * @param {boolean} final Even an interrupted answer keeps the claim.
+     * @returns {Promise<string>} The ID of the answer that has it.
+     */
+    async #claim(name, final) {
         const {weir} = this.#options;
         const {chat} = this.#channels;
-        const {messageId, partsBefore} = this.#outcome;
-        const turn = `turns/${channelSegment(`${partsBefore} ${messageId}`)}`;
+        const turn = `turns/${channelSegment(name)}`;
         const before = await weir.history(`${chat}/${turn}`, {last: 1});
         const earlier = before.events[0]?.event;
 
+        if (earlier && final) {
+            return earlier;
+        }
         if (earlier) {
             const {events, end, abandoned} = await weir.history(
                 `${chat}/${earlier}`, {last: 1, until: 'end'});
@@ -138,7 +167,11 @@ class Producer {
         const after = await weir.history(`${chat}/${turn}`,
             {after: before.next, wait: POLL_SECONDS});
 
-        return after.events[0]?.event ?? this.id;
+        if (after.events.length === 0) {
+            throw new WeirError('AnswerFailed', 'cannot tell which request ' +
+                `continues the message: ${chat}/${turn} has no new event`);
+        }
+        return after.events[0].event;
     }
 
     // A long poll needs no WebSocket, and does not count against a connection's

@@ -5,7 +5,8 @@
 //     CHAT/answers        the ID of each answer, when it starts
 //     CHAT/ANSWER/prompt  a stream with one Prompt
 //     CHAT/ANSWER         a stream of UI message chunks, ending in an Outcome
-//     CHAT/turns/TURN     the ID of the answer that continues a message
+//     CHAT/turns/TURN     the ID of the answer that continues a message, or
+//                         that has used a tool approval
 //     stop/ANSWER         any event stops the answer; pages publish only this
 //
 // A stream is lines of JSON, cut into numbered pieces. One event can therefore

@@ -2,7 +2,7 @@
 // More cases of ai_sdk.js: tool approvals, and answers that are interrupted.
 'use strict';
 
-const {deepStrictEqual: equal, match} = require('assert');
+const {deepStrictEqual: equal, match, rejects} = require('assert');
 const {USER, hold, lib, nodes, plain, shows, token} = require('./ai_world');
 const tap = require('./tap');
 
@@ -55,6 +55,65 @@ module.exports = {
         release();
         await shows(pages, 'ready', 'q|ab');
         equal([world.payments, payment(pages[0]).state], [0, 'output-denied']);
+    },
+
+    async 'a late approval does not repeat an interrupted one'(world) {
+        const error = {type: 'error', error: new Error('busy')};
+
+        for (const status of ['error', 'ready']) {
+            Object.assign(world,
+                {chatId: world.chatId + status, saved: [], payments: 0});
+            const pages = await askToPay(world);
+            const release = hold(world);
+            const sent = world.requests.length;
+
+            respond(pages[0], true);
+            await tap.until(() => world.requests[sent], 'the late approval');
+            world.gate = null;
+            const call = await world.called(() => respond(pages[1], true));
+
+            call.say('b');
+            await shows(pages[1], 'streaming', 'q|a$1b');
+            await (status === 'error' ? call.end(error) : pages[1].stop());
+            await world.idle();
+            release();
+            await shows(pages, status, 'q|a$1b');
+            (await world.called(() => pages[0].sendMessage())).say('c').end();
+            await shows(pages, 'ready', 'q|a$1bc');
+            equal(world.payments, 1);
+        }
+    },
+
+    async 'a tool whose result was lost needs a new approval'(world) {
+        const pages = await askToPay(world);
+
+        // The added part must not make the retry look like another turn.
+        world.options.stream = () => lib.sdk.createUIMessageStream({
+            execute({writer}) {
+                writer.write({type: 'data-paid', data: ++world.payments});
+                throw new Error('down');
+            },
+        });
+        respond(pages[0], true);
+        await shows(pages, 'error', 'q|a');
+        await world.idle();
+        for (const page of pages) {
+            await page.sendMessage();
+            equal([page.error?.errorType, world.payments],
+                ['AlreadyContinued', 1]);
+        }
+        world.options = {};
+        (await world.called(() => pages[0].regenerate())).say('b').end(PAY);
+        await shows(pages, 'ready', 'q|b');
+        (await world.called(() => respond(pages[0], true))).end();
+        await shows(pages, 'ready', 'q|b$2');
+    },
+
+    async 'a claim that cannot be read back starts no answer'(world) {
+        world.weir.history = async () => ({events: []});
+        await rejects(world.publish([{id: 'a', role: 'assistant', parts: []}]),
+            /cannot tell which request/);
+        equal(world.running, []);
     },
 
     async 'an approval without a result does not get the next answer'(world) {
