@@ -29,6 +29,7 @@ const GROWTH = 1.5; // of the records over a snapshot, plus:
 const SLACK_BYTES = 64 << 10;
 const MEASURE_EVERY = 8; // merges for each measurement of a snapshot's size
 const REMOVALS_IN_FLIGHT = 4; // few, because an edit may wait behind them
+const LARGE_RETRY_MS = 30 * 60000; // after a large merge has failed
 
 // Only time tells an abandoned upload from a slow one, or from one that is
 // complete across a partition; a cluster forgets a member after seven days. An
@@ -65,6 +66,22 @@ function fromBase64(base64) {
     const text = atob(base64);
 
     return new Uint8Array(text.length).map((_, i) => text.charCodeAt(i));
+}
+
+/**
+ * A large merge gets an empty part before its last one. If the merge fills a
+ * quota, the node refuses that part, while the writer can still undo the rest.
+ * @param {Uint8Array} update
+ * @param {boolean} merge
+ */
+function split(update, merge) {
+    const pieces = Array.from({length: Math.ceil(update.length / PART_BYTES)},
+        (_, i) => update.subarray(i * PART_BYTES, (i + 1) * PART_BYTES));
+
+    if (merge && pieces.length > 1) {
+        pieces.splice(-1, 0, new Uint8Array());
+    }
+    return pieces;
 }
 
 /** @param {Stored} record */
@@ -108,6 +125,7 @@ export class Store {
     #recordsMax = RECORDS_MIN + randomBelow(RECORDS_MIN); // clients take turns
     #bytesMax = SLACK_BYTES;
     #merges = 0;
+    #largeAt = 0; // no large merge starts earlier
     #doc;
     #report;
     // The start of this client's record IDs. Yjs has a secure random source on
@@ -271,7 +289,8 @@ export class Store {
      */
     async write(publish, update, replaces) {
         const id = this.writer + (this.#written++).toString(36);
-        const parts = Math.ceil(update.length / PART_BYTES);
+        const pieces = split(update, Boolean(replaces));
+        const parts = pieces.length;
         const began = Date.now();
 
         if (!replaces) { // a large deletion makes the next measurement due
@@ -281,10 +300,19 @@ export class Store {
         for (let i = 0; i < parts; i++) {
             await publish(`y-${id}-${i}`, {
                 v: VERSION,
-                data: toBase64(
-                    update.subarray(i * PART_BYTES, (i + 1) * PART_BYTES)),
+                data: toBase64(pieces[i]),
                 ...parts > 1 && {parts},
                 ...i === parts - 1 && {replaces},
+            }).catch(async (error) => {
+                // Half a merge could keep a quota full. But after a try of the
+                // last part, other clients may already rely on the record.
+                if (replaces && i < parts - 1) {
+                    this.#largeAt = Date.now() + LARGE_RETRY_MS;
+                    for (let stored = i - 1; stored >= 0; stored--) {
+                        await publish(`y-${id}-${stored}`, null);
+                    }
+                }
+                throw error;
             });
             if (parts > 1 && Math.abs(Date.now() - began) > UPLOAD_MS_MAX) {
                 return this.write(publish, update, replaces);
@@ -323,6 +351,7 @@ export class Store {
         // Short visits must not leave half a snapshot each.
         const pauseMs = ACTIVE_MS * uploads.length ** 2;
         const merge = this.#plan(current.filter((it) => it.applied),
+            Date.now() < this.#largeAt ||
             uploads.some((it) => now - it.last < pauseMs));
 
         if (merge === null) {
@@ -337,7 +366,7 @@ export class Store {
 
     /**
      * @param {Stored[]} records
-     * @param {boolean} busy An upload is under way, and may be a compaction.
+     * @param {boolean} busy A large merge may be under way, or has failed.
      * @returns {{update: Uint8Array, records: Stored[]} | null}
      */
     #plan(records, busy) {

@@ -16,6 +16,8 @@ const node = new Node(`${SETTINGS}
     namespace "plain" { presence = true }
     namespace "alone" { keep = latest }
     namespace "full" { keep = latest; presence = true; channels_max = 1 }
+    namespace "small" { keep = latest; presence = true; log_bytes_max = 1M }
+    namespace "tight" { keep = latest; presence = true; log_bytes_max = 1M }
     namespace "crowd" { keep = latest; presence = true
         presence_members_max = 1 }`);
 const sign = issuer(node);
@@ -308,7 +310,7 @@ test('half a snapshot is harmless, and goes after eight days', async () => {
         await eve.provider.flush();
         await eve.type('x');
         await tap.until(async () => [...(await eve.stored()).values.values()]
-            .filter(({parts}) => parts).length === 3 + left, `${left} orphans`);
+            .filter(({parts}) => parts).length === 4 + left, `${left} orphans`);
         eve.die();
     }
     await assertStored(`${LARGE}xx`);
@@ -469,6 +471,7 @@ test('destroy() sends the batch, and close() stops everything', async () => {
     await assertStored(`a${LARGE}xx`);
 });
 
+cases.push(...Object.entries(require('./yjs_recovery')(node)));
 test('five editors on three failing nodes end with every edit',
     require('./yjs_cluster').run);
 

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+// More cases of yjs.js: uploads that a quota or a partition interrupts.
+'use strict';
+
+const assert = require('assert/strict');
+const tap = require('./tap');
+const {Editor} = require('./yjs_world');
+
+// Skips the minute for which the client retries a refused publish.
+function publishOnce(editor, node) {
+    editor.weir.publish = async (channel, value) => {
+        editor.sent.push(value);
+        const response = await fetch(`${node.url}/event`, {method: 'POST',
+            headers: {'x-api-key': node.key},
+            body: JSON.stringify({channel, events: [JSON.stringify(value)]})});
+        const text = await response.text();
+
+        assert(response.ok, text);
+    };
+}
+
+module.exports = (node) => ({
+    async 'a snapshot that does not fit gives its space back'() {
+        // The quota ends in the first part, or just before the last.
+        for (const [room, length] of [['/small/a', 72e4], ['/tight/a', 60e4]]) {
+            const ann = new Editor([node], room);
+            const parts = Math.ceil(length / 2 ** 17);
+            let read = 0;
+
+            publishOnce(ann, node);
+            ann.age = () => (read++, 0);
+            await ann.type('x'.repeat(length));
+            await tap.until(() => read === parts, 'the stored parts');
+            ann.text.delete(300000, length - 300000);
+            await ann.reports(/LimitExceeded.*log_bytes_max/);
+            assert.equal((await ann.stored()).count, parts + 1);
+            const sent = ann.sent.length;
+            const {now} = Date;
+
+            Date.now = () => now() + 31000; // small merges may start again
+            await ann.type('a', 3).finally(() => Date.now = now);
+            assert.equal(ann.sent.length, sent + 3);
+            await new Editor([node], room, {readOnly: true})
+                .shows(`${'x'.repeat(300000)}aaa`);
+        }
+    },
+});
