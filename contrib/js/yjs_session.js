@@ -179,7 +179,7 @@ export class Session {
     }
 
     #apply() {
-        const {doc} = this.#provider;
+        const {doc, roomname} = this.#provider;
         const waited = hasPending(doc);
 
         try {
@@ -187,8 +187,14 @@ export class Session {
         } catch (error) {
             console.error('weir: an observer of the document failed:', error);
         }
+        const broken = this.#store.nextBroken();
+
+        if (broken) {
+            this.#on.report(new WeirError('Gap', `${roomname} may lack ` +
+                `edits: record ${broken.id} has lost parts`));
+        }
         // Updates from elsewhere that waited for these get our origin too.
-        if (waited && !hasPending(doc)) {
+        if (broken || waited && !hasPending(doc)) {
             this.add(null);
             this.#on.change();
         }

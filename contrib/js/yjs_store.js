@@ -19,6 +19,7 @@ import {WeirError} from './weir.js';
  * @property {number} last The same for its newest part.
  * @property {string[]} replaces
  * @property {boolean} applied It is complete, and the document contains it.
+ * @property {boolean} [broken] It was reported as such.
  */
 
 const VERSION = 1;
@@ -254,6 +255,20 @@ export class Store {
                 Y.applyUpdate(this.#doc, update);
                 record.applied = record.parts.size === record.count;
             })), origin, false);
+    }
+
+    /**
+     * Returns a record that was completed and has lost earlier parts, once. The
+     * other side of a very long partition has taken it for abandoned.
+     */
+    nextBroken() {
+        const all = [...this.#records.values()];
+        const record = all.find(({id, parts, count, first, broken}) =>
+            parts.size < count && parts.has(count - 1) && !broken &&
+            all.some((it) => it.last - first > ABANDONED_MS - UPLOAD_MS_MAX) &&
+            !all.some((it) => it.replaces.includes(id)));
+
+        return record && Object.assign(record, {broken: true});
     }
 
     /** The records that no client can have taken for abandoned. */

@@ -44,4 +44,32 @@ module.exports = (node) => ({
                 .shows(`${'x'.repeat(300000)}aaa`);
         }
     },
+
+    async 'a record that a long partition broke is reported and repaired'() {
+        const room = '/docs/partition';
+        const join = (options) => Object.assign(
+            new Editor([node], room, options), {age: (value, channel) =>
+                old.has(channel) ? 9 * 24 * 3600000 : 0});
+        const old = new Set();
+        const [ann, bob] = [join(), join({connect: false})];
+        const {subscribe} = bob.weir;
+
+        ann.gate = (value, channel) => void old.add(channel);
+        await ann.type('x'.repeat(300000));
+        const repair = ann.hold(() => true);
+
+        // Bob's side lacks the last part, so he removes the other two.
+        bob.weir.subscribe = (channel, rest) => subscribe(channel, {...rest,
+            onEvent: (value, meta) =>
+                meta.channel.endsWith('-2') || rest.onEvent(value, meta)});
+        bob.provider.connect();
+        await bob.type('x');
+        await tap.until(async () => (await bob.stored()).count === 2, 'loss');
+        const late = join({readOnly: true});
+
+        await late.reports(/Gap.*lost parts/);
+        repair.release();
+        await late.shows('x'.repeat(300001));
+        assert.deepEqual([ann.errors.length, late.errors.length], [1, 1]);
+    },
 });
