@@ -23,6 +23,10 @@ const RETRY_MS_MAX = 30000;
 export const closedError = () =>
     new WeirError('Closed', 'the provider is disconnected');
 
+/** @param {WeirError} error The cause of a timeout names a full quota. */
+const reason = (error) =>
+    error.cause instanceof WeirError ? error.cause : error;
+
 /** @param {Y.Doc} doc */
 const hasPending = ({store}) =>
     Boolean(store.pendingStructs ?? store.pendingDs);
@@ -295,8 +299,7 @@ export class Session {
 
                     this.#pauses.add(end);
                     if (this.#live) { // else the status says why
-                        this.#on.unsaved(error.cause instanceof WeirError
-                            ? error.cause : error); // why a publish timed out
+                        this.#on.unsaved(reason(error));
                     }
                 });
                 if (this.#closed) {
@@ -328,7 +331,7 @@ export class Session {
 
             if (this.#live && !denied) {
                 this.#compactAt = Date.now() + RETRY_MS_MAX;
-                this.#on.report(error);
+                this.#on.report(reason(error));
             }
         }
         this.#compacting = false;

@@ -4,7 +4,7 @@
 
 const assert = require('assert/strict');
 const tap = require('./tap');
-const {Editor} = require('./yjs_world');
+const {Editor, lib} = require('./yjs_world');
 
 // Skips the minute for which the client retries a refused publish.
 function publishOnce(editor, node) {
@@ -15,7 +15,10 @@ function publishOnce(editor, node) {
             body: JSON.stringify({channel, events: [JSON.stringify(value)]})});
         const text = await response.text();
 
-        assert(response.ok, text);
+        if (!response.ok) {
+            throw new lib.WeirError('PublishTimeout', '',
+                {cause: new lib.WeirError('Refused', text)});
+        }
     };
 }
 
