@@ -19,7 +19,19 @@ static struct shard_world *new_world(void)
         w,
         &w->namespaces,
         "kept",
-        &(struct namespace_rules){.history = true, .resume_ms = WINDOW_MS});
+        &(struct namespace_rules){
+            .history = true,
+            .resume_ms = WINDOW_MS,
+            .window = {.channel = {.events_max = 1000000, .bytes_max = 1 << 30},
+                       .age_max_ms = WINDOW_MS}});
+    shard_world_namespace(
+        w,
+        &w->namespaces,
+        "short",
+        &(struct namespace_rules){
+            .history = true,
+            .window = {.channel = {.events_max = 3, .bytes_max = 1 << 30},
+                       .age_max_ms = WINDOW_MS}});
     return w;
 }
 
@@ -147,6 +159,45 @@ PAUSE_CASE(events_beyond_the_send_buffer_wait_in_the_log)
     shard_world_wait(w, PAUSE_MS);
     shard_world_settle(w);
     tap_equal(times_heard(p, DATA("a", "1")), 200);
+}
+
+PAUSE_CASE(events_that_could_expire_in_the_log_do_not_wait_there)
+{
+    struct shard_peer *p = shard_world_websocket(w);
+
+    w->options.limits.send_buffer_max = 1000;
+    subscribes(p, "a", "/short/a");
+    for (int i = 0; i < 200; i++) {
+        shard_world_publish(w, "/short/a", "1");
+        shard_world_settle(w);
+        tap_check(delivery_pause_bytes(p->client) < 1100);
+    }
+    shard_world_wait(w, PAUSE_MS);
+    shard_world_settle(w);
+    tap_equal(times_heard(p, DATA("a", "1")), 200);
+    tap_equal(w->pages, 0);
+}
+
+PAUSE_CASE(a_held_page_leaves_room_for_live_events)
+{
+    struct shard_peer *p;
+
+    w->options.limits.send_buffer_max = 1000;
+    cut(join(w, ID));
+    for (int i = 0; i < 50; i++) {
+        publish(w, "1");
+    }
+    p = join(w, ID);
+    receives(p, SUBSCRIBED(ID) "ping\n");
+    subscribes(p, "a", "/short/a");
+    for (int i = 0; i < 15; i++) {
+        shard_world_publish(w, "/short/a", "2");
+        heard(p, "");
+    }
+    shard_world_wait(w, PAUSE_MS);
+    shard_world_settle(w);
+    tap_equal(times_heard(p, "\"data\""), 50 + 15);
+    tap_equal(p->client->delivery_bytes, 0);
 }
 
 PAUSE_CASE(a_flood_of_requests_is_not_held_without_bound)

@@ -490,7 +490,7 @@ void delivery_page_give(struct subscription *subscription,
     } else if (page.count > 0) {
         struct buffer *out = delivery_output(c);
 
-        out = c->pausing ? delivery_pause_output(c, subscription) : out;
+        out = c->pausing ? delivery_pause_page(subscription, bytes) : out;
         /* Growing by steps would copy the page and need twice its memory. */
         (void)buffer_reserve(out, bytes + PAGE_TRAILER_BYTES);
         render_note(a, page, out);

@@ -20,6 +20,11 @@
 /* No network delays the response to a client that is not `remote`. */
 #define LOCAL_DIVISOR 4
 
+/* Events may leave a smaller retention window during a pause. */
+#define WINDOW_EVENTS_MIN 100000
+#define WINDOW_BYTES_MIN ((uint64_t)64 << 20)
+#define WINDOW_MS_MIN 10000
+
 struct pause {
     struct list node;
     struct heap_node timer; /* in no heap until the response is written */
@@ -31,6 +36,8 @@ struct pause {
 struct delivery_pauses {
     struct list all; /* never empty, oldest first */
     struct buffer held;
+    size_t page_bytes; /* at the start of `held`; an upper bound */
+    bool yields;       /* see delivery_pause_yield() */
 };
 
 static struct pause *pause_at(struct list *node)
@@ -66,11 +73,13 @@ static void start_timer(struct client *c, struct pause *p)
 static void release(struct client *c, size_t len)
 {
     struct buffer *held = &c->paused->held;
+    size_t of_page = smaller(c->paused->page_bytes, len);
 
     buffer_append(&c->out, bytes_of(held->data, len));
     buffer_consume(held, len);
-    c->delivery_bytes -= (uint32_t)smaller(c->delivery_bytes, len);
+    c->delivery_bytes -= (uint32_t)smaller(c->delivery_bytes, len - of_page);
     c->sated = held->len > 0;
+    c->paused->page_bytes = c->sated ? c->paused->page_bytes - of_page : 0;
     list_each(node, &c->paused->all)
     {
         size_t *first = &pause_at(node)->first_event;
@@ -128,7 +137,7 @@ void delivery_pause_begin(struct subscription *s,
 
     if (!c->pausing) {
         c->pausing = true;
-        c->paused = alloc_raw(sizeof(*c->paused));
+        c->paused = alloc_zero(sizeof(*c->paused));
         list_init(&c->paused->all);
         buffer_init(&c->paused->held, out->cap);
     } else if (c->sated && holds_id(c, subscription_id(s))) {
@@ -189,18 +198,47 @@ struct buffer *delivery_pause_output(struct client *c,
     return c->sated ? held : &c->out;
 }
 
+struct buffer *delivery_pause_page(const struct subscription *s, size_t bytes)
+{
+    struct client *c = s->client;
+    struct buffer *out = delivery_pause_output(c, s);
+
+    c->paused->page_bytes = c->sated ? bytes : 0;
+    return out;
+}
+
 uint32_t delivery_pause_bytes(const struct client *c)
 {
-    return (uint32_t)c->paused->held.len;
+    size_t len = c->paused->held.len;
+
+    return (uint32_t)(len - smaller(len, c->paused->page_bytes));
+}
+
+bool delivery_pause_yield(const struct subscription *s)
+{
+    const struct namespace_rules *rules;
+    struct channel_name pattern;
+
+    subscription_pattern(s, &pattern);
+    rules = shard_rules_of(s->client->shard, &pattern);
+    if (rules != NULL && rules->history && !s->latest &&
+        rules->window.channel.events_max >= WINDOW_EVENTS_MIN &&
+        rules->window.channel.bytes_max >= WINDOW_BYTES_MIN &&
+        rules->window.age_max_ms >= WINDOW_MS_MIN) {
+        return false;
+    }
+    s->client->paused->yields = true;
+    return true;
 }
 
 void delivery_pause_write(struct client *c)
 {
     struct list *all = &c->paused->all;
 
-    if (c->sated && c->state == CLIENT_CLOSING) {
+    if (c->sated && (c->state == CLIENT_CLOSING || c->paused->yields)) {
         release(c, c->paused->held.len);
     }
+    c->paused->yields = false;
     c->delivery_bytes = delivery_pause_bytes(c);
     for (struct list *node = all->prev;
          node != all && pause_at(node)->timer.slot == HEAP_NO_SLOT;

@@ -36,8 +36,16 @@ void delivery_pause_drop(const struct subscription *s);
 struct buffer *delivery_pause_output(struct client *c,
                                      const struct subscription *s);
 
-/* The size of a pausing client's held output. */
+/* The same for a page of at most `bytes`, while nothing is held. */
+struct buffer *delivery_pause_page(const struct subscription *s, size_t bytes);
+
+/* The size of a pausing client's held output without its page, which alone
+ * would fill the send buffer. */
 uint32_t delivery_pause_bytes(const struct client *c);
+
+/* A pausing client has no room for a live event of `s`. Returns false if the
+ * event can wait in the log. Otherwise the next write has all held output. */
+bool delivery_pause_yield(const struct subscription *s);
 
 /* A pausing client's output is about to be written. Its notes are rendered. */
 void delivery_pause_write(struct client *c);

@@ -7,6 +7,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace_metrics.h"
 #include "src/node/erasure/eligibility.h"
+#include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
@@ -202,19 +203,21 @@ static void fall_behind(struct shard *shard,
 
 /* A reader of values skips updates when it falls behind. So a burst that fills
  * its send buffer ends the chunk instead, and its socket decides. The same
- * holds for a send buffer that a write delay has partly filled. */
+ * holds for a send buffer that a write delay or a pause has partly filled. */
 static __attribute__((noinline, cold)) bool note_burst(struct shard *shard,
                                                        struct subscription *s,
                                                        struct walked *walked)
 {
     size_t send_buffer_max = shard->options.rules.limits->send_buffer_max;
     struct fanout *f = shard->fanout;
+    const struct client *c = s->client;
+    bool bursts = s->latest || client_delays_writes(c);
     uint32_t suffix;
 
-    if (!(s->latest || client_delays_writes(s->client)) || s->client->blocked ||
+    if (c->blocked ||
+        !(c->pausing && !c->saving ? delivery_pause_yield(s) : bursts) ||
         !is_live(s, send_buffer_max + BURST_BYTES_MAX) ||
-        s->client->out.len > send_buffer_max ||
-        !suffix_of(f, walked, s, &suffix)) {
+        c->out.len > send_buffer_max || !suffix_of(f, walked, s, &suffix)) {
         return false;
     }
     delivery_note(&f->deliveries, s, suffix);
