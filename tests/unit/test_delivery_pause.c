@@ -5,6 +5,7 @@
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
+#include "src/node/ws/ws_output.h"
 #include "tests/lib/resume_talk.h"
 
 #define PAUSE_MS 100
@@ -143,6 +144,21 @@ PAUSE_CASE(a_close_follows_the_held_events_at_once)
     publish(w, "1");
     shard_peer_frame(p, WS_FRAME_CLOSE, bytes_text("\x03\xe8"));
     answered_with(p, DATA("a", "1") "close 1000");
+}
+
+PAUSE_CASE(events_that_a_close_sends_with_the_response_come_again)
+{
+    struct shard_peer *p;
+
+    cut(join(w, ID));
+    publish(w, "1");
+    p = join(w, ID);
+    ws_output_close(p->client, p->client->shard->now, 1001, "");
+    answered_with(p, SUBSCRIBED(ID) "ping\n" DATA(ID, "1"));
+    shard_world_settle(w);
+    p = join(w, ID);
+    receives(p, SUBSCRIBED(ID) "ping\n");
+    receives_after(p, PAUSE_MS, DATA(ID, "1"));
 }
 
 PAUSE_CASE(events_beyond_the_send_buffer_wait_in_the_log)

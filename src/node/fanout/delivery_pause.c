@@ -181,6 +181,13 @@ void delivery_pause_drop(const struct subscription *s)
     }
 }
 
+bool delivery_pause_awaits_pong(const struct subscription *s)
+{
+    const struct pause *p = s->client->pausing ? find(s) : NULL;
+
+    return p != NULL && p->ping != 0;
+}
+
 struct buffer *delivery_pause_output(struct client *c,
                                      const struct subscription *s)
 {

@@ -27,9 +27,10 @@ void delivery_pause_begin(struct subscription *s,
                           struct bytes response,
                           bool pings);
 
-/* These two accept a client that is not `pausing`. */
+/* These three accept a client that is not `pausing`. */
 void delivery_pause_pong(struct client *c, struct bytes payload);
 void delivery_pause_drop(const struct subscription *s);
+bool delivery_pause_awaits_pong(const struct subscription *s);
 
 /* Where a pausing client's next output goes: events of `s`, or anything else if
  * that is NULL. */

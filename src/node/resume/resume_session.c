@@ -7,6 +7,7 @@
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
+#include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
@@ -62,7 +63,8 @@ static void send_ping(struct client *c, uint32_t ping)
 }
 
 /* The fan-out skips a client that closes, so its subscriptions look idle while
- * they miss events: they are not probed. */
+ * they miss events: they are not probed. Neither is one whose events a close
+ * could deliver together with subscribe_success, when the client drops them. */
 static void probe(struct client *c, struct resume_position *walked, bool final)
 {
     struct resume_session *session = c->resume;
@@ -75,7 +77,8 @@ static void probe(struct client *c, struct resume_position *walked, bool final)
     {
         struct resume_entry *e = list_entry(node, struct resume_entry, node);
 
-        if (e->subscription != NULL) {
+        if (e->subscription != NULL &&
+            !delivery_pause_awaits_pong(e->subscription)) {
             asks |= resume_entry_probe(e, walked, session->ping + 1, final);
         }
     }
