@@ -231,4 +231,23 @@ PAUSE_CASE(a_flood_of_requests_is_not_held_without_bound)
     tap_check(!client_wants_read(p->client));
 }
 
+PAUSE_CASE(held_output_is_not_searched_for_any_number_of_subscribes)
+{
+    static const uint8_t payload[125];
+    struct shard_peer *p = shard_world_websocket(w);
+
+    subscribes(p, "a", CHANNEL);
+    publish(w, "1");
+    for (int i = 0; i < 25000; i++) {
+        shard_peer_frame(p, WS_FRAME_PING, bytes_of(payload, sizeof(payload)));
+    }
+    shard_world_settle(w);
+    for (char id[] = "A"; id[0] <= 'Z'; id[0]++) {
+        shard_peer_subscribe(p, id, "/kept/b");
+        shard_peer_unsubscribe(p, id);
+    }
+    shard_world_settle(w);
+    tap_equal(times_heard(p, "\"subscribe_success"), 21); /* 64 MB by 3 MB */
+}
+
 TAP_MAIN()

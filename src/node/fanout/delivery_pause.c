@@ -17,6 +17,10 @@
  * output, so that the node stops reading from that client. */
 #define EXCESS_BYTES_MAX ((size_t)4 << 20)
 
+/* How much one client can make holds_id() search until its output is released.
+ */
+#define SEARCHED_BYTES_MAX ((size_t)64 << 20)
+
 /* No network delays the response to a client that is not `remote`. */
 #define LOCAL_DIVISOR 4
 
@@ -37,7 +41,8 @@ struct delivery_pauses {
     struct list all; /* never empty, oldest first */
     struct buffer held;
     size_t page_bytes; /* at the start of `held`; an upper bound */
-    bool yields;       /* see delivery_pause_yield() */
+    size_t searched_bytes;
+    bool yields; /* see delivery_pause_yield() */
 };
 
 static struct pause *pause_at(struct list *node)
@@ -80,6 +85,7 @@ static void release(struct client *c, size_t len)
     c->delivery_bytes -= (uint32_t)smaller(c->delivery_bytes, len - of_page);
     c->sated = held->len > 0;
     c->paused->page_bytes = c->sated ? c->paused->page_bytes - of_page : 0;
+    c->paused->searched_bytes = c->sated ? c->paused->searched_bytes : 0;
     list_each(node, &c->paused->all)
     {
         size_t *first = &pause_at(node)->first_event;
@@ -119,6 +125,10 @@ static bool holds_id(const struct client *c, struct bytes id)
 {
     char member[UINT8_MAX + sizeof("\"id\":\"\"")];
 
+    c->paused->searched_bytes += c->paused->held.len;
+    if (c->paused->searched_bytes > SEARCHED_BYTES_MAX) {
+        return true;
+    }
     (void)snprintf(member,
                    sizeof(member),
                    "\"id\":\"%.*s\"",
