@@ -171,6 +171,7 @@ PAUSE_CASE(events_beyond_the_send_buffer_wait_in_the_log)
         publish(w, "1");
     }
     heard(p, "");
+    tap_equal(w->pages, 0);
     tap_check(delivery_pause_bytes(p->client) < 1100);
     shard_world_wait(w, PAUSE_MS);
     shard_world_settle(w);
@@ -194,6 +195,26 @@ PAUSE_CASE(events_that_could_expire_in_the_log_do_not_wait_there)
     tap_equal(w->pages, 0);
 }
 
+PAUSE_CASE(a_few_held_events_do_not_stop_another_replay)
+{
+    struct shard_peer *p;
+    size_t pages;
+
+    cut(join(w, ID));
+    publish(w, "1");
+    p = shard_world_websocket(w);
+    subscribes(p, "a", "/short/a");
+    shard_world_publish(w, "/short/a", "2");
+    receives(p, "");
+    pages = w->pages;
+    shard_peer_subscribe(p, ID, CHANNEL);
+    receives(joined(p), SUBSCRIBED(ID) "ping\n");
+    tap_equal(w->pages, pages + 1);
+    shard_world_settle(w);
+    shard_world_wait(w, PAUSE_MS);
+    heard(p, DATA("a", "2") DATA(ID, "1"));
+}
+
 PAUSE_CASE(a_held_page_leaves_room_for_live_events)
 {
     struct shard_peer *p;
@@ -205,10 +226,11 @@ PAUSE_CASE(a_held_page_leaves_room_for_live_events)
     }
     p = join(w, ID);
     receives(p, SUBSCRIBED(ID) "ping\n");
+    tap_equal(w->pages, 1);
     subscribes(p, "a", "/short/a");
     for (int i = 0; i < 15; i++) {
         shard_world_publish(w, "/short/a", "2");
-        heard(p, "");
+        receives(p, "");
     }
     shard_world_wait(w, PAUSE_MS);
     shard_world_settle(w);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A client is `sated` while output is held, so it gets no further page. */
+/* Replays go on during a pause, because their events could expire. A client is
+ * `sated` once its held output fills half a send buffer. */
 #include "src/node/fanout/delivery_pause.h"
 
 #include "base/alloc.h"
@@ -40,8 +41,9 @@ struct pause {
 struct delivery_pauses {
     struct list all; /* never empty, oldest first */
     struct buffer held;
-    size_t page_bytes; /* at the start of `held`; an upper bound */
+    size_t page_bytes; /* of `held`; an estimate */
     size_t searched_bytes;
+    bool holding;
     bool yields; /* see delivery_pause_yield() */
 };
 
@@ -74,6 +76,12 @@ static void start_timer(struct client *c, struct pause *p)
                 shard->now.mono_ms + (c->remote ? ms : ms / LOCAL_DIVISOR));
 }
 
+static void update_sated(struct client *c, size_t coming)
+{
+    c->sated = c->paused->held.len + coming >
+               c->shard->options.rules.limits->send_buffer_max / 2;
+}
+
 /* Move the first `len` held bytes to the client's output. */
 static void release(struct client *c, size_t len)
 {
@@ -83,14 +91,15 @@ static void release(struct client *c, size_t len)
     buffer_append(&c->out, bytes_of(held->data, len));
     buffer_consume(held, len);
     c->delivery_bytes -= (uint32_t)smaller(c->delivery_bytes, len - of_page);
-    c->sated = held->len > 0;
-    c->paused->page_bytes = c->sated ? c->paused->page_bytes - of_page : 0;
-    c->paused->searched_bytes = c->sated ? c->paused->searched_bytes : 0;
+    c->paused->holding = held->len > 0;
+    c->paused->page_bytes = smaller(c->paused->page_bytes - of_page, held->len);
+    update_sated(c, 0);
+    c->paused->searched_bytes = held->len > 0 ? c->paused->searched_bytes : 0;
     list_each(node, &c->paused->all)
     {
         size_t *first = &pause_at(node)->first_event;
 
-        *first = c->sated && *first != NO_EVENT ? *first - len : NO_EVENT;
+        *first = held->len > 0 && *first != NO_EVENT ? *first - len : NO_EVENT;
     }
 }
 
@@ -150,7 +159,7 @@ void delivery_pause_begin(struct subscription *s,
         c->paused = alloc_zero(sizeof(*c->paused));
         list_init(&c->paused->all);
         buffer_init(&c->paused->held, out->cap);
-    } else if (c->sated && holds_id(c, subscription_id(s))) {
+    } else if (c->paused->holding && holds_id(c, subscription_id(s))) {
         out = &c->paused->held;
     }
     *p = (struct pause){.subscription = s, .first_event = NO_EVENT};
@@ -210,9 +219,9 @@ struct buffer *delivery_pause_output(struct client *c,
     }
     if (p != NULL) {
         p->first_event = smaller(p->first_event, held->len);
-        c->sated = true;
+        c->paused->holding = true;
     }
-    return c->sated ? held : &c->out;
+    return c->paused->holding ? held : &c->out;
 }
 
 struct buffer *delivery_pause_page(const struct subscription *s, size_t bytes)
@@ -220,7 +229,10 @@ struct buffer *delivery_pause_page(const struct subscription *s, size_t bytes)
     struct client *c = s->client;
     struct buffer *out = delivery_pause_output(c, s);
 
-    c->paused->page_bytes = c->sated ? bytes : 0;
+    if (c->paused->holding) {
+        c->paused->page_bytes += bytes;
+        update_sated(c, bytes);
+    }
     return out;
 }
 
@@ -252,10 +264,12 @@ void delivery_pause_write(struct client *c)
 {
     struct list *all = &c->paused->all;
 
-    if (c->sated && (c->state == CLIENT_CLOSING || c->paused->yields)) {
+    if (c->paused->holding &&
+        (c->state == CLIENT_CLOSING || c->paused->yields)) {
         release(c, c->paused->held.len);
     }
     c->paused->yields = false;
+    update_sated(c, 0);
     c->delivery_bytes = delivery_pause_bytes(c);
     for (struct list *node = all->prev;
          node != all && pause_at(node)->timer.slot == HEAP_NO_SLOT;

@@ -37,10 +37,10 @@ bool delivery_pause_awaits_pong(const struct subscription *s);
 struct buffer *delivery_pause_output(struct client *c,
                                      const struct subscription *s);
 
-/* The same for a page of at most `bytes`, while nothing is held. */
+/* The same for a page of at most `bytes`. */
 struct buffer *delivery_pause_page(const struct subscription *s, size_t bytes);
 
-/* The size of a pausing client's held output without its page, which alone
+/* The size of a pausing client's held output without its pages, which alone
  * would fill the send buffer. */
 uint32_t delivery_pause_bytes(const struct client *c);
 
