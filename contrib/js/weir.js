@@ -31,6 +31,7 @@ const SLEPT_MS = 10000; // a tick so late says that the machine slept
 const PUBLISH_TIMEOUT_MS = 60000;
 const REQUEST_TIMEOUT_MS = 15000;
 const FIRST_TRY_MS = 10000 - FIRST_RETRY_MS; // the second starts within 10 s
+const BROWSER_SOCKETS = 6; // to one host; further requests wait
 const ERASE_TIMEOUT_MS = 30000; // a frozen node delays each of its steps
 const ERASE_IDENTIFIERS_MAX = 100;
 const PUBLISHES_WAITING_MAX = 100000;
@@ -1335,6 +1336,8 @@ class Credentials {
  * @property {PublishBody} [body]
  * @property {number} timeoutMs For one try.
  * @property {number} [firstMs] For the first, to leave a dead node soon.
+ * @property {boolean} [probe] The first ends early if the node ignores a probe.
+ *     A timer alone would run a slow handler twice.
  * @property {number} [allMs] For all tries.
  *
  * @typedef {HttpRequest & {signal: AbortSignal, user: string | null,
@@ -1346,6 +1349,8 @@ class Http {
     #client;
     /** @type {Set<AbortController>} */
     #requests = new Set();
+    /** @type {Map<string, Promise<boolean>>} */
+    #probes = new Map();
     publishes = 0;
 
     /**
@@ -1364,13 +1369,13 @@ class Http {
     /** @param {PublishBody} body */
     publish(body) {
         const allMs = this.#client.options.publishTimeoutMs || Infinity;
-        const early = body.idempotencyKeys && allMs >= 2 * REQUEST_TIMEOUT_MS &&
+        const probe = body.idempotencyKeys && allMs >= 2 * REQUEST_TIMEOUT_MS &&
             body.events.every(({length}) => length <= SMALL_BYTES);
 
         this.publishes++;
         return this.request({operation: 'publish', channel: body.channel,
             method: 'POST', path: '/event', body, timeoutMs: REQUEST_TIMEOUT_MS,
-            allMs, ...early && {firstMs: FIRST_TRY_MS},
+            allMs, probe,
         }).finally(() => this.publishes--);
     }
 
@@ -1407,7 +1412,7 @@ class Http {
             let error;
 
             try {
-                return await this.#ask(url + request.path, request,
+                return await this.#ask(url, request,
                     Math.max(1, Math.min(timeoutMs, end - Date.now())));
             } catch (thrown) {
                 error = thrown;
@@ -1479,21 +1484,62 @@ class Http {
     }
 
     /**
-     * @param {string} url
+     * Resolves to whether a node is silent. An error is not silence: a node
+     * that drains refuses connections, and still finishes its requests.
+     * @param {string} node
+     */
+    async #probe(node) {
+        const {fetch} = this.#client.options;
+        const abort = new AbortController();
+        const {signal} = abort;
+        const stop = () => abort.abort();
+
+        this.#requests.add(abort);
+        try {
+            Promise.resolve(fetch(`${node}/livez`,
+                {method: 'GET', headers: {}, signal})).then(stop, stop);
+            // In ticks, so that a blocked event loop counts for little.
+            for (let ms = 0; ms < PROBE_TIMEOUT_MS; ms += TICK_MS) {
+                await pause(TICK_MS, signal);
+            }
+            return 'process' in globalThis ||
+                this.#requests.size <= BROWSER_SOCKETS;
+        } catch {
+            return false;
+        } finally {
+            stop();
+            this.#requests.delete(abort);
+        }
+    }
+
+    /** @param {string} node */
+    #isSilent(node) {
+        if (!this.#probes.has(node)) {
+            this.#probes.set(node,
+                this.#probe(node).finally(() => this.#probes.delete(node)));
+        }
+        return this.#probes.get(node);
+    }
+
+    /**
+     * @param {string} node
      * @param {RunningRequest} request
      * @param {number} timeoutMs
      */
-    async #ask(url, request, timeoutMs) {
+    async #ask(node, request, timeoutMs) {
         const {method, body, signal} = request;
+        const url = node + request.path;
 
         signal.throwIfAborted();
         const abort = new AbortController();
         let timer;
+        let probeTimer;
+        const timeOut = () => abort.abort(new WeirError('ConnectionTimeout',
+            `${url} did not respond`, {again: true}));
         const progress = (ms = timeoutMs) => {
             abort.signal.throwIfAborted();
             clearTimeout(timer);
-            timer = later(() => abort.abort(new WeirError('ConnectionTimeout',
-                `${url} did not respond`, {again: true})), ms);
+            timer = later(timeOut, ms);
         };
         const cancel = () => abort.abort(signal.reason);
 
@@ -1507,6 +1553,10 @@ class Http {
             if (request.firstMs < timeoutMs) {
                 progress(request.firstMs);
                 request.firstMs = undefined;
+            } else if (request.probe) {
+                request.probe = false;
+                probeTimer = later(async () =>
+                    await this.#isSilent(node) && timeOut(), WAITING_PROBE_MS);
             }
             const response = fetch(url, {
                 method,
@@ -1524,6 +1574,7 @@ class Http {
                 : wrap('ConnectionLost', error, {again: true});
         } finally {
             clearTimeout(timer);
+            clearTimeout(probeTimer);
             signal.removeEventListener('abort', cancel);
         }
     }

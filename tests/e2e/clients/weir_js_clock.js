@@ -8,6 +8,7 @@ const {World, NEW_NODE, URLS, jwt, opened, outcome} =
 
 const HOUR = 3600000;
 const same = assert.deepStrictEqual;
+const never = () => new Promise(() => {});
 
 const liveness = {
     async 'a dead connection is left in 10 s, or in 40 s when idle'() {
@@ -90,16 +91,34 @@ const liveness = {
         await world.pass(10000);
         assert.ok(socket.closed);
     },
-    async 'HTTP does not repeat a publish whose handler takes 9.5 s'() {
-        let posts = 0;
-        const world = new World({fetch: () => new Promise((end) => {
-            posts++;
-            world.after(() => end(new Response('{}')), 9500);
-        })});
+    async 'HTTP does not repeat a publish whose handler is slow'() {
+        // Behind six requests, a browser does not send the probe.
+        for (const [count, probe] of [[3, async () => new Response('')],
+            [1, () => Promise.reject(new Error('refused'))], [6, never]]) {
+            let requests = 0;
+            const world = new World({fetch(_, {body}) {
+                requests++;
+                return body ? new Promise((end) =>
+                    world.after(() => end(new Response('{}')), 14900))
+                    : probe();
+            }});
+            const results = Array.from({length: count}, () =>
+                world.weir.publish('/a', 1, {transport: 'http'}));
+
+            await world.pass(40000);
+            await Promise.all(results);
+            same([requests, world.timers.size],
+                [count + (probe === never ? 1 : count), 0]);
+        }
+    },
+    async 'an HTTP publish leaves a silent node in 10 s'() {
+        const world = new World({fetch: (url) =>
+            url.includes(':1/') ? never() : new Response('{}')});
         const result = world.weir.publish('/a', 1, {transport: 'http'});
 
-        await world.pass(20000);
-        same([await outcome(result), posts], ['ok', 1]);
+        await world.pass(10000);
+        same(world.weir.url, URLS[1]);
+        await result;
     },
     async 'HTTP leaves a silent node in 10 s, and awaits a slow page'() {
         const parts = [...Buffer.from('"größer"')];
