@@ -13,6 +13,8 @@ const KEY_TIMEOUT_MS = 10000; // for the apiKey function
 const RENEW_TIMEOUT_MS = 60000; // the same in renew(), which has one try
 const KEY_LENGTH_MAX = 32768; // more than any server accepts
 const KEY_TRIES = 5; // before the first connection
+const LOOKUP_MS = 2000; // too short for a user to log in
+const LOOKUPS_AT_ONCE = 3; // then one in each LOOKUP_MS
 const RENEW_AHEAD_MS = 120000; // a background tab's timer can be a minute late
 const RENEW_MS_MIN = 250;
 const WAITING_PROBE_MS = 4000; // of silence, while a request waits
@@ -1246,12 +1248,13 @@ class Credentials {
      * which counts if it returns first. A slow call must not bring a former
      * user back, so without `own` it yields to a call that has overtaken it.
      * @param {{late?: (result: Promise<string>) => void,
-     *     earlier?: Promise<string>, defaultMs?: number,
+     *     earlier?: Promise<string>, defaultMs?: number, ms?: number,
      *     own?: boolean}} [options]
      */
-    async get({late, earlier, own, defaultMs = KEY_TIMEOUT_MS} = {}) {
+    async get({late, earlier, own, ms, defaultMs = KEY_TIMEOUT_MS} = {}) {
         const {apiKey} = this.#options;
-        const apiKeyTimeoutMs = this.#options.apiKeyTimeoutMs ?? defaultMs;
+        const apiKeyTimeoutMs =
+            ms ?? this.#options.apiKeyTimeoutMs ?? defaultMs;
 
         if (typeof apiKey !== 'function') {
             return apiKey;
@@ -1649,12 +1652,17 @@ class Fifo extends Set {
  * @property {boolean} replace
  * @property {number} bytes
  * @property {string | null} user Whose it is, if that is known.
+ * @property {Lookup} [lookup] It may show that the user had already changed.
+ * @property {number} calledAt
  * @property {number} failures
  * @property {WeirError} [error] The last of those.
  * @property {number} retries After an authorization error.
  * @property {ReturnType<typeof setTimeout>} timer
  * @property {(result: import('./weir.js').PublishResult) => void} resolve
  * @property {(error: WeirError) => void} reject
+ *
+ * @typedef {{before: string, user?: string | null}} Lookup A call of the apiKey
+ *     function. `user` is undefined until it ends, and null if it gave no JWT.
  *
  * @typedef {{publish: Publish, kind: number, bytes: number, key: string,
  *     sentAt: number}} Flight A message that awaits its response.
@@ -1816,6 +1824,9 @@ class PublishQueue {
     #window = null;
     #refusing = false; // the server has refused a publish instead of pacing it
     #lastId = 0;
+    /** @type {Lookup | undefined} */
+    #lookup;
+    #nextLookupAt = 0;
     /** @type {string | null} The owner of new publishes. */
     user = null;
 
@@ -1844,7 +1855,7 @@ class PublishQueue {
         return new Promise((resolve, reject) => {
             const publish = {body, lane, replace, resolve, reject,
                 bytes: utf8Length(JSON.stringify(body)) + ENVELOPE_BYTES,
-                user: this.user, failures: 0, retries: 0,
+                user: this.user, calledAt: Date.now(), failures: 0, retries: 0,
                 timer: later(() => this.#timeOut(publish),
                     this.#client.options.publishTimeoutMs || Infinity)};
             const replaced = replace && lane.replaceable;
@@ -1862,7 +1873,34 @@ class PublishQueue {
                 this.#ordered.add(publish);
             }
             this.#advance(lane);
+            if (this.#connection === null || this.#connection.refreshing) {
+                this.#lookUp([publish]);
+            }
         });
+    }
+
+    /**
+     * The application may have changed users without telling the client, so
+     * this asks the apiKey function whose these new publishes are. If that
+     * fails, they keep their owner, and the next connect reports the failure.
+     * @param {Publish[]} publishes
+     */
+    async #lookUp(publishes) {
+        const now = Date.now();
+        const due = this.user !== null && publishes.length > 0 &&
+            now >= this.#nextLookupAt;
+        const lookup = due ? {before: this.user} : this.#lookup;
+
+        publishes.filter(({user}) => user === lookup?.before)
+            .forEach((publish) => publish.lookup ??= lookup);
+        if (due) {
+            this.#lookup = lookup;
+            this.#nextLookupAt = LOOKUP_MS + Math.max(this.#nextLookupAt,
+                now - (LOOKUPS_AT_ONCE - 1) * LOOKUP_MS);
+            lookup.user = readToken(await this.#client.credentials
+                .get({own: true, ms: LOOKUP_MS}).catch(() => '')).user;
+            this.#send();
+        }
     }
 
     /**
@@ -1870,6 +1908,7 @@ class PublishQueue {
      * @param {string | null} user
      */
     assign(user) {
+        this.#lookup = undefined; // the client has asked again since
         for (const publish of this.#all) {
             publish.user ??= user;
         }
@@ -2004,7 +2043,15 @@ class PublishQueue {
             this.#settle(publish, null);
         }
         if (!busy) {
+            const current = key === this.#connection.key &&
+                !this.#connection.refreshing;
+
             refreshKey(key, () => this.#advance(lane));
+            // The channel may be the next user's own.
+            if (current && !EXPIRED.test(error.message)) {
+                this.#lookUp([...this.#all].filter(({calledAt}) => calledAt >=
+                    Math.max(publish.calledAt, Date.now() - FAST_MS)));
+            }
             return;
         }
         publish.error = error;
@@ -2089,12 +2136,16 @@ class PublishQueue {
      * @returns {boolean} False if it must wait.
      */
     #transmit(publish, kind) {
-        const {lane, body, user} = publish;
+        const {lane, body, user, lookup} = publish;
         const {key} = this.#connection;
-        const authorization = this.#connection.authorizationOf(user);
+        const authorization =
+            this.#connection.authorizationOf(lookup?.user ?? user) ??
+            this.#connection.authorizationOf(user);
+        const undecided = lookup && lookup.user === undefined &&
+            user !== this.#connection.user;
         const bytes = publish.bytes + String(key).length;
 
-        if (!this.#window.fits(bytes)) {
+        if (undecided || !this.#window.fits(bytes)) {
             return false;
         }
         if (authorization === undefined) {
@@ -3235,7 +3286,10 @@ export class Weir {
         }
         const result = this.#queue.add(body, replace);
 
-        this.#start();
+        // The apiKey function may have closed the client.
+        if (!this.#closeRequested) {
+            this.#start();
+        }
         return result;
     }
 

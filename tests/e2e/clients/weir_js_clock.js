@@ -211,6 +211,51 @@ const tokens = {
             : world.respond(it);
         same(await outcome(world.weir.subscribe('/a').ready), 'ok');
     },
+    async 'offline, a change of users fails only the earlier publishes'() {
+        // A function that takes 5 s may have waited for the next login.
+        for (const [ms, second] of [[0, 'ok'], [1500, 'ok'],
+            [5000, 'UserChanged']]) {
+            let [sub, delay, calls] = ['ann', 0, 0];
+            const world = await opened({apiKey: () => new Promise((end) => {
+                const give = end.bind(null, jwt({sub}));
+
+                calls++;
+                return delay ? world.after(give, delay) : give();
+            })});
+            const publish = (n) => outcome(world.weir.publish('/a', n));
+
+            world.cut();
+            delay = ms;
+            const first = publish(1);
+
+            sub = 'bob';
+            const rest = Array.from({length: 50}, () => publish(2));
+
+            delay = 0;
+            await world.pass(10000);
+            same([await first, ...new Set(await Promise.all(rest)), calls],
+                ['UserChanged', second, 5]);
+            assert.ok(!world.published.includes(1));
+        }
+    },
+    async 'the next user can publish where the former may not'() {
+        // After a late denial, the publishes may be the former user's.
+        for (const [ms, result] of [[50, 'ok'],
+            [3000, 'UnauthorizedException']]) {
+            let sub = 'ann';
+            const world = await opened({apiKey: () => jwt({sub})});
+
+            world.serve = (it) => world.after(() => world.respond(it,
+                it.events && it.authorization.authorization !== jwt({sub}) &&
+                    'UnauthorizedException'), ms);
+            sub = 'bob';
+            const results =
+                [1, 2].map((n) => outcome(world.weir.publish('/bob', n)));
+
+            await world.pass(20000);
+            same(await Promise.all(results), [result, result]);
+        }
+    },
     async 'no publish is sent with the token of the next user'() {
         let sub = 'ann';
         const posts = [];
