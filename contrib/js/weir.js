@@ -19,8 +19,7 @@ const RENEW_AHEAD_MS = 120000; // a background tab's timer can be a minute late
 const RENEW_MS_MIN = 250;
 const WAITING_PROBE_MS = 4000; // of silence, while a request waits
 const IDLE_PROBE_MS = 30000; // a node sends a keep-alive every 25 s
-const PROBE_TIMEOUT_MS = 5000; // doubled after each timeout, up to:
-const PROBE_TIMEOUT_MS_MAX = 160000;
+const PROBE_TIMEOUT_MS = 5000; // doubled after each timeout
 const SLOW_BYTES_PER_MS = 16; // the upload rate to allow for
 const SLOW_LINK_MS = 300000; // for how long a slow download is remembered
 const FAST_MS = 1000; // a response within this time has met no backlog
@@ -607,14 +606,14 @@ class Connection {
         } else if (elapsed > SLEPT_MS || this.#waitedMs >= WAITING_PROBE_MS ||
             this.#silentMs >= Math.min(IDLE_PROBE_MS, this.#timeoutMs / 2) ||
             this.probeTimeoutMs > PROBE_TIMEOUT_MS &&
-                this.#probeSentAt === null) {
+                this.#probeSentAt === null && this.#on.caughtUp()) {
             this.check();
         }
     }
 
     // Silence may also be a large message that a browser is still receiving,
     // or an older node that awaits a handler. The next connection therefore
-    // waits twice as long, until a fast response shows that this is over.
+    // waits twice as long, until it has caught up and gets a fast response.
     #endIfDead() {
         // Newer nodes send keep-alives during an upload.
         const uploadMs = this.windowBytes ? 0 : [...this.#requests.values()]
@@ -624,8 +623,7 @@ class Connection {
 
         if (this.#probedMs >=
             Math.max(this.probeTimeoutMs, uploadMs, downloadMs)) {
-            this.probeTimeoutMs =
-                Math.min(2 * this.probeTimeoutMs, PROBE_TIMEOUT_MS_MAX);
+            this.probeTimeoutMs *= 2;
             this.end(new WeirError('ConnectionLost', `${this.url} timed out`,
                 {silent: true}));
         }
@@ -643,7 +641,8 @@ class Connection {
     }
 
     #probed() {
-        if (Date.now() - (this.#probeSentAt ?? -Infinity) < FAST_MS) {
+        if (Date.now() - (this.#probeSentAt ?? -Infinity) < FAST_MS &&
+            this.#on.caughtUp()) {
             this.probeTimeoutMs = PROBE_TIMEOUT_MS;
         }
         this.#probeSentAt = null;
@@ -809,6 +808,7 @@ class Flow {
     origin = null; // the cursor before the first event
     began = false; // the server has said yes once
     live = false; // `id` has caught up
+    replaying = false; // until `live`, on a node that is known to send it
     erasedTo = null; // the end of the last erased gap, with `until`
     partial = false; // a gap lies among the events so far
     active = false; // the server has confirmed `id`
@@ -921,7 +921,7 @@ class Flow {
             ...(presence || onPresence || this.info) &&
                 {presence: {...this.member(), watch: Boolean(onPresence)}},
             progress: true,
-            ...onLive && {live: true},
+            ...(onLive || this.replaying) && {live: true},
             ...until && {until},
             ...batch && {batch: true},
         };
@@ -1011,6 +1011,7 @@ class Flow {
     }
 
     caughtUp() {
+        this.replaying = false;
         if (!this.live && this.options.onLive) {
             this.live = true;
             this.call('onLive');
@@ -2660,6 +2661,8 @@ export class Weir {
                     expiring: typeof this.#options.apiKey === 'function' &&
                         (() => this.#renewEarly()),
                     open: () => this.#opened(),
+                    caughtUp: () => [...this.#byId.values()]
+                        .every((flow) => flow.active && !flow.replaying),
                     message: (message) => this.#take(message),
                     end: (error) => this.#ended(error),
                 },
@@ -2930,6 +2933,8 @@ export class Weir {
             flow.sentInfo = flow.info;
             flow.key = this.#connection.key;
             flow.active = flow.renewed = flow.live = false;
+            flow.replaying =
+                this.#connection.windowBytes > 0 && 'replay' in flow.start();
             this.#byId.set(id, flow);
             this.#connection.send({type: 'subscribe', id,
                 channel: flow.channel, ...flow.start(), ...flow.wish(),

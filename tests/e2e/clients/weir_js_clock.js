@@ -69,6 +69,29 @@ const liveness = {
         await world.pass(45000);
         assert.ok(ready);
     },
+    async 'a slow download gets through, however late it starts'() {
+        for (const [startMs, ms] of [[0, 60000], [2500, 60000], [0, 400000]]) {
+            const world = await opened();
+            let events = 0;
+
+            world.serve = ({live, ...message}) => {
+                const {socket, type, id} = message;
+
+                world.respond(message);
+                if (type === 'subscribe') {
+                    world.after(() => socket.frozen = true, startMs);
+                    world.after(() => {
+                        socket.frozen = false;
+                        socket.say({type: 'data', id, event: '1'});
+                        socket.say({type: live ? 'live' : 'ka', id});
+                    }, startMs + ms);
+                }
+            };
+            world.weir.subscribe('/a', {onEvent: () => events++});
+            await world.pass(6 * ms);
+            same(events, 1, `${ms} ms, from ${startMs} ms on`);
+        }
+    },
     async 'a browser remembers for a while that downloads are slow'() {
         const world = await opened();
         const {socket, weir} = world;

@@ -84,11 +84,14 @@ class World {
             random: () => 0.5, WebSocket, ...options});
     }
 
-    respond({socket, type, id}, errorType) {
+    respond({socket, type, id, live}, errorType) {
         socket.say(errorType
             ? {type: `${type}_error`, id, errors: [{errorType}]}
             : type === 'connection_init' ? {type: 'connection_ack', ...this.ack}
                 : {type: `${type}_success`, id, cursor: 'c', failed: []});
+        if (live && !errorType) {
+            socket.say({type: 'live', id});
+        }
     }
 
     // Returns the list in which messages of this type wait.
