@@ -199,6 +199,7 @@ class FeedStore extends Store {
     /** @type {Subscription | null} */
     #subscription = null;
     #reportsLive = false; // an older node does not say when a replay ends
+    #lagMs = 0; // of the last live event, which includes the clocks' difference
     /** @type {import('./react.js').FeedOptions['onEvent']} */
     onEvent;
 
@@ -315,13 +316,15 @@ class FeedStore extends Store {
     /**
      * After a reconnect, the list is not live until it has caught up. Older
      * nodes do not report that, so this waits only if the last connection did,
-     * and not for long.
+     * and not for long. Without the report, the first event that is newer than
+     * the connection ends the replay.
      */
     #watchCatchUp() {
         /** @type {ReturnType<typeof setTimeout> | undefined} */
         let timer;
         let reported = false;
         let began = false;
+        let openedAt = Date.now();
         /** @param {boolean} byNode */
         const caughtUp = (byNode) => {
             clearTimeout(timer);
@@ -333,6 +336,7 @@ class FeedStore extends Store {
         /** @param {State} state */
         const changed = (state) => {
             clearTimeout(timer);
+            openedAt = Date.now();
             this.replaying = this.#reportsLive;
             if (reported && state === 'open') {
                 timer = setTimeout(() => caughtUp(false), CATCH_UP_MS);
@@ -340,9 +344,18 @@ class FeedStore extends Store {
                 this.update({live: state === 'open'});
             }
         };
+        /** @param {Date | null} time */
+        const arrived = (time) => {
+            if (!reported) {
+                this.replaying &&=
+                    time !== null && time.getTime() + this.#lagMs < openedAt;
+            } else if (time && !this.replaying) {
+                this.#lagMs = Date.now() - time.getTime();
+            }
+        };
 
         this.replaying = this.#reportsLive;
-        return {changed, onLive: () => caughtUp(true),
+        return {changed, arrived, onLive: () => caughtUp(true),
             begin: () => began = true, stop: () => clearTimeout(timer)};
     }
 
@@ -364,6 +377,7 @@ class FeedStore extends Store {
                     onPresence: (list) => this.batch({presence: list})},
                 onLive: catchUp.onLive,
                 onEvent: (event, meta) => {
+                    catchUp.arrived(meta.time);
                     if (this.max > 0) {
                         this.batch(this.#list(
                             [...this.snapshot.events, {event, ...meta}]));

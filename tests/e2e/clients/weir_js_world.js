@@ -8,9 +8,9 @@ const fs = require('fs');
 const path = require('path');
 const {compileFunction} = require('vm');
 
-const SOURCE = fs.readFileSync(
-    path.join(__dirname, '../../../contrib/js/weir.js'), 'utf8')
-    .replace('export default', 'return').replace(/^export /gm, '');
+const source = (file) => fs.readFileSync(
+    path.join(__dirname, '../../../contrib/js', file), 'utf8')
+    .replace(/^export (default )?|^import .*/gm, '');
 const URLS = ['http://127.0.0.1:1', 'http://127.0.0.1:2']; // never contacted
 const NEW_NODE = {windowBytes: 1 << 20};
 const turn = () => new Promise(setImmediate);
@@ -30,7 +30,7 @@ class World {
 
     constructor(options, ack = NEW_NODE) {
         const world = this;
-        const start = (repeat) => (call, ms) => {
+        const start = (repeat) => (call, ms = 0) => {
             const timer = {call, ms, repeat, at: this.now + ms};
 
             assert.ok(ms < 2 ** 31, `a timer of ${ms} ms`);
@@ -40,14 +40,21 @@ class World {
         const stop = (timer) => this.timers.delete(timer);
         const globals = {setTimeout: start(false), setInterval: start(true),
             clearTimeout: stop, clearInterval: stop,
-            Date: {now: () => this.now}, document: this.page,
+            Date: class extends Date {
+                static now = () => world.now;
+            },
+            document: this.page,
             globalThis: {document: this.page},
             addEventListener: (...it) => this.page.addEventListener(...it),
             removeEventListener: (...it) =>
                 this.page.removeEventListener(...it),
             console: {warn: (text) => this.warnings.push(text)}};
-        const Weir = compileFunction(`'use strict'; ${SOURCE}`,
+
+        // Returns a class of a module, which then uses this world's clock.
+        this.load = (file, name) => compileFunction(
+            `'use strict'; ${source(file)}; return ${name};`,
             Object.keys(globals))(...Object.values(globals));
+        const Weir = this.load('weir.js', 'Weir');
 
         class WebSocket {
             bytesRead = 0;
