@@ -44,7 +44,7 @@ const OLD_WINDOW_MAX = 63; // at 64, a node before 0.18.0 reads no probe
 const WINDOW_BYTES_MIN = 64 << 10;
 const OLD_WINDOW_BYTES_MAX = 1 << 20;
 const SMALL_BYTES = 4096;
-const ENVELOPE_BYTES = 384; // a publish's type, id and host, at most
+const ENVELOPE_BYTES = 384; // a publish's type, id, chain and host, at most
 const PACED_MS = 5000; // for how long a rate limit is assumed to apply
 const QUEUE_MAX = 1000; // events that an iterator has not taken yet
 const HOPS_AT_ONCE = 2; // referrals in a row that are followed without a pause
@@ -1686,6 +1686,7 @@ class Lane {
     /** @type {Publish | null} The newest with `replace`. */
     replaceable = null;
     key = null; // of those in flight
+    chain = 0; // of those too; after refusing one, a node refuses the rest
     timer = null; // until the refused ones are sent again
 
     /** @param {string} name */
@@ -1694,8 +1695,8 @@ class Lane {
     }
 
     /**
-     * The publish that may be sent now. One that is in flight can be overtaken
-     * if it is refused, so where that is likely, they go one at a time.
+     * The publish that may be sent now. Without chains, a refused one can be
+     * overtaken, so where a refusal is likely, they go one at a time.
      * @param {Connection} connection
      * @param {boolean} refusing The server refuses what exceeds its rate.
      */
@@ -1974,6 +1975,13 @@ class PublishQueue {
         if (publish?.lane.inFlight.delete(publish)) {
             this.#connection.cork(); // responses come in bursts
             if (type === 'publish_success') {
+                const {lane} = publish;
+
+                // The refusals are over, so the rest need not go one at a time.
+                if (this.#connection.windowBytes && lane.refused.has(publish)) {
+                    lane.refused.clear();
+                    lane.unsent = new Fifo(lane.all);
+                }
                 this.#settle(publish, null, {successful, failed});
             } else if (type === 'publish_error') {
                 this.#refused(publish, key, WeirError.from(errors));
@@ -2029,8 +2037,9 @@ class PublishQueue {
         const {credentials, reporter, random, refreshKey} = this.#client;
         const {lane, body: {channel, idempotencyKeys}} = publish;
         const busy = BUSY_ERRORS.includes(error.errorType) && idempotencyKeys;
+        const behind = error.errorType === 'ChainBrokenError'; // not stored
 
-        if (!busy && !credentials.mayRetry(publish, error)) {
+        if (!busy && !behind && !credentials.mayRetry(publish, error)) {
             this.#settle(publish, error);
             return;
         }
@@ -2042,6 +2051,10 @@ class PublishQueue {
         }
         if (publish.replace && publish !== lane.replaceable) {
             this.#settle(publish, null);
+        }
+        if (behind) {
+            this.#schedule(lane);
+            return;
         }
         if (!busy) {
             const current = key === this.#connection.key &&
@@ -2157,10 +2170,14 @@ class PublishQueue {
 
         this.#ordered.delete(publish);
         lane.key = key;
+        if (lane.inFlight.size === 0) {
+            lane.chain = this.#lastId;
+        }
         lane.unsent.delete(publish);
         lane.inFlight.add(publish);
         this.#window.add(id, {publish, kind, bytes, key, sentAt: Date.now()});
-        this.#connection.send({type: 'publish', id, ...body, authorization});
+        this.#connection.send({type: 'publish', id, ...body, authorization,
+            chain: this.#connection.windowBytes ? lane.chain : undefined});
         return true;
     }
 }

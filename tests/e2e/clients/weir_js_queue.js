@@ -46,6 +46,34 @@ module.exports = {
         await world.pass(1000);
         same(world.published, [1, 3, 1, 2, 4]);
     },
+    async 'publishes in flight do not overtake a refused one'() {
+        for (const order of ['slice', 'reverse']) {
+            const world = await opened();
+            const held = world.hold('publish');
+            const numbers = [...Array(100).keys()];
+            const refuse = new Set([0, 40, 41]);
+            const [broken, stored] = [new Set(), []];
+            const decide = ({chain, events}) => {
+                if (chain && broken.has(chain)) {
+                    return 'ChainBrokenError';
+                }
+                if (refuse.delete(Number(events))) {
+                    broken.add(chain);
+                    return 'ServiceUnavailable';
+                }
+                return void stored.push(Number(events));
+            };
+
+            numbers.forEach((n) => outcome(
+                world.weir.publish('/a', n, {idempotencyKeys: n < 50})));
+            for (let trips = 0; trips < 10; trips++) {
+                await world.pass(1000);
+                held.splice(0).map((it) => [it, decide(it)])[order]()
+                    .forEach((it) => world.respond(...it));
+            }
+            same(stored, numbers);
+        }
+    },
     async 'a new token does not overtake one that expires on the way'() {
         let n = 1;
         const world = await opened({apiKey: () => jwt({n})});

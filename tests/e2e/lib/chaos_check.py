@@ -9,7 +9,6 @@ These types count, and the others only explain a failure:
                with that value
     owner      id, users: the users as whom the event may be stored
     acked      id, identifiers
-    refusal    kind, event: the node's error for a publish
     subscribe  reader, channels; `all` if it replays from the beginning
     ready      reader
     event      reader, channel, id, identifier
@@ -32,11 +31,6 @@ class Checker:
             self.records[record["type"]].append({**record, "at": at})
         self.published = {r["id"]: r for r in self.records["publish"]}
         self.acked = {r["id"]: r["at"] for r in self.records["acked"]}
-        # An overloaded node can refuse a publish, and accept a later one that
-        # was already on its way. The client's retry then comes second.
-        for refusal in self.records["refusal"]:
-            if "event" in refusal and "Unavailable" in refusal["kind"]:
-                self.published[refusal["event"]]["queue"] = None
 
     def faults(self):
         yield from (record["text"] for record in self.records["wrong"])
