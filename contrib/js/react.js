@@ -125,6 +125,7 @@ class Store {
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #timer;
     #pending = false;
+    #pauseMs = RENDER_MS;
     /** True while missed events arrive, which need fewer renders. */
     replaying = false;
 
@@ -149,6 +150,7 @@ class Store {
         clearTimeout(this.#timer);
         this.#timer = undefined;
         this.#pending = false;
+        this.#pauseMs = this.replaying ? this.#pauseMs : RENDER_MS;
         this.shown = this.snapshot = {...this.snapshot, ...change};
         this.#listeners.forEach((listener) => listener());
     }
@@ -161,21 +163,18 @@ class Store {
         this.snapshot = {...this.snapshot, ...change};
         this.#pending = true;
         if (this.#timer === undefined) {
-            this.#flush(RENDER_MS);
+            this.#flush();
         }
     }
 
-    /** @param {number} pauseMs */
-    #flush(pauseMs) {
-        const next = () => this.#flush(this.replaying
-            ? Math.min(2 * pauseMs, REPLAY_RENDER_MS) : RENDER_MS);
-
+    #flush() {
         this.#timer = undefined;
         if (this.#pending) {
             this.update({});
             // The pause begins after the render, which may take longer than it.
             this.#timer = setTimeout(() => {
-                this.#timer = setTimeout(next, pauseMs);
+                this.#timer = setTimeout(() => this.#flush(), this.#pauseMs);
+                this.#pauseMs = Math.min(2 * this.#pauseMs, REPLAY_RENDER_MS);
             });
         }
     }
@@ -317,7 +316,7 @@ class FeedStore extends Store {
      * After a reconnect, the list is not live until it has caught up. Older
      * nodes do not report that, so this waits only if the last connection did,
      * and not for long. Without the report, the first event that is newer than
-     * the connection ends the replay.
+     * the connection ends the replay, as does a pause in the events.
      */
     #watchCatchUp() {
         /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -325,6 +324,7 @@ class FeedStore extends Store {
         let reported = false;
         let began = false;
         let openedAt = Date.now();
+        let eventAt = 0;
         /** @param {boolean} byNode */
         const caughtUp = (byNode) => {
             clearTimeout(timer);
@@ -346,6 +346,7 @@ class FeedStore extends Store {
         };
         /** @param {Date | null} time */
         const arrived = (time) => {
+            eventAt = Date.now();
             if (!reported) {
                 this.replaying &&=
                     time !== null && time.getTime() + this.#lagMs < openedAt;
@@ -353,9 +354,15 @@ class FeedStore extends Store {
                 this.#lagMs = Date.now() - time.getTime();
             }
         };
+        /** @param {Snapshot['presence']} presence */
+        const onPresence = (presence) => {
+            this.replaying &&=
+                Date.now() - Math.max(openedAt, eventAt) < CATCH_UP_MS;
+            this.batch({presence});
+        };
 
         this.replaying = this.#reportsLive;
-        return {changed, arrived, onLive: () => caughtUp(true),
+        return {changed, arrived, onPresence, onLive: () => caughtUp(true),
             begin: () => began = true, stop: () => clearTimeout(timer)};
     }
 
@@ -374,7 +381,7 @@ class FeedStore extends Store {
             const subscription = weir.subscribe(this.channel, {
                 ...this.#cursor !== null && {replay: {after: this.#cursor}},
                 ...presence && {presence: this.#member,
-                    onPresence: (list) => this.batch({presence: list})},
+                    onPresence: catchUp.onPresence},
                 onLive: catchUp.onLive,
                 onEvent: (event, meta) => {
                     catchUp.arrived(meta.time);

@@ -386,28 +386,28 @@ const react = {
         for (const skewMs of [0, HOUR, -HOUR]) {
             const world = await opened({}, {});
             const store = new (world.load('react.js', 'FeedStore'))('/a', 0, 9);
-            const rendersOf = async (count, time) => {
+            const rendersOf = async (count, time, type = 'data') => {
                 const {id} = world.sent.findLast((it) => it.channel);
                 let renders = 0;
 
                 store.watch(() => renders++);
                 for (let n = 0; n < count; n++) {
-                    world.socket.say({type: 'data', id, event: '1', cursor: 'c',
+                    world.socket.say({type, id, event: '1', cursor: 'c',
                         time: new Date((time ?? world.now) + skewMs)});
                     await world.pass(100);
                 }
                 return renders;
             };
 
-            store.follow(world.weir, false, new AbortController().signal);
+            store.follow(world.weir, true, new AbortController().signal);
             await world.pass(0);
             same(await rendersOf(10), 10);
             world.serve = (it) => world.respond({...it, live: false});
-            for (let n = 0; n < 2; n++) {
+            for (const type of ['data', 'presence', 'data']) {
                 world.cut();
                 await world.pass(1000);
                 assert.ok(await rendersOf(200, world.now - 1000) <= 25);
-                assert.ok(await rendersOf(100) >= 80);
+                assert.ok(await rendersOf(150, null, type) >= 80);
             }
         }
     },
