@@ -42,6 +42,7 @@ class App {
     firstUser = 1; // at the last close() or renew()
     userKnown = false; // the client has connected since the last close()
     subscribeErrors = 0;
+    toRefuse = new Set(); // events whose next message gets an expired token
     closes = 0;
     closed = false; // and not opened again
     idle = false; // closed, and no call made since
@@ -101,6 +102,10 @@ class App {
         this.check(!this.closed || type !== 'subscribe',
             'it subscribed after close()');
         this.note('send', {of: type, id, event: eventId(message)});
+        if (this.toRefuse.delete(eventId(message))) {
+            message.authorization.authorization =
+                sign(this.plan.secret, this.user, -3600);
+        }
     }
 
     hook(name) {
@@ -197,6 +202,10 @@ class App {
     publish(channel, options, size = 0) {
         const id = `e${++this.count}`;
 
+        // The node refuses this one, but would accept those behind it.
+        if (this.has.expiry && !this.healed && this.count % 7 === 0) {
+            this.toRefuse.add(id);
+        }
         this.note('publish', {id, channel, ...options,
             queue: options.transport === 'http' ? undefined : this.closes});
         this.note('owner', {id, users: Array.from(

@@ -62,7 +62,7 @@ function network(held, on) {
 
                 this.#sent.set(message.id, message);
                 on.send(message);
-                super.send(text);
+                super.send(JSON.stringify(message));
             }
 
             close(...words) {
@@ -98,6 +98,7 @@ function page(listeners) {
 }
 
 // `on` has use(what), send(message), refusal(response, request) and log(text).
+// send() may change the message.
 function load(contrib, filename, on) {
     const held = new Map();
     const listeners = {};
