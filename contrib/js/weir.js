@@ -1506,7 +1506,8 @@ class Http {
             for (let ms = 0; ms < PROBE_TIMEOUT_MS; ms += TICK_MS) {
                 await pause(TICK_MS, signal);
             }
-            return 'process' in globalThis ||
+            // In a busy browser, the probe may still be waiting for a socket.
+            return Boolean(globalThis.process?.versions?.node) ||
                 this.#requests.size <= BROWSER_SOCKETS;
         } catch {
             return false;
