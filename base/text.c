@@ -133,32 +133,45 @@ static bool strip_padding(struct bytes *text)
     return text->len == len || (len % 4 == 0 && len - text->len <= 2);
 }
 
+/* The 24 bits of four digits. Higher bits are set if one is no digit. */
+static inline uint32_t base64_group(const uint8_t text[4])
+{
+    return (uint32_t)base64_digit(text[0]) << 18 |
+           (uint32_t)base64_digit(text[1]) << 12 |
+           (uint32_t)base64_digit(text[2]) << 6 |
+           (uint32_t)base64_digit(text[3]);
+}
+
 bool text_base64url_decode(struct bytes text, uint8_t *out, size_t *ret_len)
 {
-    uint32_t bits = 0;
-    unsigned bit_count = 0;
-    size_t len = 0;
+    uint8_t tail[4] = {'A', 'A', 'A', 'A'};
+    uint8_t *to = out;
+    uint32_t all = 0;
+    uint32_t bits;
 
     if (!strip_padding(&text) || text.len % 4 == 1) {
         return false;
     }
-    for (size_t i = 0; i < text.len; i++) {
-        int digit = base64_digit(text.data[i]);
-
-        if (digit < 0) {
-            return false;
-        }
-        bits = bits << 6 | (unsigned)digit;
-        bit_count += 6;
-        if (bit_count >= 8) {
-            bit_count -= 8;
-            out[len++] = (uint8_t)(bits >> bit_count);
-        }
+    for (; text.len >= 4; text.data += 4, text.len -= 4) {
+        bits = base64_group(text.data);
+        all |= bits;
+        *to++ = (uint8_t)(bits >> 16);
+        *to++ = (uint8_t)(bits >> 8);
+        *to++ = (uint8_t)bits;
     }
-    if ((bits & ((UINT32_C(1) << bit_count) - 1)) != 0) {
+    for (size_t i = 0; i < text.len; i++) {
+        tail[i] = text.data[i];
+    }
+    bits = base64_group(tail);
+    all |= bits;
+    for (size_t i = 1; i < text.len; i++) {
+        *to++ = (uint8_t)(bits >> 16);
+        bits = (bits & 0xffff) << 8;
+    }
+    if (all >> 24 != 0 || bits != 0) { /* unused bits must be zero */
         return false;
     }
-    *ret_len = len;
+    *ret_len = (size_t)(to - out);
     return true;
 }
 

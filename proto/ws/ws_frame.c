@@ -44,8 +44,11 @@ void ws_frame_append(struct buffer *out,
         return;
     }
     memcpy(to, header, header_len);
-    for (size_t i = 0; i < payload.len; i++) {
-        to[header_len + i] = payload.data[i] ^ mask[i % MASK_LEN];
+    if (payload.len > 0) {
+        memcpy(to + header_len, payload.data, payload.len);
+    }
+    for (size_t i = 0; mask_state != NULL && i < payload.len; i++) {
+        to[header_len + i] ^= mask[i % MASK_LEN];
     }
     buffer_advance(out, header_len + payload.len);
 }

@@ -152,6 +152,7 @@ struct subscription *subscription_new(struct subscription_table *t,
     check(pattern_count > 0 && pattern_count <= SUBSCRIPTION_PATTERNS_MAX);
     buffer_init(&begin, UINT8_MAX);
     if (id.len > 0) {
+        (void)buffer_reserve(&begin, UINT8_MAX); /* one allocation */
         answer_data_begin(&begin, id);
     }
     check(!begin.overflowed);

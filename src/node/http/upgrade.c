@@ -125,14 +125,13 @@ enum problem upgrade_accept(struct client *c, struct moment now)
     }
     ws_accept_reply(key, accept);
     out = client_output(c);
-    http_reply_begin(out, 101);
-    http_reply_field(out, "upgrade", bytes_text("websocket"));
-    http_reply_field(out, "connection", bytes_text("Upgrade"));
+    buffer_text(out,
+                "HTTP/1.1 101 Switching Protocols\r\n"
+                "upgrade: websocket\r\nconnection: Upgrade\r\n");
     http_reply_field(
         out, "sec-websocket-accept", bytes_of(accept, sizeof(accept)));
     if (offered) {
-        http_reply_field(
-            out, "sec-websocket-protocol", bytes_text("aws-appsync-event-ws"));
+        buffer_text(out, "sec-websocket-protocol: aws-appsync-event-ws\r\n");
     }
     if (deflate) {
         http_reply_field(
