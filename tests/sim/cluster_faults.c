@@ -153,6 +153,15 @@ static void flip(struct faults *f, size_t node, uint64_t random)
     if (r != NULL) {
         f->check->flipped = true;
         check_damaged(f->check, node);
+        /* A stand-in is all that the disk had of its events. */
+        for (size_t i = 0; r->gone && i < f->check->event_count; i++) {
+            struct check_event *e = &f->check->events[i];
+
+            if (e->origin == r->origin && e->sequence > r->predecessor &&
+                e->sequence <= r->sequence) {
+                e->damaged |= 1u << node;
+            }
+        }
         tell(f,
              node,
              "a bit flips in %" PRIx64 "/%" PRIx64,
