@@ -447,18 +447,23 @@ class _Session:
 
     async def publish(self, channel: str, request: _Request,
                       fetch: Callable[[_Request], Awaitable[bytes]]) -> Any:
-        response = None
-        with self.publishes.running(request):
+        try:
+            self.publishes.running.add(fetch)
             if joined := self.publishes.join(channel, request):
                 group, index = joined
                 if index == 0:
                     with group.sending():
                         await asyncio.sleep(_GATHER_S)
                         shared = self.publishes.seal(group, request)
-                        group.lines = (await fetch(shared)).splitlines()
+                        group.received(await fetch(shared))
                 await group.done.wait()
-                response = group.response(index)
-            return response or _parse(await fetch(request))
+                if response := group.response(index):
+                    return response
+            response = _parse(await fetch(request))
+            self.publishes.accepted(request)
+            return response
+        finally:
+            self.publishes.running.discard(fetch)
 
     async def fetch(self, request: _Request, tries: _Tries,
                     timeout_s: float | None) -> bytes:

@@ -20,6 +20,7 @@ import hmac
 import http.client
 import inspect
 import io
+import itertools
 import json
 import logging
 import math
@@ -59,7 +60,7 @@ _STALE_BYTES_MAX = 32768  # a larger request may still be on its way by then
 _RENEW_S = 30  # before a token expires
 _WARN_S = 10  # between equal warnings about a node
 _ALONE_MAX = 8  # concurrent publishes; further ones share requests
-_GATHER_S = 0.003  # for which a shared request collects publishes
+_GATHER_S = 0.005  # for which a shared request collects publishes
 _SHARED_MAX = 100  # publishes in a shared request
 _SHARED_BYTES_MAX = 4096  # of each of them
 _WAIT_MAX_S = 60
@@ -73,6 +74,8 @@ _EXPIRED = "UnauthorizedException: Token has expired."
 _HOPS_AT_ONCE = 2  # referrals in a row that are followed without a pause
 _HOPS_MAX = 7  # then a reader that has not begun gives up
 _WHOLE_CHANNEL: Any = object()
+_SEED, _SERIALS = os.urandom(16), itertools.count()
+_Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
 _log = logging.getLogger("weir")
 
 
@@ -203,7 +206,7 @@ _Item = Union[Event, Gap, Batch, Live]
 
 # The protocol, without I/O. A client only sends requests and sleeps.
 
-@dataclasses.dataclass(frozen=True)
+@dataclasses.dataclass
 class _Call(Generic[_T]):
     """A request, and the function that turns its response into the result.
     The server may hold the request for `wait_s`, on top of the timeout."""
@@ -232,6 +235,14 @@ def _timeout(seconds: Optional[float]) -> Optional[float]:
     return seconds if seconds and 0 < seconds < math.inf else None
 
 
+def _new_key() -> str:
+    """An idempotency key. os.urandom() would release the GIL, and so cost a
+    thread switch. The process ID and the time set forks and snapshots apart."""
+    unique = b"%b %d %d %d" % (_SEED, next(_SERIALS), os.getpid(),
+                               time.time_ns())
+    return hashlib.sha256(unique).hexdigest()[:32]
+
+
 class _Calls:
     """Builds the calls. Each client wraps these methods, and takes over their
     signatures and docstrings."""
@@ -256,7 +267,7 @@ class _Calls:
             "channel": channel,
             **({"end": True} if end else {}),
             "events": [json.dumps(event) for event in events],
-            "idempotencyKeys": keys or [os.urandom(16).hex() for _ in events]})
+            "idempotencyKeys": keys or [_new_key() for _ in events]})
         return _Call("POST", "/event", _identifiers, 1 if replace else tries,
                      body.encode(), 0, str(channel).strip("/"), replace)
 
@@ -355,7 +366,7 @@ def _event(data: dict[str, Any], cursor: str) -> Event:
                  data["identifier"], cursor, data.get("end", False))
 
 
-@dataclasses.dataclass(frozen=True)
+@dataclasses.dataclass
 class _Request:
     origin: str
     method: str
@@ -498,6 +509,17 @@ def _usable(urls: list[str], secure: bool) -> list[urllib.parse.SplitResult]:
     return found["https"] if secure else found["http"] or found["https"]
 
 
+@functools.lru_cache
+def _origin_and_prefix(url: Optional[urllib.parse.SplitResult]
+                       ) -> tuple[str, str]:
+    if not url or not url.hostname:
+        raise ValueError("a URL needs a scheme and a host, as in "
+                         "https://events.example.org")
+    scheme = "https" if url.scheme == "https" else "http"
+    return (f"{scheme}://{url.netloc}",
+            url.path.rstrip("/").removesuffix("/event"))
+
+
 class _Tries:
     """Chooses the node and the pause for the tries of one call. Each call has
     its own position, so that concurrent failures make none skip a node. After
@@ -550,9 +572,8 @@ class _Tries:
 
     def request(self, key: str, method: str, path: str,
                 body: Optional[bytes] = None) -> _Request:
-        if not self._nodes.urls or not self._nodes.urls[self._node].hostname:
-            raise ValueError("a URL needs a scheme and a host, as in "
-                             "https://events.example.org")
+        origin, prefix = _origin_and_prefix(
+            self._url() if self._nodes.urls else None)
         if self._key_ended and key == self._key:
             raise self._key_ended
         self._key, self._key_ended = key, None
@@ -560,15 +581,12 @@ class _Tries:
                 _user(key) != _user(self._author)):
             raise Refused(401, "UserChanged", "the key now belongs to another "
                           "user than when the call was made")
-        url = self._url()
-        scheme = "https" if url.scheme == "https" else "http"
-        prefix = url.path.rstrip("/").removesuffix("/event")
         is_token = key.startswith(("eyJ", "Bearer "))
         headers = {"authorization" if is_token else "x-api-key": key}
         if self._left:
             headers["connection"] = "close"
-        return _Request(f"{scheme}://{url.netloc}", method, prefix + path, body,
-                        headers, bool(self._left))
+        return _Request(origin, method, prefix + path, body, headers,
+                        bool(self._left))
 
     @contextlib.contextmanager
     def getting_key(self) -> Iterator[None]:
@@ -669,7 +687,7 @@ class _Group:
     def __init__(self, done: Any) -> None:
         self.done = done
         self.bodies: list[bytes] = []
-        self.lines: list[bytes] = []
+        self._lines: list[Any] = []
         self.open = True
         self._error: Optional[Exception] = None
 
@@ -684,13 +702,16 @@ class _Group:
             self.open = False
             self.done.set()
 
+    def received(self, body: bytes) -> None:
+        self._lines = _parse(b"[%b]" % b",".join(body.splitlines()))
+
     def response(self, index: int) -> Any:
         """None if the publish must be repeated alone: its sender was cancelled,
         or it was refused, and a line lacks the status of a refusal."""
         if error := self._error:
             kind = TimeoutError if _is_silence(error) else ConnectionError
             raise kind(str(error)) from error
-        line = _parse(self.lines[index]) if index < len(self.lines) else {}
+        line = self._lines[index] if index < len(self._lines) else {}
         return line if "successful" in line else None
 
 
@@ -704,18 +725,12 @@ class _Publishes:
 
     def __init__(self, event: Callable[[], Any]) -> None:
         self._event, self._lock = event, threading.RLock()
-        self._running: set[int] = set()
+        self.running: set[object] = set()
         self._accepted: object = None  # the last node and key that worked
         self._groups: dict[str, _Group] = {}  # for those, by namespace
         self._turns: dict[str, list[Any]] = {}  # by channel: running, waiting
 
-    @contextlib.contextmanager
-    def running(self, request: _Request) -> Iterator[None]:
-        self._running.add(id(request))
-        try:
-            yield
-        finally:
-            self._running.discard(id(request))
+    def accepted(self, request: _Request) -> None:
         if (route := (request.origin, request.path,
                       request.headers)) != self._accepted:
             with self._lock:
@@ -725,7 +740,7 @@ class _Publishes:
              request: _Request) -> Optional[tuple[_Group, int]]:
         """Returns the group and the index in it, or None to send it alone. An
         authorizer would decide about the lines of a request one at a time."""
-        if (len(self._running) <= _ALONE_MAX or not request.body or
+        if (len(self.running) <= _ALONE_MAX or not request.body or
                 len(request.body) > _SHARED_BYTES_MAX or
                 request.headers.get("authorization", "").startswith("Bearer ")):
             return None
@@ -1088,8 +1103,9 @@ class Client:
                  fetch: Callable[[_Request], bytes]) -> Any:
         """The main thread joins no group: a signal handler that publishes
         could wait for the call that it has interrupted."""
-        publishes, response = self._own(), None
-        with publishes.running(request):
+        publishes = self._own()
+        try:
+            publishes.running.add(fetch)
             if (threading.get_ident() != threading.main_thread().ident and
                     (joined := publishes.join(call.channel, request))):
                 group, index = joined
@@ -1097,10 +1113,15 @@ class Client:
                     with group.sending():
                         time.sleep(_GATHER_S)
                         shared = publishes.seal(group, request)
-                        group.lines = fetch(shared).splitlines()
+                        group.received(fetch(shared))
                 group.done.wait()
-                response = group.response(index)
-            return response or _parse(fetch(request))
+                if response := group.response(index):
+                    return response
+            response = _parse(fetch(request))
+            publishes.accepted(request)
+            return response
+        finally:
+            publishes.running.discard(fetch)
 
     def _own(self) -> _Publishes:
         return (self._publishes.get(pid := os.getpid()) or
@@ -1288,7 +1309,7 @@ class _Idle:
             except IndexError:
                 return None
             if origin == wanted and owner == os.getpid():
-                with selectors.DefaultSelector() as selector:
+                with _Selector() as selector:
                     selector.register(connection.sock, selectors.EVENT_READ)
                     if not selector.select(0):  # or the server has closed it
                         return connection
