@@ -179,7 +179,8 @@ class AsyncClient:
                 await items.aclose()
 
     async def _run(self, call: _Call[_T]) -> _T:
-        session, tries = self._open(), _Tries(self._nodes, call.tries)
+        session = self._open()
+        tries = _Tries(self._nodes, call.tries, call.wait_s)
         if call.method == "GET" and call.wait_s:  # long polls block no others
             return await self._try(session, call, tries)
         if not call.replace:
@@ -324,10 +325,10 @@ class _Guard:
     current: contextvars.ContextVar[_Guard | None] = contextvars.ContextVar(
         "weir", default=None)
 
-    def __init__(self, session: _Session, request: _Request, tries: _Tries,
-                 timeout_s: float | None) -> None:
+    def __init__(self, session: _Session, request: _Request,
+                 tries: _Tries) -> None:
         self._session, self._request = session, request
-        self.watch = tries.watch(request, timeout_s)
+        self.watch = tries.watch(request)
         self.silences = session.silences
         self.transport: asyncio.Transport | None = None
         self.error: Exception | None = None
@@ -381,7 +382,6 @@ class _Connector(aiohttp.TCPConnector):
                 connection.close()
                 connection = await super().connect(*args, **kwargs)
             guard.transport = connection.transport
-            guard.watch.reused = connection.protocol in self._used
             self._used[connection.protocol] = silences
         return connection
 
@@ -467,7 +467,7 @@ class _Session:
 
     async def fetch(self, request: _Request, tries: _Tries,
                     timeout_s: float | None) -> bytes:
-        with _Guard(self, request, tries, timeout_s) as watch:
+        with _Guard(self, request, tries) as watch:
             response = await self._send(request, aiohttp.ClientTimeout(
                 total=timeout_s, sock_connect=watch.dead_s))
             watch.responded()
@@ -476,7 +476,7 @@ class _Session:
 
     async def stream(self, request: _Request,
                      tries: _Tries) -> aiohttp.ClientResponse:
-        with _Guard(self, request, tries, _TIMEOUT_S) as watch:
+        with _Guard(self, request, tries) as watch:
             return await self._send(request, aiohttp.ClientTimeout(
                 connect=_SILENCE_S, sock_connect=watch.dead_s,
                 sock_read=_SILENCE_S))

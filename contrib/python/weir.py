@@ -55,8 +55,7 @@ _SILENCE_S = 35  # the server sends a comment every 15 seconds
 _TICK_S = 0.5  # between the checks of a request that waits
 _PROBE_AFTER_S = 3
 _PROBE_S = 5  # for the response to a probe
-_STALE_S = 9  # of silence on a reused connection to a node that is alive
-_STALE_BYTES_MAX = 32768  # a larger request may still be on its way by then
+_STALE_S = 9  # of silence on a read's connection to a node that is alive
 _RENEW_S = 30  # before a token expires
 _WARN_S = 10  # between equal warnings about a node
 _ALONE_MAX = 8  # concurrent publishes; further ones share requests
@@ -442,12 +441,13 @@ class _Watch:
                  stale_s: float) -> None:
         self._health, self._patience_s = health, patience_s
         self.dead_s, self._stale_s = patience_s + _PROBE_S, stale_s
-        self.reused = False  # the connection, until the response begins
         self._moved = time.monotonic()
         self._counters = b""
 
     def responded(self) -> None:
-        self._health.heard, self.reused = time.monotonic(), False
+        self._health.heard = time.monotonic()
+        if sys.platform != "linux":  # the progress of the body is unknown
+            self._stale_s = math.inf
 
     def wants_probe(self, sock: socket.socket) -> bool:
         """Raises if the node or the connection is dead."""
@@ -463,13 +463,13 @@ class _Watch:
                     sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
         # tcpi_retransmits; tcpi_bytes_acked and tcpi_bytes_received
         retransmits, counters = any(info[2:3]), info[120:136]
-        if self._counters and counters != self._counters:
-            self._moved = now
+        if counters != self._counters:
+            self._moved = now if self._counters else now - _TICK_S
         self._counters = counters
         if retransmits and now - self._moved >= self.dead_s:
             raise TimeoutError("timed out: the connection loses all packets")
-        if self.reused and now - self._moved >= self._stale_s:
-            raise TimeoutError("timed out: a reused connection is silent")
+        if now - self._moved >= self._stale_s:
+            raise TimeoutError("timed out: the connection is silent")
         due = max(self._moved, self._health.heard) + self._patience_s
         if self._health.silent >= due:
             raise TimeoutError("timed out: the node does not respond to probes")
@@ -525,8 +525,9 @@ class _Tries:
     its own position, so that concurrent failures make none skip a node. After
     a referral to another cell, it tries those URLs, and then its own again."""
 
-    def __init__(self, nodes: _Nodes, limit: Optional[float]) -> None:
-        self._nodes, self._node = nodes, nodes.first
+    def __init__(self, nodes: _Nodes, limit: Optional[float],
+                 wait_s: float = 0) -> None:
+        self._nodes, self._node, self._wait_s = nodes, nodes.first, wait_s
         self._limit = _TRIES if limit is None else limit
         self._failures = self._silences = 0
         self._author: Optional[str] = None  # the key when the call was made
@@ -547,19 +548,17 @@ class _Tries:
     def is_first(self) -> bool:
         return not self._failures and not self._hops
 
-    def watch(self, request: _Request, timeout_s: Optional[float]) -> _Watch:
+    def watch(self, request: _Request) -> _Watch:
         """If every node seems dead, the link may only be slow, so each round
         of tries waits longer. A connection that has died behind a proxy looks
-        like a slow handler, so a call suspects that only once, if it has a try
-        left, and if its timeout does not say that responses take long."""
+        like a slow handler, so only a read suspects that: once, and if it has a
+        try left. A second call of onPublish could repeat its side effects."""
         rounds = min(self._silences // len(self._nodes.urls), 2)
-        suspects = (not self._silences and self._failures + 1 < self._limit and
-                    (timeout_s or math.inf) <= _TIMEOUT_S and
-                    "&wait=" not in request.path and
-                    len(request.body or b"") <= _STALE_BYTES_MAX)
+        suspects = (request.method == "GET" and not self._silences and
+                    self._failures + 1 < self._limit)
         return _Watch(self._nodes.health[self._url().netloc],
                       _PROBE_AFTER_S * 4.0 ** rounds,
-                      _STALE_S if suspects else math.inf)
+                      _STALE_S + self._wait_s if suspects else math.inf)
 
     def got_key(self, key: object) -> str:
         """A call's first key determines its user. If the key function fails
@@ -1065,7 +1064,7 @@ class Client:
                 values.failed(error)
 
     def _run(self, call: _Call[_T]) -> _T:
-        tries = _Tries(self._nodes, call.tries)
+        tries = _Tries(self._nodes, call.tries, call.wait_s)
         if not call.replace:
             return self._try(call, tries)
         with self._own().replacing(call.channel) as (turn, queue):
@@ -1151,11 +1150,10 @@ class Client:
                     probe.getresponse().close()
 
         timeout_s = timeout_s or math.inf
-        watch = tries.watch(request, timeout_s)
+        watch = tries.watch(request)
         connection.timeout = min(timeout_s, watch.dead_s)
         if connection.sock:
             connection.sock.settimeout(connection.timeout)
-            watch.reused = True
         body = memoryview(request.body or b"")
         length = {"content-length": str(len(body))} if body else {}
         connection.request(request.method, request.path, None,
