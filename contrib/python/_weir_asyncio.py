@@ -22,9 +22,9 @@ except ModuleNotFoundError as missing:
 
 from weir import (_CONNECTIONS_MAX, _GATHER_S, _PROBE_S, _SILENCE_S, _TICK_S,
                   _TIMEOUT_S, Event, Gap, Refused, Update, _Call, _Calls,
-                  _checked, _hang_up, _is_silence, _Item, _Nodes, _parse,
-                  _Publishes, _Reopen, _Request, _Subscription, _timeout,
-                  _Tries, _Values, _Watch, _wrap)
+                  _checked, _Group, _hang_up, _is_silence, _Item, _Nodes,
+                  _parse, _Publishes, _Reopen, _Request, _Subscription,
+                  _timeout, _Tries, _Values, _Watch, _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -452,18 +452,29 @@ class _Session:
             if joined := self.publishes.join(channel, request):
                 group, index = joined
                 if index == 0:
-                    with group.sending():
-                        await asyncio.sleep(_GATHER_S)
-                        shared = self.publishes.seal(group, request)
-                        group.received(await fetch(shared))
-                await group.done.wait()
-                if response := group.response(index):
+                    group.task = self.loop.create_task(
+                        self._share(group, request, fetch))
+                try:
+                    await group.done.wait()
+                finally:
+                    group.left += 1
+                    if group.left == len(group.bodies):
+                        group.open = False
+                        group.task.cancel()
+                if response := group.response(index, request):
                     return response
             response = _parse(await fetch(request))
             self.publishes.accepted(request)
             return response
         finally:
             self.publishes.running.discard(fetch)
+
+    async def _share(self, group: _Group, request: _Request,
+                     fetch: Callable[[_Request], Awaitable[bytes]]) -> None:
+        """A task of its own, so that cancelling one publish spares the rest."""
+        with group.sending():
+            await self.sleep(_GATHER_S)
+            group.received(await fetch(self.publishes.seal(group, request)))
 
     async def fetch(self, request: _Request, tries: _Tries,
                     timeout_s: float | None) -> bytes:

@@ -681,21 +681,22 @@ def _is_temporary(error: Exception) -> bool:
 
 
 class _Group:
-    """Publishes that share an NDJSON request, which the first of them sends."""
+    """Publishes that share an NDJSON request, which the first one starts."""
 
     def __init__(self, done: Any) -> None:
         self.done = done
         self.bodies: list[bytes] = []
         self._lines: list[Any] = []
         self.open = True
+        self.task: Any = None  # that sends it, with asyncio
+        self.left = 0  # the publishes that no longer wait for that task
         self._error: Optional[Exception] = None
 
     @contextlib.contextmanager
     def sending(self) -> Iterator[None]:
         try:
-            with contextlib.suppress(Refused):  # see response()
-                yield
-        except _BROKEN as error:
+            yield
+        except Exception as error:  # see response()
             self._error = error
         finally:
             self.open = False
@@ -704,13 +705,19 @@ class _Group:
     def received(self, body: bytes) -> None:
         self._lines = _parse(b"[%b]" % b",".join(body.splitlines()))
 
-    def response(self, index: int) -> Any:
-        """None if the publish must be repeated alone: its sender was cancelled,
-        or it was refused, and a line lacks the status of a refusal."""
-        if error := self._error:
+    def response(self, index: int, request: _Request) -> Any:
+        """None if the publish must be repeated alone: the request was rejected
+        as a whole, or the line has neither a result nor a status."""
+        error = self._error
+        if isinstance(error, Refused) and _is_temporary(error):
+            raise Refused(error.status, error.kind,
+                          str(error).partition(": ")[2])
+        if isinstance(error, _BROKEN):
             kind = TimeoutError if _is_silence(error) else ConnectionError
             raise kind(str(error)) from error
         line = self._lines[index] if index < len(self._lines) else {}
+        if "errors" in line and (status := line["errors"][0].get("errorCode")):
+            raise request.refused(status, json.dumps(line).encode())
         return line if "successful" in line else None
 
 
@@ -1114,7 +1121,7 @@ class Client:
                         shared = publishes.seal(group, request)
                         group.received(fetch(shared))
                 group.done.wait()
-                if response := group.response(index):
+                if response := group.response(index, request):
                     return response
             response = _parse(fetch(request))
             publishes.accepted(request)
