@@ -21,9 +21,9 @@ except ModuleNotFoundError as missing:
                       "weir-client with the extra [asyncio]") from missing
 
 from weir import (_CONNECTIONS_MAX, _GATHER_S, _PROBE_S, _SILENCE_S, _TICK_S,
-                  _TIMEOUT_S, Event, Gap, Refused, Update, _Call, _Calls,
-                  _checked, _Group, _hang_up, _is_silence, _Item, _Nodes,
-                  _parse, _Publishes, _Reopen, _Request, _Subscription,
+                  _TIMEOUT_S, Event, Gap, Presence, Refused, Update, _Call,
+                  _Calls, _checked, _Group, _hang_up, _is_silence, _Item,
+                  _Nodes, _parse, _Publishes, _Reopen, _Request, _Subscription,
                   _timeout, _Tries, _Values, _Watch, _wrap)
 
 if TYPE_CHECKING:
@@ -98,7 +98,7 @@ class AsyncClient:
                   after: str | None = None, last: float | None = None,
                   seconds: float | None = None, since: str | None = None,
                   all: bool = False, complete: bool = False,
-                  presence: Mapping[str, object] | None = None
+                  presence: Presence | Mapping[str, object] | None = None
                   ) -> AsyncGenerator[Event | Gap, None]: ...
 
     @overload
@@ -107,7 +107,7 @@ class AsyncClient:
                   after: str | None = None, last: float | None = None,
                   seconds: float | None = None, since: str | None = None,
                   all: bool = False, complete: bool = False,
-                  presence: Mapping[str, object] | None = None
+                  presence: Presence | Mapping[str, object] | None = None
                   ) -> AsyncGenerator[_Item, None]: ...
 
     async def subscribe(self, *channels: str,
@@ -124,7 +124,8 @@ class AsyncClient:
         Abandoned. A Gap comes first if the stream's beginning has expired.
         `live` adds a Live item when the replay is over, and when the snapshot
         after a reset is. `batch` yields Batch items instead of Event items.
-        `presence` has the "id" and "info" that other members see."""
+        `presence` has the "id" and "info" that other members see. With a
+        Presence, the info can change."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch)
         with contextlib.ExitStack() as stream:
@@ -156,11 +157,17 @@ class AsyncClient:
                 await self._open().sleep(pause_s)
 
     async def _renew(self, subscription: _Subscription) -> None:
-        """Runs beside a stream, until it raises _Reopen with a newer token."""
-        while subscription.renew_at < math.inf:
-            await self._open().sleep(subscription.renew_at - time.monotonic())
-            with subscription.renewing():
-                subscription.next_key = await self._current_key(subscription)
+        """Runs beside a stream, until it raises _Reopen. It polls a member's
+        info, which another thread may set."""
+        tick_s = _TICK_S if subscription.member else math.inf
+        while (pause_s := min(subscription.renew_at - time.monotonic(),
+                              tick_s)) < math.inf:
+            await self._open().sleep(pause_s)
+            if time.monotonic() >= subscription.renew_at:
+                with subscription.renewing():
+                    subscription.next_key = await self._current_key(
+                        subscription)
+            subscription.check_info()
 
     async def latest(self, *channels: str) -> AsyncGenerator[Update, None]:
         """Follows the values of a namespace with keep = latest. Yields an

@@ -43,7 +43,7 @@ if TYPE_CHECKING:
     _P = ParamSpec("_P")
 
 __all__ = ["Abandoned", "Batch", "Client", "Empty", "Event", "Gap", "Live",
-           "Page", "Refused", "Update", "channel_segment", "verify"]
+           "Page", "Presence", "Refused", "Update", "channel_segment", "verify"]
 
 _T = TypeVar("_T")
 _F = TypeVar("_F", bound=Callable[..., object])
@@ -57,6 +57,7 @@ _PROBE_AFTER_S = 3
 _PROBE_S = 5  # for the response to a probe
 _STALE_S = 9  # of silence on a read's connection to a node that is alive
 _RENEW_S = 30  # before a token expires
+_INFO_S = 1  # between the streams that report a member's new info
 _WARN_S = 10  # between equal warnings about a node
 _ALONE_MAX = 8  # concurrent publishes; further ones share requests
 _GATHER_S = 0.005  # for which a shared request collects publishes
@@ -198,6 +199,33 @@ class Update:
     values: Mapping[str, Any]
     changed: list[str]
     gap: Optional[Gap] = None
+
+
+class Presence:
+    """A member whose `info` can change, for subscribe(presence=...)."""
+
+    def __init__(self, id: Optional[str] = None, info: object = None) -> None:
+        self.id = id or os.urandom(8).hex()
+        self.set_info(info)
+
+    def set_info(self, info: object) -> None:
+        """Returns at once, in any thread or task. Each subscription that is
+        being read reports the newest `info`, about once a second at most."""
+        dump = json.JSONEncoder(ensure_ascii=False, allow_nan=False,
+                                separators=(",", ":")).encode
+        # The node's refusal would end the subscription.
+        if len(dump(info).encode()) > 1024 or _depth(info) > 32:
+            raise ValueError("info exceeds 1,024 bytes of JSON or 32 levels")
+        self._json = dump({"id": self.id, "watch": False,
+                           **({} if info is None else {"info": info})})
+
+
+def _depth(value: object) -> int:
+    if isinstance(value, dict):
+        value = list(value.values())
+    if isinstance(value, (list, tuple)):
+        return 1 + max(map(_depth, value), default=0)
+    return 0
 
 
 _Item = Union[Event, Gap, Batch, Live]
@@ -811,6 +839,9 @@ class _Subscription(_Tries):
         if isinstance(self._presence, Mapping):
             self._presence = json.dumps({"id": os.urandom(8).hex(),
                                          **self._presence, "watch": False})
+        self.member = (self._presence if isinstance(self._presence, Presence)
+                       else None)
+        self._info_at = math.inf  # from when new info may replace this stream
         self.renew_at = math.inf  # in monotonic time
         self.next_key: Optional[str] = None
         self.finished = False
@@ -818,13 +849,27 @@ class _Subscription(_Tries):
 
     def open(self, key: str) -> _Request:
         self._key_limit, self.next_key, self._unparsed = self._limit, None, b""
+        if self.member:
+            self._presence, self._info_at = self.member._json, math.inf
         begin: dict[str, object] = {"progress": True, **self._begin}
         query = _query(channel=self._channels, until=self._until,
                        live=self._live, batch=self._batch,
                        presence=self._presence, **begin)
+        is_new = key != self._key
         request = self.request(key, "GET", f"/event/stream?{query}")
-        self._plan_renewal()
+        if is_new:
+            self._plan_renewal()
         return request
+
+    def check_info(self) -> None:
+        """New info needs a new stream, as a new token does. That waits for a
+        cursor, and for the rest of a message, which a slow link might otherwise
+        never complete."""
+        if (self.member and self.member._json != self._presence and
+                time.monotonic() >= self._info_at and
+                "after" in self._begin and not self._unparsed):
+            self.next_key = self._key
+            raise _Reopen
 
     def _plan_renewal(self) -> None:
         """A function that caches its token is asked ever more often."""
@@ -853,6 +898,7 @@ class _Subscription(_Tries):
         Raises if the server ends the response before that."""
         if not chunk:
             raise ConnectionError("the server has closed the stream")
+        self._info_at = min(self._info_at, time.monotonic() + _INFO_S)
         *messages, self._unparsed = (self._unparsed + chunk).split(b"\n\n")
         for message in messages:
             fields = dict(line.partition(": ")[::2]
@@ -998,7 +1044,7 @@ class Client:
                   after: Optional[str] = None, last: Optional[float] = None,
                   seconds: Optional[float] = None, since: Optional[str] = None,
                   all: bool = False, complete: bool = False,
-                  presence: Optional[Mapping[str, object]] = None
+                  presence: Union[Presence, Mapping[str, object], None] = None
                   ) -> Generator[Union[Event, Gap], None, None]: ...
 
     @overload
@@ -1007,7 +1053,7 @@ class Client:
                   after: Optional[str] = None, last: Optional[float] = None,
                   seconds: Optional[float] = None, since: Optional[str] = None,
                   all: bool = False, complete: bool = False,
-                  presence: Optional[Mapping[str, object]] = None
+                  presence: Union[Presence, Mapping[str, object], None] = None
                   ) -> Generator[_Item, None, None]: ...
 
     def subscribe(self, *channels: str,
@@ -1023,7 +1069,8 @@ class Client:
         Abandoned. A Gap comes first if the stream's beginning has expired.
         `live` adds a Live item when the replay is over, and when the snapshot
         after a reset is. `batch` yields Batch items instead of Event items.
-        `presence` has the "id" and "info" that other members see."""
+        `presence` has the "id" and "info" that other members see. With a
+        Presence, the info can change."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch)
 
@@ -1031,6 +1078,7 @@ class Client:
             if time.monotonic() >= subscription.renew_at:
                 with subscription.renewing():
                     subscription.next_key = self._current_key(subscription)
+            subscription.check_info()
 
         with contextlib.ExitStack() as stream:
             while True:
