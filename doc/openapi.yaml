@@ -1196,7 +1196,8 @@ components:
         message: {type: string}
         errorCode:
           type: integer
-          description: The HTTP status, in a WebSocket's `connection_error`.
+          description: The HTTP status, in a WebSocket's `connection_error` and
+            for a refused line of an NDJSON request.
         urls:
           type: array
           maxItems: 128

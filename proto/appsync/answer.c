@@ -78,9 +78,10 @@ void answer_error(struct buffer *out,
            numbered ? problem_status(problem) : 0);
 }
 
-void answer_http_error(struct buffer *out,
+static void http_error(struct buffer *out,
                        enum problem problem,
-                       const struct problem_words *words)
+                       const struct problem_words *words,
+                       int code)
 {
     check(problem != PROBLEM_NONE);
     buffer_text(out, "{");
@@ -88,7 +89,21 @@ void answer_http_error(struct buffer *out,
            problem_name_http(problem),
            problem_message_http(problem),
            words,
-           0);
+           code);
+}
+
+void answer_http_error(struct buffer *out,
+                       enum problem problem,
+                       const struct problem_words *words)
+{
+    http_error(out, problem, words, 0);
+}
+
+void answer_line_error(struct buffer *out,
+                       enum problem problem,
+                       const struct problem_words *words)
+{
+    http_error(out, problem, words, problem_status(problem));
 }
 
 void answer_control_error(struct buffer *out, const char *message)

@@ -32,6 +32,11 @@ void answer_http_error(struct buffer *out,
                        enum problem problem,
                        const struct problem_words *words);
 
+/* The same for a line of an NDJSON request, with its status as errorCode. */
+void answer_line_error(struct buffer *out,
+                       enum problem problem,
+                       const struct problem_words *words);
+
 /* One event's fate in the answer to a publish. */
 struct answer_outcome {
     uint8_t identifier[16];      /* event_uuid() */

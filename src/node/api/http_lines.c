@@ -134,7 +134,7 @@ static enum problem offer(struct client *c,
     } else {
         shard_count(c->shard, publishes_refused, 1);
         publish_refusal_add(c, auth.grant, &name, problem);
-        answer_http_error(line_slots_add(&e->slots, 0), problem, NULL);
+        answer_line_error(line_slots_add(&e->slots, 0), problem, NULL);
         e->end.failed = true;
     }
     return PROBLEM_NONE;

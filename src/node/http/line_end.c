@@ -85,6 +85,11 @@ void line_end_result(struct line_end *end,
                    publish->items[0].outcome.problem != PROBLEM_NONE;
     if (end->state == LINE_END_NULL && !end->failed) {
         line_end_report(end, out);
+    } else if (publish->problem != PROBLEM_NONE) {
+        struct problem_words words;
+
+        answer_line_error(
+            out, publish->problem, publish_words(publish, &words));
     } else {
         publish_print(publish, bytes_of(NULL, 0), out);
     }
