@@ -480,7 +480,7 @@ class _Session:
                      fetch: Callable[[_Request], Awaitable[bytes]]) -> None:
         """A task of its own, so that cancelling one publish spares the rest."""
         with group.sending():
-            await self.sleep(_GATHER_S)
+            await self.sleep(group.began + _GATHER_S - time.monotonic())
             group.received(await fetch(self.publishes.seal(group, request)))
 
     async def fetch(self, request: _Request, tries: _Tries,

@@ -715,7 +715,7 @@ class _Group:
         self.done = done
         self.bodies: list[bytes] = []
         self._lines: list[Any] = []
-        self.open = True
+        self.open, self.began = True, time.monotonic()
         self.task: Any = None  # that sends it, with asyncio
         self.left = 0  # the publishes that no longer wait for that task
         self._error: Optional[Exception] = None
