@@ -25,8 +25,9 @@ static void sanitize(char *name)
     }
 }
 
-/* `first` certificates are skipped. `path` may be NULL. */
-static void add_file(struct buffer *out,
+/* `first` certificates are skipped. `path` may be NULL. Returns false if the
+ * file has none, as when it was overwritten after the node loaded it. */
+static bool add_file(struct buffer *out,
                      const char *owner,
                      const char *path,
                      size_t first)
@@ -51,24 +52,28 @@ static void add_file(struct buffer *out,
             buffer_append(out, bytes_of(&one, sizeof(one)));
         }
     }
+    return path == NULL || count > 0;
 }
 
-/* Takes ownership of `list`. */
+/* `list` gets the previous one. */
 static void replace(struct server_common *c,
                     enum server_certificates group,
-                    struct buffer list)
+                    struct buffer *list)
 {
+    struct buffer previous;
+
     pthread_mutex_lock(&c->status.lock);
-    buffer_done(&c->certificates[group]);
-    c->certificates[group] = list;
+    previous = c->certificates[group];
+    c->certificates[group] = *list;
     pthread_mutex_unlock(&c->status.lock);
+    *list = previous;
 }
 
 void server_expiry_note_tls(struct server_common *c,
                             const struct tls_context *context)
 {
     const struct server_tls *tls = c->options->tls;
-    struct buffer list = {.cap = SIZE_MAX / 4};
+    CLEANUP(buffer_done) struct buffer list = {.cap = SIZE_MAX / 4};
     struct pem_file_certificate own;
 
     if (context == NULL) {
@@ -78,22 +83,25 @@ void server_expiry_note_tls(struct server_common *c,
     metrics_set(c->server_metrics, certificate_start_s, own.start_s);
     metrics_set(
         c->server_metrics, certificate_expiry_timestamp_seconds, own.expiry_s);
-    add_file(&list, "tls.certificate", tls->context.certificate_file, 1);
-    add_file(&list, "tls.client_ca", tls->context.client_ca_file, 0);
-    replace(c, SERVER_CERTIFICATES_TLS, list);
+    if (add_file(&list, "tls.certificate", tls->context.certificate_file, 1) &&
+        add_file(&list, "tls.client_ca", tls->context.client_ca_file, 0)) {
+        replace(c, SERVER_CERTIFICATES_TLS, &list);
+    }
 }
 
 void server_expiry_note_backends(struct server_common *c)
 {
-    struct buffer list = {.cap = SIZE_MAX / 4};
+    CLEANUP(buffer_done) struct buffer list = {.cap = SIZE_MAX / 4};
+    const char *path = c->options->backends.http.ca_file;
 
-    add_file(&list, "backends.ca_file", c->options->backends.http.ca_file, 0);
-    replace(c, SERVER_CERTIFICATES_BACKENDS, list);
+    if (add_file(&list, "backends.ca_file", path, 0)) {
+        replace(c, SERVER_CERTIFICATES_BACKENDS, &list);
+    }
 }
 
 void server_expiry_note_engines(struct server_common *c)
 {
-    struct buffer list = {.cap = SIZE_MAX / 4};
+    CLEANUP(buffer_done) struct buffer list = {.cap = SIZE_MAX / 4};
 
     for (size_t i = 0; i < c->in_force->engine_count; i++) {
         const struct engine_settings *e = &c->in_force->engines[i];
@@ -101,10 +109,10 @@ void server_expiry_note_engines(struct server_common *c)
         char owner[CAPACITY_NAME_BYTES];
 
         (void)snprintf(owner, sizeof(owner), "engine.%s", e->name);
-        add_file(&list, owner, e->ca_file, 0);
+        (void)add_file(&list, owner, e->ca_file, 0);
         for (size_t k = 0; k < files.count; k++) {
-            add_file(&list, owner, files.items[k], 0);
+            (void)add_file(&list, owner, files.items[k], 0);
         }
     }
-    replace(c, SERVER_CERTIFICATES_ENGINES, list);
+    replace(c, SERVER_CERTIFICATES_ENGINES, &list);
 }
