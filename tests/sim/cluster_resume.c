@@ -450,12 +450,12 @@ static bool take(struct sim_client *client, struct bytes *in)
     }
     if ((first & 0x0f) == WS_FRAME_PING) {
         send_frame(c, WS_FRAME_PONG, payload);
-    } else if ((first & 0x0f) == WS_FRAME_CLOSE) {
+    } else if ((first & 0x0f) == WS_FRAME_CLOSE ||
+               (c->unsubscribed &&
+                bytes_contain_text(payload, "unsubscribe_success"))) {
         sim_client_disconnect(client, false);
     } else if (!c->unsubscribed) {
         take_text(c, payload);
-    } else if (bytes_contain_text(payload, "unsubscribe_success")) {
-        sim_client_disconnect(client, false);
     }
     return true;
 }
