@@ -22,6 +22,10 @@
  * they do with a sink that has an engine. */
 #define GUARDED_URL "authenticated_url"
 
+/* For the same reason, they would send confirmed events too. A stored sink with
+ * unconfirmed_after has this member instead of "channels". */
+#define GUARDED_CHANNELS "unconfirmed_channels"
+
 #define TOPIC_BYTES_MAX 249 /* as in Kafka */
 
 #define AT(field) offsetof(struct sink_options, field)
@@ -228,6 +232,14 @@ int sink_options_check(const struct sink_options *o, struct why *why)
                      RC_MALFORMED,
                      "since: expected a time such as 2026-01-31T12:00:00Z");
     }
+    if (rc == 0 && o->unconfirmed_after_ms > 0 &&
+        o->unconfirmed_after_ms < SINK_UNCONFIRMED_MS_MIN) {
+        rc = why_set(why,
+                     RC_MALFORMED,
+                     "unconfirmed_after: must be at least %ds, because a "
+                     "subscriber needs time to get a ping and respond",
+                     SINK_UNCONFIRMED_MS_MIN / 1000);
+    }
     return rc != 0 ? rc : check_target(o, why);
 }
 
@@ -246,17 +258,24 @@ static struct bytes format_name(unsigned format)
 }
 
 static void print_member(const struct sink_member *m,
-                         const void *field,
+                         const struct sink_options *o,
                          bool shown,
                          struct buffer *out)
 {
+    const void *field = (const char *)o + m->offset;
     const struct texts *list = field;
     bool hidden = shown && m->type == SECRET_LIST;
+    bool waits = o->unconfirmed_after_ms > 0;
+    bool guarded = waits && !shown && field == &o->channels;
 
+    if (!waits && field == &o->unconfirmed_after_ms) {
+        return;
+    }
     if (m->type >= NUMBER) {
         json_edit_number(out, m->name, *(const uint64_t *)field);
     } else if (m->type != TEXT) {
-        json_edit_value(out, m->name, bytes_text("["));
+        json_edit_value(
+            out, guarded ? GUARDED_CHANNELS : m->name, bytes_text("["));
         for (size_t i = 0; i < list->count; i++) {
             json_edit_next(out);
             json_value_quote(bytes_text(hidden ? "(hidden)" : list->items[i]),
@@ -288,7 +307,7 @@ void sink_options_print(const struct sink_options *o,
     }
     for (const struct sink_member *m = members; m->name != NULL; m++) {
         if (webhook || !m->http_only) {
-            print_member(m, (const char *)o + m->offset, shown, out);
+            print_member(m, o, shown, out);
         }
     }
     buffer_u8(out, '}');
@@ -383,6 +402,9 @@ int sink_options_parse(struct bytes definition,
 
         if (engine && m->http_only && value.len == 0) {
             continue;
+        }
+        if (field == &ret->channels && value.len == 0) {
+            value = json_value_find(definition, GUARDED_CHANNELS);
         }
         if (m->type == TEXT) {
             *(const char **)field = json_value_string(value);

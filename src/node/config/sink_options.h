@@ -15,6 +15,7 @@
 #define SINK_NAME_BYTES_MAX 50
 #define SINK_DEFINITION_BYTES_MAX ((size_t)128 << 10)
 #define SINK_WAIT_MS_MAX 3600000
+#define SINK_UNCONFIRMED_MS_MIN 3000
 #define SINK_TIMEOUT_MS_MIN 1
 #define SINK_TIMEOUT_MS_DEFAULT 10000
 
@@ -44,7 +45,12 @@
       "retried indefinitely and blocks its channel.") \
     X(NUMBER, "requests_per_second", requests_per_second, "0", 0, 1000000, \
       "Maximum rate of requests, retries included. Requests are evenly " \
-      "spaced. 0 means no limit.")
+      "spaced. 0 means no limit.") \
+    X(DURATION, "unconfirmed_after", unconfirmed_after_ms, "0", 0, \
+      SINK_WAIT_MS_MAX, \
+      "Send only the events that no subscriber of their channel has " \
+      "confirmed this long after they were published. At least 3s, and " \
+      "shorter than the namespace's retention. 0 sends every event.")
 /* clang-format on */
 
 struct sink_options {
@@ -62,6 +68,7 @@ struct sink_options {
     uint64_t tries_max;
     uint64_t parked_max;
     uint64_t requests_per_second;
+    uint64_t unconfirmed_after_ms; /* 0: the sink sends every event */
 };
 
 /* Give it its name. RC_MALFORMED: that is none. */

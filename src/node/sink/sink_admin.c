@@ -143,6 +143,8 @@ static enum problem admit(const struct sink_request *r,
 static enum problem add(const struct sink_request *r)
 {
     CLEANUP(sink_options_done) struct sink_options o = {0};
+    CLEANUP(buffer_wipe)
+    struct buffer guarded = {.cap = REGISTRY_VALUE_BYTES_MAX};
     struct bytes definition = json_value_find(r->json, "definition");
     struct replay_request from = {.kind = REPLAY_NONE};
     struct replay_start start;
@@ -158,7 +160,11 @@ static enum problem add(const struct sink_request *r)
     if (sink_options_since(&o, &from.count)) {
         from.kind = REPLAY_SINCE;
     }
-    problem = admit(r, &o);
+    if (o.unconfirmed_after_ms > 0) { /* in the form that older nodes refuse */
+        sink_options_print(&o, false, &guarded);
+        definition = buffer_view(&guarded);
+    }
+    problem = guarded.overflowed ? PROBLEM_SINK_MALFORMED : admit(r, &o);
     if (problem == PROBLEM_NONE) {
         problem = find(r, &o, &from, &start);
     }
