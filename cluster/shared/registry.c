@@ -97,17 +97,37 @@ static bool put(struct registry *r, const struct registry_entry *e)
     return changes;
 }
 
+static uint64_t version_of(const struct registry_entry *e)
+{
+    return e != NULL && e->value.len > 0
+               ? splitmix_next(&(uint64_t){e->stamp ^ e->node}) | 1
+               : 0;
+}
+
+bool registry_put_if(struct registry *r,
+                     uint64_t wall_ms,
+                     const char *key,
+                     struct bytes value,
+                     const uint64_t *version)
+{
+    struct registry_entry e = {
+        .node = r->node, .key = bytes_text(key), .value = value};
+    bool matches;
+
+    guard_lock(&r->guard);
+    matches = version == NULL ||
+              *version == version_of(registry_table_find(r, e.key));
+    e.stamp = event_sequence_next(stamp_before(r, &e), wall_ms);
+    guard_unlock(&r->guard, matches && put(r, &e));
+    return matches;
+}
+
 void registry_put(struct registry *r,
                   uint64_t wall_ms,
                   const char *key,
                   struct bytes value)
 {
-    struct registry_entry e = {
-        .node = r->node, .key = bytes_text(key), .value = value};
-
-    guard_lock(&r->guard);
-    e.stamp = event_sequence_next(stamp_before(r, &e), wall_ms);
-    guard_unlock(&r->guard, put(r, &e));
+    (void)registry_put_if(r, wall_ms, key, value, NULL);
 }
 
 static bool take_change(struct bytes *rest, struct registry_entry *ret)
@@ -142,15 +162,11 @@ void registry_put_all(struct registry *r,
 uint64_t registry_get(struct registry *r, const char *key, struct buffer *out)
 {
     const struct registry_entry *e;
-    uint64_t version = 0;
+    uint64_t version;
 
     guard_lock(&r->guard);
     e = registry_table_find(r, bytes_text(key));
-    if (e != NULL && e->value.len > 0) {
-        uint64_t state = e->stamp ^ e->node;
-
-        version = splitmix_next(&state) | 1;
-    }
+    version = version_of(e);
     if (out != NULL) {
         buffer_clear(out);
         buffer_append(out, e != NULL ? e->value : bytes_of(NULL, 0));

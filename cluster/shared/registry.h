@@ -48,6 +48,14 @@ void registry_put(struct registry *r,
                   const char *key,
                   struct bytes value);
 
+/* The same, unless `version` is given and differs from what registry_get()
+ * would return. False: it differs. */
+bool registry_put_if(struct registry *r,
+                     uint64_t wall_ms,
+                     const char *key,
+                     struct bytes value,
+                     const uint64_t *version);
+
 /* The same with many at once, "blob key, blob value" each. They have one stamp,
  * and a checksum of them all in the place of the node, so they win or lose
  * alike against others that were made so, also at the same stamp. What is

@@ -421,7 +421,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(400,
               "BadRequestException",
               "The query needs an operation: connect, monitor or admin, or "
-              "publish, subscribe, history, presence or erase with a channel"),
+              "publish, subscribe, history, presence, erase or recheck with a "
+              "channel"),
     [PROBLEM_API_UNKNOWN] =
         ALIKE(404, "NotFoundException", "There is no API with this id"),
     [PROBLEM_API_MISMATCH] =

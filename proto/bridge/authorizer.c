@@ -44,13 +44,14 @@ bool authorizer_read(struct bytes answer,
                      uint64_t ttl_ms,
                      struct authorizer_verdict *ret)
 {
-    enum { AUTHORIZED, TTL, HANDLER, RESOLVER, ERROR, ERASE, COUNT };
+    enum { AUTHORIZED, TTL, HANDLER, RESOLVER, ERROR, ERASE, RECHECK, COUNT };
     static const char *const names[] = {"isAuthorized",
                                         "ttlOverride",
                                         "handlerContext",
                                         "resolverContext",
                                         "errorMessage",
                                         "erase",
+                                        "recheck",
                                         NULL};
     struct bytes v[COUNT];
     struct bytes whole;
@@ -73,6 +74,7 @@ bool authorizer_read(struct bytes answer,
     ret->authorized = bytes_equal_text(v[AUTHORIZED], "true");
     ret->ttl_ms = ttl_ms;
     ret->erase = v[ERASE];
+    ret->recheck = v[RECHECK];
     ret->resolver =
         !json_value_given(v[HANDLER]) && json_value_given(v[RESOLVER]);
     ret->context = v[ret->resolver ? RESOLVER : HANDLER];

@@ -17,6 +17,7 @@ struct authorizer_verdict {
     struct bytes context; /* a JSON object */
     bool resolver;        /* it was called resolverContext */
     struct bytes erase;   /* the JSON value that lists patterns, or empty */
+    struct bytes recheck; /* likewise */
 };
 
 /* A request is begin and end; the first may be sent again with another end.

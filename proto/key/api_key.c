@@ -77,6 +77,8 @@ void api_key_encode(const struct api_key *key, struct buffer *payload)
         key->grants[RIGHT_PRESENCE].own ? &lists[RIGHT_PRESENCE] : NULL;
     m.n_erase = lists[RIGHT_ERASE].n_patterns;
     m.erase = fields[RIGHT_ERASE];
+    m.n_recheck = lists[RIGHT_RECHECK].n_patterns;
+    m.recheck = fields[RIGHT_RECHECK];
     m.admin = key->admin;
     m.monitor = key->monitor;
     m.not_before_s = key->not_before_s;
@@ -167,6 +169,9 @@ static bool read_message(const Weir__ApiKey *message, struct api_key *key)
            read_own(message->presence, &key->grants[RIGHT_PRESENCE]) &&
            read_grants(
                message->erase, message->n_erase, &key->grants[RIGHT_ERASE]) &&
+           read_grants(message->recheck,
+                       message->n_recheck,
+                       &key->grants[RIGHT_RECHECK]) &&
            read_delegation(message, key);
 }
 

@@ -63,8 +63,8 @@ const struct api_key_grants *api_key_grants(const struct api_key *key,
 
 /* The bytes to sign for the payload of `key`: context and payload. A key that
  * has fields from 8 to 16 has a 2 in its context, so that a node which knows
- * none of them refuses it rather than allow too much. `monitor` and `erase`
- * only add a permission, so an older node may ignore them. */
+ * none of them refuses it rather than allow too much. `monitor`, `erase` and
+ * `recheck` only add a permission, so an older node may ignore them. */
 void api_key_signed_bytes(const struct api_key *key,
                           struct bytes payload,
                           struct buffer *out);

@@ -13,7 +13,8 @@ enum right {
     RIGHT_SUBSCRIBE,
     RIGHT_HISTORY,  /* to be given what was published before */
     RIGHT_PRESENCE, /* to see who is there, and say who oneself is */
-    RIGHT_ERASE,    /* last of a channel's, and never part of "all" */
+    RIGHT_ERASE,    /* this and the next are never part of "all" */
+    RIGHT_RECHECK,  /* to void earlier access decisions */
     RIGHT_CONNECT,  /* from here on they are of no channel */
     RIGHT_ADMIN,
     RIGHT_MONITOR, /* to read the state of the cluster; admins have it too */
@@ -21,7 +22,7 @@ enum right {
     RIGHT_NONE,
 };
 
-#define RIGHTS_OF_CHANNELS 5
+#define RIGHTS_OF_CHANNELS 6
 #define RIGHTS_BYTES_MAX 65536 /* what does not fit is not allowed */
 
 const char *rights_name(enum right right); /* "publish" */
@@ -33,11 +34,17 @@ static inline bool rights_of_operator(enum right right)
     return right == RIGHT_ADMIN || right == RIGHT_MONITOR;
 }
 
+/* Whether it must be granted by name, and admins have it for every channel. */
+static inline bool rights_of_moderator(enum right right)
+{
+    return right == RIGHT_ERASE || right == RIGHT_RECHECK;
+}
+
 /* Whether it changes a channel. Such a permission needs the auth modes for
  * publishing, and never defaults to subscribe. */
 static inline bool rights_of_writer(enum right right)
 {
-    return right == RIGHT_PUBLISH || right == RIGHT_ERASE;
+    return right == RIGHT_PUBLISH || rights_of_moderator(right);
 }
 
 void rights_add(struct buffer *rights,

@@ -48,6 +48,8 @@ libnode_a_SOURCES = \
 	%D%/auth/lease.h \
 	%D%/auth/permissions.c \
 	%D%/auth/permissions.h \
+	%D%/auth/recheck_log.c \
+	%D%/auth/recheck_log.h \
 	%D%/auth/refusals.c \
 	%D%/auth/refusals.h \
 	%D%/auth/revocation.c \

@@ -46,8 +46,8 @@ const struct command key_can_command = {
     .summary =
         "Print yes, or print no with the reason and exit with status 1. "
         "OPERATION is connect, monitor or admin, or one of publish, subscribe, "
-        "history, presence and erase followed by a CHANNEL. Without --url, "
-        "only the contents of the key are checked.",
+        "history, presence, erase and recheck followed by a CHANNEL. Without "
+        "--url, only the contents of the key are checked.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run,
@@ -140,8 +140,8 @@ static int run(const struct options *o)
         (right < RIGHTS_OF_CHANNELS && !has_channel)) {
         return options_complain(o->command,
                                 "expected connect, monitor or admin, or one of "
-                                "publish, subscribe, history, "
-                                "presence and erase followed by a channel");
+                                "publish, subscribe, history, presence, "
+                                "erase and recheck followed by a channel");
     }
     if (right < RIGHTS_OF_CHANNELS &&
         (channel_name_parse_pattern(bytes_text(o->operands[2]), &channel) !=

@@ -66,11 +66,16 @@ static const struct options_entry issue_entries[] = {
      "Allow erasing the events of a channel or pattern. --admin includes this "
      "for every channel.",
      true},
+    {"recheck",
+     "PATTERN",
+     "Allow rechecking access to a channel or pattern. --admin includes this "
+     "for every channel.",
+     true},
     {"no-history", NULL, "Deny history and replay.", false},
     {"no-presence", NULL, "Deny presence.", false},
     {"wildcard",
      "allow|deny",
-     "Allow or deny reading and erasing channels by wildcard.",
+     "Allow or deny reading, erasing and rechecking channels by wildcard.",
      false},
     {"events-per-second",
      "N",

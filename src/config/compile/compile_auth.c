@@ -23,18 +23,19 @@ static uint64_t mix_text(uint64_t source, const char *text)
     return mix(source, bytes_text(text != NULL ? text : ""));
 }
 
-/* Keys and secrets can change without ending anything. Roles, tenants, erase
- * and monitor count only where they are set, because stored resume records
- * depend on the sources that earlier releases computed. */
+/* Keys and secrets can change without ending anything. Roles, tenants, erase,
+ * recheck and monitor count only where they are set, because stored resume
+ * records depend on the sources that earlier releases computed. */
 static bool is_in_source(const struct settings_entry *e, const void *field)
 {
     if (strcmp(e->name, "tenants") == 0) {
         return ((const struct texts *)field)->count > 0;
     }
-    if (strcmp(e->name, "erase") == 0) {
+    if (strcmp(e->name, "erase") == 0 || strcmp(e->name, "recheck") == 0) {
         return texts_given(field);
     }
-    if (strcmp(e->name, "erase_claim") == 0) {
+    if (strcmp(e->name, "erase_claim") == 0 ||
+        strcmp(e->name, "recheck_claim") == 0) {
         return *(const char *const *)field != NULL;
     }
     if (strcmp(e->name, "monitor") == 0) {
@@ -118,7 +119,7 @@ static int make_roles(struct auth_provider *p, struct why *why)
             return why_set(why,
                            RC_MALFORMED,
                            "role \"%s\": needs a channel in publish, "
-                           "subscribe, history, presence or erase",
+                           "subscribe, history, presence, erase or recheck",
                            role->name);
         }
         p->source +=

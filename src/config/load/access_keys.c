@@ -52,6 +52,7 @@ static const char *const names[NAME_COUNT + 1] = {
     [RIGHT_HISTORY] = PREFIX "history",
     [RIGHT_PRESENCE] = PREFIX "presence",
     [RIGHT_ERASE] = PREFIX "erase",
+    [RIGHT_RECHECK] = PREFIX "recheck",
     [NAME_EXPIRES] = PREFIX "expires",
     [NAME_APIS] = PREFIX "apis",
     [NAME_ADMIN] = PREFIX "admin",
@@ -142,8 +143,8 @@ static int check_unknown(const struct auth_account *a,
             why,
             RC_MALFORMED,
             "unknown name; " PREFIX " must be followed by publish, "
-            "subscribe, history, presence, erase, admin, monitor, apis or "
-            "expires");
+            "subscribe, history, presence, erase, recheck, admin, monitor, "
+            "apis or expires");
     }
     return 0;
 }

@@ -326,8 +326,8 @@ static const struct settings_entry provider_entries[] = {
              "Maximum time since auth_time; 0 relies on exp alone.", AGAIN),
     PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
              "Channels and patterns that the client may publish to. If no "
-             "permission is set, the client has all but erase; otherwise it "
-             "has only those that are set.",
+             "permission is set, the client has all but erase and recheck; "
+             "otherwise it has only those that are set.",
              AGAIN),
     PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
              "Channels and patterns that the client may subscribe to. In all "
@@ -341,6 +341,8 @@ static const struct settings_entry provider_entries[] = {
              "Defaults to subscribe.", AGAIN),
     PATTERNS("erase", patterns[RIGHT_ERASE], "",
              "Channels and patterns whose events the client may erase.", AGAIN),
+    PATTERNS("recheck", patterns[RIGHT_RECHECK], "",
+             "Channels and patterns that the client may recheck.", AGAIN),
     TEXT("publish_claim", claims[RIGHT_PUBLISH], "",
          "Claim that lists additional patterns for publish.", AGAIN),
     TEXT("subscribe_claim", claims[RIGHT_SUBSCRIBE], "",
@@ -351,6 +353,8 @@ static const struct settings_entry provider_entries[] = {
          "Claim that lists additional patterns for presence.", AGAIN),
     TEXT("erase_claim", claims[RIGHT_ERASE], "",
          "Claim that lists additional patterns for erase.", AGAIN),
+    TEXT("recheck_claim", claims[RIGHT_RECHECK], "",
+         "Claim that lists additional patterns for recheck.", AGAIN),
     PATTERNS("within", within, "*",
              "Patterns that limit all permissions of all tokens from this "
              "provider.", AGAIN),
@@ -399,6 +403,8 @@ static const struct settings_entry role_entries[] = {
              "to subscribe, unless the provider sets presence.", AGAIN),
     PATTERNS("erase", patterns[RIGHT_ERASE], "",
              "Channels and patterns that the role adds for erasing.", AGAIN),
+    PATTERNS("recheck", patterns[RIGHT_RECHECK], "",
+             "Channels and patterns that the role adds for rechecks.", AGAIN),
 };
 #undef OWNER
 
@@ -406,8 +412,8 @@ static const struct settings_entry role_entries[] = {
 static const struct settings_entry certificate_entries[] = {
     PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
              "Channels and patterns that the client may publish to. If no "
-             "permission is set, the client has all but erase; otherwise it "
-             "has only those that are set.",
+             "permission is set, the client has all but erase and recheck; "
+             "otherwise it has only those that are set.",
              AGAIN),
     PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
              "Channels and patterns that the client may subscribe to.", AGAIN),
@@ -419,8 +425,11 @@ static const struct settings_entry certificate_entries[] = {
              "Defaults to subscribe.", AGAIN),
     PATTERNS("erase", patterns[RIGHT_ERASE], "",
              "Channels and patterns whose events the client may erase.", AGAIN),
+    PATTERNS("recheck", patterns[RIGHT_RECHECK], "",
+             "Channels and patterns that the client may recheck.", AGAIN),
     BOOL("admin", admin, "false",
-         "Allow administrative operations, and erasing any channel.", AGAIN),
+         "Allow administrative operations, and erasing and rechecking any "
+         "channel.", AGAIN),
     BOOL("monitor", monitor, "false",
          "Allow reading metrics and status, without payloads or secrets. "
          "Unless admin is set too, the client then has only the channel "

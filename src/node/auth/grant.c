@@ -85,12 +85,13 @@ static void take_key(struct grant *g,
             rights_add(rights, right, &grants->patterns[i]);
         }
     }
-    /* Admin includes erase also where a key and its warrant are intersected. */
+    /* Admin includes these also where a key and its warrant are intersected. */
     if (key->admin) {
         struct channel_name all;
 
         check(channel_name_parse_grant(bytes_text("*"), &all) == 0);
         rights_add(rights, RIGHT_ERASE, &all);
+        rights_add(rights, RIGHT_RECHECK, &all);
     }
     g->begin_ms = larger(g->begin_ms, ms_of(key->not_before_s));
     g->terms.end_ms = limiter_stricter(g->terms.end_ms, ms_of(key->expires_s));
@@ -265,6 +266,7 @@ const char *grant_lacks(const struct grant *g,
         "no history permission for this channel",
         "no presence permission for this channel",
         "no erase permission for this channel",
+        "no recheck permission for this channel",
     };
     struct channel_name room;
     size_t len;
@@ -275,14 +277,16 @@ const char *grant_lacks(const struct grant *g,
     if (channel == NULL) {
         return right == RIGHT_ADMIN && !g->admin ? "no admin permission" : NULL;
     }
-    if (grant_erases_as_admin(g, right)) {
+    if (grant_acts_as_admin(g, right)) {
         return NULL;
     }
     check(right < RIGHTS_OF_CHANNELS);
     len = rights_cover(
         buffer_view(&g->rights), right, channel_name_unscoped(channel, &room));
     if (len == 0) {
-        return lacks[right];
+        return channel->namespace_len > 0 ? lacks[right]
+                                          : "a recheck without a channel needs "
+                                            "the recheck permission for *";
     }
     if (bytes_equal_text(channel_name_namespace(channel), NAMESPACE_SYSTEM) &&
         (right == RIGHT_PUBLISH || !g->system ||

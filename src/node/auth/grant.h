@@ -100,11 +100,11 @@ static inline bool grant_is_jwt(const struct grant_terms *terms)
            (terms->mode == AUTH_AWS_IAM && !grant_is_access_key(terms));
 }
 
-/* An admin may erase in every API and namespace, whatever their rules are. */
-static inline bool grant_erases_as_admin(const struct grant *g,
-                                         enum right right)
+/* An admin may erase and recheck in every API and namespace, whatever their
+ * rules are. */
+static inline bool grant_acts_as_admin(const struct grant *g, enum right right)
 {
-    return right == RIGHT_ERASE && g->admin;
+    return rights_of_moderator(right) && g->admin;
 }
 
 /* Both return NULL, or why not. `channel` is NULL with rights that are of none.

@@ -61,7 +61,7 @@ static void add_common(const struct auth_provider *p,
 {
     enum right as = deciding(p, NULL, right);
 
-    if (right != RIGHT_ERASE && is_unrestricted(p)) {
+    if (!rights_of_moderator(right) && is_unrestricted(p)) {
         claim_pattern_fill(bytes_text("*"), claims, right, rights);
     }
     fill(&p->patterns[as], claims, right, rights);

@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "base/moment.h"
+#include "src/node/auth/recheck_log.h"
 #include "src/node/auth/revocation.h"
 #include "src/node/config/source_history.h"
 #include "src/node/erasure/erasure.h"
@@ -20,6 +21,7 @@ static const struct kind {
     bool guarded;
 } kinds[] = {
     {REVOCATION_PREFIX, false, true},
+    {RECHECK_LOG_PREFIX, false, false},
     {ERASURE_PREFIX, false, false},
     {"source-loss/", false, false},
     {SOURCE_HISTORY_PREFIX, false, false},

@@ -130,7 +130,7 @@ static bool is_foreign(const struct client *c,
     static const struct namespace_rules as_the_api;
     bool standing = is_standing(ask, g);
     bool wide = rights_of_operator(ask->right) ||
-                grant_erases_as_admin(g, ask->right) ||
+                grant_acts_as_admin(g, ask->right) ||
                 (standing && ask->right == RIGHT_ANY);
 
     return arrival_refuses(c, wide ? &as_the_api : rules, standing);
@@ -184,13 +184,14 @@ static bool forbids(const struct client *c,
         channel != NULL ? PROBLEM_FORBIDDEN : PROBLEM_UNAUTHORIZED;
     enum right right = ask->right;
     const char *lack = grant_lacks(g, right, channel);
-    bool exempt = grant_erases_as_admin(g, right);
+    bool exempt = grant_acts_as_admin(g, right);
 
     if (c->shard->options.config->api_count > 1 &&
         api_choice_refuses(c, ask, a)) {
         return true;
     }
-    if (!exempt && channel != NULL && rules == NULL) {
+    if (!exempt && channel != NULL && rules == NULL &&
+        channel->namespace_len > 0) {
         return mode_refuse(
             a, PROBLEM_NAMESPACE_UNKNOWN, "the namespace does not exist");
     }
@@ -206,8 +207,8 @@ static bool forbids(const struct client *c,
     }
     /* A namespace denies wildcards only to readers. */
     if (!exempt && channel != NULL && channel->wildcard &&
-        (g->wildcard_denied ||
-         (right != RIGHT_ERASE && rules->wildcard == NAMESPACE_DENY))) {
+        (g->wildcard_denied || (!rights_of_moderator(right) && rules != NULL &&
+                                rules->wildcard == NAMESPACE_DENY))) {
         return mode_refuse(a,
                            PROBLEM_WILDCARD,
                            g->wildcard_denied
@@ -366,7 +367,7 @@ static unsigned allowed_for(const struct client *c,
                             const struct namespace_rules *rules)
 {
     const struct shard_rules *api = shard_api_of(c);
-    bool vague = ask->right == RIGHT_PUBLISH && ask->channel == NULL;
+    bool vague = ask->channel == NULL && rights_of_writer(ask->right);
     unsigned modes = modes_allowed(api, vague ? RIGHT_ANY : ask->right, rules);
 
     if (vague && (modes & AUTH_BIT(AUTH_AWS_LAMBDA)) != 0 &&

@@ -7,6 +7,7 @@
 
 #include "proto/appsync/channel_name.h"
 #include "proto/http/http_date.h"
+#include "src/node/auth/recheck_log.h"
 #include "src/node/auth/refusals.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
@@ -37,6 +38,7 @@ struct shard {
     uint64_t inflate_paid; /* ws_budget.c */
     uint64_t inflate_reserve_paid;
 
+    struct recheck_log recheck_log;
     struct refusals refusals;
     struct lease_table leases;
     struct modes modes;

@@ -132,6 +132,8 @@
     X(provider_failures,                                                       \
       "counter",                                                               \
       "Failed fetches of identity provider keys")                              \
+    X(rechecks, "counter", "Rechecks that this node has recorded")             \
+    X(recheck_overflows, "counter", "Rechecks of everybody after missed ones") \
     X(authorizer_inquiries, "counter", "Authorizer decisions requested")       \
     X(authorizer_failures,                                                     \
       "counter",                                                               \

@@ -325,7 +325,7 @@ static bool admit(const struct modes *m,
 {
     ret->grant = &entry->cached.grant;
     return rights_of_operator(ask->right) ||
-           grant_erases_as_admin(ret->grant, ask->right) ||
+           grant_acts_as_admin(ret->grant, ask->right) ||
            auth_rules_opens(entry->account, &mode_api(m, ask)->api) ||
            mode_refuse(ret,
                        PROBLEM_ACCESS_DENIED,

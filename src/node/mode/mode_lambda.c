@@ -68,8 +68,8 @@ static struct grant_cache_key key_of(const struct modes *m,
         &m->grants, mode_kind(AUTH_AWS_LAMBDA, 0, 0), subject);
 }
 
-/* What a yes comes to. It never includes erase, because an authorizer may allow
- * every operation without looking at it. */
+/* What a yes comes to. It never includes erase or recheck, because an
+ * authorizer may allow every operation without looking at it. */
 static void grant_of(const struct grant_cache_key *key, struct grant *g)
 {
     struct bytes rest = key->text;
@@ -139,6 +139,7 @@ static enum problem read_verdict(struct modes *m,
         buffer_append(identity, verdict.context);
     }
     claim_pattern_list(verdict.erase, RIGHT_ERASE, &g->rights);
+    claim_pattern_list(verdict.recheck, RIGHT_RECHECK, &g->rights);
     return verdict.authorized ? PROBLEM_NONE : PROBLEM_UNAUTHORIZED;
 }
 
@@ -275,9 +276,10 @@ static bool ask_anew(struct modes *m,
                      ask->channel != NULL
                          ? channel_name_unscoped(ask->channel, &room)
                          : NULL,
-                     ask->right == RIGHT_PUBLISH ? "PUBLISH"
-                     : ask->right == RIGHT_ERASE ? "ERASE"
-                                                 : "SUBSCRIBE");
+                     ask->right == RIGHT_PUBLISH   ? "PUBLISH"
+                     : ask->right == RIGHT_ERASE   ? "ERASE"
+                     : ask->right == RIGHT_RECHECK ? "RECHECK"
+                                                   : "SUBSCRIBE");
     if (question.overflowed || m->inquiry_bytes > INQUIRY_BYTES_MAX) {
         return mode_refuse(ret,
                            PROBLEM_BUSY,

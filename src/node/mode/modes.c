@@ -179,7 +179,7 @@ void modes_admit_admin(struct modes *m,
                        const struct mode_ask *ask,
                        struct mode_answer *answer)
 {
-    if (ask->right == RIGHT_ERASE && ask->api != 0 &&
+    if (rights_of_moderator(ask->right) && ask->api != 0 &&
         answer->problem == PROBLEM_UNAUTHORIZED && answer->grant == NULL) {
         struct mode_ask at_default = *ask;
         struct mode_answer other = {0};
