@@ -192,8 +192,11 @@ libnode_a_SOURCES = \
 	%D%/config/rollout.h \
 	%D%/config/sink_options.c \
 	%D%/config/sink_options.h \
+	%D%/fanout/confirm.c \
+	%D%/fanout/confirm.h \
 	%D%/fanout/delivery.c \
 	%D%/fanout/delivery.h \
+	%D%/fanout/delivery_arena.c \
 	%D%/fanout/delivery_pause.c \
 	%D%/fanout/delivery_pause.h \
 	%D%/fanout/fanout.c \
@@ -360,6 +363,8 @@ libnode_a_SOURCES = \
 	%D%/monitor/survey/survey.h \
 	%D%/monitor/survey/survey_ask.c \
 	%D%/monitor/survey/survey_ask.h \
+	%D%/monitor/survey/survey_confirm.c \
+	%D%/monitor/survey/survey_confirm.h \
 	%D%/monitor/survey/survey_keys.c \
 	%D%/monitor/survey/survey_keys.h \
 	%D%/monitor/survey/survey_list.c \

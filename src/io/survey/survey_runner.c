@@ -88,16 +88,20 @@ static void on_timer(uv_timer_t *timer)
 {
     struct survey_runner *r = timer->data;
     uint64_t now_ms = uv_now(timer->loop);
+    uint64_t next_ms = MOMENT_NEVER;
 
     list_each_safe(node, &r->jobs)
     {
         struct survey_job *job = list_entry(node, struct survey_job, node);
 
         if (job->call != NULL && job->due_ms > now_ms) {
-            (void)uv_timer_start(timer, on_timer, job->due_ms - now_ms, 0);
-            return;
+            next_ms = smaller(next_ms, job->due_ms);
+        } else {
+            advance(r, job);
         }
-        advance(r, job);
+    }
+    if (next_ms != MOMENT_NEVER) {
+        (void)uv_timer_start(timer, on_timer, next_ms - now_ms, 0);
     }
 }
 
@@ -160,6 +164,8 @@ static void post_to_cluster(struct survey_runner *r,
 
 void survey_runner_call(struct survey_runner *r, struct call *call)
 {
+    uint64_t timeout_ms =
+        call->survey->timeout_ms > 0 ? call->survey->timeout_ms : TIMEOUT_MS;
     struct survey_job *job;
 
     if (is_full(r, call->survey, false)) {
@@ -170,7 +176,7 @@ void survey_runner_call(struct survey_runner *r, struct call *call)
     job->number = ++r->number;
     job->call = call;
     uv_update_time(r->timer.loop);
-    job->due_ms = uv_now(r->timer.loop) + TIMEOUT_MS;
+    job->due_ms = uv_now(r->timer.loop) + timeout_ms;
     job->members_known = r->options.cluster == NULL;
     survey_tally_add(&job->tally,
                      r->options.node,
@@ -185,8 +191,9 @@ void survey_runner_call(struct survey_runner *r, struct call *call)
                                   .topic = bytes_text(job->topic->name),
                                   .json = buffer_view(&job->question)});
     }
-    if (!uv_is_active((uv_handle_t *)&r->timer)) {
-        (void)uv_timer_start(&r->timer, on_timer, TIMEOUT_MS, 0);
+    if (!uv_is_active((uv_handle_t *)&r->timer) ||
+        uv_timer_get_due_in(&r->timer) > timeout_ms) {
+        (void)uv_timer_start(&r->timer, on_timer, timeout_ms, 0);
     }
     advance(r, job);
 }

@@ -10,8 +10,10 @@
 #include "src/node/monitor/inspect/connection_list.h"
 #include "src/node/monitor/inspect/erasure_topic.h"
 #include "src/node/monitor/inspect/sink_history.h"
+#include "src/node/monitor/survey/survey_confirm.h"
 
 static const struct survey_topic *const topics[] = {
+    &survey_confirm_topic,
     &stats_topic,
     &channel_list_topic,
     &sink_history_topic,

@@ -198,8 +198,12 @@
     X(sink_requests, "counter", "Sink requests sent by this node")             \
     X(sink_failures, "counter", "Sink requests without a 2xx response")        \
     X(sink_events, "counter", "Events delivered by sinks")                     \
+    X(sink_confirmed, "counter", "Confirmed events that sinks did not send")   \
     X(sink_gaps, "counter", "Gaps in the events that sinks had to deliver")    \
     X(sink_queue_bytes, "gauge", "Memory used by events that sinks have read") \
+    X(confirmations_awaited, "gauge", "Sent events that await a pong")         \
+    X(confirmations_held, "gauge", "Confirmed events that sinks await")        \
+    X(confirmations_dropped, "counter", "Confirmations lost to a limit")       \
     X(presence_seats, "gauge", "Presence entries of this node's subscribers")  \
     X(presence_events,                                                         \
       "counter",                                                               \

@@ -8,18 +8,10 @@
 #include "proto/ws/ws_deflate.h"
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/confirm.h"
 #include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
-
-#include <stdlib.h>
-
-/* An event's text may grow sixfold by escaping; a chunk, and what a client is
- * given of it, holds one event more than its bound. */
-#define ARENA_BYTES_MAX ((size_t)8 << 20)
-
-/* Of each buffer, from one chunk to the next. */
-#define ARENA_KEPT_BYTES_MAX ((size_t)1 << 20)
 
 /* Batches are kept for other readers while the arena's text is shorter. */
 #define BATCHES_BYTES_MAX ((size_t)1 << 20)
@@ -32,48 +24,6 @@
 
 /* Below this a compressed frame is hardly smaller than a plain one. */
 #define DEFLATE_BYTES_MIN 128
-
-void delivery_arena_init(struct delivery_arena *a, size_t send_buffer_max)
-{
-    *a = (struct delivery_arena){.edition = 1,
-                                 .text_max = DELIVERY_CHUNK_BYTES_MAX};
-    list_init(&a->clients);
-    buffer_init(&a->text, ARENA_BYTES_MAX);
-    buffer_init(&a->deflated, ARENA_BYTES_MAX);
-    buffer_init(&a->rendered, send_buffer_max + ARENA_BYTES_MAX);
-    buffer_init(&a->begin, UINT8_MAX);
-    a->deflate = ws_deflate_new();
-}
-
-void delivery_arena_done(struct delivery_arena *a)
-{
-    free(a->list);
-    free(a->suffixes);
-    buffer_done(&a->text);
-    buffer_done(&a->deflated);
-    buffer_done(&a->rendered);
-    buffer_done(&a->begin);
-    ws_deflate_free(a->deflate);
-}
-
-void delivery_arena_clear(struct delivery_arena *a)
-{
-    check(list_empty(&a->clients));
-    a->count = 0;
-    a->first_count = 0;
-    a->queued = 0;
-    a->text_max = DELIVERY_CHUNK_BYTES_MAX;
-    a->suffix_count = 0;
-    a->edition++;
-    buffer_trim(&a->text, ARENA_KEPT_BYTES_MAX);
-    buffer_trim(&a->deflated, ARENA_KEPT_BYTES_MAX);
-    buffer_trim(&a->rendered, ARENA_KEPT_BYTES_MAX);
-    if (a->capacity > 2 * DELIVERY_CHUNK_COUNT_MAX) {
-        free(a->list);
-        a->list = NULL;
-        a->capacity = 0;
-    }
-}
 
 /* Clients are queued in the order of their first notes. */
 bool delivery_arena_sent(const struct delivery_arena *a, uint32_t count)
@@ -110,6 +60,10 @@ uint32_t delivery_suffix(struct delivery_arena *a,
     }
     suffix = &a->suffixes[a->suffix_count];
     *suffix = (struct delivery_suffix){.offset = a->text.len};
+    if (a->confirms != NULL && format->framed) {
+        suffix->event = (struct vector_entry){event->origin, event->sequence};
+        suffix->confirm_ms = confirm_delay_ms(a->confirms, event->channel);
+    }
     if (format->cursors && event->cursor->count > CURSOR_FOLD_ENTRIES &&
         !format->unscoped) {
         print_folded(a, format, event);
@@ -382,9 +336,13 @@ static inline __attribute__((always_inline)) void render_notes(
 
     for (uint32_t i = first; i != 0; i = a->list[i - 1].next) {
         struct delivery d = a->list[i - 1];
+        struct buffer *to =
+            out != NULL ? out : delivery_pause_output(c, d.subscription);
 
-        render_note(
-            a, d, out != NULL ? out : delivery_pause_output(c, d.subscription));
+        render_note(a, d, to);
+        if (a->confirms != NULL) {
+            confirm_sent(&a->list[i - 1], to);
+        }
         count += d.count;
     }
     a->queued -= first != 0;
@@ -494,6 +452,9 @@ void delivery_page_give(struct subscription *subscription,
         /* Growing by steps would copy the page and need twice its memory. */
         (void)buffer_reserve(out, bytes + PAGE_TRAILER_BYTES);
         render_note(a, page, out);
+        if (a->confirms != NULL) {
+            confirm_sent(&page, out);
+        }
     }
     count_deliveries(c, page.count);
 }

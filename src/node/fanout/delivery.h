@@ -18,7 +18,9 @@
 
 struct answer_event;
 struct client;
+struct confirm_table;
 struct format;
+struct shard_options;
 struct subscription;
 
 /* A chunk ends after this many notes, not counting each client's first, or this
@@ -33,6 +35,10 @@ struct delivery_suffix {
     size_t len;
     size_t deflated_offset; /* into the arena's deflated; made when needed */
     size_t deflated_len;    /* 0: not made yet */
+
+    /* For confirm.h. With a delay of 0, no pong confirms the event. */
+    struct vector_entry event;
+    uint32_t confirm_ms;
 };
 
 /* A note: `count` events for one subscription, whose suffixes are evenly
@@ -75,12 +81,13 @@ struct delivery_arena {
     struct ws_deflate *deflate;
     uint64_t edition; /* changes when suffixes are forgotten */
     struct delivery_batch batches[DELIVERY_BATCHES_MAX];
-    struct origin_table origins; /* folds the cursors */
+    struct origin_table origins;    /* folds the cursors */
+    struct confirm_table *confirms; /* confirm.h; may be NULL */
 };
 
-/* `send_buffer_max` as in shard_limits: what a client is given at once is not
- * much more. */
-void delivery_arena_init(struct delivery_arena *a, size_t send_buffer_max);
+/* A client is given not much more than send_buffer_max at once. */
+void delivery_arena_init(struct delivery_arena *a,
+                         const struct shard_options *o);
 void delivery_arena_done(struct delivery_arena *a);
 
 /* Begin another chunk; no client may have notes of the last. */

@@ -7,6 +7,7 @@
 #include "base/larger.h"
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/confirm.h"
 #include "src/node/fanout/fanout_state.h"
 
 #include <stdio.h>
@@ -99,6 +100,10 @@ static void release(struct client *c, size_t len)
     {
         size_t *first = &pause_at(node)->first_event;
 
+        if (*first < len) {
+            /* Its pause is cut short, so the client may lose the events. */
+            confirm_cancel(c, pause_at(node)->subscription);
+        }
         *first = held->len > 0 && *first != NO_EVENT ? *first - len : NO_EVENT;
     }
 }
@@ -196,6 +201,7 @@ void delivery_pause_drop(const struct subscription *s)
     struct pause *p = s->client->pausing ? find(s) : NULL;
 
     if (p != NULL) {
+        confirm_cancel(s->client, s);
         end(p);
     }
 }

@@ -39,7 +39,7 @@ struct fanout *fanout_new(const struct shard_options *options)
     struct fanout *f = alloc_zero(sizeof(*f));
 
     subscription_table_init(&f->subscriptions, options->seed);
-    delivery_arena_init(&f->deliveries, options->rules.limits->send_buffer_max);
+    delivery_arena_init(&f->deliveries, options);
     f->deliveries.origins.registry = options->registry;
     heap_init(&f->pauses);
     replay_queue_init(&f->queue, options->seed);

@@ -30,7 +30,8 @@ struct replay_trace_detail {
     struct vector *start; /* NULL: it began in the present */
     struct vector *end;   /* of the replay that it had when it ended */
     struct vector *confirmed;
-    struct gap *gaps; /* oldest first */
+    struct vector *received; /* see replay_trace_receive() */
+    struct gap *gaps;        /* oldest first */
     uint8_t gap_count;
     bool searching; /* its start is yet to be found */
     bool resumed;
@@ -162,6 +163,23 @@ void replay_trace_confirm(struct subscription *s, const struct vector *at)
     replace(&detail_of(s)->confirmed, at);
 }
 
+void replay_trace_receive(struct subscription *s,
+                          const struct vector_entry *events,
+                          size_t count)
+{
+    struct replay_trace_detail *d = detail_of(s);
+    struct vector v;
+
+    v.count = 0;
+    if (d->received != NULL) {
+        vector_copy(&v, d->received);
+    }
+    for (size_t i = 0; i < count; i++) {
+        (void)vector_raise(&v, events[i].origin, events[i].sequence);
+    }
+    replace(&d->received, &v);
+}
+
 void replay_trace_end(struct subscription *s, struct replay_trace *ret)
 {
     struct replay_trace t;
@@ -194,6 +212,7 @@ void replay_trace_done(struct replay_trace *trace)
     free(d->start);
     free(d->end);
     free(d->confirmed);
+    free(d->received);
     free(d);
     trace->detail = NULL;
 }
@@ -212,7 +231,8 @@ size_t replay_trace_bytes(const struct replay_trace *trace)
         return 0;
     }
     bytes = sizeof(*d) + bytes_of_vector(d->start) + bytes_of_vector(d->end) +
-            bytes_of_vector(d->confirmed) + d->gap_count * sizeof(d->gaps[0]) +
+            bytes_of_vector(d->confirmed) + bytes_of_vector(d->received) +
+            d->gap_count * sizeof(d->gaps[0]) +
             (d->passes != NULL ? sizeof(*d->passes) : 0);
     for (size_t i = 0; i < d->gap_count; i++) {
         bytes += vector_bytes(d->gaps[i].from) + vector_bytes(d->gaps[i].to);
@@ -300,7 +320,8 @@ static struct replay_trace_verdict judge(struct replay_trace t,
     v.replayed = t.detail->start != NULL;
     if (v.fate == REPLAY_TRACE_GAP) {
         v.gap_reason = gap_of(t.detail, e)->reason;
-    } else if (v.fate == REPLAY_TRACE_SENT && covers(confirmed, e)) {
+    } else if (v.fate == REPLAY_TRACE_SENT &&
+               (covers(confirmed, e) || covers(t.detail->received, e))) {
         v.fate = REPLAY_TRACE_CONFIRMED;
     }
     return v;

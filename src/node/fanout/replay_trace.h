@@ -61,6 +61,12 @@ void replay_trace_pass(struct subscription *s,
 /* It is about to end, and its client has confirmed what `at` covers. */
 void replay_trace_confirm(struct subscription *s, const struct vector *at);
 
+/* Its client has confirmed these events (confirm.h), and so has received the
+ * earlier ones that it was sent. */
+void replay_trace_receive(struct subscription *s,
+                          const struct vector_entry *events,
+                          size_t count);
+
 /* It ends, and its replay has not ended yet. Moves its trace to `ret`, or frees
  * it if that is NULL. */
 void replay_trace_end(struct subscription *s, struct replay_trace *ret);

@@ -13,6 +13,8 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/namespace.h"
+#include "src/node/fanout/confirm.h"
+#include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
@@ -155,6 +157,7 @@ void rules_change(struct shard *shard, const struct config_snapshot *config)
     }
     shard->options.config = config;
     shard->options.rules = config->apis[0];
+    confirm_configure(&shard->fanout->deliveries, &shard->options);
     if (same) {
         return; /* only sinks have changed */
     }

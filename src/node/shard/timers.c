@@ -5,6 +5,7 @@
 #include "base/larger.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/confirm.h"
 #include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/replay_ended.h"
 #include "src/node/fanout/replay_queue.h"
@@ -72,6 +73,7 @@ static const struct {
     {replay_ended_due_ms, replay_wake_tick},
     {stream_end_due_ms, stream_end_tick},
     {delivery_pause_due_ms, delivery_pause_tick},
+    {confirm_due_ms, confirm_tick},
     {due_resume, resume_table_tick},
     {sink_table_due_ms, timers_tick_sinks},
     {survey_keys_due_ms, survey_keys_tick},

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "proto/appsync/answer.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/confirm.h"
 #include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscriber.h"
@@ -162,6 +163,7 @@ static void presence(struct subscription *s, struct bytes json)
 static void dropped(struct subscription *s)
 {
     delivery_pause_drop(s);
+    confirm_drop(s);
     resume_session_drop(s);
     stream_end_drop(s);
     presence_leave(s);

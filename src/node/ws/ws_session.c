@@ -15,6 +15,7 @@
 #include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
+#include "src/node/fanout/confirm.h"
 #include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/progress.h"
@@ -241,6 +242,7 @@ static bool on_message(void *context,
     if (kind == WS_STREAM_PONG) {
         delivery_pause_pong(c, message);
         resume_session_pong(c, message);
+        confirm_pong(c, message);
         return true;
     }
     if (c->state == CLIENT_CLOSING) {
@@ -423,6 +425,7 @@ static void refuse_more(struct client *client, struct moment now)
 static void closed(struct client *client)
 {
     resume_session_end(client);
+    confirm_cancel(client, NULL);
     connection_event_disconnected(client);
     connection_record_close(client);
 }

@@ -14,6 +14,7 @@
 #include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
+#include "src/node/fanout/confirm.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
@@ -268,6 +269,8 @@ void ws_subscribe_end(struct client *c, const struct client_msg *msg)
     struct subscription *s = find_subscription(c, msg->id);
     struct problem_words words = {0};
 
+    delivery_render(c);
+    confirm_cancel(c, s);
     if (s == NULL) {
         (void)snprintf(words.message,
                        sizeof(words.message),
@@ -281,7 +284,6 @@ void ws_subscribe_end(struct client *c, const struct client_msg *msg)
                         &words);
         return;
     }
-    delivery_render(c);
     if (s->replay != NULL && s->replay->position.mode == REPLAY_MODE_LAST) {
         /* Its beginning is still looked for: it is here, with no event. */
         s->format->begun(s, &c->shard->fanout->vector);

@@ -14,6 +14,7 @@
 #include "src/node/config/source_rules.h"
 #include "src/node/erasure/erasure_archive.h"
 #include "src/node/erasure/erasure_table.h"
+#include "src/node/fanout/confirm.h"
 #include "src/node/mode/keys_in_use.h"
 #include "src/node/sink/sink_record.h"
 
@@ -62,6 +63,17 @@ MEASURE(resume)
         &(struct capacity_entry){.used = stat.open_bytes,
                                  .limit = GAUGE(resume_bytes_max) / 4 * 3,
                                  .refused = stat.evicted});
+}
+
+/* Each shard has its own table, and the list keeps the fullest. */
+MEASURE(confirmations)
+{
+    for (size_t i = 0; i < in->metrics_count; i++) {
+        add_named(list,
+                  bytes_text(""),
+                  METRICS_SUM(&in->metrics[i], 1, confirmations_held),
+                  CONFIRM_EVENTS_MAX);
+    }
 }
 
 MEASURE(volume)
@@ -270,6 +282,10 @@ static const struct capacity_row rows[] = {
     {"resume", CAPACITY_BYTES, measure_resume, "The resume state",
      "Raise limits.resume_bytes_max, or add nodes",
      "limits.resume_bytes_max", "resume_full", .in_gauges = true},
+    {"confirmations", CAPACITY_COUNT, measure_confirmations,
+     "The table of confirmed events",
+     "Shorten the sinks' unconfirmed_after, or add nodes",
+     .setting = "unconfirmed_after"},
     {"volume", CAPACITY_BYTES, measure_volume, "The disk",
      "Free or enlarge it, or lower log.bytes_max until the log fits",
      "data_dir", "disk_low", .in_gauges = true},

@@ -44,6 +44,7 @@ struct survey_topic {
     /* Only the first shard of each node is asked. It also runs the sinks. */
     bool per_node;
     size_t state_bytes;
+    uint64_t timeout_ms; /* for the nodes to respond; 0: the default */
 
     /* Do well under a millisecond of the work, in the shard's thread. True:
      * `out` is complete. Clients come and go between two steps, so the state

@@ -1,0 +1,388 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A client has state here only while a ping awaits its pong. */
+#include "src/node/fanout/confirm.h"
+
+#include "base/alloc.h"
+#include "base/larger.h"
+#include "proto/ws/ws_frame.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/config/config_sink.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/replay_trace.h"
+
+#include <stdlib.h>
+
+/* Entries expire together, so that they wake the shard once a second. */
+#define EXPIRY_STEP_MS 1000
+
+/* It tells these pongs from those for other pings, and from unsolicited ones.
+ */
+#define PREFIX "rcpt"
+#define PREFIX_LEN (sizeof(PREFIX) - 1)
+
+struct pattern {
+    struct map_node node; /* by channel_name_prefix() */
+    uint32_t delay_ms;
+};
+
+struct ping {
+    struct list node;
+    uint64_t serial;
+    struct subscription *subscription; /* NULL: it has ended */
+    uint32_t delay_ms;
+    uint32_t count;
+    struct vector_entry events[];
+};
+
+struct reader {
+    struct map_node node; /* by the client's ID */
+    struct list pings;    /* never empty, oldest first */
+    size_t event_count;
+};
+
+struct confirmation {
+    struct map_node node; /* by its vector_entry */
+    struct heap_node expiry;
+};
+
+struct confirm_table {
+    struct map patterns;
+    struct map readers;
+    size_t event_count; /* of all readers */
+    uint64_t serial;    /* of the last ping */
+
+    struct map confirmations; /* each is in one of the heaps */
+    struct heap needed;
+    struct heap spare;
+};
+
+static struct confirm_table *table_of(const struct shard *shard)
+{
+    return shard->fanout->deliveries.confirms;
+}
+
+static void free_entry(struct map_node *node, void *map)
+{
+    map_remove(map, node);
+    free(node);
+}
+
+static struct confirm_table *table_new(uint64_t seed)
+{
+    struct confirm_table *t = alloc_zero(sizeof(*t));
+
+    map_init(&t->patterns, seed);
+    map_init(&t->readers, seed);
+    map_init(&t->confirmations, seed);
+    heap_init(&t->needed);
+    heap_init(&t->spare);
+    return t;
+}
+
+void confirm_free(struct confirm_table *t)
+{
+    if (t == NULL) {
+        return;
+    }
+    heap_done(&t->needed);
+    heap_done(&t->spare);
+    map_each(&t->patterns, free_entry, &t->patterns);
+    map_each(&t->confirmations, free_entry, &t->confirmations);
+    map_done(&t->patterns);
+    map_done(&t->readers);
+    map_done(&t->confirmations);
+    free(t);
+}
+
+static void add_patterns(struct confirm_table *t, const struct sink_options *o)
+{
+    struct channel_name names[SUBSCRIPTION_PATTERNS_MAX];
+
+    sink_options_patterns(o, names);
+    for (size_t i = 0; i < o->channels.count; i++) {
+        struct bytes key = channel_name_prefix(&names[i]);
+        struct pattern *p = (void *)map_find(&t->patterns, key);
+
+        if (p == NULL) {
+            p = map_add(&t->patterns, sizeof(*p), key);
+        }
+        p->delay_ms = (uint32_t)larger(p->delay_ms, o->unconfirmed_after_ms);
+    }
+}
+
+void confirm_configure(struct delivery_arena *a, const struct shard_options *o)
+{
+    if (a->confirms != NULL) {
+        map_each(&a->confirms->patterns, free_entry, &a->confirms->patterns);
+    }
+    for (size_t i = 0; i < o->config->sink_count; i++) {
+        const struct config_sink *sink = o->config->sinks[i];
+
+        if (sink->error != NULL || sink->options.unconfirmed_after_ms == 0) {
+            continue;
+        }
+        if (a->confirms == NULL) {
+            a->confirms = table_new(o->seed);
+        }
+        add_patterns(a->confirms, &sink->options);
+    }
+}
+
+uint32_t confirm_delay_ms(const struct confirm_table *t, struct bytes channel)
+{
+    uint32_t ms = 0;
+
+    for (size_t len = 2; len <= channel.len; len++) {
+        if (len == channel.len || channel.data[len - 1] == '/') {
+            const struct pattern *p =
+                (void *)map_find(&t->patterns, bytes_of(channel.data, len));
+
+            ms = p != NULL && p->delay_ms > ms ? p->delay_ms : ms;
+        }
+    }
+    return ms;
+}
+
+static struct reader *reader_of(const struct client *c)
+{
+    const struct confirm_table *t = table_of(c->shard);
+
+    return t != NULL
+               ? (void *)map_find(&t->readers, bytes_of(&c->id, sizeof(c->id)))
+               : NULL;
+}
+
+static struct ping *ping_at(struct list *node)
+{
+    return list_entry(node, struct ping, node);
+}
+
+/* How many more events may await the client's pongs. */
+static size_t room_of(const struct client *c)
+{
+    const struct reader *r = reader_of(c);
+    size_t max = table_of(c->shard)->event_count < CONFIRM_SHARD_MAX
+                     ? CONFIRM_CLIENT_MAX
+                     : CONFIRM_CLIENT_MIN;
+
+    return max - smaller(max, r != NULL ? r->event_count : 0);
+}
+
+/* Replays of old events must not fill the table. A producer can set the time of
+ * an engine's event, so that does not tell its age. */
+static bool is_wanted(const struct delivery_suffix *suffix, uint64_t now_ms)
+{
+    uint64_t sequence = suffix->event.sequence;
+
+    return suffix->confirm_ms > 0 &&
+           (event_is_engine(sequence) || now_ms < event_sequence_ms(sequence) +
+                                                      suffix->confirm_ms +
+                                                      CONFIRM_SPARE_MS);
+}
+
+static void send_ping(struct ping *p, struct buffer *out)
+{
+    const struct client *c = p->subscription->client;
+    struct confirm_table *t = table_of(c->shard);
+    struct reader *r = reader_of(c);
+    uint8_t payload[PREFIX_LEN + sizeof(p->serial)] = PREFIX;
+
+    if (r == NULL) {
+        r = map_add(&t->readers, sizeof(*r), bytes_of(&c->id, sizeof(c->id)));
+        list_init(&r->pings);
+    }
+    list_push_back(&r->pings, &p->node);
+    r->event_count += p->count;
+    t->event_count += p->count;
+    shard_count(c->shard, confirmations_awaited, p->count);
+    p->serial = ++t->serial;
+    memcpy(payload + PREFIX_LEN, &p->serial, sizeof(p->serial));
+    ws_frame_append(
+        out, WS_FRAME_PING, bytes_of(payload, sizeof(payload)), NULL);
+}
+
+void confirm_sent(const struct delivery *note, struct buffer *out)
+{
+    struct subscription *s = note->subscription;
+    struct shard *shard = s->client->shard;
+    const struct delivery_suffix *all = shard->fanout->deliveries.suffixes;
+    uint32_t wanted = 0;
+    size_t count;
+    struct ping *p;
+
+    for (uint32_t i = 0; i < note->count; i++) {
+        wanted +=
+            is_wanted(&all[note->last - i * note->step], shard->now.wall_ms);
+    }
+    /* The null for a value that has ended has the identifier of that value. */
+    if (wanted == 0 || s->latest || subscription_channel(s).len == 0) {
+        return;
+    }
+    count = smaller(wanted, room_of(s->client));
+    shard_count(shard, confirmations_dropped, wanted - count);
+    if (count == 0) {
+        return;
+    }
+    p = alloc_zero(sizeof(*p) + count * sizeof(p->events[0]));
+    p->subscription = s;
+    for (uint32_t i = note->last; p->count < count; i -= note->step) {
+        if (is_wanted(&all[i], shard->now.wall_ms)) {
+            p->events[p->count++] = all[i].event;
+            p->delay_ms = all[i].confirm_ms;
+        }
+    }
+    send_ping(p, out);
+}
+
+static void free_ping(struct shard *shard, struct reader *r, struct ping *p)
+{
+    r->event_count -= p->count;
+    table_of(shard)->event_count -= p->count;
+    shard_count(shard, confirmations_awaited, -(int64_t)p->count);
+    list_remove(&p->node);
+    free(p);
+}
+
+static void free_if_idle(const struct shard *shard, struct reader *r)
+{
+    if (list_empty(&r->pings)) {
+        free_entry(&r->node, &table_of(shard)->readers);
+    }
+}
+
+static void evict_spare(struct confirm_table *t)
+{
+    struct heap_node *oldest = heap_first(&t->spare);
+
+    heap_remove(&t->spare, oldest);
+    free_entry(&list_entry(oldest, struct confirmation, expiry)->node,
+               &t->confirmations);
+}
+
+/* A full table refuses the new event. If it evicted the oldest, then under a
+ * steady overload none would last until its sink asks. */
+static void store(struct shard *shard,
+                  struct vector_entry event,
+                  uint64_t delay_ms)
+{
+    struct confirm_table *t = table_of(shard);
+    uint64_t due_ms = shard->now.mono_ms + delay_ms + CONFIRM_MARGIN_MS;
+    struct confirmation *e;
+
+    if (confirm_has(shard, event)) {
+        return;
+    }
+    if (t->needed.count == CONFIRM_EVENTS_MAX) {
+        shard_count(shard, confirmations_dropped, 1);
+        return;
+    }
+    if (t->confirmations.count == CONFIRM_EVENTS_MAX) {
+        evict_spare(t);
+    }
+    e = map_add(&t->confirmations, sizeof(*e), bytes_of(&event, sizeof(event)));
+    heap_node_init(&e->expiry);
+    heap_insert(&t->needed, &e->expiry, due_ms - due_ms % EXPIRY_STEP_MS);
+    shard_count(shard, confirmations_held, 1);
+}
+
+/* A client may respond only to the last of several pings. The messages of a
+ * closing client are not read, and one may have been an unsubscribe. */
+void confirm_pong(struct client *c, struct bytes payload)
+{
+    struct reader *r = reader_of(c);
+    uint64_t serial;
+
+    if (r == NULL || !client_subscribes(c) ||
+        payload.len != PREFIX_LEN + sizeof(serial) ||
+        !bytes_starts_with(payload, bytes_text(PREFIX))) {
+        return;
+    }
+    memcpy(&serial, payload.data + PREFIX_LEN, sizeof(serial));
+    if (serial > ping_at(r->pings.prev)->serial) {
+        return;
+    }
+    list_each_safe(node, &r->pings)
+    {
+        struct ping *p = ping_at(node);
+
+        if (p->serial > serial) {
+            break;
+        }
+        for (uint32_t i = 0; i < p->count; i++) {
+            store(c->shard, p->events[i], p->delay_ms);
+        }
+        if (p->subscription != NULL) {
+            replay_trace_receive(p->subscription, p->events, p->count);
+        }
+        free_ping(c->shard, r, p);
+    }
+    free_if_idle(c->shard, r);
+}
+
+void confirm_cancel(const struct client *c, const struct subscription *s)
+{
+    struct reader *r = reader_of(c);
+
+    if (r == NULL) {
+        return;
+    }
+    list_each_safe(node, &r->pings)
+    {
+        if (ping_at(node)->subscription == s) {
+            free_ping(c->shard, r, ping_at(node));
+        }
+    }
+    free_if_idle(c->shard, r);
+}
+
+void confirm_drop(const struct subscription *s)
+{
+    struct reader *r = reader_of(s->client);
+
+    if (r == NULL) {
+        return;
+    }
+    list_each(node, &r->pings)
+    {
+        if (ping_at(node)->subscription == s) {
+            ping_at(node)->subscription = NULL;
+        }
+    }
+}
+
+bool confirm_has(const struct shard *shard, struct vector_entry event)
+{
+    const struct confirm_table *t = table_of(shard);
+
+    return t != NULL &&
+           map_find(&t->confirmations, bytes_of(&event, sizeof(event))) != NULL;
+}
+
+static uint64_t first_ms(const struct heap *h)
+{
+    return h->count > 0 ? heap_first(h)->due : MOMENT_NEVER;
+}
+
+uint64_t confirm_due_ms(const struct shard *shard)
+{
+    const struct confirm_table *t = table_of(shard);
+
+    return t != NULL ? smaller(first_ms(&t->needed), first_ms(&t->spare))
+                     : MOMENT_NEVER;
+}
+
+void confirm_tick(struct shard *shard)
+{
+    struct confirm_table *t = table_of(shard);
+
+    while (t != NULL && first_ms(&t->needed) <= shard->now.mono_ms) {
+        struct heap_node *node = heap_first(&t->needed);
+
+        heap_remove(&t->needed, node);
+        heap_insert(&t->spare, node, node->due + CONFIRM_SPARE_MS);
+        shard_count(shard, confirmations_held, -1);
+    }
+    while (t != NULL && first_ms(&t->spare) <= shard->now.mono_ms) {
+        evict_spare(t);
+    }
+}
