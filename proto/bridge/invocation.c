@@ -85,6 +85,10 @@ void invocation_headers(const struct invocation_caller *caller,
     struct bytes value;
     size_t i = 0;
 
+    if (caller->headers.len > 0) {
+        buffer_append(out, caller->headers);
+        return;
+    }
     if (caller->request != NULL) {
         head = http_request_head(caller->request);
         print_fields(head, out);

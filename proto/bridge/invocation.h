@@ -15,7 +15,8 @@ struct http_request;
 struct invocation_caller {
     const struct http_request *request; /* over HTTP; else NULL, and */
     struct bytes authorization;         /* this object of its message */
-    const char *address;                /* neither of these needs escapes */
+    struct bytes headers;  /* or what invocation_headers() made of them */
+    const char *address;   /* neither of these needs escapes */
     const char *key_id;    /* NULL: it is not known yet, nor are the next */
     struct bytes identity; /* the members of that object; len 0: null */
     bool source_ip;        /* is one more of them */

@@ -34,6 +34,7 @@ libnode_a_SOURCES = \
 	%D%/api/sink_test_api.h \
 	%D%/api/survey_topics.c \
 	%D%/api/survey_topics.h \
+	%D%/auth/access_scope.h \
 	%D%/auth/authority.c \
 	%D%/auth/authority.h \
 	%D%/auth/grant.c \
@@ -239,6 +240,13 @@ libnode_a_SOURCES = \
 	%D%/fanout/subscriber.h \
 	%D%/fanout/subscription.c \
 	%D%/fanout/subscription.h \
+	%D%/access/access.c \
+	%D%/access/access.h \
+	%D%/access/access_context.c \
+	%D%/access/access_context.h \
+	%D%/access/access_question.c \
+	%D%/access/access_question.h \
+	%D%/access/access_state.h \
 	%D%/handler/handler_gate.c \
 	%D%/handler/handler_gate.h \
 	%D%/handler/handler_outcome.c \
@@ -247,6 +255,7 @@ libnode_a_SOURCES = \
 	%D%/handler/handler_publish.h \
 	%D%/handler/handler_run.c \
 	%D%/handler/handler_run.h \
+	%D%/handler/handler_run_caller.c \
 	%D%/handler/handler_source.c \
 	%D%/handler/handler_source.h \
 	%D%/handler/handler_state.h \
@@ -290,6 +299,8 @@ libnode_a_SOURCES = \
 	%D%/mode/mode_jwt.c \
 	%D%/mode/mode_key.c \
 	%D%/mode/mode_key.h \
+	%D%/mode/lambda_void.c \
+	%D%/mode/lambda_void.h \
 	%D%/mode/mode_lambda.c \
 	%D%/mode/mode_lambda.h \
 	%D%/mode/modes.c \
@@ -410,6 +421,8 @@ libnode_a_SOURCES = \
 	%D%/resume/resume.h \
 	%D%/resume/resume_claim.c \
 	%D%/resume/resume_claim.h \
+	%D%/resume/resume_denial.c \
+	%D%/resume/resume_denial.h \
 	%D%/resume/resume_entry.c \
 	%D%/resume/resume_entry.h \
 	%D%/resume/resume_id.c \

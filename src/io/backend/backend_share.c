@@ -6,6 +6,7 @@
 #include "base/buffer.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 struct share_subject {
     struct map_node node;
@@ -23,6 +24,7 @@ void backend_share_init(struct backend_share *s, uint64_t seed)
     map_init(&s->subjects, seed);
     list_init(&s->kept);
     s->bytes = 0;
+    s->generation = 0;
 }
 
 static size_t size_of(const struct share_subject *subject)
@@ -77,6 +79,8 @@ bool backend_share_take(struct backend_share *s,
     if (!call->shared) {
         return false;
     }
+    s->generation += call->voids_shared;
+    memcpy(call->subject, &s->generation, sizeof(s->generation));
     subject = (void *)map_find(&s->subjects, key_of(call));
     if (subject != NULL && list_empty(&subject->kept)) {
         list_push_back(&subject->waiting, &call->node);

@@ -15,6 +15,7 @@ struct backend_share {
     struct map subjects;
     struct list kept;
     size_t bytes;
+    uint64_t generation; /* part of each subject; see call.voids_shared */
 };
 
 void backend_share_init(struct backend_share *s, uint64_t seed);

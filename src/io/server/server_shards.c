@@ -132,6 +132,7 @@ static void complete(struct shard_options *o,
     o->lookup.record = log_locate_record;
     o->refused = tell_refused;
     o->told = tell_news;
+    o->other_shards = common->shard_count - 1;
     o->node = common->node;
     o->registry = common->shared.registry;
     o->progress = &common->progress;

@@ -191,6 +191,13 @@ const struct grant_terms *lease_terms(const struct lease_holder *h)
     return h->lease != NULL ? &h->lease->terms : NULL;
 }
 
+struct bytes lease_question(const struct lease_holder *h)
+{
+    return h->lease != NULL && h->lease->doubt != NULL
+               ? buffer_view(&h->lease->doubt->question)
+               : bytes_of(NULL, 0);
+}
+
 struct bytes lease_user(const struct lease_holder *h, uint8_t *ret_mode)
 {
     const struct lease *lease = h->lease != NULL ? h->lease : h->ended;

@@ -71,6 +71,9 @@ bool lease_exists(const struct lease_table *t, const struct grant_terms *terms);
 /* While it holds them; NULL: it holds none. */
 const struct grant_terms *lease_terms(const struct lease_holder *h);
 
+/* The question of its lease's grant; empty if there is none. */
+struct bytes lease_question(const struct lease_holder *h);
+
 /* The user (grant_user.h) and mode of its lease; empty if it has none. A client
  * or subscription keeps them after lease_take_ended(), until lease_release().
  */

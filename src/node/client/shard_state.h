@@ -52,6 +52,7 @@ struct shard {
     struct publish_accept *publishes;   /* publish_accept.h */
     struct fanout *fanout;              /* fanout_state.h */
     struct handlers *handlers;          /* handler_state.h */
+    struct access_table *accesses;      /* access_state.h */
     struct presences *presences;        /* presence.h */
     struct presence_reporter *reporter; /* presence_event.h; may be NULL */
     struct stream_watches *streams;     /* stream_end.h; may be NULL */

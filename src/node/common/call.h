@@ -41,6 +41,7 @@ struct call {
 
     /* See call_share(). */
     bool shared;
+    bool voids_shared; /* no earlier call may answer this or a later one */
     uint8_t subject[CALL_SUBJECT_BYTES];
     uint64_t lasts_ms;
     call_lasts *lasts;

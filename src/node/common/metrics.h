@@ -182,6 +182,8 @@
     X(handler_failures,                                                        \
       "counter",                                                               \
       "Handler invocations without a usable response")                         \
+    X(subscriptions_suspended, "gauge", "Readers waiting for a recheck")       \
+    X(recheck_context_bytes, "gauge", "Bytes kept to ask onSubscribe again")   \
     X(handler_busy, "counter", "Handler invocations refused by a full queue")  \
     X(handler_queue_bytes, "gauge", "Bytes of requests waiting for handlers")  \
     X(handler_events_dropped, "counter", "Events dropped by handlers")         \

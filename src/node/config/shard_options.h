@@ -242,10 +242,11 @@ enum shard_on_expiry {
 
 struct shard_options {
     uint32_t index;
-    uint64_t node;        /* its identity */
-    uint64_t seed;        /* of its maps */
-    uint64_t random_seed; /* of what need not be secret */
-    uint64_t last_place;  /* of the log, when the shard starts */
+    uint32_t other_shards; /* how many the node has besides this one */
+    uint64_t node;         /* its identity */
+    uint64_t seed;         /* of its maps */
+    uint64_t random_seed;  /* of what need not be secret */
+    uint64_t last_place;   /* of the log, when the shard starts */
 
     /* What the log had when the node started, visible or not; may be NULL. */
     const struct vector *inherited;

@@ -197,7 +197,7 @@ static void fall_behind(struct shard *shard,
         !replay_find_retained(&shard->options, s)) {
         start.position.since_place = REPLAY_SLOW;
     }
-    shard_count(shard, catchup_begun, s->format->live);
+    shard_count(shard, catchup_begun, s->format->live && !s->suspended);
     replay_begin(s, &start);
 }
 
@@ -226,17 +226,19 @@ static __attribute__((noinline, cold)) bool note_burst(struct shard *shard,
 }
 
 /* A send buffer holds many seconds of a slow reader's updates, which newer ones
- * have superseded by the time that it gets them. */
-static __attribute__((noinline)) void shed_slow(struct shard *shard,
-                                                const struct topic *topic,
-                                                const struct walked *walked)
+ * have superseded by the time that it gets them. A suspended reader also leaves
+ * the live ones here, so that walk_topic() need not look. */
+static __attribute__((noinline)) void shed(struct shard *shard,
+                                           const struct topic *topic,
+                                           const struct walked *walked)
 {
     for (size_t i = topic->live_count; i > 0; i--) {
         struct subscription *s = topic->links[i - 1]->subscription;
         const struct client *c = s->client;
 
-        if (c->blocked && s->latest &&
-            shard->now.mono_ms >= c->rare->backlog_ms + BACKLOG_MS_MAX &&
+        if ((s->suspended ||
+             (c->blocked && s->latest &&
+              shard->now.mono_ms >= c->rare->backlog_ms + BACKLOG_MS_MAX)) &&
             walked->event->place > s->after_place && client_subscribes(c)) {
             fall_behind(shard, s, walked);
         }
@@ -416,13 +418,13 @@ void fanout_walk(struct shard *shard, const struct event *event)
         withhold_topic(shard, topics[--count], &walked);
     }
     for (size_t i = 0; i < count; i++) {
-        uint32_t noted = topics[i]->live_count;
         uint16_t slot = topics[i]->metrics_slot;
 
-        if (topics[i]->latest && !list_empty(&shard->queues.blocked)) {
-            shed_slow(shard, topics[i], &walked);
-            noted = topics[i]->live_count;
+        if (f->suspended_count > 0 ||
+            (topics[i]->latest && !list_empty(&shard->queues.blocked))) {
+            shed(shard, topics[i], &walked);
         }
+        uint32_t noted = topics[i]->live_count;
         noted -= walk_topic(shard, topics[i], &walked);
         namespace_metrics_add(
             &shard->options, slot, namespace_deliveries, noted);

@@ -18,8 +18,9 @@ struct fanout {
     struct replay_queue queue; /* of those that are not live */
     struct replay_page page;   /* for one group of them */
 
-    bool tick_waits; /* until the notes of this chunk are sent */
-    bool delays;     /* a topic has had a write delay */
+    bool tick_waits;          /* until the notes of this chunk are sent */
+    bool delays;              /* a topic has had a write delay */
+    uint32_t suspended_count; /* of subscriptions */
 
     uint64_t place;       /* of the last event walked */
     struct vector vector; /* what the events up to there come to */

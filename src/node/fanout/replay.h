@@ -29,6 +29,10 @@ struct replay {
     uint64_t stored_place; /* as in struct replay_start, like the next two */
     bool resumed;
     bool tells_live;
+
+    /* While its subscription is suspended. */
+    bool parked;            /* it is in no list */
+    uint64_t allowed_place; /* it may still read up to here; 0: nothing */
 };
 
 /* Have a live subscription read the log: from that place on, what the cursor

@@ -34,6 +34,9 @@ static void go_on(struct replay *replay, const struct replay_page *page)
 
     replay_advance(replay, &page->next, &page->at);
     list_remove(&replay->node);
+    if (page->barred) {
+        replay->allowed_place = 0;
+    }
     if (page->waits || (!replay_mode_is_back(page->mode) && !page->nulls_left &&
                         page->next.place > shard->fanout->place)) {
         replay_queue_wait(replay);

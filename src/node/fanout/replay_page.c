@@ -64,7 +64,7 @@ static void begin(struct shard *shard,
     page->count = 0;
     replay_queue_room(representative, &page->bytes_max, &page->count_max);
     page->gapped = false;
-    page->ended = false;
+    page->ended = page->barred = false;
     page->corrupt = false;
     page->passes.count = 0;
     page->older = false;
@@ -388,9 +388,15 @@ static void add_records(struct shard *shard,
                         struct replay_page *page,
                         const struct log_page *read)
 {
+    uint64_t allowed = page->representative->allowed_place;
+
     for (size_t i = 0; i < read->count && !page->ended; i++) {
         const struct log_page_record *record = &read->records[i];
 
+        if (allowed != 0 && record->place > allowed) {
+            page->ended = page->barred = true;
+            return;
+        }
         if (is_full(page) || !add_record(shard, page, record)) {
             page->ended = true;
             return;

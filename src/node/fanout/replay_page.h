@@ -37,6 +37,7 @@ struct replay_page {
     bool finished;                 /* its last event ends the members' stream */
     bool gapped;                   /* `gap` comes before its events */
     bool ended;                    /* what comes next is not for this page */
+    bool barred;                   /* and lies beyond their allowed_place */
     bool corrupt;                  /* something was, behind what it has */
     struct answer_gap gap;
 

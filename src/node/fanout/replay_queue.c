@@ -31,6 +31,7 @@ struct group_key {
     uint64_t count_max;
     uint64_t until_end;
     uint64_t bounded;
+    uint64_t allowed_place;
 };
 
 void replay_queue_init(struct replay_queue *queue, uint64_t seed)
@@ -85,6 +86,7 @@ static struct bytes key_of(struct replay_queue *queue,
         .format = (uintptr_t)replay->subscription->format,
         .until_end = replay->subscription->until_end,
         .bounded = replay->before != NULL,
+        .allowed_place = replay->allowed_place,
     };
 
     replay_queue_room(replay, &key.bytes_max, &key.count_max);
@@ -192,6 +194,11 @@ void replay_queue_turn(struct replay *replay)
     struct list *turns = &replay->subscription->client->replays;
     struct list *next = turns;
 
+    replay->parked =
+        replay->subscription->suspended && replay->allowed_place == 0;
+    if (replay->parked) {
+        return;
+    }
     if (replay->position.mode == REPLAY_MODE_LAST && !list_empty(turns)) {
         const struct replay *first =
             list_entry(turns->next, struct replay, node);
@@ -199,6 +206,17 @@ void replay_queue_turn(struct replay *replay)
         next = list_empty(&first->wait_node) ? turns->next : turns->next->next;
     }
     list_push_back(next, &replay->node);
+}
+
+void replay_queue_allow(struct replay *replay, uint64_t place)
+{
+    replay->allowed_place = place;
+    if (replay->parked || !list_empty(&replay->node)) {
+        list_remove(&replay->node);
+        list_remove(&replay->wait_node);
+        replay_queue_turn(replay);
+        replay_queue_offer(replay->subscription->client);
+    }
 }
 
 void replay_queue_add(struct replay *replay)

@@ -45,6 +45,9 @@ void replay_queue_turn(struct replay *replay);
 /* The same, once the shard has walked to where it may begin. */
 void replay_queue_add(struct replay *replay);
 
+/* Set its allowed_place, after its subscription's `suspended` has been set. */
+void replay_queue_allow(struct replay *replay, uint64_t place);
+
 /* Whether either vector of its cursor covers events that its shard lacks. */
 bool replay_queue_is_ahead(const struct replay *replay);
 

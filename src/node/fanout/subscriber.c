@@ -202,6 +202,19 @@ const struct problem_words *subscriber_referral(
     return &room->words;
 }
 
+void subscriber_suspend(struct subscription *s, bool suspended)
+{
+    struct shard *shard = s->client->shard;
+    int change = suspended - s->suspended;
+
+    s->suspended = suspended;
+    shard->fanout->suspended_count += (uint32_t)change;
+    shard_count(shard, subscriptions_suspended, change);
+    if (change != 0 && s->replay != NULL) {
+        replay_queue_allow(s->replay, 0);
+    }
+}
+
 void subscriber_drop(struct subscription *subscription)
 {
     struct client *client = subscription->client;
@@ -213,6 +226,9 @@ void subscriber_drop(struct subscription *subscription)
     replay_trace_end(subscription, NULL);
     if (subscription->replay != NULL) {
         replay_end(subscription->replay);
+    }
+    if (subscription->suspended) {
+        subscriber_suspend(subscription, false);
     }
     shard->fanout->ended.reader_count -= subscription->latest;
     lease_release(&shard->leases, &subscription->lease);

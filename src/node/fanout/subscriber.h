@@ -55,6 +55,10 @@ const struct problem_words *subscriber_referral(
     enum problem problem,
     struct referral *room);
 
+/* A suspended subscription gets no events and no presence. Its events wait in
+ * the log, and it replays them when the suspension ends. */
+void subscriber_suspend(struct subscription *s, bool suspended);
+
 /* It is given nothing any more; its memory is there until the step ends. What
  * was noted for the client is rendered before (delivery.h), unless that goes as
  * well. */

@@ -159,7 +159,7 @@ struct subscription *subscription_new(struct subscription_table *t,
     s = alloc_zero(sizeof(*s) + links_bytes + begin.len + TIME_BYTES);
     s->client = client;
     s->begin_at = (uint16_t)links_bytes;
-    s->link_count = (uint8_t)pattern_count;
+    s->link_count = pattern_count & 63;
     s->id_len = (uint8_t)id.len;
     s->begin_len = (uint8_t)begin.len;
     s->after_place = after_place;

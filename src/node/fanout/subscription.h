@@ -52,7 +52,9 @@ struct subscription {
     uint64_t after_place;      /* has seen, or need not see, all up to here */
     uint64_t trace;            /* replay_trace.h */
     uint16_t begin_at;         /* offset from `links` of subscription_begin() */
-    uint8_t link_count;
+    uint8_t link_count : 6;
+    bool decided : 1;   /* the application has allowed it (access.h) */
+    bool suspended : 1; /* see subscriber_suspend() */
     uint8_t id_len;
     uint8_t begin_len;
     uint8_t more_rights; /* that it needs besides, a bit each */

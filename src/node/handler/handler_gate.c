@@ -15,18 +15,24 @@
 #include <stdlib.h>
 
 struct handler_gate {
+    struct list node;
     struct shard *shard;
     uint64_t client_id;
     size_t awaited;
     bool returning;
+    bool voided;
+    bool repeated; /* after a voided one */
+    bool denied;
+    uint64_t api;      /* its mark */
+    uint32_t users[2]; /* of the grant and of the connection */
     enum problem problem;
     struct problem_words *words;
 
     /* For the record of a refusal. */
     struct channel_name channel; /* len 0: there are several */
-    uint8_t mode;
-    struct bytes user;    /* behind this */
-    struct bytes message; /* likewise */
+    struct grant who;            /* see handler_gate_denied() */
+    struct bytes user;           /* behind this */
+    struct bytes message;        /* likewise */
 };
 
 /* The handler's own words may hold anything, so they are not recorded. */
@@ -53,9 +59,11 @@ static void open_gate(const struct handler_gate *gate)
                 .channel = gate->channel.len > 0 ? &gate->channel : NULL,
                 .reason = reason_of(gate->problem),
                 .user = gate->user,
-                .mode = gate->mode});
+                .mode = (uint8_t)gate->who.terms.mode});
+        shard->handlers->passing = gate;
         client_go_on(
             c, CLIENT_GATE_PASSING, gate->message, gate->problem, gate->words);
+        shard->handlers->passing = NULL;
     }
 }
 
@@ -70,6 +78,7 @@ static void take_verdict(struct handler_gate *gate,
     } else {
         gate->problem = verdict->problem;
         gate->words = verdict->words;
+        gate->denied = !verdict->outage;
     }
 }
 
@@ -86,6 +95,8 @@ static void on_verdict(void *owner, const struct handler_verdict *verdict)
     if (verdict != NULL) {
         open_gate(gate);
     }
+    list_remove(&gate->node);
+    buffer_done(&gate->who.identity);
     free(gate->words);
     free(gate);
 }
@@ -100,13 +111,22 @@ static struct handler_gate *close_gate(struct client *c,
     struct handler_gate *gate =
         alloc_zero(sizeof(*gate) + user.len + message.len);
     uint8_t *behind = (uint8_t *)(gate + 1);
+    uint8_t mode;
 
     gate->shard = c->shard;
     gate->client_id = c->id;
     gate->channel = *channel;
-    gate->mode = (uint8_t)grant->terms.mode;
+    gate->who.terms = grant->terms;
+    gate->who.is_iam_role = grant->is_iam_role;
+    buffer_init(&gate->who.identity, grant->identity.len);
+    buffer_append(&gate->who.identity, buffer_view(&grant->identity));
     gate->user = bytes_keep(&behind, user);
     gate->message = bytes_keep(&behind, message);
+    gate->repeated = c->gate == CLIENT_GATE_PASSING;
+    gate->api = shard_api_of(c)->api.mark;
+    gate->users[0] = access_scope_user(user);
+    gate->users[1] = access_scope_user(lease_user(&c->lease, &mode));
+    list_push_back(&c->shard->handlers->gates, &gate->node);
     client_pause(c);
     return gate;
 }
@@ -123,10 +143,11 @@ bool handler_gate(struct client *client,
     struct bytes message = msg != NULL ? msg->text : none;
     struct handler_gate *gate = NULL;
     bool busy = false;
+    bool passing = client->gate == CLIENT_GATE_PASSING;
+    bool asks = !passing || (handler_gate_is_void(client) &&
+                             !client->shard->handlers->passing->repeated);
 
-    for (size_t i = 0;
-         client->gate != CLIENT_GATE_PASSING && !busy && i < pattern_count;
-         i++) {
+    for (size_t i = 0; asks && !busy && i < pattern_count; i++) {
         struct handler *handler =
             shard_rules_of(client->shard, &patterns[i])->handler;
         struct handler_run *run;
@@ -136,6 +157,9 @@ bool handler_gate(struct client *client,
             continue;
         }
         waits = handler->hooks[HANDLER_SUBSCRIBE].invoke != HANDLER_EVENT;
+        if (!waits && passing) {
+            continue; /* it has been notified */
+        }
         run = handler_run_new(
             client, grants[i], handler, HANDLER_SUBSCRIBE, &patterns[i], msg);
         if (!handler_run_admit(run, message.len)) {
@@ -158,4 +182,36 @@ bool handler_gate(struct client *client,
     }
     *ret_problem = gate == NULL && busy ? PROBLEM_BUSY : PROBLEM_NONE;
     return gate == NULL && !busy;
+}
+
+void handler_gate_void(struct shard *shard, const struct access_scope *scope)
+{
+    uint64_t api = apis_at(shard->options.config, scope->api)->api.mark;
+
+    list_each(node, &shard->handlers->gates)
+    {
+        struct handler_gate *gate = list_entry(node, struct handler_gate, node);
+
+        if ((scope->every_api || gate->api == api) &&
+            (scope->user == 0 || scope->user == gate->users[0] ||
+             scope->user == gate->users[1]) &&
+            (gate->channel.len == 0 ||
+             access_scope_overlaps(scope, &gate->channel))) {
+            gate->voided = true;
+        }
+    }
+}
+
+bool handler_gate_is_void(const struct client *client)
+{
+    return client->gate == CLIENT_GATE_PASSING &&
+           client->shard->handlers->passing->voided;
+}
+
+const struct grant *handler_gate_denied(const struct client *client)
+{
+    return client->gate == CLIENT_GATE_PASSING &&
+                   client->shard->handlers->passing->denied
+               ? &client->shard->handlers->passing->who
+               : NULL;
 }

@@ -9,10 +9,12 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/appsync/problem.h"
+#include "src/node/auth/access_scope.h"
 #include "src/node/auth/grant.h"
 
 struct client;
 struct grant;
+struct shard;
 
 struct handler_reader {
     const struct client_msg *msg; /* of a WebSocket, or NULL */
@@ -31,5 +33,15 @@ bool handler_gate(struct client *client,
                   size_t pattern_count,
                   const struct handler_reader *reader,
                   enum problem *ret_problem);
+
+/* Void the awaited decisions of a scope. Each is requested once more. If that
+ * one is voided too, the client passes, so that repeated rechecks cannot keep
+ * it out, and handler_gate_is_void() says that it must not be sent anything. */
+void handler_gate_void(struct shard *shard, const struct access_scope *scope);
+bool handler_gate_is_void(const struct client *client);
+
+/* During a protocol's `judged`: the grant that a handler has denied, with only
+ * its terms and identity; or NULL. */
+const struct grant *handler_gate_denied(const struct client *client);
 
 #endif

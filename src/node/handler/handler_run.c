@@ -47,6 +47,7 @@ struct handlers *handler_run_table_new(uint64_t seed)
     struct handlers *all = alloc_zero(sizeof(*all));
 
     list_init(&all->runs);
+    list_init(&all->gates);
     map_init(&all->lanes, seed);
     all->random = hash_seeded(bytes_text("ids"), seed);
     return all;
@@ -85,29 +86,16 @@ void handler_run_table_free(struct handlers *all)
     free(all);
 }
 
-struct handler_run *handler_run_new(struct client *client,
+struct handler_run *handler_run_for(struct client *client,
                                     const struct grant *grant,
                                     struct handler *handler,
                                     enum handler_operation operation,
                                     const struct channel_name *channel,
-                                    const struct client_msg *msg)
+                                    const struct invocation_caller *caller)
 {
     struct handler_run *run = alloc_zero(sizeof(*run));
-    char address[IP_TEXT_BYTES_MAX];
     struct channel_name room;
-    struct invocation_caller caller = {
-        .request = client->request,
-        .authorization =
-            msg != NULL ? msg->authorization.text : bytes_of(NULL, 0),
-        .ends = msg != NULL && operation == HANDLER_PUBLISH &&
-                (msg->end || msg->ends_later),
-        .address = address,
-        .key_id = grant->id,
-        .identity = buffer_view(&grant->identity),
-        .source_ip = grant->terms.mode != AUTH_AWS_LAMBDA};
 
-    ip_print(&client->address, address);
-    client_uuid(client, caller.connection_id);
     run->shard = client->shard;
     run->handler = handler_ref(handler);
     run->operation = operation;
@@ -123,7 +111,7 @@ struct handler_run *handler_run_new(struct client *client,
     buffer_init(&run->ids, CLIENT_MSG_EVENTS_MOST * TEXT_UUID_LEN);
     list_push_back(&run->shard->handlers->runs, &run->node);
     invocation_begin(&run->invocation,
-                     &caller,
+                     caller,
                      channel_name_unscoped(channel, &room),
                      operation == HANDLER_PUBLISH);
     return run;

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "proto/appsync/channel_name.h"
+#include "proto/proxy/ip.h"
 #include "src/node/auth/grant.h"
 #include "src/node/config/handler.h"
 #include "src/node/handler/handler_state.h"
@@ -27,6 +28,20 @@ struct handler_run *handler_run_new(struct client *client,
                                     enum handler_operation operation,
                                     const struct channel_name *channel,
                                     const struct client_msg *msg);
+
+/* The two halves of that, for a caller that keeps the headers. `ret` borrows
+ * from all other arguments. */
+void handler_run_caller(const struct client *client,
+                        const struct grant *grant,
+                        const struct client_msg *msg,
+                        char address[IP_TEXT_BYTES_MAX],
+                        struct invocation_caller *ret);
+struct handler_run *handler_run_for(struct client *client,
+                                    const struct grant *grant,
+                                    struct handler *handler,
+                                    enum handler_operation operation,
+                                    const struct channel_name *channel,
+                                    const struct invocation_caller *caller);
 
 /* Give it an event of the publish, which gets an id. */
 void handler_run_add(struct handler_run *run,

@@ -17,7 +17,9 @@ struct shard;
 
 struct handlers {
     struct list runs;
-    struct map lanes; /* handler_publish.c */
+    struct list gates;                  /* handler_gate.c, as the next */
+    const struct handler_gate *passing; /* may be NULL */
+    struct map lanes;                   /* handler_publish.c */
     uint64_t random;
     struct handler_outcome_ring stored;
     struct handler_outcome_ring unstored;

@@ -7,6 +7,7 @@
 #include "proto/appsync/answer.h"
 #include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
+#include "src/node/access/access.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/lease.h"
 #include "src/node/auth/token.h"
@@ -177,6 +178,7 @@ static void presence(struct subscription *s, struct bytes json)
 
 static void dropped(struct subscription *s)
 {
+    access_drop(s);
     stream_end_drop(s);
     presence_leave(s);
     connection_event_subscription(s, "unsubscribed");
@@ -250,14 +252,14 @@ static void close_errand(struct client *c)
 }
 
 /* An authorizer has a verdict for each channel; `s` holds the last one's. */
-static void hold_others(struct subscription *s,
-                        const struct stream_request *request)
+static const struct lease_further *hold_others(
+    struct subscription *s, const struct stream_request *request)
 {
     size_t count = request->pattern_count - 1;
     struct stream_errand *e;
 
     if (request->grants[0] == request->grants[count]) {
-        return;
+        return NULL;
     }
     e = errand_begin(
         s->client, sizeof(*e) + count * sizeof(e->leases[0]), close_errand);
@@ -271,6 +273,7 @@ static void hold_others(struct subscription *s,
                    LEASE_FURTHER,
                    request->grants[e->count]);
     }
+    return e->leases;
 }
 
 static void begin(struct client *c,
@@ -293,10 +296,10 @@ static void begin(struct client *c,
     connection_record_open(c);
     connection_event_connected(c, request->grant);
     connection_event_subscription(s, "subscribed");
+    c->protocol = &protocol;
+    access_admit(s, request->grants, NULL, hold_others(s, request));
     http_request_free(c->request);
     c->request = NULL;
-    c->protocol = &protocol;
-    hold_others(s, request);
     c->state = CLIENT_STREAM;
     client_wait_stop(c);
     shard_keepalive(c, now, KEEPALIVE_MS);

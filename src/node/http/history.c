@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
+#include "src/node/access/access.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/referral.h"
@@ -233,6 +234,7 @@ static void dropped(struct subscription *s)
     struct history *h = s->client->history;
 
     s->client->history = NULL;
+    access_drop(s);
     stream_end_drop(s);
     buffer_done(&h->body);
     free(h->previous);
@@ -383,6 +385,10 @@ void history_timeout(struct client *client, struct moment now)
         history_fail(client, now, PROBLEM_BEFORE_BEHIND);
         return;
     }
+    if (replay != NULL && replay->parked && replay->position.back.last > 0) {
+        history_fail(client, now, PROBLEM_BUSY); /* it has no start yet */
+        return;
+    }
     if (replay == NULL && client->history->subscription->latest) {
         replay_ended_update(
             &client->shard->fanout->ended, NULL, &client->history->marks);
@@ -425,6 +431,7 @@ static void begin(struct client *client,
     if (s->latest && start->marks != NULL) {
         h->marks = *start->marks;
     }
+    access_admit(s, &grant, NULL, NULL);
     h->subscription = s;
     client->history = h;
     client->state = CLIENT_HISTORY;

@@ -86,7 +86,10 @@ struct modes {
     struct map inquiries;
     size_t inquiry_bytes;
     size_t doubts;
-    uint32_t verdicts; /* that have come */
+    uint32_t verdicts; /* that have come, and rechecks */
+    bool has_asked;
+    bool names_users;  /* a verdict has named its user */
+    bool voids_shared; /* for its next call */
     uint64_t random;
 };
 

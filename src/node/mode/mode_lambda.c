@@ -30,6 +30,7 @@
 #include "src/node/common/metrics.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/shard_options.h"
+#include "src/node/mode/lambda_void.h"
 
 #include <stdlib.h>
 
@@ -45,21 +46,8 @@
 #define DOUBT_MS_MIN 250
 #define DOUBT_FAILED_MS 5000
 
-struct lambda_verdict {
-    struct grant_cache_entry cached;
-    enum problem problem;
-    uint32_t number;
-    uint64_t stale_ms;
-    bool used;
-};
-
-struct lambda_inquiry {
-    struct map_node node; /* by its subject */
-    struct modes *modes;
-    struct buffer question;
-    struct list waiters;
-    bool doubt; /* a lease waits for it */
-};
+/* An inquiry that meets more rechecks than this is void, whatever its user. */
+#define RECHECKS_MAX 256
 
 static struct grant_cache_key key_of(const struct modes *m,
                                      struct bytes subject)
@@ -158,6 +146,7 @@ static void end_inquiry(struct map_node *node, void *context)
     list_splice_back(&m->woken, &i->waiters);
     map_remove(&m->inquiries, node);
     buffer_wipe(&i->question);
+    buffer_done(&i->rechecked);
     free(i);
 }
 
@@ -212,6 +201,7 @@ static void on_verdict(void *owner, const struct call *call)
     verdict->problem = problem;
     verdict->number = ++m->verdicts;
     verdict->stale_ms = m->now->mono_ms + left_ms;
+    lambda_void_arrived(i, verdict);
     end_inquiry(&i->node, m);
 }
 
@@ -231,6 +221,8 @@ static struct lambda_inquiry *inquire(struct modes *m,
     }
     i = alloc_zero(sizeof(*i));
     i->modes = m;
+    i->asked = m->verdicts;
+    buffer_init(&i->rechecked, RECHECKS_MAX * sizeof(uint32_t));
     list_init(&i->waiters);
     buffer_init(&i->question, question.len);
     buffer_append(&i->question, question);
@@ -241,6 +233,9 @@ static struct lambda_inquiry *inquire(struct modes *m,
 
     call = call_new(m->calls, rules->lambda, on_verdict, i);
     call_share(call, subject, rules->options.lambda_ttl_ms, lasts_ms);
+    call->voids_shared = m->voids_shared;
+    m->voids_shared = false;
+    m->has_asked = true;
     splitmix_uuid(&m->random, call->id);
     buffer_text(&call->fields, "content-type: application/json\n");
     buffer_append(&call->body, request);
@@ -308,12 +303,20 @@ static struct bytes subject_of(struct modes *m, const struct mode_ask *ask)
     return buffer_view(&m->text);
 }
 
+static struct lambda_verdict *find(struct modes *m,
+                                   const struct grant_cache_key *key)
+{
+    struct lambda_verdict *v = grant_cache_find(&m->grants, key);
+
+    return v != NULL ? v : grant_cache_find(&m->denials, key);
+}
+
 static bool serves(const struct modes *m,
                    const struct lambda_verdict *v,
                    const struct mode_ask *ask)
 {
     return v != NULL &&
-           (m->now->mono_ms < v->stale_ms ||
+           ((m->now->mono_ms < v->stale_ms && !v->voided) ||
             (ask->waited && (int32_t)(v->number - ask->verdicts) > 0));
 }
 
@@ -335,8 +338,7 @@ static bool check_verdict(struct modes *m,
         return regex_matches(rules->lambda_token, token);
     }
     key = key_of(m, subject_of(m, ask));
-    v = grant_cache_find(&m->grants, &key);
-    v = v != NULL ? v : grant_cache_find(&m->denials, &key);
+    v = find(m, &key);
     if (!serves(m, v, ask)) {
         return regex_matches(rules->lambda_token, token) &&
                ask_anew(m, ask, key.text, ret);
@@ -358,6 +360,48 @@ static bool vouches(struct modes *m, const struct grant_terms *terms)
 }
 
 const struct mode mode_lambda = {check_verdict, vouches};
+
+static struct lambda_verdict *verdict_of(struct modes *m,
+                                         const struct lease_holder *holder)
+{
+    struct bytes question = lease_question(holder);
+    struct grant_cache_key key;
+    struct bytes subject;
+
+    if (!bytes_take_blob(&question, &subject)) {
+        return NULL;
+    }
+    key = key_of(m, subject);
+    return find(m, &key);
+}
+
+const struct grant *mode_lambda_grant(struct modes *m,
+                                      const struct lease_holder *holder)
+{
+    const struct lambda_verdict *v = verdict_of(m, holder);
+
+    return v != NULL ? &v->cached.grant : NULL;
+}
+
+enum problem mode_lambda_ask_again(struct modes *m,
+                                   const struct lease_holder *holder,
+                                   uint32_t since,
+                                   const struct grant **ret)
+{
+    const struct lambda_verdict *v = verdict_of(m, holder);
+    const struct auth_rules *rules =
+        apis_authorizer(m->options->config, lease_terms(holder)->source);
+
+    if (v != NULL && v->asked - since <= m->verdicts - since) {
+        *ret = &v->cached.grant;
+        return v->problem;
+    }
+    if (rules == NULL) {
+        return PROBLEM_AUTHORIZER;
+    }
+    (void)inquire(m, rules, lease_question(holder));
+    return PROBLEM_PENDING;
+}
 
 void mode_lambda_tick(struct modes *m)
 {

@@ -5,9 +5,29 @@
 #ifndef NODE_MODE_MODE_LAMBDA_H
 #define NODE_MODE_MODE_LAMBDA_H
 
+#include "src/node/auth/access_scope.h"
 #include "src/node/mode/mode.h"
 
 #define MODE_LAMBDA_TOKEN_BYTES_MAX 8192
+
+/* Void the cached and the awaited verdicts of a scope. They still serve the
+ * requests that were already waiting, so repeated rechecks starve none. */
+void mode_lambda_void(struct modes *m, const struct access_scope *scope);
+
+/* Whether a grant of modes_check() comes from such a verdict. */
+bool mode_lambda_is_void(const struct grant *grant);
+
+/* Get a verdict on the holder's lease that was requested after m->verdicts was
+ * `since`. PROBLEM_PENDING: call again when m->verdicts has changed. A denial
+ * ends the lease. `*ret` is borrowed from the cache. */
+enum problem mode_lambda_ask_again(struct modes *m,
+                                   const struct lease_holder *holder,
+                                   uint32_t since,
+                                   const struct grant **ret);
+
+/* The cached grant of an authorizer behind the holder's lease, or NULL. */
+const struct grant *mode_lambda_grant(struct modes *m,
+                                      const struct lease_holder *holder);
 
 void mode_lambda_tick(struct modes *m);
 uint64_t mode_lambda_due_ms(const struct modes *m);

@@ -131,9 +131,11 @@ static struct bytes catch_up(struct presences *all, struct presence *p)
     return buffer_view(&all->text);
 }
 
-static bool can_receive(const struct client *c)
+static bool can_receive(const struct subscription *s)
 {
-    return client_subscribes(c) &&
+    const struct client *c = s->client;
+
+    return client_subscribes(c) && !s->suspended &&
            c->out.len <= c->shard->options.rules.limits->send_buffer_max;
 }
 
@@ -150,7 +152,7 @@ static void tell(struct presences *all,
         if (mere_count && p->count == w->view.count) {
             continue;
         }
-        if (can_receive(s->client)) {
+        if (can_receive(s)) {
             p->count = (uint32_t)w->view.count;
             s->format->presence(s, buffer_view(&all->text));
         } else {
@@ -328,7 +330,7 @@ struct bytes presence_greeting(struct subscription *s)
 {
     struct presence *p = s->presence;
 
-    if (p == NULL || p->watch == NULL) {
+    if (p == NULL || p->watch == NULL || s->suspended) {
         return bytes_of(NULL, 0);
     }
     return catch_up(s->client->shard->presences, p);
@@ -443,7 +445,7 @@ static void look(struct shard *shard, struct presence_watch *w)
         struct presence *p = list_entry(node, struct presence, watcher);
         struct subscription *s = p->subscription;
 
-        if (can_receive(s->client)) {
+        if (can_receive(s)) {
             s->format->presence(s, catch_up(shard->presences, p));
         } else {
             schedule(shard->presences, w);

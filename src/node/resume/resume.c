@@ -126,7 +126,7 @@ static void track(struct subscription *s,
         return;
     }
     if (claim->waits) {
-        resume_user_ask(shard, claim->key, false);
+        resume_user_ask(shard, claim->key, claim->denied_ms, false);
     }
     resume_entry_write(e,
                        resume_entry_covers(e, shard->resumes->mark)

@@ -16,6 +16,9 @@
 
 #define NAME_BYTES_MAX 1024
 
+/* A record can end this long after a recheck, such as that of a dead node. */
+#define DENIAL_MS_MAX 600000
+
 /* An authorizer's token is opaque, and a renewed one is a different token. The
  * context in the authorizer's response is all that identifies its user. */
 static uint64_t user_of(const struct grant *g)
@@ -52,7 +55,22 @@ static struct resume_key key_of(const struct client *c,
     return key;
 }
 
-static bool names_user(const struct grant *g)
+uint64_t resume_claim_principal(const struct client *c, const struct grant *g)
+{
+    static const struct channel_name none;
+
+    return key_of(c, g, bytes_of(NULL, 0), &none).principal;
+}
+
+/* The flipped bit moves it out of the group of the channel's siblings. */
+struct resume_key resume_claim_barrier(uint64_t principal,
+                                       const struct channel_name *pattern)
+{
+    return (struct resume_key){
+        principal, hash_name(channel_name_view(pattern)) ^ UINT64_C(1) << 63};
+}
+
+bool resume_claim_names_user(const struct grant *g)
 {
     AUTO_FREE char *user = grant_user_named(g);
 
@@ -101,13 +119,20 @@ bool resume_claim_init(struct resume_claim *ret,
     ret->may_lack_values = ret->by_value || rules->resume_after_unsubscribe;
     ret->by_user = !ret->by_value &&
                    rules->resume_by == NAMESPACE_RESUME_BY_USER &&
-                   names_user(auth->grant);
+                   resume_claim_names_user(auth->grant);
     if (!ret->random && !ret->by_user) {
         return false;
     }
     ret->stamp = resume_entry_next_claim(shard, 0);
     ret->keys[0] =
         key_of(c, auth->grant, value.len > 0 ? value : msg->id, pattern);
+    ret->follows_recheck = shard->resumes->rechecked_ms != 0 &&
+                           shard->now.wall_ms < shard->resumes->rechecked_ms +
+                                                    rules->resume_ms +
+                                                    DENIAL_MS_MAX;
+    if (ret->follows_recheck && resume_claim_names_user(auth->grant)) {
+        ret->barrier = resume_claim_barrier(ret->keys[0].principal, pattern);
+    }
     if (ret->by_value) {
         for (; ret->key_count < RESUME_ENTRY_VALUE_KEYS; ret->key_count++) {
             ret->keys[ret->key_count] = ret->keys[0];
@@ -129,6 +154,10 @@ void resume_claim_look_up(struct resume_claim *claim, struct shard *shard)
                        ? claim->key_count
                        : smaller(claim->key_count, 2);
 
+    if (shard->options.clustered && claim->barrier.principal != 0) {
+        (void)resume_lookup_begin(
+            shard->options.resumes, shard->now.mono_ms, claim->barrier, false);
+    }
     for (size_t i = 0; shard->options.clustered && i < count; i++) {
         bool siblings = claim->by_user && i == 1;
 
@@ -170,7 +199,14 @@ bool resume_claim_find(struct resume_claim *claim,
                        struct vector *ret_at)
 {
     const struct shard *shard = c->shard;
+    struct resume_record barrier;
 
+    if (claim->barrier.principal != 0 &&
+        resume_record_get(
+            shard->options.resumes, 0, claim->barrier, &barrier, NULL) !=
+            RESUME_RECORD_MISSING) {
+        claim->denied_ms = barrier.written_ms;
+    }
     choose_key(claim, c);
     for (size_t i = 0; claim->random && i < claim->key_count; i++) {
         if (claim->by_value && resume_entry_uses(c, claim->keys[i])) {
@@ -184,6 +220,10 @@ bool resume_claim_find(struct resume_claim *claim,
         if (claim->provided &&
             claim->earlier.claim == resume_weak_claim(claim) &&
             claim->earlier.owner == shard->resumes->owner) {
+            claim->age = RESUME_RECORD_MISSING;
+        }
+        if (claim->age != RESUME_RECORD_MISSING &&
+            resume_is_barred(&claim->earlier, claim->denied_ms)) {
             claim->age = RESUME_RECORD_MISSING;
         }
         if (claim->age != RESUME_RECORD_MISSING) {

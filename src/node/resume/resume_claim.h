@@ -8,6 +8,15 @@
 struct authorization;
 struct channel_name;
 struct client_msg;
+struct grant;
+
+/* The principal of a grant's keys, and whether that is a single user. */
+uint64_t resume_claim_principal(const struct client *c, const struct grant *g);
+bool resume_claim_names_user(const struct grant *g);
+
+/* The key of a barrier (resume_denial.h). */
+struct resume_key resume_claim_barrier(uint64_t principal,
+                                       const struct channel_name *pattern);
 
 /* For a subscribe that asks for no cursors and no replay. False: it is not
  * resumable. */

@@ -232,7 +232,7 @@ void resume_session_drop(struct subscription *s)
     }
     if (claim != NULL && claim->provided && claim->by_user &&
         record_of(claim, &record)) {
-        resume_user_ask(s->client->shard, record.key, true);
+        resume_user_ask(s->client->shard, record.key, 0, true);
     }
     if (e == NULL) {
         return;
@@ -245,7 +245,7 @@ void resume_session_drop(struct subscription *s)
     }
 }
 
-static void forget(struct subscription *s)
+void resume_session_forget(struct subscription *s)
 {
     struct shard *shard = s->client->shard;
     AUTO_FREE struct resume_claim *claim = take_claim(s);
@@ -279,7 +279,7 @@ void resume_session_cancel(struct subscription *s)
     subscription_pattern(s, &pattern);
     rules = shard_rules_of(s->client->shard, &pattern);
     if (rules == NULL || !rules->resume_after_unsubscribe) {
-        forget(s);
+        resume_session_forget(s);
     } else if (e != NULL) {
         replay_trace_confirm(s, e->confirmed->at);
         resume_session_finish(e);

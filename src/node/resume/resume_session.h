@@ -37,6 +37,9 @@ void resume_session_drop(struct subscription *s);
  * namespace has resume_after_unsubscribe. Call it before the drop. */
 void resume_session_cancel(struct subscription *s);
 
+/* The same, whatever the namespace says. */
+void resume_session_forget(struct subscription *s);
+
 /* The connection has ended: write the last positions and free the session. */
 void resume_session_end(struct client *c);
 

@@ -21,6 +21,11 @@ struct resume_claim {
     struct resume_key keys[RESUME_ENTRY_VALUE_KEYS];
     size_t key_count;
 
+    /* See resume_denial.h. */
+    bool follows_recheck;
+    struct resume_key barrier; /* its principal is 0 if there can be none */
+    uint64_t denied_ms;        /* the time of the barrier, or 0 */
+
     /* During its lookup. */
     struct list node; /* in its session */
     struct subscription *subscription;
@@ -41,6 +46,15 @@ struct resume_claim {
 static inline uint64_t resume_weak_claim(const struct resume_claim *claim)
 {
     return RESUME_RECORD_WEAK - event_sequence_ms(claim->stamp);
+}
+
+/* Whether a barrier of that time invalidates the record. */
+static inline bool resume_is_barred(const struct resume_record *r,
+                                    uint64_t denied_ms)
+{
+    return denied_ms > (r->claim < RESUME_RECORD_WEAK
+                            ? RESUME_RECORD_WEAK - r->claim
+                            : event_sequence_ms(r->claim));
 }
 
 /* A connection that has had a resumable subscription. */
@@ -78,6 +92,7 @@ struct resume_table {
     bool calm;        /* every entry follows the mark, and awaits nothing */
 
     uint64_t sweep_ms;
+    uint64_t rechecked_ms; /* wall time of the last recheck, or 0 */
 };
 
 #endif

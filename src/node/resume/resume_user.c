@@ -15,6 +15,7 @@ struct question {
     struct list node;
     struct resume_key key; /* of the subscription that asks */
     uint64_t stamp;        /* see resume_record_ask() */
+    uint64_t denied_ms;
     unsigned rounds_left;
     bool provisional;
 };
@@ -65,6 +66,7 @@ static void add_lost(struct siblings *s,
 static bool survey(const struct shard *shard,
                    struct resume_key key,
                    const struct question *asker,
+                   uint64_t denied_ms,
                    struct siblings *ret)
 {
     struct resume_store *store = shard->options.resumes;
@@ -80,7 +82,8 @@ static bool survey(const struct shard *shard,
         enum resume_record_age age = resume_record_get(
             store, shard->now.wall_ms, all.keys[i], &record, &at);
 
-        if (record.key.subscription == key.subscription) {
+        if (record.key.subscription == key.subscription ||
+            resume_is_barred(&record, denied_ms)) {
             continue;
         }
         if (age == RESUME_RECORD_EXPIRED) {
@@ -117,7 +120,8 @@ bool resume_user_find(const struct shard *shard,
 {
     struct siblings s;
 
-    if (survey(shard, claim->keys[1], NULL, &s) && !s.lost_is_open) {
+    if (survey(shard, claim->keys[1], NULL, claim->denied_ms, &s) &&
+        !s.lost_is_open) {
         claim->age = RESUME_RECORD_VALID;
         claim->earlier = s.best;
         claim->takes_sibling = true;
@@ -166,6 +170,7 @@ void resume_user_take(struct shard *shard, struct resume_key key)
 
 void resume_user_ask(struct shard *shard,
                      struct resume_key key,
+                     uint64_t denied_ms,
                      bool provisional)
 {
     struct question *q = alloc_raw(sizeof(*q));
@@ -173,6 +178,7 @@ void resume_user_ask(struct shard *shard,
 
     *q = (struct question){.key = key,
                            .stamp = resume_entry_next_claim(shard, 0),
+                           .denied_ms = denied_ms,
                            .rounds_left = RESUME_USER_WAIT_ROUNDS,
                            .provisional = provisional};
     list_push_back(&shard->resumes->questions, &q->node);
@@ -188,7 +194,7 @@ void resume_user_ask(struct shard *shard,
 static void settle(struct shard *shard, struct question *q)
 {
     struct siblings s;
-    bool found = survey(shard, q->key, q, &s);
+    bool found = survey(shard, q->key, q, q->denied_ms, &s);
 
     if (--q->rounds_left > 0 && s.lost_is_open) {
         (void)resume_lookup_begin(

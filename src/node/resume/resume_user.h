@@ -39,6 +39,7 @@ struct resume_key resume_user_taken_key(struct resume_key key);
  * ended during its lookup and left a `provisional` record. */
 void resume_user_ask(struct shard *shard,
                      struct resume_key key,
+                     uint64_t denied_ms,
                      bool provisional);
 
 /* Continue the shard's questions, once in each round; and free them. */

@@ -6,6 +6,7 @@
 #include "base/event/event.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/key/rights.h"
+#include "src/node/access/access.h"
 #include "src/node/auth/lease.h"
 #include "src/node/client/arrival.h"
 #include "src/node/client/audit.h"
@@ -41,6 +42,11 @@ static void tell(const struct client *c,
 void rules_end_client(struct client *c, enum problem problem)
 {
     tell(c, RIGHT_CONNECT, NULL, problem);
+    list_each(node, &c->subscriptions)
+    {
+        access_refuse(list_entry(node, struct subscription, client_node),
+                      problem);
+    }
     c->protocol->expire(c, c->shard->now, problem);
 }
 
@@ -56,6 +62,7 @@ void rules_end_subscription(struct subscription *s, enum problem problem)
          s->link_count == 1 ? &pattern : NULL,
          problem);
     presence_revoke(s);
+    access_refuse(s, problem);
     s->format->end(s, s->client->shard->now, problem);
 }
 

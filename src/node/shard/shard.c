@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/larger.h"
+#include "src/node/access/access.h"
 #include "src/node/api/http_api.h"
 #include "src/node/auth/lease.h"
 #include "src/node/client/arrival.h"
@@ -81,6 +82,7 @@ struct shard *shard_new(const struct shard_options *options)
     shard->parsers->limits.streams = line_request_asked;
     call_table_init(&shard->calls, options->index);
     shard->handlers = handler_run_table_new(options->seed);
+    shard->accesses = access_table_new(options->seed);
     shard->presences = presence_table_new(options->seed);
     shard->walk = walk_new();
     resume_table_init(shard);
@@ -114,6 +116,7 @@ void shard_free(struct shard *shard)
     presence_event_free(shard);
     presence_table_free(shard);
     handler_run_table_free(shard->handlers);
+    access_table_free(shard->accesses);
     modes_done(&shard->modes);
     authorize_wake(shard, true);
     call_table_done(&shard->calls);

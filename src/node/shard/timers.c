@@ -3,6 +3,7 @@
 #include "src/node/shard/timers.h"
 
 #include "base/larger.h"
+#include "src/node/access/access_question.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/confirm.h"
@@ -18,6 +19,7 @@
 #include "src/node/shard/deadline.h"
 #include "src/node/shard/drain.h"
 #include "src/node/shard/receive.h"
+#include "src/node/shard/rules.h"
 #include "src/node/sink/sink_table.h"
 #include "src/node/stream/stream_end.h"
 
@@ -47,6 +49,11 @@ static void tick_deadlines(struct shard *shard)
     deadline_expire(shard, shard->now);
 }
 
+static void tick_access(struct shard *shard)
+{
+    access_question_tick(shard, rules_end_subscription);
+}
+
 static uint64_t due_resume(const struct shard *shard)
 {
     return shard->resume_due_ms;
@@ -67,6 +74,7 @@ static const struct {
     {receive_due_ms, tick_receive},
     {due_modes, tick_modes},
     {deadline_next_ms, tick_deadlines},
+    {access_question_due_ms, tick_access},
     {presence_due_ms, presence_tick},
     {presence_event_due_ms, presence_event_tick},
     {replay_queue_due_ms, replay_queue_tick},

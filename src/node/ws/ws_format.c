@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "proto/appsync/answer.h"
+#include "src/node/access/access.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/confirm.h"
 #include "src/node/fanout/delivery_pause.h"
@@ -165,6 +166,7 @@ static void dropped(struct subscription *s)
     delivery_pause_drop(s);
     confirm_drop(s);
     resume_session_drop(s);
+    access_drop(s);
     stream_end_drop(s);
     presence_leave(s);
     connection_event_subscription(s, "unsubscribed");

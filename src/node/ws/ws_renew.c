@@ -5,6 +5,7 @@
 #include "base/container/list.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/key/rights.h"
+#include "src/node/access/access.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_user.h"
 #include "src/node/auth/lease.h"
@@ -79,6 +80,7 @@ static void hold_subscription(struct subscription *s, const struct grant *g)
 
 static void renew_subscriptions(struct client *c,
                                 const struct grant *g,
+                                const struct client_msg *msg,
                                 bool own_only)
 {
     list_each(node, &c->subscriptions)
@@ -90,6 +92,7 @@ static void renew_subscriptions(struct client *c,
             allows(s, g)) {
             s->renewed = true;
             hold_subscription(s, g);
+            access_renew(s, g, msg);
         }
     }
 }
@@ -101,18 +104,22 @@ static void hold(struct client *c, const struct grant *g)
     c->publisher = authorize_publishes(c, g);
 }
 
-void ws_renew_connection(struct client *client, const struct grant *g)
+void ws_renew_connection(struct client *client,
+                         const struct grant *g,
+                         const struct client_msg *msg)
 {
     hold(client, g);
-    renew_subscriptions(client, g, false);
+    renew_subscriptions(client, g, msg, false);
 }
 
-void ws_renew_own(struct client *client, const struct grant *g)
+void ws_renew_own(struct client *client,
+                  const struct grant *g,
+                  const struct client_msg *msg)
 {
     if (is_own(&client->lease, g) && outlasts(g, &client->lease)) {
         hold(client, g);
     }
-    renew_subscriptions(client, g, true);
+    renew_subscriptions(client, g, msg, true);
 }
 
 bool ws_renew_subscription(struct subscription *s, const struct grant *g)

@@ -19,6 +19,7 @@
 #include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/progress.h"
+#include "src/node/handler/handler_gate.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
@@ -125,7 +126,7 @@ static enum problem connection_init(struct client *c,
         if (problem != PROBLEM_NONE) {
             return problem;
         }
-        ws_renew_connection(c, auth.grant);
+        ws_renew_connection(c, auth.grant, msg);
         c->extended = true;
     }
     c->paced |= msg->pace;
@@ -226,6 +227,8 @@ static void judged(struct client *c,
     problem = unread != PROBLEM_NONE ? unread : problem;
     if (problem == PROBLEM_NONE) {
         problem = act(c, c->shard->now, &msg);
+    } else if (unread == PROBLEM_NONE) {
+        ws_subscribe_denied(c, handler_gate_denied(c), &msg);
     }
     tell(c, &msg, problem, words);
 }
@@ -465,7 +468,7 @@ void ws_session_begin(struct client *client,
         return;
     }
     shard_keepalive(client, now, shard->options.rules.limits->keepalive_ms);
-    ws_renew_connection(client, grant);
+    ws_renew_connection(client, grant, NULL);
     connection_record_open(client);
     connection_event_connected(client, grant);
 }

@@ -7,6 +7,7 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
 #include "proto/json/json_value.h"
+#include "src/node/access/access.h"
 #include "src/node/auth/grant.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
@@ -24,9 +25,11 @@
 #include "src/node/fanout/subscription.h"
 #include "src/node/handler/handler_gate.h"
 #include "src/node/mode/mode.h"
+#include "src/node/mode/mode_lambda.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/presence.h"
 #include "src/node/resume/resume.h"
+#include "src/node/resume/resume_denial.h"
 #include "src/node/resume/resume_session.h"
 #include "src/node/scope/scope.h"
 #include "src/node/stream/stream_end.h"
@@ -122,7 +125,8 @@ static enum problem begin(struct client *c,
                                    .marks = start.marks});
     s->more_rights = (uint8_t)authorize_more(&msg->replay, msg->presence);
     s->progress = msg->stream.progress && !plain;
-    ws_renew_own(c, auth->grant);
+    access_admit(s, &auth->grant, msg, NULL);
+    ws_renew_own(c, auth->grant, msg);
     presence_attach(s, presence);
     connection_event_subscription(s, "subscribed");
     if (start.position.mode != REPLAY_MODE_LAST) {
@@ -186,7 +190,8 @@ static enum problem renew(struct subscription *s,
     }
     s->more_rights = (uint8_t)renewal_rights(s, msg);
     s->client->extended |= !ws_end_is_amplify_subscribe(msg);
-    ws_renew_own(s->client, grant);
+    access_admit(s, &grant, msg, NULL);
+    ws_renew_own(s->client, grant, msg);
     answer_success(
         ws_output_begin(s->client), "subscribe_success", subscription_id(s));
     ws_output_send(s->client);
@@ -227,6 +232,18 @@ static enum problem admit(struct client *c,
                      : begin(c, auth, msg, pattern);
 }
 
+void ws_subscribe_denied(struct client *c,
+                         const struct grant *grant,
+                         const struct client_msg *msg)
+{
+    struct channel_name pattern;
+
+    if (grant != NULL && find_subscription(c, msg->id) == NULL &&
+        client_channel(c, msg->channel, true, &pattern) == PROBLEM_NONE) {
+        resume_denial_refuse(c, grant, msg, &pattern);
+    }
+}
+
 enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
 {
     struct subscription *s = find_subscription(c, msg->id);
@@ -247,6 +264,12 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
                               ? renewal_rights(s, msg)
                               : authorize_more(&msg->replay, msg->presence);
         problem = authorize_ask(c, &ask, &auth);
+        if (problem == PROBLEM_UNAUTHORIZED) {
+            /* An authorizer's denial names no user, but the connection has one.
+             */
+            ws_subscribe_denied(
+                c, mode_lambda_grant(&c->shard->modes, &c->lease), msg);
+        }
         if (problem != PROBLEM_NONE) {
             return problem; /* which has recorded it */
         }

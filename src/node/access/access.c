@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The records are beside the subscriptions, so that others do not grow. */
+#include "src/node/access/access.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "src/node/access/access_context.h"
+#include "src/node/access/access_question.h"
+#include "src/node/auth/recheck_log.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/handler/handler_gate.h"
+#include "src/node/mode/mode_lambda.h"
+#include "src/node/resume/resume_denial.h"
+
+#include <stdlib.h>
+
+struct access_table *access_table_new(uint64_t seed)
+{
+    struct access_table *t = alloc_zero(sizeof(*t));
+
+    map_init(&t->accesses, seed);
+    map_init(&t->contexts, seed);
+    list_init(&t->lanes);
+    list_init(&t->asking);
+    return t;
+}
+
+void access_table_free(struct access_table *t)
+{
+    check(t->accesses.count == 0 && t->contexts.count == 0);
+    access_question_done(t);
+    map_done(&t->accesses);
+    map_done(&t->contexts);
+    free(t->rows);
+    free(t);
+}
+
+static struct access *access_of(const struct subscription *s)
+{
+    return s->decided ? (void *)map_find(&s->client->shard->accesses->accesses,
+                                         bytes_of(&s, sizeof(void *)))
+                      : NULL;
+}
+
+static struct access *add(struct subscription *s)
+{
+    struct access_table *t = s->client->shard->accesses;
+    struct access *a = alloc_zero(sizeof(*a));
+
+    a->subscription = s;
+    a->row = t->accesses.count;
+    if (a->row == t->row_capacity) {
+        t->row_capacity = 2 * t->row_capacity + 16;
+        t->rows = alloc_resize(t->rows, t->row_capacity * sizeof(*t->rows));
+    }
+    map_insert(
+        &t->accesses, &a->node, bytes_of(&a->subscription, sizeof(void *)));
+    s->decided = true;
+    return a;
+}
+
+static void set_user(struct access *a, const struct grant *grant)
+{
+    const struct subscription *s = a->subscription;
+    uint8_t mode;
+
+    s->client->shard->accesses->rows[a->row] = (struct access_row){
+        {access_scope_user(lease_user(&s->lease, &mode)),
+         access_scope_user(lease_user(&s->client->lease, &mode))},
+        a};
+    a->principal = resume_denial_principal(s->client, grant);
+}
+
+void access_admit(struct subscription *s,
+                  const struct grant *const *grants,
+                  const struct client_msg *msg,
+                  const struct lease_further *further)
+{
+    /* A client is passing only if it has waited for a handler. */
+    bool handled = s->client->gate == CLIENT_GATE_PASSING;
+    const struct grant *grant = grants[s->link_count - 1];
+    struct access *a;
+
+    if (!handled && grant->terms.mode != AUTH_AWS_LAMBDA) {
+        return;
+    }
+    a = s->decided ? access_of(s) : add(s);
+    a->further = further;
+    set_user(a, grant);
+    if (handled) {
+        access_context_keep(a, grant, msg, false);
+    }
+    for (size_t i = 0; i < s->link_count; i++) {
+        if (handler_gate_is_void(s->client) || mode_lambda_is_void(grants[i])) {
+            access_question_add(a, 1U << i, true);
+        }
+    }
+}
+
+void access_renew(struct subscription *s,
+                  const struct grant *grant,
+                  const struct client_msg *msg)
+{
+    struct access *a = access_of(s);
+
+    if (a == NULL) {
+        return;
+    }
+    set_user(a, grant);
+    if (a->context != NULL) {
+        access_context_keep(a, grant, msg, true);
+    }
+}
+
+void access_refuse(struct subscription *s, enum problem problem)
+{
+    const struct access *a = access_of(s);
+
+    if (a != NULL && a->question != NULL &&
+        (problem == PROBLEM_HANDLER_DENIED || problem == PROBLEM_REVOKED)) {
+        resume_denial_end(s, a->principal);
+    }
+}
+
+void access_drop(struct subscription *s)
+{
+    struct access_table *t = s->client->shard->accesses;
+    struct access *a = access_of(s);
+
+    if (a == NULL) {
+        return;
+    }
+    access_question_cancel(a);
+    access_context_release(a);
+    map_remove(&t->accesses, &a->node);
+    t->rows[a->row] = t->rows[t->accesses.count];
+    t->rows[a->row].access->row = a->row;
+    s->decided = false;
+    free(a);
+}
+
+static void void_parts(struct access *a, const struct access_scope *scope)
+{
+    const struct subscription *s = a->subscription;
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    uint32_t parts = scope->pattern.len == 0 ? 1U << ACCESS_CONNECTION : 0;
+
+    for (size_t i = subscription_patterns(s, patterns); i-- > 0;) {
+        parts |= (uint32_t)access_scope_overlaps(scope, &patterns[i]) << i;
+    }
+    if (parts != 0 && (scope->every_api || scope->api == s->client->api)) {
+        access_question_add(a, parts, scope->user != 0);
+    }
+}
+
+static void void_channel(struct shard *shard,
+                         struct bytes channel,
+                         const struct access_scope *scope)
+{
+    struct topic *topics[SUBSCRIPTION_TOPICS_MAX];
+    size_t count =
+        subscription_topics(&shard->fanout->subscriptions, channel, topics);
+
+    while (count-- > 0) {
+        for (size_t i = 0; i < topics[count]->count; i++) {
+            struct access *a = access_of(topics[count]->links[i]->subscription);
+
+            if (a != NULL) {
+                void_parts(a, scope);
+            }
+        }
+    }
+}
+
+void access_recheck(struct shard *shard, const struct recheck *recheck)
+{
+    const struct access_table *t = shard->accesses;
+    struct access_scope scope = {.every_api = recheck->every_api,
+                                 .user = access_scope_user(recheck->user)};
+    struct channel_name name = {.wildcard = true};
+    struct channel_name room;
+
+    if (recheck->api.len > 0) {
+        scope.api = apis_find(shard->options.config, recheck->api);
+    }
+    if (recheck->pattern.len > 0) {
+        channel_name_of(recheck->pattern, &name);
+        scope.pattern = channel_name_view(channel_name_unscoped(&name, &room));
+    }
+    mode_lambda_void(&shard->modes, &scope);
+    handler_gate_void(shard, &scope);
+    resume_denial_expect(shard);
+    if (scope.user == 0 && !name.wildcard) {
+        void_channel(shard, recheck->pattern, &scope);
+        return;
+    }
+    for (size_t i = 0; i < t->accesses.count; i++) {
+        if (scope.user == 0 || scope.user == t->rows[i].users[0] ||
+            scope.user == t->rows[i].users[1]) {
+            void_parts(t->rows[i].access, &scope);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Asks the application again about the readers that it has allowed: those with
+ * an onSubscribe handler that decides, or with a Lambda authorizer.
+ *
+ * A recheck suspends each such reader (subscriber.h) and queues its question.
+ * If the application allows it, it continues from its place, and its client
+ * notices only a delay. A denial ends it. After a failure it stays suspended,
+ * and the question is repeated.
+ *
+ * A recheck during a question does not discard the answer, which still allows
+ * the events from before that recheck. So frequent rechecks starve nobody. */
+#ifndef NODE_ACCESS_ACCESS_H
+#define NODE_ACCESS_ACCESS_H
+
+#include "proto/appsync/problem.h"
+#include "src/node/auth/lease.h"
+
+struct client_msg;
+struct recheck;
+struct shard;
+
+struct access_table *access_table_new(uint64_t seed);
+void access_table_free(struct access_table *t); /* after the handlers' runs */
+
+/* A subscription has passed handler_gate() with a grant for each pattern. Call
+ * this before it is sent anything, and while its client has its request. `msg`
+ * is NULL over HTTP. `further`, unless NULL, has the leases of all patterns but
+ * the last, and outlives the subscription. */
+void access_admit(struct subscription *s,
+                  const struct grant *const *grants,
+                  const struct client_msg *msg,
+                  const struct lease_further *further);
+
+/* It now holds the lease of the credential in `msg`. */
+void access_renew(struct subscription *s,
+                  const struct grant *grant,
+                  const struct client_msg *msg);
+
+/* The node is about to end it. A denial in a recheck prevents its resume. */
+void access_refuse(struct subscription *s, enum problem problem);
+
+void access_drop(struct subscription *s);
+
+/* Void the decisions that `recheck` covers: those of readers, awaited ones and
+ * cached ones. It writes to no client. No page of the log may be in progress.
+ */
+void access_recheck(struct shard *shard, const struct recheck *recheck);
+
+#endif

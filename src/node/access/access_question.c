@@ -1,0 +1,330 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Only a tick acts on an answer, so no reader ends during a fan-out. */
+#include "src/node/access/access_question.h"
+
+#include "base/alloc.h"
+#include "base/larger.h"
+#include "src/node/access/access_context.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/subscriber.h"
+#include "src/node/handler/handler_run.h"
+#include "src/node/mode/mode_lambda.h"
+
+#include <stdlib.h>
+
+/* A reader's wait doubles with each failure. Its lane also rests for the
+ * shortest wait, so that a large room does not flood a backend that fails fast.
+ */
+#define RETRY_MS_MIN 250
+#define RETRY_MS_MAX 4000
+
+/* An urgent question overtakes those that have waited less than this. */
+#define URGENT_MS 30000
+
+struct access_lane {
+    struct list node;
+    struct handler *handler; /* a reference; NULL: only authorizers decide */
+    struct heap waiting;
+    size_t asking;
+    size_t asking_max;
+    uint64_t rest_ms;
+};
+
+struct access_question {
+    struct heap_node due; /* in its lane, or */
+    struct list node;     /* with those that are asking */
+    struct access_table *table;
+    struct access_lane *lane;
+    struct access *access; /* NULL: it has ended while this was asking */
+    uint32_t voided;       /* the parts for the next attempt */
+    uint32_t retry_ms;
+
+    /* Of this attempt. */
+    uint32_t left;        /* the parts that are not asked yet */
+    uint32_t part;        /* the one that was asked last */
+    uint32_t unsure;      /* those that `fail = open` has let through */
+    uint32_t since;       /* see mode_lambda_ask_again() */
+    uint64_t place;       /* of the shard, when `voided` got its first part */
+    enum problem problem; /* PROBLEM_PENDING while a handler runs */
+};
+
+static size_t limit_by(const struct backend *backend, size_t limit)
+{
+    return backend != NULL
+               ? smaller(backend->options.concurrency_max / 2, limit)
+               : limit;
+}
+
+static struct handler *handler_of(const struct subscription *s,
+                                  size_t part,
+                                  struct channel_name *ret_pattern)
+{
+    if (part == ACCESS_CONNECTION) {
+        return NULL;
+    }
+    channel_name_of(s->links[part].topic->node.key, ret_pattern);
+    return access_handler(shard_rules_of(s->client->shard, ret_pattern));
+}
+
+static struct access_lane *lane_of(const struct subscription *s, size_t part)
+{
+    struct shard *shard = s->client->shard;
+    struct channel_name pattern;
+    struct handler *handler = handler_of(s, part, &pattern);
+    size_t limit = limit_by(shard_api_of(s->client)->auth->lambda,
+                            ACCESS_QUESTION_CONCURRENCY);
+    struct access_lane *lane;
+
+    list_each(node, &shard->accesses->lanes)
+    {
+        lane = list_entry(node, struct access_lane, node);
+        if (lane->handler == handler) {
+            return lane;
+        }
+    }
+    if (handler != NULL) {
+        limit = limit_by(handler->hooks[HANDLER_SUBSCRIBE].backend, limit);
+    }
+    lane = alloc_zero(sizeof(*lane));
+    lane->handler = handler_ref(handler);
+    lane->asking_max = larger(limit / (shard->options.other_shards + 1), 1);
+    heap_init(&lane->waiting);
+    list_push_back(&shard->accesses->lanes, &lane->node);
+    return lane;
+}
+
+static void free_lane(struct access_lane *lane)
+{
+    list_remove(&lane->node);
+    handler_unref(lane->handler);
+    heap_done(&lane->waiting);
+    free(lane);
+}
+
+void access_question_add(struct access *a, uint32_t parts, bool urgent)
+{
+    struct shard *shard = a->subscription->client->shard;
+    struct access_question *q = a->question;
+    uint64_t due_ms = shard->now.mono_ms;
+
+    if (q == NULL) {
+        q = a->question = alloc_zero(sizeof(*q));
+        q->table = shard->accesses;
+        q->lane = lane_of(a->subscription, (size_t)__builtin_ctz(parts));
+        q->access = a;
+        list_init(&q->node);
+        heap_node_init(&q->due);
+        q->due.due = MOMENT_NEVER;
+    }
+    due_ms -= urgent ? smaller(due_ms, URGENT_MS) : 0;
+    if (list_empty(&q->node) && due_ms < q->due.due) {
+        heap_remove(&q->lane->waiting, &q->due);
+        heap_insert(&q->lane->waiting, &q->due, due_ms);
+    }
+    if (q->voided == 0) {
+        q->place = shard->fanout->place;
+    }
+    q->voided |= parts;
+    subscriber_suspend(a->subscription, true);
+}
+
+void access_question_cancel(struct access *a)
+{
+    struct access_question *q = a->question;
+
+    a->question = NULL;
+    if (q != NULL && list_empty(&q->node)) {
+        heap_remove(&q->lane->waiting, &q->due);
+        free(q);
+    } else if (q != NULL) {
+        q->access = NULL;
+    }
+}
+
+static void on_verdict(void *owner, const struct handler_verdict *verdict)
+{
+    struct access_question *q = owner;
+
+    if (verdict == NULL) {
+        return;
+    }
+    free(verdict->words);
+    q->table->answered = true;
+    q->problem = verdict->problem == PROBLEM_NONE ? PROBLEM_NONE
+                 : !verdict->outage               ? PROBLEM_HANDLER_DENIED
+                                                  : PROBLEM_HANDLER_OUTAGE;
+    if (verdict->entries == NULL) {
+        q->unsure |= 1U << q->part;
+    }
+}
+
+/* Ask about the next part. False: the authorizer has yet to respond. */
+static bool ask(struct access_question *q)
+{
+    const struct access *a = q->access;
+    const struct subscription *s = a->subscription;
+    uint32_t part = (uint32_t)__builtin_ctz(q->left);
+    const struct lease_holder *holder =
+        part == ACCESS_CONNECTION ? &s->client->lease
+        : a->further != NULL && part + 1 < s->link_count
+            ? &a->further[part].holder
+            : &s->lease;
+    struct channel_name pattern;
+    struct handler *handler = handler_of(s, part, &pattern);
+    const struct grant *fresh = NULL;
+    enum problem problem =
+        lease_question(holder).len > 0
+            ? mode_lambda_ask_again(
+                  &s->client->shard->modes, holder, q->since, &fresh)
+            : PROBLEM_NONE;
+
+    if (problem == PROBLEM_PENDING) {
+        return false;
+    }
+    if (problem != PROBLEM_NONE || handler == NULL) {
+        q->problem =
+            problem == PROBLEM_UNAUTHORIZED ? PROBLEM_REVOKED : problem;
+    } else if (a->context == NULL) {
+        q->problem =
+            PROBLEM_TOKEN_ENDED; /* every client then subscribes again */
+    } else {
+        struct handler_run *run =
+            access_context_run(a, fresh, handler, &pattern);
+
+        q->problem = handler_run_admit(run, 0) ? PROBLEM_PENDING : PROBLEM_BUSY;
+        if (q->problem == PROBLEM_PENDING) {
+            handler_run_start(run, on_verdict, q);
+        }
+    }
+    q->part = part;
+    q->left &= q->left - 1;
+    return true;
+}
+
+/* A history request has no other way to report a failure than to end. */
+static void conclude(struct access_question *q, access_question_end *end)
+{
+    struct subscription *s = q->access->subscription;
+    uint64_t now_ms = s->client->shard->now.mono_ms;
+
+    if (q->problem != PROBLEM_NONE) {
+        if (!problem_is_transient(q->problem) || !s->format->live) {
+            end(s, q->problem);
+            if (s->decided) { /* it is dropped later, with its client */
+                access_question_cancel(q->access);
+            }
+            return;
+        }
+        q->unsure |= q->left | 1U << q->part;
+    } else if (q->voided == 0) {
+        subscriber_suspend(s, false);
+    } else if (s->replay != NULL) {
+        replay_queue_allow(s->replay, q->place);
+    }
+    q->voided |= q->unsure;
+    q->retry_ms =
+        q->unsure == 0
+            ? 0
+            : (uint32_t)smaller(larger(2 * (uint64_t)q->retry_ms, RETRY_MS_MIN),
+                                RETRY_MS_MAX);
+    q->lane->rest_ms = q->unsure == 0 ? 0 : now_ms + RETRY_MS_MIN;
+    if (q->voided != 0) {
+        heap_insert(&q->lane->waiting, &q->due, now_ms + q->retry_ms);
+    } else {
+        access_question_cancel(q->access);
+    }
+}
+
+static void advance(struct access_question *q, access_question_end *end)
+{
+    bool reads =
+        q->access != NULL && client_subscribes(q->access->subscription->client);
+
+    while (reads && q->problem == PROBLEM_NONE && q->left != 0) {
+        if (!ask(q)) {
+            return;
+        }
+    }
+    if (q->problem == PROBLEM_PENDING) {
+        return;
+    }
+    list_remove(&q->node);
+    q->lane->asking--;
+    if (q->access == NULL) {
+        free(q);
+    } else if (reads) {
+        conclude(q, end);
+    } else {
+        access_question_cancel(q->access);
+    }
+}
+
+static uint64_t lane_due_ms(const struct access_lane *lane)
+{
+    return lane->waiting.count > 0 && lane->asking < lane->asking_max
+               ? larger(heap_first(&lane->waiting)->due, lane->rest_ms)
+               : MOMENT_NEVER;
+}
+
+void access_question_tick(struct shard *shard, access_question_end *end)
+{
+    struct access_table *t = shard->accesses;
+
+    t->answered = false;
+    t->verdicts = shard->modes.verdicts;
+    list_each_safe(node, &t->asking)
+    {
+        advance(list_entry(node, struct access_question, node), end);
+    }
+    list_each_safe(node, &t->lanes)
+    {
+        struct access_lane *lane = list_entry(node, struct access_lane, node);
+
+        while (lane_due_ms(lane) <= shard->now.mono_ms) {
+            struct access_question *q = (void *)heap_first(&lane->waiting);
+
+            heap_remove(&lane->waiting, &q->due);
+            list_push_back(&t->asking, &q->node);
+            lane->asking++;
+            q->left = q->voided;
+            q->voided = q->unsure = 0;
+            q->since = t->verdicts;
+            q->problem = PROBLEM_NONE;
+            advance(q, end);
+        }
+        if (lane->waiting.count == 0 && lane->asking == 0) {
+            free_lane(lane);
+        }
+    }
+}
+
+uint64_t access_question_due_ms(const struct shard *shard)
+{
+    const struct access_table *t = shard->accesses;
+    uint64_t due_ms = MOMENT_NEVER;
+
+    list_each(node, &t->lanes)
+    {
+        if (t->answered || t->verdicts != shard->modes.verdicts) {
+            return shard->now.mono_ms;
+        }
+        due_ms = smaller(
+            due_ms,
+            larger(lane_due_ms(list_entry(node, struct access_lane, node)),
+                   shard->now.mono_ms));
+    }
+    return due_ms;
+}
+
+void access_question_done(struct access_table *t)
+{
+    list_each_safe(node, &t->asking)
+    {
+        free(list_entry(node, struct access_question, node));
+    }
+    list_each_safe(node, &t->lanes)
+    {
+        free_lane(list_entry(node, struct access_lane, node));
+    }
+}

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state that the files of this folder share. */
+#ifndef NODE_ACCESS_ACCESS_STATE_H
+#define NODE_ACCESS_ACCESS_STATE_H
+
+#include "src/node/auth/lease.h"
+#include "src/node/config/handler.h"
+#include "src/node/config/namespace.h"
+
+/* A reader's *parts* are the decisions that it depends on: one bit for each of
+ * its patterns, and this one for its connection. */
+#define ACCESS_CONNECTION SUBSCRIPTION_PATTERNS_MAX
+
+/* What onSubscribe was told about a caller. The subscriptions of a connection
+ * share one, if they came with the same headers. */
+struct access_context {
+    struct map_node node; /* by its text */
+    size_t references;
+};
+
+/* Of a subscription that is `decided`. */
+struct access {
+    struct map_node node; /* by the next member */
+    struct subscription *subscription;
+    const struct lease_further *further;
+    struct access_context *context;   /* NULL: no handler, or too large */
+    struct access_question *question; /* NULL: no part is void */
+    uint64_t principal;               /* resume_denial_principal() */
+    size_t row;
+};
+
+/* A search for a user reads this dense array. */
+struct access_row {
+    uint32_t users[2]; /* of the subscription and of its connection */
+    struct access *access;
+};
+
+struct access_table {
+    struct map accesses;
+    struct map contexts;
+    struct access_row *rows; /* one for each access */
+    size_t row_capacity;
+
+    /* access_question.c */
+    struct list lanes;
+    struct list asking;
+    bool answered;     /* by a handler, since the last tick */
+    uint32_t verdicts; /* the authorizers' count at the last tick */
+};
+
+/* The namespace's handler if its onSubscribe decides, or NULL. */
+static inline struct handler *access_handler(
+    const struct namespace_rules *rules)
+{
+    return rules != NULL && handler_has(rules->handler, HANDLER_SUBSCRIBE) &&
+                   rules->handler->hooks[HANDLER_SUBSCRIBE].invoke !=
+                       HANDLER_EVENT
+               ? rules->handler
+               : NULL;
+}
+
+#endif

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* resume_claim reads the barriers. */
+#include "src/node/resume/resume_denial.h"
+
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/subscription.h"
+#include "src/node/resume/resume_session.h"
+
+void resume_denial_expect(struct shard *shard)
+{
+    shard->resumes->rechecked_ms = shard->now.wall_ms;
+}
+
+uint64_t resume_denial_principal(const struct client *c,
+                                 const struct grant *grant)
+{
+    return resume_claim_names_user(grant) ? resume_claim_principal(c, grant)
+                                          : 0;
+}
+
+static void put(struct shard *shard,
+                struct resume_key key,
+                uint64_t window_ms,
+                enum resume_record_state state)
+{
+    static const struct vector nowhere;
+    struct resume_record record;
+
+    if (resume_record_get(shard->options.resumes, 0, key, &record, NULL) ==
+            RESUME_RECORD_MISSING &&
+        resume_entry_limit(shard, key.principal) != NULL) {
+        shard_count(shard, resumes_refused, 1);
+        return;
+    }
+    record = (struct resume_record){.key = key,
+                                    .written_ms = shard->now.wall_ms,
+                                    .window_ms = window_ms,
+                                    .state = state};
+    resume_entry_claim(shard, &record, 0);
+    resume_record_put(shard->options.resumes, &record, &nowhere);
+}
+
+void resume_denial_end(struct subscription *s, uint64_t principal)
+{
+    struct shard *shard = s->client->shard;
+    const struct namespace_rules *rules;
+    struct channel_name pattern;
+
+    resume_session_forget(s);
+    if (principal == 0 || s->link_count > 1) {
+        return; /* the user may keep the other channels of that stream */
+    }
+    subscription_pattern(s, &pattern);
+    rules = shard_rules_of(shard, &pattern);
+    if (rules != NULL && rules->history && rules->resume_ms > 0) {
+        put(shard,
+            resume_claim_barrier(principal, &pattern),
+            rules->resume_ms,
+            RESUME_RECORD_ENDED);
+    }
+}
+
+void resume_denial_refuse(struct client *c,
+                          const struct grant *grant,
+                          const struct client_msg *msg,
+                          const struct channel_name *pattern)
+{
+    struct authorization auth = {.grant = grant,
+                                 .rules = shard_rules_of(c->shard, pattern)};
+    struct resume_claim claim;
+
+    if (auth.rules == NULL ||
+        !resume_claim_init(&claim, c, &auth, msg, pattern) ||
+        !claim.follows_recheck) {
+        return;
+    }
+    if (claim.barrier.principal != 0) {
+        put(c->shard, claim.barrier, claim.window_ms, RESUME_RECORD_ENDED);
+    }
+    for (size_t i = 0;
+         claim.random && i < (claim.by_value ? claim.key_count : 1);
+         i++) {
+        put(c->shard, claim.keys[i], claim.window_ms, RESUME_RECORD_REMOVED);
+    }
+}
