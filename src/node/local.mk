@@ -369,6 +369,8 @@ libnode_a_SOURCES = \
 	%D%/monitor/inspect/erasure_topic.h \
 	%D%/monitor/inspect/sink_fate.c \
 	%D%/monitor/inspect/sink_fate.h \
+	%D%/monitor/inspect/sink_fate_merge.c \
+	%D%/monitor/inspect/sink_fate_merge.h \
 	%D%/monitor/inspect/sink_history.c \
 	%D%/monitor/inspect/sink_history.h \
 	%D%/monitor/survey/survey.h \
@@ -472,6 +474,10 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_check.h \
 	%D%/sink/sink_copies.c \
 	%D%/sink/sink_copies.h \
+	%D%/sink/sink_decisions.c \
+	%D%/sink/sink_decisions.h \
+	%D%/sink/sink_hold.c \
+	%D%/sink/sink_hold.h \
 	%D%/sink/sink_ledger.c \
 	%D%/sink/sink_ledger.h \
 	%D%/sink/sink_outcome.c \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a sink says about an event, against what its receiver really got. */
 #include "src/node/monitor/inspect/sink_fate.h"
+#include "src/node/monitor/inspect/sink_fate_merge.h"
 #include "src/node/outcome/sink_event.h"
 #include "src/node/sink/sink_redact.h"
 #include "src/node/sink/sink_status.h"

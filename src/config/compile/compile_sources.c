@@ -150,6 +150,22 @@ static const struct resource *find_changed_keep(
     return r;
 }
 
+/* The namespace in which the sink can no longer wait for confirmations. */
+static const struct resource *find_no_wait(const struct config_snapshot *next,
+                                           const struct config_snapshot *before,
+                                           const struct catalog *catalog,
+                                           const struct sink_options *o,
+                                           struct why *why)
+{
+    const struct namespace_rules *rules = sink_loop_cannot_wait(next, o, why);
+
+    if (rules == NULL || sink_loop_cannot_wait(before, o, NULL) != NULL) {
+        return NULL;
+    }
+    (void)why_wrap(why, RC_MALFORMED, "sink %s", o->name);
+    return catalog_namespace(catalog, rules->window.name_space);
+}
+
 const struct resource *compile_sources_find_mixed(
     const struct config_snapshot *next,
     const struct config_snapshot *before,
@@ -158,10 +174,16 @@ const struct resource *compile_sources_find_mixed(
 {
     for (size_t i = 0; i < next->sink_count; i++) {
         const struct config_sink *s = next->sinks[i];
-        const struct resource *r = NULL;
+        const struct resource *r;
 
-        if (s->added && s->error == NULL &&
-            sink_loop_mixes(next, &s->options) &&
+        if (!s->added || s->error != NULL) {
+            continue;
+        }
+        r = find_no_wait(next, before, catalog, &s->options, why);
+        if (r != NULL) {
+            return r;
+        }
+        if (sink_loop_mixes(next, &s->options) &&
             !sink_loop_mixes(before, &s->options)) {
             r = find_changed_keep(next, before, catalog, &s->options);
         }

@@ -31,8 +31,9 @@ const struct resource *compile_sources_find_moved(
     const struct catalog *catalog,
     struct why *why);
 
-/* The namespace whose change of `keep` would stop an added sink; NULL: there is
- * none. For a sink of the catalog, `next` has an error instead. */
+/* The namespace whose change of `keep` or retention would stop an added sink;
+ * NULL: there is none. For a sink of the catalog, `next` has an error instead.
+ */
 const struct resource *compile_sources_find_mixed(
     const struct config_snapshot *next,
     const struct config_snapshot *before,

@@ -106,6 +106,48 @@ bool sink_loop_mixes(const struct config_snapshot *config,
     return count_latest(config, sink) % sink->channels.count != 0;
 }
 
+/* `source_age_ms` is the shorter of age_max and log.age_max. */
+static const char *wait_fault(const struct namespace_rules *rules,
+                              uint64_t delay_ms)
+{
+    if (rules->window.channel.latest) {
+        return "has keep = latest, and a sink of values must send every change";
+    }
+    if (!rules->history) {
+        return "has no history, so its events are not retained while they wait";
+    }
+    return rules->source_age_ms > 0 && rules->source_age_ms <= delay_ms
+               ? "would expire events while they wait; its age_max and "
+                 "log.age_max must be longer than the delay"
+               : NULL;
+}
+
+const struct namespace_rules *sink_loop_cannot_wait(
+    const struct config_snapshot *config,
+    const struct sink_options *sink,
+    struct why *why)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    uint64_t delay_ms = sink->unconfirmed_after_ms;
+
+    sink_options_patterns(sink, patterns);
+    for (size_t i = 0; delay_ms > 0 && i < sink->channels.count; i++) {
+        const struct namespace_rules *rules =
+            apis_namespace(config, channel_name_namespace(&patterns[i]));
+        const char *fault = rules != NULL ? wait_fault(rules, delay_ms) : NULL;
+
+        if (fault != NULL) {
+            (void)why_set(why,
+                          RC_MALFORMED,
+                          "unconfirmed_after: the namespace of %.60s %s",
+                          sink->channels.items[i],
+                          fault);
+            return rules;
+        }
+    }
+    return NULL;
+}
+
 int sink_loop_check(const struct config_snapshot *config,
                     const struct sink_options *sink,
                     struct why *why)
@@ -114,6 +156,9 @@ int sink_loop_check(const struct config_snapshot *config,
     struct loop_sink first;
     size_t count = 0;
 
+    if (sink_loop_cannot_wait(config, sink, why) != NULL) {
+        return RC_MALFORMED;
+    }
     if (sink_loop_mixes(config, sink)) {
         return why_set(why,
                        RC_MALFORMED,

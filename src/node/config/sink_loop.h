@@ -15,9 +15,16 @@ bool sink_loop_keeps_values(const struct config_snapshot *config,
 bool sink_loop_mixes(const struct config_snapshot *config,
                      const struct sink_options *sink);
 
+/* The first namespace of the sink in which `unconfirmed_after` cannot work,
+ * with the reason in `why`, which may be NULL. NULL: there is none. */
+const struct namespace_rules *sink_loop_cannot_wait(
+    const struct config_snapshot *config,
+    const struct sink_options *sink,
+    struct why *why);
+
 /* RC_MALFORMED if the checked sink closes such a loop in `config`, where it
- * replaces the sink of its name, or if only some of its channels keep values.
- * Engines and topics are compared by name. */
+ * replaces the sink of its name, if only some of its channels keep values, or
+ * if it cannot wait. Engines and topics are compared by name. */
 int sink_loop_check(const struct config_snapshot *config,
                     const struct sink_options *sink,
                     struct why *why);

@@ -31,6 +31,7 @@ static void forget_oldest(struct sink_attempts_ring *ring)
 
 void sink_attempts_done(struct sink_attempts *all)
 {
+    free(all->decisions.ring);
     for (size_t i = 0; i < 2; i++) {
         while (all->rings[i].count > 0) {
             forget_oldest(&all->rings[i]);

@@ -8,6 +8,7 @@
 #include "base/event/vector.h"
 #include "src/node/common/call.h"
 #include "src/node/erasure/erasure_table.h"
+#include "src/node/sink/sink_decisions.h"
 
 /* Of the successes, and again of the failures. Fewer are kept if together they
  * had more events than the second limit, but always one. */
@@ -25,6 +26,9 @@ enum sink_result {
     SINK_RESULT_NO_RESPONSE,
     SINK_RESULTS,
 };
+
+/* A sink's totals are its requests by result, and then this number. */
+enum { SINK_TOTAL_CONFIRMED = SINK_RESULTS, SINK_TOTALS };
 
 struct sink_attempt {
     uint64_t number;
@@ -51,6 +55,7 @@ struct sink_attempts {
         size_t event_count;
     } rings[2];
     uint64_t added;
+    struct sink_decisions decisions;
 
     /* The last sink_attempts_erase() saw these. */
     uint64_t checked_number;

@@ -28,6 +28,18 @@ static struct vector_entry name_of(const struct event *event)
     return (struct vector_entry){event->origin, event->sequence};
 }
 
+static void set_event(const struct sink_sender *s,
+                      struct sink_attempt *a,
+                      size_t index,
+                      const struct event *event)
+{
+    sink_attempts_set_event(a, index, event);
+    if (s->queue.holds && a->result == SINK_RESULT_SUCCESS) {
+        sink_decisions_add(
+            &s->attempts->decisions, event, SINK_DECISION_DELIVERED);
+    }
+}
+
 void sink_outcome_batch(struct sink_sender *s,
                         const struct sink_batch *b,
                         const struct call *call)
@@ -39,7 +51,7 @@ void sink_outcome_batch(struct sink_sender *s,
               : b->past.failures > 0               ? "retry"
                                                    : "first";
     for (size_t i = 0; i < b->count; i++) {
-        sink_attempts_set_event(a, i, b->items[i]->event);
+        set_event(s, a, i, b->items[i]->event);
     }
 }
 
@@ -50,7 +62,7 @@ void sink_outcome_check(struct sink_sender *s, const struct call *call)
 
     a->kind = "check";
     if (!c->empty) {
-        sink_attempts_set_event(a, 0, c->sent);
+        set_event(s, a, 0, c->sent);
     }
 }
 

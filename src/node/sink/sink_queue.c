@@ -92,7 +92,8 @@ static void settle_lane(struct sink_queue *q, struct sink_lane *lane)
 
     if (empty && lane->had == NULL) {
         free_lane(&lane->node, q);
-    } else if (lane->taken_count == 0 && list_empty(&lane->in_turn)) {
+    } else if (lane->taken_count == 0 && list_empty(&lane->in_turn) &&
+               (empty || !item_at(lane->items.next)->held)) {
         list_push_back(empty ? &q->drained : &q->ready, &lane->in_turn);
     }
 }
@@ -133,6 +134,7 @@ static struct sink_item *enter(struct sink_queue *q,
     item->event = event;
     item->content_bytes = event->content.len;
     item->lane = lane;
+    item->held = q->holds && order == &q->open && !is_gap(item);
     q->bytes += size_of(item);
     if (list_empty(&lane->items)) {
         list_remove(&lane->in_turn);
@@ -197,10 +199,10 @@ void sink_queue_add_again(struct sink_queue *q, struct event *event)
     (void)enter(q, lane_of(q, event->channel), &q->again, event);
 }
 
-bool sink_queue_full(const struct sink_queue *q)
+void sink_queue_release(struct sink_queue *q, struct sink_item *item)
 {
-    return q->bytes - q->refilled_bytes - q->aside_bytes >=
-           SINK_QUEUE_BYTES_MAX;
+    item->held = false;
+    settle_lane(q, item->lane);
 }
 
 const struct sink_item *sink_queue_oldest(const struct sink_queue *q)
@@ -212,7 +214,7 @@ const struct sink_item *sink_queue_oldest(const struct sink_queue *q)
 
 static bool has_turn(const struct sink_queue *q, const struct sink_item *item)
 {
-    if (q->closing && item->number > q->taken_number) {
+    if (item->held || (q->closing && item->number > q->taken_number)) {
         return false;
     }
     if (item == q->gap) {
@@ -241,7 +243,8 @@ struct sink_item *sink_queue_behind(const struct sink_item *item)
     const struct sink_lane *lane = item->lane;
 
     return is_gap(item) || lane->taken_count != 1 ||
-                   item->in_lane.next == &lane->items
+                   item->in_lane.next == &lane->items ||
+                   item_at(item->in_lane.next)->held
                ? NULL
                : item_at(item->in_lane.next);
 }

@@ -5,6 +5,9 @@
  *
  * A gap is taken alone, after the events before it and before those after it.
  *
+ * An event that is *held* (sink_hold.h) cannot be taken, nor can those behind
+ * it in its lane.
+ *
  * A lane that cannot deliver may be *shed*: it frees its waiting events,
  * ignores new ones and remembers only where they begin in the log. Once it is
  * empty, the caller *refills* it from there, a page at a time, until it has
@@ -56,10 +59,18 @@ struct sink_item {
     bool named; /* by sink_call_name() */
     bool refilled;
     bool aside;
+    bool held;
+
+    /* For sink_hold.c. */
+    bool timed;       /* `due_ms` is set */
+    uint8_t question; /* from 1; 0: none yet */
+    uint16_t question_index;
+    int64_t due_ms;
 };
 
 struct sink_queue {
     const struct shard_lookup *log; /* for duplicates; may be NULL */
+    bool holds;                     /* events from the log begin held */
 
     struct vector read;   /* how far the log has been read */
     struct vector cursor; /* as of the last sink_queue_cursor() */
@@ -99,7 +110,11 @@ void sink_queue_add(struct sink_queue *q,
 void sink_queue_add_again(struct sink_queue *q, struct event *event);
 
 /* Whether the caller must stop reading the log. */
-bool sink_queue_full(const struct sink_queue *q);
+static inline bool sink_queue_full(const struct sink_queue *q)
+{
+    return q->bytes - q->refilled_bytes - q->aside_bytes >=
+           SINK_QUEUE_BYTES_MAX;
+}
 
 /* The item that would be taken first, and the oldest unfinished one; or NULL.
  */
@@ -123,6 +138,9 @@ size_t sink_queue_take(struct sink_queue *q,
                        size_t count_max,
                        size_t bytes_max,
                        struct sink_item **ret);
+
+/* A held item may be taken from now on. */
+void sink_queue_release(struct sink_queue *q, struct sink_item *item);
 
 /* A taken item waits again. Return the last of a lane first. */
 void sink_queue_return(struct sink_queue *q, struct sink_item *item);

@@ -245,14 +245,14 @@ uint64_t sink_record_put_ledger(const struct sink_record *r,
     return sink_record_get(r, SINK_RECORD_LEDGER, "", NULL);
 }
 
-void sink_record_totals(const struct sink_record *r, uint64_t ret[SINK_RESULTS])
+void sink_record_totals(const struct sink_record *r, uint64_t ret[SINK_TOTALS])
 {
     CLEANUP(buffer_done) struct buffer value = new_value();
     struct bytes rest;
 
     (void)sink_record_get(r, SINK_RECORD_TOTALS, "", &value);
     rest = buffer_view(&value);
-    for (size_t i = 0; i < SINK_RESULTS; i++) {
+    for (size_t i = 0; i < SINK_TOTALS; i++) {
         if (!bytes_take_u64(&rest, &ret[i])) {
             ret[i] = 0;
         }
@@ -260,14 +260,14 @@ void sink_record_totals(const struct sink_record *r, uint64_t ret[SINK_RESULTS])
 }
 
 void sink_record_raise_totals(const struct sink_record *r,
-                              uint64_t totals[SINK_RESULTS])
+                              uint64_t totals[SINK_TOTALS])
 {
     CLEANUP(buffer_done) struct buffer value = new_value();
-    uint64_t stored[SINK_RESULTS];
+    uint64_t stored[SINK_TOTALS];
     bool raised = false;
 
     sink_record_totals(r, stored);
-    for (size_t i = 0; i < SINK_RESULTS; i++) {
+    for (size_t i = 0; i < SINK_TOTALS; i++) {
         raised |= totals[i] > stored[i];
         totals[i] = larger(totals[i], stored[i]);
         buffer_u64(&value, totals[i]);

@@ -14,7 +14,8 @@
  *     reset/NAME/       the reason of a gap that it owes (sink_values.h)
  *     limit/NAME/ID     a cursor: how far a sink of values is known to be, by
  *                       the node ID, or after an operator's "rewind"
- *     ~totals/NAME/     the number of its requests, by result
+ *     ~totals/NAME/     the number of its requests by result, and of confirmed
+ *                       events
  *     ~lease/NAME/      who works it, and how that goes
  *     ~resume/NAME/     an operator has ended its waits
  *     ~skip/NAME/ID     an operator wants that event parked, or "all" that
@@ -166,10 +167,9 @@ uint64_t sink_record_put_ledger(const struct sink_record *r,
 /* The totals have their own key: if failures rewrote the cursor, that of a node
  * without a network could win over one that has come further. Raising updates
  * both the record and `totals` to the larger of each number. */
-void sink_record_totals(const struct sink_record *r,
-                        uint64_t ret[SINK_RESULTS]);
+void sink_record_totals(const struct sink_record *r, uint64_t ret[SINK_TOTALS]);
 void sink_record_raise_totals(const struct sink_record *r,
-                              uint64_t totals[SINK_RESULTS]);
+                              uint64_t totals[SINK_TOTALS]);
 
 #define SINK_RECORD_BLOCKERS_MAX 10
 

@@ -47,7 +47,7 @@ struct sink_sender {
     uint64_t delivered;
     uint64_t gaps;
     uint64_t success_ms; /* Unix time */
-    uint64_t totals[SINK_RESULTS];
+    uint64_t totals[SINK_TOTALS];
     struct sink_ledger ledger;
     struct vector sent; /* covers all that this or an earlier run has sent */
     struct sink_attempts *attempts;

@@ -115,11 +115,16 @@ static void print_cursor(const struct shard *shard,
     cursor_print(at, out);
 }
 
-static void print_requests(const struct sink_record *r, struct buffer *out)
+static void print_totals(const struct sink_record *r,
+                         const struct sink_options *o,
+                         struct buffer *out)
 {
-    uint64_t totals[SINK_RESULTS];
+    uint64_t totals[SINK_TOTALS];
 
     sink_record_totals(r, totals);
+    if (o->unconfirmed_after_ms > 0) {
+        json_edit_number(out, "confirmed", totals[SINK_TOTAL_CONFIRMED]);
+    }
     buffer_text(out, ",\"requests\":{");
     for (enum sink_result i = 0; i < SINK_RESULTS; i++) {
         json_edit_number(out, sink_attempts_result_name(i), totals[i]);
@@ -159,7 +164,7 @@ static void print_one(const struct sink_record *r,
     if (cursor.success_ms != 0) {
         json_edit_number(out, "last_success_ms", cursor.success_ms);
     }
-    print_requests(r, out);
+    print_totals(r, &config->options, out);
     if (config->error == NULL) {
         print_route(&config->options, out);
         if (sink_start_is_partial(r->shard->options.config, &config->options)) {
@@ -317,7 +322,7 @@ static uint64_t sample(const struct sink_record *r, enum metrics_told metric)
 static void sample_attempts(const struct sink_record *r, struct buffer *out)
 {
     char labels[SINK_NAME_BYTES_MAX + 32];
-    uint64_t totals[SINK_RESULTS];
+    uint64_t totals[SINK_TOTALS];
 
     sink_record_totals(r, totals);
     for (enum sink_result i = 0; i < SINK_RESULTS; i++) {

@@ -26,6 +26,7 @@
 #include "src/node/sink/sink_blame.h"
 #include "src/node/sink/sink_call.h"
 #include "src/node/sink/sink_copies.h"
+#include "src/node/sink/sink_hold.h"
 #include "src/node/sink/sink_outcome.h"
 #include "src/node/sink/sink_queue.h"
 #include "src/node/sink/sink_redact.h"
@@ -38,11 +39,13 @@
 
 /* How often a cursor is kept that only events of other channels have moved. */
 #define QUIET_MS 5000
+#define HOLD_QUIET_MS 500 /* or confirmed events, which a crash would send */
 
 struct sink_work {
     struct config_sink *config;
     struct sink_sender sender;
     struct sink_refill refill;
+    struct sink_hold *hold; /* may be NULL */
     struct client *client;
     struct subscription *subscription; /* NULL: it stops */
     bool halted;                       /* and not gently */
@@ -94,6 +97,7 @@ void sink_work_pump(struct sink_work *w)
             sink_record_get(r, SINK_RECORD_PAUSED, "", NULL) != 0 ||
             sink_record_get(r, SINK_RECORD_BEGIN, "", NULL) != w->begin);
     sink_sender_pump(&w->sender);
+    sink_hold_pump(w->hold);
     sink_refill_pump(&w->refill);
     count_bytes(w, w->sender.queue.bytes);
     w->client->sated = sink_queue_full(&w->sender.queue);
@@ -299,6 +303,7 @@ struct sink_work *sink_work_new(const struct sink_record *record,
     }
     w = allocate(record, config, &cursor);
     w->sender.attempts = attempts;
+    w->hold = sink_hold_new(&w->sender);
     open_ledger(w, &cursor, start.position.only_retained);
     w->subscription = subscriber_add(
         w->client,
@@ -324,6 +329,7 @@ void sink_work_free(struct sink_work *w)
         count_bytes(w, 0);
         subscriber_drop_all(w->client);
         client_free(w->client);
+        sink_hold_free(w->hold);
         sink_refill_done(&w->refill);
         sink_sender_done(&w->sender);
         config_sink_unref(w->config);
@@ -398,6 +404,9 @@ static void keep_cursor(struct sink_work *w)
     } else {
         sink_ledger_forget(&s->ledger, &kept.at);
     }
+    if (w->hold != NULL) {
+        sink_ledger_forget(&s->ledger, mine); /* it lists no confirmed events */
+    }
     vector_merge(&kept.at, mine);
     kept.delivered = larger(kept.delivered, s->delivered);
     kept.gaps = larger(kept.gaps, s->gaps);
@@ -410,7 +419,7 @@ static void keep_cursor(struct sink_work *w)
         sink_values_note(s, true);
     }
     sink_record_put_cursor(s->record, &kept);
-    w->quiet_ms = now_ms + QUIET_MS;
+    w->quiet_ms = now_ms + (w->hold != NULL ? HOLD_QUIET_MS : QUIET_MS);
 }
 
 bool sink_work_tend(struct sink_work *w, bool keeps_cursor)
@@ -472,7 +481,9 @@ void sink_work_report(const struct sink_work *w, struct sink_lease *ret)
     const struct sink_item *oldest = sink_queue_oldest(&w->sender.queue);
     struct moment now = w->client->shard->now;
 
-    if (oldest != NULL) {
+    if (w->hold != NULL) {
+        ret->lag_ms = sink_hold_lag_ms(w->hold);
+    } else if (oldest != NULL) {
         uint64_t made_ms =
             event_time_ms(oldest->event->sequence, oldest->event->time_ms);
 

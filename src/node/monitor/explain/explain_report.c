@@ -18,9 +18,11 @@ static enum explain_level level_of_sink(struct bytes sink)
         enum explain_level level;
     } levels[] = {
         {"delivered", EXPLAIN_GOOD},
+        {"confirmed", EXPLAIN_GOOD},
         {"before_start", EXPLAIN_INFO},
         {"erased", EXPLAIN_INFO},
         {"superseded", EXPLAIN_INFO},
+        {"waiting", EXPLAIN_WAITING},
         {"pending", EXPLAIN_WAITING},
         {"retrying", EXPLAIN_WAITING},
         {"parked", EXPLAIN_BAD},

@@ -15,6 +15,7 @@
 #include "src/node/monitor/explain/explain_user.h"
 #include "src/node/monitor/explain/explain_words.h"
 #include "src/node/monitor/inspect/sink_fate.h"
+#include "src/node/monitor/inspect/sink_fate_merge.h"
 
 #include <string.h>
 

@@ -2,11 +2,10 @@
 /* A cursor that has passed an event proves no delivery without the ledger. */
 #include "src/node/monitor/inspect/sink_fate.h"
 
-#include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "base/text.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/sink/sink_call.h"
@@ -15,10 +14,6 @@
 #include "src/node/sink/sink_table.h"
 
 #include <string.h>
-
-/* Beyond this much output, sinks are listed without attempts and reasons. So
- * SINK_COUNT_MAX of them fit the part of a survey. */
-#define DETAIL_BYTES_MAX ((size_t)96 << 10)
 
 enum rank {
     RANK_NOTHING,
@@ -49,6 +44,7 @@ struct fate_query {
     struct bytes channel;
     char id[TEXT_UUID_LEN + 1];
     struct sink_parking parking;
+    enum sink_decision decision;
     bool erased;
     bool superseded;
 };
@@ -94,6 +90,26 @@ static struct fate parked(const struct fate_query *q)
         .reason = q->parking.reason[0] != '\0' ? q->parking.reason : NULL};
 }
 
+/* A sink with unconfirmed_after has passed the event, and this node knows of no
+ * delivery. Only the run that skipped it can tell that no later run sent it. */
+static struct fate passed_unsent(const struct fate_query *q)
+{
+    if (q->view.sender == NULL || q->decision == SINK_DECISION_UNKNOWN) {
+        return unknown("The sink has passed the event, but no longer knows "
+                       "whether it sent it or a subscriber had confirmed it.");
+    }
+    return q->decision == SINK_DECISION_CONFIRMED
+               ? fate_of("confirmed",
+                         RANK_LIVE,
+                         "A subscriber confirmed the event, so the sink did "
+                         "not send it.")
+               : fate_of("unknown",
+                         RANK_UNWORKED,
+                         "A subscriber confirmed the event, but the sink may "
+                         "have sent it before a restart, a rewind or a move to "
+                         "another node.");
+}
+
 /* The sink has passed the event, and it is not parked now. */
 static struct fate passed(const struct fate_query *q,
                           const struct sink_ledger *ledger,
@@ -106,6 +122,12 @@ static struct fate passed(const struct fate_query *q,
     struct fate f = fate_of(
         "dropped", rank, "An operator dropped the event while it was parked.");
 
+    if (q->config->options.unconfirmed_after_ms > 0 &&
+        (entry == SINK_LEDGER_DELIVERED || entry == SINK_LEDGER_FORGOTTEN ||
+         (entry != SINK_LEDGER_PARKED &&
+          q->decision != SINK_DECISION_UNKNOWN))) {
+        return passed_unsent(q);
+    }
     if (entry == SINK_LEDGER_DELIVERED && q->superseded) {
         return fate_of("superseded",
                        rank,
@@ -194,18 +216,16 @@ static struct fate pending(const struct fate_query *q,
     return f;
 }
 
-static bool lane_lacks(const struct fate_query *q, const struct sink_lane *lane)
+static const struct sink_item *find_item(const struct fate_query *q,
+                                         const struct sink_lane *lane)
 {
-    if (lane->had != NULL && !covers(lane->had, q->name)) {
-        return false;
-    }
     list_each(node, &lane->items)
     {
         if (is_event(q, list_entry(node, struct sink_item, in_lane))) {
-            return false;
+            return list_entry(node, struct sink_item, in_lane);
         }
     }
-    return true;
+    return NULL;
 }
 
 /* A blocked channel holds the cursor back, but the queue knows what the other
@@ -215,11 +235,20 @@ static struct fate by_sender(const struct fate_query *q)
     const struct sink_sender *s = q->view.sender;
     const struct sink_lane *lane =
         (void *)map_find(&s->queue.lanes, q->channel);
+    const struct sink_item *item = lane != NULL ? find_item(q, lane) : NULL;
 
-    return covers(&s->queue.read, q->name) &&
-                   (lane == NULL || lane_lacks(q, lane))
-               ? passed(q, &s->ledger, RANK_LIVE)
-               : pending(q, lane);
+    if (item == NULL && covers(&s->queue.read, q->name) &&
+        (lane == NULL || lane->had == NULL || covers(lane->had, q->name))) {
+        return passed(q, &s->ledger, RANK_LIVE);
+    }
+    if (item != NULL ? item->held : s->queue.holds) {
+        return fate_of(
+            "waiting",
+            RANK_LIVE,
+            "The sink has not decided yet. After unconfirmed_after, "
+            "it sends the event unless a subscriber has confirmed it.");
+    }
+    return pending(q, lane);
 }
 
 static struct fate by_cursor(const struct fate_query *q)
@@ -260,16 +289,21 @@ static struct fate judge(struct fate_query *q)
 {
     struct event *event = sink_record_parked(&q->record, q->id, &q->parking);
     const struct sink_attempt *a = last_attempt(q, true);
+    bool unconfirmed = q->decision == SINK_DECISION_DELIVERED;
     struct fate f;
 
     if (event != NULL) {
         event_unref(event);
         return parked(q);
     }
-    if (a != NULL && !(q->erased && a->has_null)) {
+    if (unconfirmed || (a != NULL && !(q->erased && a->has_null))) {
         f = fate_of(
-            "delivered", RANK_ACCEPTED, "The sink delivered the event.");
-        f.time_ms = a->time_ms + a->duration_ms;
+            "delivered",
+            RANK_ACCEPTED,
+            unconfirmed
+                ? "The sink found no confirmation, so it delivered the event."
+                : "The sink delivered the event.");
+        f.time_ms = a != NULL ? a->time_ms + a->duration_ms : 0;
         return f;
     }
     if (q->erased) {
@@ -318,8 +352,8 @@ static void print_attempts(const struct fate_query *q,
     }
     json_edit_number(out, "attempt_count", count);
     buffer_text(out, ",\"attempts\":[");
-    for (size_t i = 0;
-         i < count && i < SINK_FATE_ATTEMPTS_MAX && out->len < DETAIL_BYTES_MAX;
+    for (size_t i = 0; i < count && i < SINK_FATE_ATTEMPTS_MAX &&
+                       out->len < SINK_FATE_DETAIL_BYTES_MAX;
          i++) {
         json_edit_next(out);
         sink_attempts_print(found[i],
@@ -346,7 +380,7 @@ static void print_fate(struct fate_query *q, bool admin, struct buffer *out)
     if (f.next_try_at_ms != 0) {
         json_edit_number(out, "next_try_at_ms", f.next_try_at_ms);
     }
-    if (f.reason != NULL && out->len < DETAIL_BYTES_MAX) {
+    if (f.reason != NULL && out->len < SINK_FATE_DETAIL_BYTES_MAX) {
         sink_redact_reason(bytes_text(f.reason), admin, out);
     }
     print_attempts(q, admin, out);
@@ -390,6 +424,12 @@ bool sink_fate_next(struct shard *shard,
                                                             event->key_digest,
                                                             event->time_ms});
     (void)sink_table_find(shard, q.record.name, &q.view);
+    if (q.view.attempts != NULL) {
+        const struct sink_decisions *d = &q.view.attempts->decisions;
+
+        q.decision = (enum sink_decision)larger(sink_decisions_find(d, q.name),
+                                                sink_decisions_find(d, q.sent));
+    }
 
     /* A sender with another definition is about to be replaced. */
     if (q.view.hash != q.config->hash) {
@@ -397,103 +437,4 @@ bool sink_fate_next(struct shard *shard,
     }
     print_fate(&q, event->admin, out);
     return true;
-}
-
-/* What all nodes say about one sink. */
-struct merged {
-    struct bytes name;
-    struct bytes best;
-    uint64_t rank;
-    uint64_t attempt_count;
-    struct bytes attempts[SINK_FATE_ATTEMPTS_MAX + 1]; /* the newest first */
-    size_t listed;
-};
-
-static void merge_attempt(struct merged *m, struct bytes attempt)
-{
-    struct bytes key = json_value_find(attempt, "key");
-    size_t i = m->listed;
-
-    for (; i > 0 &&
-           bytes_compare(key, json_value_find(m->attempts[i - 1], "key")) < 0;
-         i--) {
-        m->attempts[i] = m->attempts[i - 1];
-    }
-    m->attempts[i] = attempt;
-    m->listed += m->listed < SINK_FATE_ATTEMPTS_MAX;
-}
-
-static void merge_sink(struct merged *m, struct bytes sink)
-{
-    uint64_t rank = json_value_number_at(sink, "rank");
-    struct bytes attempt;
-    struct json j;
-
-    if (m->best.len == 0 || rank > m->rank) {
-        m->best = sink;
-        m->rank = rank;
-    }
-    m->attempt_count += json_value_number_at(sink, "attempt_count");
-    if (json_value_open(
-            &j, json_value_find(sink, "attempts"), JSON_ARRAY_BEGIN)) {
-        while (json_value_item(&j, &attempt)) {
-            merge_attempt(m, attempt);
-        }
-    }
-}
-
-static void print_merged(const struct merged *m, struct buffer *out)
-{
-    static const char *const own[] = {
-        "attempt_count", "attempts", "reason", NULL};
-
-    json_edit_next(out);
-    buffer_u8(out, '{');
-    json_edit_others(out, m->best, own);
-    if (out->len < DETAIL_BYTES_MAX) {
-        json_edit_value(out, "reason", json_value_find(m->best, "reason"));
-    }
-    json_edit_number(out, "attempt_count", m->attempt_count);
-    buffer_text(out, ",\"attempts\":[");
-    for (size_t i = 0; i < m->listed && out->len < DETAIL_BYTES_MAX; i++) {
-        json_edit_next(out);
-        buffer_append(out, m->attempts[i]);
-    }
-    buffer_text(out, "]}");
-}
-
-/* Nodes may differ in their sinks for a moment, so there is room to spare. */
-#define MERGED_MAX ((size_t)2 * SINK_COUNT_MAX)
-
-void sink_fate_merge(const struct bytes *arrays,
-                     size_t count,
-                     struct buffer *out)
-{
-    AUTO_FREE struct merged *all = alloc_zero(MERGED_MAX * sizeof(*all));
-    size_t known = 0;
-
-    for (size_t i = 0; i < count; i++) {
-        struct json j;
-        struct bytes sink;
-        bool open = json_value_open(&j, arrays[i], JSON_ARRAY_BEGIN);
-
-        while (open && json_value_item(&j, &sink)) {
-            struct bytes name = json_value_find(sink, "name");
-            size_t k = 0;
-
-            while (k < known && !bytes_equal(all[k].name, name)) {
-                k++;
-            }
-            if (name.len > 0 && k < MERGED_MAX) {
-                known += k == known;
-                all[k].name = name;
-                merge_sink(&all[k], sink);
-            }
-        }
-    }
-    buffer_u8(out, '[');
-    for (size_t k = 0; k < known; k++) {
-        print_merged(&all[k], out);
-    }
-    buffer_u8(out, ']');
 }

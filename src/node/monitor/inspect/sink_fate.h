@@ -16,6 +16,10 @@
 /* The newest attempts that are listed for a sink. */
 #define SINK_FATE_ATTEMPTS_MAX 5
 
+/* Beyond this much output, sinks are listed without attempts and reasons. So
+ * SINK_COUNT_MAX of them fit the part of a survey. */
+#define SINK_FATE_DETAIL_BYTES_MAX ((size_t)96 << 10)
+
 struct shard;
 
 /* An event that subscribers get: not a duplicate. */
@@ -37,11 +41,5 @@ bool sink_fate_next(struct shard *shard,
                     const struct sink_fate_event *event,
                     size_t *index,
                     struct buffer *out);
-
-/* Append one array for the arrays of several shards or nodes. Other values are
- * skipped. The result can be merged again. */
-void sink_fate_merge(const struct bytes *arrays,
-                     size_t count,
-                     struct buffer *out);
 
 #endif
