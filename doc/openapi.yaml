@@ -172,6 +172,37 @@ paths:
               schema: {$ref: '#/components/schemas/Erasure'}
         4XX: {$ref: '#/components/responses/Error'}
         5XX: {$ref: '#/components/responses/Error'}
+  /event/recheck:
+    post:
+      operationId: recheck
+      tags: [events]
+      summary: Void earlier access decisions, so that nodes ask again
+      description: Needs `admin`, or the permission `recheck` for the channel.
+        Without a channel, it needs that permission for `*`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              description: Give either member, or both.
+              additionalProperties: false
+              minProperties: 1
+              properties:
+                user: {type: string, minLength: 1}
+                channel:
+                  type: string
+                  description: A channel, a wildcard, or `*` for all.
+            example: {user: ann, channel: /default/room}
+      responses:
+        '200':
+          description: The recheck is stored, and in effect on the nodes that
+            responded.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Recheck'}
+        4XX: {$ref: '#/components/responses/Error'}
+        5XX: {$ref: '#/components/responses/Error'}
   /event/stream:
     get:
       operationId: stream
@@ -296,7 +327,7 @@ paths:
           schema:
             type: string
             enum: [connect, monitor, admin, publish, subscribe, history,
-                   presence, erase]
+                   presence, erase, recheck]
         - name: channel
           in: query
           description: For all operations but `connect`, `monitor` and `admin`.
@@ -1461,6 +1492,14 @@ components:
       properties:
         responded: {type: array, items: {$ref: '#/components/schemas/HexId'}}
         missing: {type: array, items: {$ref: '#/components/schemas/AbsentNode'}}
+    Recheck:
+      allOf:
+        - $ref: '#/components/schemas/Survey'
+      type: object
+      properties:
+        warning:
+          type: string
+          description: The recheck is stored on too few nodes.
     Page:
       type: object
       required: [total]

@@ -85,6 +85,7 @@ libprogram_a_SOURCES = \
 	%D%/cli/command/pub_batch.h \
 	%D%/cli/command/pub_source.c \
 	%D%/cli/command/pub_source.h \
+	%D%/cli/command/recheck.c \
 	%D%/cli/command/serve.c \
 	%D%/cli/command/serve.h \
 	%D%/cli/command/serve_cluster.c \

@@ -335,6 +335,7 @@ UNIT_NODE = \
 	%D%/unit/test_resume_id \
 	%D%/unit/test_resume_record \
 	%D%/unit/test_origin_table \
+	%D%/unit/test_recheck_log \
 	%D%/unit/test_revocation \
 	%D%/unit/test_rules \
 	%D%/unit/test_sequencer \
@@ -535,6 +536,7 @@ TESTS_MAIN = \
 	%D%/e2e/crash.test \
 	%D%/e2e/erase_cli.test \
 	%D%/e2e/erase_permission.test \
+	%D%/e2e/recheck_api.test \
 	%D%/e2e/erasure.test \
 	%D%/e2e/apply.test \
 	%D%/compat/old_config.test \

@@ -9,7 +9,6 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "base/rc.h"
-#include "base/splitmix.h"
 #include "cluster/shared/registry_archive.h"
 #include "cluster/shared/registry_table.h"
 
@@ -48,13 +47,6 @@ void registry_free(struct registry *r)
     free(r);
 }
 
-static bool is_bounded(const struct registry_entry *e)
-{
-    return e->key.len > 0 && e->key.len < REGISTRY_KEY_BYTES_MAX &&
-           memchr(e->key.data, '\0', e->key.len) == NULL &&
-           e->value.len <= REGISTRY_VALUE_BYTES_MAX && e->stamp < INT64_MAX;
-}
-
 /* A removal that was forgotten is not taken again, or it would go round. One
  * node gives a stamp twice when it ended before the first was kept. */
 static bool wins(const struct registry *r,
@@ -79,7 +71,7 @@ static uint64_t stamp_before(const struct registry *r,
 {
     const struct registry_entry *old = registry_table_find(r, e->key);
 
-    check(is_bounded(e));
+    check(registry_table_fits(e));
     return old != NULL
                ? old->stamp
                : r->removals[registry_table_is_whole(e)].forgotten_stamp;
@@ -97,13 +89,6 @@ static bool put(struct registry *r, const struct registry_entry *e)
     return changes;
 }
 
-static uint64_t version_of(const struct registry_entry *e)
-{
-    return e != NULL && e->value.len > 0
-               ? splitmix_next(&(uint64_t){e->stamp ^ e->node}) | 1
-               : 0;
-}
-
 bool registry_put_if(struct registry *r,
                      uint64_t wall_ms,
                      const char *key,
@@ -112,14 +97,14 @@ bool registry_put_if(struct registry *r,
 {
     struct registry_entry e = {
         .node = r->node, .key = bytes_text(key), .value = value};
-    bool matches;
+    bool same;
 
     guard_lock(&r->guard);
-    matches = version == NULL ||
-              *version == version_of(registry_table_find(r, e.key));
+    same = version == NULL ||
+           *version == registry_table_version(registry_table_find(r, e.key));
     e.stamp = event_sequence_next(stamp_before(r, &e), wall_ms);
-    guard_unlock(&r->guard, matches && put(r, &e));
-    return matches;
+    guard_unlock(&r->guard, same && put(r, &e));
+    return same;
 }
 
 void registry_put(struct registry *r,
@@ -166,7 +151,7 @@ uint64_t registry_get(struct registry *r, const char *key, struct buffer *out)
 
     guard_lock(&r->guard);
     e = registry_table_find(r, bytes_text(key));
-    version = version_of(e);
+    version = registry_table_version(e);
     if (out != NULL) {
         buffer_clear(out);
         buffer_append(out, e != NULL ? e->value : bytes_of(NULL, 0));
@@ -458,7 +443,7 @@ static int merge(struct registry *r, uint32_t feed, struct bytes news)
 
         if (!bytes_take_u64(&news, &e.stamp) ||
             !bytes_take_u64(&news, &e.node) || !take_change(&news, &e) ||
-            !is_bounded(&e) || (e.stamp == 0 && e.value.len > 0)) {
+            !registry_table_fits(&e) || (e.stamp == 0 && e.value.len > 0)) {
             rc = RC_MALFORMED;
             break;
         }

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "base/larger.h"
+#include "base/splitmix.h"
 #include "cluster/shared/registry.h"
 
 #include <stdlib.h>
@@ -67,6 +68,20 @@ void registry_table_bookmark(struct registry *r, struct list *node)
 
         *bookmark_of(r, e->edition) = e;
     }
+}
+
+bool registry_table_fits(const struct registry_entry *e)
+{
+    return e->key.len > 0 && e->key.len < REGISTRY_KEY_BYTES_MAX &&
+           memchr(e->key.data, '\0', e->key.len) == NULL &&
+           e->value.len <= REGISTRY_VALUE_BYTES_MAX && e->stamp < INT64_MAX;
+}
+
+uint64_t registry_table_version(const struct registry_entry *e)
+{
+    return e != NULL && e->value.len > 0
+               ? splitmix_next(&(uint64_t){e->stamp ^ e->node}) | 1
+               : 0;
 }
 
 void registry_table_write(const struct registry_entry *e, struct buffer *out)

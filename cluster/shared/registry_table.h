@@ -94,6 +94,12 @@ struct list *registry_table_after(struct registry *r, uint64_t edition);
 /* A reader has stopped in front of `node`. */
 void registry_table_bookmark(struct registry *r, struct list *node);
 
+/* Whether its key, value and stamp are within their limits. */
+bool registry_table_fits(const struct registry_entry *e);
+
+/* What registry_get() returns for the entry, which may be NULL. */
+uint64_t registry_table_version(const struct registry_entry *e);
+
 /* Append an entry in the form of registry_news(). */
 void registry_table_write(const struct registry_entry *e, struct buffer *out);
 

@@ -20,7 +20,7 @@ export type StateListener = (state: State, detail: StateDetail) => void;
 
 export interface Retry {
     operation: 'connect' | 'renew' | 'subscribe' | 'publish' | 'history' |
-        'erase';
+        'erase' | 'recheck';
     channel?: string;
     /** The number of tries so far. */
     attempt: number;
@@ -293,6 +293,19 @@ export interface Erasure {
     warning?: string;
 }
 
+export type RecheckTarget = {user: string; channel?: string} |
+    {user?: string; channel: string};
+
+export interface RecheckResult {
+    /** The IDs of the nodes on which the recheck is in effect. */
+    responded: string[];
+    /** The other nodes. They apply it when they return, unless the reason is
+     * "unsupported". */
+    missing: {node: string; reason: string; message: string}[];
+    /** Present if the recheck is stored on fewer nodes than it should be. */
+    warning?: string;
+}
+
 export class WeirError extends Error {
     constructor(errorType?: string, message?: string, members?: object);
     readonly errorType: string;
@@ -367,6 +380,9 @@ export class Weir {
     erase(channel: string): Promise<Erasure>;
     /** Erases 1 to 100 events. An empty or undefined list is a TypeError. */
     erase(channel: string, identifiers: readonly string[]): Promise<Erasure>;
+    /** Makes all nodes ask again whether a user, or the subscribers of a
+     * channel or wildcard, may read. */
+    recheck(target: RecheckTarget): Promise<RecheckResult>;
     /** Checks the connection or reconnects now. Automatic in a browser. */
     wake(): void;
     /** Gets a new credential from `apiKey`. Await it after a change of users,

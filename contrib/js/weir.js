@@ -1333,11 +1333,11 @@ class Credentials {
  *     end?: true}} PublishBody
  *
  * @typedef {object} HttpRequest
- * @property {'publish' | 'history' | 'erase'} operation
+ * @property {'publish' | 'history' | 'erase' | 'recheck'} operation
  * @property {string} channel
  * @property {string} path
  * @property {string} method
- * @property {PublishBody} [body]
+ * @property {Partial<PublishBody>} [body]
  * @property {number} timeoutMs For one try.
  * @property {number} [firstMs] For the first, to leave a dead node soon.
  * @property {boolean} [probe] The first ends early if the node ignores a probe.
@@ -1445,7 +1445,8 @@ class Http {
             const delay = random() *
                 Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** attempt++);
             // A try that got no key in time has sent nothing.
-            const harmless = !body || body.idempotencyKeys || request.lateKey;
+            const harmless = !body || body.idempotencyKeys || request.lateKey ||
+                operation === 'recheck';
 
             if (!harmless || !error.again || Date.now() + delay > end) {
                 throw explain(error, channel);
@@ -2429,6 +2430,21 @@ export class Weir {
         }
         return this.#http.request({operation: 'erase', channel,
             method: 'DELETE', path: `/event?${search}`,
+            timeoutMs: ERASE_TIMEOUT_MS});
+    }
+
+    /**
+     * Voids the earlier access decisions about a user, a channel or both.
+     * @param {import('./weir.js').RecheckTarget} target
+     * @returns {Promise<import('./weir.js').RecheckResult>}
+     */
+    async recheck(target) {
+        if (target?.user === undefined && target?.channel === undefined) {
+            throw new TypeError('weir: pass {user}, {channel} or both');
+        }
+        return this.#http.request({operation: 'recheck',
+            channel: target.channel ?? '*', method: 'POST',
+            path: '/event/recheck', body: {...target},
             timeoutMs: ERASE_TIMEOUT_MS});
     }
 

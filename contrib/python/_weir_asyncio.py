@@ -91,6 +91,7 @@ class AsyncClient:
     presence = _awaitable(_Calls.presence)
     history = _awaitable(_Calls.history)
     erase = _awaitable(_Calls.erase)
+    recheck = _awaitable(_Calls.recheck)
 
     @overload
     def subscribe(self, *channels: str, until: Literal["end"] | None = None,

@@ -343,6 +343,19 @@ class _Calls:
         return _Call("DELETE", f"/event?{urllib.parse.urlencode(query)}", dict,
                      tries, wait_s=_ERASE_WAIT_S)
 
+    def recheck(self, *, user: Optional[str] = None,
+                channel: Optional[str] = None,
+                tries: Optional[float] = _TRIES) -> _Call[dict[str, Any]]:
+        """Makes all nodes ask again whether a user, or the subscribers of a
+        channel or wildcard, may read. The result's "missing" lists the nodes
+        that have not confirmed."""
+        given = {"user": user, "channel": channel}
+        body = {name: text for name, text in given.items() if text is not None}
+        if not body:
+            raise ValueError("pass user, channel or both")
+        return _Call("POST", "/event/recheck", dict, tries,
+                     json.dumps(body).encode(), _ERASE_WAIT_S)
+
 
 def _wrap(build: Callable[..., object], method: _F) -> _F:
     """Gives a client's method the documentation of a method of _Calls."""
@@ -410,7 +423,7 @@ class _Request:
         query = urllib.parse.parse_qs(self.path.partition("?")[2], True)
         if self.body:
             first = json.loads(self.body.partition(b"\n")[0])
-            query["channel"] = [str(first["channel"])]
+            query["channel"] = [str(first.get("channel", "*"))]
         return Refused.of(status, body, query.get("channel", ()))
 
 
@@ -1037,6 +1050,7 @@ class Client:
     presence = _blocking(_Calls.presence)
     history = _blocking(_Calls.history)
     erase = _blocking(_Calls.erase)
+    recheck = _blocking(_Calls.recheck)
 
     @overload
     def subscribe(self, *channels: str, until: Optional[Literal["end"]] = None,

@@ -28,6 +28,8 @@ libnode_a_SOURCES = \
 	%D%/api/http_token.h \
 	%D%/api/presence_api.c \
 	%D%/api/presence_api.h \
+	%D%/api/recheck_api.c \
+	%D%/api/recheck_api.h \
 	%D%/api/sink_api.c \
 	%D%/api/sink_api.h \
 	%D%/api/sink_test_api.c \
@@ -244,6 +246,8 @@ libnode_a_SOURCES = \
 	%D%/access/access.h \
 	%D%/access/access_context.c \
 	%D%/access/access_context.h \
+	%D%/access/access_log.c \
+	%D%/access/access_log.h \
 	%D%/access/access_question.c \
 	%D%/access/access_question.h \
 	%D%/access/access_state.h \

@@ -47,6 +47,7 @@ struct command {
     X(pub_command)               \
     X(sub_command)               \
     X(erase_command)             \
+    X(recheck_command)           \
     X(key_command)               \
     X(key_issuer_command)        \
     X(key_issue_command)         \

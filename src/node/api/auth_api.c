@@ -10,12 +10,15 @@
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
+#include "proto/auth/imported_key.h"
 #include "proto/http/http_request.h"
 #include "proto/json/json.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "proto/key/rights.h"
+#include "src/node/access/access_log.h"
 #include "src/node/api/control_api.h"
+#include "src/node/auth/grant_user.h"
 #include "src/node/auth/revocation.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/authorize.h"
@@ -86,6 +89,29 @@ static bool read_request(struct bytes body,
     return ret->end_ms > now.wall_ms;
 }
 
+/* A revoked ID ends what a key or a JWT has opened. An authorizer's token has
+ * no such ID, so the authorizer is asked again about the user of that name. */
+static void recheck_user(struct shard *shard, struct bytes body)
+{
+    const struct config_snapshot *config = shard->options.config;
+    AUTO_FREE char *id = json_value_string(json_value_find(body, "id"));
+    char room[GRANT_USER_BYTES_MAX + 1];
+    char key[REGISTRY_KEY_BYTES_MAX];
+    bool has_authorizer = false;
+
+    for (size_t i = 0; i < config->api_count; i++) {
+        has_authorizer |= config->apis[i].auth->lambda != NULL;
+    }
+    /* At AWS a key is its own ID, which must not be stored. */
+    if (has_authorizer && id != NULL && !imported_key_valid(bytes_text(id))) {
+        access_log_put(
+            shard,
+            &(struct recheck){.every_api = true,
+                              .user = grant_user_shorten(id, "id", room)},
+            key);
+    }
+}
+
 static const struct destructive_rules revoke_rules = {
     .members = {"credential", "id", "until", "undo"},
     .unsupported = {"api",
@@ -141,6 +167,7 @@ enum problem auth_api_revoke(struct client *client,
                               .operation = undo ? "undo" : "revoke",
                               .grant = grant,
                               .target = r.id});
+    recheck_user(shard, body);
     buffer_clear(&shard->text);
     print(&r, &shard->text);
     control_api_acknowledge(client, buffer_view(&shard->text));

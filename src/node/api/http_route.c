@@ -15,6 +15,7 @@
 #include "src/node/api/http_publish.h"
 #include "src/node/api/http_token.h"
 #include "src/node/api/presence_api.h"
+#include "src/node/api/recheck_api.h"
 #include "src/node/api/sink_api.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
@@ -127,6 +128,10 @@ static const struct http_route routes[] = {
     {"/event/erasure", RIGHT_ERASE, 0, .act = erasure_api_status},
     {"/event/presence", RIGHT_PRESENCE, 0, .act = presence_api},
     {"/event/realtime", RIGHT_CONNECT, 0, .act = realtime},
+    {"/event/recheck",
+     RIGHT_RECHECK,
+     SHORT_BODY_BYTES_MAX,
+     .act = recheck_api_post},
     {"/event/stream", RIGHT_SUBSCRIBE, 0, .act = event_stream_open},
     {"/event/token", RIGHT_ANY, SHORT_BODY_BYTES_MAX, .act_as = http_token},
     {"/explain", RIGHT_MONITOR, 0, .act_as = explain_api},

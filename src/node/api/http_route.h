@@ -7,6 +7,7 @@
  *     /cluster and below it  cluster_api     GET /metrics          http_admin
  *     GET  /event/presence   presence_api    /sinks                sink_api
  *     DELETE /event, GET /event/erasure, /erasures                 erasure_api
+ *     POST /event/recheck    recheck_api
  *     all other paths        console
  *
  * An API that is not the default one has only what is for its clients and for

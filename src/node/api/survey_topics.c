@@ -2,6 +2,7 @@
 /* A row for each. */
 #include "src/node/api/survey_topics.h"
 
+#include "src/node/api/recheck_api.h"
 #include "src/node/monitor/explain/explain_topic.h"
 #include "src/node/monitor/health/stats.h"
 #include "src/node/monitor/inspect/channel_list.h"
@@ -22,6 +23,7 @@ static const struct survey_topic *const topics[] = {
     &channel_rate_rows_topic,
     &connection_close_topic,
     &connection_list_topic,
+    &recheck_api_topic,
     &erasure_topic_scope,
     &erasure_topic_status,
     NULL,

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "src/node/access/access.h"
+#include "src/node/access/access_log.h"
 #include "src/node/api/http_api.h"
 #include "src/node/auth/lease.h"
 #include "src/node/client/arrival.h"
@@ -130,6 +131,7 @@ void shard_free(struct shard *shard)
     publish_accept_free(shard->publishes);
     erasure_table_free(shard->options.erasures);
     lease_table_done(&shard->leases);
+    recheck_log_done(&shard->recheck_log);
     refusals_done(&shard->refusals);
     ws_stream_pool_free(shard->ws_pool);
     client_queues_done(&shard->queues);
@@ -207,6 +209,7 @@ static void tick(struct shard *shard)
 void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
 {
     shard->now = now;
+    access_log_follow(shard);
     switch (in->kind) {
     case SHARD_INPUT_OPENED:
         in->client = open_client(shard, in);

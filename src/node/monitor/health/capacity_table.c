@@ -8,6 +8,7 @@
 #include "cluster/shared/registry.h"
 #include "cluster/shared/roster.h"
 #include "src/node/auth/authority.h"
+#include "src/node/auth/recheck_log.h"
 #include "src/node/auth/revocation.h"
 #include "src/node/common/intake.h"
 #include "src/node/config/apis.h"
@@ -255,6 +256,8 @@ SINGLE(erasure_archive, erasure_archive_usage(in->registry).used,
        erasure_archive_usage(in->registry).limit)
 SINGLE(revocations, registry_usage(in->registry, REVOCATION_PREFIX).count,
        LIMITS->revocations_max)
+SINGLE(rechecks, registry_usage(in->registry, RECHECK_LOG_PREFIX).count,
+       RECHECK_LOG_ENTRIES_MAX, .sufficient = true)
 SINGLE(parked, registry_usage(in->registry, SINK_RECORD_PARKED "/").bytes,
        SINK_RECORD_BYTES_MAX)
 SINGLE(catalog, in->config->size.used, in->config->size.limit)
@@ -331,6 +334,8 @@ static const struct capacity_row rows[] = {
      "The list of revocations",
      "Raise limits.revocations_max, and revoke users with --until",
      "limits.revocations_max", .shared = true},
+    {"rechecks", CAPACITY_COUNT, measure_rechecks, "The log of rechecks",
+     "Nothing is needed: the oldest make room", .shared = true},
     {"parked", CAPACITY_BYTES, measure_parked, "The memory for parked events",
      "Retry or drop them with 'weir sink'", .shared = true},
     {"catalog", CAPACITY_BYTES, measure_catalog, "The catalog",

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
+#include "src/node/access/access_log.h"
 #include "src/node/auth/grant_user.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/shard_state.h"
@@ -215,6 +216,22 @@ static bool read_user(struct bytes body,
     return true;
 }
 
+/* Otherwise the user could return on a cached decision, or stay on a node that
+ * misses the survey. */
+static void recheck_user(struct shard *shard, struct bytes question)
+{
+    AUTO_FREE char *user = json_value_string(json_value_find(question, "user"));
+    AUTO_FREE char *api = json_value_string(json_value_find(question, "api"));
+    struct recheck recheck = {.every_api = api == NULL,
+                              .user = bytes_text(user)};
+    char key[REGISTRY_KEY_BYTES_MAX];
+
+    if (api != NULL && strcmp(api, API_ID_DEFAULT) != 0) {
+        recheck.api = bytes_text(api);
+    }
+    access_log_put(shard, &recheck, key);
+}
+
 static const struct destructive_rules close_rules = {
     .members = {"id", "user", "api"},
     .unsupported =
@@ -257,6 +274,9 @@ enum problem connection_close_post(struct client *client,
                                     .operation = "close",
                                     .grant = grant,
                                     .target = (const char *)target.data});
+        if (id == NULL) {
+            recheck_user(client->shard, buffer_view(&question));
+        }
     }
     return problem;
 }
