@@ -25,6 +25,7 @@ libtap_a_SOURCES = \
 	%D%/lib/log_meta.h \
 	%D%/lib/child.h \
 	%D%/lib/commit_world.h \
+	%D%/lib/confirm_talk.h \
 	%D%/lib/damage.h \
 	%D%/lib/replay_world.h \
 	%D%/lib/http_bench.h \
@@ -458,6 +459,7 @@ UNIT_PROGRAM = \
 	%D%/unit/test_sub_channels \
 	%D%/unit/test_resume_user \
 	%D%/unit/test_delivery_pause \
+	%D%/unit/test_confirm \
 	%D%/unit/test_sub_output \
 	%D%/unit/test_timestamp \
 	%D%/unit/test_url \

@@ -20,6 +20,7 @@
 #include "src/node/monitor/health/capacity_table.h"
 #include "src/node/sink/sink_record.h"
 #include "storage/archive/archive_file.h"
+#include "tests/lib/confirm_talk.h"
 #include "tests/lib/log_fixture.h"
 #include "tests/lib/shard_world.h"
 #include "tests/lib/tap.h"
@@ -92,6 +93,33 @@ static unsigned fill(const char *resource,
     }
     tap_equal(warnings(resource), 1);
     return warned;
+}
+
+static bool confirm_more(void *peer, unsigned n)
+{
+    (void)n;
+    confirm_publish(world, CONFIRM_CLIENT_MAX);
+    (void)confirm_read(peer);
+    return confirmed(world, world->log_count - 1);
+}
+
+TAP_CASE(confirmations_warn_before_they_are_dropped_and_old_ones_make_room)
+{
+    struct shard_peer *p;
+
+    begin();
+    in.metrics = world->all_metrics;
+    in.metrics_count = 1;
+    confirm_sink(world, "/default/*");
+    p = shard_world_websocket(world);
+    shard_peer_subscribe(p, "s", "/default/a");
+    (void)confirm_read(p);
+    (void)fill("confirmations", confirm_more, p);
+    tap_check(confirmed(world, 0));
+    tap_equal(world->metrics.confirmations_dropped, CONFIRM_CLIENT_MAX);
+    shard_world_wait(world, CONFIRM_DELAY_MS + CONFIRM_MARGIN_MS);
+    tap_check(confirm_more(p, 0) && warnings("confirmations") == 0);
+    end();
 }
 
 /* The log commits nothing, so any response is a refusal. */

@@ -199,4 +199,24 @@ SHARD_CASE(topics_take_turns_and_the_surveys_of_one_run_in_order)
     end();
 }
 
+TAP_CASE(a_short_timeout_does_not_wait_for_an_earlier_long_one)
+{
+    struct survey_topic slow = connection_list_topic;
+    struct survey_topic fast = connection_list_topic;
+    struct call *first;
+    struct call *second;
+
+    slow.timeout_ms = 240000;
+    fast.timeout_ms = 1;
+    begin(NULL);
+    first = client_asks(&slow);
+    second = client_asks(&fast);
+    while (second->status == 0) {
+        uv_run(&loop, UV_RUN_ONCE);
+    }
+    tap_check(second->status == 200 && first->status == 0);
+    tap_check(uv_is_active((uv_handle_t *)&runner.timer));
+    end();
+}
+
 TAP_MAIN()
