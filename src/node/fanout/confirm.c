@@ -170,14 +170,11 @@ static size_t room_of(const struct client *c)
 
 /* Replays of old events must not fill the table. A producer can set the time of
  * an engine's event, so that does not tell its age. */
-static bool is_wanted(const struct delivery_suffix *suffix, uint64_t now_ms)
+static bool is_wanted(struct vector_entry e, uint64_t delay_ms, uint64_t now_ms)
 {
-    uint64_t sequence = suffix->event.sequence;
-
-    return suffix->confirm_ms > 0 &&
-           (event_is_engine(sequence) || now_ms < event_sequence_ms(sequence) +
-                                                      suffix->confirm_ms +
-                                                      CONFIRM_SPARE_MS);
+    return e.origin != 0 && (event_is_engine(e.sequence) ||
+                             now_ms < event_sequence_ms(e.sequence) + delay_ms +
+                                          CONFIRM_SPARE_MS);
 }
 
 static void send_ping(struct ping *p, struct buffer *out)
@@ -206,17 +203,21 @@ void confirm_sent(const struct delivery *note, struct buffer *out)
     struct subscription *s = note->subscription;
     struct shard *shard = s->client->shard;
     const struct delivery_suffix *all = shard->fanout->deliveries.suffixes;
+    uint64_t now_ms = shard->now.wall_ms;
     uint32_t wanted = 0;
+    uint32_t delay_ms;
     size_t count;
     struct ping *p;
 
+    /* The null for a value that has ended has the identifier of that value. */
+    if (note->count == 0 || all[note->last].event.origin == 0 || s->latest ||
+        subscription_channel(s).len == 0) {
+        return;
+    }
+    delay_ms = confirm_delay_ms(table_of(shard), subscription_channel(s));
     for (uint32_t i = 0; i < note->count; i++) {
         wanted +=
-            is_wanted(&all[note->last - i * note->step], shard->now.wall_ms);
-    }
-    /* The null for a value that has ended has the identifier of that value. */
-    if (wanted == 0 || s->latest || subscription_channel(s).len == 0) {
-        return;
+            is_wanted(all[note->last - i * note->step].event, delay_ms, now_ms);
     }
     count = smaller(wanted, room_of(s->client));
     shard_count(shard, confirmations_dropped, wanted - count);
@@ -225,10 +226,10 @@ void confirm_sent(const struct delivery *note, struct buffer *out)
     }
     p = alloc_zero(sizeof(*p) + count * sizeof(p->events[0]));
     p->subscription = s;
+    p->delay_ms = delay_ms;
     for (uint32_t i = note->last; p->count < count; i -= note->step) {
-        if (is_wanted(&all[i], shard->now.wall_ms)) {
+        if (is_wanted(all[i].event, delay_ms, now_ms)) {
             p->events[p->count++] = all[i].event;
-            p->delay_ms = all[i].confirm_ms;
         }
     }
     send_ping(p, out);

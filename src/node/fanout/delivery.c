@@ -59,10 +59,10 @@ uint32_t delivery_suffix(struct delivery_arena *a,
                                    a->suffix_capacity * sizeof(a->suffixes[0]));
     }
     suffix = &a->suffixes[a->suffix_count];
-    *suffix = (struct delivery_suffix){.offset = a->text.len};
-    if (a->confirms != NULL && format->framed) {
+    *suffix = (struct delivery_suffix){.offset = (uint32_t)a->text.len};
+    if (a->confirms != NULL && format->framed &&
+        confirm_delay_ms(a->confirms, event->channel) > 0) {
         suffix->event = (struct vector_entry){event->origin, event->sequence};
-        suffix->confirm_ms = confirm_delay_ms(a->confirms, event->channel);
     }
     if (format->cursors && event->cursor->count > CURSOR_FOLD_ENTRIES &&
         !format->unscoped) {
@@ -71,7 +71,7 @@ uint32_t delivery_suffix(struct delivery_arena *a,
         format->print(&a->text, event);
     }
     check(!a->text.overflowed);
-    suffix->len = a->text.len - suffix->offset;
+    suffix->len = (uint32_t)a->text.len - suffix->offset;
     return a->suffix_count++;
 }
 
@@ -142,10 +142,11 @@ static struct bytes deflated_suffix(struct delivery_arena *a,
                                     struct delivery_suffix *suffix)
 {
     if (suffix->deflated_len == 0) {
-        suffix->deflated_offset = a->deflated.len;
+        suffix->deflated_offset = (uint32_t)a->deflated.len;
         ws_deflate_suffix(a->deflate, suffix_text(a, suffix), &a->deflated);
         check(!a->deflated.overflowed);
-        suffix->deflated_len = a->deflated.len - suffix->deflated_offset;
+        suffix->deflated_len =
+            (uint32_t)a->deflated.len - suffix->deflated_offset;
     }
     return bytes_of(a->deflated.data + suffix->deflated_offset,
                     suffix->deflated_len);
@@ -235,7 +236,7 @@ static void join(struct delivery_arena *a,
     *ret = (struct delivery_batch){.edition = a->edition,
                                    .note = note,
                                    .count = 1,
-                                   .suffix.offset = a->text.len};
+                                   .suffix.offset = (uint32_t)a->text.len};
     repeat(a, last->offset, seam.value_end);
     for (; ret->count < note.count && !seam.end; ret->count++) {
         const struct delivery_suffix *next = &a->suffixes[index += note.step];
@@ -256,7 +257,7 @@ static void join(struct delivery_arena *a,
     repeat(a,
            last->offset + seam.value_end,
            last->len - sizeof(seam) - seam.value_end);
-    ret->suffix.len = a->text.len - ret->suffix.offset;
+    ret->suffix.len = (uint32_t)a->text.len - ret->suffix.offset;
 }
 
 /* `out` is NULL for a format that has `add`. */

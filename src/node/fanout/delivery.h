@@ -31,14 +31,13 @@ struct subscription;
 
 /* The shared part of one event's data frames. */
 struct delivery_suffix {
-    size_t offset; /* into the arena's text */
-    size_t len;
-    size_t deflated_offset; /* into the arena's deflated; made when needed */
-    size_t deflated_len;    /* 0: not made yet */
+    uint32_t offset; /* into the arena's text */
+    uint32_t len;
+    uint32_t deflated_offset; /* into the arena's deflated; made when needed */
+    uint32_t deflated_len;    /* 0: not made yet */
 
-    /* For confirm.h. With a delay of 0, no pong confirms the event. */
+    /* For confirm.h. The origin is 0 if no pong is to confirm the event. */
     struct vector_entry event;
-    uint32_t confirm_ms;
 };
 
 /* A note: `count` events for one subscription, whose suffixes are evenly
