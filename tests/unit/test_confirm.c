@@ -224,7 +224,8 @@ TAP_CASE(a_replay_confirms_exactly_the_events_that_it_delivered)
         for (size_t n = 0; n < sizeof(states); n++) {
             uint64_t pick = splitmix_next(&random) % 10;
 
-            states[n] = pick < sizeof(lost) ? lost[pick] : EVENT_RETAINED;
+            states[n] =
+                n < 30 && pick < sizeof(lost) ? lost[pick] : EVENT_RETAINED;
         }
         replay_publish(w, "/default/a", 0, sizeof(states));
         w->states = states;
@@ -240,6 +241,27 @@ TAP_CASE(a_replay_confirms_exactly_the_events_that_it_delivered)
                   w->metrics.confirmations_held < sizeof(states));
         shard_world_free(w);
     }
+}
+
+CONFIRM_CASE(a_duplicate_between_confirmed_events_is_not_confirmed)
+{
+    struct shard_peer *p = subscriber(w);
+    struct batch *batch = replay_store(w, 0, 3);
+
+    w->log[1]->duplicate = true;
+    shard_world_give(w, batch);
+    (void)confirm_read(p);
+    tap_check(confirmed(w, 0) && !confirmed(w, 1) && confirmed(w, 2));
+}
+
+CONFIRM_CASE(a_record_of_a_source_is_confirmed_in_its_own_partition_only)
+{
+    struct shard_peer *p = subscriber(w);
+
+    shard_world_give(w, shard_world_record(w, 64, 1, "/default/b", "1"));
+    shard_world_give(w, shard_world_record(w, 72, 1, "/default/a", "1"));
+    (void)confirm_read(p);
+    tap_check(!confirmed(w, 0) && confirmed(w, 1));
 }
 
 CONFIRM_CASE(a_replay_of_old_events_does_not_fill_the_table)

@@ -20,11 +20,16 @@ static struct mailbox *const boxes[] = {&main_box, &shard_box, &cluster_box};
 static struct survey_runner runner;
 static struct call_table calls;
 
+static void leave_mail(void *context)
+{
+    (void)context;
+}
+
 static void begin(struct mailbox *cluster)
 {
     tap_equal(uv_loop_init(&loop), 0);
     for (size_t i = 0; i < 3; i++) {
-        tap_equal(mailbox_init(boxes[i], &loop, NULL, NULL), 0);
+        tap_equal(mailbox_init(boxes[i], &loop, leave_mail, NULL), 0);
     }
     call_table_init(&calls, 0);
     survey_runner_init(&runner, &loop, &main_box);
