@@ -34,7 +34,7 @@ struct ping {
     struct vector_entry events[];
 };
 
-struct reader {
+struct confirm_reader {
     struct map_node node; /* by the client's ID */
     struct list pings;    /* never empty, oldest first */
     size_t event_count;
@@ -143,7 +143,7 @@ uint32_t confirm_delay_ms(const struct confirm_table *t, struct bytes channel)
     return ms;
 }
 
-static struct reader *reader_of(const struct client *c)
+static struct confirm_reader *reader_of(const struct client *c)
 {
     const struct confirm_table *t = table_of(c->shard);
 
@@ -160,7 +160,7 @@ static struct ping *ping_at(struct list *node)
 /* How many more events may await the client's pongs. */
 static size_t room_of(const struct client *c)
 {
-    const struct reader *r = reader_of(c);
+    const struct confirm_reader *r = reader_of(c);
     size_t max = table_of(c->shard)->event_count < CONFIRM_SHARD_MAX
                      ? CONFIRM_CLIENT_MAX
                      : CONFIRM_CLIENT_MIN;
@@ -181,7 +181,7 @@ static void send_ping(struct ping *p, struct buffer *out)
 {
     const struct client *c = p->subscription->client;
     struct confirm_table *t = table_of(c->shard);
-    struct reader *r = reader_of(c);
+    struct confirm_reader *r = reader_of(c);
     uint8_t payload[PREFIX_LEN + sizeof(p->serial)] = PREFIX;
 
     if (r == NULL) {
@@ -235,7 +235,9 @@ void confirm_sent(const struct delivery *note, struct buffer *out)
     send_ping(p, out);
 }
 
-static void free_ping(struct shard *shard, struct reader *r, struct ping *p)
+static void free_ping(struct shard *shard,
+                      struct confirm_reader *r,
+                      struct ping *p)
 {
     r->event_count -= p->count;
     table_of(shard)->event_count -= p->count;
@@ -244,7 +246,7 @@ static void free_ping(struct shard *shard, struct reader *r, struct ping *p)
     free(p);
 }
 
-static void free_if_idle(const struct shard *shard, struct reader *r)
+static void free_if_idle(const struct shard *shard, struct confirm_reader *r)
 {
     if (list_empty(&r->pings)) {
         free_entry(&r->node, &table_of(shard)->readers);
@@ -290,7 +292,7 @@ static void store(struct shard *shard,
  * closing client are not read, and one may have been an unsubscribe. */
 void confirm_pong(struct client *c, struct bytes payload)
 {
-    struct reader *r = reader_of(c);
+    struct confirm_reader *r = reader_of(c);
     uint64_t serial;
 
     if (r == NULL || !client_subscribes(c) ||
@@ -322,7 +324,7 @@ void confirm_pong(struct client *c, struct bytes payload)
 
 void confirm_cancel(const struct client *c, const struct subscription *s)
 {
-    struct reader *r = reader_of(c);
+    struct confirm_reader *r = reader_of(c);
 
     if (r == NULL) {
         return;
@@ -338,7 +340,7 @@ void confirm_cancel(const struct client *c, const struct subscription *s)
 
 void confirm_drop(const struct subscription *s)
 {
-    struct reader *r = reader_of(s->client);
+    struct confirm_reader *r = reader_of(s->client);
 
     if (r == NULL) {
         return;
