@@ -181,7 +181,8 @@ channels:
             presence: {$ref: 'openapi.yaml#/components/schemas/Presence'}
       subscribe_error:
         summary: The subscription is refused. A client that uses extensions also
-          gets it when the subscription ends.
+          gets it when the subscription ends, such as after a denial in a
+          recheck. A subscription that a recheck allows gets no message.
         payload:
           allOf: [$ref: '#/components/schemas/Failure']
           properties: {type: {const: subscribe_error}}

@@ -558,6 +558,7 @@ TESTS_MAIN = \
 	%D%/e2e/protocol.test \
 	%D%/e2e/pub_sub.test \
 	%D%/e2e/resume.test \
+	%D%/e2e/recheck_readers.test \
 	%D%/e2e/resume_outage.test \
 	%D%/e2e/write_delay.test \
 	%D%/e2e/sinks.test

@@ -69,7 +69,8 @@ static void set_user(struct access *a, const struct grant *grant)
         {access_scope_user(lease_user(&s->lease, &mode)),
          access_scope_user(lease_user(&s->client->lease, &mode))},
         a};
-    a->principal = resume_denial_principal(s->client, grant);
+    a->principal =
+        grant != NULL ? resume_denial_principal(s->client, grant) : 0;
 }
 
 void access_admit(struct subscription *s,
@@ -110,6 +111,17 @@ void access_renew(struct subscription *s,
     set_user(a, grant);
     if (a->context != NULL) {
         access_context_keep(a, grant, msg, true);
+    }
+}
+
+void access_review(struct subscription *s)
+{
+    for (size_t i = 0; !s->decided && i < s->link_count; i++) {
+        if (access_handler(apis_namespace(
+                s->client->shard->options.config,
+                event_namespace(s->links[i].topic->node.key))) != NULL) {
+            set_user(add(s), NULL);
+        }
     }
 }
 

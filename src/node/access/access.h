@@ -36,6 +36,9 @@ void access_renew(struct subscription *s,
                   const struct grant *grant,
                   const struct client_msg *msg);
 
+/* The configuration has changed, and may have given it a handler. */
+void access_review(struct subscription *s);
+
 /* The node is about to end it. A denial in a recheck prevents its resume. */
 void access_refuse(struct subscription *s, enum problem problem);
 

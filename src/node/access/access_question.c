@@ -47,6 +47,7 @@ struct access_question {
     uint32_t since;       /* see mode_lambda_ask_again() */
     uint64_t place;       /* of the shard, when `voided` got its first part */
     enum problem problem; /* PROBLEM_PENDING while a handler runs */
+    bool lacks_context;
 };
 
 static size_t limit_by(const struct backend *backend, size_t limit)
@@ -186,8 +187,8 @@ static bool ask(struct access_question *q)
         q->problem =
             problem == PROBLEM_UNAUTHORIZED ? PROBLEM_REVOKED : problem;
     } else if (a->context == NULL) {
-        q->problem =
-            PROBLEM_TOKEN_ENDED; /* every client then subscribes again */
+        q->problem = PROBLEM_AUTHORIZER; /* which every client retries */
+        q->lacks_context = true;
     } else {
         struct handler_run *run =
             access_context_run(a, fresh, handler, &pattern);
@@ -209,7 +210,8 @@ static void conclude(struct access_question *q, access_question_end *end)
     uint64_t now_ms = s->client->shard->now.mono_ms;
 
     if (q->problem != PROBLEM_NONE) {
-        if (!problem_is_transient(q->problem) || !s->format->live) {
+        if (!problem_is_transient(q->problem) || !s->format->live ||
+            q->lacks_context) {
             end(s, q->problem);
             if (s->decided) { /* it is dropped later, with its client */
                 access_question_cancel(q->access);

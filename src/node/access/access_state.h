@@ -23,7 +23,7 @@ struct access {
     struct map_node node; /* by the next member */
     struct subscription *subscription;
     const struct lease_further *further;
-    struct access_context *context;   /* NULL: no handler, or too large */
+    struct access_context *context;   /* NULL: none was kept */
     struct access_question *question; /* NULL: no part is void */
     uint64_t principal;               /* resume_denial_principal() */
     size_t row;

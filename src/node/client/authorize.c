@@ -85,7 +85,7 @@ static void complete(const struct client *c, struct mode_ask *ask)
     ask->address = &c->address;
     ask->limited =
         !refusals_allow(&c->shard->refusals, &c->address, c->shard->now);
-    ask->waited = c->pauses > 0;
+    ask->waited = c->pauses;
     ask->verdicts = c->verdicts;
     ask->key_fetch = ask->waited ? c->key_fetch : 0;
 }

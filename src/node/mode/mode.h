@@ -47,7 +47,7 @@ struct mode_ask {
     bool early;         /* by a head alone: no body is there */
     bool streamed;      /* its body never is, as a whole */
     bool limited;       /* what costs much is not checked (refusals.h) */
-    bool waited;        /* for verdicts: those after that one are for it, */
+    uint8_t waited;     /* so often: the verdicts after that one are for it, */
     uint32_t verdicts;  /* however short their lives */
     uint32_t key_fetch; /* from the request's first answer, if it waited */
 };

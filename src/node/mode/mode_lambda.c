@@ -315,9 +315,9 @@ static bool serves(const struct modes *m,
                    const struct lambda_verdict *v,
                    const struct mode_ask *ask)
 {
-    return v != NULL &&
-           ((m->now->mono_ms < v->stale_ms && !v->voided) ||
-            (ask->waited && (int32_t)(v->number - ask->verdicts) > 0));
+    return v != NULL && ((m->now->mono_ms < v->stale_ms && !v->voided) ||
+                         (ask->waited > (v->voided ? 1 : 0) &&
+                          (int32_t)(v->number - ask->verdicts) > 0));
 }
 
 static bool check_verdict(struct modes *m,

@@ -10,8 +10,8 @@
 
 #define MODE_LAMBDA_TOKEN_BYTES_MAX 8192
 
-/* Void the cached and the awaited verdicts of a scope. They still serve the
- * requests that were already waiting, so repeated rechecks starve none. */
+/* Void the cached and the awaited verdicts of a scope. One still serves an
+ * earlier request that has asked twice, so repeated rechecks starve none. */
 void mode_lambda_void(struct modes *m, const struct access_scope *scope);
 
 /* Whether a grant of modes_check() comes from such a verdict. */

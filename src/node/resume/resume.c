@@ -111,14 +111,20 @@ static void track(struct subscription *s,
     struct shard *shard = s->client->shard;
     struct resume_entry *e = resume_entry_new(s, at);
     bool replaces = claim->age != RESUME_RECORD_MISSING;
+    uint64_t weak = replaces ? 0 : resume_weak_claim(claim);
     const char *limit;
 
     list_push_back(&resume_session_of(s->client)->entries, &e->node);
     e->record.key = claim->key;
     e->record.window_ms = claim->window_ms;
     e->crowded = (uint8_t)(replaces ? RESUME_ENTRY_UNCROWDED : claim->crowded);
-    resume_entry_claim(
-        shard, &e->record, replaces ? 0 : resume_weak_claim(claim));
+    if (claim->denied_ms > event_sequence_ms(claim->stamp)) {
+        /* A barrier from a clock that is ahead must not cover this claim. */
+        (void)resume_entry_next_claim(shard,
+                                      event_sequence_next(0, claim->denied_ms));
+        weak = 0;
+    }
+    resume_entry_claim(shard, &e->record, weak);
     limit = replaces ? NULL : resume_entry_admit(e);
     if (limit != NULL) {
         shard_count(shard, resumes_refused, 1);

@@ -141,6 +141,7 @@ static void review(struct client *c)
         struct subscription *s =
             list_entry(node, struct subscription, client_node);
 
+        access_review(s);
         problem = review_subscription(s);
         if (problem != PROBLEM_NONE && client_subscribes(c)) {
             rules_end_subscription(s, problem);
