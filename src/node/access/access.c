@@ -10,7 +10,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/handler/handler_gate.h"
-#include "src/node/mode/mode_lambda.h"
+#include "src/node/mode/lambda_void.h"
 #include "src/node/resume/resume_denial.h"
 
 #include <stdlib.h>
@@ -93,7 +93,8 @@ void access_admit(struct subscription *s,
         access_context_keep(a, grant, msg, false);
     }
     for (size_t i = 0; i < s->link_count; i++) {
-        if (handler_gate_is_void(s->client) || mode_lambda_is_void(grants[i])) {
+        if (handler_gate_is_void(s->client) ||
+            lambda_void_includes(grants[i])) {
             access_question_add(a, 1U << i, true);
         }
     }
@@ -200,7 +201,7 @@ void access_recheck(struct shard *shard, const struct recheck *recheck)
         channel_name_of(recheck->pattern, &name);
         scope.pattern = channel_name_view(channel_name_unscoped(&name, &room));
     }
-    mode_lambda_void(&shard->modes, &scope);
+    lambda_void_scope(&shard->modes, &scope);
     handler_gate_void(shard, &scope);
     resume_denial_expect(shard);
     if (scope.user == 0 && !name.wildcard) {

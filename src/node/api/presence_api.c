@@ -10,7 +10,7 @@
 #include "src/node/handler/handler_gate.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
-#include "src/node/mode/mode_lambda.h"
+#include "src/node/mode/lambda_void.h"
 #include "src/node/presence/presence_text.h"
 
 enum problem presence_api(struct client *client, struct moment now)
@@ -34,7 +34,7 @@ enum problem presence_api(struct client *client, struct moment now)
         !handler_gate(client, &name, &auth.grant, 1, NULL, &problem)) {
         return problem;
     }
-    if (handler_gate_is_void(client) || mode_lambda_is_void(auth.grant)) {
+    if (handler_gate_is_void(client) || lambda_void_includes(auth.grant)) {
         return PROBLEM_BUSY; /* there is no subscription to suspend */
     }
     (void)presence_text_look(

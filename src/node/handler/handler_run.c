@@ -117,6 +117,22 @@ struct handler_run *handler_run_for(struct client *client,
     return run;
 }
 
+struct handler_run *handler_run_new(struct client *client,
+                                    const struct grant *grant,
+                                    struct handler *handler,
+                                    enum handler_operation operation,
+                                    const struct channel_name *channel,
+                                    const struct client_msg *msg)
+{
+    char address[IP_TEXT_BYTES_MAX];
+    struct invocation_caller caller;
+
+    handler_run_caller(client, grant, msg, address, &caller);
+    caller.ends = msg != NULL && operation == HANDLER_PUBLISH &&
+                  (msg->end || msg->ends_later);
+    return handler_run_for(client, grant, handler, operation, channel, &caller);
+}
+
 void handler_run_add(struct handler_run *run,
                      struct bytes content,
                      uint8_t ret_id[16])

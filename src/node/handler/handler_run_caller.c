@@ -21,19 +21,3 @@ void handler_run_caller(const struct client *client,
     ip_print(&client->address, address);
     client_uuid(client, ret->connection_id);
 }
-
-struct handler_run *handler_run_new(struct client *client,
-                                    const struct grant *grant,
-                                    struct handler *handler,
-                                    enum handler_operation operation,
-                                    const struct channel_name *channel,
-                                    const struct client_msg *msg)
-{
-    char address[IP_TEXT_BYTES_MAX];
-    struct invocation_caller caller;
-
-    handler_run_caller(client, grant, msg, address, &caller);
-    caller.ends = msg != NULL && operation == HANDLER_PUBLISH &&
-                  (msg->end || msg->ends_later);
-    return handler_run_for(client, grant, handler, operation, channel, &caller);
-}

@@ -381,12 +381,12 @@ void history_timeout(struct client *client, struct moment now)
 {
     const struct replay *replay = client->history->subscription->replay;
 
-    if (client->history->backward) {
-        history_fail(client, now, PROBLEM_BEFORE_BEHIND);
+    if (replay != NULL && replay->parked) { /* it awaits a recheck */
+        client_timer_start(client, now.mono_ms + BEFORE_WAIT_MS);
         return;
     }
-    if (replay != NULL && replay->parked && replay->position.back.last > 0) {
-        history_fail(client, now, PROBLEM_BUSY); /* it has no start yet */
+    if (client->history->backward) {
+        history_fail(client, now, PROBLEM_BEFORE_BEHIND);
         return;
     }
     if (replay == NULL && client->history->subscription->latest) {

@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "src/node/auth/grant_user.h"
-#include "src/node/mode/mode_lambda.h"
 
 static bool covers(const struct modes *m,
                    const struct access_scope *scope,
@@ -66,7 +65,7 @@ static void void_inquiry(struct map_node *node, void *context)
     }
 }
 
-void mode_lambda_void(struct modes *m, const struct access_scope *scope)
+void lambda_void_scope(struct modes *m, const struct access_scope *scope)
 {
     struct access_scope context = *scope;
 
@@ -100,7 +99,7 @@ void lambda_void_arrived(const struct lambda_inquiry *i,
     }
 }
 
-bool mode_lambda_is_void(const struct grant *grant)
+bool lambda_void_includes(const struct grant *grant)
 {
     const void *v =
         (const char *)grant - offsetof(struct lambda_verdict, cached.grant);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a shard keeps of an authorizer's decisions, and how a recheck voids it.
- * Private to mode_lambda. */
+ * The structures are shared with mode_lambda. */
 #ifndef NODE_MODE_LAMBDA_VOID_H
 #define NODE_MODE_LAMBDA_VOID_H
 
+#include "src/node/auth/access_scope.h"
 #include "src/node/mode/mode.h"
 
 struct lambda_verdict {
@@ -31,6 +32,13 @@ struct lambda_inquiry {
     struct buffer rechecked;
     uint32_t first_recheck;
 };
+
+/* Void the cached and the awaited verdicts of a scope. One still serves an
+ * earlier request that has asked twice, so repeated rechecks starve none. */
+void lambda_void_scope(struct modes *m, const struct access_scope *scope);
+
+/* Whether a grant of modes_check() comes from such a verdict. */
+bool lambda_void_includes(const struct grant *grant);
 
 /* The inquiry has brought this verdict: apply the rechecks that it has met. */
 void lambda_void_arrived(const struct lambda_inquiry *i,

@@ -5,17 +5,9 @@
 #ifndef NODE_MODE_MODE_LAMBDA_H
 #define NODE_MODE_MODE_LAMBDA_H
 
-#include "src/node/auth/access_scope.h"
 #include "src/node/mode/mode.h"
 
 #define MODE_LAMBDA_TOKEN_BYTES_MAX 8192
-
-/* Void the cached and the awaited verdicts of a scope. One still serves an
- * earlier request that has asked twice, so repeated rechecks starve none. */
-void mode_lambda_void(struct modes *m, const struct access_scope *scope);
-
-/* Whether a grant of modes_check() comes from such a verdict. */
-bool mode_lambda_is_void(const struct grant *grant);
 
 /* Get a verdict on the holder's lease that was requested after m->verdicts was
  * `since`. PROBLEM_PENDING: call again when m->verdicts has changed. A denial
