@@ -14,8 +14,8 @@
 #include <string.h>
 
 #define ROUND_MS 250
-#define BUSY_MS 25      /* before another try, if the node has no free survey */
-#define GIVE_UP_MS 2500 /* longer than a survey waits for a node */
+#define SOON_MS 25       /* with a backlog, or if no survey is free */
+#define GIVE_UP_MS 2500  /* longer than a survey waits for a node */
 #define QUESTIONS_MAX 12 /* for all rounds of that time */
 #define SAMPLES_MAX 64   /* they span the delay at least */
 #define SKEW_MS 1000     /* usual for clocks and replication together */
@@ -126,8 +126,9 @@ static int64_t start_of(const struct sink_hold *h, const struct sink_item *item)
     return own_ms < seen_ms ? own_ms : seen_ms;
 }
 
-/* New items are at the end. */
-static void set_due_times(const struct sink_hold *h)
+/* New items are at the end. A backlog arrives a page at a time, and would drain
+ * slowly if each page waited for a regular round. */
+static void set_due_times(struct sink_hold *h)
 {
     struct list *open = &h->sender->queue.open;
 
@@ -135,6 +136,9 @@ static void set_due_times(const struct sink_hold *h)
          node = node->prev) {
         item_at(node)->due_ms = start_of(h, item_at(node)) + h->delay_ms;
         item_at(node)->timed = true;
+        if (item_at(node)->due_ms <= now_of(h)) {
+            h->round_ms = smaller(h->round_ms, h->shard->now.mono_ms + SOON_MS);
+        }
     }
 }
 
@@ -254,7 +258,7 @@ void sink_hold_pump(struct sink_hold *h)
         } else if (q->count > 0 && q->call == NULL) {
             q->call = survey_confirm_ask(
                 h->shard, q->events, q->count, on_response, q);
-            due_ms = smaller(due_ms, now_ms + BUSY_MS);
+            due_ms = smaller(due_ms, now_ms + SOON_MS);
         }
     }
     h->sender->due_ms = smaller(h->sender->due_ms, due_ms);
