@@ -349,6 +349,7 @@ UNIT_NODE = \
 	%D%/unit/test_shard_pass \
 	%D%/unit/test_sink_call \
 	%D%/unit/test_sink_fate \
+	%D%/unit/test_sink_hold \
 	%D%/unit/test_sink_options \
 	%D%/unit/test_sink_queue \
 	%D%/unit/test_sink_sender \
@@ -716,6 +717,7 @@ E2E_TESTS = \
 	%D%/e2e/saved_files.test \
 	%D%/e2e/sigv4.test \
 	%D%/e2e/sinks_show.test \
+	%D%/e2e/sinks_unconfirmed.test \
 	%D%/e2e/shards.test \
 	%D%/e2e/site.test \
 	%D%/e2e/slow.test \

@@ -61,6 +61,7 @@ struct model {
     size_t bytes_max; /* that the sink may hold */
     uint64_t random;
     bool unordered; /* the test drops or rewinds, which excuses any order */
+    void (*survey)(struct model *m, struct call *call); /* responds to one */
 
     /* The receiver's behavior. */
     int outage; /* the fault of all requests */
@@ -307,7 +308,10 @@ static struct model_request *model_accept(struct model *m)
     list_init(&calls);
     shard_take_calls(m->w->shard, &calls);
     while ((call = list_pop_front(&calls)) != NULL) {
-        model_begin(m, list_entry(call, struct call, node));
+        struct call *c = list_entry(call, struct call, node);
+
+        (c->survey != NULL ? m->survey : model_begin)(m, c);
+        shard_take_calls(m->w->shard, &calls);
     }
     list_each(node, &m->requests)
     {

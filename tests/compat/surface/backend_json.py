@@ -61,6 +61,11 @@ def sinks(r):
         record_requests(r, f"/v{name}", f"sink request ({name})")
     post(r.node, "/default/json", "poison", end=True)
     until(lambda: status_of(r.node, "json")["parked"], "a parked event")
+    sink(r.node, "add", "push", "--channel", "/default/push", "--to",
+         r.backend.url, "--set", "unconfirmed_after=3s")
+    until(lambda: status_of(r.node, "push"), "the sink is listed")
+    r.client("sink show --json", "push")
+    r.http("POST", "/sinks", {"action": "show", "name": "push"})
     r.http("GET", "/sinks")
     r.http("GET", "/sinks/attempts?name=json&limit=100")
     r.client("sink ls --json")

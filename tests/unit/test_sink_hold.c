@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A whole sink with unconfirmed_after, in simulated time. The test responds to
+ * its questions in place of the cluster. */
+#include "src/node/monitor/inspect/sink_fate.h"
+#include "src/node/monitor/survey/survey_confirm.h"
+#include "src/node/sink/sink_table.h"
+#include "tests/lib/sink_model.h"
+
+#define SECOND UINT64_C(1000)
+#define DELAY (15 * SECOND)
+#define LARGE 100000
+
+static bool confirmed[MODEL_EVENTS_MAX];
+static bool stuck; /* questions get no response */
+
+static void respond(struct model *m, struct call *call)
+{
+    struct bytes rest =
+        json_value_inside(json_value_find(buffer_view(&call->body), "events"));
+    struct bytes name;
+
+    if (stuck) {
+        return;
+    }
+    buffer_text(&call->answer, "{\"confirmed\":\"");
+    while (bytes_take(&rest, 32, &name)) {
+        size_t n = m->count;
+        uint64_t sequence;
+
+        tap_check(text_hex_u64(bytes_from(name, 16), &sequence));
+        while (n > 0 && m->events[n].name.sequence != sequence) {
+            n--;
+        }
+        buffer_u8(&call->answer, confirmed[n] ? '1' : '0');
+    }
+    buffer_text(&call->answer, "\"}");
+    call->status = 200;
+    shard_world_step(
+        m->w, &(struct shard_input){.kind = SHARD_INPUT_CALL, .call = call});
+}
+
+static void restart(struct model *m, uint64_t delay_ms)
+{
+    sink_table_free(m->w->shard);
+    m->w->catalog_sink->options.unconfirmed_after_ms = delay_ms;
+    sink_table_begin(m->w->shard);
+    sink_table_tick(m->w->shard);
+    model_run(m, 1);
+}
+
+#define HOLD_CASE(name)                          \
+    static void name##_in(struct model *m);      \
+    TAP_CASE(name)                               \
+    {                                            \
+        struct model *m = model_new(8, 0);       \
+                                                 \
+        memset(confirmed, 0, sizeof(confirmed)); \
+        stuck = false;                           \
+        m->survey = respond;                     \
+        restart(m, DELAY);                       \
+        name##_in(m);                            \
+        model_free(m);                           \
+    }                                            \
+    static void name##_in(struct model *m)
+
+/* The receiver's check of the order leaves a confirmed event out. */
+static size_t publish_confirmed(struct model *m, size_t channel, size_t padding)
+{
+    size_t n = model_publish(m, channel, MODEL_WELL, padding);
+
+    confirmed[n] = true;
+    m->last[channel] = m->events[n].before;
+    return n;
+}
+
+/* Of an event of channel 0. */
+static bool is(struct model *m, size_t n, const char *state)
+{
+    CLEANUP(buffer_done) struct buffer out = {.cap = 65536};
+    struct sink_fate_event event = {.origin = m->events[n].name.origin,
+                                    .sequence = m->events[n].name.sequence,
+                                    .channel = bytes_text("/default/c0")};
+
+    buffer_u8(&out, '[');
+    tap_check(sink_fate_next(m->w->shard, &event, &(size_t){0}, &out));
+    return json_value_is(
+        json_value_find(bytes_from(buffer_view(&out), 1), "state"), state);
+}
+
+static uint64_t lag_ms(const struct model *m)
+{
+    struct sink_lease lease;
+
+    (void)sink_record_lease(&m->record, &lease);
+    return lease.lag_ms;
+}
+
+/* So many more events arrive after `ms`, and not a second sooner or later. */
+static void expect_after(struct model *m, uint64_t ms, size_t count)
+{
+    size_t before = model_taken_count(m);
+
+    model_run(m, ms - SECOND);
+    tap_equal(model_taken_count(m), before);
+    tap_equal(lag_ms(m), 0);
+    model_run(m, 2 * SECOND);
+    tap_equal(model_taken_count(m), before + count);
+}
+
+HOLD_CASE(explain_tells_thousands_of_events_apart_until_a_restart)
+{
+    for (size_t i = 0; i < 2000; i++) {
+        (void)publish_confirmed(m, 0, 0);
+        (void)model_publish(m, 0, MODEL_WELL, 0);
+    }
+    tap_check(is(m, 1, "waiting") && is(m, 2, "waiting"));
+    expect_after(m, DELAY, 2000);
+    for (size_t i = 0; i <= SINK_ATTEMPTS_MAX; i++) {
+        (void)model_publish(m, 1, MODEL_WELL, 0);
+        model_run(m, SECOND);
+    }
+    model_run(m, 2 * DELAY);
+    tap_equal(m->w->metrics.sink_confirmed, 2000);
+    tap_check(is(m, 1, "confirmed") && is(m, 2, "delivered"));
+    restart(m, 0);
+    model_run(m, SECOND);
+    tap_check(is(m, 1, "unknown") && m->events[1].taken == 0);
+}
+
+HOLD_CASE(each_event_of_a_channel_has_its_own_delay_across_a_restart)
+{
+    (void)model_publish(m, 0, MODEL_WELL, 0);
+    model_run(m, 5 * SECOND);
+    (void)model_publish(m, 0, MODEL_WELL, 0);
+    restart(m, DELAY);
+    expect_after(m, DELAY - 5 * SECOND, 1);
+    expect_after(m, 4 * SECOND, 1);
+}
+
+HOLD_CASE(events_behind_a_full_queue_do_not_wait_twice)
+{
+    for (size_t i = 0; i < 2 * SINK_QUEUE_BYTES_MAX / LARGE; i++) {
+        (void)publish_confirmed(m, 0, LARGE);
+    }
+    (void)model_publish(m, 0, MODEL_WELL, 0);
+    expect_after(m, DELAY, 1);
+}
+
+/* Event `n` of a source, whose producer has set its time. */
+static void produce(struct model *m, uint64_t time_ms)
+{
+    char content[32];
+    struct batch *batch;
+
+    (void)snprintf(content, sizeof(content), "{\"n\":%zu}", ++m->count);
+    batch = shard_world_record(m->w, 64, m->count, "/default/c0", content);
+    m->w->log[m->count - 1]->time_ms = time_ms;
+    shard_world_give(m->w, batch);
+}
+
+HOLD_CASE(an_event_with_a_wrong_time_counts_from_its_arrival)
+{
+    static const uint64_t times[] = {
+        0, 1, SHARD_WORLD_WALL_MS, 2 * SHARD_WORLD_WALL_MS, UINT64_MAX};
+
+    for (size_t i = 0; i < sizeof(times) / sizeof(times[0]); i++) {
+        produce(m, times[i]);
+        expect_after(m, DELAY, 1);
+    }
+    (void)model_publish(m, 0, MODEL_WELL, 0);
+    model_run(m, 1);
+    m->w->now.wall_ms -= 600 * SECOND;
+    (void)model_publish(m, 0, MODEL_WELL, 0);
+    expect_after(m, DELAY, 2);
+}
+
+HOLD_CASE(an_event_is_sent_if_its_question_gets_no_response)
+{
+    stuck = true;
+    for (size_t i = 0; i < SURVEY_CONFIRM_CALLS_MAX + 2; i++) {
+        (void)publish_confirmed(m, 0, 0);
+        expect_after(m, DELAY, 0);
+        model_run(m, 2 * SECOND);
+        tap_equal(model_taken_count(m), m->count);
+    }
+}
+
+HOLD_CASE(a_shed_channel_skips_its_confirmed_events_and_lags_from_the_due_time)
+{
+    (void)model_publish(m, 0, 503, 0);
+    for (size_t i = 0; i < 100; i++) {
+        (void)model_publish(m, 0, MODEL_WELL, LARGE);
+        (void)publish_confirmed(m, 0, 0);
+    }
+    model_run(m, DELAY + 20 * SECOND);
+    tap_check(lag_ms(m) >= 18 * SECOND && lag_ms(m) <= 20 * SECOND);
+    tap_check(m->w->metrics.sink_queue_bytes < SINK_QUEUE_BYTES_MAX / 2);
+    m->events[1].fault = MODEL_WELL;
+    tap_equal(model_admin(m, "\"action\":\"resume\""), PROBLEM_NONE);
+    model_run(m, DELAY);
+    for (size_t n = 1; n <= m->count; n++) {
+        tap_equal(m->events[n].taken, !confirmed[n]);
+    }
+}
+
+HOLD_CASE(a_failing_event_takes_no_held_one_along_and_its_retry_is_not_held)
+{
+    (void)model_publish(m, 0, 500, 0);
+    for (size_t i = 0; i < 60; i++) {
+        model_run(m, 5 * SECOND);
+        (void)publish_confirmed(m, 0, 0);
+    }
+    m->events[1].fault = 400;
+    model_run(m, 300 * SECOND);
+    tap_equal(model_parked_count(m), 1);
+    tap_equal(model_taken_count(m), 0);
+    m->events[1].fault = MODEL_WELL;
+    tap_equal(model_admin(m, "\"action\":\"retry\",\"all\":true"),
+              PROBLEM_NONE);
+    model_run(m, SECOND);
+    tap_check(is(m, 1, "delivered"));
+}
+
+HOLD_CASE(a_sent_event_is_not_called_confirmed_after_a_rewind)
+{
+    model_run(m, 5 * SECOND);
+    (void)model_publish(m, 0, MODEL_WELL, 0);
+    expect_after(m, DELAY, 1);
+    confirmed[1] = true;
+    restart(m, DELAY);
+    tap_equal(model_admin(m, "\"action\":\"rewind\",\"seconds\":60"),
+              PROBLEM_NONE);
+    model_run(m, 2 * SECOND);
+    tap_equal(m->w->metrics.sink_confirmed, 1);
+    tap_check(is(m, 1, "unknown"));
+}
+
+HOLD_CASE(a_gap_is_sent_at_once)
+{
+    (void)publish_confirmed(m, 0, 0);
+    (void)model_publish(m, 0, MODEL_WELL, 0);
+    shard_world_trim(m->w, 2);
+    restart(m, DELAY);
+    model_run(m, SECOND);
+    tap_equal(m->gaps, 1);
+    expect_after(m, DELAY - SECOND, 1);
+}
+
+TAP_CASE(the_record_of_decisions_forgets_the_oldest_and_earlier_runs)
+{
+    struct sink_decisions d = {0};
+    struct event e = {.origin = 8};
+
+    for (; e.sequence <= SINK_DECISIONS_MAX; e.sequence++) {
+        sink_decisions_add(&d,
+                           &e,
+                           e.sequence == 2 ? SINK_DECISION_DELIVERED
+                                           : SINK_DECISION_CONFIRMED);
+    }
+    tap_equal(sink_decisions_find(&d, (struct vector_entry){8, 0}),
+              SINK_DECISION_UNKNOWN);
+    tap_equal(sink_decisions_find(&d, (struct vector_entry){8, 1}),
+              SINK_DECISION_CONFIRMED);
+    d.run++;
+    tap_equal(sink_decisions_find(&d, (struct vector_entry){8, 1}),
+              SINK_DECISION_UNKNOWN);
+    tap_equal(sink_decisions_find(&d, (struct vector_entry){8, 2}),
+              SINK_DECISION_DELIVERED);
+    free(d.ring);
+}
+
+TAP_MAIN()
