@@ -76,6 +76,8 @@ function summary(sink) {
         {label: 'Delivered', value: count(sink.delivered),
             note: sink.last_success_ms !== undefined &&
                 ['Last success ', ago(sink.last_success_ms)]},
+        ...sink.confirmed === undefined ? [] : [{label: 'Confirmed',
+            value: count(sink.confirmed), note: 'Received, so not sent'}],
         {label: 'Parked', value: count(parked),
             tone: parked > 0 ? 'warn' : 'plain'},
         ...gaps > 0 ? [{label: 'Gaps', value: count(gaps),
@@ -235,6 +237,8 @@ function settingsCard(sink) {
         ['URL', set.url && code(set.url)],
         ['Engine', set.engine && [set.engine, ', topic ', code(set.topic)]],
         ['Channels', channelsOf(sink)],
+        ['Only if unconfirmed after',
+            set.unconfirmed_after_ms && duration(set.unconfirmed_after_ms)],
         set.url && ['Format', set.format],
         set.url && ['Timeout', duration(set.timeout_ms)],
         ['Requests', `Up to ${count(set.concurrency_max)} at once, each with ` +

@@ -21,6 +21,7 @@ import {apiNote, channelLink, noted} from './cells.js';
  * @property {string} [node]
  * @property {number} lag_ms
  * @property {number} delivered
+ * @property {number} [confirmed]
  * @property {number} gaps
  * @property {number} parked
  * @property {string} from
