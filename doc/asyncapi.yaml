@@ -10,6 +10,10 @@ info:
     JSON object. Responses can arrive in another order than their requests, so
     match them by `id`. Ignore members and messages that you do not know.
 
+    Respond to each WebSocket ping with its payload, as browsers do. For a sink
+    with `unconfirmed_after`, the pong confirms the events before that ping,
+    except those of wildcard subscriptions.
+
     Shared schemas are in `openapi.yaml`, which must be beside this file.
 defaultContentType: application/json
 servers:

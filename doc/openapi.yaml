@@ -1708,7 +1708,12 @@ components:
         handler: {$ref: '#/components/schemas/Verdict'}
         user: {$ref: '#/components/schemas/Verdict'}
         nodes: {type: array, items: {$ref: '#/components/schemas/Verdict'}}
-        sinks: {type: array, items: {$ref: '#/components/schemas/Verdict'}}
+        sinks:
+          type: array
+          items: {$ref: '#/components/schemas/Verdict'}
+          description: >-
+            A sink with `unconfirmed_after` also has the codes `waiting`, and
+            `confirmed` for an event that it did not send.
         items:
           type: array
           items: {$ref: '#/components/schemas/ExplainedEvent'}
@@ -1740,7 +1745,12 @@ components:
           enum: [add, remove, show, test, pause, resume, rewind, parked, skip,
                  retry, drop]
         name: {$ref: '#/components/schemas/SinkName'}
-        definition: {type: object, description: 'For `add`, as `show` has it.'}
+        definition:
+          type: object
+          description: >-
+            For `add`, as `show` has it. With `unconfirmed_after_ms`, from 3000
+            to 3600000, the sink gets only the events that no subscriber of
+            their channel has confirmed within that time.
         replace: {type: boolean, description: For `add`.}
         seconds: {type: integer, format: int64, description: For `rewind`.}
         time_ms: {type: integer, format: int64, description: Or this.}
@@ -1775,6 +1785,12 @@ components:
         channels: {type: array, items: {type: string}}
         lag_ms: {type: integer, format: int64}
         delivered: {type: integer, format: int64}
+        confirmed:
+          type: integer
+          format: int64
+          description: >-
+            With `unconfirmed_after_ms`, the events that were not sent because a
+            subscriber had confirmed them.
         gaps: {type: integer, format: int64}
         parked: {type: integer, format: int64}
         partial:
