@@ -132,6 +132,15 @@ TAP_CASE(an_unreadable_entry_rechecks_everything)
     registry_put(a.r, 1, RECHECK_LOG_PREFIX "later", bytes_text("?"));
     tap_check(!follow(&a));
     tap_equal(a.everything, 1);
+    recheck_log_put(&a.log,
+                    a.r,
+                    8,
+                    1,
+                    &(struct recheck){.pattern = bytes_text("/")},
+                    (char[REGISTRY_KEY_BYTES_MAX]){0});
+    tap_check(!follow(&a));
+    tap_check(recheck_log_is_pattern(
+        bytes_text("/abcdefghijklmnopqrstuvwxyz.a/b/*")));
 }
 
 TAP_CASE(former_nodes_make_room_and_an_absent_reader_notices)

@@ -33,15 +33,17 @@ static bool step(struct shard *shard, struct survey_part *part)
     struct bytes q = part->question;
     AUTO_FREE char *key = json_value_string(json_value_find(q, "key"));
     AUTO_FREE char *user = json_value_string(json_value_find(q, "user"));
+    struct bytes pattern = word_at(q, "channel");
     uint64_t version;
 
+    pattern.len = recheck_log_is_pattern(pattern) ? pattern.len : 0;
     if (key == NULL || !text_hex_u64(word_at(q, "version"), &version) ||
         registry_get(shard->options.registry, key, NULL) != version) {
         access_recheck(
             shard,
             &(struct recheck){.api = word_at(q, "api"),
                               .user = bytes_text(user != NULL ? user : ""),
-                              .pattern = word_at(q, "channel")});
+                              .pattern = pattern});
     }
     access_log_follow(shard);
     return true;
@@ -91,7 +93,6 @@ static enum problem record(struct client *client,
         .pattern = channel->namespace_len > 0 ? channel_name_view(channel)
                                               : bytes_text("")};
 
-    /* First, because the recheck may drop the caller's own cached grant. */
     audit(client,
           &(struct audit_entry){.kind = AUDIT_ADMINISTERED,
                                 .operation = rights_name(RIGHT_RECHECK),

@@ -4,6 +4,7 @@
 #include "src/node/auth/recheck_log.h"
 
 #include "base/cleanup.h"
+#include "proto/appsync/channel_name.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -34,6 +35,19 @@ struct recheck_search {
     const struct recheck_writer *oldest;
 };
 
+bool recheck_log_is_pattern(struct bytes text)
+{
+    CLEANUP(buffer_done) struct buffer unscoped = {.cap = text.len};
+    struct channel_name name;
+
+    channel_name_print(text, &unscoped);
+    return text.len == 0 ||
+           (text.data[0] == '/' &&
+            channel_name_parse_pattern(buffer_view(&unscoped), &name) == 0 &&
+            text.len + (name.wildcard ? 0 : 2) <= CHANNEL_NAME_BYTES_MAX &&
+            bytes_equal(channel_name_view(&name), buffer_view(&unscoped)));
+}
+
 static bool decode(struct bytes value, struct recheck_entry *ret)
 {
     uint8_t every_api = 0;
@@ -46,7 +60,8 @@ static bool decode(struct bytes value, struct recheck_entry *ret)
                 bytes_take_blob(&value, &ret->recheck.pattern);
 
     ret->recheck.every_api = every_api != 0;
-    return good && ret->number < INT64_MAX;
+    return good && ret->number < INT64_MAX &&
+           recheck_log_is_pattern(ret->recheck.pattern);
 }
 
 static struct recheck_writer *find(const struct recheck_log *log, uint64_t node)

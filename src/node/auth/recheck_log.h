@@ -28,6 +28,9 @@ struct recheck {
     struct bytes pattern; /* canonical and scoped; empty: all channels */
 };
 
+/* Whether a peer's text can be the pattern of a recheck. */
+bool recheck_log_is_pattern(struct bytes text);
+
 /* One shard's position. Zeroed, it has seen nothing. */
 struct recheck_log {
     uint64_t edition; /* of the registry */

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """An application whose authorizer admits users until they are removed."""
+import functools
 import json
 import uuid
 
 from lib import tap
 from lib.auth import Shown, ask, everywhere, stream
 from lib.backend import Backend
+from lib.http import Http
+from lib.timeouts import SETTLE_S
 
 ROOM = "/default/room"
 
@@ -40,11 +43,18 @@ class Application(Backend):
         return user
 
 
+@functools.cache
+def connections(node, _user):
+    """Each shard has its own cache, so a user stays with the same shards."""
+    return [Http(node, timeout_s=SETTLE_S) for _ in range(2)]
+
+
 def admits(node, user):
-    status = ask(node, Shown(f"token-{user}"), "GET",
-                 f"/event?channel={ROOM}").status
-    tap.true(status in (200, 401), f"the status {status} is a decision")
-    return status == 200
+    statuses = {http.ask("GET", f"/event?channel={ROOM}",
+                         [("authorization", f"token-{user}")]).status
+                for http in connections(node, user)}
+    tap.true(statuses <= {200, 401}, f"{statuses} are decisions")
+    return 200 in statuses
 
 
 def listen(node, user):
