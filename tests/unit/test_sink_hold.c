@@ -235,6 +235,26 @@ HOLD_CASE(a_sent_event_is_not_called_confirmed_after_a_rewind)
     tap_check(is(m, 1, "unknown"));
 }
 
+/* Another node claims the new sink, and fails before it stores a cursor. */
+HOLD_CASE(a_new_sink_starts_one_delay_before_its_definition)
+{
+    sink_table_free(m->w->shard);
+    m->w->shard->sinks = NULL;
+    sink_record_remove(&m->record, SINK_RECORD_CURSOR, "");
+    (void)model_publish(m, 0, MODEL_WELL, 0);
+    model_run(m, 2 * SECOND);
+    (void)model_publish(m, 1, MODEL_WELL, 0);
+    model_run(m, DELAY - SECOND);
+    sink_record_put_lease(&m->record, &(struct sink_lease){.node = 99});
+    restart(m, DELAY);
+    model_run(m, 4 * DELAY);
+    tap_equal(model_taken_count(m), 0);
+    sink_record_remove(&m->record, SINK_RECORD_LEASE, "");
+    model_run(m, SECOND);
+    tap_equal(m->events[1].taken, 0);
+    tap_equal(m->events[2].taken, 1);
+}
+
 HOLD_CASE(a_gap_is_sent_at_once)
 {
     (void)publish_confirmed(m, 0, 0);

@@ -168,6 +168,7 @@ static bool has_sent_nothing(const struct sink_cursor *cursor)
 
 int sink_start_find(const struct sink_record *record,
                     const struct sink_options *options,
+                    uint64_t defined_ms,
                     struct sink_cursor *ret_cursor,
                     struct replay_start *ret)
 {
@@ -196,6 +197,10 @@ int sink_start_find(const struct sink_record *record,
     }
     if (!latest && sink_options_since(options, &request.count)) {
         request.kind = REPLAY_SINCE;
+    } else if (options->unconfirmed_after_ms > 0) {
+        request.kind = REPLAY_SINCE;
+        request.count =
+            defined_ms - smaller(defined_ms, options->unconfirmed_after_ms);
     }
     sink_options_patterns(options, patterns);
     if (replay_find(&shard->options,

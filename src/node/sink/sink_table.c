@@ -33,6 +33,7 @@ struct sink {
     struct sink_record record;
     struct config_sink *config; /* a reference */
     bool defined;               /* still */
+    uint64_t defined_ms;        /* since this Unix time */
     bool names_presence;
     bool holds;
     bool partial;      /* and that was logged */
@@ -112,6 +113,7 @@ static void define(struct sinks *table,
     if (s == NULL) {
         s = map_add(&table->by_name, sizeof(*s), bytes_text(record->name));
         s->record = *record;
+        s->defined_ms = record->shard->now.wall_ms;
         s->yield.random = record->shard->options.node;
         list_push_back(&table->all, &s->entry);
     }
@@ -256,7 +258,8 @@ static void begin(struct sink *s)
     struct shard *shard = s->record.shard;
     struct why why;
 
-    s->work = sink_work_new(&s->record, s->config, &s->attempts, &why);
+    s->work =
+        sink_work_new(&s->record, s->config, &s->attempts, s->defined_ms, &why);
     if (s->work != NULL) {
         shard_tell(shard,
                    SHARD_SINK_BEGUN,

@@ -280,6 +280,7 @@ static struct sink_work *allocate(const struct sink_record *record,
 struct sink_work *sink_work_new(const struct sink_record *record,
                                 struct config_sink *config,
                                 struct sink_attempts *attempts,
+                                uint64_t defined_ms,
                                 struct why *why)
 {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
@@ -297,7 +298,7 @@ struct sink_work *sink_work_new(const struct sink_record *record,
         return NULL;
     }
     sink_options_patterns(options, patterns);
-    if (sink_start_find(record, options, &cursor, &start) != 0) {
+    if (sink_start_find(record, options, defined_ms, &cursor, &start) != 0) {
         (void)why_set(why, RC_IO, "the log cannot be read");
         return NULL;
     }
