@@ -387,13 +387,15 @@ static void drained(struct client *c, struct moment now, size_t taken)
     }
 }
 
-static void sent(struct shard *shard,
-                 struct moment now,
-                 struct client *client,
-                 size_t taken)
+void shard_sent(struct shard *shard,
+                struct moment now,
+                struct client *client,
+                size_t taken)
 {
     struct buffer *offered = shard->offered;
 
+    shard->now = now;
+    shard->sent_bytes += taken;
     check(taken <= offered->len);
     if (offered == &client->out) {
         buffer_consume(offered, taken);
@@ -402,19 +404,9 @@ static void sent(struct shard *shard,
     }
     if (client->out.len == 0) {
         drained(client, now, taken);
-        return;
+    } else {
+        client_block(client, now);
     }
-    client_block(client, now);
-}
-
-void shard_sent(struct shard *shard,
-                struct moment now,
-                struct client *client,
-                size_t taken)
-{
-    shard->now = now;
-    shard->sent_bytes += taken;
-    sent(shard, now, client, taken);
     end_step(shard, now);
 }
 
