@@ -60,6 +60,8 @@ export function mistakes(): void {
     weir.subscribe('/default/typed').closed = true;
     // @ts-expect-error Missing identifiers must not mean the whole channel.
     weir.erase('/default/typed', undefined);
+    // @ts-expect-error A recheck needs a user or a channel.
+    weir.recheck({});
     // @ts-expect-error A hook's event has what its type says.
     useSubscription<Message>(weir, '/default/typed').events[0]?.event.txt;
     // @ts-expect-error A batch is an array.
