@@ -6,6 +6,7 @@
 #include "base/splitmix.h"
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/replay_trace.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/monitor/survey/survey_confirm.h"
@@ -206,6 +207,23 @@ CONFIRM_CASE(events_that_cut_a_pause_short_are_not_confirmed)
     confirm_publish(w, 200);
     tap_check(strstr(confirm_read(p), "ping\n") != NULL);
     tap_check(!confirmed(w, 0));
+}
+
+CONFIRM_CASE(events_that_may_arrive_with_subscribe_success_are_not_confirmed)
+{
+    struct shard_peer *p = shard_world_websocket(w);
+
+    w->options.limits.subscribe_pause_ms = PAUSE_MS;
+    p->client->remote = true;
+    shard_peer_subscribe(
+        p, "0f8fad5b-d9cb-469f-a165-70867728950e", "/default/a");
+    shard_world_settle(w);
+    confirm_publish(w, 1);
+    shard_world_wait(w, DELIVERY_PAUSE_PONG_MS_MAX);
+    tap_check(strstr(confirm_read(p), "data") != NULL);
+    confirm_publish(w, 1);
+    (void)confirm_read(p);
+    tap_check(!confirmed(w, 0) && confirmed(w, 1));
 }
 
 TAP_CASE(a_replay_confirms_exactly_the_events_that_it_delivered)

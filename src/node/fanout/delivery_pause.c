@@ -294,7 +294,13 @@ uint64_t delivery_pause_due_ms(const struct shard *shard)
 void delivery_pause_tick(struct shard *shard)
 {
     while (delivery_pause_due_ms(shard) <= shard->now.mono_ms) {
-        end(list_entry(
-            heap_first(&shard->fanout->pauses), struct pause, timer));
+        struct pause *p =
+            list_entry(heap_first(&shard->fanout->pauses), struct pause, timer);
+
+        if (p->ping != 0) {
+            /* The events may arrive with the response, and be lost. */
+            confirm_cancel(p->subscription->client, p->subscription);
+        }
+        end(p);
     }
 }
