@@ -163,6 +163,10 @@ channels:
             progress:
               type: boolean
               description: With cursors, send `progress` on a quiet channel.
+            confirm:
+              type: boolean
+              description: With false, the subscription confirms no event for a
+                sink with `unconfirmed_after`.
             until:
               const: end
               description: Stop at the end of the stream, with `end`. It implies

@@ -382,6 +382,7 @@ class FeedStore extends Store {
                 ...this.#cursor !== null && {replay: {after: this.#cursor}},
                 ...presence && {presence: this.#member,
                     onPresence: catchUp.onPresence},
+                confirm: this.max > 0 || Boolean(this.onEvent),
                 onLive: catchUp.onLive,
                 onEvent: (event, meta) => {
                     catchUp.arrived(meta.time);

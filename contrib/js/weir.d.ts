@@ -168,6 +168,10 @@ export interface SubscribeOptions<T = any, M = Meta, I = Json> {
     /** Reports changes of the connection that carries the subscription, which
      * may be to another cell than the client's own. */
     onState?: StateListener;
+    /** With false, sinks with `unconfirmed_after` still send the events that
+     * this subscription receives. That is the default with `presence` or
+     * `onPresence` but no `onEvent`, so pass true to iterate over those. */
+    confirm?: boolean;
     /** Identifies this client to the other members of the channel. */
     presence?: {id?: string; info?: I};
     /** Receives the members at the start, on each change and on reconnect. */

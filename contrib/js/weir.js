@@ -916,6 +916,9 @@ class Flow {
 
     wish() {
         const {presence, onPresence, onLive, until, batch} = this.options;
+        // A subscription for presence alone discards its events.
+        const confirm = this.options.confirm ?? (!(presence || onPresence) ||
+            this.options.onEvent || this.queue);
 
         return {
             ...(presence || onPresence || this.info) &&
@@ -924,6 +927,7 @@ class Flow {
             ...(onLive || this.replaying) && {live: true},
             ...until && {until},
             ...batch && {batch: true},
+            ...!confirm && {confirm: false},
         };
     }
 

@@ -28,12 +28,14 @@ enum member {
     MEMBER_PROGRESS = 1 << 14,
     MEMBER_WINDOW = 1 << 15,
     MEMBER_CHAIN = 1 << 16,
+    MEMBER_CONFIRM = 1 << 17,
     MEMBER_UNKNOWN = 0,
 };
 
 #define MEMBERS_OF_FRAME (~0U)
-#define MEMBERS_OF_STREAMS \
-    (MEMBER_END | MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH | MEMBER_PROGRESS)
+#define MEMBERS_OF_STREAMS                                    \
+    (MEMBER_END | MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH | \
+     MEMBER_PROGRESS | MEMBER_CONFIRM)
 #define MEMBERS_OF_BODY \
     (MEMBER_CHANNEL | MEMBER_EVENTS | MEMBER_KEYS | MEMBER_END)
 
@@ -58,6 +60,7 @@ static const struct {
     {BYTES_LITERAL("progress"), MEMBER_PROGRESS},
     {BYTES_LITERAL("window"), MEMBER_WINDOW},
     {BYTES_LITERAL("chain"), MEMBER_CHAIN},
+    {BYTES_LITERAL("confirm"), MEMBER_CONFIRM},
 };
 
 static const struct {
@@ -235,13 +238,10 @@ static bool is_foreign(enum member member, const struct json_token *value)
 static void take_member(struct msg_reading *r, const struct json_pair *m)
 {
     enum member member = member_of(json_text(m->name, r->scratch));
+    bool wanted = (member & r->wanted) != 0 && !is_foreign(member, &m->value);
 
-    if ((member & r->wanted) == 0 || is_foreign(member, &m->value)) {
-        (void)json_skip(r->json, m->value);
-        return;
-    }
-    if ((member & r->seen) != 0) {
-        r->repeated = true;
+    if (!wanted || (member & r->seen) != 0) {
+        r->repeated |= wanted;
         (void)json_skip(r->json, m->value);
         return;
     }
@@ -284,6 +284,9 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
         break;
     case MEMBER_PROGRESS:
         r->msg->stream.progress = take_flag(r, member, m->value);
+        break;
+    case MEMBER_CONFIRM:
+        r->msg->stream.observes = !take_flag(r, member, m->value);
         break;
     case MEMBER_UNTIL:
         r->msg->stream.until_end = true;

@@ -36,6 +36,7 @@ struct stream_options {
     bool until_end; /* it stops at the end of its channel's stream */
     bool batch;     /* one message for the events that are ready together */
     bool progress;  /* newer cursors while its channels are quiet */
+    bool observes;  /* "confirm":false: its pongs confirm nothing to sinks */
 };
 
 /* Read the object that `first` begins, up to its end unless it is not JSON,

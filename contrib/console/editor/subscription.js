@@ -89,6 +89,7 @@ export class Subscription {
         const asked = this.cursor === null && replay;
         const sub = connection.client.subscribe(this.pattern, {
             ...replay && {replay},
+            confirm: false, // an operator must not suppress a user's push
             onEvent: (event, meta) => this.take(meta),
             onGap: (gap) => {
                 this.cursor = gap.to;

@@ -454,6 +454,7 @@ int sub_run(const struct options *o, const struct sub_settings *settings)
         .live = !settings->follow || settings->until_end,
         .until_end = settings->until_end,
         .batch = settings->batch,
+        .observes = !settings->confirm || !settings->follow,
     };
     if (endpoint_list_init(&s.servers, &arguments, &why) != 0) {
         return options_complain(o->command, "%s", why.text);

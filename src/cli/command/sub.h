@@ -11,6 +11,7 @@ struct sub_settings {
     bool follow;                     /* go on after the replay */
     bool until_end;
     bool batch;
+    bool confirm;
     bool reconnect;
     bool raw;
 };

@@ -49,6 +49,7 @@ static void begin_write(const struct sub_channels *c,
     buffer_text(out, c->stream.live ? ",\"live\":true" : "");
     buffer_text(out, c->stream.until_end ? ",\"until\":\"end\"" : "");
     buffer_text(out, c->stream.batch ? ",\"batch\":true" : "");
+    buffer_text(out, c->stream.observes ? ",\"confirm\":false" : "");
     buffer_text(out, ",\"progress\":true");
 }
 

@@ -48,6 +48,10 @@ static const struct options_entry entries[] = {
      false},
     {"raw", NULL, "Print only the event payloads, without metadata.", false},
     {"no-reconnect", NULL, "Exit if the connection drops.", false},
+    {"no-confirm",
+     NULL,
+     "Only observe: sinks with unconfirmed_after still send the events.",
+     false},
 };
 
 static int run(const struct options *o);
@@ -213,6 +217,7 @@ static int run(const struct options *o)
         .follow = !options_has(o, "no-follow"),
         .until_end = options_has(o, "until"),
         .batch = options_has(o, "batch"),
+        .confirm = !options_has(o, "no-confirm"),
         .reconnect = !options_has(o, "no-reconnect"),
         .raw = options_has(o, "raw"),
     };

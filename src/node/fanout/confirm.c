@@ -211,7 +211,7 @@ void confirm_sent(const struct delivery *note, struct buffer *out)
 
     /* The null for a value that has ended has the identifier of that value. */
     if (note->count == 0 || all[note->last].event.origin == 0 || s->latest ||
-        subscription_channel(s).len == 0) {
+        s->observes || subscription_channel(s).len == 0) {
         return;
     }
     delay_ms = confirm_delay_ms(table_of(shard), subscription_channel(s));

@@ -57,8 +57,9 @@ struct subscription {
     bool suspended : 1; /* see subscriber_suspend() */
     uint8_t id_len;
     uint8_t begin_len;
-    uint8_t more_rights; /* that it needs besides, a bit each */
-    bool renewed : 1;    /* along with something else (ws_renew.h) */
+    uint8_t more_rights : 7; /* that it needs besides, a bit each */
+    bool observes : 1;       /* it confirms nothing (confirm.h) */
+    bool renewed : 1;        /* along with something else (ws_renew.h) */
     bool until_end : 1;  /* it stops at the end of a stream (stream_end.h) */
     bool finished : 1;   /* and has reached it */
     bool gapped : 1;     /* and has been given a gap on the way */

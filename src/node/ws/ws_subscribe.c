@@ -41,6 +41,8 @@
 
 #include <stdio.h>
 
+#define CHANNEL_RIGHTS ((1U << RIGHTS_OF_CHANNELS) - 1)
+
 static struct subscription *find_subscription(const struct client *c,
                                               struct bytes id)
 {
@@ -123,7 +125,9 @@ static enum problem begin(struct client *c,
                                    .pattern_count = 1,
                                    .after_place = start.position.place - 1,
                                    .marks = start.marks});
-    s->more_rights = (uint8_t)authorize_more(&msg->replay, msg->presence);
+    s->more_rights =
+        authorize_more(&msg->replay, msg->presence) & CHANNEL_RIGHTS;
+    s->observes = msg->stream.observes;
     s->progress = msg->stream.progress && !plain;
     access_admit(s, &auth->grant, msg, NULL);
     ws_renew_own(c, auth->grant, msg);
@@ -188,7 +192,7 @@ static enum problem renew(struct subscription *s,
         !ws_end_is_amplify_subscribe(msg)) {
         return PROBLEM_SUBSCRIPTION_EXISTS;
     }
-    s->more_rights = (uint8_t)renewal_rights(s, msg);
+    s->more_rights = renewal_rights(s, msg) & CHANNEL_RIGHTS;
     s->client->extended |= !ws_end_is_amplify_subscribe(msg);
     access_admit(s, &grant, msg, NULL);
     ws_renew_own(s->client, grant, msg);

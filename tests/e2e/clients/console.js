@@ -77,9 +77,18 @@ async function publishes(browser, node) {
 async function replays(browser, node) {
     const page = await connected(browser, node);
 
+    await page.evaluate(() => {
+        const {send} = WebSocket.prototype;
+
+        WebSocket.prototype.send = function(text) {
+            window.observes ||= JSON.parse(text).confirm === false;
+            send.call(this, text);
+        };
+    });
     await post(node, '/default/replay', 0, 1, 2);
     await subscribed(page, '/default/replay', 'last', '1');
     await arrive(page, ['2']);
+    assert.ok(await page.evaluate(() => window.observes), 'it only observes');
     await page.locator('.event').click();
     const cursor = await copyBy(page,
         page.getByRole('button', {name: 'Copy cursor'}));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // inbox_reader.js URL KEY: for each line "amplify|weir CHANNEL" of its input,
 // it subscribes with that library and prints "ready". It prints each event too.
+// The other first words are uses of weir.js that must not confirm.
 'use strict';
 
 const load = require('module').createRequire(`${process.env.clients}/x.js`);
@@ -28,6 +29,18 @@ async function main(url, apiKey) {
 
         if (library === 'amplify') {
             await (await events.connect(channel)).subscribe({next}).ready;
+        } else if (library === 'presence') {
+            await weir.subscribe(channel, {onPresence() {}}).ready;
+        } else if (library === 'observer') {
+            await weir.subscribe(channel,
+                {confirm: false, onEvent: (event) => next({event})}).ready;
+        } else if (library === 'pauses') {
+            const items = weir.subscribe(channel, {
+                replay: {all: true},
+                onEvent: () => items.pause(),
+            });
+
+            await items.ready;
         } else {
             const items =
                 weir.subscribe(channel, {replay: {all: true}, until: 'end'});

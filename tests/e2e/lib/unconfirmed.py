@@ -36,16 +36,19 @@ def send(node, *channels, **members):
 
 
 def confirm(client):
-    """Reads one event, and responds to every ping that came with it."""
+    """Reads one event, and responds to every ping that came with it. Returns
+    whether the event was compressed."""
     def read_to(wanted, text):
         while (frame := client.frame())[0] != wanted or text not in frame[1]:
             if frame[0] == PING:
                 client.send_frame(PONG, frame[1])
 
     read_to(TEXT, b'"data"')
+    deflated = client.deflated
     for _ in range(2):  # the second shows that the node has the responses
         client.send_frame(PING, b"test")
         read_to(PONG, b"test")
+    return deflated
 
 
 def fate(node, identifier):
