@@ -36,13 +36,6 @@ void access_table_free(struct access_table *t)
     free(t);
 }
 
-static struct access *access_of(const struct subscription *s)
-{
-    return s->decided ? (void *)map_find(&s->client->shard->accesses->accesses,
-                                         bytes_of(&s, sizeof(void *)))
-                      : NULL;
-}
-
 static struct access *add(struct subscription *s)
 {
     struct access_table *t = s->client->shard->accesses;
@@ -83,7 +76,8 @@ void access_admit(struct subscription *s,
     const struct grant *grant = grants[s->link_count - 1];
     struct access *a;
 
-    if (!handled && grant->terms.mode != AUTH_AWS_LAMBDA) {
+    if (!handled && grant->terms.mode != AUTH_AWS_LAMBDA &&
+        lease_question(&s->client->lease).len == 0) {
         return;
     }
     a = s->decided ? access_of(s) : add(s);
@@ -203,7 +197,7 @@ void access_recheck(struct shard *shard, const struct recheck *recheck)
     }
     lambda_void_scope(&shard->modes, &scope);
     handler_gate_void(shard, &scope);
-    resume_denial_expect(shard);
+    access_scope_note(&shard->rechecked, &scope, shard->now.wall_ms);
     if (scope.user == 0 && !name.wildcard) {
         void_channel(shard, recheck->pattern, &scope);
         return;

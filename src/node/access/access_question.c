@@ -10,6 +10,7 @@
 #include "src/node/fanout/subscriber.h"
 #include "src/node/handler/handler_run.h"
 #include "src/node/mode/mode_lambda.h"
+#include "src/node/resume/resume_denial.h"
 
 #include <stdlib.h>
 
@@ -21,6 +22,10 @@
 
 /* An urgent question overtakes those that have waited less than this. */
 #define URGENT_MS 30000
+
+/* See defer_denial(). */
+#define DEFER_MS_MAX 10000
+#define DEFER_POLL_MS 50
 
 struct access_lane {
     struct list node;
@@ -39,6 +44,7 @@ struct access_question {
     struct access *access; /* NULL: it has ended while this was asking */
     uint32_t voided;       /* the parts for the next attempt */
     uint32_t retry_ms;
+    uint64_t end_ms; /* unless 0: it is denied, and ends by then */
 
     /* Of this attempt. */
     uint32_t left;        /* the parts that are not asked yet */
@@ -160,6 +166,12 @@ static void on_verdict(void *owner, const struct handler_verdict *verdict)
     }
 }
 
+/* A client without extensions loses its connection with any subscription. */
+static bool ends_others(const struct subscription *s)
+{
+    return !s->client->extended && s->client->subscription_count > 1;
+}
+
 /* Ask about the next part. False: the authorizer has yet to respond. */
 static bool ask(struct access_question *q)
 {
@@ -176,8 +188,11 @@ static bool ask(struct access_question *q)
     const struct grant *fresh = NULL;
     enum problem problem =
         lease_question(holder).len > 0
-            ? mode_lambda_ask_again(
-                  &s->client->shard->modes, holder, q->since, &fresh)
+            ? mode_lambda_ask_again(&s->client->shard->modes,
+                                    holder,
+                                    q->since,
+                                    part != ACCESS_CONNECTION && ends_others(s),
+                                    &fresh)
             : PROBLEM_NONE;
 
     if (problem == PROBLEM_PENDING) {
@@ -203,6 +218,42 @@ static bool ask(struct access_question *q)
     return true;
 }
 
+static bool awaits_others(const struct subscription *s)
+{
+    list_each(node, &s->client->subscriptions)
+    {
+        const struct access *a =
+            access_of(list_entry(node, struct subscription, client_node));
+
+        if (a != NULL && a->subscription != s && a->question != NULL &&
+            a->question->end_ms == 0 && a->question->retry_ms == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Closing the connection would cancel its other questions, and the user could
+ * later resume channels that deny them too. False: the reader must end now. */
+static bool defer_denial(struct access_question *q)
+{
+    struct subscription *s = q->access->subscription;
+    uint64_t now_ms = s->client->shard->now.mono_ms;
+
+    if (problem_is_transient(q->problem) || !ends_others(s) ||
+        (q->end_ms != 0 && q->end_ms <= now_ms) || !awaits_others(s)) {
+        return false;
+    }
+    if (q->end_ms == 0) {
+        q->end_ms = now_ms + DEFER_MS_MAX;
+        subscriber_suspend(s, true);
+        resume_denial_end(s, q->access->principal);
+        q->access->principal = 0; /* its barrier is written */
+    }
+    heap_insert(&q->lane->waiting, &q->due, now_ms + DEFER_POLL_MS);
+    return true;
+}
+
 /* A history request has no other way to report a failure than to end. */
 static void conclude(struct access_question *q, access_question_end *end)
 {
@@ -210,6 +261,9 @@ static void conclude(struct access_question *q, access_question_end *end)
     uint64_t now_ms = s->client->shard->now.mono_ms;
 
     if (q->problem != PROBLEM_NONE) {
+        if (defer_denial(q)) {
+            return;
+        }
         if (!problem_is_transient(q->problem) || !s->format->live ||
             q->lacks_context) {
             end(s, q->problem);
@@ -292,7 +346,7 @@ void access_question_tick(struct shard *shard, access_question_end *end)
             q->left = q->voided;
             q->voided = q->unsure = 0;
             q->since = t->verdicts;
-            q->problem = PROBLEM_NONE;
+            q->problem = q->end_ms != 0 ? q->problem : PROBLEM_NONE;
             advance(q, end);
         }
         if (lane->waiting.count == 0 && lane->asking == 0) {

@@ -4,8 +4,10 @@
 #define NODE_ACCESS_ACCESS_STATE_H
 
 #include "src/node/auth/lease.h"
+#include "src/node/client/shard_state.h"
 #include "src/node/config/handler.h"
 #include "src/node/config/namespace.h"
+#include "src/node/fanout/subscription.h"
 
 /* A reader's *parts* are the decisions that it depends on: one bit for each of
  * its patterns, and this one for its connection. */
@@ -47,6 +49,13 @@ struct access_table {
     bool answered;     /* by a handler, since the last tick */
     uint32_t verdicts; /* the authorizers' count at the last tick */
 };
+
+static inline struct access *access_of(const struct subscription *s)
+{
+    return s->decided ? (void *)map_find(&s->client->shard->accesses->accesses,
+                                         bytes_of(&s, sizeof(void *)))
+                      : NULL;
+}
 
 /* The namespace's handler if its onSubscribe decides, or NULL. */
 static inline struct handler *access_handler(

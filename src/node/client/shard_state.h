@@ -7,6 +7,7 @@
 
 #include "proto/appsync/channel_name.h"
 #include "proto/http/http_date.h"
+#include "src/node/auth/access_scope.h"
 #include "src/node/auth/recheck_log.h"
 #include "src/node/auth/refusals.h"
 #include "src/node/client/authorize.h"
@@ -62,6 +63,8 @@ struct shard {
     struct drain *drain;                /* drain.h */
     struct resume_table *resumes;       /* resume_state.h */
     uint64_t resume_due_ms;             /* for resume_table_tick() */
+
+    struct access_scope_times rechecked;
 };
 
 /* Count in this shard's metrics; `n` may be negative, for a gauge. */

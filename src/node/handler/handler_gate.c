@@ -67,6 +67,15 @@ static void open_gate(const struct handler_gate *gate)
     }
 }
 
+static bool is_rechecked(const struct handler_gate *gate)
+{
+    const struct access_scope_times *times = &gate->shard->rechecked;
+    uint64_t now_ms = gate->shard->now.wall_ms;
+
+    return access_scope_is_recent(times, gate->users[0], now_ms) ||
+           access_scope_is_recent(times, gate->users[1], now_ms);
+}
+
 static void take_verdict(struct handler_gate *gate,
                          const struct handler_verdict *verdict)
 {
@@ -76,9 +85,13 @@ static void take_verdict(struct handler_gate *gate,
         gate->problem = PROBLEM_HANDLER_OUTAGE;
         free(verdict->words);
     } else {
-        gate->problem = verdict->problem;
+        /* A client would retry an exception, and keep its cursor meanwhile. */
+        gate->denied = !verdict->outage && is_rechecked(gate);
+        gate->problem =
+            gate->denied && verdict->problem == PROBLEM_HANDLER_FAILED
+                ? PROBLEM_HANDLER_DENIED
+                : verdict->problem;
         gate->words = verdict->words;
-        gate->denied = !verdict->outage;
     }
 }
 

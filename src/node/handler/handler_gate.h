@@ -40,8 +40,8 @@ bool handler_gate(struct client *client,
 void handler_gate_void(struct shard *shard, const struct access_scope *scope);
 bool handler_gate_is_void(const struct client *client);
 
-/* During a protocol's `judged`: the grant that a handler has denied, with only
- * its terms and identity; or NULL. */
+/* During a protocol's `judged`: the grant that a handler has denied after a
+ * recheck of its user, with only its terms and identity; or NULL. */
 const struct grant *handler_gate_denied(const struct client *client);
 
 #endif

@@ -31,6 +31,8 @@ struct lambda_inquiry {
      * of the rechecks that it meets, and the number of the first. */
     struct buffer rechecked;
     uint32_t first_recheck;
+
+    bool keeps_lease; /* see mode_lambda_ask_again() */
 };
 
 /* Void the cached and the awaited verdicts of a scope. One still serves an

@@ -16,6 +16,7 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
 #include "proto/auth/claim_pattern.h"
+#include "proto/auth/jwt.h"
 #include "proto/auth/regex.h"
 #include "proto/auth/sigv4.h"
 #include "proto/bridge/authorizer.h"
@@ -57,8 +58,9 @@ static struct grant_cache_key key_of(const struct modes *m,
 }
 
 /* What a yes comes to. It never includes erase or recheck, because an
- * authorizer may allow every operation without looking at it. */
-static void grant_of(const struct grant_cache_key *key, struct grant *g)
+ * authorizer may allow every operation without looking at it. Returns the
+ * token. */
+static struct bytes grant_of(const struct grant_cache_key *key, struct grant *g)
 {
     struct bytes rest = key->text;
     struct revocation token;
@@ -79,6 +81,15 @@ static void grant_of(const struct grant_cache_key *key, struct grant *g)
             rights_add(&g->rights, right, &name);
         }
     }
+    return rest;
+}
+
+bool mode_lambda_has_expired(const struct modes *m, struct bytes token)
+{
+    struct jwt jwt;
+
+    return jwt_parse(credentials_bearer(token), &jwt) && jwt.exp_ms > 0 &&
+           jwt.exp_ms <= m->now->wall_ms;
 }
 
 /* For any thread. */
@@ -180,15 +191,18 @@ static void on_verdict(void *owner, const struct call *call)
     struct lambda_verdict *verdict;
     enum problem problem;
     struct grant g;
+    struct bytes token = grant_of(&key, &g);
 
-    grant_of(&key, &g);
     problem = read_verdict(m, call, &g);
     g.doubt_ms =
         m->now->wall_ms +
         (call->lasts_ms > 0 ? larger(left_ms, DOUBT_MS_MIN) : DOUBT_MS);
     g.question = i->question;
     buffer_init(&i->question, i->question.cap);
-    if (problem != PROBLEM_AUTHORIZER || i->doubt) {
+    if (problem == PROBLEM_UNAUTHORIZED && mode_lambda_has_expired(m, token)) {
+        settle(m, &g, PROBLEM_TOKEN_ENDED);
+    } else if (problem == PROBLEM_NONE || i->doubt ||
+               (problem == PROBLEM_UNAUTHORIZED && !i->keeps_lease)) {
         settle(m, &g, problem);
     }
     grant_cache_remove(problem == PROBLEM_NONE ? &m->denials : &m->grants,
@@ -386,6 +400,7 @@ const struct grant *mode_lambda_grant(struct modes *m,
 enum problem mode_lambda_ask_again(struct modes *m,
                                    const struct lease_holder *holder,
                                    uint32_t since,
+                                   bool keeps_lease,
                                    const struct grant **ret)
 {
     const struct lambda_verdict *v = verdict_of(m, holder);
@@ -399,7 +414,7 @@ enum problem mode_lambda_ask_again(struct modes *m,
     if (rules == NULL) {
         return PROBLEM_AUTHORIZER;
     }
-    (void)inquire(m, rules, lease_question(holder));
+    inquire(m, rules, lease_question(holder))->keeps_lease |= keeps_lease;
     return PROBLEM_PENDING;
 }
 

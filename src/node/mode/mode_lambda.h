@@ -9,12 +9,17 @@
 
 #define MODE_LAMBDA_TOKEN_BYTES_MAX 8192
 
+/* Whether the token is a JWT past its expiry, so that a denial says nothing
+ * about its user. The signature is not checked. */
+bool mode_lambda_has_expired(const struct modes *m, struct bytes token);
+
 /* Get a verdict on the holder's lease that was requested after m->verdicts was
  * `since`. PROBLEM_PENDING: call again when m->verdicts has changed. A denial
- * ends the lease. `*ret` is borrowed from the cache. */
+ * ends the lease, unless `keeps_lease`. `*ret` is borrowed from the cache. */
 enum problem mode_lambda_ask_again(struct modes *m,
                                    const struct lease_holder *holder,
                                    uint32_t since,
+                                   bool keeps_lease,
                                    const struct grant **ret);
 
 /* The cached grant of an authorizer behind the holder's lease, or NULL. */

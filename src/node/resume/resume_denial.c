@@ -6,11 +6,6 @@
 #include "src/node/fanout/subscription.h"
 #include "src/node/resume/resume_session.h"
 
-void resume_denial_expect(struct shard *shard)
-{
-    shard->resumes->rechecked_ms = shard->now.wall_ms;
-}
-
 uint64_t resume_denial_principal(const struct client *c,
                                  const struct grant *grant)
 {
@@ -24,20 +19,30 @@ static void put(struct shard *shard,
                 enum resume_record_state state)
 {
     static const struct vector nowhere;
+    struct resume_record record = {.key = key,
+                                   .written_ms = shard->now.wall_ms,
+                                   .window_ms = window_ms,
+                                   .state = state};
+
+    resume_entry_claim(shard, &record, 0);
+    resume_record_put(shard->options.resumes, &record, &nowhere);
+}
+
+/* A client can cause any number of refusals, so theirs need room. */
+static void put_if_room(struct shard *shard,
+                        struct resume_key key,
+                        uint64_t window_ms,
+                        enum resume_record_state state)
+{
     struct resume_record record;
 
     if (resume_record_get(shard->options.resumes, 0, key, &record, NULL) ==
             RESUME_RECORD_MISSING &&
         resume_entry_limit(shard, key.principal) != NULL) {
         shard_count(shard, resumes_refused, 1);
-        return;
+    } else {
+        put(shard, key, window_ms, state);
     }
-    record = (struct resume_record){.key = key,
-                                    .written_ms = shard->now.wall_ms,
-                                    .window_ms = window_ms,
-                                    .state = state};
-    resume_entry_claim(shard, &record, 0);
-    resume_record_put(shard->options.resumes, &record, &nowhere);
 }
 
 void resume_denial_end(struct subscription *s, uint64_t principal)
@@ -75,11 +80,13 @@ void resume_denial_refuse(struct client *c,
         return;
     }
     if (claim.barrier.principal != 0) {
-        put(c->shard, claim.barrier, claim.window_ms, RESUME_RECORD_ENDED);
+        put_if_room(
+            c->shard, claim.barrier, claim.window_ms, RESUME_RECORD_ENDED);
     }
     for (size_t i = 0;
          claim.random && i < (claim.by_value ? claim.key_count : 1);
          i++) {
-        put(c->shard, claim.keys[i], claim.window_ms, RESUME_RECORD_REMOVED);
+        put_if_room(
+            c->shard, claim.keys[i], claim.window_ms, RESUME_RECORD_REMOVED);
     }
 }

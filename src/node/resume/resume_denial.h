@@ -16,9 +16,6 @@
 
 struct grant;
 
-/* The shard has applied a recheck. */
-void resume_denial_expect(struct shard *shard);
-
 /* The principal of the user's barriers; 0: the grant names no user. */
 uint64_t resume_denial_principal(const struct client *c,
                                  const struct grant *grant);
@@ -26,7 +23,7 @@ uint64_t resume_denial_principal(const struct client *c,
 /* The application has denied an open subscription. */
 void resume_denial_end(struct subscription *s, uint64_t principal);
 
-/* It has denied a subscribe. `grant` says who the user is. */
+/* It has denied a subscribe of a rechecked user, whom `grant` identifies. */
 void resume_denial_refuse(struct client *c,
                           const struct grant *grant,
                           const struct client_msg *msg,

@@ -92,7 +92,6 @@ struct resume_table {
     bool calm;        /* every entry follows the mark, and awaits nothing */
 
     uint64_t sweep_ms;
-    uint64_t rechecked_ms; /* wall time of the last recheck, or 0 */
 };
 
 #endif

@@ -248,6 +248,21 @@ void ws_subscribe_denied(struct client *c,
     }
 }
 
+/* An authorizer's denial names no user, but the connection has one. */
+static void note_unauthorized(struct client *c, const struct client_msg *msg)
+{
+    struct shard *shard = c->shard;
+    uint8_t mode;
+    uint32_t user = access_scope_user(lease_user(&c->lease, &mode));
+
+    if (access_scope_is_recent(&shard->rechecked, user, shard->now.wall_ms) &&
+        !mode_lambda_has_expired(&shard->modes,
+                                 msg->authorization.authorization)) {
+        ws_subscribe_denied(
+            c, mode_lambda_grant(&shard->modes, &c->lease), msg);
+    }
+}
+
 enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
 {
     struct subscription *s = find_subscription(c, msg->id);
@@ -269,10 +284,7 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
                               : authorize_more(&msg->replay, msg->presence);
         problem = authorize_ask(c, &ask, &auth);
         if (problem == PROBLEM_UNAUTHORIZED) {
-            /* An authorizer's denial names no user, but the connection has one.
-             */
-            ws_subscribe_denied(
-                c, mode_lambda_grant(&c->shard->modes, &c->lease), msg);
+            note_unauthorized(c, msg);
         }
         if (problem != PROBLEM_NONE) {
             return problem; /* which has recorded it */
