@@ -13,6 +13,9 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+/* So that a few connections can have many different contexts. */
+#define SPARE_CONNECTIONS 64
+
 struct context_fields {
     struct bytes id;
     struct bytes identity;
@@ -44,6 +47,13 @@ static void merge_headers(struct bytes old,
         json_edit_value(out, names[i], values[i]);
     }
     buffer_u8(out, '}');
+}
+
+static bool has_room(const struct shard *shard, size_t bytes)
+{
+    return shard->accesses->context_bytes + bytes <=
+           ACCESS_CONTEXT_BYTES_MAX *
+               (client_table_count(&shard->clients) + SPARE_CONNECTIONS);
 }
 
 void access_context_keep(struct access *a,
@@ -80,6 +90,10 @@ void access_context_keep(struct access *a,
     }
     a->context = (void *)map_find(all, buffer_view(&key));
     if (a->context == NULL) {
+        if (!has_room(c->shard, key.len)) {
+            return;
+        }
+        c->shard->accesses->context_bytes += key.len;
         a->context = map_add(all, sizeof(*a->context), buffer_view(&key));
         shard_count(c->shard, recheck_context_bytes, key.len);
     }
@@ -95,6 +109,7 @@ void access_context_release(struct access *a)
     if (context != NULL && --context->references == 0) {
         size_t len = context->node.key.len;
 
+        shard->accesses->context_bytes -= len;
         shard_count(shard, recheck_context_bytes, -len);
         map_remove(&shard->accesses->contexts, &context->node);
         sodium_memzero(context, sizeof(*context) + len);

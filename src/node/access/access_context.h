@@ -8,8 +8,8 @@
 
 struct client_msg;
 
-/* A larger context is not kept. In a recheck, its client must subscribe again.
- */
+/* Of one context, and on average of those of one connection. A context beyond
+ * either limit is not kept. In a recheck, its client must subscribe again. */
 #define ACCESS_CONTEXT_BYTES_MAX ((size_t)32 << 10)
 
 /* Replace the context. A renewal changes only the credential's headers. */

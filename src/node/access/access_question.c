@@ -141,6 +141,9 @@ void access_question_cancel(struct access *a)
     struct access_question *q = a->question;
 
     a->question = NULL;
+    if (q != NULL && q->retry_ms != 0) {
+        shard_count(a->subscription->client->shard, rechecks_failing, -1);
+    }
     if (q != NULL && list_empty(&q->node)) {
         heap_remove(&q->lane->waiting, &q->due);
         free(q);
@@ -279,6 +282,9 @@ static void conclude(struct access_question *q, access_question_end *end)
         replay_queue_allow(s->replay, q->place);
     }
     q->voided |= q->unsure;
+    shard_count(s->client->shard,
+                rechecks_failing,
+                (q->unsure != 0) - (q->retry_ms != 0));
     q->retry_ms =
         q->unsure == 0
             ? 0

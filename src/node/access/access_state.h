@@ -40,6 +40,7 @@ struct access_row {
 struct access_table {
     struct map accesses;
     struct map contexts;
+    size_t context_bytes;
     struct access_row *rows; /* one for each access */
     size_t row_capacity;
 

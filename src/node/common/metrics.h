@@ -179,9 +179,8 @@
     X(handler_refusals,                                                        \
       "counter",                                                               \
       "Handler invocations that rejected the request")                         \
-    X(handler_failures,                                                        \
-      "counter",                                                               \
-      "Handler invocations without a usable response")                         \
+    X(handler_failures, "counter", "Handler calls without a usable response")  \
+    X(rechecks_failing, "gauge", "Readers whose recheck awaits a retry")       \
     X(subscriptions_suspended, "gauge", "Readers waiting for a recheck")       \
     X(recheck_context_bytes, "gauge", "Bytes kept to ask onSubscribe again")   \
     X(handler_busy, "counter", "Handler invocations refused by a full queue")  \

@@ -167,12 +167,19 @@ static void judge_ahead(const struct judging *q)
         message = "The node is about to send it.";
     } else if (state == EVENT_LOCATION_OUT_OF_WINDOW ||
                state == EVENT_LOCATION_TOO_OLD) {
-        (void)find(q,
-                   "gap",
-                   EXPLAIN_WEIGHT_MISSED,
-                   "The client is behind, and the event expired "
-                   "before it could be sent.");
+        (void)find(
+            q,
+            "gap",
+            EXPLAIN_WEIGHT_MISSED,
+            open->suspended
+                ? "It expired while the subscription was waiting for a recheck."
+                : "The client is behind, and the event expired "
+                  "before it could be sent.");
         return;
+    }
+    if (open->suspended) {
+        message = "The subscription is suspended until onSubscribe or the "
+                  "authorizer responds to a recheck.";
     }
     (void)find(q, "queued", EXPLAIN_WEIGHT_PENDING, message);
 }

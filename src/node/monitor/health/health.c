@@ -329,7 +329,7 @@ static void check_resources(struct health *h, const struct health_node *n)
     size_t errors = h->list.counts[HEALTH_ERROR];
 
     check_disk(h, n);
-    health_flows_resume(&h->list, n->is[NODE], n->name, n->is[GAUGES]);
+    health_flows_readers(&h->list, n->is[NODE], n->name, n->is[GAUGES]);
     health_capacity_check(
         &h->list,
         &(struct health_capacity_node){

@@ -222,13 +222,25 @@ void health_flows_sinks(struct health_list *list,
     }
 }
 
-void health_flows_resume(struct health_list *list,
-                         struct bytes node,
-                         const char *name,
-                         struct bytes gauges)
+void health_flows_readers(struct health_list *list,
+                          struct bytes node,
+                          const char *name,
+                          struct bytes gauges)
 {
     uint64_t unprotected = json_value_number_at(gauges, "resume_unprotected");
+    uint64_t failing = json_value_number_at(gauges, "rechecks_failing");
 
+    if (failing > 0) {
+        health_list_add(
+            list,
+            HEALTH_WARNING,
+            "recheck_failing",
+            (struct health_about){.node = node},
+            "Node %s has readers that wait for a recheck (%" PRIu64
+            "), because onSubscribe or the authorizer is unavailable.",
+            name,
+            failing);
+    }
     if (unprotected > 0) {
         health_list_add(
             list,

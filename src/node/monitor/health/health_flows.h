@@ -18,10 +18,11 @@ void health_flows_sinks(struct health_list *list,
                         struct bytes sinks,
                         uint64_t behind_ms_max);
 
-/* Whether one node can resume all its subscriptions. `name` is for messages. */
-void health_flows_resume(struct health_list *list,
-                         struct bytes node,
-                         const char *name,
-                         struct bytes gauges);
+/* Whether one node can resume and recheck its readers. `name` is for messages.
+ */
+void health_flows_readers(struct health_list *list,
+                          struct bytes node,
+                          const char *name,
+                          struct bytes gauges);
 
 #endif

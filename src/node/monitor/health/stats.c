@@ -39,6 +39,7 @@ static const struct stats_metric gauges[] = {
     METRIC(connections_max),
     METRIC(websockets_open),
     METRIC(subscriptions_open),
+    METRIC(rechecks_failing),
     METRIC(resume_unprotected),
     METRIC(resume_open_bytes),
     METRIC(resume_bytes_max),
