@@ -66,6 +66,27 @@ static bool copy(const struct view *from, struct view *to)
     return follow(to);
 }
 
+/* An entry as 0.18.0 stores it. These bytes must never change. */
+TAP_CASE(the_stored_format_is_that_of_0_18_0)
+{
+    static const char key[] = "recheck/0000000000000008/001";
+    static const char stored[] = "\10\0\0\0\0\0\0\0"
+                                 "\1\0\0\0\0\0\0\0"
+                                 "\5\0\0\0\0\0\0\0"
+                                 "\0"
+                                 "\3\0\0\0api"
+                                 "\3\0\0\0ann"
+                                 "\4\0\0\0/a/*";
+    struct bytes entry = bytes_of(stored, sizeof(stored) - 1);
+    CLEANUP(buffer_done) struct buffer text = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    VIEW(a);
+
+    put(&a, 8, 5, 1);
+    (void)registry_get(a.r, key, &text);
+    tap_check(bytes_equal(buffer_view(&text), entry));
+    tap_equal(a.single, 1);
+}
+
 TAP_CASE(equal_rechecks_act_once_each_whatever_the_clock_says)
 {
     uint64_t seed = 1;
