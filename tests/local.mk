@@ -221,6 +221,7 @@ tests_sim_membership_sim_SOURCES = %D%/sim/membership_sim.c \
 SIM_CLUSTER = %D%/sim/weir_sim
 EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/swarm %D%/sim/tuned
 tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
+	%D%/sim/cluster_access.c %D%/sim/cluster_access.h \
 	%D%/sim/cluster_base.c %D%/sim/cluster_base.h \
 	%D%/sim/cluster_blank.c %D%/sim/cluster_blank.h \
 	%D%/sim/cluster_bridge.c %D%/sim/cluster_bridge.h \
@@ -263,6 +264,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_world.c %D%/sim/cluster_world.h \
 	%D%/sim/cluster_ws.c \
 	%D%/sim/scenario.c %D%/sim/scenario.h \
+	%D%/sim/scenario_access.c \
 	%D%/sim/scenario_failover.c \
 	%D%/sim/scenario_log.c \
 	%D%/sim/scenario_order.c \

@@ -38,7 +38,7 @@ static const char definition[] =
     "\"channels\":[\"/quorum/*\",\"/disk/a\"],\"headers\":[],\"secrets\":[],"
     "\"timeout_ms\":1000,\"concurrency_max\":3,\"batch_events_max\":12,"
     "\"batch_bytes_max\":8000,\"batch_wait_ms\":15,\"retry_min_ms\":10,"
-    "\"retry_max_ms\":500,\"tries_max\":2,\"parked_max\":10000}";
+    "\"retry_max_ms\":500,\"tries_max\":2,\"parked_max\":10000";
 
 static bool is_for_it(size_t channel)
 {
@@ -46,13 +46,27 @@ static bool is_for_it(size_t channel)
            strcmp(world_channels[channel], "/disk/a") == 0;
 }
 
-void bridge_init(struct sim_bridge *b, struct check *c, uint64_t seed, bool on)
+void bridge_init(struct sim_bridge *b,
+                 struct check *c,
+                 uint64_t seed,
+                 bool on,
+                 bool unconfirmed)
 {
-    *b = (struct sim_bridge){.check = c, .random = seed};
+    CLEANUP(buffer_done) struct buffer text = {.cap = 1024};
+
+    *b = (struct sim_bridge){
+        .check = c, .random = seed, .unconfirmed = unconfirmed};
+    buffer_text(&text, definition);
+    if (unconfirmed) {
+        /* The sink does not run with a shorter retention than its delay. */
+        c->world->config_node.log_age_max_ms = BRIDGE_POSTED_MS;
+        buffer_printf(
+            &text, ",\"unconfirmed_after_ms\":%d", BRIDGE_UNCONFIRMED_MS);
+    }
+    buffer_u8(&text, '}');
     if (on) {
         b->fates = alloc_zero(c->event_max);
-        c->world->sink =
-            config_sink_parse(bytes_text("s"), bytes_text(definition));
+        c->world->sink = config_sink_parse(bytes_text("s"), buffer_view(&text));
         c->world->sink->added = false;
     }
 }
@@ -75,6 +89,11 @@ static bool is_told(const struct sim_bridge *b, const struct check_event *e)
     return told;
 }
 
+static bool is_received(const struct sim_bridge *b, const struct check_event *e)
+{
+    return b->unconfirmed && b->check->facts[e->number].received;
+}
+
 /* Whether the sink may go without the event and its retries. */
 static bool may_lack(const struct sim_bridge *b, const struct check_event *e)
 {
@@ -94,7 +113,8 @@ static bool may_lack(const struct sim_bridge *b, const struct check_event *e)
             damaged |= name->broken;
         }
     }
-    return told || excused(erased, "event is skipped without a gap") ||
+    return told || is_received(b, e) ||
+           excused(erased, "event is skipped without a gap") ||
            excused(lost, "Can be lost with") ||
            excused(damaged && b->told_corrupt,
                    "may not enclose the damaged events");
@@ -126,7 +146,8 @@ static const struct check_event *awaited_before(const struct sim_bridge *b,
     while (end-- > first) {
         const struct check_event *older = &c->events[o->events[end]];
 
-        if (c->facts[older->number].channel == c->facts[e->number].channel) {
+        if (c->facts[older->number].channel == c->facts[e->number].channel &&
+            !is_received(b, older)) {
             return is_awaited(b, older) ? older : NULL;
         }
     }
@@ -215,6 +236,12 @@ static void take_event(struct sim_bridge *b, size_t node, size_t index)
         e->number >= b->once_from) {
         check_wrong(
             b->check, "the sink has event %" PRIu64 " twice", e->number);
+    }
+    if (b->unconfirmed && b->once_from > 0 && e->number >= b->once_from &&
+        b->check->facts[e->number].prompt) {
+        check_wrong(b->check,
+                    "the sink has event %" PRIu64 ", which was received",
+                    e->number);
     }
     b->repeated += b->fates[index] == TAKEN;
     b->delivered++;

@@ -6,6 +6,8 @@
 #include "base/event/event.h"
 #include "base/splitmix.h"
 #include "proto/ws/ws_deflate.h"
+#include "tests/lib/user_token.h"
+#include "tests/sim/cluster_access.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_latest.h"
 
@@ -15,6 +17,7 @@
 
 #define CONTENT_BYTES_MAX 1000
 #define TRIES_MAX 10
+#define PROMPT_MS 1000
 #define END_ONE_IN 5 /* publishes */
 #define LOOK_MS 200  /* between two looks whether it has all */
 
@@ -113,6 +116,8 @@ static void go_away(struct sim_client *c)
     c->socket = NULL;
     c->refused = 0;
     c->request_count = 0;
+    c->denied = c->failed = false;
+    c->ban = NULL;
     c->next_ms = c->all->world->now_ms + 1 +
                  below(c->all, below(c->all, 2) == 0 ? 50 : 3000);
     buffer_clear(&c->in);
@@ -296,10 +301,28 @@ static void take_unknown_cursor(struct sim_subscription *s)
     }
 }
 
+bool sim_client_is_sent_away(const struct sim_client *c, struct bytes text)
+{
+    return excused(c->all->world->rechecks && c->socket->other->drained &&
+                       (bytes_starts_with(text, bytes_text("HTTP/1.1 429 ")) ||
+                        bytes_contain_text(text, "LimitExceededError")),
+                   "gets 429 if the node begins to shut down");
+}
+
 void sim_client_refused(struct sim_client *c,
                         struct sim_subscription *s,
                         const struct message *m)
 {
+    if (sim_access_is_denial(c, m->text)) {
+        sim_client_choose(c, s);
+        sim_client_disconnect(c, false);
+        return;
+    }
+    if (sim_access_is_outage(c, m->text) ||
+        sim_client_is_sent_away(c, m->text)) {
+        sim_client_disconnect(c, false);
+        return;
+    }
     if (!bytes_equal_text(m->error_type, "UnknownCursorError") ||
         !excused(!s->known, "or from lost data with `UnknownCursorError`")) {
         sim_client_wrong(c, "a subscribe is refused", m->text);
@@ -318,10 +341,39 @@ void sim_client_subscribed(struct sim_client *c,
     keep_cursor(s, cursor);
 }
 
-void sim_client_given(struct sim_subscription *s, const struct message *m)
+void sim_client_credential(const struct sim_client *c, struct buffer *out)
+{
+    if (c->user != NULL) {
+        user_token(c->user, out);
+    } else {
+        buffer_text(out, c->all->world->key);
+    }
+}
+
+void sim_client_received(struct sim_client *c,
+                         const char *pattern,
+                         uint64_t number,
+                         bool confirms)
+{
+    sim_access_delivered(c, pattern, number);
+    if (confirms && strchr(pattern, '*') == NULL &&
+        number <= c->all->check->fact_count) {
+        struct check_fact *fact = &c->all->check->facts[number];
+
+        fact->received = true;
+        fact->prompt |= c->way == &sim_way_ws && c->all->calm &&
+                        c->all->world->now_ms < fact->sent_ms + PROMPT_MS;
+    }
+}
+
+void sim_client_given(struct sim_client *c,
+                      struct sim_subscription *s,
+                      const struct message *m)
 {
     if (m->event.len > 0) {
         view_data(s->view, m->event, m->channel, m->cursor);
+        sim_client_received(
+            c, s->view->pattern, check_number(m->event), c->way == &sim_way_ws);
         keep_cursor(s, m->cursor);
     } else if (m->gap.reason.len > 0) {
         view_gap(s->view, &m->gap);

@@ -86,11 +86,19 @@ struct sim_client {
     size_t request_count;
     struct sim_sent sent[CLIENT_SENT_MAX];
     struct sim_subscription subscriptions[CLIENT_SUBSCRIPTIONS];
+
+    /* For cluster_access.h. */
+    const char *user;    /* NULL: it subscribes with the API key */
+    bool ever_denied;    /* that user, by the handler */
+    bool denied;         /* at its node, during this connection */
+    bool failed;         /* the handler has, likewise */
+    struct sim_ban *ban; /* of the denial, if its node had the recheck */
 };
 
 struct sim_clients {
     struct world *world;
     struct check *check;
+    struct sim_access *access;
     uint64_t random;
     uint64_t way_random; /* apart: the rest is the same without other ways */
     bool http;
@@ -173,7 +181,22 @@ void sim_client_refused(struct sim_client *c,
 void sim_client_subscribed(struct sim_client *c,
                            struct sim_subscription *s,
                            struct bytes cursor);
-void sim_client_given(struct sim_subscription *s, const struct message *m);
+void sim_client_given(struct sim_client *c,
+                      struct sim_subscription *s,
+                      const struct message *m);
+
+/* Its subscription to `pattern` gets an event; `confirms`: on a WebSocket. */
+void sim_client_received(struct sim_client *c,
+                         const char *pattern,
+                         uint64_t number,
+                         bool confirms);
+
+/* Whether the head or body of a response is the 429 for a request that waited
+ * for onSubscribe while its node began to shut down. */
+bool sim_client_is_sent_away(const struct sim_client *c, struct bytes text);
+
+/* Append the token or key with which it subscribes. */
+void sim_client_credential(const struct sim_client *c, struct buffer *out);
 
 /* A publish has its answer. */
 void sim_client_answered(struct sim_client *c,

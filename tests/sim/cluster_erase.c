@@ -55,6 +55,7 @@ void sim_erase_init(struct sim_erase *e,
                             .random = seed ^ UINT64_MAX / 3};
     e->every = 20 + below(e, 400);
     clients->world->erases = used;
+    clients->world->surveys |= used;
     if (used) {
         gone_init(clients->check);
     }
@@ -185,7 +186,7 @@ static void change_window(struct sim_erase *e, struct world_node *n)
 static void step_node(struct sim_erase *e, struct world_node *n)
 {
     survey_step(n);
-    if (n->ready && !e->client.all->calm &&
+    if (n->world->erases && n->ready && !e->client.all->calm &&
         below(e, CHANGE_ONE_IN * n->world->count) == 0) {
         change_window(e, n);
     }
@@ -203,13 +204,16 @@ void sim_erase_step(struct sim_erase *e)
     struct sim_client *c = &e->client;
     struct world *w = c->all->world;
 
-    if (!w->erases) {
+    if (!w->surveys) {
         return;
     }
     for (size_t i = 0; i < w->count; i++) {
         if (world_runs(w, i) && w->nodes[i].paused_until_ms <= w->now_ms) {
             step_node(e, &w->nodes[i]);
         }
+    }
+    if (!w->erases) {
+        return;
     }
     gone_step(c->all->check);
     if (c->state != SIM_CLIENT_AWAY && w->nodes[c->node].run != e->run) {

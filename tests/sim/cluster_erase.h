@@ -15,7 +15,8 @@ struct sim_erase {
     uint64_t every; /* steps between two requests, on average */
 };
 
-/* Before a node starts. It does nothing unless it is `used`. */
+/* Before a node starts. Unless it is `used`, its steps only run the surveys of
+ * other features. */
 void sim_erase_init(struct sim_erase *e,
                     struct sim_clients *clients,
                     uint64_t seed,

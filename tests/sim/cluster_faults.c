@@ -341,6 +341,8 @@ static const struct {
     [FAULTS_OLD_PEERS] = {"old-peers", 8},
     [FAULTS_ONE_CHANNEL] = {"one-channel", 6},
     [FAULTS_FOLD] = {"fold", 2},
+    [FAULTS_UNCONFIRMED] = {"unconfirmed", 8},
+    [FAULTS_RECHECK] = {"recheck", 8},
 };
 
 const char *faults_name(size_t kind)

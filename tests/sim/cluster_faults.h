@@ -29,6 +29,8 @@ enum {
     FAULTS_OLD_PEERS,   /* some processes have an earlier release's leases */
     FAULTS_ONE_CHANNEL, /* publishers share a channel, which tests its order */
     FAULTS_FOLD,        /* cluster_fold.h; only with replaced nodes */
+    FAULTS_UNCONFIRMED, /* there is a sink, and it has unconfirmed_after */
+    FAULTS_RECHECK,     /* cluster_access.h, with the clients of resume */
     FAULTS_COUNT,
 };
 

@@ -105,9 +105,10 @@ void gone_surveyed(struct check *c, size_t node, const struct survey_tally *t)
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = SIZE_MAX / 4};
     struct registry *registry = c->world->nodes[node].registry;
-    struct gone_erasure *r = c->gone->open;
+    struct gone_erasure *r = c->gone != NULL ? c->gone->open : NULL;
 
-    if (r->surveyed_at != 0 || !find_new(c->gone, registry, r->known.key)) {
+    if (r == NULL || r->surveyed_at != 0 ||
+        !find_new(c->gone, registry, r->known.key)) {
         return;
     }
     (void)registry_get(registry, r->known.key, &value);

@@ -4,6 +4,7 @@
  * which publish, and ask for pages of history. */
 #include "base/check.h"
 #include "base/splitmix.h"
+#include "tests/sim/cluster_access.h"
 #include "tests/sim/cluster_client.h"
 
 #define ASK_ONE_IN 30 /* steps, for each subscription */
@@ -20,6 +21,14 @@ static void print_fields(struct sim_client *c)
 {
     buffer_text(&c->all->out, " HTTP/1.1\r\nHost: h\r\nx-api-key: ");
     buffer_text(&c->all->out, c->all->world->key);
+}
+
+static void print_reader_fields(struct sim_client *c)
+{
+    buffer_printf(&c->all->out,
+                  " HTTP/1.1\r\nHost: h\r\n%s: ",
+                  c->user != NULL ? "Authorization" : "x-api-key");
+    sim_client_credential(c, &c->all->out);
 }
 
 static void send_request(struct sim_client *c, struct bytes body)
@@ -85,7 +94,7 @@ static void stream_begin(struct sim_client *c)
     if (s->begin->view == VIEW_PAST || below(c, 2) == 0) {
         buffer_text(out, s->begin->query);
     }
-    print_fields(c);
+    print_reader_fields(c);
     if (s->cursor_len > 0) {
         buffer_text(out, "\r\nLast-Event-ID: ");
         buffer_append(out, bytes_of(s->cursor, s->cursor_len));
@@ -101,15 +110,18 @@ static void stream_take_message(struct sim_client *c, struct bytes text)
     struct bytes id;
     struct message m;
 
-    if (!message_split(&rest, "id: ", &before) ||
-        !bytes_split(&rest, '\n', &id) || s->view->on != (rest.len > 0)) {
+    if (bytes_contain_text(text, "errorType")) {
+        take_refusal(c, s, text);
+    } else if (!message_split(&rest, "id: ", &before) ||
+               !bytes_split(&rest, '\n', &id) ||
+               s->view->on != (rest.len > 0)) {
         sim_client_wrong(c, "what is that", text);
     } else if (rest.len == 0) {
         sim_client_subscribed(c, s, id);
     } else {
         message_read(rest, &m);
         m.cursor = m.gap.to = id; /* which is what a browser comes back with */
-        sim_client_given(s, &m);
+        sim_client_given(c, s, &m);
     }
 }
 
@@ -179,7 +191,7 @@ static void ask_page(struct sim_client *c, struct sim_subscription *s)
                   below(c, 3) == 0);
     buffer_text(out, s->cursor_len > 0 ? "&after=" : s->begin->query);
     buffer_append(out, bytes_of(s->cursor, s->cursor_len));
-    print_fields(c);
+    print_reader_fields(c);
     send_request(c, bytes_of(NULL, 0));
 }
 
@@ -203,8 +215,9 @@ static void give(struct sim_client *c,
                  struct bytes cursor)
 {
     if (s->view->on) {
-        sim_client_given(s, m);
+        sim_client_given(c, s, m);
     } else {
+        sim_access_delivered(c, s->view->pattern, check_number(m->event));
         sim_client_subscribed(c, s, cursor);
     }
 }

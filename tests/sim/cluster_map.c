@@ -107,6 +107,10 @@ static void note_request(struct sim_map *r)
 
 static void take_refusal(struct sim_map *r, const struct message *m)
 {
+    if (sim_client_is_sent_away(&r->client, m->text)) {
+        leave(r, false, 500);
+        return;
+    }
     if (r->known || !bytes_equal_text(m->error_type, "UnknownCursorError")) {
         sim_client_wrong(&r->client, "a read is refused", m->text);
     } else if (++r->refusals == TRIES_MAX) {

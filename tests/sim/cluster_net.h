@@ -78,6 +78,7 @@ struct net_socket {
     bool heard;            /* SERVER: has been told of the client's */
     bool orderly;          /* CLIENT: has said that it goes */
     bool asks_pages;       /* CLIENT: of history, each of which is one answer */
+    bool drained;          /* SERVER: its process has begun to shut down */
     bool open;
     bool wants_room;
     struct list pieces;

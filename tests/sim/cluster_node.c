@@ -319,7 +319,7 @@ static void begin_hub(struct world *w, struct world_node *n, bool joins)
                         .repair = repair},
         .context = n,
         .entropy = entropy,
-        .on_survey = w->erases ? survey_receive : NULL,
+        .on_survey = w->surveys ? survey_receive : NULL,
         .registry = n->registry,
         .roster = n->roster,
         .resumes = n->resumes,
@@ -466,6 +466,7 @@ static void begin_shared(struct world *w, struct world_node *n)
     registry_kept(n->registry, n->kept_edition);
     n->works_sinks = false;
     list_init(&n->calls);
+    list_init(&n->handler_calls);
     list_init(&n->jobs);
 }
 

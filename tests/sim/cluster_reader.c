@@ -201,7 +201,8 @@ static void take_refusal(struct sim_reader *r, struct bytes body)
     struct message m;
 
     message_read(body, &m);
-    if (!excused(bytes_equal_text(m.error_type, "UnknownCursorError") &&
+    if (!sim_client_is_sent_away(&r->client, body) &&
+        !excused(bytes_equal_text(m.error_type, "UnknownCursorError") &&
                      !r->known,
                  "or from lost data with `UnknownCursorError`") &&
         !excused(bytes_equal_text(m.error_type, "ServiceUnavailable"),

@@ -9,6 +9,7 @@
 #include "base/splitmix.h"
 #include "proto/ws/ws_frame.h"
 #include "tests/lib/user_token.h"
+#include "tests/sim/cluster_access.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_order.h"
@@ -47,6 +48,7 @@ static void forget(struct sim_resume_client *c)
     c->due_after = UINT64_MAX;
     c->at.count = 0;
     c->visited = c->abandoned = 0;
+    c->client.ever_denied = false;
     c->asked = c->subscribed = false;
     memset(c->seen, 0, count * sizeof(c->seen[0]));
     memset(c->losses, SIM_RESUME_OWED, count);
@@ -299,7 +301,8 @@ static void begin_at(struct sim_resume_client *c,
 {
     const struct check *check = c->all->clients->check;
 
-    if (c->due_after == UINT64_MAX) {
+    /* A denial ends the right to resume, whenever other nodes learn of it. */
+    if (c->due_after == UINT64_MAX || c->client.ever_denied) {
         c->due_after = check->fact_count;
     }
     for (uint64_t n = 1; !asker->known && n <= check->fact_count; n++) {
@@ -341,7 +344,7 @@ static void subscribe(struct sim_resume_client *c)
     if (c->by == SIM_RESUME_BY_VALUE) {
         buffer_printf(&out, "\"weir-resume\":\"%s\",", c->id);
     }
-    if (c->by == SIM_RESUME_BY_USER) {
+    if (c->by == SIM_RESUME_BY_USER || c->client.user != NULL) {
         buffer_text(&out, "\"authorization\":\"");
         user_token(c->id, &out);
     } else {
@@ -396,6 +399,7 @@ static void take_event(struct sim_resume_client *c, const struct message *m)
         return;
     }
     gone_delivered(check, c->client.node, number, NULL, c->asked_ms);
+    sim_client_received(&c->client, c->pattern, number, true);
     again = c->seen[number] != 0 &&
             !excused(check->facts[number].name_count > 1,
                      "A reader can get both of those events");
@@ -428,6 +432,9 @@ static void take_text(struct sim_resume_client *c, struct bytes text)
         take_success(c);
     } else if (bytes_equal_text(m.type, "data")) {
         take_event(c, &m);
+    } else if (sim_access_is_denial(&c->client, text) ||
+               sim_access_is_outage(&c->client, text)) {
+        sim_client_disconnect(&c->client, false);
     } else if (!bytes_equal_text(m.type, "ka")) {
         sim_client_wrong(&c->client, "an unexpected message", text);
     }
@@ -453,6 +460,7 @@ static bool take(struct sim_client *client, struct bytes *in)
     } else if ((first & 0x0f) == WS_FRAME_CLOSE ||
                (c->unsubscribed &&
                 bytes_contain_text(payload, "unsubscribe_success"))) {
+        (void)sim_access_is_denial(client, payload);
         sim_client_disconnect(client, false);
     } else if (!c->unsubscribed) {
         take_text(c, payload);

@@ -17,6 +17,7 @@
     3000 /* short, so that removals are forgotten under faults \
           */
 
+#define HANDLER ",\"on_subscribe.url\":\"http://backend\""
 #define BY_KEY "[{\"authType\":\"API_KEY\"}]"
 #define BY_EITHER \
     "[{\"authType\":\"API_KEY\"},{\"authType\":\"OPENID_CONNECT\"}]"
@@ -102,6 +103,10 @@ static void make_key(struct world *w)
     buffer_clear(&text);
     authority_sign(&key, secret, &text);
     memcpy(w->erase_key, text.data, text.len);
+    key.grants[RIGHT_RECHECK] = key.grants[RIGHT_PUBLISH];
+    buffer_clear(&text);
+    authority_sign(&key, secret, &text);
+    memcpy(w->recheck_key, text.data, text.len);
     buffer_done(&text);
 }
 
@@ -167,6 +172,7 @@ static void put_namespace(const struct world *w,
     if (n->window_max > 0 && n->window_max != INDEX_UNLIMITED) {
         buffer_printf(&spec, ",\"events_max\":%" PRIu64, n->window_max);
     }
+    buffer_text(&spec, w->rechecks ? HANDLER : "");
     buffer_text(&spec, latest ? ",\"keep\":\"latest\"}}" : "}}");
     (void)catalog_put(catalog,
                       &(struct resource){.kind = RESOURCE_NAMESPACE,
@@ -175,13 +181,21 @@ static void put_namespace(const struct world *w,
                                          .spec = buffer_view(&spec)});
 }
 
-static const struct resource source = {
-    .kind = RESOURCE_NAMESPACE,
-    .api = API_ID_DEFAULT,
-    .name = "engine",
-    .spec = BYTES_LITERAL("{\"name\":\"engine\",\"settings\":{"
-                          "\"source.engine\":\"model\",\"source.topic\":\"t\","
-                          "\"source.channel\":\"/engine/{key}\"}}")};
+static void put_source(const struct world *w, struct catalog *catalog)
+{
+    CLEANUP(buffer_done) struct buffer spec = {.cap = 1024};
+
+    buffer_printf(&spec,
+                  "{\"name\":\"engine\",\"settings\":{"
+                  "\"source.engine\":\"model\",\"source.topic\":\"t\","
+                  "\"source.channel\":\"/engine/{key}\"%s}}",
+                  w->rechecks ? HANDLER : "");
+    (void)catalog_put(catalog,
+                      &(struct resource){.kind = RESOURCE_NAMESPACE,
+                                         .api = API_ID_DEFAULT,
+                                         .name = "engine",
+                                         .spec = buffer_view(&spec)});
+}
 
 /* A real process has no snapshot of the previous one. Passing it here has the
  * checks of the cluster cover what the compiler reuses. */
@@ -204,7 +218,7 @@ static void compile(struct world *w, struct world_node *n)
         put_namespace(w, &n->namespaces[i], i >= WORLD_NAMESPACES, &catalog);
     }
     if (w->config_node.engine_count > 0) {
-        (void)catalog_put(&catalog, &source);
+        put_source(w, &catalog);
     }
     (void)catalog_put(&catalog, &api);
     n->compiled = config_compile(&catalog, &w->config_node, previous);

@@ -169,6 +169,7 @@ void sim_step(struct sim *sim)
     bridge_step(&sim->bridge);
     sim_resume_step(&sim->resume);
     sim_erase_step(&sim->erase);
+    sim_access_step(&sim->access);
     sim_readers_step(&sim->readers);
     sim_maps_step(&sim->maps);
     if (faults_has(&sim->faults, FAULTS_FOLD) &&
@@ -217,6 +218,7 @@ static void settle(struct sim *sim)
                    sim_catalog_settled(&sim->catalog, text) &&
                    sim_resume_settled(&sim->resume, text) &&
                    sim_erase_settled(&sim->erase, text) &&
+                   sim_access_settled(&sim->access, text) &&
                    sim_source_settled(&sim->source, text) &&
                    sim_maps_settled(&sim->maps, text)) {
             tell(sim, "all is settled");
@@ -244,6 +246,11 @@ static void go_on(struct sim *sim)
     sim->bridge.once_from = first;
     for (size_t i = 0; sim_good(sim) && i < 4 * sim->world.count; i++) {
         clients_publish(&sim->clients, i % sim->world.count);
+    }
+    /* The sink gets the time to post what it must not. */
+    for (size_t ms = 0; sim->bridge.unconfirmed && ms < BRIDGE_POSTED_MS;
+         ms += SIM_STEP_MS) {
+        sim_step(sim);
     }
     settle(sim);
     for (uint64_t n = first; n <= sim->check.fact_count; n++) {
@@ -298,7 +305,10 @@ static void add_features(struct sim *sim)
     const struct faults *f = &sim->faults;
     struct sim_clients *clients = &sim->clients;
     uint64_t seed = sim->seed;
+    bool unconfirmed = faults_has(f, FAULTS_UNCONFIRMED);
 
+    sim->world.rechecks = faults_has(f, FAULTS_RECHECK);
+    sim->world.surveys = sim->world.rechecks || unconfirmed;
     if (faults_has(f, FAULTS_VALUES)) {
         world_rules_add_values(&sim->world);
     }
@@ -308,11 +318,19 @@ static void add_features(struct sim *sim)
     clients->one_channel = faults_has(f, FAULTS_ONE_CHANNEL);
     sim->world.rules_change = faults_has(f, FAULTS_NAMESPACES);
     sim->world.old_peers = faults_has(f, FAULTS_OLD_PEERS);
-    bridge_init(&sim->bridge, &sim->check, seed, faults_has(f, FAULTS_SINK));
+    bridge_init(&sim->bridge,
+                &sim->check,
+                seed,
+                faults_has(f, FAULTS_SINK) || unconfirmed,
+                unconfirmed);
     sim_catalog_init(
         &sim->catalog, &sim->check, seed, faults_has(f, FAULTS_CATALOG));
     sim->copies = (struct sim_copies){.check = &sim->check, .random = seed};
-    sim_resume_init(&sim->resume, clients, seed, faults_has(f, FAULTS_RESUME));
+    sim_resume_init(&sim->resume,
+                    clients,
+                    seed,
+                    faults_has(f, FAULTS_RESUME) || sim->world.rechecks);
+    sim_access_init(&sim->access, clients, &sim->resume, seed);
     sim_source_init(&sim->source,
                     clients,
                     seed,
@@ -394,6 +412,7 @@ void sim_free(struct sim *sim)
     sim_resume_done(&sim->resume);
     sim_source_done(&sim->source);
     sim_erase_done(&sim->erase);
+    sim_access_done(&sim->access);
     sim_readers_done(&sim->readers);
     sim_maps_done(&sim->maps);
     clients_done(&sim->clients);
@@ -460,4 +479,8 @@ void sim_print_counts(const struct sim *sim)
            sim->check.versions_given,
            sim->check.forgotten);
     printf("# %zu erasures\n", gone_erasure_count(&sim->check));
+    printf("# %zu rechecks, %zu bans, %zu denials\n",
+           sim->access.rechecks,
+           sim->access.ban_count,
+           sim->access.denials);
 }

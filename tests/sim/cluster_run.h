@@ -5,6 +5,7 @@
 #ifndef TESTS_SIM_CLUSTER_RUN_H
 #define TESTS_SIM_CLUSTER_RUN_H
 
+#include "tests/sim/cluster_access.h"
 #include "tests/sim/cluster_bridge.h"
 #include "tests/sim/cluster_catalog.h"
 #include "tests/sim/cluster_client.h"
@@ -45,6 +46,7 @@ struct sim {
     struct check check;
     struct sim_clients clients;
     struct faults faults;
+    struct sim_access access;
     struct sim_bridge bridge;
     struct sim_catalog catalog;
     struct sim_copies copies;

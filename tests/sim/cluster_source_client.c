@@ -267,7 +267,9 @@ static bool take(struct sim_client *client, struct bytes *in)
             return false;
         }
         client->state = SIM_CLIENT_LISTENS;
-        if (!bytes_starts_with(text, bytes_text("HTTP/1.1 200 "))) {
+        if (sim_client_is_sent_away(client, text)) {
+            sim_client_disconnect(client, false);
+        } else if (!bytes_starts_with(text, bytes_text("HTTP/1.1 200 "))) {
             sim_client_wrong(client, "a stream is refused", *in);
         }
     } else if (!message_split(in, "\n\n", &text)) {

@@ -49,6 +49,9 @@ static struct job *add_job(struct world_node *n,
 static void free_job(struct job *job)
 {
     for (size_t i = 0; i < job->part_count; i++) {
+        if (job->parts[i].topic->release != NULL) {
+            job->parts[i].topic->release(job->parts[i].state);
+        }
         free(job->parts[i].state);
         buffer_done(&job->parts[i].out);
     }
@@ -70,7 +73,10 @@ void survey_take_calls(struct world_node *n, struct shard *shard)
 
         if (call->survey == NULL && call->body.len > 0) {
             call->deadline_ms = n->world->now_ms;
-            list_push_back(&n->calls, node);
+            list_push_back(strstr(call->backend->name, "on_subscribe") != NULL
+                               ? &n->handler_calls
+                               : &n->calls,
+                           node);
         } else {
             add_job(n, call->survey, buffer_view(&call->body))->call = call;
         }
@@ -103,10 +109,11 @@ void survey_receive(void *context, uint64_t peer, const struct peer_frame *f)
 static void ask_peers(struct world_node *n, struct job *job)
 {
     static struct hub_asked asked[MEMBERSHIP_TABLE_MAX];
+    uint64_t timeout_ms = job->call->survey->timeout_ms;
     size_t count;
 
     job->number = splitmix_next(&n->world->random);
-    job->due_ms = n->world->now_ms + TIMEOUT_MS;
+    job->due_ms = n->world->now_ms + (timeout_ms > 0 ? timeout_ms : TIMEOUT_MS);
     count = hub_survey_ask(
         n->hub,
         &(struct peer_survey){.number = job->number,

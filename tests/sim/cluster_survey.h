@@ -7,7 +7,8 @@
 
 #include "tests/sim/cluster_world.h"
 
-/* Take a shard's calls. Those for a backend go to the node's `calls`. */
+/* Take a shard's calls. Those for a backend go to the node's `calls` or
+ * `handler_calls`. */
 void survey_take_calls(struct world_node *n, struct shard *shard);
 
 /* The hub's on_survey(); `context` is the node. */

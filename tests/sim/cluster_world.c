@@ -247,6 +247,12 @@ void world_leave(struct world *w, size_t node)
         return;
     }
     n->drains = true;
+    list_each(entry, &w->sockets)
+    {
+        struct net_socket *s = list_entry(entry, struct net_socket, entry);
+
+        s->drained |= s->role == NET_SERVER && s->run == n->run;
+    }
     world_shards_drain(w, n);
     net_push(&w->queue,
              (struct net_event){.at_ms = w->now_ms + WORLD_DRAIN_MS,

@@ -118,7 +118,8 @@ struct world_node {
     bool has_news;         /* in either, for the hub */
     bool works_sinks;
     struct list calls; /* of sinks; `deadline_ms` says when each was made */
-    struct list jobs;  /* cluster_survey.c */
+    struct list handler_calls; /* likewise, of onSubscribe */
+    struct list jobs;          /* cluster_survey.c */
     struct scrub scrub;
     struct intake intake;
     struct intake unfinished;
@@ -193,6 +194,8 @@ struct world {
     struct world_watcher watcher;
     struct world_clients clients;
     bool erases;       /* and changes a window: cluster_erase.h */
+    bool rechecks;     /* cluster_access.h */
+    bool surveys;      /* a feature needs cluster_survey.h */
     bool fails_over;   /* the engine of cluster_source.h */
     bool keeps_values; /* cluster_latest.h */
     bool old_peers;    /* a node that starts may be one */
@@ -204,6 +207,7 @@ struct world {
     struct authority *authority;
     char key[API_KEY_TEXT_BYTES_MAX + 1]; /* that may publish and read */
     char erase_key[API_KEY_TEXT_BYTES_MAX + 1];
+    char recheck_key[API_KEY_TEXT_BYTES_MAX + 1];
     uint8_t secret[CLUSTER_SECRET_BYTES];
     struct hub_settings settings;
     uint64_t lost[WORLD_LOST_MAX]; /* identities that never come back */

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "proto/ws/ws_deflate.h"
 #include "proto/ws/ws_frame.h"
+#include "tests/sim/cluster_access.h"
 #include "tests/sim/cluster_client.h"
 #include "tests/sim/cluster_excuse.h"
 
@@ -71,11 +72,14 @@ static void greet(struct sim_client *c)
 
 static void subscribe(struct sim_client *c, struct sim_subscription *s)
 {
-    const struct client_request_identity who = identity(c);
+    struct client_request_identity who = identity(c);
+    struct buffer credential = {.cap = CLIENT_OUT_BYTES_MAX};
     char id[16];
     struct buffer begin;
     struct buffer out;
 
+    sim_client_credential(c, &credential);
+    who.api_key = buffer_view(&credential);
     s->name = ++c->names;
     sim_client_asks(c, s);
     snprintf(id, sizeof(id), "s%u", s->name);
@@ -96,6 +100,7 @@ static void subscribe(struct sim_client *c, struct sim_subscription *s)
                              &out);
     write_text(c, &out);
     buffer_done(&begin);
+    buffer_done(&credential);
 }
 
 static void unsubscribe(struct sim_client *c, struct sim_subscription *s)
@@ -146,14 +151,17 @@ static void take_for_subscription(struct sim_client *c, const struct message *m)
     }
     if (s == NULL || !s->asked) {
         c->refused += refused;
+    } else if (refused && sim_access_is_denial(c, m->text)) {
+        sim_client_choose(c, s); /* its other subscriptions continue */
+        subscribe(c, s);
     } else if (refused) {
         sim_client_refused(c, s, m);
     } else if (bytes_equal_text(m->type, "subscribe_success")) {
         sim_client_subscribed(c, s, m->cursor);
     } else if (bytes_equal_text(m->type, "progress")) {
-        sim_client_given(s, &(struct message){.next = m->cursor});
+        sim_client_given(c, s, &(struct message){.next = m->cursor});
     } else {
-        sim_client_given(s, m);
+        sim_client_given(c, s, m);
     }
 }
 
@@ -238,7 +246,7 @@ static void take_close(struct sim_client *c, struct bytes reason)
     unsigned code =
         reason.len < 2 ? 0 : (unsigned)reason.data[0] << 8 | reason.data[1];
 
-    if (code != 1001 &&
+    if (code != 1001 && !sim_access_is_denial(c, reason) &&
         !excused(code == 1013,
                  "A subscription without cursors cannot receive a gap")) {
         sim_client_wrong(
@@ -290,6 +298,9 @@ static bool take_frame(struct sim_client *c, struct bytes *in)
     }
     if ((first & 0x0f) == WS_FRAME_CLOSE) {
         take_close(c, payload);
+    } else if ((first & 0x0f) == WS_FRAME_PING) {
+        ws_frame_append(&c->all->out, WS_FRAME_PONG, payload, &c->mask);
+        sim_client_write(c);
     } else if ((first & COMPRESSED) != 0) {
         take_compressed(c, payload);
     } else {

@@ -220,6 +220,7 @@ static void begin(struct sim *sim, const struct scenario *s)
     struct world *w = &sim->world;
 
     sim->publish_permille = 0;
+    sim->access.scripted = true;
     sim->clients.calm = sim->bridge.calm = sim->catalog.calm = true;
     for (size_t i = 0; i < CLIENT_COUNT; i++) {
         prepare_client(&sim->clients.clients[i]);
@@ -243,6 +244,10 @@ void scenario_play(struct sim *sim)
     for (size_t i = 0; i < CLIENT_COUNT; i++) {
         sim->clients.clients[i].held = false;
     }
+    for (size_t i = 0; i < SIM_RESUME_CLIENTS; i++) {
+        sim->resume.list[i].client.held = false;
+    }
+    sim->access.scripted = false;
     memset(sim->world.distance.one_way_ms,
            0,
            sizeof(sim->world.distance.one_way_ms));

@@ -4,6 +4,7 @@
 #include "src/node/sink/sink_table.h"
 #include "tests/sim/scenario.h"
 
+#define PONG_MS 100
 #define OUTAGE_MS 5000 /* in which a sink saves its cursor several times */
 
 static bool runs_sink(const struct sim *sim, size_t node)
@@ -54,6 +55,43 @@ SCENARIO(one_node_runs_a_sink_after_both_did_in_a_partition,
     AWAIT(runs_sink(sim, 0) && runs_sink(sim, 1));
     scenario_fault(sim, "mend", 0);
     AWAIT(runs_sink(sim, 0) != runs_sink(sim, 1));
+}
+
+static struct sim_client *exact_reader(struct sim *sim, size_t node)
+{
+    view_new(sim->clients.clients[1].subscriptions[1].view,
+             world_channels[ON_DISK],
+             VIEW_CURSORS);
+    return scenario_client(sim, 1, node);
+}
+
+/* The publisher has a wildcard subscription, which gets every event. */
+SCENARIO(a_sink_posts_only_what_a_frozen_reader_has_not_received,
+         .nodes = 3,
+         .with = FAULTS_BIT(UNCONFIRMED))
+{
+    struct sim_client *publisher = scenario_client(sim, 0, 0);
+    struct sim_client *reader = exact_reader(sim, sim->seed % 3);
+    const struct check_event *e;
+
+    (void)scenario_commit(sim, publisher, ON_QUORUM);
+    AWAIT(sim->bridge.delivered == 1);
+    sim->bridge.once_from = 1;
+    e = scenario_commit(sim, publisher, ON_DISK);
+    AWAIT(scenario_got(reader, e));
+    scenario_idle(sim, PONG_MS);
+
+    scenario_drop(reader);
+    e = scenario_commit(sim, publisher, ON_DISK);
+    (void)scenario_client(sim, 1, (sim->seed + 1) % 3);
+    AWAIT(scenario_got(reader, e)); /* in a replay */
+    scenario_idle(sim, PONG_MS);
+
+    reader->stalled = true;
+    (void)scenario_commit(sim, publisher, ON_DISK);
+    scenario_idle(sim, BRIDGE_POSTED_MS);
+    EXPECT(sim->bridge.delivered == 2);
+    reader->stalled = false;
 }
 
 static size_t members(const struct sim *sim, size_t node)

@@ -42,6 +42,9 @@
 /* No two profiles share a seed, which would give them the same faults. */
 #define SIM_PROFILE_SEEDS_MAX 1000
 
+/* These replace the ordinary sink and subscribe, which other profiles test. */
+#define SIM_REPLACING (FAULTS_BIT(UNCONFIRMED) | FAULTS_BIT(RECHECK))
+
 static const struct profile {
     const char *name;
     uint64_t with;
@@ -71,6 +74,14 @@ static const struct profile {
      FAULTS_BIT(DISTANCE) | FAULTS_BIT(OLD_PEERS),
      10,
      "they also do beside peers of an earlier release"},
+    {"unconfirmed",
+     FAULTS_BIT(UNCONFIRMED),
+     8,
+     "each event is received or posted"},
+    {"recheck",
+     FAULTS_BIT(RECHECK),
+     8,
+     "a recheck stops denied readers, and others miss nothing"},
 };
 
 #define PROFILE_COUNT (sizeof(profiles) / sizeof(profiles[0]))
@@ -95,7 +106,9 @@ static struct series series_of_scenario(const struct scenario *s)
 static struct series series_of_profile(size_t i)
 {
     return (struct series){
-        .options = {.rage_ms = SIM_RAGE_MS, .with = profiles[i].with},
+        .options = {.rage_ms = SIM_RAGE_MS,
+                    .with = profiles[i].with,
+                    .without = SIM_REPLACING & ~profiles[i].with},
         .first = 1 + i * SIM_PROFILE_SEEDS_MAX,
         .count = profiles[i].seeds};
 }

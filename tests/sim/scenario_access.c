@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rechecks. cluster_access.h finds the events that a banned user gets. */
+#include "tests/sim/scenario.h"
+
+#define CHANCE_MS 300 /* for a node to deliver what it must not */
+#define OUTAGE_MS 2000
+#define BAN_MS 2000
+
+static struct sim_ban *ban_from(struct sim *sim,
+                                const struct sim_client *c,
+                                size_t channel)
+{
+    struct sim_ban *ban = sim_access_ban(&sim->access, c, channel, 0);
+
+    AWAIT(sim->access.open == NULL);
+    return ban;
+}
+
+static void keep_resuming_clients_away(struct sim *sim)
+{
+    for (size_t i = 0; i < SIM_RESUME_CLIENTS; i++) {
+        scenario_drop(&sim->resume.list[i].client);
+    }
+    scenario_idle(sim, CHANCE_MS);
+}
+
+SCENARIO(readers_wait_for_the_handler_after_a_recheck,
+         .nodes = 2,
+         .with = FAULTS_BIT(RECHECK))
+{
+    struct sim_client *allowed = scenario_client(sim, 0, 0);
+    struct sim_client *banned = scenario_client(sim, 1, 1);
+    const struct check_event *e;
+
+    sim->access.down_ms = MOMENT_NEVER;
+    (void)ban_from(sim, banned, ON_QUORUM);
+    e = scenario_commit(sim, allowed, ON_QUORUM);
+    scenario_idle(sim, OUTAGE_MS);
+    sim->access.down_ms = 0;
+    AWAIT(scenario_got(allowed, e) && sim->access.denials > 0);
+}
+
+SCENARIO(a_recheck_voids_a_decision_in_flight,
+         .nodes = 2,
+         .with = FAULTS_BIT(RECHECK))
+{
+    struct sim_client *publisher = scenario_client(sim, 0, 0);
+    struct sim_client *reader = scenario_client(sim, 1, 1);
+
+    keep_resuming_clients_away(sim);
+    sim->access.holds = true;
+    sim_client_disconnect(reader, false);
+    AWAIT(!list_empty(&sim->world.nodes[1].handler_calls));
+    (void)ban_from(sim, reader, ON_QUORUM);
+    sim->access.holds = false;
+    scenario_idle(sim, CHANCE_MS);
+    (void)scenario_commit(sim, publisher, ON_QUORUM);
+    AWAIT(sim->access.denials > 0);
+}
+
+SCENARIO(a_node_applies_a_recheck_after_a_partition,
+         .nodes = 3,
+         .with = FAULTS_BIT(RECHECK))
+{
+    struct sim_client *publisher = scenario_client(sim, 0, 0);
+    struct sim_client *reader = scenario_client(sim, 1, 2);
+    const struct sim_ban *ban;
+
+    scenario_fault(sim, "isolate", 2);
+    AWAIT(world_links(&sim->world, 2) == 0);
+    ban = ban_from(sim, reader, ON_DISK);
+    EXPECT(ban->after[1] != UINT64_MAX && ban->after[2] == UINT64_MAX);
+    scenario_fault(sim, "mend", 2);
+    AWAIT(ban->after[2] != UINT64_MAX);
+    (void)scenario_commit(sim, publisher, ON_DISK);
+    scenario_idle(sim, CHANCE_MS);
+    EXPECT(sim->access.denials > 0);
+}
+
+SCENARIO(a_readmitted_user_resumes_only_after_its_ban,
+         .nodes = 3,
+         .with = FAULTS_BIT(RECHECK))
+{
+    struct sim_client *publisher = scenario_client(sim, 0, 0);
+    struct sim_resume_client *r = &sim->resume.list[sim->seed % 3];
+    size_t channel = 0;
+    struct sim_ban *ban;
+    uint64_t during;
+    uint64_t after;
+
+    while (world_rules_of(world_channels[channel]) !=
+           world_rules_of(r->pattern)) {
+        channel++;
+    }
+    AWAIT(r->subscribed);
+    scenario_drop(&sim->resume.list[3].client); /* it may be another tab */
+    r->client.held = true;
+    ban = ban_from(sim, &r->client, channel);
+    AWAIT(sim->access.denials > 0);
+    during = scenario_commit(sim, publisher, channel)->number;
+    scenario_idle(sim, BAN_MS);
+    sim_access_admit(&sim->access, ban);
+    r->client.held = false;
+    AWAIT(r->subscribed);
+    scenario_drop(&r->client);
+    after = scenario_commit(sim, publisher, channel)->number;
+    r->client.held = false;
+    AWAIT(r->seen[after] != 0);
+    EXPECT(r->seen[during] == 0);
+}
