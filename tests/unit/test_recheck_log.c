@@ -41,7 +41,7 @@ static bool follow(struct view *v)
 static void put_unseen(struct view *v, uint64_t node, uint64_t wall_ms)
 {
     const struct recheck recheck = {
-        false, bytes_text("api"), bytes_text("ann"), bytes_text("/a/*")};
+        false, bytes_text("api"), bytes_text("ann"), bytes_text("/a/*"), false};
     char key[REGISTRY_KEY_BYTES_MAX];
 
     recheck_log_put(&v->log, v->r, node, wall_ms, &recheck, key);

@@ -197,7 +197,10 @@ void access_recheck(struct shard *shard, const struct recheck *recheck)
     }
     lambda_void_scope(&shard->modes, &scope);
     handler_gate_void(shard, &scope);
-    access_scope_note(&shard->rechecked, &scope, shard->now.wall_ms);
+    shard->rechecked.any_ms = shard->now.wall_ms;
+    if (!recheck->implied) {
+        access_scope_note(&shard->rechecked, &scope, shard->now.wall_ms);
+    }
     if (scope.user == 0 && !name.wildcard) {
         void_channel(shard, recheck->pattern, &scope);
         return;

@@ -107,6 +107,7 @@ static void recheck_user(struct shard *shard, struct bytes body)
         access_log_put(
             shard,
             &(struct recheck){.every_api = true,
+                              .implied = true,
                               .user = grant_user_shorten(id, "id", room)},
             key);
     }

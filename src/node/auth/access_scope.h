@@ -35,7 +35,8 @@ static inline bool access_scope_overlaps(const struct access_scope *scope,
 
 #define ACCESS_SCOPE_SLOTS 4096
 
-/* The wall times of a shard's last rechecks; 0: none. */
+/* The wall times of a shard's last rechecks; 0: none. Only `any_ms` includes
+ * the implied ones, so that a close or a revocation changes no later error. */
 struct access_scope_times {
     uint64_t any_ms;
     uint32_t all_users_s;
@@ -51,7 +52,6 @@ static inline void access_scope_note(struct access_scope_times *t,
                          : &t->all_users_s;
 
     *slot = (uint32_t)(wall_ms / 1000);
-    t->any_ms = wall_ms;
 }
 
 /* Whether a recheck of the last week may have covered that user. */

@@ -9,6 +9,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#define FLAG_EVERY_API 1
+#define FLAG_IMPLIED 2
+
 struct recheck_entry {
     uint64_t node;
     uint64_t number;
@@ -50,16 +53,17 @@ bool recheck_log_is_pattern(struct bytes text)
 
 static bool decode(struct bytes value, struct recheck_entry *ret)
 {
-    uint8_t every_api = 0;
+    uint8_t flags = 0;
     bool good = bytes_take_u64(&value, &ret->node) &&
                 bytes_take_u64(&value, &ret->number) &&
                 bytes_take_u64(&value, &ret->wall_ms) &&
-                bytes_take_u8(&value, &every_api) &&
+                bytes_take_u8(&value, &flags) &&
                 bytes_take_blob(&value, &ret->recheck.api) &&
                 bytes_take_blob(&value, &ret->recheck.user) &&
                 bytes_take_blob(&value, &ret->recheck.pattern);
 
-    ret->recheck.every_api = every_api != 0;
+    ret->recheck.every_api = (flags & FLAG_EVERY_API) != 0;
+    ret->recheck.implied = (flags & FLAG_IMPLIED) != 0;
     return good && ret->number < INT64_MAX &&
            recheck_log_is_pattern(ret->recheck.pattern);
 }
@@ -109,6 +113,7 @@ bool recheck_log_follow(struct recheck_log *log,
     struct recheck_entry e;
     uint64_t expected = 0;
     uint64_t found = 0;
+    struct recheck everything = {.every_api = true, .implied = true};
     bool missed = false;
 
     for (struct bytes rest = buffer_view(&changes); take(&rest, &e, &missed);) {
@@ -119,6 +124,7 @@ bool recheck_log_follow(struct recheck_log *log,
                 &log->writers, sizeof(*w), bytes_of(&e.node, sizeof(e.node)));
             w->node = e.node;
         }
+        everything.implied &= e.recheck.implied;
         found += e.number > w->seen;
         if (e.number > w->highest) {
             expected += e.number - w->highest;
@@ -141,7 +147,7 @@ bool recheck_log_follow(struct recheck_log *log,
         w->seen = w->highest;
     }
     if (missed) {
-        apply(context, &(struct recheck){.every_api = true});
+        apply(context, &everything);
     }
     return !missed;
 }
@@ -215,7 +221,9 @@ void recheck_log_put(const struct recheck_log *log,
         buffer_u64(&text, node);
         buffer_u64(&text, number);
         buffer_u64(&text, wall_ms);
-        buffer_u8(&text, recheck->every_api);
+        buffer_u8(&text,
+                  (recheck->every_api ? FLAG_EVERY_API : 0) |
+                      (recheck->implied ? FLAG_IMPLIED : 0));
         buffer_blob(&text, recheck->api);
         buffer_blob(&text, recheck->user);
         buffer_blob(&text, recheck->pattern);

@@ -2,8 +2,10 @@
 /* The recent rechecks, in the registry. Each node numbers those that it writes,
  * and reuses a ring of keys for them, so nothing expires by a clock:
  *
- *   "recheck/" node "/" slot   u64 node, u64 number, u64 wall_ms, u8 every_api,
+ *   "recheck/" node "/" slot   u64 node, u64 number, u64 wall_ms, u8 flags,
  *                              blob api, blob user, blob pattern
+ *
+ * Flag 1 is `every_api`, and flag 2 is `implied`.
  *
  * Each shard follows the entries, and remembers each writer's highest number.
  * If a number is missing or an entry is unreadable, it rechecks everything.
@@ -26,6 +28,7 @@ struct recheck {
     struct bytes api;     /* its ID; empty: the default API */
     struct bytes user;    /* as grant_user() has it; empty: all */
     struct bytes pattern; /* canonical and scoped; empty: all channels */
+    bool implied;         /* by a close or a revocation */
 };
 
 /* Whether a peer's text can be the pattern of a recheck. */

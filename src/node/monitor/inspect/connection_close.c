@@ -222,8 +222,8 @@ static void recheck_user(struct shard *shard, struct bytes question)
 {
     AUTO_FREE char *user = json_value_string(json_value_find(question, "user"));
     AUTO_FREE char *api = json_value_string(json_value_find(question, "api"));
-    struct recheck recheck = {.every_api = api == NULL,
-                              .user = bytes_text(user)};
+    struct recheck recheck = {
+        .every_api = api == NULL, .implied = true, .user = bytes_text(user)};
     char key[REGISTRY_KEY_BYTES_MAX];
 
     if (api != NULL && strcmp(api, API_ID_DEFAULT) != 0) {
