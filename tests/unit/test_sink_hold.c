@@ -255,6 +255,23 @@ HOLD_CASE(a_new_sink_starts_one_delay_before_its_definition)
     tap_equal(m->events[2].taken, 1);
 }
 
+/* Its cursor is still empty, and a restart must not count as a new sink. */
+HOLD_CASE(the_first_event_of_a_log_survives_a_long_downtime)
+{
+    sink_table_free(m->w->shard);
+    m->w->shard->sinks = NULL;
+    sink_record_remove(&m->record, SINK_RECORD_CURSOR, "");
+    restart(m, DELAY);
+    (void)model_publish(m, 0, MODEL_WELL, 0);
+    model_run(m, 2 * SECOND);
+    sink_table_free(m->w->shard);
+    m->w->shard->sinks = NULL;
+    model_run(m, 2 * DELAY);
+    restart(m, DELAY);
+    model_run(m, 2 * DELAY);
+    tap_equal(m->events[1].taken, 1);
+}
+
 HOLD_CASE(a_gap_is_sent_at_once)
 {
     (void)publish_confirmed(m, 0, 0);
