@@ -51,7 +51,7 @@ def confirm(client):
     return deflated
 
 
-def fate(node, identifier):
+def state(node, identifier):
     sinks = get(node, f"/explain?identifier={identifier}").json()["sinks"]
     return sinks[0]["state"] if sinks else None
 
@@ -60,8 +60,8 @@ def check(node, backend, received, missed):
     """Exactly `missed` is posted, and explain agrees."""
     until(lambda: set(missed) <= set(backend.events()), f"posts of {missed}")
     for name in missed.values():
-        until(lambda: fate(node, name) == "delivered", "explain has the post")
+        until(lambda: state(node, name) == "delivered", "explain has the post")
     for channel, name in received.items():
-        until(lambda: fate(node, name) not in ("waiting", "pending"), channel)
-        in_time(fate(node, name) == "confirmed", f"{channel} is confirmed")
+        until(lambda: state(node, name) not in ("waiting", "pending"), channel)
+        in_time(state(node, name) == "confirmed", f"{channel} is confirmed")
     in_time(sorted(backend.events()) == sorted(missed), backend.events())
