@@ -359,7 +359,6 @@ async function sleeps(node) {
     }
 }
 
-// The smallest window there is, and more than it holds while away.
 // Whether the log has taken `count` events, and is within its budget again.
 async function isTrimmed(node, count) {
     const response = await fetch(new URL('/metrics', node.url),
@@ -371,6 +370,7 @@ async function isTrimmed(node, count) {
         metric('window_bytes') <= metric('window_bytes_max');
 }
 
+// The smallest window there is, and more than it holds while away.
 async function gaps() {
     const node = await new Node(`
         log { bytes_max = 16M }
