@@ -171,13 +171,6 @@ tests_fault_test_log_mix_SOURCES = %D%/fault/test_log_mix.c \
 	%D%/lib/log_reader.h
 tests_fault_test_log_scrub_SOURCES = %D%/fault/test_log_scrub.c \
 	%D%/lib/log_scrubbing.h
-tests_fault_test_log_storm_SOURCES = %D%/fault/test_log_storm.c \
-	%D%/fault/storm_compare.c %D%/fault/storm_files.c \
-	%D%/fault/storm_pair.c %D%/fault/storm_pair.h \
-	%D%/fault/storm_upkeep.c %D%/sim/cluster_base.c \
-	%D%/sim/cluster_names.c \
-	%D%/sim/cluster_blank.c %D%/sim/cluster_disk.c \
-	%D%/sim/cluster_mend.c %D%/sim/cluster_pages.c
 tests_fault_test_log_power_SOURCES = %D%/fault/test_log_power.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
 
@@ -210,79 +203,8 @@ UNIT_CLUSTER = \
 	%D%/unit/test_roster \
 	%D%/unit/test_sealed_stream \
 	%D%/unit/test_suspicion
-tests_sim_membership_scenarios_SOURCES = %D%/sim/membership_scenarios.c \
-	%D%/sim/membership_world.c %D%/sim/membership_world.h \
-	%D%/sim/sim_address.h
-tests_sim_membership_sim_SOURCES = %D%/sim/membership_sim.c \
-	%D%/sim/membership_world.c %D%/sim/membership_world.h \
-	%D%/sim/sim_address.h
 
-# Hubs, committers and shards on logs of disks that are simulated, and clients.
-SIM_CLUSTER = %D%/sim/weir_sim
-EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/swarm %D%/sim/tuned
-tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
-	%D%/sim/cluster_access.c %D%/sim/cluster_access.h \
-	%D%/sim/cluster_base.c %D%/sim/cluster_base.h \
-	%D%/sim/cluster_blank.c %D%/sim/cluster_blank.h \
-	%D%/sim/cluster_bridge.c %D%/sim/cluster_bridge.h \
-	%D%/sim/cluster_catalog.c %D%/sim/cluster_catalog.h \
-	%D%/sim/cluster_copies.c %D%/sim/cluster_copies.h \
-	%D%/sim/cluster_distance.c %D%/sim/cluster_distance.h \
-	%D%/sim/cluster_check.c %D%/sim/cluster_check.h \
-	%D%/sim/cluster_client.c %D%/sim/cluster_client.h \
-	%D%/sim/cluster_disk.c %D%/sim/cluster_disk.h \
-	%D%/sim/cluster_erase.c %D%/sim/cluster_erase.h \
-	%D%/sim/cluster_excuse.c %D%/sim/cluster_excuse.h \
-	%D%/sim/cluster_expiry.c \
-	%D%/sim/cluster_fold.c %D%/sim/cluster_fold.h \
-	%D%/sim/cluster_gone.c %D%/sim/cluster_gone.h \
-	%D%/sim/cluster_scrub.c %D%/sim/cluster_scrub.h \
-	%D%/sim/cluster_survey.c %D%/sim/cluster_survey.h \
-	%D%/sim/cluster_engine.c %D%/sim/cluster_engine.h \
-	%D%/sim/cluster_source.c %D%/sim/cluster_source.h \
-	%D%/sim/cluster_source_client.c \
-	%D%/sim/cluster_faults.c %D%/sim/cluster_faults.h \
-	%D%/sim/cluster_http.c \
-	%D%/sim/cluster_issuers.c \
-	%D%/sim/cluster_latest.c %D%/sim/cluster_latest.h \
-	%D%/sim/cluster_map.c %D%/sim/cluster_map.h \
-	%D%/sim/cluster_mend.c %D%/sim/cluster_mend.h \
-	%D%/sim/cluster_message.c %D%/sim/cluster_message.h \
-	%D%/sim/cluster_names.c %D%/sim/cluster_names.h \
-	%D%/sim/cluster_net.c %D%/sim/cluster_net.h \
-	%D%/sim/cluster_node.c \
-	%D%/sim/cluster_order.c %D%/sim/cluster_order.h \
-	%D%/sim/cluster_pages.c %D%/sim/cluster_pages.h \
-	%D%/sim/cluster_reader.c %D%/sim/cluster_reader.h \
-	%D%/sim/cluster_resume.c \
-	%D%/sim/cluster_resume.h \
-	%D%/sim/cluster_rules.c \
-	%D%/sim/cluster_run.c %D%/sim/cluster_run.h \
-	%D%/sim/cluster_settle.c \
-	%D%/sim/cluster_shard.c \
-	%D%/sim/cluster_view.c %D%/sim/cluster_view.h \
-	%D%/sim/cluster_world.c %D%/sim/cluster_world.h \
-	%D%/sim/cluster_ws.c \
-	%D%/sim/scenario.c %D%/sim/scenario.h \
-	%D%/sim/scenario_access.c \
-	%D%/sim/scenario_failover.c \
-	%D%/sim/scenario_log.c \
-	%D%/sim/scenario_order.c \
-	%D%/sim/scenario_removal.c \
-	%D%/sim/scenario_resume.c \
-	%D%/sim/scenario_retry.c \
-	%D%/sim/scenario_sink.c \
-	%D%/sim/sim_address.h
-$(SIM_CLUSTER): FLOOR = $(LINK_PROGRAM)
-$(SIM_CLUSTER): $(PROGRAM_LIBS)
-
-# A benchmark that doc/internals/performance.md lists; it is run by hand.
-SIM_TABLES = %D%/sim/membership_table
-tests_sim_membership_table_SOURCES = %D%/sim/membership_table.c \
-	%D%/sim/membership_world.c %D%/sim/membership_world.h \
-	%D%/sim/sim_address.h
-$(SIM_TABLES): FLOOR = $(LINK_CLUSTER)
-$(SIM_TABLES): $(CLUSTER_LIBS)
+include %D%/sim/local.mk
 
 UNIT_NODE = \
 	%D%/unit/test_authority \
@@ -829,27 +751,6 @@ unit: $(BUILT_SOURCES)
 	@$(AM_TESTS_ENVIRONMENT) for test in $(one); do \
 	  $(LOG_COMPILER) ./$$test $(CASE) || exit 1; \
 	done
-
-# Simulated clusters from seeds that are new, until one fails or for SECONDS.
-SECONDS = 60
-JOBS =
-FIRST =
-WITH =
-.PHONY: swarm
-swarm: $(SIM_CLUSTER)
-	@$(srcdir)/tests/sim/swarm ./$(SIM_CLUSTER) --seconds '$(SECONDS)' \
-	  $(if $(JOBS),--jobs '$(JOBS)') $(if $(FIRST),--first '$(FIRST)') \
-	  $(if $(WITH),--with '$(WITH)')
-
-# Faults that the tests have to find; FAULTS: those with that in their names.
-FAULTS =
-.PHONY: planted
-planted: $(SIM_CLUSTER) libtap.a
-	@$(AM_TESTS_ENVIRONMENT) FAULTS='$(FAULTS)' COMPILE='$(COMPILE)' \
-	LINK='$(CCLD) $(AM_CFLAGS) $(CFLAGS) $(AM_LDFLAGS) $(LDFLAGS)' \
-	OBJECTS='$(foreach t,$(UNIT_TESTS),$(t) $($(subst /,_,$(t))_OBJECTS);)' \
-	LIBRARIES='libtap.a $(LINK_PROGRAM) $(LIBS) $(TEST_LDFLAGS)' \
-	$(srcdir)/tests/sim/planted
 
 # Fuzz each target for FUZZ_SECONDS; what is found is left in the build
 # directory. FUZZ_SEED 0 is a random seed. Needs configure --enable-fuzzer.
