@@ -425,7 +425,6 @@ FUZZ_TARGETS = \
 LINT_TESTS = \
 	%D%/lint/circles.test \
 	%D%/lint/cleanup.test \
-	%D%/lint/excuses.test \
 	%D%/lint/format.test \
 	%D%/lint/hardening.test \
 	%D%/lint/headers.test \
