@@ -14,6 +14,7 @@ from lib import tap
 from lib.backend import E2E, file_of
 from lib.http import Http
 from lib.node import weir
+from lib.packages import npm_environment
 from lib.ports import closed_url
 from lib.sse import EventStream
 from lib.timeouts import SETTLE_S
@@ -41,11 +42,9 @@ def b64(data):
 
 @functools.cache
 def _signer():
-    clients = subprocess.check_output([E2E / "clients" / "install"], text=True)
     return subprocess.Popen(  # ends with its input
         ["node", E2E / "clients" / "signer.js"], text=True,
-        env={**os.environ, "clients": clients.strip()},
-        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        env=npm_environment(), stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
 
 def signer(kid="one", alg="ES256", **wish):

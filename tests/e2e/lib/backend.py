@@ -3,7 +3,6 @@
 import contextlib
 import http.server
 import json
-import os
 import pathlib
 import socket
 import socketserver
@@ -14,6 +13,7 @@ import threading
 from lib import tap
 from lib.http import Http
 from lib.node import directory, weir
+from lib.packages import npm_environment
 from lib.ports import free_port
 from lib.timeouts import SETTLE_S
 
@@ -224,10 +224,9 @@ def status_of(node, name="s"):
 @contextlib.contextmanager
 def with_npm(script, *words):
     """A program in clients/, with the packages that it needs; its output."""
-    clients = subprocess.check_output([E2E / "clients" / "install"], text=True)
     with subprocess.Popen(
             ["node", E2E / "clients" / script, *map(str, words)], text=True,
-            env={**os.environ, "clients": clients.strip()},
+            env=npm_environment(),
             stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         try:
             yield process.stdout

@@ -1,44 +1,67 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Installs pinned packages of npm and pip on first use."""
-import fcntl
-import functools
-import importlib.util
-import pathlib
-import shutil
-import subprocess
+"""Finds the pinned packages of npm and pip that clients/install has installed.
+A case that asks for missing or outdated packages is skipped."""
+import dataclasses
+import os
 import sys
+from pathlib import Path
 
 from lib.document import TOP
 from lib.tap import Skip
 
-
-@functools.cache
-def node_modules() -> pathlib.Path:
-    if not shutil.which("npm", path="/usr/bin"):
-        raise Skip("npm is not installed")
-    output = subprocess.check_output([TOP / "tests/e2e/clients/install"],
-                                     text=True)
-    return pathlib.Path(output.strip(), "node_modules")
+CLIENTS = TOP / "tests/e2e/clients"
+# All build directories share one copy, unless the sources are read-only.
+MODULES = CLIENTS / "node_modules"
+if not MODULES.exists() and not os.access(CLIENTS, os.W_OK):
+    MODULES = (Path(os.environ.get("top_builddir", TOP)).resolve()
+               / MODULES.relative_to(TOP))
 
 
-@functools.cache
-def python_packages(requirements: pathlib.Path) -> pathlib.Path:
-    """Their directory, which this adds to sys.path. It is in node_modules,
-    which all builds share and which git, lints and `make dist` leave out."""
-    if not importlib.util.find_spec("pip"):
-        raise Skip("pip is not installed")
+@dataclasses.dataclass
+class Packages:
+    pins: Path
+    directory: Path
+    stamp: Path  # a copy of `pins`, written when the installation is complete
+
+    def are_current(self):
+        return (self.stamp.exists()
+                and self.stamp.read_bytes() == self.pins.read_bytes())
+
+    def find(self):
+        if not self.are_current():
+            raise Skip(f"the packages of {self.pins.name} are missing or "
+                       "outdated: run contrib/setup --tests")
+        return self.directory
+
+
+NPM = Packages(CLIENTS / "package-lock.json", MODULES, MODULES / ".installed")
+
+
+def of_pip(requirements):
+    """They are in node_modules, which git, lints and `make dist` leave out."""
     name = f".{sys.implementation.cache_tag}-{requirements.stem}"
-    target = node_modules() / name
-    with open(f"{target}.installed", "a+") as stamp:
-        fcntl.flock(stamp, fcntl.LOCK_EX)
-        stamp.seek(0)
-        if stamp.read() != requirements.read_text():
-            stamp.truncate(0)
-            shutil.rmtree(target, ignore_errors=True)
-            subprocess.run(
-                [sys.executable, "-m", "pip", "install", "--quiet", "--no-deps",
-                 "--no-compile", "--only-binary=:all:", "--target", target,
-                 "--requirement", requirements], stdout=sys.stderr, check=True)
-            stamp.write(requirements.read_text())
-    sys.path.insert(0, str(target))
-    return target
+    return Packages(requirements, MODULES / name, MODULES / f"{name}.installed")
+
+
+def node_modules():
+    return NPM.find()
+
+
+def npm_environment():
+    """The environment in which a program of clients/ finds its packages."""
+    return {**os.environ, "clients": str(node_modules().parent)}
+
+
+def python_packages(requirements):
+    """Their directory, which this adds to sys.path."""
+    directory = of_pip(requirements).find()
+    if str(directory) not in sys.path:
+        sys.path.insert(0, str(directory))
+    return directory
+
+
+if __name__ == "__main__":  # for clients/run
+    try:
+        print(node_modules().parent)
+    except Skip as why:
+        print(f"1..0 # SKIP {why}")

@@ -4,9 +4,7 @@ except for their ports and /tmp/weir, and opens their pages in Chromium."""
 import contextlib
 import json
 import os
-import pathlib
 import re
-import shutil
 import signal
 import subprocess
 import urllib.request
@@ -14,11 +12,11 @@ import urllib.request
 from lib.document import TOP, Example, shows
 from lib.node import PROGRAM, directory
 from lib.output import Output
+from lib.packages import CLIENTS, node_modules
 from lib.ports import free_port
 from lib.tap import Skip, equal, true, wait_until
 from lib.timeouts import HANG_S, RESPONSE_S
 
-CLIENTS = TOP / "tests/e2e/clients"
 RUNNERS = {"sh": ("sh", "-eu"), "python": ("python3",), "js": ("node",)}
 PORT = re.compile(r"(127\.0\.0\.1:|\.listen\()(\d+)")
 
@@ -33,7 +31,7 @@ class Place:
         self.ports = {"0": 0}
         self.environment = {
             **os.environ, "TMPDIR": str(self.path), "WEIR_DOC": str(TOP),
-            "npm_config_update_notifier": "false",
+            "npm_config_update_notifier": "false", "npm_config_offline": "true",
             "PATH": f"{self.path}:/usr/bin:{os.environ['PATH']}"}
         (self.path / "weir").symlink_to(PROGRAM)
         if node:
@@ -46,12 +44,8 @@ class Place:
 
     def find_packages(self):
         """The directory that holds them."""
-        if not shutil.which("npm", path="/usr/bin"):
-            raise Skip("npm is not installed")
-        done = subprocess.run([CLIENTS / "install"], text=True, check=True,
-                              stdout=subprocess.PIPE)
-        self.environment["clients"] = done.stdout.strip()
-        return pathlib.Path(done.stdout.strip()) / "node_modules"
+        self.environment["clients"] = str(node_modules().parent)
+        return node_modules()
 
     def add_packages(self):
         (self.path / "node_modules").symlink_to(self.find_packages())
