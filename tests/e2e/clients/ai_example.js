@@ -154,8 +154,8 @@ async function main() {
     await tap.run('the nodes end cleanly', stopAll);
 }
 
-if (!fs.existsSync(chromium.program)) {
-    tap.skip(`${chromium.program} is not installed`);
+if (chromium.absent) {
+    tap.skip(chromium.absent);
 }
 main().catch((error) => tap.report('the example starts', error.stack))
     .then(tap.end);

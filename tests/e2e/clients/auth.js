@@ -168,7 +168,11 @@ function blank(request, response) {
     for (const [name, sign] of Object.entries(signers)) {
         await tap.run(`${name} signs`, () => signs(node, sign));
     }
-    await inPages(node, apps, origin);
+    if (chromium.absent) {
+        tap.report(`aws-amplify in Chromium # SKIP ${chromium.absent}`);
+    } else {
+        await inPages(node, apps, origin);
+    }
     await tap.run('every node ends cleanly', stopAll);
     tap.end();
 })();

@@ -9,6 +9,11 @@ const SHELL = '/usr/bin/chromium-headless-shell';
 
 const program = process.env.CHROMIUM || '/usr/bin/chromium';
 
+// The reason to skip the cases that need a browser, or false.
+const absent = /\bbrowser\b/.test(process.env.WEIR_TEST_WITHOUT)
+    ? 'WEIR_TEST_WITHOUT has browser'
+    : !fs.existsSync(program) && `${program} is not installed`;
+
 function options(...more) {
     return {
         executablePath: program,
@@ -36,4 +41,4 @@ function pageOptions() {
         : {...options(), executablePath: SHELL};
 }
 
-module.exports = {program, options, pageOptions};
+module.exports = {absent, options, pageOptions};

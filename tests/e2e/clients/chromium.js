@@ -266,10 +266,8 @@ async function main() {
     tap.end();
 }
 
-for (const file of [chromium.program, '/usr/bin/certutil']) {
-    if (!fs.existsSync(file)) {
-        tap.skip(`${file} is not installed`);
-    }
+if (chromium.absent || !fs.existsSync('/usr/bin/certutil')) {
+    tap.skip(chromium.absent || '/usr/bin/certutil is not installed');
 }
 main().catch((error) => {
     tap.report('headless Chromium runs', error.stack);

@@ -351,8 +351,8 @@ async function main() {
     tap.end();
 }
 
-if (!fs.existsSync(chromium.program)) {
-    tap.skip(`${chromium.program} is not installed`);
+if (chromium.absent) {
+    tap.skip(chromium.absent);
 }
 main().catch((error) => {
     tap.report('headless Chromium runs', error.stack);

@@ -137,8 +137,8 @@ async function main() {
     tap.end();
 }
 
-if (!fs.existsSync(chromium.program)) {
-    tap.skip(`${chromium.program} is not installed`);
+if (chromium.absent) {
+    tap.skip(chromium.absent);
 }
 main().catch((error) => {
     tap.report('the cluster and Chromium run', error.stack);

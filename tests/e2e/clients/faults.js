@@ -283,11 +283,15 @@ async function runFaults({nodes, proxy, provider, publisher, apps}) {
         // The first subscription's credential is also the connection's.
         startInNode('Node with two modes', options('apiKey', 'oidc'),
             nodes[0].ca),
-        startInChromium('Chromium', options('oidc'), provider.url),
+        ...chromium.absent ? []
+            : [startInChromium('Chromium', options('oidc'), provider.url)],
     ]);
     const publisher = new Publisher();
     const publishing = publisher.run(nodes[2], nodes[0].key);
 
+    if (chromium.absent) {
+        tap.report(`aws-amplify in Chromium # SKIP ${chromium.absent}`);
+    }
     await runFaults({nodes, proxy, provider, publisher, apps});
     publisher.stopped = true;
     await publishing;

@@ -3,7 +3,6 @@
 'use strict';
 
 const assert = require('assert/strict');
-const fs = require('fs');
 const path = require('path');
 const {createRequire} = require('module');
 const chromium = require('./browser');
@@ -95,8 +94,8 @@ async function main() {
         async () => assert.deepEqual([await stop(), errors], [0, []]));
 }
 
-if (!fs.existsSync(chromium.program)) {
-    tap.skip(`${chromium.program} is not installed`);
+if (chromium.absent) {
+    tap.skip(chromium.absent);
 }
 main().catch((error) => tap.report('the example starts', error.stack))
     .then(tap.end);

@@ -14,6 +14,7 @@ import tempfile
 from lib import tap
 from lib.engine_program import Record
 from lib.node import PROGRAM
+from lib.options import need
 from lib.ports import free_port
 from lib.timeouts import HANG_S, SETTLE_S
 
@@ -98,6 +99,7 @@ def _unhex(text):
 
 
 def _program(name):
+    need("postgres")
     found = sorted(glob.glob(f"/usr/lib/postgresql/*/bin/{name}"))
     path = found[-1] if found else shutil.which(name)
     if not path or not WEIR_POSTGRES.exists():

@@ -3,7 +3,6 @@
 import contextlib
 import itertools
 import json
-import os
 import uuid
 
 from lib import tap
@@ -20,8 +19,6 @@ _stack = contextlib.ExitStack()
 
 
 def engine_of(kind):
-    if kind == "kafka" and os.environ.get("WEIR_TEST_BRIEF"):
-        raise tap.Skip("WEIR_TEST_BRIEF is set")
     if kind not in _started:
         _started[kind] = _stack.enter_context(MAKERS[kind]())
     return _started[kind]

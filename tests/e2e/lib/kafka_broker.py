@@ -15,6 +15,7 @@ import tempfile
 from lib import tap
 from lib.document import TOP
 from lib.kafka_client import Client
+from lib.options import need
 from lib.ports import free_port
 from lib.timeouts import HANG_S
 
@@ -61,10 +62,11 @@ class Brokers(Client):
 
     def __init__(self, count=1, users=None, authority=None, properties=None,
                  java_options=QUICK_START):
+        need("kafka")
+        if count > 1:
+            need("kafka-cluster")
         if not shutil.which("java") or not any(LIBS.glob("kafka_*.jar")):
             raise tap.Skip("Java or Kafka is missing: contrib/setup --tests")
-        if count > 1 and os.environ.get("WEIR_TEST_ONE_BROKER"):
-            raise tap.Skip("WEIR_TEST_ONE_BROKER is set")
         self.numbers = range(1, count + 1)
         self.users = users or {}
         self.authority = authority

@@ -11,6 +11,7 @@ import urllib.request
 
 from lib.document import TOP, Example, shows
 from lib.node import PROGRAM, directory
+from lib.options import need
 from lib.output import Output
 from lib.packages import CLIENTS, node_modules
 from lib.ports import free_port
@@ -123,6 +124,7 @@ class Place:
 
     @contextlib.contextmanager
     def browsing(self, url):
+        need("browser")
         if not os.path.exists("/usr/bin/chromium"):
             raise Skip("chromium is not installed")
         with self.start("node", CLIENTS / "look.js", self.local(url),

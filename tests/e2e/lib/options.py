@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The environment variables that select what a run of the tests does.
+
+WEIR_TEST_WITHOUT   a list of PARTS; the cases that need one are skipped
+WEIR_TEST_BRIEF     if not empty, soak tests run one small round
+WEIR_TEST_SEED      replaces the fixed seed, to search for failures"""
+import os
+import sys
+
+from lib.tap import Skip
+
+PARTS = {"kafka", "kafka-cluster", "postgres", "browser"}
+WITHOUT = set(os.environ.get("WEIR_TEST_WITHOUT", "").split())
+SEED = int(os.environ.get("WEIR_TEST_SEED") or 1)
+
+if WITHOUT - PARTS:
+    sys.exit(f"WEIR_TEST_WITHOUT takes these words: {' '.join(sorted(PARTS))}")
+
+
+def need(part):
+    assert part in PARTS
+    if part in WITHOUT:
+        raise Skip(f"WEIR_TEST_WITHOUT has {part}")
+
+
+def size(brief, full):
+    return brief if os.environ.get("WEIR_TEST_BRIEF") else full
