@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Five editors make random edits on three nodes with a window of one second,
-// while nodes are killed and editors go offline or crash. SEED repeats a run's
-// choices, though not its timing, and STEPS sets its length.
+// while nodes are killed and editors go offline or crash. STEPS sets the length
+// of the run.
 'use strict';
 
 const assert = require('assert');
@@ -13,12 +13,11 @@ const tap = require('./tap');
 const {Weir: Node, program} = require('./weir');
 const {Editor, SETTINGS, closeAll, lib} = require('./yjs_world');
 
-const SEED = Number(process.env.SEED ?? Math.floor(Math.random() * 2 ** 31));
 const STEPS = Number(process.env.STEPS ?? 600);
 const KILL_EVERY = 300;
 const ROOM = '/docs/random';
 
-let state = SEED;
+let state = Number(process.env.WEIR_TEST_SEED || 1);
 
 function below(bound) {
     state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
@@ -116,7 +115,6 @@ async function run() {
     const expected = new Set();
     let victim;
 
-    console.log(`# SEED=${SEED}`);
     for (let step = 0; step < STEPS; step++) {
         const who = below(5);
 

@@ -9,6 +9,7 @@ from lib import tap
 from lib.checker import Ledger, compare, event_text
 from lib.http import Http
 from lib.node import Node, weir
+from lib.options import SEED
 from lib.ports import free_port
 from lib.publisher import Publisher
 from lib.stream import Closed
@@ -185,23 +186,21 @@ class Traffic:
     """Publishers on every node, travellers between them, and the book. With
     `doors` the travellers come through these, as many as there are nodes."""
 
-    def __init__(self, cluster, seed=None, transports=("ws", "sse", "http"),
-                 **habits):
+    def __init__(self, cluster, transports=("ws", "sse", "http"), **habits):
         self.cluster = cluster
         self.doors = habits.pop("doors", cluster)
-        self.seed = random.randrange(1 << 32) if seed is None else seed
         self.ledger = Ledger()
         self.transports = list(transports)
         self.subscribers = []
         self.gaps = habits.pop("gaps", False)  # events may leave the window
-        self.random = random.Random(self.seed)
+        self.random = random.Random(SEED)
         for transport in self.transports:
             self.add("/default/t/*", transports=[transport])
         self.add("/default/t/*", restless=True)
         self.add(CHANNELS[1], restless=True)
         self.add("/default/t/*", sleeper=True)
         self.add(CHANNELS[0])
-        habits = {"rest_s": 0.02, "seed": self.seed, **habits}
+        habits = {"rest_s": 0.02, "seed": SEED, **habits}
         self.publishers = [
             Publisher(node, self.ledger, CHANNELS, f"p{index}.{kind}",
                       websocket=kind == "ws", **habits)
@@ -211,7 +210,7 @@ class Traffic:
         habits.setdefault("transports", self.transports)
         subscriber = Traveller(
             self.doors, pattern or self.random.choice(PATTERNS),
-            f"s{len(self.subscribers)}", self.seed, CHANNELS, **habits)
+            f"s{len(self.subscribers)}", SEED, CHANNELS, **habits)
         subscriber.ledger = self.ledger if self.gaps else None
         subscriber.thread.start()
         self.subscribers.append(subscriber)
@@ -269,7 +268,7 @@ class Traffic:
                     tap.say("  " + line)
         if not good:
             self.tell_logs()
-        tap.true(good, f"what they saw, with --seed {self.seed}")
+        tap.true(good, "what they saw")
 
     def tell_logs(self):
         for index, node in enumerate(self.cluster):
@@ -280,6 +279,6 @@ class Traffic:
     def sum(self):
         seen = sum(len(s.entries) for s in self.subscribers)
         refused = sum(p.refused for p in self.publishers)
-        tap.say(f"--seed {self.seed}: {self.ledger.acknowledged()} "
+        tap.say(f"{self.ledger.acknowledged()} "
                 f"acknowledged, {refused} requests refused, {seen} seen by "
                 f"{len(self.subscribers)} subscribers")
