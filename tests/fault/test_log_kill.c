@@ -81,7 +81,7 @@ static struct acknowledged run_and_kill(const struct log_options *options)
     }
     close(pipes[1]);
     ready = (struct pollfd){.fd = pipes[0], .events = POLLIN};
-    poll(&ready, 1, 10000);
+    poll(&ready, 1, (int)tap_response_ms());
     usleep(any(KILL_AFTER_US_MAX));
     kill(child, SIGKILL);
     while (read(pipes[0], &told, sizeof(told)) == sizeof(told)) {

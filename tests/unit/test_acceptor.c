@@ -315,7 +315,7 @@ static size_t fill_descriptors(int *fds, size_t most, size_t left)
 
 TAP_CASE(who_comes_when_there_is_no_descriptor_is_turned_away)
 {
-    struct timeval patience = {.tv_sec = 10};
+    struct timeval patience = {.tv_sec = tap_response_ms() / 1000};
     struct rlimit before;
     struct door d;
     int silent = open("/dev/null", O_WRONLY);

@@ -29,6 +29,7 @@ TAP_CASE(monotonic_time_never_goes_back)
 
 TAP_CASE(a_sleep_of_30_ms_is_seen_as_about_that)
 {
+    time_t began = time(NULL);
     uint64_t before_ms = clock_now().mono_ms;
     uint64_t passed_ms;
 
@@ -36,7 +37,7 @@ TAP_CASE(a_sleep_of_30_ms_is_seen_as_about_that)
     passed_ms = clock_now().mono_ms - before_ms;
     /* Both ends are cut to whole milliseconds; a busy machine adds to it. */
     tap_check(passed_ms >= 29);
-    tap_check(passed_ms < 10000);
+    tap_check(passed_ms < (uint64_t)(time(NULL) - began + 2) * 1000);
 }
 
 TAP_CASE(wall_time_is_unix_time_in_milliseconds)

@@ -119,7 +119,7 @@ static void node_init(struct node *n, const char *table_file)
 /* Wait for a letter of this kind, and pass over others. */
 static void await(struct node *n, enum mail_kind kind)
 {
-    for (int i = 0; i < 10000; i++) {
+    for (unsigned i = 0; i < tap_response_ms(); i++) {
         const struct mail *mail;
         size_t count = mailbox_take(&n->mailbox, &mail);
 
@@ -183,7 +183,8 @@ TAP_CASE(who_cannot_be_connected_to_at_once_is_tried_again)
 
     write_table();
     node_init(&n, table_path());
-    for (int i = 0; i < 10000 && atomic_load(&connects) < 3; i++) {
+    for (unsigned i = 0; i < tap_response_ms() && atomic_load(&connects) < 3;
+         i++) {
         sleep_ms(1);
     }
     tap_check(atomic_load(&connects) >= 3);

@@ -100,13 +100,12 @@ static void sleep_ms(long ms)
     (void)nanosleep(&t, NULL);
 }
 
-/* Wait for up to ten seconds. */
-#define await(condition)                                  \
-    do {                                                  \
-        for (int i = 0; i < 10000 && !(condition); i++) { \
-            sleep_ms(1);                                  \
-        }                                                 \
-        tap_check(condition);                             \
+#define await(condition)                                                   \
+    do {                                                                   \
+        for (unsigned i = 0; i < tap_response_ms() && !(condition); i++) { \
+            sleep_ms(1);                                                   \
+        }                                                                  \
+        tap_check(condition);                                              \
     } while (0)
 
 static struct batch *next_batch(int shard)

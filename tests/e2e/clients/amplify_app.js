@@ -11,8 +11,6 @@ const tap = require('./tap');
 
 const client = createRequire(path.join(process.env.clients, 'x.js'));
 const [library, socket, url, key, signal] = process.argv.slice(2);
-const QUICK_MS = 12000; // less than amplify waits by itself
-const RECONNECT_MS = 20000;
 const RESTARTS_MAX = 3;
 
 process.on('unhandledRejection', (error) => {
@@ -68,7 +66,7 @@ async function collect(name) {
         error: (error) => seen.errors.push(error),
     });
     if (!old) {
-        const ready = await tap.within(QUICK_MS, seen.sub.ready, 'ready');
+        const ready = await seen.sub.ready;
 
         assert.ok(ready.subscriptionId);
         return seen;
@@ -97,13 +95,14 @@ async function arrive(seen, list) {
     seen.list.length = 0;
 }
 
-// The error with which `promise` fails, soon.
+// The error with which `promise` fails before aws-amplify's own timeout.
 async function failure(promise) {
     let value;
 
     try {
-        value = await tap.within(QUICK_MS, promise, 'a failure');
+        value = await promise;
     } catch (error) {
+        assert.doesNotMatch(text(error), /timeout/i);
         return error;
     }
     throw new Error(`${JSON.stringify(value)} rather than a failure`);
@@ -322,7 +321,7 @@ async function reconnect(restarts = RESTARTS_MAX) {
             await post('/default/lasting', next++);
             await tap.pause(100);
             return room.list.length > 0;
-        }, 'the first event after the restart', RECONNECT_MS);
+        }, 'the first event after the restart');
     } catch (error) {
         if (restarts === 1) {
             throw error;

@@ -540,7 +540,7 @@ async function lostAnswers(node) {
 
 // A key that ends is renewed in time: the connection stays.
 async function renews(node) {
-    const SECONDS = 10;
+    const SECONDS = Math.ceil(tap.RESPONSE_MS / 1000);
     let keys = 0;
     const apiKey = () => node.issue('--publish', '*', '--subscribe', '*',
         '--valid', ++keys === 1 ? `${SECONDS}s` : '1h');
@@ -564,7 +564,7 @@ async function renews(node) {
 async function keyEnds(node) {
     let keys = 0;
     const apiKey = () => node.issue('--publish', '*', '--subscribe', '*',
-        '--valid', ++keys === 1 ? '5s' : '1h');
+        '--valid', ++keys === 1 ? `${Math.ceil(tap.RESPONSE_MS / 1000)}s` : '1h');
 
     await using(node, {apiKey}, async (weir) => {
         const got = listen(weir, '/default/js/ended');

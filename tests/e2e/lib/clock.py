@@ -9,6 +9,19 @@ from lib.tap import Skip
 # monotonic clock; both are rounded, and the offset comes from two readings.
 NODE_ERROR_MS = 50
 
+# Only the MT library is right for threads. The faketime command fails when a
+# killed process with its id has left a semaphore behind.
+LIBRARY = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+
+
+def slowed(node):
+    """Makes the node's timers take 100 times as long, so that it hangs where it
+    wrongly waits for one. Without faketime the rest of the case still runs."""
+    if LIBRARY and not SANITIZED:
+        node.before = ["env", "FAKETIME=+0 x0.01", f"LD_PRELOAD={LIBRARY[0]}",
+                       "FAKETIME_FORCE_MONOTONIC_FIX=0"]
+    return node
+
 
 class Clock:
     """Wall time as one program sees it; what measures how long something takes
@@ -18,10 +31,7 @@ class Clock:
         """A cached clock costs less, and changes up to a second late."""
         if SANITIZED:
             raise Skip("sanitizers and faketime do not go together")
-        # Only the MT library is right for threads. The faketime command fails
-        # when a killed process with its id has left a semaphore behind.
-        found = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
-        if not found:
+        if not LIBRARY:
             raise Skip("faketime is not installed")
         self.file = directory() / "clock"
         self.set(ahead_s)
@@ -29,7 +39,7 @@ class Clock:
             "env", "FAKETIME_DONT_FAKE_MONOTONIC=1",
             "FAKETIME_CACHE_DURATION=0" if cached else "FAKETIME_NO_CACHE=1",
             "FAKETIME_FORCE_MONOTONIC_FIX=0",  # or timed waits return at once
-            f"FAKETIME_TIMESTAMP_FILE={self.file}", f"LD_PRELOAD={found[0]}"]
+            f"FAKETIME_TIMESTAMP_FILE={self.file}", f"LD_PRELOAD={LIBRARY[0]}"]
 
     def set(self, ahead_s):
         """By how much it is ahead from now on; below 0: behind."""
