@@ -113,11 +113,12 @@ static bool may_lack(const struct sim_bridge *b, const struct check_event *e)
             damaged |= name->broken;
         }
     }
-    return told || is_received(b, e) ||
-           excused(erased, "event is skipped without a gap") ||
-           excused(lost, "Can be lost with") ||
-           excused(damaged && b->told_corrupt,
-                   "may not enclose the damaged events");
+    return told || is_received(b, e) || erased ||
+           excuse_harm(
+               AFTER_DATA_LOSS, lost, "every copy of an event was lost") ||
+           excuse_harm(AFTER_DAMAGE,
+                       damaged && b->told_corrupt,
+                       "may not enclose the damaged events");
 }
 
 /* Whether neither the event nor a retry of it has had its turn. */

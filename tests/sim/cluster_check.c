@@ -787,9 +787,7 @@ void check_skipped(
             if (vector_get(&stat.have, origin) >= e->sequence &&
                 vector_get(&c->left[i], origin) < e->sequence &&
                 disk_holds(&c->world->nodes[i].disk, origin, e->sequence) &&
-                !excused((e->damaged >> i & 1) != 0,
-                         "A node can give up an event that a peer has just "
-                         "repaired")) {
+                !((e->damaged >> i & 1) != 0 && excuse_caution())) {
                 check_wrong(c,
                             "node %zu gives up event %" PRIu64 ", %" PRIx64
                             "/%" PRIx64 ", which node %zu has",
@@ -864,7 +862,9 @@ void check_nothing_lost(struct check *c)
 
         for (size_t i = 0; e->safe && i < c->world->count; i++) {
             if (world_runs(c->world, i) && !has(c, i, e) &&
-                !excused(e->holders == 0, "Can be lost with")) {
+                !excuse_harm(e->stored ? AFTER_DATA_LOSS : AFTER_OUTAGE,
+                             e->holders == 0,
+                             "every copy of an event was lost")) {
                 check_wrong(c,
                             "node %zu has lost event %" PRIu64 ", %" PRIx64
                             "/%" PRIx64 ", which was safe",

@@ -132,7 +132,6 @@ struct check {
     size_t forgotten;                             /* removals */
     uint64_t late_versions[WORLD_ALL_CHANNELS];   /* forgotten before a write */
     uint64_t missed_versions[WORLD_ALL_CHANNELS]; /* by an unowed node */
-    bool flipped;                                 /* a bit, on any disk */
     bool unowed[WORLD_NODES_MAX]; /* it was set back, or forgotten by others */
     size_t folded;                /* events, into maps */
 };

@@ -8,7 +8,6 @@
 #include "proto/ws/ws_deflate.h"
 #include "tests/lib/user_token.h"
 #include "tests/sim/cluster_access.h"
-#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_latest.h"
 
 #include <inttypes.h>
@@ -264,6 +263,10 @@ void sim_client_asks(struct sim_client *c, struct sim_subscription *s)
     s->view->asked_place = c->all->world->nodes[c->node].disk.last_place;
     s->view->asked_identity = c->all->world->nodes[c->node].disk.identity;
     s->known = view_knows(s->view, c->node);
+    for (size_t i = 0; s->view->begin == VIEW_PLAIN && i < WORLD_CHANNELS;
+         i++) {
+        c->plain_channels |= (unsigned)s->view->matches[i] << i;
+    }
     if (s->cursor_len > 0 && !s->view->on) {
         c->all->moved++;
         c->all->behind +=
@@ -303,10 +306,9 @@ static void take_unknown_cursor(struct sim_subscription *s)
 
 bool sim_client_is_sent_away(const struct sim_client *c, struct bytes text)
 {
-    return excused(c->all->world->rechecks && c->socket->other->drained &&
-                       (bytes_starts_with(text, bytes_text("HTTP/1.1 429 ")) ||
-                        bytes_contain_text(text, "LimitExceededError")),
-                   "gets 429 if the node begins to shut down");
+    return c->all->world->rechecks && c->socket->other->drained &&
+           (bytes_starts_with(text, bytes_text("HTTP/1.1 429 ")) ||
+            bytes_contain_text(text, "LimitExceededError"));
 }
 
 void sim_client_refused(struct sim_client *c,
@@ -323,8 +325,7 @@ void sim_client_refused(struct sim_client *c,
         sim_client_disconnect(c, false);
         return;
     }
-    if (!bytes_equal_text(m->error_type, "UnknownCursorError") ||
-        !excused(!s->known, "or from lost data with `UnknownCursorError`")) {
+    if (!bytes_equal_text(m->error_type, "UnknownCursorError") || s->known) {
         sim_client_wrong(c, "a subscribe is refused", m->text);
         return;
     }
@@ -511,6 +512,8 @@ static void connect(struct sim_client *c)
     }
     c->node = node;
     c->connection = ++c->all->connections;
+    c->plain_channels = 0;
+    vector_copy(&c->shown, &w->nodes[node].walked);
     c->state = SIM_CLIENT_BEGINS;
     c->heard_ms = w->now_ms;
     c->slow_until_ms = 0;

@@ -75,8 +75,10 @@ struct sim_client {
     bool held;    /* a scenario keeps it from connecting */
     bool stalled; /* a scenario keeps it from reading */
     uint64_t connection;
-    size_t refused;   /* of those that it no longer wants */
-    uint64_t next_ms; /* when it connects */
+    unsigned plain_channels; /* read without cursors on it, a bit each */
+    struct vector shown;     /* by its node when it connected */
+    size_t refused;          /* of those that it no longer wants */
+    uint64_t next_ms;        /* when it connects */
     uint64_t heard_ms;
     uint64_t slow_until_ms;
     unsigned names;

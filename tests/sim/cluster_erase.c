@@ -5,7 +5,6 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "base/text.h"
-#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_latest.h"
 #include "tests/sim/cluster_survey.h"
@@ -33,8 +32,7 @@ static bool take(struct sim_client *c, struct bytes *in)
     }
     if (good) {
         gone_answered(c->all->check, body);
-    } else if (!excused(c->all->world->nodes[c->node].drains,
-                        "or is shutting down")) {
+    } else if (!c->all->world->nodes[c->node].drains) {
         sim_client_wrong(c, "an erasure is refused", body);
     }
     sim_client_disconnect(c, false);

@@ -16,8 +16,9 @@ static struct excuse {
     size_t last_run;
 } excuses[EXCUSES_MAX];
 static size_t run;
+static unsigned injected; /* in this run */
 
-bool excused(bool applies, const char *sentence)
+static bool count(bool applies, const char *sentence)
 {
     struct excuse *e = excuses;
 
@@ -34,9 +35,27 @@ bool excused(bool applies, const char *sentence)
     return true;
 }
 
+void excuse_note(unsigned faults)
+{
+    injected |= faults;
+}
+
+bool excuse_harm(unsigned faults, bool applies, const char *why)
+{
+    check(faults != 0);
+    return count(applies && (injected & faults) == faults, why);
+}
+
+bool excuse_caution(void)
+{
+    return count((injected & (AFTER_DATA_LOSS | AFTER_FAILOVER)) != 0,
+                 "caution after damage, a lost disk or a failover");
+}
+
 void excuses_begin_run(void)
 {
     run++;
+    injected = 0;
 }
 
 void excuses_print(void)

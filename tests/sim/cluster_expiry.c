@@ -114,11 +114,12 @@ static void check_retained(struct check *c,
             k->change.before < k->change.after &&
             gone_known_ms(c, &k->known, n->index) != 0 &&
             count_later(d, r, d->count, k->wall_ms) >= k->change.before &&
-            !excused(count_later(d, r, floor_end(d, k->wall_ms), k->wall_ms) <
-                         k->change.before,
-                     "A node was away during the change") &&
-            !excused(k->contested,
-                     "Two nodes change one window at the same moment");
+            !excuse_harm(
+                AFTER_OUTAGE,
+                count_later(d, r, floor_end(d, k->wall_ms), k->wall_ms) <
+                    k->change.before,
+                "a node was away while a window changed") &&
+            !k->contested;
     }
     if (expired) {
         check_wrong(c,
@@ -205,8 +206,9 @@ void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
         later += has_window(at);
     }
     if (later < shortest_window(c, node, c->facts[e->number].sent_ms) &&
-        !excused(c->gone->skewed && later >= shortest_window(c, node, 0),
-                 "at a time on the clock of the node that made it")) {
+        !excuse_harm(AFTER_CLOCK_JUMP,
+                     later >= shortest_window(c, node, 0),
+                     "a wrong clock has dated the change of a window")) {
         check_wrong(c,
                     "node %zu scrubs event %" PRIu64 ", which is in its window",
                     node,

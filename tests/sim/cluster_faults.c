@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/splitmix.h"
+#include "tests/sim/cluster_excuse.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -151,7 +152,7 @@ static void flip(struct faults *f, size_t node, uint64_t random)
         disk_flip(&f->world->nodes[node].disk, random);
 
     if (r != NULL) {
-        f->check->flipped = true;
+        excuse_note(AFTER_DAMAGE);
         check_damaged(f->check, node);
         /* A stand-in is all that the disk had of its events. */
         for (size_t i = 0; r->gone && i < f->check->event_count; i++) {
@@ -217,6 +218,7 @@ static void strike_set_back(struct faults *f, size_t node)
         return;
     }
     tell(f, node, "is set back to the copy of its disk; all others run");
+    excuse_note(AFTER_LOST_DISK);
     world_heal(w);
     if (world_runs(w, node)) {
         world_crash(w, node, false);
@@ -275,6 +277,7 @@ static void strike_replace(struct faults *f, size_t node)
     struct world *w = f->world;
 
     tell(f, node, "is replaced by a new machine");
+    excuse_note(AFTER_LOST_DISK);
     if (world_runs(w, node)) {
         world_crash(w, node, true);
     }
@@ -292,25 +295,26 @@ static const struct {
     void (*strike)(struct faults *f, size_t node);
     unsigned weight;
     unsigned storm_weight;
-    bool always; /* in each seed */
+    bool always;      /* in each seed */
+    unsigned injects; /* 0: nothing, or `strike` notes it */
 } kinds[] = {
-    {"start", strike_start, 8, 8, true},
-    {"mend", strike_mend, 4, 4, true},
-    {"crash", strike_crash, 4, 4, false},
-    {"pause", strike_pause, 2, 2, false},
-    {"cut", strike_cut, 3, 3, false},
-    {"isolate", strike_isolate, 2, 2, false},
-    {"reset", strike_reset, 2, 2, false},
-    {"network", strike_network, 3, 3, false},
-    {"slow-disk", strike_slow_disk, 1, 2, false},
-    {"full-disk", strike_full_disk, 2, 2, false},
-    {"sync", strike_sync, 2, 2, false},
-    {"flip", strike_flip, 1, 10, false},
-    {"copy", strike_copy, 2, 2, false},
-    {"set-back", strike_set_back, 1, 3, false},
-    {"leave", strike_leave, 1, 3, false},
-    {"clock", strike_clock, 1, 2, false},
-    {"forget", strike_forget, 4, 4, false},
+    {"start", strike_start, 8, 8, true, 0},
+    {"mend", strike_mend, 4, 4, true, 0},
+    {"crash", strike_crash, 4, 4, false, AFTER_OUTAGE},
+    {"pause", strike_pause, 2, 2, false, AFTER_OUTAGE},
+    {"cut", strike_cut, 3, 3, false, AFTER_OUTAGE},
+    {"isolate", strike_isolate, 2, 2, false, AFTER_OUTAGE},
+    {"reset", strike_reset, 2, 2, false, AFTER_OUTAGE},
+    {"network", strike_network, 3, 3, false, AFTER_OUTAGE},
+    {"slow-disk", strike_slow_disk, 1, 2, false, AFTER_OUTAGE},
+    {"full-disk", strike_full_disk, 2, 2, false, AFTER_OUTAGE},
+    {"sync", strike_sync, 2, 2, false, AFTER_OUTAGE},
+    {"flip", strike_flip, 1, 10, false, 0},
+    {"copy", strike_copy, 2, 2, false, 0},
+    {"set-back", strike_set_back, 1, 3, false, 0},
+    {"leave", strike_leave, 1, 3, false, AFTER_OUTAGE},
+    {"clock", strike_clock, 1, 2, false, AFTER_CLOCK_JUMP},
+    {"forget", strike_forget, 4, 4, false, 0},
 };
 
 #define KIND_COUNT (sizeof(kinds) / sizeof(kinds[0]))
@@ -420,6 +424,7 @@ static void strike(struct faults *f, size_t kind)
     uint64_t later = splitmix_next(&f->random);
 
     if ((f->without >> kind & 1) == 0) {
+        excuse_note(kinds[kind].injects);
         kinds[kind].strike(f, node);
     }
     f->random = later;
@@ -483,5 +488,6 @@ void faults_inject(struct faults *f, const char *name, size_t node)
     while (strcmp(kinds[i].name, name) != 0) {
         check(++i < KIND_COUNT);
     }
+    excuse_note(kinds[i].injects);
     kinds[i].strike(f, node);
 }

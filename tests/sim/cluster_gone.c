@@ -190,8 +190,10 @@ static void check_informed(struct check *c, const struct world_node *n)
             const uint64_t *ms = c->gone->erasures[i].known.ms;
 
             if (ms[peer] != 0 && ms[peer] < n->started_ms && !ms[n->index] &&
-                !excused(!has_awaited(n, peer),
-                         "A starting node that reaches no peer")) {
+                !excuse_harm(
+                    AFTER_OUTAGE,
+                    !has_awaited(n, peer),
+                    "a starting node reaches no peer with an erasure")) {
                 check_wrong(c,
                             "node %zu is ready without erasure %zu of node %zu",
                             n->index,
@@ -221,7 +223,6 @@ void gone_step(struct check *c)
         g->runs[i] = n->run;
         g->editions[i] = edition;
         g->ready[i] &= !started;
-        g->skewed |= n->wall_offset_ms != 0;
     }
     for (size_t i = 0; i < c->world->count; i++) {
         if (g->runs[i] != 0 && c->world->nodes[i].ready && !g->ready[i]) {
@@ -268,8 +269,10 @@ static bool must_cover(const struct check *c,
         return false;
     }
     if (!has_responded(r, event_origin_node(e->origin))) {
-        return !excused(event_sequence_ms(e->sequence) > r->time_ms,
-                        "A member that does not respond goes by its own clock");
+        return !excuse_harm(
+            AFTER_OUTAGE,
+            event_sequence_ms(e->sequence) > r->time_ms,
+            "only its clock dates the events of a silent member");
     }
     return fact->acknowledged_at != 0 && fact->acknowledged_at < r->sent_at &&
            e->met_at < r->sent_at;
@@ -300,7 +303,8 @@ bool gone_may_lack(const struct check *c, uint64_t number)
     return false;
 }
 
-/* Whether the event was erased before `ms`, and the node had to know that. */
+/* Whether the event was erased before `ms`, and the node had to know that.
+ * gone_answered() and check_informed() check when it must know. */
 static bool is_hidden(const struct check *c,
                       size_t node,
                       const struct check_event *e,
@@ -310,9 +314,8 @@ static bool is_hidden(const struct check *c,
         const struct gone_erasure *r = &c->gone->erasures[i];
         uint64_t since_ms = gone_known_ms(c, &r->known, node);
 
-        if (r->surveyed_ms < ms && must_cover(c, r, e) &&
-            !excused(since_ms == 0 || since_ms >= ms,
-                     "A node that is cut off serves an erased event")) {
+        if (r->surveyed_ms < ms && must_cover(c, r, e) && since_ms != 0 &&
+            since_ms < ms) {
             return true;
         }
     }
@@ -410,9 +413,11 @@ static bool is_due(struct check *c, size_t node, const struct check_event *e)
             together |= name == e || (is_intact(d, name) && is_intact(d, e));
         }
     }
-    return erased && !excused(!together,
-                              "A copy that turns up after the erased event has "
-                              "left the log can count as a new event");
+    return erased &&
+           !excuse_harm(AFTER_OUTAGE,
+                        !together,
+                        "A copy that turns up after the erased event has "
+                        "left the log can count as a new event");
 }
 
 bool gone_settled(struct check *c, char ret[CHECK_TEXT_BYTES])

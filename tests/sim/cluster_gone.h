@@ -78,7 +78,6 @@ struct gone {
     uint64_t runs[WORLD_NODES_MAX];
     uint64_t editions[WORLD_NODES_MAX];
     bool ready[WORLD_NODES_MAX];
-    bool skewed; /* a clock has been wrong */
 };
 
 /* Since when the node's present process has the key; 0: it has not. */

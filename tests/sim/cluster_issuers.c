@@ -88,9 +88,9 @@ static enum issuer_set_state right_state(const struct world *w, size_t issuer)
     enum issuer_set_state first =
         issuer_set_state(hub_issuers(w->nodes[0].hub), key_of(issuer));
 
-    return first != right &&
-                   excused(issuer == STOLEN && w->lost_count > 0,
-                           "until then it is lost with the disks that have it")
+    return first != right && excuse_harm(AFTER_LOST_DISK,
+                                         issuer == STOLEN && w->lost_count > 0,
+                                         "every copy of a change was lost")
                ? first
                : right;
 }

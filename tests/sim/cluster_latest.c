@@ -70,13 +70,16 @@ static bool is_excused(const struct check *c, const struct check_event *e)
     size_t i = e != NULL ? channel_of(c, e) : 0;
 
     return e != NULL &&
-           (excused(e->version <= c->lost_versions[i],
-                    "A value of which no node has an intact copy is lost") ||
-            excused(
-                e->version <= c->late_versions[i],
-                "a write that no member had when the removal was forgotten") ||
-            excused(c->flipped && e->version <= c->missed_versions[i],
-                    "keeps a removed value if a peer may have lost values"));
+           (excuse_harm(AFTER_DATA_LOSS,
+                        e->version <= c->lost_versions[i],
+                        "every copy of a value was lost") ||
+            excuse_harm(AFTER_OUTAGE,
+                        e->version <= c->late_versions[i],
+                        "a non-member brings a write from before a forgotten "
+                        "removal") ||
+            excuse_harm(AFTER_DAMAGE | AFTER_OUTAGE,
+                        e->version <= c->missed_versions[i],
+                        "a peer may have lost a value rather than removed it"));
 }
 
 /* Until it is repaired, its node serves what it has instead. */
@@ -90,9 +93,11 @@ static bool was_damaged(const struct check *c, const struct check_event *e)
         any |= other->damaged != 0 &&
                channel_of(c, other) == channel_of(c, e) && !beats(e, other);
     }
-    return excused(any,
-                   "A node with a damaged value can give its readers an older "
-                   "one until the repair");
+    return excuse_harm(
+        AFTER_DAMAGE,
+        any,
+        "A node with a damaged value can give its readers an older "
+        "one until the repair");
 }
 
 /* Whether a disk has an intact record of the event; with `content`, one that
@@ -383,12 +388,13 @@ static bool may_go_back(const struct latest_map *m, const struct check_event *e)
 {
     const struct check *c = m->check;
 
-    return excused(
+    return excuse_harm(
+               AFTER_OUTAGE,
                e != NULL && e != c->winners[channel_of(c, e)] &&
                    !is_known(e, m->node) &&
                    e->sequence <=
                        vector_get(&c->world->nodes[m->node].walked, e->origin),
-               "can give its readers an older value for a time") ||
+               "a node that catches up has only an older value") ||
            is_excused(c, e) || was_damaged(c, e);
 }
 
@@ -452,17 +458,16 @@ void latest_live(struct latest_map *m)
     }
 }
 
-/* A plain reader still has a value, although `e` has left none. */
+/* A plain reader still has a value, although `e` has left none. Its protocol
+ * has no reset, and its `null` names no channel. */
 static bool may_keep(const struct latest_map *m,
                      const struct latest_entry *entry,
                      const struct check_event *e,
                      bool erased)
 {
     return m->plain &&
-           (excused(entry->moved, "it learns of removals only if it") ||
-            excused(is_plain_wildcard(m) && erased, "names no channel") ||
-            excused(is_plain_wildcard(m) && e != NULL && e->forgotten,
-                    "A subscription without cursors cannot be reset"));
+           (entry->moved ||
+            (is_plain_wildcard(m) && (erased || (e != NULL && e->forgotten))));
 }
 
 bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
@@ -479,9 +484,10 @@ bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
 
         if (has != due && matches(m, i) &&
             !(due == 0 && may_keep(m, entry, e, erased)) &&
-            !excused(has == 0 && e != NULL && entry->event != NULL &&
-                         gone_may_be_erased(c, e),
-                     "A crash can undo an erasure before its response") &&
+            !excuse_harm(AFTER_OUTAGE,
+                         has == 0 && e != NULL && entry->event != NULL &&
+                             gone_may_be_erased(c, e),
+                         "A crash can undo an erasure before its response") &&
             !is_excused(c, e)) {
             snprintf(ret,
                      CHECK_TEXT_BYTES,

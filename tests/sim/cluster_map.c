@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "proto/ws/ws_frame.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_fold.h"
 
 #include <inttypes.h>
@@ -133,7 +134,7 @@ static void take_gap(struct sim_map *r, const struct message *m)
         latest_clear(&r->map);
         r->all->resets++;
     } else if (!bytes_equal_text(m->gap.reason, "corrupt") ||
-               r->map.check->damages == 0) {
+               !excuse_caution()) {
         sim_client_wrong(&r->client, "a gap among values", m->gap.reason);
     }
     keep_cursor(r, m->gap.to);

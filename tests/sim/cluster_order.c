@@ -123,14 +123,12 @@ static const struct check_event *precedes(const struct check *c,
                : NULL;
 }
 
+/* The guarantee is for events that wait for the same number of peers. */
 static bool is_unordered(const struct check_event *a,
                          const struct check_event *b)
 {
-    return excused(event_origin_copies(a->origin) !=
-                       event_origin_copies(b->origin),
-                   "The namespace's number of copies changed") ||
-           excused(event_origin_copies(a->origin) == 1,
-                   "The namespace acknowledges after one copy");
+    return event_origin_copies(a->origin) != event_origin_copies(b->origin) ||
+           event_origin_copies(a->origin) == 1;
 }
 
 void order_named(struct check *c, size_t node, const struct check_event *e)
@@ -148,12 +146,14 @@ void order_named(struct check *c, size_t node, const struct check_event *e)
             continue;
         }
         fact->cut_off = true;
-        if (!excused(before->broken &&
-                         has_other_quorum(c, before, fact->sent_ms),
-                     "A is no longer in some node's log") &&
-            !excused(has_other_quorum(c, before, fact->sent_ms) &&
-                         !hears_a_holder(c, node, before, fact->sent_ms),
-                     "B was accepted by a node that was cut off")) {
+        if (!excuse_harm(AFTER_DATA_LOSS,
+                         before->broken &&
+                             has_other_quorum(c, before, fact->sent_ms),
+                         "a quorum has lost the earlier event") &&
+            !excuse_harm(AFTER_OUTAGE,
+                         has_other_quorum(c, before, fact->sent_ms) &&
+                             !hears_a_holder(c, node, before, fact->sent_ms),
+                         "a quorum was cut off from the earlier event")) {
             check_wrong(c,
                         "node %zu names event %" PRIu64
                         " without event %" PRIu64
@@ -187,9 +187,7 @@ static void check_once(struct check_view *v, const struct check_event *e)
         const struct check_event *other = &c->events[fact->names[i]];
 
         if (other != e && v->seen[fact->names[i]] == SEEN &&
-            !excused(!knows_of(v, other) ||
-                         (v->begin == VIEW_PLAIN && !knows_of(v, e)),
-                     "A reader can get both of those events")) {
+            knows_of(v, other) && (v->begin != VIEW_PLAIN || knows_of(v, e))) {
             check_wrong(c,
                         "subscriber %zu at node %zu gets event %" PRIu64
                         " and its retry",
@@ -221,12 +219,8 @@ void order_seen(struct check_view *v, const struct check_event *e)
 
     check_once(v, e);
     if (before != NULL && !is_unordered(before, *newest) &&
-        !excused(is_repeat(v, e, before),
-                 "A reader can get both of those events") &&
-        !excused(c->facts[(*newest)->number].cut_off,
-                 "B was accepted by a node that was cut off") &&
-        !excused(is_incomplete(c, before),
-                 "A is no longer in some node's log")) {
+        !is_repeat(v, e, before) && !c->facts[(*newest)->number].cut_off &&
+        !is_incomplete(c, before)) {
         check_wrong(c,
                     "subscriber %zu at node %zu gets event %" PRIu64
                     " after %" PRIu64

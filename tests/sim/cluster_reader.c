@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/splitmix.h"
-#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_fold.h"
 
 #include <inttypes.h>
@@ -12,6 +11,7 @@
 #define LEAVE_ONE_IN 300 /* steps */
 #define ANEW_ONE_IN 20   /* connections */
 #define DEAF_MS 20000
+#define LAG_WAIT_MS 4900 /* five seconds on a fast clock */
 #define LIMIT_MAX 20
 #define NUMBERS_MAX 4096
 
@@ -65,8 +65,7 @@ static void check_span(struct sim_reader *r,
             given |= n->list[k] == e->number;
         }
         found += given;
-        if (!given && view_is_owed(&r->view, e) &&
-            !excused(has_gap, "has one gap for everything that is missing")) {
+        if (!given && view_is_owed(&r->view, e) && !has_gap) {
             check_wrong(c,
                         "reader %zu (%s) at node %zu missed event %" PRIu64,
                         r->client.index,
@@ -194,21 +193,36 @@ static void take_message(struct sim_reader *r, struct bytes text)
     }
 }
 
+/* A page of older events waits for those that its cursor covers. */
+static bool has_waited(const struct sim_reader *r)
+{
+    return r->kind == READER_BACKWARDS &&
+           !vector_covers(&r->shown, &r->view.at) &&
+           r->view.check->world->now_ms >= r->view.asked_ms + LAG_WAIT_MS;
+}
+
 /* The cursor may be of a machine that is lost or out of reach. A node gives up
  * a page if a repair adds an event to it. */
+static bool may_be_refused(const struct sim_reader *r, struct bytes error_type)
+{
+    if (bytes_equal_text(error_type, "UnknownCursorError")) {
+        return !r->known;
+    }
+    if (bytes_equal_text(error_type, "ServiceUnavailable")) {
+        return has_waited(r);
+    }
+    return bytes_equal_text(error_type, "LimitExceededError") &&
+           r->kind == READER_BACKWARDS &&
+           r->view.check->world->mended != r->mended;
+}
+
 static void take_refusal(struct sim_reader *r, struct bytes body)
 {
     struct message m;
 
     message_read(body, &m);
     if (!sim_client_is_sent_away(&r->client, body) &&
-        !excused(bytes_equal_text(m.error_type, "UnknownCursorError") &&
-                     !r->known,
-                 "or from lost data with `UnknownCursorError`") &&
-        !excused(bytes_equal_text(m.error_type, "ServiceUnavailable"),
-                 "A lagging node responds with 503") &&
-        !excused(r->view.check->world->mended != r->mended,
-                 "can get 429 if the node repairs an event of that page")) {
+        !may_be_refused(r, m.error_type)) {
         sim_client_wrong(&r->client, "a read is refused", body);
     }
 }

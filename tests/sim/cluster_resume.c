@@ -25,7 +25,7 @@
 #define SWALLOW_ONE_IN 900
 #define SAVE_ONE_IN 3
 
-#define QUIET_MS 5000
+#define REPEAT_MS 5000 /* of events can come twice, says the README */
 
 /* Steps of 10 ms in which news must reach a disk, or cross a working link. */
 #define NEWS_STEPS 150
@@ -387,6 +387,36 @@ static void take_success(struct sim_resume_client *c)
     c->event_ms = check->world->now_ms;
 }
 
+/* Events count as confirmed once the client has responded to pings for
+ * REPEAT_MS more, while all nodes were in contact. */
+static void note_confirmed(struct sim_resume_client *c)
+{
+    const struct world *w = c->client.all->world;
+
+    if (!c->subscribed || c->client.state == SIM_CLIENT_AWAY || c->swallows ||
+        c->unsubscribed || c->client.slow_until_ms > w->now_ms ||
+        c->run != w->nodes[c->client.node].run ||
+        c->all->contact != (1u << w->count) - 1) {
+        c->steady_ms = w->now_ms;
+    } else if (w->now_ms >= c->steady_ms + REPEAT_MS) {
+        c->confirmed_ms = w->now_ms - REPEAT_MS;
+    }
+}
+
+/* A subscribe by user may be a new tab, which gets the user's oldest position.
+ */
+static bool may_repeat(const struct sim_resume_client *c, uint64_t number)
+{
+    if (c->seen[number] > c->asked_ms || c->phase == SIM_RESUME_EXACT) {
+        return false;
+    }
+    return c->seen[number] >= c->confirmed_ms || c->by == SIM_RESUME_BY_USER ||
+           excuse_caution() ||
+           excuse_harm(AFTER_OUTAGE,
+                       !c->known,
+                       "a node cannot reach a client's resume record");
+}
+
 /* A publish that was retried can be stored more than once. */
 static void take_event(struct sim_resume_client *c, const struct message *m)
 {
@@ -400,12 +430,8 @@ static void take_event(struct sim_resume_client *c, const struct message *m)
     }
     gone_delivered(check, c->client.node, number, NULL, c->asked_ms);
     sim_client_received(&c->client, c->pattern, number, true);
-    again = c->seen[number] != 0 &&
-            !excused(check->facts[number].name_count > 1,
-                     "A reader can get both of those events");
-    if (again && !excused(c->seen[number] != c->client.connection &&
-                              c->phase != SIM_RESUME_EXACT,
-                          "they can get events twice")) {
+    again = c->seen[number] != 0 && check->facts[number].name_count == 1;
+    if (again && !may_repeat(c, number)) {
         sim_client_wrong(&c->client, "a resumed event twice", m->text);
     }
     check_tell(check,
@@ -414,7 +440,7 @@ static void take_event(struct sim_resume_client *c, const struct message *m)
                c->client.index,
                number);
     c->all->repeated += again;
-    c->seen[number] = c->client.connection;
+    c->seen[number] = check->world->now_ms;
     if (check->facts[number].name_count == 1) {
         pass_to(c, &check->events[check->facts[number].names[0]]);
     }
@@ -604,24 +630,25 @@ void sim_resume_step(struct sim_resume *r)
     order_look(r->clients->check);
     follow_cluster(r);
     for (size_t i = 0; i < SIM_RESUME_CLIENTS; i++) {
+        note_confirmed(&r->list[i]);
         step_client(&r->list[i]);
     }
     r->stepped_ms = r->clients->world->now_ms;
 }
 
+/* Its protocol has no gaps, so it continues with the events that are left. */
 static bool may_lack(struct sim_resume_client *c, const struct check_event *e)
 {
     uint8_t *loss = &c->losses[e->number];
 
     note_gone(c, e->number);
-    if (excused(gone_may_lack(c->all->clients->check, e->number),
-                "It stays connected if the events were erased") ||
-        excused(e->had == 0, "Can be lost with") ||
-        excused(*loss == SIM_RESUME_GONE,
-                "continues with the events that are left") ||
-        excused(*loss == SIM_RESUME_UNKNOWN,
-                "A resuming client starts with new events at a node that "
-                "cannot reach its record")) {
+    if (gone_may_lack(c->all->clients->check, e->number) ||
+        *loss == SIM_RESUME_GONE ||
+        excuse_harm(
+            AFTER_LOST_DISK, e->had == 0, "every copy of an event was lost") ||
+        excuse_harm(AFTER_OUTAGE,
+                    *loss == SIM_RESUME_UNKNOWN,
+                    "a node cannot reach a client's resume record")) {
         *loss = SIM_RESUME_COUNTED;
     }
     return *loss == SIM_RESUME_COUNTED;
@@ -673,7 +700,7 @@ static const char *advance(struct sim_resume_client *c)
     if (c->phase == SIM_RESUME_EXACT || check->fact_count == c->due_after) {
         return quiet_ms < 200 ? "wait for its replay" : NULL;
     }
-    if (quiet_ms >= QUIET_MS) {
+    if (quiet_ms >= REPEAT_MS) {
         sim_client_disconnect(&c->client, true);
         c->phase = SIM_RESUME_EXACT;
     }

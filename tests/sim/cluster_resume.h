@@ -6,8 +6,8 @@
  * Under faults, such a client must get every event published after its first
  * subscribe_success. It may miss an event that its node no longer had when the
  * client came to it, and the events before a subscribe at a node that may not
- * have reached its record. After the faults, a client that has been quiet for
- * five seconds must get no event twice.
+ * have reached its record. Only the events of its last five seconds may come
+ * twice. Time in which it does not read, or nodes lack contact, does not count.
  *
  * The node of a client's last subscribe has its record. So has another, once
  * all nodes but one have been in contact for a while. A node that reaches all
@@ -75,11 +75,13 @@ struct sim_resume_client {
     uint64_t asked_ms;
     uint64_t due_after; /* the number of the last event that it need not get */
     uint64_t event_ms;  /* when it was last subscribed or sent an event */
-    uint64_t *seen;     /* by event number: on which connection; 0: not yet */
-    uint8_t *losses;    /* by event number: enum sim_resume_loss */
-    struct vector at;   /* the last event that it got from each origin */
-    unsigned visited;   /* nodes that it has asked, a bit each */
-    unsigned abandoned; /* of those, left before they responded */
+    uint64_t steady_ms; /* since when its pongs can reach all nodes */
+    uint64_t confirmed_ms; /* it must not get earlier events again */
+    uint64_t *seen;        /* by event number: when it last came; 0: not yet */
+    uint8_t *losses;       /* by event number: enum sim_resume_loss */
+    struct vector at;      /* the last event that it got from each origin */
+    unsigned visited;      /* nodes that it has asked, a bit each */
+    unsigned abandoned;    /* of those, left before they responded */
     struct sim_resume_news news;
 };
 

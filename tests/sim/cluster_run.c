@@ -283,6 +283,7 @@ static void begin(struct sim *sim)
         w->nodes[i].drift_permille =
             (int64_t)splitmix_below(&sim->random, 21) - 10;
     }
+    excuse_note(first < w->count ? AFTER_OUTAGE : 0);
     world_start(w, 0, w->count == first, false);
     for (size_t i = 1; i < first; i++) {
         world_start(w, i, true, false);

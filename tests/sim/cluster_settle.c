@@ -50,8 +50,7 @@ static bool members_agree(struct check *c, char ret[CHECK_TEXT_BYTES])
 
 /* The first record of `a` that is not on `b` and has not left it; NULL. */
 static const struct disk_record *missing(const struct disk *a,
-                                         const struct disk *b,
-                                         bool fails_over)
+                                         const struct disk *b)
 {
     size_t k = 0;
 
@@ -71,8 +70,10 @@ static const struct disk_record *missing(const struct disk *a,
             tried++;
         }
         if (tried == b->count && !disk_stands_in(b, r->origin, r->sequence) &&
-            !excused(fails_over && event_is_engine(r->sequence),
-                     "A cell keeps the lost events that it had read")) {
+            !excuse_harm(
+                AFTER_FAILOVER,
+                event_is_engine(r->sequence),
+                "only some nodes had read the engine's lost records")) {
             return r;
         }
     }
@@ -93,8 +94,9 @@ static bool can_fill(struct disk *d, const struct hole *hole, struct disk *from)
 {
     for (size_t i = 0; i < from->count; i++) {
         if (mend_fits(d, hole, &from->records[i]) &&
-            !excused(is_sent_blank(from, &from->records[i]),
-                     "A damaged record keeps its text")) {
+            !excuse_harm(AFTER_DAMAGE,
+                         is_sent_blank(from, &from->records[i]),
+                         "no peer has the content of a damaged record")) {
             return true;
         }
     }
@@ -165,7 +167,7 @@ static bool records_agree(struct check *c, char ret[CHECK_TEXT_BYTES])
     for (size_t i = 0; i < c->world->count; i++) {
         for (size_t k = 0; k < c->world->count; k++) {
             const struct disk_record *r =
-                missing(&nodes[i].disk, &nodes[k].disk, c->world->fails_over);
+                missing(&nodes[i].disk, &nodes[k].disk);
 
             if (r != NULL) {
                 return UNSETTLED("node %zu has %" PRIx64 "/%" PRIx64

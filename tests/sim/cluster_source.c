@@ -323,6 +323,7 @@ void sim_source_fail_over(struct sim_source *s,
     const struct world *w = s->clients->world;
     uint64_t had = p->last;
 
+    excuse_note(AFTER_FAILOVER);
     p->failovers++;
     p->last = last;
     p->first = smaller(p->first, last + 1);
@@ -385,8 +386,7 @@ static void end_waits(struct sim_source *s, size_t index)
         uint64_t number = event_number(s->list[i].position[index]);
 
         if (s->list[i].checked[index] && number > end_of(p) &&
-            p->write_count < MODEL_RECORDS_MAX &&
-            excused(number <= p->last, "the gap comes with its next one")) {
+            p->write_count < MODEL_RECORDS_MAX && number <= p->last) {
             write_record(s, p, MODEL_A);
         }
     }

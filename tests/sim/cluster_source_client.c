@@ -47,15 +47,19 @@ static bool may_miss(const struct sim_source_client *c,
 {
     const struct model_partition *p = &c->all->topic[partition];
 
-    return excused(c->told_late[partition][p->writes[number]],
-                   "the gap can come late") ||
-           excused(p->lost[number] && number < p->first,
-                   "The engine cannot serve the record to compare, or has "
-                   "deleted it") ||
-           excused(c->unverified[partition][number],
-                   "A cursor names a record that its cell never had") ||
-           excused(c->all->damaged[partition][number],
-                   "A gap can end before the damaged event that it reports");
+    return excuse_harm(AFTER_FAILOVER,
+                       c->told_late[partition][p->writes[number]],
+                       "the gap can come late") ||
+           excuse_harm(AFTER_FAILOVER,
+                       p->lost[number] && number < p->first,
+                       "the engine has deleted the records that show a loss") ||
+           excuse_harm(AFTER_FAILOVER,
+                       c->unverified[partition][number],
+                       "no log and no cursor has a lost record to compare") ||
+           excuse_harm(
+               AFTER_DAMAGE,
+               c->all->damaged[partition][number],
+               "A gap can end before the damaged event that it reports");
 }
 
 uint64_t sim_source_client_lacks(const struct sim_source_client *c,
@@ -199,8 +203,7 @@ static void take_event(struct sim_source_client *c,
     if (c->all->fails_over) {
         unsigned got = c->got[partition][number];
 
-        if (got != 0 && !excused(got <= c->gaps[partition],
-                                 "Some events can come again after the gap")) {
+        if (got != 0 && !(got <= c->gaps[partition] && excuse_caution())) {
             sim_client_wrong(&c->client, "repeated without a gap", m->text);
         }
         c->all->repeats += got != 0;

@@ -167,12 +167,11 @@ static bool may_miss(const struct check_view *v, size_t index)
 {
     const struct check_event *e = &v->check->events[index];
 
-    return excused(is_replaced(v, index), "Readers still get only one") ||
-           excused(v->begin == VIEW_PLAIN && gone_may_lack(v->check, e->number),
-                   "It stays connected if the events were erased") ||
-           excused(is_past(v, index, e),
-                   "so they do not start with a `retention` gap") ||
-           excused(e->had == 0, "Can be lost with");
+    return is_replaced(v, index) ||
+           (v->begin == VIEW_PLAIN && gone_may_lack(v->check, e->number)) ||
+           is_past(v, index, e) ||
+           excuse_harm(
+               AFTER_LOST_DISK, e->had == 0, "every copy of an event was lost");
 }
 
 /* Its only copy was damaged while it waited for the others. */
@@ -180,9 +179,11 @@ static bool was_never_safe(const struct check_view *v, size_t index)
 {
     const struct check_event *e = &v->check->events[index];
 
-    return excused(!e->safe && event_origin_copies(e->origin) > 1 &&
-                       e->had == 1u << v->node && (e->damaged & e->had) != 0,
-                   "An unacknowledged event can be lost without a gap");
+    return excuse_harm(AFTER_DAMAGE,
+                       !e->safe && event_origin_copies(e->origin) > 1 &&
+                           e->had == 1u << v->node &&
+                           (e->damaged & e->had) != 0,
+                       "every copy of an event was lost");
 }
 
 /* The excuse holds also after the subscriber has moved to another node. */
@@ -264,8 +265,7 @@ static void advance(struct check_view *v,
                 spare(v, o->events[first])) {
                 continue;
             }
-            if (excused(repeats_damaged(v, o->events[first]),
-                        "Readers still get only one")) {
+            if (repeats_damaged(v, o->events[first])) {
                 v->seen[o->events[first]] = PASSED;
             } else {
                 check_wrong(v->check,
@@ -453,14 +453,12 @@ static bool is_there(const struct check_view *v, const struct check_event *e)
 {
     return holds(v, v->node, e) && !is_damaged(v, e) &&
            !may_have_expired(v, e) && !gone_may_lack(v->check, e->number) &&
-           !excused(check_has_left(v->check, v->node, e),
-                    "A gap can cover events that the node still has");
+           !check_has_left(v->check, v->node, e);
 }
 
 bool view_is_owed(const struct check_view *v, const struct check_event *e)
 {
-    return is_there(v, e) && !excused(fact_of(v, e)->name_count > 1,
-                                      "Readers still get only one");
+    return is_there(v, e) && fact_of(v, e)->name_count == 1;
 }
 
 /* A copy is hidden from a subscriber that got another one, or a gap for it. A
@@ -508,8 +506,7 @@ static void tell(struct check_view *v,
         if (v->seen[index] == SEEN || !matches(v, fact_of(v, e)->channel)) {
             continue;
         }
-        if (is_there(v, e) &&
-            !excused(is_past_a_copy(v, e), "Readers still get only one")) {
+        if (is_there(v, e) && !is_past_a_copy(v, e)) {
             check_wrong(c,
                         "subscriber %zu (%s) is told that event %" PRIu64
                         " is gone, which node %zu has",
@@ -552,8 +549,10 @@ static void tell_damaged(struct check_view *v, bool corrupt)
             matches(v, fact_of(v, e)->channel) &&
             (d->identity != v->asked_identity ||
              !disk_held_at(d, e->origin, e->sequence, v->asked_place)) &&
-            excused(corrupt || may_have_expired(v, e),
-                    "A gap can end before the damaged event that it reports")) {
+            excuse_harm(
+                AFTER_DAMAGE,
+                corrupt || may_have_expired(v, e),
+                "A gap can end before the damaged event that it reports")) {
             v->seen[i] = TOLD;
         }
     }
@@ -603,7 +602,8 @@ void view_erased(struct check_view *v, const struct view_gap *gap)
     c->gaps++;
 }
 
-/* A lost machine's count cannot be judged by its successor's disk. */
+/* A lost machine's count cannot be judged by its successor's disk. The channel
+ * of a damaged record is unknown, so it need not count. */
 static bool is_miscounted(const struct check_view *v,
                           const struct told *told,
                           uint64_t missed)
@@ -611,10 +611,7 @@ static bool is_miscounted(const struct check_view *v,
     uint64_t most = missed + told->past;
 
     return v->check->world->nodes[v->node].disk.identity == v->asked_identity &&
-           (missed > told->most ||
-            (most < told->most &&
-             !excused(most + told->damaged >= told->most,
-                      "`missed` can leave out damaged events")));
+           (missed > told->most || most + told->damaged < told->most);
 }
 
 /* What a reader at `from` lacks. */
@@ -622,7 +619,6 @@ struct lacked {
     bool own;     /* an event for it, within the gap */
     bool sibling; /* one of its namespace that some node has deleted */
     bool unseen;  /* one that its node never had */
-    bool broken;  /* one that a disk has damaged */
 };
 
 static struct lacked find_lacked(const struct check_view *v,
@@ -643,26 +639,22 @@ static struct lacked find_lacked(const struct check_view *v,
                 e->sequence <= vector_get(to, e->origin);
         l.sibling |= e->left != 0 && world_rules_of(channel_of(v, e)) == space;
         l.unseen |= (e->skipped >> v->node & 1) != 0;
-        l.broken |= e->damaged != 0;
     }
     return l;
 }
 
-/* A gap covers one of the reader's own events. */
+/* A gap covers one of the reader's own events, or one of its namespace whose
+ * channel the node does not know. */
 static void check_cause(const struct check_view *v,
                         const struct vector *from,
                         const struct vector *to,
                         struct bytes reason)
 {
     struct lacked l = find_lacked(v, from, to);
-    /* A damaged record has no known origin, so it can concern any cursor. */
-    bool damage = v->check->flipped &&
-                  (l.broken || l.unseen || bytes_equal_text(reason, "corrupt"));
 
     if (!l.own &&
-        !excused(l.sibling && (l.unseen || names_overflow(v->asked_identity)),
-                 "A gap can concern other channels of the namespace") &&
-        !excused(damage, "A gap can concern other namespaces")) {
+        !(l.sibling && (l.unseen || names_overflow(v->asked_identity))) &&
+        !excuse_caution()) {
         check_wrong(v->check,
                     "subscriber %zu (%s) at node %zu gets a %.*s gap, but has "
                     "missed nothing",

@@ -239,6 +239,38 @@ static void take_compressed(struct sim_client *c, struct bytes payload)
     buffer_done(&text);
 }
 
+/* Whether a subscription without cursors may have missed an event. As for a
+ * gap, the node may know only the namespace of a deleted one. */
+static bool may_have_missed(const struct sim_client *c, size_t channel)
+{
+    const struct check *check = c->all->check;
+    const struct world_namespace *space =
+        world_rules_of(world_channels[channel]);
+
+    for (size_t i = check->event_count; i-- > 0;) {
+        const struct check_event *e = &check->events[i];
+
+        if (e->sequence > vector_get(&c->shown, e->origin) &&
+            world_rules_of(world_channels[check->facts[e->number].channel]) ==
+                space &&
+            (space->window_max != INDEX_UNLIMITED || e->left != 0 ||
+             check_has_left(check, c->node, e))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool may_close_for_gap(const struct sim_client *c)
+{
+    for (size_t i = 0; i < WORLD_CHANNELS; i++) {
+        if ((c->plain_channels >> i & 1) != 0 && may_have_missed(c, i)) {
+            return true;
+        }
+    }
+    return c->plain_channels != 0 && excuse_caution();
+}
+
 /* 1001: the node stops; 1013: events were missed, for one that knows no gaps.
  */
 static void take_close(struct sim_client *c, struct bytes reason)
@@ -247,8 +279,7 @@ static void take_close(struct sim_client *c, struct bytes reason)
         reason.len < 2 ? 0 : (unsigned)reason.data[0] << 8 | reason.data[1];
 
     if (code != 1001 && !sim_access_is_denial(c, reason) &&
-        !excused(code == 1013,
-                 "A subscription without cursors cannot receive a gap")) {
+        !(code == 1013 && may_close_for_gap(c))) {
         sim_client_wrong(
             c, "is closed", bytes_from(reason, reason.len < 2 ? 0 : 2));
     }
