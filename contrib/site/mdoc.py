@@ -5,7 +5,7 @@
     contrib/site/mdoc.py doc/weir.1
 
 It knows only the mdoc macros that those pages use, and fails on any other.
-mandoc is not used, because its Markdown has no headings for settings and
+mandoc is not used, because its Markdown has no tables and
 depends on its version."""
 import re
 import sys
@@ -36,7 +36,7 @@ def prose(text: str) -> str:
 
 
 def title(words: str) -> str:
-    return words.capitalize().replace("Iam", "IAM")
+    return words.capitalize().replace("Iam", "IAM").replace("Http", "HTTP")
 
 
 def inline(words: list[str], name: str, plain: bool = False) -> str:
@@ -101,6 +101,19 @@ def wrap(text: str) -> str:
     return "\n".join(lines)
 
 
+def settings_table(lines: list[str]) -> str:
+    """A list that settings.py has written."""
+    rows = ["| Setting | Default | Meaning and values |", "|---|---|---|"]
+    for item in "\n".join(lines).split(".It Ic ")[1:]:
+        name, facts, *sentences = item.splitlines()
+        values, default = facts[1:-1].rsplit("; ", 1)
+        default = re.sub(r"^default (.*)", r"`\1`", default)
+        # Renderers disagree about a bar in a cell's code, but not in its text.
+        text = re.sub(r"[*|\[]", r"\\\g<0>", " ".join(sentences))
+        rows.append(f"| `{name}` | {default} | {text} *({values})* |")
+    return "\n".join(rows)
+
+
 def convert(path: Path) -> str:
     name = path.stem
     blocks = [f"# {PAGES[path.name][1]}",
@@ -139,6 +152,8 @@ def convert(path: Path) -> str:
             text.append(inline([macro, *words], name))
         elif macro == "Ss":
             flush("### " + " ".join(words))
+        elif macro == "Bl" and "-tag" in words and name == "weir.conf":
+            flush(settings_table(list(iter(lines.__next__, ".El"))))
         elif macro in ("Pp", "Bl", "El"):
             flush()
         elif macro == "Bd":
@@ -155,8 +170,6 @@ def convert(path: Path) -> str:
                 blocks[-1] += "\n" + row
             else:
                 flush(row + "\n" + "|---" * len(cells) + "|")
-        elif macro == "It" and name == "weir.conf":
-            flush("### " + tidy(inline(words, name)))
         elif macro == "It":
             flush()
             text.append(f"- {inline(words, name)}:" if words else "-")
