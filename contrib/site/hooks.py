@@ -5,6 +5,7 @@ The site has README.md and every file that links lead to from there, in the
 layout of the source tree, so relative links need no change. The table under
 the README's heading "Manual" is the navigation."""
 import atexit
+import html
 import json
 import os
 import re
@@ -19,6 +20,10 @@ TOP = Path(__file__).resolve().parents[2]
 CODE_OR_LINK = re.compile(r"^```(\w*) ?(\S*)\n(.*?)^```$|`[^`\n]*`|"
                           r"\]\((?![a-z]+:|#)([^)#\s]+)", re.M | re.S)
 IMAGES = (".png", ".svg")
+# The pages whose tables of three columns describe one name in each row.
+LISTS = ("settings", "metrics", "log-events")
+ROW = re.compile(r"<tr>\n(<td><code>[\w.]+</code></td>\n(?:<td>.*\n){2})</tr>")
+ROWS: dict[str, dict[str, str]] = {}  # the search entries of this build, by URL
 
 
 def copy(source: Path, stage: Path) -> Path:
@@ -91,18 +96,34 @@ def on_config(config: dict[str, Any]) -> None:
     config["mdx_configs"]["toc"]["slugify"] = anchor
 
 
-def index_last_words(file: Path) -> None:
-    """Lets a search for "copies" find the setting cluster.copies."""
+def on_page_content(content: str, page: Any, **_: Any) -> str:
+    """Gives each setting, metric and log event an anchor and a search entry."""
+    def mark(row: re.Match[str]) -> str:
+        name, *_, meaning = (html.unescape(re.sub(r"<.*?>", "", cell))
+                             for cell in row[1].splitlines())
+        # The last word lets a search for "copies" find cluster.copies.
+        ROWS[f"{page.url}#row-{name}"] = {
+            "title": name, "text": f"{meaning} ({name.split('.')[-1]})"}
+        return f'<tr id="row-{name}">\n{row[1]}</tr>'
+
+    return ROW.sub(mark, content) if Path(page.url).stem in LISTS else content
+
+
+def improve_search(file: Path) -> None:
+    """Drops repeats and the notes of tests from the index, and adds ROWS."""
     index = json.loads(file.read_text())
-    for entry in index["docs"]:
-        if dotted := re.fullmatch(r"[a-z_.]+\.(\w+)", entry["title"]):
-            entry["text"] += f" ({dotted[1]})"
+    # An entry without an anchor repeats all sections of its page.
+    index["docs"] = [entry for entry in index["docs"]
+                     if "#" in entry["location"] and
+                     not entry["location"].startswith("tests/")]
+    index["docs"] += [{"location": url, **row} for url, row in ROWS.items()]
+    ROWS.clear()
     file.write_text(json.dumps(index))
 
 
 def on_post_build(config: dict[str, Any]) -> None:
     site = Path(config["site_dir"])
-    index_last_words(site / "search/search_index.json")
+    improve_search(site / "search/search_index.json")
     # Debian 12's package lacks two scripts that its theme loads.
     scripts = site / "js"
     (scripts / "theme_extra.js").touch()  # site.css does its work
