@@ -124,6 +124,10 @@ def improve_search(file: Path) -> None:
 def on_post_build(config: dict[str, Any]) -> None:
     site = Path(config["site_dir"])
     improve_search(site / "search/search_index.json")
+    # MkDocs has no option that ranks a match in a heading above one in a text.
+    worker = site / "search/worker.js"
+    worker.write_text(worker.read_text().replace(
+        "field('title')", "field('title', {boost: 10})"))
     # Debian 12's package lacks two scripts that its theme loads.
     scripts = site / "js"
     (scripts / "theme_extra.js").touch()  # site.css does its work

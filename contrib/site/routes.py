@@ -134,7 +134,8 @@ def section(api: Object, tag: Object) -> Iterator[str]:
     operations = {f"{method.upper()} {path}": operation
                   for path, methods in api["paths"].items()
                   for method, operation in methods.items()
-                  if method != "parameters" and tag["name"] in operation["tags"]}
+                  if method != "parameters"
+                  if tag["name"] in operation["tags"]}
     yield f"## {TITLES[tag['name']]}"
     yield description(tag)
     if tag["name"] in BRIEF:
