@@ -7,13 +7,13 @@ info:
     Publish events, read them, and operate a weir cluster. Any node serves the
     whole cluster. `asyncapi.yaml` describes the WebSocket API.
 
-    Later releases add operations and members, so ignore members that you do
-    not know. A member that ends in `_ms` is a duration or a Unix time in
+    Later releases add operations and fields, so ignore fields that you do
+    not know. A field that ends in `_ms` is a duration or a Unix time in
     milliseconds. HEAD, OPTIONS and conditional requests follow RFC 9110.
     Responses carry `Cache-Control: no-store`, and with CORS `Vary: origin`.
 
     An operation that erases, revokes, closes, skips, deletes or forgets
-    responds with 400 if a member is misspelled, has two values or is in the
+    responds with 400 if a field is misspelled, has two values or is in the
     query instead of the body. It also refuses the common names of restrictions
     that it lacks, such as `dryRun`, or `ttl` in a revocation.
 servers:
@@ -31,7 +31,7 @@ tags:
   - {name: control, description: 'Needs `admin`, and only on `admin.listen`.'}
   - name: appsync
     description: The AWS AppSync operations of the same names, served like
-      `control`. AWS defines their members and parameters; use an AWS SDK.
+      `control`. AWS defines their fields and parameters; use an AWS SDK.
 
 paths:
   /event:
@@ -46,7 +46,7 @@ paths:
         - name: Idempotency-Key
           in: header
           description: Makes a retry safe. Event number N gets the key `KEY/N`.
-            Do not send it twice or with `idempotencyKeys`.
+            Do not send it twice or with `idempotencyKeys`. NDJSON ignores it.
           schema: {$ref: '#/components/schemas/IdempotencyKey'}
         - name: Weir-Pace
           in: header
@@ -185,7 +185,7 @@ paths:
           application/json:
             schema:
               type: object
-              description: Give either member, or both.
+              description: Give either field, or both.
               additionalProperties: false
               minProperties: 1
               properties:
@@ -277,7 +277,7 @@ paths:
       tags: [events]
       summary: Exchange a credential for a stream token
       description: The token has the credential's subscribe permissions, and
-        opens streams on any node. An open stream outlives it.
+        opens event streams on any node. An open one outlives it.
       requestBody:
         content:
           application/json:
@@ -474,7 +474,7 @@ paths:
       summary: Get this node's view of the cluster
       responses:
         '200':
-          description: The members.
+          description: The nodes.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Cluster'}
@@ -668,7 +668,7 @@ paths:
       summary: List the sinks
       responses:
         '200':
-          description: The member `sinks`.
+          description: The field `sinks`.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/SinkResult'}
@@ -687,7 +687,7 @@ paths:
             example: {action: show, name: billing}
       responses:
         '200':
-          description: The members depend on the action.
+          description: The fields depend on the action.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/SinkResult'}
@@ -1178,7 +1178,7 @@ components:
       content:
         application/json: {schema: {$ref: '#/components/schemas/Errors'}}
     ControlError:
-      description: The statuses of `Error`, or 402 if a quota is reached.
+      description: The usual error statuses, or 402 if a quota is reached.
       headers:
         x-amzn-errortype: {required: true, schema: {type: string}}
       content:
@@ -1487,7 +1487,7 @@ components:
     # the command of the same name explains it.
     Survey:
       type: object
-      description: The nodes that a response covers, and the other members.
+      description: The nodes that a response covers, and the others.
       required: [responded, missing]
       properties:
         responded: {type: array, items: {$ref: '#/components/schemas/HexId'}}
@@ -1556,10 +1556,10 @@ components:
           description: Each has the columns of `weir status`, with `since_ms`
             for `for`, `lag_ms`, `behind_ms`, `behind_events` for `backlog`,
             and `clock_ms`, and also `inflight_bytes`. `behind_basis` says what
-            the member is taken to have. That is what it announces (`link`),
+            that node is taken to have. That is what it announces (`link`),
             what it had announced when its link closed (`last_link`), or all
             from before this node's start, since which they have had no link
-            (`start`). A member that has left is not behind.
+            (`start`). A node that has left is not behind.
         sources: {type: array, items: {type: object}}
         topic_warning:
           type: string
@@ -1700,7 +1700,7 @@ components:
       allOf:
         - $ref: '#/components/schemas/Survey'
       type: object
-      description: For a time range, it has `items` and the members after it.
+      description: For a time range, it has `items` and the fields after it.
       properties:
         identifier: {type: string, format: uuid}
         conclusion: {$ref: '#/components/schemas/Verdict'}

@@ -199,7 +199,7 @@ static const struct settings_entry namespace_entries[] = {
            "What a partition does when the engine has lost or replaced "
            "records that were read: continue after a gap, or stop.", AGAIN),
     NUMBER("source.generation", source.generation, "0", 0, UINT32_MAX,
-           "Raise it to read the topic again as a new history. Events get "
+           "Raise it to read the topic again. Events get "
            "new identifiers, and earlier cursors are refused.", AGAIN),
     DURATION("source.retention", source.retention_ms, "24h", 1 * SECOND,
              3650 * DAY,

@@ -5,7 +5,11 @@
  * response then waits for the entry's copies, like that of a revocation.
  *
  * An erasure by identifier is also stored at once, with what this shard knows,
- * so that a stalled member delays only the response. */
+ * so that a stalled member delays only the response.
+ *
+ * Other cells get the erasure through the control topic. They miss a record
+ * that is dated after it if this cell had not read the record, or if it is
+ * dated more than an hour ahead, or two seconds if a failover follows. */
 #ifndef NODE_API_ERASURE_API_H
 #define NODE_API_ERASURE_API_H
 

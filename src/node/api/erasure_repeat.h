@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A request *repeats* a stored erasure if both have the same channel and
  * identifiers, and the stored one covers every event that the request would.
- * It then stores nothing, and gets the stored erasure as its response. */
+ * It then stores nothing, and gets the stored erasure as its response.
+ *
+ * An erasure of a whole channel is no repeat if a new event cannot be ruled
+ * out: a node does not respond, the cell has a control topic, or the source has
+ * several generations. For a wildcard, that also holds once the log has deleted
+ * later events of other channels. */
 #ifndef NODE_API_ERASURE_REPEAT_H
 #define NODE_API_ERASURE_REPEAT_H
 

@@ -1,7 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the members of a page are told that they cannot have: at most one gap a
  * page, before its events. What a gap says to clients is in
- * doc/reference/replay.md. */
+ * doc/reference/replay.md.
+ *
+ * A gap goes to all namespaces if the log cannot tell whose events it lacks
+ * (storage/log/log_gone.h): they are damaged, an engine deleted them, or their
+ * origin is forgotten. A node that catches up also cannot tell for a source's
+ * events, for more than 256 namespaces, or if the names for a stand-in exceed
+ * 255 bytes or include a deleted namespace. It may also give up an event that a
+ * peer has just repaired.
+ *
+ * A damaged record has no readable identifier, so a gap's cursors may not
+ * enclose it, and `missed` may leave it out. Around damaged or evicted events,
+ * a wildcard also reads the records of other channels.
+ *
+ * Without history, a slow subscriber with cursors gets a gap and continues
+ * live. One without cursors gets the events late, while the log has them. */
 #ifndef NODE_FANOUT_REPLAY_GAP_H
 #define NODE_FANOUT_REPLAY_GAP_H
 

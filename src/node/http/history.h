@@ -2,7 +2,10 @@
 /* History over HTTP: GET /event answers with a page of events
  * (doc/reference/http.md). It is a subscription that ends with its page: one
  * that finds nothing may wait, live, for the first event. A page of `before` is
- * complete or an error, because its client continues only with `previous`. */
+ * complete or an error, because its client continues only with `previous`.
+ *
+ * The gaps of one page merge. The reason is `corrupt` if any of them has it,
+ * and `erased` only if all have it. */
 #ifndef NODE_HTTP_HISTORY_H
 #define NODE_HTTP_HISTORY_H
 

@@ -8,7 +8,11 @@
  * their retention, and so knows what is left to report when it takes over.
  *
  * This runs in the first shard, and only while some namespace has presence and
- * the setting presence_events or a sink asks for the events. */
+ * the setting presence_events or a sink asks for the events.
+ *
+ * A node that takes over repeats each `joined` that had left retention before
+ * it started. A visit goes unreported if nothing can be stored during it and
+ * for a minute afterwards. */
 #ifndef NODE_PRESENCE_PRESENCE_EVENT_H
 #define NODE_PRESENCE_PRESENCE_EVENT_H
 

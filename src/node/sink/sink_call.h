@@ -9,7 +9,15 @@
  *
  * An event with several copies (sink_copies.h) is sent under the identifier of
  * the oldest. If an older one arrives after the event may have been sent, the
- * list sent/NAME/ keeps the previous identifier in use on every node. */
+ * list sent/NAME/ keeps the previous identifier in use on every node.
+ *
+ * A repeat can still have another identifier if a failure kept a copy from a
+ * node that ran the sink, if no node ran it when the older copy arrived, or if
+ * the list has dropped the key.
+ *
+ * A successful call is repeated if its HTTP/2 stream breaks right after the
+ * headers, because libcurl 7.88 then loses the status. Two nodes can also make
+ * the same call if more than 0.6 s of latency separates them. */
 #ifndef NODE_SINK_SINK_CALL_H
 #define NODE_SINK_SINK_CALL_H
 

@@ -8,7 +8,13 @@
  * a full queue do not wait again. That time can mislead: a clock may be wrong,
  * a source's producer sets it, and a partition delays events. So the sink keeps
  * samples of what was visible on this node, and an event whose time contradicts
- * them counts from its arrival. */
+ * them counts from its arrival.
+ *
+ * An event that has arrived stays unconfirmed if the client unsubscribes before
+ * its pong, because a library then discards events, or if the node has begun to
+ * close the connection. So does one that was sent during the pause of
+ * delivery_pause.h or after a pause without its pong, and one of which the
+ * client got another copy (sink_copies.h). */
 #ifndef NODE_SINK_SINK_HOLD_H
 #define NODE_SINK_SINK_HOLD_H
 

@@ -4,7 +4,13 @@
  *
  * If the log says that the beginning is or may be missing, such a reader starts
  * after the empty cursor. It then gets the gaps that any cursor would get, also
- * if it reconnects before the first of them. */
+ * if it reconnects before the first of them.
+ *
+ * The log cannot know the channels of events that it never saw. A stream counts
+ * as incomplete if it begins, or is read while empty, within `abandon_after` of
+ * such events. For `complete`, that time is `age_max`. A reader of a reused
+ * channel that comes before the new stream gets a gap and the earlier end, even
+ * if that has left the log. */
 #ifndef NODE_STREAM_STREAM_START_H
 #define NODE_STREAM_STREAM_START_H
 

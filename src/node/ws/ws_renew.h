@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A fresh credential takes the place of one that is about to end, and nothing
- * that is open notices (doc/reference/auth.md, "Renewal"). */
+ * that is open notices (doc/reference/websocket.md). */
 #ifndef NODE_WS_WS_RENEW_H
 #define NODE_WS_WS_RENEW_H
 

@@ -10,7 +10,10 @@
  *
  *     searched  those that the shard has searched
  *     omitted   those that it had no room for
- *     trimmed   those whose events of that time may have left the log */
+ *     trimmed   those whose events of that time may have left the log
+ *
+ * The search can miss events of a source whose timestamps are far out of order.
+ * The response warns if it may be incomplete. */
 #ifndef NODE_MONITOR_EXPLAIN_EXPLAIN_SEARCH_H
 #define NODE_MONITOR_EXPLAIN_EXPLAIN_SEARCH_H
 

@@ -7,7 +7,12 @@
  *      "time_ms": ..., "reason": "...", "next_try_at_ms": ...,
  *      "attempt_count": 6, "attempts": [...]}
  *
- * Of several nodes' statements, the one with the highest "rank" holds. */
+ * Of several nodes' statements, the one with the highest "rank" holds.
+ *
+ * Without a successful attempt, the state is unknown for an event that is older
+ * than the ledger's lists (sink_ledger.h), that existed when a sink of a file
+ * or template first started, or that the sink passed while it had other
+ * channels. */
 #ifndef NODE_MONITOR_INSPECT_SINK_FATE_H
 #define NODE_MONITOR_INSPECT_SINK_FATE_H
 
