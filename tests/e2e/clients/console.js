@@ -131,10 +131,9 @@ async function showsGaps(browser, node) {
         await post(small, '/default/gap', ...Array(5).fill('x'.repeat(200000)));
     }
     await post(small, '/default/gap', 'last');
+    await small.upkeep();
     await subscribed(page, '/default/gap', 'after', cursor);
-    // A trim during the replay causes a second gap.
-    await page.locator('.note.gap', {hasText: 'no longer retained'}).first()
-        .waitFor();
+    await page.locator('.note.gap', {hasText: 'no longer retained'}).waitFor();
     await page.locator('.event', {hasText: '"last"'}).waitFor();
     assert.deepStrictEqual(page.complaints, []);
     await page.context().close();

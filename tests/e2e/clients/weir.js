@@ -9,7 +9,7 @@ const path = require('path');
 const readline = require('readline');
 const {execFileSync, spawn} = require('child_process');
 const {freePort} = require('./ports');
-const {RESPONSE_MS} = require('./timeouts');
+const {RESPONSE_MS, until} = require('./tap');
 
 const top = process.env.top_builddir || path.join(__dirname, '../../..');
 const program = process.env.WEIR || path.join(top, 'weir');
@@ -129,6 +129,24 @@ class Weir {
         if (status !== (signal === 'SIGKILL' ? signal : 0)) {
             throw new Error(`weir ends with ${status}: ${this.errors}`);
         }
+    }
+
+    // See await_upkeep() in lib/upkeep.py.
+    async upkeep({gone} = {}) {
+        const get = async (route) => (await fetch(this.url + route,
+            {headers: {'x-api-key': this.key}})).text();
+        const log = (...words) => execFileSync(program,
+            ['log', `${this.dir}/data`, ...words], {stdio: 'pipe'}).toString();
+
+        await until(async () => {
+            const text = await get('/metrics');
+            const gauge = (name) => +text.match(`\nweir_log_${name} (.*)`)[1];
+
+            return !(gone && log(gone, '--events')) &&
+                gauge('window_bytes') <= gauge('window_bytes_fit') &&
+                log().match(`\nevents +${gauge('events')}\n`);
+        }, "the log's upkeep");
+        await get('/connections?limit=1');
     }
 
     async restart(signal) {

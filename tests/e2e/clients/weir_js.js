@@ -359,17 +359,6 @@ async function sleeps(node) {
     }
 }
 
-// Whether the log has taken `count` events, and is within its budget again.
-async function isTrimmed(node, count) {
-    const response = await fetch(new URL('/metrics', node.url),
-        {headers: {'x-api-key': node.key}});
-    const text = await response.text();
-    const metric = (name) => Number(text.match(`\nweir_log_${name} (.*)`)[1]);
-
-    return metric('events') + metric('trimmed_total') === count &&
-        metric('window_bytes') <= metric('window_bytes_max');
-}
-
 // The smallest window there is, and more than it holds while away.
 async function gaps() {
     const node = await new Node(`
@@ -390,8 +379,7 @@ async function gaps() {
         for (let i = 1; i <= 200; i++) {
             await weir.publish(channel, [{number: i, text}]);
         }
-        // A later trim could overtake the replay, and cause a second gap.
-        await tap.until(() => isTrimmed(node, 201), 'the last trim');
+        await node.upkeep();
         got.sub.resume();
         await tap.until(() => got.events.at(-1).number === 200, 'the last');
         assert.strictEqual(got.gaps.length, 1);

@@ -5,9 +5,8 @@
 const assert = require('assert');
 const fs = require('fs');
 const path = require('path');
-const {execFileSync} = require('child_process');
 const tap = require('./tap');
-const {Weir: Node, program} = require('./weir');
+const {Weir: Node} = require('./weir');
 
 const settings = (keep) => `namespace "v" { keep = ${keep} }`;
 const LASTING = settings('latest');
@@ -70,12 +69,6 @@ function wire(WebSocket, node) {
     return it;
 }
 
-function forgotten(node, channel) {
-    return tap.until(() => execFileSync(program,
-        ['log', path.join(node.dir, 'data'), channel, '--events'],
-        {stdio: 'pipe'}).length === 0, `the trim of ${channel}`);
-}
-
 module.exports = ({using, WebSocket}) => {
     const nodes = {};
     const at = (config, body) => async () => {
@@ -132,7 +125,7 @@ module.exports = ({using, WebSocket}) => {
             await got.expect([{a: 1, b: 2, c: 3}, 'a,b,c'], 'live');
             await link.offline(async () => {
                 await put('/v/reset', {b: null, d: 4});
-                await forgotten(node, '/v/reset/b');
+                await node.upkeep({gone: '/v/reset/b'});
             });
             await got.expect([{a: 1, c: 3, d: 4}, 'a,b,c,d'], 'live');
             assert.deepStrictEqual((await take(4)).map(brief),
@@ -160,7 +153,7 @@ module.exports = ({using, WebSocket}) => {
                 await put('/v/lag', {big: 'x'.repeat(200000)});
             }
             await put('/v/lag', {big: 3, gone: null});
-            await forgotten(node, '/v/lag/gone');
+            await node.upkeep({gone: '/v/lag/gone'});
             link.socket.resume();
             await tap.until(() => got.calls.includes('live'), 'the snapshot');
             assert.deepStrictEqual(got.calls.slice(-2),
