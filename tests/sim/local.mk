@@ -9,7 +9,7 @@ tests_sim_membership_sim_SOURCES = %D%/membership_sim.c \
 
 # Hubs, committers and shards on logs of disks that are simulated, and clients.
 SIM_CLUSTER = %D%/weir_sim
-EXTRA_DIST += tests/faults %D%/planted %D%/swarm %D%/tuned
+EXTRA_DIST += %D%/faults %D%/planted %D%/swarm %D%/tuned
 tests_sim_weir_sim_SOURCES = %D%/weir_sim.c \
 	%D%/cluster_access.c %D%/cluster_access.h \
 	%D%/cluster_base.c %D%/cluster_base.h \
@@ -93,11 +93,12 @@ swarm: $(SIM_CLUSTER)
 	  $(if $(JOBS),--jobs '$(JOBS)') $(if $(FIRST),--first '$(FIRST)') \
 	  $(if $(WITH),--with '$(WITH)')
 
-# Faults that the tests have to find; FAULTS: those with that in their names.
+# Faults that the tests have to find. The script explains FAULTS and SINCE.
 FAULTS =
 .PHONY: planted
 planted: $(SIM_CLUSTER) libtap.a
-	@$(AM_TESTS_ENVIRONMENT) FAULTS='$(FAULTS)' COMPILE='$(COMPILE)' \
+	@$(AM_TESTS_ENVIRONMENT) FAULTS='$(FAULTS)' SINCE='$(SINCE)' \
+	COMPILE='$(COMPILE)' \
 	LINK='$(CCLD) $(AM_CFLAGS) $(CFLAGS) $(AM_LDFLAGS) $(LDFLAGS)' \
 	OBJECTS='$(foreach t,$(UNIT_TESTS),$(t) $($(subst /,_,$(t))_OBJECTS);)' \
 	LIBRARIES='libtap.a $(LINK_PROGRAM) $(LIBS) $(TEST_LDFLAGS)' \
