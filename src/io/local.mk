@@ -105,6 +105,8 @@ libio_a_SOURCES = \
 	%D%/log/log_thread.h \
 	%D%/log/log_trimmer.c \
 	%D%/log/log_trimmer.h \
+	%D%/log/log_turn.c \
+	%D%/log/log_turn.h \
 	%D%/log/log_usage.c \
 	%D%/log/log_usage.h \
 	%D%/log/log_view.c \

@@ -3,7 +3,7 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "storage/log/log_state.h"
-#include "tests/fault/storm_pair.h"
+#include "tests/fault/storm.h"
 #include "tests/lib/log_fixture.h"
 
 #include <fcntl.h>
@@ -22,7 +22,7 @@ static void file_done(struct log_file *f)
     free(f->bytes);
 }
 
-static struct log_file read_file(struct pair *p, const char *name, size_t len)
+static struct log_file read_file(struct storm *p, const char *name, size_t len)
 {
     AUTO_FREE char *path = log_directory_path(p->log, name);
     struct log_file f = {open(path, O_RDWR | O_CLOEXEC), alloc_raw(len + 1), 0};
@@ -35,7 +35,7 @@ static struct log_file read_file(struct pair *p, const char *name, size_t len)
 }
 
 /* No commit is interrupted here, so LMDB never writes beyond its last page. */
-static struct log_file read_data(struct pair *p)
+static struct log_file read_data(struct storm *p)
 {
     struct log_file f = read_file(p, "data.mdb", log_grow_used(p->log));
 
@@ -43,54 +43,41 @@ static struct log_file read_data(struct pair *p)
     return f;
 }
 
-static void overwrite(struct pair *p, struct bytes old, const uint8_t *bytes)
-{
-    CLEANUP(file_done) struct log_file f = read_data(p);
-
-    for (const uint8_t *at = f.bytes;
-         (at = memmem(at, f.len - (size_t)(at - f.bytes), old.data, old.len)) !=
-         NULL;
-         at += old.len) {
-        tap_equal(pwrite(f.fd, bytes, old.len, at - f.bytes), old.len);
-    }
-}
-
 /* A restart forgets a damaged event that is pending or a partition's last, and
- * the model does not. So these stay intact. */
-void pair_damage(struct pair *p)
+ * no peer sends it again here. So these stay intact. */
+void storm_damage(struct storm *p)
 {
-    size_t count = p->disk.base.count > 0 && pair_below(p, 2) == 0
+    size_t count = p->disk.base.count > 0 && storm_below(p, 2) == 0
                        ? p->disk.base.count
-                       : pair_model_count(p);
+                       : storm_record_count(p);
     struct disk_record *r;
 
     if (!p->mix.damages || count == 0) {
         return;
     }
-    r = pair_model_at(p, pair_below(p, count));
+    r = storm_record_at(p, storm_below(p, count));
     if (r->damaged || r->sequence > vector_get(&p->visible, r->origin) ||
-        r->sequence == vector_get(&p->visible, p->origins[PAIR_PARTITION])) {
+        r->sequence == vector_get(&p->visible, p->origins[STORM_PARTITION])) {
         return;
     }
     tap_equal(log_flush_journal(p->log), 0);
-    disk_damage(r, splitmix_next(&p->random));
-    overwrite(p, p->records[r->place], r->bytes);
-    pair_event(p, r->sequence)->was_damaged = p->damaged = true;
+    disk_damage(&p->disk, r, splitmix_next(&p->random));
+    storm_event(p, r->sequence)->was_damaged = p->damaged = true;
 }
 
-static void count_texts(struct log_file f, unsigned copies[PAIR_EVENTS_MAX])
+static void count_texts(struct log_file f, unsigned copies[STORM_EVENTS_MAX])
 {
     const uint8_t *end = f.bytes + f.len;
 
     for (const uint8_t *at = f.bytes;
          (at = memchr(at, '#', (size_t)(end - at))) != NULL &&
-         end - at >= PAIR_TEXT_BYTES - 1;
+         end - at >= STORM_TEXT_BYTES - 1;
          at++) {
         char digits[5] = "";
         char *rest;
         size_t number = strtoul(memcpy(digits, at + 1, 4), &rest, 16);
 
-        if (rest == digits + 4 && number < PAIR_EVENTS_MAX &&
+        if (rest == digits + 4 && number < STORM_EVENTS_MAX &&
             memcmp(at + 5, digits, 4) == 0) {
             copies[number]++;
         }
@@ -100,36 +87,37 @@ static void count_texts(struct log_file f, unsigned copies[PAIR_EVENTS_MAX])
 
 /* A second copy of a record would outlive its later erasure, because a wipe
  * only visits the pages that have changed. */
-static void search_files(struct pair *p, bool allows_copies)
+static void search_files(struct storm *p, bool allows_copies)
 {
-    unsigned copies[PAIR_EVENTS_MAX] = {0};
+    unsigned copies[STORM_EVENTS_MAX] = {0};
 
     count_texts(read_data(p), copies);
     count_texts(read_file(p, "journal", p->log->journal.bytes), copies);
     for (size_t n = 0; n < p->event_count; n++) {
-        const struct pair_event *e = &p->events[n];
+        const struct storm_event *e = &p->events[n];
 
-        pair_expect(p,
-                    copies[n] == 0 || e->held_step + 1 >= p->wipe_step,
-                    "the text of a removed record stays in the files");
-        pair_expect(p,
-                    copies[n] <= 1 || allows_copies,
-                    "an old copy of a record stays in the files");
-        pair_expect(p,
-                    copies[n] > 0 || e->held_step + 1 < p->step ||
-                        e->was_damaged ||
-                        e->event->content.len < PAIR_TEXT_BYTES,
-                    "the text of a stored event is not in the files");
+        storm_expect(p,
+                     copies[n] == 0 || e->held_step + 1 >= p->wipe_step,
+                     "the text of a removed record stays in the files");
+        storm_expect(p,
+                     copies[n] <= 1 || allows_copies,
+                     "an old copy of a record stays in the files");
+        storm_expect(p,
+                     copies[n] > 0 || e->held_step + 1 < p->step ||
+                         e->was_damaged ||
+                         e->event->content.len < STORM_TEXT_BYTES,
+                     "the text of a stored event is not in the files");
     }
 }
 
 /* Some wipes pause, so that other steps run between their phases. */
-void pair_wipe(struct pair *p)
+void storm_wipe(struct storm *p)
 {
     bool allows_copies = true;
-    uint64_t steps = pair_below(p, 4) == 0 ? 1 + pair_below(p, 3) : UINT64_MAX;
+    uint64_t steps =
+        storm_below(p, 4) == 0 ? 1 + storm_below(p, 3) : UINT64_MAX;
 
-    if (p->wipe.phase == LOG_WIPE_DONE || pair_below(p, 4) == 0) {
+    if (p->wipe.phase == LOG_WIPE_DONE || storm_below(p, 4) == 0) {
         log_wipe_begin(p->log, &p->wipe);
         allows_copies = !p->rewritten;
         p->wipe_step = p->step;

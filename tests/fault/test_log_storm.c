@@ -2,8 +2,8 @@
 /* The real log under random operations, in an order that a seed chooses.
  *
  * The first case damages and repairs events, also while they wait for copies,
- * and looks for silent gaps. The second compares the log with the simulator's
- * model of it (storm_pair.h).
+ * and looks for silent gaps. The second runs every mechanism that removes or
+ * changes a record (storm.h).
  *
  * STORMS=N runs N seeds of each case. STORM=N runs one and prints its steps;
  * with both, the seeds begin at STORM. */
@@ -20,7 +20,7 @@
 #include "storage/log/log_window.h"
 #include "storage/log/record.h"
 #include "storage/upkeep/log_repair.h"
-#include "tests/fault/storm_pair.h"
+#include "tests/fault/storm.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/log_check.h"
 #include "tests/lib/log_fixture.h"
@@ -32,14 +32,14 @@
 #include <string.h>
 
 #define STORMS 100
-#define PAIR_STORMS 25
+#define UPKEEP_STORMS 25
 #define STEPS 60
 #define ORIGINS 2
 #define HOLES_MAX 8
 #define CONTENT_BYTES 100
 
 /* What the node knows of an origin, and what was found of it in the log. */
-struct storm_origin {
+struct run_origin {
     uint64_t origin;
     uint64_t base; /* its sequences follow this one, and are no other's */
     uint64_t shown;
@@ -49,17 +49,17 @@ struct storm_origin {
     uint64_t places[STEPS + 1]; /* from `base` on; 0: it is not whole */
 };
 
-struct storm {
+struct run {
     const char *dir;
     struct log *log;
     uint64_t random;
 
-    struct storm_origin origins[ORIGINS];
+    struct run_origin origins[ORIGINS];
     struct hole holes[HOLES_MAX]; /* that peers are asked for */
     size_t hole_count;
 };
 
-static uint64_t below(struct storm *s, uint64_t bound)
+static uint64_t below(struct run *s, uint64_t bound)
 {
     return splitmix_below(&s->random, bound);
 }
@@ -76,7 +76,7 @@ static bool note_place(uint64_t place,
                        const struct record *record,
                        void *context)
 {
-    struct storm_origin *o = context;
+    struct run_origin *o = context;
 
     if (record->origin == o->origin) {
         tap_check(fixture_whole(record));
@@ -85,17 +85,17 @@ static bool note_place(uint64_t place,
     return true;
 }
 
-static void look(struct storm *s, struct storm_origin *o)
+static void look(struct run *s, struct run_origin *o)
 {
     memset(o->places, 0, sizeof(o->places));
     tap_equal(log_read(s->log, 1, LOG_PAGE_BYTES_MAX, note_place, o, NULL), 0);
 }
 
-static void set_visible(struct storm *s)
+static void set_visible(struct run *s)
 {
     struct log_visible visible = {.place = s->log->last_place};
 
-    for (struct storm_origin *o = s->origins; o < s->origins + ORIGINS; o++) {
+    for (struct run_origin *o = s->origins; o < s->origins + ORIGINS; o++) {
         tap_check(vector_raise(&visible.vector, o->origin, o->shown));
     }
     tap_check(vector_raise(&visible.vector,
@@ -104,7 +104,7 @@ static void set_visible(struct storm *s)
     log_visible_set(s->log, &visible);
 }
 
-static void let_go(struct storm_origin *o)
+static void let_go(struct run_origin *o)
 {
     while (o->pending_count > 0) {
         event_unref(o->pending[--o->pending_count]);
@@ -112,12 +112,12 @@ static void let_go(struct storm_origin *o)
 }
 
 /* The next one that the log does not know to have had. */
-static uint64_t next_of(struct storm *s, const struct storm_origin *o)
+static uint64_t next_of(struct run *s, const struct run_origin *o)
 {
     return larger(log_seek_last(s->log, o->origin), o->base) + 1;
 }
 
-static void append(struct storm *s, struct storm_origin *o)
+static void append(struct run *s, struct run_origin *o)
 {
     struct event *event = event_of(o->origin, next_of(s, o));
 
@@ -125,12 +125,12 @@ static void append(struct storm *s, struct storm_origin *o)
     o->pending[o->pending_count++] = event;
 }
 
-static void skip(struct storm *s, struct storm_origin *o)
+static void skip(struct run *s, struct run_origin *o)
 {
     tap_equal(log_append_skip(s->log, o->origin, next_of(s, o), NULL), 0);
 }
 
-static void show(struct storm *s, struct storm_origin *o)
+static void show(struct run *s, struct run_origin *o)
 {
     if (o->pending_count > 0 && (o->deferred || below(s, 2) == 0)) {
         tap_equal(log_move(s->log, o->pending, o->pending_count, NULL), 0);
@@ -142,7 +142,7 @@ static void show(struct storm *s, struct storm_origin *o)
 
 /* In the content of a recent event or in its name. All of the content is looked
  * for: a part of it may be left over beside LMDB's own bytes. */
-static void damage(struct storm *s, struct storm_origin *o)
+static void damage(struct run *s, struct run_origin *o)
 {
     uint64_t sequence = next_of(s, o) - 1 - below(s, 4);
     char content[CONTENT_BYTES + 1] = "";
@@ -156,7 +156,7 @@ static void damage(struct storm *s, struct storm_origin *o)
 }
 
 /* Seldom, so many of a third origin that the next of the others have marks. */
-static void fill(struct storm *s, struct storm_origin *o)
+static void fill(struct run *s, struct run_origin *o)
 {
     (void)o;
     if (below(s, 4) == 0) {
@@ -167,7 +167,7 @@ static void fill(struct storm *s, struct storm_origin *o)
     }
 }
 
-static void find_holes(struct storm *s, struct storm_origin *o)
+static void find_holes(struct run *s, struct run_origin *o)
 {
     struct log_hole_walk walk = {0};
 
@@ -178,7 +178,7 @@ static void find_holes(struct storm *s, struct storm_origin *o)
 }
 
 /* Of a hole that may be stale by now, from a peer that lacks some. */
-static void repair(struct storm *s, struct storm_origin *o)
+static void repair(struct run *s, struct run_origin *o)
 {
     static uint8_t room[STEPS][2 * CONTENT_BYTES];
     struct bytes records[STEPS];
@@ -205,7 +205,7 @@ static void repair(struct storm *s, struct storm_origin *o)
     tap_check(log_repair(s->log, hole, records, count, NULL) >= 0);
 }
 
-static void trim(struct storm *s, struct storm_origin *o)
+static void trim(struct run *s, struct run_origin *o)
 {
     (void)o;
     tap_check(
@@ -214,7 +214,7 @@ static void trim(struct storm *s, struct storm_origin *o)
 }
 
 /* What was shown and not saved as that is pending again. */
-static void restart(struct storm *s, struct storm_origin *o)
+static void restart(struct run *s, struct run_origin *o)
 {
     struct log_visible visible;
 
@@ -238,7 +238,7 @@ static void restart(struct storm *s, struct storm_origin *o)
 
 /* Who has all but one event and those behind it comes to that, or is told that
  * it is gone, or comes by damage. */
-static void expect_no_silent_gap(struct storm *s, struct storm_origin *o)
+static void expect_no_silent_gap(struct run *s, struct run_origin *o)
 {
     struct log_visible visible;
     struct vector *has = &visible.vector;
@@ -260,10 +260,10 @@ static void expect_no_silent_gap(struct storm *s, struct storm_origin *o)
     }
 }
 
-static void tell(struct storm *s, const char *step)
+static void tell(struct run *s, const char *step)
 {
     printf("# %-10s", step);
-    for (struct storm_origin *o = s->origins; o < s->origins + ORIGINS; o++) {
+    for (struct run_origin *o = s->origins; o < s->origins + ORIGINS; o++) {
         look(s, o);
         printf(" | had %" PRIu64 " shown %" PRIu64 " low %" PRIu64 ":",
                log_seek_last(s->log, o->origin),
@@ -288,9 +288,9 @@ static void tell(struct storm *s, const char *step)
 #name, name \
     }
 
-static const struct storm_step {
+static const struct run_step {
     const char *name;
-    void (*take)(struct storm *s, struct storm_origin *o);
+    void (*take)(struct run *s, struct run_origin *o);
 } steps[] = {
     STEP(append),
     STEP(append),
@@ -312,16 +312,16 @@ static const struct storm_step {
 
 static void storm(uint64_t seed, bool tells)
 {
-    struct storm s = {.dir = fixture_dir(),
-                      .random = seed,
-                      .origins = {{.origin = 0x2461, .base = 100},
-                                  {.origin = 0x3691, .base = 200}}};
+    struct run s = {.dir = fixture_dir(),
+                    .random = seed,
+                    .origins = {{.origin = 0x2461, .base = 100},
+                                {.origin = 0x3691, .base = 200}}};
     char path[320];
 
     s.log = fixture_open_small(s.dir);
     set_visible(&s);
     for (unsigned n = 0; n < STEPS; n++) {
-        const struct storm_step *step =
+        const struct run_step *step =
             &steps[below(&s, sizeof(steps) / sizeof(steps[0]))];
 
         step->take(&s, &s.origins[below(&s, 3) == 0]);
@@ -367,10 +367,10 @@ TAP_CASE(each_origin_stays_in_order_and_no_gap_is_silent)
     (void)run_seeds(storm, STORMS);
 }
 
-TAP_CASE(the_log_agrees_with_its_model)
+TAP_CASE(upkeep_takes_only_what_it_may_and_readers_are_told)
 {
-    bool regular = run_seeds(pair_storm, PAIR_STORMS);
-    bool all_ran = pair_report();
+    bool regular = run_seeds(storm_run, UPKEEP_STORMS);
+    bool all_ran = storm_report();
 
     tap_check(all_ran || !regular);
 }

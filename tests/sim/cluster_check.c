@@ -440,7 +440,7 @@ static void scan(struct check *c, size_t node)
 
     c->scan_count++;
 
-    disk_read(d, c->scanned_place[node] + 1, SIZE_MAX, meet_record, &scan);
+    disk_read(d, c->scanned_place[node] + 1, meet_record, &scan);
     c->scanned_place[node] = d->last_place;
     vector_merge(&c->ever[node], &d->have);
 }

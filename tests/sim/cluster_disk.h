@@ -1,140 +1,113 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A node's disk in simulated time: what storage/log keeps, with the same
- * answers, in memory. It can be full, fail a sync, flip bits, and be set back
- * to a copy of it. What was appended is on it; what is visible is kept with the
- * next append only, and the low-water marks are found anew when it is opened,
- * as by the real one. tests/fault/storm_pair.h compares the two, and lists
- * where they differ. */
+/* A simulated node's disk: a real log (storage/log/log.h) on a volume in
+ * memory, and the checker's view of it.
+ *
+ * The view is a copy of the stored records. It also knows what each damaged
+ * record was, and stays readable while the node is down. Taking it does not
+ * make the log notice damage. */
 #ifndef TESTS_SIM_CLUSTER_DISK_H
 #define TESTS_SIM_CLUSTER_DISK_H
 
 #include "base/buffer.h"
 #include "cluster/issuers/issuer_set.h"
 #include "cluster/replication/replication.h"
-#include "src/node/commit/commit.h"
-#include "storage/index/duplicates.h"
-#include "storage/index/log_taken.h"
 #include "storage/log/log.h"
-#include "storage/log/log_placeholder.h"
-#include "tests/sim/cluster_names.h"
+#include "tests/sim/cluster_volume.h"
 
 #define DISK_CHANNEL_BYTES_MAX 64
 
+/* A damaged record keeps the fields that it had; only `bytes` changes. */
 struct disk_record {
     uint64_t place;
     uint64_t origin;
     uint64_t sequence;
     uint64_t predecessor;
     size_t len;
-    size_t weight;  /* record_weight(), which the index counts */
-    uint8_t *bytes; /* as storage/log/record has it */
-    bool damaged;
-    bool nameless;         /* and was when the disk was opened */
-    bool named;            /* what it says of its name is true */
+    uint8_t *bytes;
     uint64_t mended_after; /* the disk's last place when it was mended; or 0 */
+    uint64_t key_digest;   /* 0: it has no key */
+    bool damaged;
     bool end;
-    bool gone; /* a stand-in */
+    bool gone;     /* a stand-in */
+    uint8_t blank; /* enum event_blank */
     uint8_t channel_len;
-    char channel[DISK_CHANNEL_BYTES_MAX]; /* of what it was, if damaged */
-    uint8_t blank;                        /* enum event_blank */
-    uint64_t key_digest;                  /* 0: it has no key */
+    char channel[DISK_CHANNEL_BYTES_MAX];
 };
 
-/* See cluster_base.h. */
+/* The values that trimming has passed (storage/upkeep/log_latest.h). */
 struct disk_base {
-    struct disk_record *records; /* by place */
+    struct disk_record *records; /* the disk's other records follow them */
     size_t count;
-    uint64_t version;      /* index_latest_version(), as saved */
-    bool any_gone;         /* the disk has had a stand-in */
-    struct vector removed; /* as log_removed_forgotten() */
-    struct vector lost;    /* as log_removed_lost() */
-
-    /* Of who has it open. */
-    void (*forgets)(void *context, const struct disk_record *removal);
-    void *context;
-    struct vector forgotten; /* up to there, a removal may be missing */
-    struct vector evicted;   /* and any event, as stand-ins of peers say */
-    uint64_t removals_from;  /* those before this place may be forgotten */
-    struct vector members;   /* the disk's `expected` when that place was set */
+    struct vector removed; /* log_removed_forgotten() */
+    struct vector evicted; /* the last stand-ins for retained events */
+    struct vector members; /* that the node knew when it last settled */
 };
 
-enum disk_fault {
-    DISK_GOOD,
-    DISK_FULL,
-    DISK_FAILS_BEFORE, /* a sync fails and nothing of it is there */
-    DISK_FAILS_AFTER,  /* it fails and all of it is */
-};
+/* A record has changed, or has left if `now` is NULL. */
+typedef void disk_change(void *context,
+                         const struct disk_record *before,
+                         const struct disk_record *now);
 
 struct disk {
     uint64_t identity;
-    struct disk_record *room;
-    struct disk_record *records; /* in it, by place */
+    struct volume volume;
+    enum disk_fault fault;
+    struct log *log;   /* NULL: the node is down */
+    size_t window_max; /* the node trims the records beyond so many */
+
+    /* The view, as of the last disk_refresh(). */
+    struct disk_record *records; /* by place */
     size_t count;
-    size_t capacity;
+    size_t capacity; /* with the base */
     struct disk_base base;
+    uint64_t transaction; /* LMDB's last */
     uint64_t last_place;
+    uint64_t reserved;
     struct vector have;
-    bool visible_saved;
-    struct vector kept; /* what was visible */
-    struct log_taken taken;
-    uint64_t reserved;     /* names that may have been given away */
-    struct vector damaged; /* up to there, events left damaged or skipped */
-    struct vector skipped; /* the last skip of each origin */
-    struct disk_names gone;
+    struct vector low;
+    struct vector damaged; /* up to there, records have left damaged */
+    struct log_visible visible;
+    bool any_gone; /* it has had a stand-in */
+
+    /* The node's other files. */
     struct buffer registry; /* its news */
     struct issuer_set issuers;
     bool names_stolen;    /* the configuration that was there last; see */
     bool withdrew_stolen; /* cluster_issuers.c */
-
-    /* Of who has it open. */
-    struct index *index;
-    struct duplicates duplicates;
-    struct vector low;
-    struct vector nameless; /* up to there, whose events have gone is unknown */
-    struct vector expected; /* origins of which events may come */
-    struct log_visible visible;
-    struct log_placeholder_names awaited;
-    uint64_t reserve; /* with the next append */
-    enum disk_fault fault;
-    size_t window_max;                /* events */
-    const struct log_window *windows; /* of channels */
-    size_t window_count;
-    uint64_t random;
 };
 
-/* `windows` stay the caller's. */
-void disk_init(struct disk *d,
-               uint64_t identity,
-               size_t window_max,
-               const struct log_window *windows,
-               size_t window_count);
+void disk_init(struct disk *d, uint64_t identity, size_t window_max);
 void disk_done(struct disk *d);
+
+/* The copy is what a crash would leave. */
 void disk_copy(struct disk *to, const struct disk *from);
 
-/* Read it as after a start. */
-void disk_open(struct disk *d);
+/* Open the log, which ends the fault; and close it as a crash does. */
+void disk_open(struct disk *d, uint64_t seed);
+void disk_close(struct disk *d);
 
-/* `d` behind the functions that the committer, and replication, want. */
-struct commit_log disk_commit_log(struct disk *d);
-uint64_t disk_seek(struct disk *d, const struct vector *after);
+/* Update the view from the open log, and then report each change. */
+void disk_refresh(struct disk *d, disk_change *changed, void *context);
 
-/* Visit whole records from place `from` on, also of the base; `visit` as for
- * replication. */
-void disk_read(struct disk *d,
+/* Flip a bit of an intact record. */
+void disk_damage(struct disk *d, struct disk_record *r, uint64_t random);
+
+/* The same with a random one behind the base. In half of the cases the log
+ * notices it at once. NULL: the chosen one is damaged already. */
+const struct disk_record *disk_flip(struct disk *d, uint64_t random);
+
+/* Make the open log read its damaged records, so that it knows of them. */
+void disk_reveal(struct disk *d);
+
+/* Whether the log of that node has too few rows to name the channels of all
+ * deleted events (storage/log/log_gone.h). */
+bool names_overflow(uint64_t identity);
+
+/* Visit the intact records from place `from` on, also those of the base. */
+void disk_read(const struct disk *d,
                uint64_t from,
-               size_t bytes_max,
                bool (*visit)(void *visitor, const struct replication_record *r),
                void *visitor);
-
-void disk_show_now(const struct disk *d, struct log_visible *ret);
-
-/* As log_find_is_duplicate(). */
-bool disk_is_duplicate(const struct disk *d,
-                       uint64_t place,
-                       const struct vector *after);
-
-/* Know an origin of which no event has come yet. */
-void disk_expect(struct disk *d, uint64_t origin);
 
 /* The first record at `place` or behind it, by its index. */
 size_t disk_find_place(const struct disk *d, uint64_t place);
@@ -155,34 +128,15 @@ bool disk_holds(const struct disk *d, uint64_t origin, uint64_t sequence);
 /* Whether a stand-in has taken that event's place. */
 bool disk_stands_in(const struct disk *d, uint64_t origin, uint64_t sequence);
 
-/* Drop the oldest beyond the window, or move them to the base. */
-void disk_trim(struct disk *d);
+/* NULL: the base has no record there. */
+const struct disk_record *base_find(const struct disk *d, uint64_t place);
 
-/* The same with the oldest `count` records, and without a sweep. */
-void disk_trim_head(struct disk *d, size_t count);
+/* The event's intact record, in the base or behind it; or NULL. */
+const struct disk_record *base_intact(const struct disk *d,
+                                      uint64_t origin,
+                                      uint64_t sequence);
 
-/* Delete a record, or replace it with a stand-in. They let a test follow the
- * real log where the simulator has no such mechanism. */
-void disk_delete(struct disk *d, struct disk_record *r);
-void disk_replace(struct disk *d,
-                  struct disk_record *r,
-                  const struct record *stand_in);
-
-/* `r`, which is damaged, is that record from now on. */
-void disk_mend(struct disk *d,
-               struct disk_record *r,
-               const struct record *record);
-
-/* Take the content and the key from a whole record. */
-void disk_blank(struct disk_record *r, enum event_blank blank);
-
-/* Of a whole record, whose checksum cluster_check has looked at once. */
-struct bytes disk_content(const struct disk_record *r);
-
-/* Flip a bit of an intact record. */
-void disk_damage(struct disk_record *r, uint64_t random);
-
-/* The same with a random one behind the base; NULL when there is none. */
-const struct disk_record *disk_flip(struct disk *d, uint64_t random);
+/* Whether it has a damaged one. */
+bool base_has_damaged(const struct disk *d, uint64_t origin, uint64_t sequence);
 
 #endif

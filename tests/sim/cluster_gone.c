@@ -9,7 +9,6 @@
 #include "base/larger.h"
 #include "proto/json/json_value.h"
 #include "src/node/monitor/survey/survey_tally.h"
-#include "tests/sim/cluster_base.h"
 #include "tests/sim/cluster_excuse.h"
 
 #include <inttypes.h>

@@ -5,7 +5,6 @@
 
 #include "base/larger.h"
 #include "base/splitmix.h"
-#include "tests/sim/cluster_base.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_gone.h"
 

@@ -193,12 +193,14 @@ static void take_message(struct sim_reader *r, struct bytes text)
     }
 }
 
-/* A page of older events waits for those that its cursor covers. */
+/* A page of older events waits for those that its cursor covers, but not in a
+ * node that is leaving. */
 static bool has_waited(const struct sim_reader *r)
 {
     return r->kind == READER_BACKWARDS &&
            !vector_covers(&r->shown, &r->view.at) &&
-           r->view.check->world->now_ms >= r->view.asked_ms + LAG_WAIT_MS;
+           (r->client.socket->other->drained ||
+            r->view.check->world->now_ms >= r->view.asked_ms + LAG_WAIT_MS);
 }
 
 /* The cursor may be of a machine that is lost or out of reach. A node gives up

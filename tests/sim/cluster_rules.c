@@ -199,7 +199,10 @@ static void put_source(const struct world *w, struct catalog *catalog)
 
 /* A real process has no snapshot of the previous one. Passing it here has the
  * checks of the cluster cover what the compiler reuses. */
-static void compile(struct world *w, struct world_node *n)
+static struct config_snapshot *compile_rules(
+    const struct world *w,
+    const struct world_namespace *namespaces,
+    struct config_snapshot *previous)
 {
     const struct resource api = {
         .kind = RESOURCE_API,
@@ -211,22 +214,56 @@ static void compile(struct world *w, struct world_node *n)
                            "\"settings\":{\"cors.allowed_origins\":[],"
                            "\"auth.oidc\":{\"p\":" PROVIDER "}}}")};
     CLEANUP(catalog_done) struct catalog catalog = {0};
-    struct config_snapshot *previous = n->compiled;
-    AUTO_FREE struct log_window *windows = NULL;
+    struct config_snapshot *compiled;
 
     for (size_t i = 0; i < namespace_count(w); i++) {
-        put_namespace(w, &n->namespaces[i], i >= WORLD_NAMESPACES, &catalog);
+        put_namespace(w, &namespaces[i], i >= WORLD_NAMESPACES, &catalog);
     }
     if (w->config_node.engine_count > 0) {
         put_source(w, &catalog);
     }
     (void)catalog_put(&catalog, &api);
-    n->compiled = config_compile(&catalog, &w->config_node, previous);
+    compiled = config_compile(&catalog, &w->config_node, previous);
+    check(compiled->error_count == 0);
+    return compiled;
+}
+
+static void compile(struct world *w, struct world_node *n)
+{
+    struct config_snapshot *previous = n->compiled;
+
+    n->compiled = compile_rules(w, n->namespaces, previous);
     config_snapshot_unref(previous);
-    windows = config_snapshot_windows(n->compiled, &n->window_count);
-    check(n->compiled->error_count == 0 &&
-          n->window_count == namespace_count(w) + w->config_node.engine_count);
-    memcpy(n->windows, windows, n->window_count * sizeof(*windows));
+}
+
+struct log_window scrub_window(struct registry *r)
+{
+    const struct world_namespace *space = &world_namespaces[SCRUB_NAMESPACE];
+    CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(uint64_t)};
+    struct log_window w = {.name_space = bytes_text(space->name),
+                           .channel = {.events_max = space->window_max,
+                                       .bytes_max = INDEX_UNLIMITED},
+                           .age_max_ms = INDEX_UNLIMITED};
+
+    if (registry_get(r, SCRUB_WINDOW_KEY, &value) != 0) {
+        struct bytes rest = buffer_view(&value);
+
+        check(bytes_take_u64(&rest, &w.channel.events_max));
+    }
+    return w;
+}
+
+struct config_snapshot *world_rules_for_log(struct world_node *n)
+{
+    struct world_namespace namespaces[WORLD_ALL_NAMESPACES];
+
+    memcpy(namespaces, n->namespaces, sizeof(namespaces));
+    if (n->world->erases) {
+        namespaces[SCRUB_NAMESPACE].window_max =
+            scrub_window(n->registry).channel.events_max;
+    }
+    n->scrub.window_max = namespaces[SCRUB_NAMESPACE].window_max;
+    return compile_rules(n->world, namespaces, n->compiled);
 }
 
 void world_rules_add_source(struct world *w)

@@ -80,11 +80,10 @@ static void on_taken(void *context, const struct list *publishes)
     check_requests(&sim->check, publishes);
 }
 
-static void on_stored(void *context, size_t node, int rc)
+static void on_stored(void *context, size_t node)
 {
     struct sim *sim = context;
 
-    (void)rc;
     check_stored(&sim->check, node);
 }
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether all have come to rest, and have the same. */
-#include "tests/sim/cluster_base.h"
 #include "tests/sim/cluster_excuse.h"
-#include "tests/sim/cluster_mend.h"
+#include "tests/sim/cluster_store.h"
 #include "tests/sim/cluster_view.h"
 
 #include <inttypes.h>
@@ -80,47 +79,73 @@ static const struct disk_record *missing(const struct disk *a,
     return NULL;
 }
 
-/* A blank record fits only where the damage has spared the name. */
-static bool is_sent_blank(struct disk *d, const struct disk_record *r)
+/* Whether a damaged event is still in the log's window, and at a place in its
+ * origin's order. A move of the events around it can leave it behind. */
+static bool has_place(const struct disk *d, const struct disk_record *r)
 {
-    struct record record;
+    bool fits = !r->gone && (r->sequence > vector_get(&d->low, r->origin) ||
+                             record_is_placeholder(bytes_of(r->bytes, r->len)));
 
-    return record_decode(bytes_of(r->bytes, r->len), &record) == 0 &&
-           base_is_removed(d, r->place, &record);
+    for (const struct disk_record *o = d->records;
+         fits && o < d->records + d->count;
+         o++) {
+        fits = o == r || o->origin != r->origin ||
+               (o < r ? o->sequence < r->sequence : o->sequence > r->sequence);
+    }
+    return fits;
 }
 
-/* Whether `from` has what a hole lacks. */
-static bool can_fill(struct disk *d, const struct hole *hole, struct disk *from)
+struct search {
+    const struct disk_record *damaged;
+    bool fits;
+};
+
+static bool try_copy(void *context, const struct replication_record *copy)
 {
-    for (size_t i = 0; i < from->count; i++) {
-        if (mend_fits(d, hole, &from->records[i]) &&
-            !excuse_harm(AFTER_DAMAGE,
-                         is_sent_blank(from, &from->records[i]),
-                         "no peer has the content of a damaged record")) {
-            return true;
+    struct search *s = context;
+    struct record record;
+
+    s->fits = record_decode(copy->bytes, &record) == 0 &&
+              record_may_replace(bytes_of(s->damaged->bytes, s->damaged->len),
+                                 &record);
+    return false;
+}
+
+/* A peer may send its copy blank, which fits only if the name is undamaged. */
+static bool any_can_repair(struct world *w, const struct disk_record *r)
+{
+    struct search s = {.damaged = r};
+
+    for (size_t i = 0; !s.fits && i < w->count; i++) {
+        struct world_node *n = &w->nodes[i];
+
+        if (disk_holds(&n->disk, r->origin, r->sequence)) {
+            store_enter(n);
+            (void)store_replication(n).read(
+                &n->store->peers,
+                disk_place(&n->disk, r->origin, r->sequence),
+                1,
+                try_copy,
+                &s);
         }
     }
-    return false;
+    return s.fits;
 }
 
 static bool all_mended(struct check *c, char ret[CHECK_TEXT_BYTES])
 {
-    struct world_node *nodes = c->world->nodes;
-    struct hole holes[REPLICATION_HOLES_MAX];
-
     for (size_t i = 0; i < c->world->count; i++) {
-        size_t count = mend_holes(&nodes[i].disk, holes, REPLICATION_HOLES_MAX);
+        const struct disk *d = &c->world->nodes[i].disk;
 
-        for (size_t n = 0; n < count; n++) {
-            for (size_t k = 0; k < c->world->count; k++) {
-                if (can_fill(&nodes[i].disk, &holes[n], &nodes[k].disk)) {
-                    return UNSETTLED("node %zu lacks what node %zu has of "
-                                     "%" PRIx64 " up to %" PRIx64,
-                                     i,
-                                     k,
-                                     holes[n].origin,
-                                     holes[n].until);
-                }
+        for (size_t k = 0; k < d->count; k++) {
+            const struct disk_record *r = &d->records[k];
+
+            if (r->damaged && has_place(d, r) && any_can_repair(c->world, r)) {
+                return UNSETTLED("node %zu has not repaired %" PRIx64
+                                 "/%" PRIx64 ", which a peer has",
+                                 i,
+                                 r->origin,
+                                 r->sequence);
             }
         }
     }

@@ -7,9 +7,10 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/splitmix.h"
+#include "src/io/log/log_view.h"
 #include "tests/lib/resume_disk.h"
-#include "tests/sim/cluster_pages.h"
 #include "tests/sim/cluster_source.h"
+#include "tests/sim/cluster_store.h"
 #include "tests/sim/cluster_survey.h"
 #include "tests/sim/cluster_world.h"
 
@@ -20,6 +21,10 @@
 #define PAGES_PER_TURN 4 /* of the log */
 #define OUTPUT_BYTES_MAX (16 * 1024)
 #define HISTORY_BYTES_MAX (64 * 1024)
+
+/* Pages are short, so that most replays have several. */
+static const struct log_view_limits page_limits = {
+    .bytes_max = 4096, .places_max = 16, .jump_min = 2};
 
 static void plan_turn(struct world *w,
                       struct world_node *n,
@@ -97,12 +102,12 @@ void world_shards_begin(struct world *w, struct world_node *n)
                                  .source_count = n->compiled->source_count};
     for (size_t i = 0; i < WORLD_SHARDS; i++) {
         struct world_shard *s = &n->shards[i];
-        struct log_visible visible;
         struct shard_options options = {
             .index = (uint32_t)i,
             .seed = splitmix_next(&w->random),
             .random_seed = splitmix_next(&w->random),
-            .lookup = pages_lookup(&n->disk),
+            .last_place = n->walked_place,
+            .lookup = log_view_lookup(n->disk.log),
             .cluster = {.context = n,
                         .ends_before = sim_source_ends_before,
                         .show = show_cluster,
@@ -123,8 +128,6 @@ void world_shards_begin(struct world *w, struct world_node *n)
             .compression = true,
         };
 
-        disk_show_now(&n->disk, &visible);
-        options.last_place = visible.place;
         *s = (struct world_shard){.turn_ms = MOMENT_NEVER,
                                   .tick_ms = MOMENT_NEVER};
         s->shard = shard_new(&options);
@@ -166,7 +169,7 @@ void world_shard_mail(struct world *w,
         s->mail_capacity = 2 * s->mail_capacity + 16;
         s->mail = alloc_resize(s->mail, s->mail_capacity * sizeof(s->mail[0]));
     }
-    s->mail[s->mail_count++] = batch_ref(batch);
+    s->mail[s->mail_count++] = batch;
     plan_turn(w, n, shard, w->now_ms + world_below(w, MAIL_MS_MAX));
 }
 
@@ -275,7 +278,7 @@ static bool read_pages(struct world *w,
     size_t count = 0;
 
     while (count < PAGES_PER_TURN && shard_next_page(shard, &request)) {
-        pages_read(&n->disk, &request, &w->page);
+        log_view_read_within(n->disk.log, page_limits, &request, &w->page);
         w->watcher.page(w->watcher.context, n->index, &w->page);
         (void)shard_page_read(shard, world_moment(w, n->index), &w->page);
         count++;
@@ -322,8 +325,8 @@ void world_shard_turn(struct world *w, struct world_node *n, size_t shard)
     shard_take_publishes(core, &publishes);
     if (!list_empty(&publishes)) {
         w->watcher.taken(w->watcher.context, &publishes);
-        list_splice_back(&n->publishes, &publishes);
-        world_node_plan_turn(w, n->index, w->now_ms);
+        log_inbox_publish(n->store->peers.inbox, &publishes);
+        store_wake(n);
     }
     plan_tick(w, n, shard);
 }

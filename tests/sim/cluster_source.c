@@ -5,9 +5,10 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "base/splitmix.h"
+#include "src/io/log/log_locate.h"
 #include "src/node/source/source_due.h"
 #include "tests/sim/cluster_excuse.h"
-#include "tests/sim/cluster_pages.h"
+#include "tests/sim/cluster_store.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -39,30 +40,23 @@ static uint64_t last(void *context, uint64_t origin)
 {
     const struct sim_source_node *n = context;
 
-    return vector_get(&n->node->disk.have, origin);
+    return log_seek_last(n->node->disk.log, origin);
 }
 
 static struct event *last_event(void *context, uint64_t origin)
 {
     const struct disk *d = &((struct sim_source_node *)context)->node->disk;
+    struct event *event;
 
-    for (size_t i = d->count; i-- > 0;) {
-        const struct disk_record *r = &d->records[i];
-        struct record record;
-
-        if (r->origin == origin && !r->damaged) {
-            check(record_decode(bytes_of(r->bytes, r->len), &record) == 0);
-            return r->gone ? NULL : record_event_new(&record);
-        }
-    }
-    return NULL;
+    return log_seek_last_event(d->log, origin, &event, NULL) == 0 ? event
+                                                                  : NULL;
 }
 
 static struct event *record_at(void *context, struct vector_entry name)
 {
     struct disk *d = &((struct sim_source_node *)context)->node->disk;
 
-    return pages_lookup(d).record(d, name);
+    return log_locate_record(d->log, name);
 }
 
 bool sim_source_ends_before(void *context,
@@ -87,7 +81,6 @@ bool sim_source_ends_before(void *context,
 static void store(void *context, struct batch *batch)
 {
     struct sim_source_node *n = context;
-    struct world *w = n->node->world;
     const struct model_partition *p =
         &n->all->topic[partition_of(n->all, batch->origin)];
     uint64_t from = event_number(batch->skip_from);
@@ -98,11 +91,11 @@ static void store(void *context, struct batch *batch)
                     "node %zu skips what the engine has, or breaks a chain",
                     n->node->index);
     }
-    list_push_back(&n->node->batches, &batch->node);
-    world_node_plan_turn(w, n->node->index, w->now_ms);
+    log_inbox_store(n->node->store->peers.inbox, batch);
+    store_wake(n->node);
 }
 
-static void send(void *context, const struct engine_frame *frame)
+static void send_frame(void *context, const struct engine_frame *frame)
 {
     model_program_receive(&((struct sim_source_node *)context)->program, frame);
 }
@@ -207,7 +200,7 @@ static void begin_reader(struct sim_source_node *n, struct moment now)
                                                  .last = last,
                                                  .last_event = last_event,
                                                  .store = store,
-                                                 .send = send,
+                                                 .send = send_frame,
                                                  .tell = tell,
                                                  .record = record_at},
                                         .rules = n->node->compiled->sources[0],

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/splitmix.h"
+#include "tests/sim/cluster_store.h"
 #include "tests/sim/sim_address.h"
 
 #include <inttypes.h>
@@ -127,9 +128,8 @@ static void give_disk(struct world *w, struct world_node *n)
 {
     disk_init(&n->disk,
               n->identity,
-              60 + world_below(w, 600) + (w->fails_over ? FAILOVER_RECORDS : 0),
-              n->windows,
-              n->window_count);
+              60 + world_below(w, 600) +
+                  (w->fails_over ? FAILOVER_RECORDS : 0));
     n->has_disk = true;
 }
 
@@ -233,7 +233,7 @@ void world_crash(struct world *w, size_t node, bool power)
             }
         }
     }
-    world_node_interrupt(w, node);
+    store_interrupt(&w->nodes[node]);
     world_node_end(w, node);
     w->watcher.stopped(w->watcher.context, node);
 }
@@ -362,6 +362,7 @@ void world_heal(struct world *w)
             (int64_t)w->settings.clock_apart_ms_max / 4;
         w->nodes[i].paused_until_ms = 0;
         w->nodes[i].disk.fault = DISK_GOOD;
+        disk_reveal(&w->nodes[i].disk);
     }
 }
 
@@ -498,6 +499,7 @@ static struct net_socket *open_socket(struct world *w,
                    world_below(w, w->faults.socket_bytes_max);
     s->open = true;
     in->socket = s;
+    store_enter(&w->nodes[node]);
     hub_step(w->nodes[node].hub, world_moment(w, node), in);
     s->link = in->link;
     if (s->link == NULL) {
@@ -557,6 +559,7 @@ static void give_room(struct world *w, struct net_socket *s)
     }
     s->wants_room = false;
     if (s->role == NET_HUB) {
+        store_enter(&w->nodes[s->node]);
         hub_link_writable(w->nodes[s->node].hub, s->link);
         world_node_settle(w, s->node);
     } else {
@@ -683,7 +686,7 @@ static void take_turn(struct world *w, const struct net_event *event)
 
     if (n->turn_ms <= event->at_ms && !n->storing) {
         n->turn_ms = MOMENT_NEVER;
-        world_node_turn(w, event->node);
+        store_take(n);
     }
 }
 
@@ -766,7 +769,7 @@ static void happen(struct world *w, struct net_event *event)
         break;
     case NET_STORED:
         if (!is_for_nobody(w, event)) {
-            world_node_stored(w, event->node);
+            store_complete(&w->nodes[event->node]);
         }
         break;
     case NET_SHARD:

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A whole cluster in one process and in simulated time: real hubs, committers
+/* A whole cluster in one process and in simulated time: real hubs, logs
  * and shards on disks of cluster_disk, over a network of cluster_net. All of it
  * follows from one seed.
  *
@@ -13,11 +13,13 @@
 
 #include "base/buffer.h"
 #include "base/container/list.h"
+#include "cluster/hub/hub.h"
 #include "src/config/compile/config_compile.h"
+#include "src/node/erasure/erasure_copies.h"
+#include "src/node/erasure/floor.h"
 #include "src/node/shard/shard.h"
 #include "tests/sim/cluster_disk.h"
 #include "tests/sim/cluster_net.h"
-#include "tests/sim/cluster_scrub.h"
 
 #define WORLD_NODES_MAX 7
 #define WORLD_WALL_MS UINT64_C(1700000000000) /* at the beginning */
@@ -67,6 +69,18 @@ struct world_distance {
     bool whole_writes; /* a short one blocks its link for a one-way trip */
 };
 
+/* In a world that `erases`, the window of this namespace is the cluster's. The
+ * registry has it under this key, as a u64, in place of a catalog. */
+#define SCRUB_NAMESPACE 3
+#define SCRUB_WINDOW_KEY "window"
+
+/* What a process's log has applied. */
+struct scrub {
+    struct erasure_progress progress;
+    uint64_t floors_edition; /* of the registry */
+    uint64_t window_max;     /* of SCRUB_NAMESPACE */
+};
+
 struct survey_tally;
 struct world;
 
@@ -106,10 +120,8 @@ struct world_node {
     struct world_namespace namespaces[WORLD_ALL_NAMESPACES]; /* as configured */
     struct config_snapshot *compiled; /* from those; outlives the process */
     struct config_snapshot config;    /* borrows that, and adds the sink */
-    struct log_window windows[WORLD_ALL_NAMESPACES + 1]; /* and a source's */
-    size_t window_count;
     struct hub *hub;
-    struct commit *commit;
+    struct store *store;          /* cluster_store.h */
     struct source_reader *reader; /* cluster_source.c's; or NULL */
     struct registry *registry;
     struct roster *roster;
@@ -129,14 +141,8 @@ struct world_node {
     bool drains;
     uint64_t tick_ms; /* that is planned */
     uint64_t turn_ms;
-    bool storing;          /* a turn is not on the disk yet */
-    struct list publishes; /* for the log thread */
-    struct list batches;
-    struct list mends;  /* of struct log_mend */
-    uint64_t repair_ms; /* when holes are looked for again */
-    bool state_changed;
+    bool storing; /* a turn is not on the disk yet */
     struct hub_state state;
-    bool order_changed;
     struct order_state order;
     struct hub_state told; /* to the committer */
     struct vector walked;  /* what the shards have been given */
@@ -153,7 +159,7 @@ struct world_watcher {
     void (*stopped)(void *context, size_t node);
     void (*state)(void *context, size_t node);
     void (*taken)(void *context, const struct list *publishes);
-    void (*stored)(void *context, size_t node, int rc);
+    void (*stored)(void *context, size_t node);
     void (*trimmed)(void *context, size_t node);
     void (*batch)(void *context, size_t node, struct batch *batch);
     void (*skipped)(void *context,
@@ -259,17 +265,13 @@ void world_run(struct world *w, uint64_t until_ms);
 
 struct moment world_moment(const struct world *w, size_t node);
 
-/* cluster_node.c: one node's hub and log thread. `in` is stepped, and all that
+/* cluster_node.c: one node's hub. `in` is stepped, and all that
  * the hub then wants is done. */
 void world_node_step(struct world *w, size_t node, struct hub_input *in);
 void world_node_settle(struct world *w, size_t node);
 void world_node_begin(struct world *w, size_t node, bool joins);
 void world_node_end(struct world *w, size_t node);
 void world_node_keep(struct world_node *n); /* its registry */
-void world_node_turn(struct world *w, size_t node);
-void world_node_stored(struct world *w, size_t node);
-void world_node_interrupt(struct world *w, size_t node);
-void world_node_plan_turn(struct world *w, size_t node, uint64_t at_ms);
 
 /* cluster_shard.c */
 void world_shards_begin(struct world *w, struct world_node *n);
@@ -279,7 +281,7 @@ void world_shards_drain(struct world *w, struct world_node *n);
 void world_shard_mail(struct world *w,
                       struct world_node *n,
                       size_t shard,
-                      struct batch *batch);
+                      struct batch *batch); /* takes the reference */
 void world_shard_step(struct world *w,
                       struct world_node *n,
                       size_t shard,
@@ -310,6 +312,13 @@ void world_rules_add_values(struct world *w);
 void world_rules_begin(struct world *w, struct world_node *n);
 const struct world_namespace *world_rules_at(const struct world_node *n,
                                              const char *channel);
+
+/* The window that a registry has for SCRUB_NAMESPACE. */
+struct log_window scrub_window(struct registry *r);
+
+/* A reference to the node's rules with that window, which is noted as applied.
+ */
+struct config_snapshot *world_rules_for_log(struct world_node *n);
 
 /* cluster_world.c */
 void world_post(struct world *w,

@@ -7,13 +7,11 @@ tests_sim_membership_sim_SOURCES = %D%/membership_sim.c \
 	%D%/membership_world.c %D%/membership_world.h \
 	%D%/sim_address.h
 
-# Hubs, committers and shards on logs of disks that are simulated, and clients.
+# Hubs, committers and shards on real logs in memory, and clients.
 SIM_CLUSTER = %D%/weir_sim
 EXTRA_DIST += %D%/faults %D%/planted %D%/swarm %D%/tuned
 tests_sim_weir_sim_SOURCES = %D%/weir_sim.c \
 	%D%/cluster_access.c %D%/cluster_access.h \
-	%D%/cluster_base.c %D%/cluster_base.h \
-	%D%/cluster_blank.c %D%/cluster_blank.h \
 	%D%/cluster_bridge.c %D%/cluster_bridge.h \
 	%D%/cluster_catalog.c %D%/cluster_catalog.h \
 	%D%/cluster_copies.c %D%/cluster_copies.h \
@@ -26,7 +24,6 @@ tests_sim_weir_sim_SOURCES = %D%/weir_sim.c \
 	%D%/cluster_expiry.c \
 	%D%/cluster_fold.c %D%/cluster_fold.h \
 	%D%/cluster_gone.c %D%/cluster_gone.h \
-	%D%/cluster_scrub.c %D%/cluster_scrub.h \
 	%D%/cluster_survey.c %D%/cluster_survey.h \
 	%D%/cluster_engine.c %D%/cluster_engine.h \
 	%D%/cluster_source.c %D%/cluster_source.h \
@@ -36,13 +33,12 @@ tests_sim_weir_sim_SOURCES = %D%/weir_sim.c \
 	%D%/cluster_issuers.c \
 	%D%/cluster_latest.c %D%/cluster_latest.h \
 	%D%/cluster_map.c %D%/cluster_map.h \
-	%D%/cluster_mend.c %D%/cluster_mend.h \
 	%D%/cluster_message.c %D%/cluster_message.h \
-	%D%/cluster_names.c %D%/cluster_names.h \
 	%D%/cluster_net.c %D%/cluster_net.h \
 	%D%/cluster_node.c \
+	%D%/cluster_store.c %D%/cluster_store.h \
+	%D%/cluster_volume.c %D%/cluster_volume.h \
 	%D%/cluster_order.c %D%/cluster_order.h \
-	%D%/cluster_pages.c %D%/cluster_pages.h \
 	%D%/cluster_reader.c %D%/cluster_reader.h \
 	%D%/cluster_resume.c \
 	%D%/cluster_resume.h \
@@ -75,12 +71,9 @@ $(SIM_TABLES): FLOOR = $(LINK_CLUSTER)
 $(SIM_TABLES): $(CLUSTER_LIBS)
 
 tests_fault_test_log_storm_SOURCES = tests/fault/test_log_storm.c \
-	tests/fault/storm_compare.c tests/fault/storm_files.c \
-	tests/fault/storm_pair.c tests/fault/storm_pair.h \
-	tests/fault/storm_upkeep.c %D%/cluster_base.c \
-	%D%/cluster_names.c \
-	%D%/cluster_blank.c %D%/cluster_disk.c \
-	%D%/cluster_mend.c %D%/cluster_pages.c
+	tests/fault/storm_check.c tests/fault/storm_files.c \
+	tests/fault/storm.c tests/fault/storm.h \
+	tests/fault/storm_upkeep.c %D%/cluster_disk.c %D%/cluster_volume.c
 
 # Simulated clusters from seeds that are new, until one fails or for SECONDS.
 SECONDS = 60

@@ -78,18 +78,21 @@ SCENARIO(a_damaged_event_is_repaired_from_a_peer, .nodes = 2)
 }
 
 /* A start passes over a damaged last event, which makes its sequence visible.
- */
+ * The log knows that sequence only if a trim has saved it. */
 SCENARIO(a_damaged_event_is_not_repaired_before_it_has_three_copies, .nodes = 3)
 {
     struct sim_client *c = scenario_client(sim, 0, 0);
     const struct check_event *e;
     const struct check_event *next;
 
+    sim->world.nodes[1].disk.window_max = 2;
+    (void)scenario_commit(sim, c, ON_SHORT);
     (void)scenario_commit(sim, c, ON_SHORT);
     scenario_fault(sim, "full-disk", 2);
     e = scenario_stored(sim, scenario_publish(sim, c, ON_SHORT));
     AWAIT(scenario_holds(sim, 1, e));
     scenario_fault(sim, "crash", 1);
+    sim->world.nodes[1].disk.window_max = UINT16_MAX;
     scenario_damage(sim, 1, e);
     scenario_fault(sim, "start", 1);
     AWAIT(world_links(&sim->world, 1) == 2 &&

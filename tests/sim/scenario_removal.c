@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Erased events and removed values must not return, and no reader of values may
  * keep an older one. */
-#include "tests/sim/cluster_base.h"
 #include "tests/sim/scenario.h"
 
 #define CLOCK_AHEAD_MS 10000

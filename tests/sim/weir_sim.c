@@ -37,7 +37,7 @@
 
 /* Under a sanitizer a seed takes ten times as long, so fewer of them run. */
 #define SIM_SANITIZED_ONE_IN 6
-#define SIM_BRIEF_ONE_IN 10
+#define SIM_BRIEF_ONE_IN 5
 
 /* No two profiles share a seed, which would give them the same faults. */
 #define SIM_PROFILE_SEEDS_MAX 1000

@@ -150,7 +150,8 @@ static char *history(const char *query, uint64_t jump_min)
     shard_step(shard, w->now, &in);
     log_page_init(&page);
     for (world.read_count = 0; shard_next_page(shard, &request);) {
-        log_view_read_jumping(world.log, jump_min, &request, &page);
+        log_view_read_within(
+            world.log, LOG_VIEW_LIMITS(jump_min), &request, &page);
         world.read_count += page.read_count;
         (void)shard_page_read(shard, w->now, &page);
     }

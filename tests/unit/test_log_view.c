@@ -421,7 +421,8 @@ static struct outcome run(struct log *log,
     while (shard_world_turn(w) || any) {
         any = shard_next_page(w->shard, &request);
         if (any) {
-            log_view_read_jumping(log, jump_min, &request, &w->page);
+            log_view_read_within(
+                log, LOG_VIEW_LIMITS(jump_min), &request, &w->page);
             got.read_count += w->page.read_count;
             (void)shard_page_read(w->shard, w->now, &w->page);
         }

@@ -248,7 +248,7 @@ static bool gathers(const struct log_inbox *in, size_t under_way)
            clock_now().mono_ms < in->gather_until_ms;
 }
 
-static bool is_idle(const struct log_inbox *in, size_t under_way)
+bool log_inbox_is_idle(const struct log_inbox *in, size_t under_way)
 {
     const struct log_work *w = &in->work;
 
@@ -301,7 +301,7 @@ bool log_inbox_take(struct log_inbox *in,
     bool goes_on;
 
     pthread_mutex_lock(&in->mutex);
-    if (until_ms > 0 && is_idle(in, under_way)) {
+    if (until_ms > 0 && log_inbox_is_idle(in, under_way)) {
         wait_idle(in, under_way, until_ms);
     }
     if (!list_empty(&w->publishes) && !gathers(in, under_way)) {

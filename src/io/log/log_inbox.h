@@ -157,4 +157,7 @@ bool log_inbox_take(struct log_inbox *in,
                     struct log_work *ret,
                     struct log_cluster *ret_cluster);
 
+/* Whether log_inbox_take() would wait. The caller excludes other threads. */
+bool log_inbox_is_idle(const struct log_inbox *in, size_t under_way);
+
 #endif

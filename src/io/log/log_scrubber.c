@@ -7,7 +7,6 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
-#include "src/io/log/log_locate.h"
 #include "src/io/log/log_sinks.h"
 #include "src/io/log/log_targets.h"
 #include "src/io/log/log_view.h"
@@ -124,7 +123,6 @@ struct log_scrubber *log_scrubber_new(const struct log_scrubber_options *o)
     s->copies = (struct erasure_copies){.table = s->erasures,
                                         .registry = o->registry,
                                         .log = log_view_lookup(o->log)};
-    s->copies.log.record = log_locate_record;
     buffer_init(&s->copied, SIZE_MAX / 4);
     s->owed =
         (struct log_owed){.to_sink = log_sinks_owed, .context = &s->sinks};

@@ -3,6 +3,7 @@
 #include "src/io/log/log_view.h"
 
 #include "base/larger.h"
+#include "src/io/log/log_locate.h"
 #include "src/io/log/log_usage.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index.h"
@@ -97,34 +98,17 @@ static int passed(void *context, uint64_t place, struct vector *ret)
     return read_failed(log_seek_passed(context, place, ret, &why), &why);
 }
 
-static bool is_duplicate(void *context, uint64_t place)
+/* For a wildcard, only the age limit counts. */
+static uint64_t retained_from(void *log,
+                              const struct channel_name *patterns,
+                              size_t pattern_count)
 {
-    return log_find_is_duplicate(context, place, NULL);
-}
-
-static uint64_t last(void *context, struct bytes channel, uint64_t count)
-{
+    struct index *index = log_index(log);
     struct log_visible visible;
+    uint64_t first;
 
-    log_visible_now(context, &visible);
-    return log_view_channel_last(
-        &(struct log_view_channel){
-            .index = log_index(context),
-            .channel = channel,
-            .visible_place = visible.place,
-            .is_duplicate =
-                log_find_any_duplicate(context) ? is_duplicate : NULL,
-            .context = context},
-        count);
-}
-
-uint64_t log_view_retained_from(struct index *index,
-                                uint64_t visible_place,
-                                const struct channel_name *patterns,
-                                size_t pattern_count)
-{
-    uint64_t first = visible_place + 1;
-
+    log_visible_now(log, &visible);
+    first = visible.place + 1;
     for (size_t i = 0; i < pattern_count; i++) {
         const struct channel_name *pattern = &patterns[i];
         uint64_t place =
@@ -138,17 +122,6 @@ uint64_t log_view_retained_from(struct index *index,
         first = place < first ? place : first;
     }
     return first > 0 ? first : 1;
-}
-
-static uint64_t retained_from(void *context,
-                              const struct channel_name *patterns,
-                              size_t pattern_count)
-{
-    struct log_visible visible;
-
-    log_visible_now(context, &visible);
-    return log_view_retained_from(
-        log_index(context), visible.place, patterns, pattern_count);
 }
 
 static bool gone(void *log, struct bytes channel, const struct vector *after)
@@ -204,7 +177,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .start = start,
         .taken_before = taken_before,
         .since = seek_since,
-        .last = last,
+        .last = log_view_channel_last,
         .vector_at = vector_at,
         .passed = passed,
         .forgot = log_view_latest_forgot,
@@ -216,6 +189,8 @@ struct shard_lookup log_view_lookup(struct log *log)
         .find_key = find_key,
         .copies = copies,
         .stored = stored,
+        .locate = log_locate,
+        .record = log_locate_record,
         .usage = &log_usage_lookup,
     };
 }
@@ -227,7 +202,7 @@ struct source {
     struct log_page_reading *reading;
     const struct vector *after; /* NULL: no event is a duplicate */
     uint64_t first_place;       /* the base has only values, so scans skip it */
-    bool jumps;
+    struct log_view_limits limits;
 };
 
 static bool visit(uint64_t place, const struct record *record, void *context)
@@ -279,13 +254,13 @@ static int read_on(void *context,
     source->reading = reading;
     rc = back ? log_read_back(source->log,
                               from,
-                              LOG_PAGE_BYTES_MAX,
+                              source->limits.bytes_max,
                               visit_back,
                               source,
                               &why)
               : log_read(source->log,
                          larger(from, source->first_place),
-                         LOG_PAGE_BYTES_MAX,
+                         source->limits.bytes_max,
                          visit,
                          source,
                          &why);
@@ -343,12 +318,17 @@ static int find_places(void *context,
     int rc;
 
     if (request->position.mode == REPLAY_MODE_VALUES) {
-        log_view_latest_places(log_index(log), request, ret);
+        log_view_latest_places(
+            log_index(log), request, source->limits.places_max, ret);
         return 0;
     }
-    ret->count = index_read(
-        log_index(log), channel, &range, ret->list, LOG_PAGE_PLACES_MAX, &lost);
-    ret->more = ret->count == LOG_PAGE_PLACES_MAX;
+    ret->count = index_read(log_index(log),
+                            channel,
+                            &range,
+                            ret->list,
+                            source->limits.places_max,
+                            &lost);
+    ret->more = ret->count == source->limits.places_max;
     rc = lost.count > 0 ? log_window_missed(log, &reader, &lost, &missed, &why)
                         : 0;
     if (rc == 0 && lost.count > 0 && missed.count > 0) {
@@ -360,7 +340,7 @@ static int find_places(void *context,
     if (rc == 0) {
         rc = log_view_channel_lacks(log, request, ret, ret_missed, &why);
     }
-    if (rc == 0 && source->jumps) {
+    if (rc == 0 && source->limits.jump_min > 0) {
         rc = log_view_erased_skip(
             log, request, &source->visible.vector, ret, ret_missed, &why);
     }
@@ -446,15 +426,15 @@ static int page_vector_at(void *context, uint64_t place, struct vector *ret)
     return read_failed(log_seek_vector_at(source->log, place, ret, &why), &why);
 }
 
-void log_view_read_jumping(struct log *log,
-                           uint64_t jump_min,
-                           const struct log_page_request *request,
-                           struct log_page *page)
+void log_view_read_within(struct log *log,
+                          struct log_view_limits limits,
+                          const struct log_page_request *request,
+                          struct log_page *page)
 {
     struct source source; /* an initializer would clear the vector's 8 KB */
 
     source.log = log;
-    source.jumps = jump_min > 0;
+    source.limits = limits;
     log_visible_now(log, &source.visible);
     if (request->before != NULL) {
         source.visible.all = false;
@@ -478,11 +458,11 @@ void log_view_read_jumping(struct log *log,
                                   .next_corrupt = next_corrupt,
                                   .dropped = dropped,
                                   .gone_after = gone_after,
-                                  .jump_min = jump_min,
+                                  .jump_min = limits.jump_min,
                                   .nearest = nearest,
                                   .first_corrupt = first_corrupt,
                                   .evicted = evicted,
-                                  .erased = source.jumps ? erased : NULL,
+                                  .erased = limits.jump_min > 0 ? erased : NULL,
                                   .vector_at = page_vector_at},
         request,
         page);
@@ -493,5 +473,5 @@ void log_view_read(struct log *log,
                    const struct log_page_request *request,
                    struct log_page *page)
 {
-    log_view_read_jumping(log, LOG_SEEK_SLACK, request, page);
+    log_view_read_within(log, LOG_VIEW_LIMITS(LOG_SEEK_SLACK), request, page);
 }

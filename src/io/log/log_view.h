@@ -14,30 +14,24 @@ void log_view_read(struct log *log,
                    const struct log_page_request *request,
                    struct log_page *page);
 
-/* The same with a given log_page_source.jump_min. */
-void log_view_read_jumping(struct log *log,
-                           uint64_t jump_min,
-                           const struct log_page_request *request,
-                           struct log_page *page);
-
-/* One channel in the index. */
-struct log_view_channel {
-    struct index *index;
-    struct bytes channel;
-    uint64_t visible_place;
-    bool (*is_duplicate)(void *context, uint64_t place); /* NULL: none is */
-    void *context;
+/* Lower limits give a short log many pages and jumps. */
+struct log_view_limits {
+    size_t bytes_max;
+    size_t places_max;
+    uint64_t jump_min; /* as in struct log_page_source */
 };
 
-/* What the index alone says, so that the simulator need not say it again: the
- * oldest of a channel's last `count` that readers get, 0: none is; where what
- * the windows hold begins, of a wildcard only by age. */
-uint64_t log_view_channel_last(const struct log_view_channel *c,
-                               uint64_t count);
-uint64_t log_view_retained_from(struct index *index,
-                                uint64_t visible_place,
-                                const struct channel_name *patterns,
-                                size_t pattern_count);
+#define LOG_VIEW_LIMITS(jump_min) \
+    ((struct log_view_limits){    \
+        LOG_PAGE_BYTES_MAX, LOG_PAGE_PLACES_MAX, jump_min})
+
+void log_view_read_within(struct log *log,
+                          struct log_view_limits limits,
+                          const struct log_page_request *request,
+                          struct log_page *page);
+
+/* As shard_lookup.last. */
+uint64_t log_view_channel_last(void *log, struct bytes channel, uint64_t count);
 
 /* For log_page_source.find_places(): add to `missed` what the stand-ins before
  * the first of `places` mean for the channel, and end `places` where the next
@@ -48,7 +42,7 @@ int log_view_channel_lacks(struct log *log,
                            struct log_page_missed *missed,
                            struct why *why);
 
-/* log_page_source.dropped() of a real log. */
+/* log_page_source.dropped(). */
 struct log_page_dropped log_view_channel_dropped(struct log *log,
                                                  struct bytes pattern);
 
@@ -61,7 +55,7 @@ int log_view_erased_skip(struct log *log,
                          struct log_page_missed *missed,
                          struct why *why);
 
-/* log_page_source.erased() of a real log. RC_IO. */
+/* log_page_source.erased(). RC_IO. */
 int log_view_erased_scan(struct log *log,
                          const struct log_page_request *request,
                          const struct vector *visible,
@@ -77,12 +71,13 @@ uint64_t log_view_erased_nearest(struct index *index,
 /* log_page_source.find_places() and .marks() for a page of values. */
 void log_view_latest_places(struct index *index,
                             const struct log_page_request *request,
+                            size_t count_max,
                             struct log_page_places *ret);
 void log_view_latest_marks(struct index *index,
                            const struct subscription *subscription,
                            struct latest_marks *marks);
 
-/* shard_lookup.forgot() of a real log. */
+/* shard_lookup.forgot(). */
 bool log_view_latest_forgot(void *log,
                             struct bytes channel,
                             const struct vector *after);

@@ -9,7 +9,10 @@
 #include "storage/upkeep/log_dropped.h"
 
 /* How many events of the channel after `place` readers do not get. */
-static uint64_t count_hidden(const struct log_view_channel *c, uint64_t place)
+static uint64_t count_hidden(struct log *log,
+                             struct bytes channel,
+                             uint64_t visible_place,
+                             uint64_t place)
 {
     uint64_t places[LOG_PAGE_PLACES_MAX];
     uint64_t hidden = 0;
@@ -17,33 +20,36 @@ static uint64_t count_hidden(const struct log_view_channel *c, uint64_t place)
 
     do {
         count = index_after(
-            c->index, c->channel, place, places, LOG_PAGE_PLACES_MAX);
+            log_index(log), channel, place, places, LOG_PAGE_PLACES_MAX);
         for (size_t i = 0; i < count; i++) {
             place = places[i];
-            hidden +=
-                place > c->visible_place ||
-                (c->is_duplicate != NULL && c->is_duplicate(c->context, place));
+            hidden += place > visible_place ||
+                      log_find_is_duplicate(log, place, NULL);
         }
     } while (count == LOG_PAGE_PLACES_MAX);
     return hidden;
 }
 
 /* The search goes further back by the number of hidden events. */
-uint64_t log_view_channel_last(const struct log_view_channel *c, uint64_t count)
+uint64_t log_view_channel_last(void *log, struct bytes channel, uint64_t count)
 {
-    uint64_t hidden = count_hidden(c, c->visible_place);
-    uint64_t place = index_nth_last(c->index, c->channel, count + hidden);
+    struct log_visible visible;
+    uint64_t hidden;
+    uint64_t place;
 
-    while (c->is_duplicate != NULL && place > 0) {
-        uint64_t more = count_hidden(c, place - 1);
+    log_visible_now(log, &visible);
+    hidden = count_hidden(log, channel, visible.place, visible.place);
+    place = index_nth_last(log_index(log), channel, count + hidden);
+    while (place > 0 && log_find_any_duplicate(log)) {
+        uint64_t more = count_hidden(log, channel, visible.place, place - 1);
 
         if (more <= hidden) {
             break;
         }
         hidden = more;
-        place = index_nth_last(c->index, c->channel, count + hidden);
+        place = index_nth_last(log_index(log), channel, count + hidden);
     }
-    return place <= c->visible_place ? place : 0;
+    return place <= visible.place ? place : 0;
 }
 
 struct log_page_dropped log_view_channel_dropped(struct log *log,

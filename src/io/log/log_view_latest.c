@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The simulator reads pages of values with the first two functions too. */
+/* The part of log_view.h for namespaces with `keep = latest`. */
 #include "src/io/log/log_view.h"
 #include "src/node/fanout/subscription.h"
 #include "storage/index/index_ended.h"
@@ -11,6 +11,7 @@
 
 void log_view_latest_places(struct index *index,
                             const struct log_page_request *request,
+                            size_t count_max,
                             struct log_page_places *ret)
 {
     const struct index_latest_query query = {
@@ -28,9 +29,9 @@ void log_view_latest_places(struct index *index,
                                        &query,
                                        ret->list,
                                        ret->count,
-                                       LOG_PAGE_PLACES_MAX);
+                                       count_max);
     }
-    ret->more = ret->count == LOG_PAGE_PLACES_MAX;
+    ret->more = ret->count == count_max;
 }
 
 void log_view_latest_marks(struct index *index,

@@ -4,7 +4,6 @@
 
 #include "base/event/usage.h"
 #include "proto/proxy/ip.h"
-#include "src/io/log/log_locate.h"
 #include "src/io/log/log_view.h"
 #include "src/io/net/socket.h"
 #include "src/io/os/logger.h"
@@ -128,8 +127,6 @@ static void complete(struct shard_options *o,
     o->last_place = visible.place;
     o->inherited = &common->inherited;
     o->lookup = log_view_lookup(common->log);
-    o->lookup.locate = log_locate;
-    o->lookup.record = log_locate_record;
     o->refused = tell_refused;
     o->told = tell_news;
     o->other_shards = common->shard_count - 1;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The low 16 bits of a sequence are the event's number. */
-#include "tests/fault/storm_pair.h"
+#include "tests/fault/storm.h"
 
 #include "base/larger.h"
 #include "base/splitmix.h"
@@ -39,14 +39,14 @@ static const struct log_window windows[] = {
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
-static unsigned run_counts[PAIR_MECHANISMS];
+static unsigned run_counts[STORM_MECHANISMS];
 
-uint64_t pair_below(struct pair *p, uint64_t bound)
+uint64_t storm_below(struct storm *p, uint64_t bound)
 {
     return splitmix_below(&p->random, bound);
 }
 
-void pair_expect(const struct pair *p, bool holds, const char *fault)
+void storm_expect(const struct storm *p, bool holds, const char *fault)
 {
     if (!holds) {
         printf("# step %u, %s: %s\n", p->step, p->step_name, fault);
@@ -54,47 +54,47 @@ void pair_expect(const struct pair *p, bool holds, const char *fault)
     }
 }
 
-void pair_ran(struct pair *p, enum pair_mechanism mechanism)
+void storm_ran(struct storm *p, enum storm_mechanism mechanism)
 {
     run_counts[mechanism]++;
     p->rewritten = true;
     vector_copy(&p->durable, &p->visible);
 }
 
-bool pair_report(void)
+bool storm_report(void)
 {
-    static const char *const names[PAIR_MECHANISMS] = {
-        [PAIR_TRIM] = "trim",
-        [PAIR_EVICT] = "evict",
-        [PAIR_DROP] = "drop",
-        [PAIR_SWEEP] = "sweep",
-        [PAIR_GIVE_UP] = "give-up",
-        [PAIR_RETIRE] = "retire",
-        [PAIR_REPAIR] = "repair",
-        [PAIR_SCRUB] = "scrub",
-        [PAIR_PACK] = "pack",
-        [PAIR_MOVE] = "move",
+    static const char *const names[STORM_MECHANISMS] = {
+        [STORM_TRIM] = "trim",
+        [STORM_EVICT] = "evict",
+        [STORM_DROP] = "drop",
+        [STORM_SWEEP] = "sweep",
+        [STORM_GIVE_UP] = "give-up",
+        [STORM_RETIRE] = "retire",
+        [STORM_REPAIR] = "repair",
+        [STORM_SCRUB] = "scrub",
+        [STORM_PACK] = "pack",
+        [STORM_MOVE] = "move",
     };
     bool all = true;
 
-    for (size_t n = 0; n < PAIR_MECHANISMS; n++) {
+    for (size_t n = 0; n < STORM_MECHANISMS; n++) {
         printf("# %s: %u times\n", names[n], run_counts[n]);
         all &= run_counts[n] > 0;
     }
     return all;
 }
 
-struct pair_event *pair_event(struct pair *p, uint64_t sequence)
+struct storm_event *storm_event(struct storm *p, uint64_t sequence)
 {
     return &p->events[sequence & UINT16_MAX];
 }
 
-size_t pair_model_count(const struct pair *p)
+size_t storm_record_count(const struct storm *p)
 {
     return p->disk.base.count + p->disk.count;
 }
 
-struct disk_record *pair_model_at(struct pair *p, size_t index)
+struct disk_record *storm_record_at(struct storm *p, size_t index)
 {
     struct disk *d = &p->disk;
 
@@ -102,41 +102,42 @@ struct disk_record *pair_model_at(struct pair *p, size_t index)
                                  : &d->records[index - d->base.count];
 }
 
-static void set_visible(struct pair *p)
+static void set_visible(struct storm *p)
 {
     struct log_visible visible = {.place = p->disk.last_place};
 
     vector_copy(&visible.vector, &p->visible);
     log_visible_set(p->log, &visible);
-    disk_commit_log(&p->disk).show(&p->disk, false, visible.place, &p->visible);
+    storm_read(p, STORM_NONE);
 }
 
-void pair_configure(struct pair *p)
+void storm_configure(struct storm *p)
 {
-    log_partition_set(p->log, &p->origins[PAIR_PARTITION], 1);
+    log_partition_set(p->log, &p->origins[STORM_PARTITION], 1);
 }
 
-static uint64_t next_sequence(const struct pair *p, enum pair_origin origin)
+static uint64_t next_sequence(const struct storm *p, enum storm_origin origin)
 {
     uint64_t ms = FIRST_MS + p->event_count +
-                  (origin == PAIR_FAST   ? 2 * SKEW_MS
-                   : origin == PAIR_SLOW ? 0
-                                         : SKEW_MS);
+                  (origin == STORM_FAST   ? 2 * SKEW_MS
+                   : origin == STORM_SLOW ? 0
+                                          : SKEW_MS);
 
-    return (origin == PAIR_PARTITION ? EVENT_ENGINE_BIT : ms << 16) |
+    return (origin == STORM_PARTITION ? EVENT_ENGINE_BIT : ms << 16) |
            p->event_count;
 }
 
 /* Only namespaces without values get keys, of which a few are repeated. */
-static struct event *new_event(struct pair *p, enum pair_origin origin)
+static struct event *new_event(struct storm *p, enum storm_origin origin)
 {
-    bool value = pair_below(p, 100) < p->mix.values_percent;
-    const char *spaces = origin == PAIR_PARTITION ? (value ? "s" : "e")
-                                                  : (value ? "v" : "aabccn");
-    char space = spaces[pair_below(p, strlen(spaces))];
-    unsigned number = (unsigned)pair_below(p, value ? p->mix.channels : 3);
-    size_t len = PAIR_TEXT_BYTES + 1 + pair_below(p, p->mix.content_bytes_max);
-    char content[PAIR_TEXT_BYTES + CONTENT_BYTES_MAX];
+    bool value = storm_below(p, 100) < p->mix.values_percent;
+    const char *spaces = origin == STORM_PARTITION ? (value ? "s" : "e")
+                                                   : (value ? "v" : "aabccn");
+    char space = spaces[storm_below(p, strlen(spaces))];
+    unsigned number = (unsigned)storm_below(p, value ? p->mix.channels : 3);
+    size_t len =
+        STORM_TEXT_BYTES + 1 + storm_below(p, p->mix.content_bytes_max);
+    char content[STORM_TEXT_BYTES + CONTENT_BYTES_MAX];
     char channel[DISK_CHANNEL_BYTES_MAX];
     char key[24] = "";
     struct event *event;
@@ -144,21 +145,21 @@ static struct event *new_event(struct pair *p, enum pair_origin origin)
     snprintf(channel, sizeof(channel), "/%c/%u", space, number);
     snprintf(content,
              sizeof(content),
-             PAIR_TEXT_FORMAT,
+             STORM_TEXT_FORMAT,
              p->event_count,
              p->event_count);
-    memset(content + PAIR_TEXT_BYTES, 'x', len - PAIR_TEXT_BYTES);
+    memset(content + STORM_TEXT_BYTES, 'x', len - STORM_TEXT_BYTES);
     content[len - 1] = '"';
-    if (!value && origin != PAIR_PARTITION && pair_below(p, 4) == 0) {
+    if (!value && origin != STORM_PARTITION && storm_below(p, 4) == 0) {
         snprintf(key, sizeof(key), "k%zu", p->event_count / 32);
     }
-    event =
-        event_new_keyed(bytes_text(channel),
-                        value && pair_below(p, 5) == 0 ? bytes_text("null")
-                                                       : bytes_of(content, len),
-                        bytes_text(key));
-    event->end = pair_below(p, 32) == 0;
-    event->time_ms = origin == PAIR_PARTITION ? FIRST_MS + p->event_count : 0;
+    event = event_new_keyed(bytes_text(channel),
+                            value && storm_below(p, 5) == 0
+                                ? bytes_text("null")
+                                : bytes_of(content, len),
+                            bytes_text(key));
+    event->end = storm_below(p, 32) == 0;
+    event->time_ms = origin == STORM_PARTITION ? FIRST_MS + p->event_count : 0;
     p->events[p->event_count].channel = number;
     return event;
 }
@@ -173,51 +174,52 @@ static struct event *new_stand_in(void)
     return event;
 }
 
-static void store(struct pair *p, struct event **events, size_t count)
+static void store(struct storm *p, struct event **events, size_t count)
 {
     log_window_now(p->log,
                    (struct moment){.wall_ms = FIRST_MS + p->event_count,
                                    .mono_ms = 1 + p->event_count});
     tap_equal(log_append(p->log, events, count, NULL), 0);
-    pair_expect(p,
-                events[0]->place == p->disk.last_place + 1,
-                "an event gets the wrong place");
-    tap_equal(disk_commit_log(&p->disk).append(&p->disk, events, count, NULL),
-              0);
+    storm_expect(p,
+                 events[0]->place == p->disk.last_place + 1,
+                 "an event gets the wrong place");
+    storm_read(p, STORM_NONE);
     vector_copy(&p->durable, &p->visible);
 }
 
-static void append(struct pair *p)
+static void append(struct storm *p)
 {
-    enum pair_origin origin = (enum pair_origin)pair_below(p, PAIR_ORIGINS);
+    enum storm_origin origin = (enum storm_origin)storm_below(p, STORM_ORIGINS);
     uint64_t last = vector_get(&p->disk.have, p->origins[origin]);
-    size_t count = 1 + pair_below(p, p->mix.batch_max);
+    size_t count = 1 + storm_below(p, p->mix.batch_max);
     struct event *events[BATCH_MAX];
 
-    if (p->event_count + count + STEPS > PAIR_EVENTS_MAX) {
+    if (p->event_count + count + STEPS > STORM_EVENTS_MAX) {
         return;
     }
     for (size_t n = 0; n < count; n++) {
-        events[n] = origin == PAIR_SLOW && pair_below(p, 20 * count) == 0
+        events[n] = origin == STORM_SLOW && storm_below(p, 20 * count) == 0
                         ? new_stand_in()
                         : new_event(p, origin);
         events[n]->origin = p->origins[origin];
         events[n]->predecessor = last;
         events[n]->sequence = last = next_sequence(p, origin);
+        tap_check(!events[n]->gone ||
+                  vector_raise(&p->skipped, events[n]->origin, last));
         p->events[p->event_count].event = events[n];
-        p->events[p->event_count++].pending = origin >= PAIR_FAST;
+        p->events[p->event_count++].pending = origin >= STORM_FAST;
     }
-    if (origin == PAIR_OWN) {
+    if (origin == STORM_OWN) {
         index_latest_stamp(log_index(p->log), events, count, count);
     }
     store(p, events, count);
-    if (origin < PAIR_FAST || pair_below(p, 3) > 0) {
-        pair_show(p, origin);
+    if (origin < STORM_FAST || storm_below(p, 3) > 0) {
+        storm_show(p, origin);
     }
 }
 
 /* The event as its record has it now, because it may have become blank. */
-static struct event *to_move(struct pair *p, const struct pair_event *e)
+static struct event *to_move(struct storm *p, const struct storm_event *e)
 {
     const struct disk *d = &p->disk;
     size_t at = disk_find_place(d, e->event->place);
@@ -237,35 +239,31 @@ static struct event *to_move(struct pair *p, const struct pair_event *e)
     return event;
 }
 
-static void move(struct pair *p, struct pair_event **pending, size_t count)
+static void move(struct storm *p, struct storm_event **pending, size_t count)
 {
-    static struct event *events[PAIR_EVENTS_MAX];
+    static struct event *events[STORM_EVENTS_MAX];
 
     for (size_t n = 0; n < count; n++) {
         events[n] = to_move(p, pending[n]);
     }
     tap_equal(log_move(p->log, events, count, NULL), 0);
     for (size_t n = 0; n < count; n++) {
-        events[n]->place = pending[n]->event->place;
-    }
-    tap_equal(disk_commit_log(&p->disk).move(&p->disk, events, count, NULL), 0);
-    for (size_t n = 0; n < count; n++) {
         pending[n]->event->place = events[n]->place;
         event_unref(events[n]);
     }
-    pair_ran(p, PAIR_MOVE);
+    storm_read(p, STORM_MOVE);
 }
 
 /* As the committer does, it first moves events that others have passed. */
-void pair_show(struct pair *p, enum pair_origin origin)
+void storm_show(struct storm *p, enum storm_origin origin)
 {
-    static struct pair_event *pending[PAIR_EVENTS_MAX];
+    static struct storm_event *pending[STORM_EVENTS_MAX];
     uint64_t name = p->origins[origin];
     uint64_t last = vector_get(&p->disk.have, name);
     size_t count = 0;
 
     for (size_t n = 0; n < p->event_count; n++) {
-        struct pair_event *e = &p->events[n];
+        struct storm_event *e = &p->events[n];
 
         if (e->pending && e->event->origin == name) {
             e->pending = false;
@@ -279,94 +277,93 @@ void pair_show(struct pair *p, enum pair_origin origin)
     set_visible(p);
 }
 
-static void show(struct pair *p)
+static void show(struct storm *p)
 {
-    pair_show(p, pair_below(p, 2) == 0 ? PAIR_FAST : PAIR_SLOW);
+    storm_show(p, storm_below(p, 2) == 0 ? STORM_FAST : STORM_SLOW);
 }
 
-static void skip(struct pair *p)
+static void skip(struct storm *p)
 {
-    struct batch batch = {.origin = p->origins[PAIR_FAST],
-                          .skip_to = next_sequence(p, PAIR_FAST) - 1};
+    uint64_t origin = p->origins[STORM_FAST];
+    uint64_t until = next_sequence(p, STORM_FAST) - 1;
 
-    if (pair_below(p, 4) > 0) {
+    if (storm_below(p, 4) > 0) {
         return;
     }
-    pair_show(p, PAIR_FAST);
-    tap_equal(log_append_skip(p->log, batch.origin, batch.skip_to, NULL), 0);
-    tap_equal(disk_commit_log(&p->disk).skip(&p->disk, &batch, NULL), 0);
-    p->version = larger(p->version, batch.skip_to);
-    pair_show(p, PAIR_FAST);
+    storm_show(p, STORM_FAST);
+    tap_equal(log_append_skip(p->log, origin, until, NULL), 0);
+    tap_check(vector_raise(&p->skipped, origin, until));
+    storm_read(p, STORM_NONE);
+    p->version = larger(p->version, until);
+    storm_show(p, STORM_FAST);
 }
 
-static void open_log(struct pair *p)
+static void open_log(struct storm *p)
 {
-    struct log_options options = fixture_options(p->dir);
+    struct log_options options = fixture_options(VOLUME_DIR);
 
     options.bytes_max = LOG_BYTES_MIN;
-    options.index_seed = FIXTURE_ORIGIN; /* the model's, for the same hashes */
+    options.index_seed = FIXTURE_ORIGIN;
     options.windows = windows;
     options.window_count = COUNT_OF(windows);
-    p->log = fixture_open_with(&options);
+    p->disk.transaction = 0;
+    p->disk.log = p->log = fixture_open_with(&options);
     p->wipe = (struct log_wipe){0};
     p->rewritten = p->event_count > 0;
-    pair_configure(p);
+    storm_configure(p);
 }
 
 /* The marks of erasures are lost, so a node sets them again. */
-static void mark_erased(struct pair *p)
+static void mark_erased(struct storm *p)
 {
     for (size_t n = 0; n < p->event_count; n++) {
-        const struct pair_event *e = &p->events[n];
+        const struct storm_event *e = &p->events[n];
 
         if (e->erased) {
             index_window_mark(p->log->index, INDEX_TO_SCRUB, e->event->place);
-            index_window_mark(p->disk.index, INDEX_TO_SCRUB, e->event->place);
         }
     }
 }
 
-static void restart(struct pair *p)
+static void restart(struct storm *p)
 {
     struct log_visible visible;
 
     log_close(p->log);
     open_log(p);
     log_visible_now(p->log, &visible);
-    for (size_t n = PAIR_FAST; n < PAIR_ORIGINS; n++) {
+    for (size_t n = STORM_FAST; n < STORM_ORIGINS; n++) {
         uint64_t shown = vector_get(&visible.vector, p->origins[n]);
 
-        pair_expect(p,
-                    shown <= vector_get(&p->visible, p->origins[n]),
-                    "a pending event becomes visible");
-        pair_expect(p,
-                    shown >= vector_get(&p->durable, p->origins[n]),
-                    "an event is hidden that an earlier write relied on");
+        storm_expect(p,
+                     shown <= vector_get(&p->visible, p->origins[n]),
+                     "a pending event becomes visible");
+        storm_expect(p,
+                     shown >= vector_get(&p->durable, p->origins[n]),
+                     "an event is hidden that an earlier write relied on");
         tap_check(shown == vector_get(&p->visible, p->origins[n]) ||
                   vector_set(&p->visible, p->origins[n], shown));
     }
-    vector_copy(&p->disk.kept, &p->visible);
-    disk_open(&p->disk);
     for (size_t n = 0; n < p->event_count; n++) {
-        struct pair_event *e = &p->events[n];
+        struct storm_event *e = &p->events[n];
 
         e->pending = e->stored && e->event->sequence >
                                       vector_get(&p->visible, e->event->origin);
     }
     set_visible(p);
     mark_erased(p);
-    pair_owe(p);
+    storm_owe(p);
 }
 
 /* A failed log writes nothing when it closes, so its journal stays. */
-static void crash(struct pair *p)
+static void crash(struct storm *p)
 {
     p->log->failed = true;
     restart(p);
 }
 
-static const struct pair_step {
-    void (*take)(struct pair *p);
+static const struct storm_step {
+    void (*take)(struct storm *p);
     const char *name;
     unsigned weight;
 } steps[] = {
@@ -375,27 +372,27 @@ static const struct pair_step {
     {skip, "skip", 1},
     {restart, "restart", 1},
     {crash, "crash", 3},
-    {pair_owe, "owe", 2},
-    {pair_trim, "trim", 5},
-    {pair_evict, "evict", 4},
-    {pair_sweep, "sweep", 5},
-    {pair_pack, "pack", 1},
-    {pair_give_up, "give-up", 4},
-    {pair_retire, "retire", 1},
-    {pair_scrub, "scrub", 3},
-    {pair_damage, "damage", 6},
-    {pair_repair, "repair", 4},
-    {pair_wipe, "wipe", 2},
+    {storm_owe, "owe", 2},
+    {storm_trim, "trim", 5},
+    {storm_evict, "evict", 4},
+    {storm_sweep, "sweep", 5},
+    {storm_pack, "pack", 1},
+    {storm_give_up, "give-up", 4},
+    {storm_retire, "retire", 1},
+    {storm_scrub, "scrub", 3},
+    {storm_damage, "damage", 6},
+    {storm_repair, "repair", 4},
+    {storm_wipe, "wipe", 2},
 };
 
-static const struct pair_step *choose_step(struct pair *p)
+static const struct storm_step *choose_step(struct storm *p)
 {
-    static const struct pair_step wipe = {pair_wipe, "wipe", 0};
-    static const struct pair_step pack = {pair_pack, "pack", 0};
-    const struct pair_step *step = steps;
+    static const struct storm_step wipe = {storm_wipe, "wipe", 0};
+    static const struct storm_step pack = {storm_pack, "pack", 0};
+    const struct storm_step *step = steps;
     uint64_t rest = 0;
 
-    if (p->mix.wipes_often && p->rewritten && pair_below(p, 4) > 0) {
+    if (p->mix.wipes_often && p->rewritten && storm_below(p, 4) > 0) {
         return &wipe;
     }
     /* Before a sweep does it. */
@@ -405,7 +402,7 @@ static const struct pair_step *choose_step(struct pair *p)
     for (size_t n = 0; n < COUNT_OF(steps); n++) {
         rest += steps[n].weight;
     }
-    for (rest = pair_below(p, rest); rest >= step->weight; step++) {
+    for (rest = storm_below(p, rest); rest >= step->weight; step++) {
         rest -= step->weight;
     }
     return step;
@@ -413,28 +410,28 @@ static const struct pair_step *choose_step(struct pair *p)
 
 /* A wipe skips pages only in a log of thousands of records, and a pack needs
  * hundreds of values. */
-static void choose_mix(struct pair *p)
+static void choose_mix(struct storm *p)
 {
-    static const unsigned channels[] = {2, 8, 64, PAIR_CHANNELS_MAX};
+    static const unsigned channels[] = {2, 8, 64, STORM_CHANNELS_MAX};
     static const unsigned bytes[] = {20, 400, 1200, CONTENT_BYTES_MAX};
     static const unsigned batches[] = {2, 4, 8, 8, 32, 32, 64, BATCH_MAX};
-    struct pair_mix *m = &p->mix;
+    struct storm_mix *m = &p->mix;
 
-    m->channels = channels[pair_below(p, COUNT_OF(channels))];
-    m->batch_max = batches[pair_below(p, COUNT_OF(batches))];
+    m->channels = channels[storm_below(p, COUNT_OF(channels))];
+    m->batch_max = batches[storm_below(p, COUNT_OF(batches))];
     m->content_bytes_max =
-        bytes[pair_below(p, m->batch_max > 32 ? 2 : COUNT_OF(bytes))];
-    m->values_percent = 10 + (unsigned)pair_below(p, 60);
-    m->damages = pair_below(p, 2) == 0;
-    m->evicts = pair_below(p, 2) == 0;
-    m->wipes_often = pair_below(p, 2) == 0;
+        bytes[storm_below(p, m->batch_max > 32 ? 2 : COUNT_OF(bytes))];
+    m->values_percent = 10 + (unsigned)storm_below(p, 60);
+    m->damages = storm_below(p, 2) == 0;
+    m->evicts = storm_below(p, 2) == 0;
+    m->wipes_often = storm_below(p, 2) == 0;
 }
 
-static void tell(struct pair *p)
+static void tell(struct storm *p)
 {
     printf("# step %u, %s:", p->step, p->step_name);
-    for (size_t n = 0; n < pair_model_count(p); n++) {
-        const struct disk_record *r = pair_model_at(p, n);
+    for (size_t n = 0; n < storm_record_count(p); n++) {
+        const struct disk_record *r = storm_record_at(p, n);
 
         printf("%s %" PRIu64 "=%" PRIx64 ".%" PRIu64 "%s%s%s%s",
                n == p->disk.base.count ? " |" : "",
@@ -450,67 +447,48 @@ static void tell(struct pair *p)
     fflush(stdout);
 }
 
-static void note_forgotten(void *pair, const struct disk_record *removal)
+static struct storm *begin(uint64_t seed)
 {
-    struct pair *p = pair;
+    static struct storm storm;
+    struct storm *p = memset(&storm, 0, sizeof(storm));
 
-    tap_check(event_is_engine(removal->sequence) ||
-              vector_raise(&p->forgotten, removal->origin, removal->sequence));
-}
-
-static struct pair *begin(uint64_t seed)
-{
-    static struct pair pair;
-    struct pair *p = memset(&pair, 0, sizeof(pair));
-
-    p->dir = fixture_dir();
     p->random = seed;
-    p->origins[PAIR_OWN] = FIXTURE_ORIGIN;
-    p->origins[PAIR_PARTITION] = 0xe000;
-    p->origins[PAIR_FAST] = event_origin_of(0xf0, 2);
-    p->origins[PAIR_SLOW] = event_origin_of(0x50, 2);
-    buffer_init(&p->record_bytes, SIZE_MAX / 4);
+    p->origins[STORM_OWN] = FIXTURE_ORIGIN;
+    p->origins[STORM_PARTITION] = 0xe000;
+    p->origins[STORM_FAST] = event_origin_of(0xf0, 2);
+    p->origins[STORM_SLOW] = event_origin_of(0x50, 2);
     choose_mix(p);
+    disk_init(&p->disk, FIXTURE_ORIGIN, 0);
+    volume_mount(&p->disk.volume, &p->disk.fault);
     open_log(p);
-    disk_init(&p->disk, FIXTURE_ORIGIN, 0, windows, COUNT_OF(windows));
-    p->disk.base.forgets = note_forgotten;
-    p->disk.base.context = p;
     set_visible(p);
     tap_equal(log_visible_save(p->log, NULL), 0);
-    p->disk.visible_saved = true;
-    pair_owe(p);
+    storm_owe(p);
     return p;
 }
 
-static void end(struct pair *p)
+static void end(struct storm *p)
 {
-    char path[320];
-
-    log_close(p->log);
+    disk_close(&p->disk);
     disk_done(&p->disk);
-    buffer_done(&p->record_bytes);
     for (size_t n = 0; n < p->event_count; n++) {
         event_unref(p->events[n].event);
     }
-    snprintf(path, sizeof(path), "%s/data.mdb", p->dir);
-    tap_equal(unlink(path), 0);
 }
 
-void pair_storm(uint64_t seed, bool tells)
+void storm_run(uint64_t seed, bool tells)
 {
-    struct pair *p = begin(seed);
+    struct storm *p = begin(seed);
 
     for (p->step = 1; p->step <= STEPS; p->step++) {
-        const struct pair_step *step = choose_step(p);
+        const struct storm_step *step = choose_step(p);
 
-        /* No power fails here. A wipe opens LMDB again, without the flag. */
-        tap_equal(mdb_env_set_flags(p->log->env, MDB_NOSYNC, 1), 0);
         p->step_name = step->name;
         step->take(p);
         if (tells) {
             tell(p);
         }
-        pair_compare(p);
+        storm_check(p);
     }
     end(p);
 }

@@ -1,0 +1,383 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a turn of the log's thread does. */
+#include "src/io/log/log_turn.h"
+
+#include "base/larger.h"
+#include "src/io/log/log_report.h"
+#include "src/io/log/log_scrubber.h"
+#include "src/io/os/clock.h"
+#include "src/io/os/logger.h"
+#include "storage/log/log_budget.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+/* Trimming once in so many commits costs less than in each (LIMITS.md, 1d). */
+#define COMMITS_PER_TRIM 16
+
+/* The cluster thread takes a moment to notice a jump of the clock. */
+static void follow_clock(struct log_thread *t)
+{
+    bool jumped = !t->clock_is_wrong && clock_has_jumped();
+
+    log_window_pause(t->options.log, t->inbox.clock_unchecked);
+    metrics_set(t->options.metrics, cluster_clock_wrong, jumped);
+    commit_clock(t->commit, t->clock_is_wrong || jumped);
+}
+
+uint64_t log_turn_due_ms(const struct log_thread *t)
+{
+    return commit_waiting(t->commit) || t->sources.deleting
+               ? 0
+               : smaller(commit_deadline_ms(t->commit),
+                         log_scrubber_due_ms(t->options.scrubber));
+}
+
+bool log_turn_take(struct log_thread *t, uint64_t until_ms)
+{
+    struct log_cluster cluster;
+    struct list *node;
+    bool goes_on;
+
+    goes_on = log_inbox_take(
+        &t->inbox, commit_under_way(t->commit), until_ms, &t->work, &cluster);
+    commit_publish(t->commit, &t->work.publishes);
+    while ((node = list_pop_front(&t->work.batches)) != NULL) {
+        struct batch *batch = list_entry(node, struct batch, node);
+
+        if (!batch_is_engine(batch) ||
+            log_sources_admit(&t->sources, t->options.log, batch->origin)) {
+            commit_store(t->commit, batch);
+        } else {
+            batch_unref(batch);
+        }
+    }
+    if (t->work.order_changed) {
+        commit_order(t->commit, &t->work.order);
+    }
+    if (t->work.cluster_changed) {
+        commit_cluster(t->commit, &cluster.safe, cluster.reach);
+        t->ready.reach = cluster.reach;
+        t->clock_is_wrong = cluster.clock_is_wrong;
+    }
+    follow_clock(t);
+    return goes_on || commit_waiting(t->commit);
+}
+
+/* What reached the disk is unknown, and asking again cannot tell (fsync(2) may
+ * forget the error): the only honest thing is to end, and to start again from
+ * what is there. */
+static _Noreturn void end_process(const struct why *why)
+{
+    logger_line(LOGGER_LOG_FAILED,
+                "reason=\"%s\" action=\"the node exits; unacknowledged "
+                "publishes may or may not be stored\"",
+                why->text);
+    _exit(1);
+}
+
+/* What the log says to the turn; a full one is told of once, until it takes
+ * events again. */
+static void note_result(struct log_thread *t, int rc, const struct why *why)
+{
+    if (rc == RC_IO) {
+        end_process(why);
+    }
+    if (rc != 0 && !t->refusing) {
+        logger_line(LOGGER_LOG_REFUSES, "reason=\"%s\"", why->text);
+    } else if (rc == 0 && t->refusing) {
+        logger_line(LOGGER_LOG_ACCEPTS, "again=yes");
+    }
+    t->refusing = rc != 0;
+}
+
+/* A node that has caught up applies its floors before it serves readers. */
+static void follow_registry(struct log_thread *t, bool review)
+{
+    struct why why;
+
+    if (log_scrubber_follow(t->options.scrubber, &why) != 0 ||
+        (review && log_trimmer_review(&t->trimmer, &why) != 0)) {
+        end_process(&why);
+    }
+}
+
+static void scrub(struct log_thread *t, bool busy)
+{
+    struct why why;
+
+    if ((log_trimmer_lacks_catalog(&t->trimmer) &&
+         log_trimmer_review(&t->trimmer, &why) != 0) ||
+        log_scrubber_step(t->options.scrubber, busy, &why) != 0) {
+        end_process(&why);
+    }
+}
+
+static void post(struct log_thread *t, uint32_t shard, struct batch *batch)
+{
+    const struct mail mail = {.kind = MAIL_BATCH, .content = batch_ref(batch)};
+
+    mailbox_post(t->shards[shard], &mail, 1);
+}
+
+void log_turn_answer(void *context, struct batch *batch)
+{
+    struct log_thread *t = context;
+
+    for (uint32_t i = 0; i < t->options.shard_count; i++) {
+        if (!list_empty(&batch->answers[i])) {
+            post(t, i, batch);
+        }
+    }
+    batch_unref(batch);
+}
+
+static void time_events(struct log_thread *t, struct batch *batch)
+{
+    batch->safe_ms = clock_now().mono_ms;
+    if (event_origin_copies(batch->origin) > 1) {
+        metrics_took(&t->options.metrics->copy_ms,
+                     batch->safe_ms - batch->added_ms);
+    }
+}
+
+/* A sleeping shard is not woken for a batch that none of its clients needs. */
+static void deliver(struct log_thread *t)
+{
+    struct batch *batch;
+
+    while ((batch = commit_take(t->commit)) != NULL) {
+        const struct mail offer = {.kind = MAIL_BATCH, .content = batch};
+
+        if (batch->event_count > 0) {
+            time_events(t, batch);
+        }
+        for (uint32_t i = 0; i < t->options.shard_count; i++) {
+            if (!list_empty(&batch->answers[i]) ||
+                !mailbox_offer(t->shards[i], &offer)) {
+                post(t, i, batch);
+            }
+        }
+        batch_unref(batch);
+    }
+}
+
+/* Whether replication has something to do about the order of events. */
+static bool ask_cluster(struct log_thread *t)
+{
+    struct order_request request = commit_request(t->commit);
+    bool is_new = request.round != t->round || request.missing != 0;
+
+    t->round = request.round;
+    log_inbox_ask(&t->inbox, request, commit_awaits_order(t->commit));
+    return is_new;
+}
+
+static void wake_cluster(const struct log_thread *t)
+{
+    if (t->on_append != NULL) {
+        t->on_append(t->on_append_context);
+    }
+}
+
+static void tell_pruned(struct log_thread *t, int count, struct why *why)
+{
+    struct vector have;
+
+    if (count == RC_IO) {
+        end_process(why);
+    }
+    if (count > 0) {
+        log_seek_vector(t->options.log, &have);
+        commit_prune(t->commit, &have);
+        deliver(t);
+        wake_cluster(t);
+        logger_line(LOGGER_LOG_PRUNED, "origins=%d", count);
+    }
+}
+
+static void prune(struct log_thread *t)
+{
+    struct why why;
+
+    tell_pruned(t, log_crowd_prune(&t->crowd, &t->work, &why), &why);
+}
+
+/* One turn: what waits goes into the log, what has become visible out to the
+ * shards. */
+static void commit(struct log_thread *t, bool appends)
+{
+    struct moment now = clock_now();
+    struct why why = {{0}};
+    size_t appended;
+    int rc;
+
+    log_window_now(t->options.log, now);
+    rc = commit_step(t->commit, now, &why);
+    appended = commit_take_appended(t->commit);
+    if (appends && (rc != 0 || appended > 0)) {
+        note_result(t, rc, &why);
+    } else if (rc == RC_IO) {
+        end_process(&why);
+    }
+    log_report_lost_events(commit_take_lost(t->commit));
+    deliver(t);
+    if (t->work.shown != NULL) {
+        t->trimmer.joining = false;
+        t->trimmed_ms = 0; /* what was kept meanwhile goes in this turn */
+        follow_registry(t, true);
+        log_ready_begin(&t->ready, t->options.log, t->work.shown, now.mono_ms);
+    }
+    if (t->ready.waiting != NULL) {
+        prune(t); /* the first cursors must cover what peers have forgotten */
+        log_ready_step(&t->ready, t->options.log, now.mono_ms);
+    }
+    t->appended += appended;
+    if (t->on_append != NULL && (ask_cluster(t) || appended > 0)) {
+        t->on_append(t->on_append_context);
+    }
+    if (appends) {
+        t->commits++;
+    }
+}
+
+static void count_log(struct log_thread *t)
+{
+    log_report_state(t->options.log, t->options.metrics, &t->journal_told);
+}
+
+/* What clients have seen stays seen, whatever ends the node: on disk with each
+ * append, and here when none follows. */
+static void save_visible(struct log_thread *t)
+{
+    struct why why;
+
+    if (log_visible_save(t->options.log, &why) == RC_IO) {
+        end_process(&why);
+    }
+}
+
+static void trim(struct log_thread *t)
+{
+    struct why why = {{0}};
+
+    follow_registry(t, true);
+    if (log_trimmer_run(&t->trimmer, t->appended, t->refusing, &why) != 0) {
+        end_process(&why);
+    }
+    if (t->appended == 0) {
+        save_visible(t);
+    }
+    t->trimmed_ms = clock_now().mono_ms;
+    t->trim_at_bytes = index_bytes(log_index(t->options.log)) +
+                       log_budget_trim_interval(t->options.log);
+    t->commits = 0;
+    t->appended = 0;
+    count_log(t);
+}
+
+/* Replication looks again at what the log has and wants. */
+static void change_windows(struct log_thread *t)
+{
+    struct why why;
+
+    if (t->work.config == NULL) {
+        return;
+    }
+    /* First, because only configured partitions give values. */
+    log_sources_configure(t->options.log, t->work.config);
+    if (log_scrubber_configure(t->options.scrubber, t->work.config, &why) !=
+        0) {
+        end_process(&why);
+    }
+    if (t->work.config->source_count > 0) {
+        wake_cluster(t);
+    }
+    config_snapshot_unref(t->work.config);
+    t->work.config = NULL;
+    log_inbox_configured(&t->inbox);
+}
+
+/* One hole a turn, so that no publisher waits for long. */
+static void mend(struct log_thread *t)
+{
+    struct list *node = list_pop_front(&t->work.mends);
+    struct log_mend *m;
+    struct why why;
+    int count;
+
+    if (node == NULL) {
+        return;
+    }
+    m = list_entry(node, struct log_mend, node);
+    log_scrubber_repairing(t->options.scrubber);
+    count = log_mend_run(t->options.log, m, t->options.scrubber, &why);
+    free(m);
+    if (count == RC_IO) {
+        end_process(&why);
+    }
+    if (count > 0) {
+        atomic_fetch_add(&t->inbox.mended, (size_t)count);
+        metrics_add(t->options.metrics, records_repaired, (uint64_t)count);
+        count_log(t);
+    }
+    atomic_fetch_sub(&t->inbox.mending, 1);
+}
+
+static void retire(struct log_thread *t)
+{
+    struct why why;
+
+    tell_pruned(t, log_sources_retire(&t->sources, t->options.log, &why), &why);
+}
+
+/* A trim first moves the journal's events to LMDB, so a busy log trims right
+ * after that has happened anyway. No event waits there for over two seconds.
+ */
+static bool trim_is_due(const struct log_thread *t)
+{
+    return t->refusing ||
+           (!log_append_waits(t->options.log) &&
+            (t->commits >= COMMITS_PER_TRIM ||
+             index_bytes(log_index(t->options.log)) >= t->trim_at_bytes)) ||
+           clock_now().mono_ms - t->trimmed_ms >= LOG_INBOX_WAIT_MS_MAX;
+}
+
+void log_turn_finish(struct log_thread *t)
+{
+    struct why why;
+    int rc;
+
+    save_visible(t);
+    rc = log_finish(t->options.log, &why);
+    if (rc == RC_IO) {
+        end_process(&why);
+    }
+    if (rc != 0) {
+        log_report_kept_journal(&why);
+    }
+}
+
+void log_turn_run(struct log_thread *t)
+{
+    bool appends = commit_waiting(t->commit);
+
+    metrics_set(t->options.metrics, log_since_ms, clock_now().mono_ms);
+    follow_registry(t, false);
+    commit(t, appends);
+    change_windows(t);
+    t->inbox.edition = larger(t->inbox.edition, t->work.edition);
+    mend(t);
+    if (log_trimmer_drop_stale(&t->trimmer, &t->work)) {
+        wake_cluster(t);
+    }
+    if (trim_is_due(t) || t->work.nodes != NULL) {
+        trim(t);
+        prune(t);
+        retire(t);
+    } else if (t->sources.deleting) {
+        retire(t);
+    }
+    scrub(t, appends);
+    metrics_set(t->options.metrics, log_since_ms, 0);
+}

@@ -1,0 +1,445 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Where a node would exit after a failed write, the turn ends by longjmp. */
+#include "tests/sim/cluster_store.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/larger.h"
+#include "base/splitmix.h"
+#include "src/io/os/clock.h"
+#include "src/io/os/logger.h"
+#include "src/io/os/logger_flood.h"
+#include "tests/sim/cluster_world.h"
+
+#include <inttypes.h>
+#include <setjmp.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define MEASURE_MS 250
+#define FULL_MS 50 /* between two turns on a full disk */
+#define SCRUB_AFTER_MS 18000
+#define TRIM_SLACK_PART                                   \
+    16 /* of the window, so that the journal gets to fill \
+        */
+#define INTERRUPT_SYNCS_MAX 4
+#define TEXT_BYTES 200
+
+static struct world_node *current;
+static jmp_buf process_exit;
+
+/* Only their addresses are used. */
+static struct mailbox mailboxes[WORLD_SHARDS];
+static struct mailbox *const shards[WORLD_SHARDS] = {&mailboxes[0],
+                                                     &mailboxes[1]};
+
+void store_enter(struct world_node *n)
+{
+    current = n;
+    volume_mount(&n->disk.volume, &n->disk.fault);
+}
+
+struct moment clock_now(void)
+{
+    return world_moment(current->world, current->index);
+}
+
+bool clock_has_jumped(void)
+{
+    return false;
+}
+
+/* No node that is set back publishes before it has met the others, so no origin
+ * may fork. The network damages no event. */
+void logger_line(enum logger_event event, const char *format, ...)
+{
+    static const char *const names[] = {
+#define X(id, level, name, text) name,
+        LOGGER_EVENT_MAP(X)
+#undef X
+    };
+    const struct world_watcher *w = &current->world->watcher;
+    char text[TEXT_BYTES];
+    size_t len = (size_t)snprintf(text, sizeof(text), "%s ", names[event]);
+    bool wrong =
+        event == LOGGER_CLUSTER_FORKED || event == LOGGER_CLUSTER_EVENTS ||
+        (event == LOGGER_LOG_FAILED && current->disk.fault == DISK_GOOD);
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(text + len, sizeof(text) - len, format, arguments);
+    va_end(arguments);
+    (wrong ? w->wrong : w->told)(w->context, current->index, text);
+    if (event == LOGGER_LOG_FAILED) {
+        longjmp(process_exit, 1);
+    }
+}
+
+bool logger_writes_json(void)
+{
+    return false;
+}
+
+void logger_flood(enum logger_flood_kind kind,
+                  uint64_t count,
+                  const char *format,
+                  ...)
+{
+    (void)count;
+    (void)format;
+    check(kind != LOGGER_FLOOD_LOG_READ);
+}
+
+static bool is_value(const struct disk_record *r)
+{
+    return !event_is_engine(r->sequence) &&
+           world_rules_of(r->channel) >= world_namespaces + WORLD_NAMESPACES;
+}
+
+static bool has_channel(const struct disk *d, const char *channel)
+{
+    for (size_t i = 0; i < d->base.count + d->count; i++) {
+        const struct disk_record *r = &d->base.records[i];
+
+        if (!r->damaged && strcmp(r->channel, channel) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void on_change(void *context,
+                      const struct disk_record *before,
+                      const struct disk_record *now)
+{
+    struct world_node *n = context;
+    const struct world_watcher *w = &n->world->watcher;
+
+    if (before->damaged || before->gone) {
+        n->world->mended += before->damaged && now != NULL;
+    } else if (now != NULL && !now->gone) {
+        check(now->blank != EVENT_NOT_BLANK);
+        if (n->world->erases &&
+            (now->blank == EVENT_BLANK_ERASED || !is_value(now))) {
+            w->scrubbed(w->context, n->index, now);
+        }
+    } else if (before->sequence <=
+                   vector_get(&n->disk.base.removed, before->origin) &&
+               is_value(before) && !has_channel(&n->disk, before->channel)) {
+        w->forgot(w->context, n->index, before);
+    }
+}
+
+/* The watcher must see a commit before its batches, and before any upkeep. */
+static void watch_commit(struct world_node *n)
+{
+    const struct world_watcher *w = &n->world->watcher;
+    uint64_t last_place = n->disk.last_place;
+
+    disk_refresh(&n->disk, on_change, n);
+    if (!n->store->watched || n->disk.last_place != last_place) {
+        w->stored(w->context, n->index);
+    }
+    n->store->watched = true;
+}
+
+static void watch_batch(struct world_node *n, struct batch *b)
+{
+    const struct world_watcher *w = &n->world->watcher;
+
+    watch_commit(n);
+    w->batch(w->context, n->index, b);
+    for (size_t i = 0; i < b->event_count; i++) {
+        (void)vector_raise(&n->walked, b->origin, b->events[i]->sequence);
+        n->walked_place = b->events[i]->place;
+    }
+    if (b->skip_to > 0) {
+        (void)vector_raise(&n->walked, b->origin, b->skip_to);
+    }
+}
+
+void mailbox_post(struct mailbox *m, const struct mail *mail, size_t count)
+{
+    struct world_node *n = current;
+
+    check(count == 1);
+    if (mail->kind == MAIL_SHOWN) {
+        n->store->shown = n->store->wakes_hub = true;
+        return;
+    }
+    if (mail->content != n->store->posted) {
+        n->store->posted = mail->content;
+        watch_batch(n, mail->content);
+    }
+    world_shard_mail(n->world, n, (size_t)(m - mailboxes), mail->content);
+}
+
+bool mailbox_offer(struct mailbox *m, const struct mail *mail)
+{
+    (void)m;
+    (void)mail;
+    return false;
+}
+
+static void on_append(void *context)
+{
+    struct world_node *n = context;
+
+    watch_commit(n);
+    n->store->wakes_hub = true;
+}
+
+static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)
+{
+    const struct world_watcher *w = &current->world->watcher;
+
+    check(context == &current->store->peers);
+    w->skipped(w->context, current->index, origin, from, to);
+    cluster_log_functions(context).skip(context, origin, from, to);
+}
+
+struct replication_options store_replication(struct world_node *n)
+{
+    struct replication_options options =
+        cluster_log_functions(&n->store->peers);
+
+    options.skip = skip;
+    return options;
+}
+
+/* As src/io/server/server_common.c opens a log. */
+static struct log_scrubber *open_log(struct world_node *n)
+{
+    struct world *w = n->world;
+    struct config_snapshot *config;
+    struct log_scrubber *scrubber;
+    struct log *log;
+
+    n->scrub = (struct scrub){.floors_edition = registry_edition(n->registry)};
+    config = world_rules_for_log(n);
+    disk_open(&n->disk, splitmix_next(&w->random));
+    log = n->disk.log;
+    log_sources_configure(log, config);
+    log_window_now(log, clock_now());
+    scrubber = log_scrubber_new(&(struct log_scrubber_options){
+        .log = log,
+        .registry = n->registry,
+        .progress = &n->scrub.progress,
+        .metrics = &n->metrics,
+        .scrub_after_ms = w->erases || w->keeps_values ? SCRUB_AFTER_MS : 0,
+        .node = n->identity,
+        .seed = n->run});
+    check(log_scrubber_configure(scrubber, config, NULL) == 0);
+    check(log_window_expire(log, clock_now().wall_ms, NULL) == 0);
+    config_snapshot_unref(config);
+    return scrubber;
+}
+
+void store_begin(struct world_node *n)
+{
+    struct log_thread_options options = {
+        .progress = &n->scrub.progress,
+        .intake = &n->intake,
+        .shard_count = WORLD_SHARDS,
+        .metrics = &n->metrics,
+        .seed = splitmix_next(&n->world->random),
+        .quorum_timeout_ms = WORLD_QUORUM_TIMEOUT_MS,
+        .clustered = true};
+    struct log_thread *t;
+    struct log *log;
+
+    store_enter(n);
+    options.scrubber = open_log(n);
+    options.log = log = n->disk.log;
+    t = log_thread_new(&options);
+    t->shards = shards;
+    log_thread_on_append(t, on_append, n);
+    log_trimmer_start(&t->trimmer);
+    n->store = alloc_raw(sizeof(*n->store));
+    *n->store = (struct store){
+        .thread = t,
+        .peers = {.log = log,
+                  .inbox = &t->inbox,
+                  .metrics = &n->metrics,
+                  .intake = &n->intake,
+                  .shard_count = WORLD_SHARDS,
+                  .repair = {.log = log,
+                             .inbox = &t->inbox,
+                             .metrics = &n->metrics}},
+        .members = {.log = log, .inbox = &t->inbox, .metrics = &n->metrics}};
+    cluster_members_begin(&n->store->members);
+    check(vector_raise(&n->store->known, n->identity, 0));
+    disk_refresh(&n->disk, on_change, n);
+    vector_copy(&n->walked, &n->disk.visible.vector);
+    n->walked_place = n->disk.visible.place;
+}
+
+/* Only a recovery shows what a failed sync has left. It runs on a copy, so that
+ * the node's next start has to recover too. */
+static void view_recovered(struct world_node *n)
+{
+    struct disk *d = &n->disk;
+    struct volume original = d->volume;
+
+    volume_copy(&d->volume, &original);
+    disk_open(d, 0);
+    disk_refresh(d, on_change, n);
+    disk_close(d);
+    volume_done(&d->volume);
+    d->volume = original;
+}
+
+void store_end(struct world_node *n)
+{
+    struct log_thread *t = n->store->thread;
+    struct log_scrubber *scrubber = t->options.scrubber;
+
+    publish_free_all(&t->inbox.work.publishes, &n->intake);
+    log_thread_stop(t);
+    log_scrubber_free(scrubber);
+    cluster_members_done(&n->store->members);
+    free(n->store);
+    disk_close(&n->disk);
+    if (n->disk.fault == DISK_FAILS_BEFORE) {
+        view_recovered(n);
+    }
+}
+
+void store_measure(struct world_node *n)
+{
+    n->store->measure_ms = n->world->now_ms + MEASURE_MS;
+    cluster_members_measure(&n->store->members, n->hub);
+    cluster_members_settle(&n->store->members, n->hub);
+    vector_copy(&n->disk.base.members, &n->store->known);
+}
+
+static void plan_turn(struct world_node *n, uint64_t at_ms)
+{
+    if (!n->storing && at_ms < n->turn_ms) {
+        n->turn_ms = at_ms;
+        net_push(&n->world->queue,
+                 (struct net_event){.at_ms = at_ms,
+                                    .kind = NET_LOG,
+                                    .node = n->index,
+                                    .run = n->run});
+    }
+}
+
+void store_wake(struct world_node *n)
+{
+    const struct log_thread *t = n->store->thread;
+
+    store_enter(n);
+    if (!log_inbox_is_idle(&t->inbox, commit_under_way(t->commit))) {
+        plan_turn(n, n->world->now_ms);
+    } else if (!list_empty(&t->inbox.work.publishes)) {
+        plan_turn(n, world_due(n->world, n->index, t->inbox.gather_until_ms));
+    }
+}
+
+void store_take(struct world_node *n)
+{
+    struct log_thread *t = n->store->thread;
+    struct world *w = n->world;
+    struct net_event stored = {.at_ms = w->now_ms,
+                               .kind = NET_STORED,
+                               .node = n->index,
+                               .run = n->run};
+
+    store_enter(n);
+    if (w->now_ms >= n->store->measure_ms) {
+        store_measure(n);
+    }
+    check(log_turn_take(t, 0));
+    if (t->work.cluster_changed) {
+        vector_copy(&n->told.safe, &n->state.safe);
+        n->told.reach = n->state.reach;
+        n->told.clock_is_wrong = n->state.clock_is_wrong;
+    }
+    if (commit_waiting(t->commit)) {
+        stored.at_ms += 1 + world_below(w, w->faults.sync_max_ms);
+    }
+    n->storing = true;
+    net_push(&w->queue, stored);
+}
+
+/* The least budget of a real log is more than most runs publish. So the records
+ * beyond the disk's window leave as if they were too old. */
+static void trim(struct disk *d)
+{
+    struct why why;
+
+    if (log_trim(d->log, UINT64_MAX, d->count - d->window_max, &why) == RC_IO) {
+        logger_line(LOGGER_LOG_FAILED, "reason=\"%s\"", why.text);
+    }
+}
+
+static void run_turn(struct log_thread *t)
+{
+    struct world_node *n = current;
+    const struct world_watcher *w = &n->world->watcher;
+    struct disk *d = &n->disk;
+
+    t->work.edition = registry_edition(n->registry);
+    if (t->work.edition != n->scrub.floors_edition && n->world->erases &&
+        scrub_window(n->registry).channel.events_max != n->scrub.window_max) {
+        t->work.config = world_rules_for_log(n);
+    }
+    n->scrub.floors_edition = t->work.edition;
+    n->store->posted = NULL;
+    n->store->watched = n->store->wakes_hub = false;
+    log_turn_run(t);
+    watch_commit(n);
+    if (d->count > d->window_max + d->window_max / TRIM_SLACK_PART) {
+        trim(d);
+        disk_refresh(d, on_change, n);
+    }
+    w->trimmed(w->context, n->index);
+}
+
+/* False: the process exits. */
+static bool survives(struct world_node *n, void (*run)(struct log_thread *t))
+{
+    store_enter(n);
+    n->storing = false;
+    if (setjmp(process_exit) != 0) {
+        return false;
+    }
+    run(n->store->thread);
+    return true;
+}
+
+void store_complete(struct world_node *n)
+{
+    struct world *w = n->world;
+    uint64_t due_ms;
+
+    if (!survives(n, run_turn)) {
+        world_crash(w, n->index, false);
+        return;
+    }
+    if (n->store->wakes_hub) {
+        world_node_step(
+            w, n->index, &(struct hub_input){.kind = HUB_INPUT_COMMITTED});
+    }
+    store_wake(n);
+    due_ms = larger(world_due(w, n->index, log_turn_due_ms(n->store->thread)),
+                    w->now_ms + (n->disk.fault == DISK_FULL ? FULL_MS : 0));
+    plan_turn(n, smaller(due_ms, w->now_ms + LOG_INBOX_WAIT_MS_MAX));
+}
+
+void store_interrupt(struct world_node *n)
+{
+    uint64_t pick = world_below(n->world, 3);
+
+    if (n->left) {
+        (void)survives(n, log_turn_finish);
+    } else if (n->storing && pick > 0) {
+        if (n->disk.fault == DISK_GOOD) {
+            n->disk.fault = pick == 1 ? DISK_FAILS_AFTER : DISK_FAILS_BEFORE;
+            n->disk.volume.good_syncs =
+                (unsigned)world_below(n->world, INTERRUPT_SYNCS_MAX);
+        }
+        (void)survives(n, run_turn);
+    }
+}
