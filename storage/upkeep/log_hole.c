@@ -5,6 +5,7 @@
 #include "base/event/hole.h"
 #include "base/larger.h"
 #include "storage/hold.h"
+#include "storage/index/index_latest.h"
 #include "storage/log/log_origin.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
@@ -17,6 +18,7 @@ struct finding {
     struct hole *holes;
     size_t max;
     size_t count;
+    bool values; /* the log keeps some */
 };
 
 /* What is pending may yet be moved, and what was damaged then stays behind: put
@@ -146,6 +148,9 @@ static void pass_whole(struct finding *f,
     if (!vector_knows(&w->after, origin)) {
         return; /* there are too many origins to tell */
     }
+    if (f->values && hole.until <= hole.after && place >= f->log->base_end) {
+        hole.after = vector_get(&w->passed, origin);
+    }
     if (hole.until > hole.after &&
         log_corrupt_next(f->log, hole.after_place + 1, false) < place) {
         add(f, &hole);
@@ -159,6 +164,7 @@ static void pass_whole(struct finding *f,
         }
     }
     (void)vector_raise(&w->after, origin, record->sequence);
+    (void)vector_raise(&w->passed, origin, record->sequence);
     (void)vector_raise(&w->after_place, origin, place);
 }
 
@@ -213,10 +219,12 @@ static void add_ends(struct finding *f)
         uint64_t place = o->last.place;
         bool went_bad =
             place > 0 && log_corrupt_between(f->log, place - 1, place + 1);
+        bool skipped = f->values && o->low == o->sequence &&
+                       log_origin_mark(o, o->sequence, false) != NULL;
         const struct hole hole = {
             .origin = o->origin,
             .after = larger(went_bad ? o->last.predecessor : o->last.sequence,
-                            o->low),
+                            skipped ? 0 : o->low),
             .until = o->sequence,
             .after_place = place - went_bad,
             .until_place = UINT64_MAX};
@@ -253,6 +261,7 @@ bool log_hole_in_base(struct log *log,
 static int begin(struct log *log, struct log_hole_walk *w, struct why *why)
 {
     uint64_t place = log_corrupt_next(log, w->next_place, false);
+    struct vector passed;
     struct vector after;
     int rc;
 
@@ -261,13 +270,15 @@ static int begin(struct log *log, struct log_hole_walk *w, struct why *why)
         return 0;
     }
     rc = log_seek_vector_at(log, place - 1, &after, why);
+    rc = rc != 0 ? rc : log_seek_passed(log, place - 1, &passed, why);
     if (rc != 0) {
         return rc;
     }
     *w = (struct log_hole_walk){.next_place = place,
                                 .begin_place = place,
                                 .damaged_place = place,
-                                .after = after};
+                                .after = after,
+                                .passed = passed};
     return 1;
 }
 
@@ -283,6 +294,7 @@ int log_hole_find(struct log *log,
     int error;
 
     check(max > 0);
+    f.values = index_latest_any(log->index);
     log_visible_now(log, &f.visible);
     if (w->begin_place == 0 || met_all(log, w)) {
         rc = begin(log, w, why);

@@ -11,6 +11,9 @@
  * In the base (log_latest.h), trimming has broken the chains. A damaged record
  * may there be any event that lies between its origin's neighboring values.
  *
+ * A skip raises the low-water mark above the origin's stored records. Values
+ * among them still count, so a log with values also has holes below that mark.
+ *
  * What is missing at an origin's end is a hole where the log knows that it had
  * it. Else it comes again as what is new comes. Then a damaged record may name
  * an event that stands, whole, further on: it is needed no more. */
@@ -33,6 +36,7 @@ struct log_hole_walk {
     uint64_t damaged_place;    /* that was passed last */
     struct vector after;       /* of each origin, the last sequence passed */
     struct vector after_place; /* and its place, if it was in this stretch */
+    struct vector passed;      /* `after` without the low-water marks */
     size_t named_count;        /* what damaged records say that they are */
     struct hole named[LOG_HOLE_NAMED_MAX];
 };

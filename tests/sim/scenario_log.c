@@ -237,6 +237,31 @@ SCENARIO(skipped_values_are_fetched_after_a_restart,
     skip_damaged_values(sim, true);
 }
 
+/* The skip raises node 1's low-water mark above the value. In every other seed,
+ * the origin has no record after the skip. */
+SCENARIO(a_damaged_value_before_a_skip_is_repaired,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *value;
+    const struct check_event *e;
+
+    (void)scenario_commit(sim, c, ON_DISK);
+    value = scenario_commit(sim, c, ON_STATE);
+    AWAIT(scenario_holds(sim, 1, value));
+    scenario_fault(sim, "crash", 1);
+    e = scenario_commit(sim, c, ON_DISK);
+    scenario_damage(sim, 0, e);
+    if (sim->seed % 2 == 0) {
+        e = scenario_commit(sim, c, ON_DISK);
+    }
+    scenario_fault(sim, "start", 1);
+    AWAIT(vector_get(&sim->world.nodes[1].walked, e->origin) == e->sequence);
+    scenario_damage(sim, 1, value);
+    AWAIT(scenario_holds(sim, 1, value));
+}
+
 SCENARIO(a_restored_node_gets_its_own_events_back_before_it_serves, .nodes = 3)
 {
     struct sim_client *c = scenario_client(sim, 0, 0);
