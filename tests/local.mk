@@ -425,6 +425,7 @@ FUZZ_TARGETS = \
 LINT_TESTS = \
 	%D%/lint/circles.test \
 	%D%/lint/cleanup.test \
+	%D%/lint/file_names.test \
 	%D%/lint/format.test \
 	%D%/lint/hardening.test \
 	%D%/lint/headers.test \
