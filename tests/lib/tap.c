@@ -188,3 +188,10 @@ unsigned tap_response_ms(void)
 
     return (unsigned)(TAP_RESPONSE_MS * scale);
 }
+
+unsigned tap_size(unsigned brief, unsigned full)
+{
+    const char *text = getenv("WEIR_TEST_BRIEF");
+
+    return text != NULL && *text != '\0' ? brief : full;
+}

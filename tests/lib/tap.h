@@ -76,4 +76,7 @@ const char *tap_temp_dir(void);
  * multiplied by WEIR_TEST_TIMEOUT_SCALE. */
 unsigned tap_response_ms(void);
 
+/* The size of a soak test: `brief` if WEIR_TEST_BRIEF is not empty. */
+unsigned tap_size(unsigned brief, unsigned full);
+
 #endif

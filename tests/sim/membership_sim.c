@@ -6,6 +6,7 @@
  *     membership_sim --seed N      one seed, with its story
  *     membership_sim --seeds N M   from N to M */
 #include "base/check.h"
+#include "tests/lib/tap.h"
 #include "tests/sim/membership_world.h"
 
 #include <inttypes.h>
@@ -454,6 +455,7 @@ static void report(bool good, const char *name)
 
 int main(int argc, char **argv)
 {
+    unsigned seeds = tap_size(SIM_SEEDS_PER_LINE, SIM_SEEDS);
     char name[SIM_LINE_BYTES];
 
     if (argc == 3 && strcmp(argv[1], "--seed") == 0) {
@@ -465,9 +467,9 @@ int main(int argc, char **argv)
                    ? EXIT_SUCCESS
                    : EXIT_FAILURE;
     }
-    printf("1..%d\n", SIM_SEEDS / SIM_SEEDS_PER_LINE + 2);
+    printf("1..%u\n", seeds / SIM_SEEDS_PER_LINE + 2);
     report(repeats(1), "the same seed gives the same trace");
-    for (uint64_t seed = 1; seed <= SIM_SEEDS; seed += SIM_SEEDS_PER_LINE) {
+    for (uint64_t seed = 1; seed <= seeds; seed += SIM_SEEDS_PER_LINE) {
         uint64_t last = seed + SIM_SEEDS_PER_LINE - 1;
 
         snprintf(name,

@@ -226,7 +226,7 @@ static void step(struct node *nodes)
 
 TAP_CASE(a_catalog_that_follows_equals_one_that_is_read)
 {
-    for (uint64_t run = 0; run < 20; run++) {
+    for (uint64_t run = 0; run < tap_size(2, 20); run++) {
         struct node nodes[NODES] = {0};
 
         seed = run;

@@ -572,7 +572,7 @@ TAP_CASE(log_that_is_full_has_room_after_a_trim_also_while_it_is_read)
     struct log *log = fixture_open_small(dir);
 
     readers_start(&readers, log);
-    fill_and_trim(log, 10);
+    fill_and_trim(log, tap_size(2, 10));
     readers_stop(&readers);
     fixture_close(log);
 }
