@@ -24,6 +24,19 @@ lib_sources() {
     done | sort)
 }
 
+# lib_changed_sources ROOT: the same for slow lints. If WEIR_TEST_SINCE names a
+# commit, the project's files that still equal it are left out.
+lib_changed_sources() {
+    if [ -n "${WEIR_TEST_SINCE-}" ] && [ "$1" = "$top_srcdir" ] &&
+        changed=$(git -C "$1" diff --name-only "$WEIR_TEST_SINCE" -- &&
+            git -C "$1" ls-files --others --exclude-standard); then
+        printf '%s\n' "$changed" >"$planted/changed"
+        lib_sources "$1" | grep -xFf "$planted/changed" || :
+    else
+        lib_sources "$1"
+    fi
+}
+
 # lib_objects: what our C files but the tests' were compiled to, as paths from
 # the build directory. What older sources left there is passed over.
 lib_objects() {
