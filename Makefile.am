@@ -75,9 +75,10 @@ lint: all
 # Static analysis of new files. It needs the git history. With SINCE=COMMIT, the
 # slowest checks cover only the files that differ from that commit.
 SINCE =
+ANALYZE_OPTIONS =
 analyze: config.h $(BUILT_SOURCES)
 	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/tests/analysis/analyze \
-	  $(if $(SINCE),--since $(SINCE))
+	  $(if $(SINCE),--since $(SINCE)) $(ANALYZE_OPTIONS)
 
 # Formats in place all C that is ours.
 format:
