@@ -241,6 +241,8 @@ AC_SUBST([BUILD_CFLAGS])
 AC_SUBST([BUILD_LDFLAGS])
 AC_SUBST([TEST_LDFLAGS])
 AC_SUBST([sanitizers])
+dnl In tests/local.mk, Automake would take each word of this call for a test.
+AC_SUBST([TESTS_E2E], ['$(call up_to_tier,4)'])
 
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT

@@ -1,5 +1,5 @@
 # A new unit test is one line in the list of its floor; a new fuzz target one in
-# FUZZ_TARGETS; a new script one in LINT_TESTS or E2E_TESTS.
+# FUZZ_TARGETS; a new lint one in LINT_TESTS. TIERS lists the end-to-end files.
 
 check_LIBRARIES += libtap.a libreplay.a
 libtap_a_SOURCES = \
@@ -442,224 +442,20 @@ LINT_TESTS = \
 	%D%/lint/readme.test \
 	%D%/lint/said.test \
 	%D%/lint/sizes.test \
-	%D%/lint/symbols.test
+	%D%/lint/symbols.test \
+	%D%/lint/tiers.test
 
-ANALYSIS_TESTS = %D%/analysis/analyze.test
-EXTRA_DIST += $(ANALYSIS_TESTS) %D%/analysis/analyze \
+EXTRA_DIST += %D%/analysis/analyze.test %D%/analysis/analyze \
 	%D%/analysis/clang-tidy.yml %D%/analysis/eslint.config.cjs \
 	%D%/analysis/javascript.cjs %D%/analysis/package.json \
 	%D%/analysis/package-lock.json
 
-clean-local:
-	rm -rf analyzers
-
-# In both lists the longest come first, so that none is left alone at the end.
-# One file for each capability, for ./check. They may use only the packages of
-# contrib/setup --check.
-TESTS_MAIN = \
-	%D%/e2e/presence.test \
-	%D%/e2e/javascript.test \
-	%D%/e2e/replay.test \
-	%D%/e2e/crash.test \
-	%D%/e2e/erase_cli.test \
-	%D%/e2e/erase_permission.test \
-	%D%/e2e/recheck_api.test \
-	%D%/e2e/erasure.test \
-	%D%/e2e/apply.test \
-	%D%/compat/old_config.test \
-	%D%/e2e/amplify.test \
-	%D%/e2e/arrival.test \
-	%D%/e2e/aws_services.test \
-	%D%/e2e/backup.test \
-	%D%/e2e/backwards.test \
-	%D%/e2e/cluster_order.test \
-	%D%/e2e/engine_log.test \
-	%D%/e2e/event_source.test \
-	%D%/e2e/handlers.test \
-	%D%/e2e/http.test \
-	%D%/e2e/jwt.test \
-	%D%/e2e/capacity.test \
-	%D%/e2e/monitor.test \
-	%D%/e2e/protocol.test \
-	%D%/e2e/pub_sub.test \
-	%D%/e2e/resume.test \
-	%D%/e2e/recheck_readers.test \
-	%D%/e2e/resume_outage.test \
-	%D%/e2e/write_delay.test \
-	%D%/e2e/sinks.test
-
-E2E_TESTS = \
-	$(TESTS_MAIN) \
-	%D%/e2e/console.test \
-	%D%/e2e/cluster.test \
-	%D%/e2e/failover.test \
-	%D%/e2e/kafka_truth.test \
-	%D%/e2e/backup_power.test \
-	%D%/e2e/backup_stream.test \
-	%D%/compat/old_cluster.test \
-	%D%/compat/old_data.test \
-	%D%/compat/old_sources.test \
-	%D%/compat/old_split.test \
-	%D%/compat/old_state.test \
-	%D%/e2e/aging.test \
-	%D%/e2e/console_cluster.test \
-	%D%/e2e/console_inspect.test \
-	%D%/e2e/keys.test \
-	%D%/e2e/gaps.test \
-	%D%/e2e/share.test \
-	%D%/e2e/windows.test \
-	%D%/e2e/file_mistakes.test \
-	%D%/e2e/weir_py.test \
-	%D%/e2e/weir_py_asyncio.test \
-	%D%/e2e/weir_py_network.test \
-	%D%/e2e/weir_py_package.test \
-	%D%/e2e/weir_py_threads.test \
-	%D%/e2e/replay_checker.test \
-	%D%/e2e/bundle.test \
-	%D%/e2e/sinks_cluster.test \
-	%D%/e2e/cluster_netns.test \
-	%D%/e2e/weir_js.test \
-	%D%/e2e/ai_sdk.test \
-	%D%/e2e/ai_sdk_example.test \
-	%D%/e2e/guides.test \
-	%D%/e2e/yjs_guide.test \
-	%D%/e2e/client_guides.test \
-	%D%/e2e/client_chaos.test \
-	%D%/e2e/apis.test \
-	%D%/e2e/cell_routing.test \
-	%D%/e2e/cells.test \
-	%D%/e2e/control_topic.test \
-	%D%/e2e/provision.test \
-	%D%/e2e/disk.test \
-	%D%/compat/surface.test \
-	%D%/compat/descriptions.test \
-	%D%/e2e/source_faults.test \
-	%D%/compat/migration.test \
-	%D%/e2e/proxies.test \
-	%D%/e2e/auth_clients.test \
-	%D%/e2e/amplify_faults.test \
-	%D%/e2e/engine_publish.test \
-	%D%/e2e/replay_protocol.test \
-	%D%/e2e/engine_postgres.test \
-	%D%/e2e/sources.test \
-	%D%/compat/config_errors.test \
-	%D%/compat/dev_ca.test \
-	%D%/compat/metric_aliases.test \
-	%D%/compat/newer_data.test \
-	%D%/compat/levels.test \
-	%D%/compat/old_defaults.test \
-	%D%/compat/old_output.test \
-	%D%/compat/old_tests.test \
-	%D%/compat/pacing.test \
-	%D%/e2e/api_hosts.test \
-	%D%/e2e/appsync_js.test \
-	%D%/e2e/authorizer.test \
-	%D%/e2e/bad_input.test \
-	%D%/e2e/bench.test \
-	%D%/e2e/bridge_storm.test \
-	%D%/e2e/catalog_cluster.test \
-	%D%/e2e/catalog_route.test \
-	%D%/e2e/change_copies.test \
-	%D%/e2e/change_order.test \
-	%D%/e2e/channels.test \
-	%D%/e2e/chromium.test \
-	%D%/e2e/claims.test \
-	%D%/e2e/cluster_amplify.test \
-	%D%/e2e/cluster_bad_input.test \
-	%D%/e2e/cluster_life.test \
-	%D%/e2e/cluster_links.test \
-	%D%/e2e/node_mistakes.test \
-	%D%/e2e/config.test \
-	%D%/e2e/connections.test \
-	%D%/e2e/containers.test \
-	%D%/e2e/dashboard.test \
-	%D%/e2e/deployment.test \
-	%D%/e2e/dev.test \
-	%D%/e2e/dev_token.test \
-	%D%/e2e/documents.test \
-	%D%/e2e/dynamodb.test \
-	%D%/e2e/engine_config.test \
-	%D%/e2e/engine_kafka.test \
-	%D%/e2e/engine_nats.test \
-	%D%/e2e/engine_sinks.test \
-	%D%/e2e/erasure_archive.test \
-	%D%/e2e/erasure_sinks.test \
-	%D%/e2e/erasure_sources.test \
-	%D%/e2e/exhaustion.test \
-	%D%/e2e/expiry.test \
-	%D%/e2e/explain.test \
-	%D%/e2e/explain_random.test \
-	%D%/e2e/herd.test \
-	%D%/e2e/hostile_server.test \
-	%D%/e2e/iam_tokens.test \
-	%D%/e2e/idempotency.test \
-	%D%/e2e/init.test \
-	%D%/e2e/install.test \
-	%D%/e2e/issuers.test \
-	%D%/e2e/java_patterns.test \
-	%D%/e2e/journal.test \
-	%D%/e2e/jwt_secrets.test \
-	%D%/e2e/jwt_tenants.test \
-	%D%/e2e/key.test \
-	%D%/e2e/key_import.test \
-	%D%/e2e/kubernetes.test \
-	%D%/e2e/latest_amplify.test \
-	%D%/e2e/latest_cluster.test \
-	%D%/e2e/latest_config.test \
-	%D%/e2e/latest_ended.test \
-	%D%/e2e/latest_reach.test \
-	%D%/e2e/lifecycle.test \
-	%D%/e2e/limits.test \
-	%D%/e2e/publish_window.test \
-	%D%/e2e/log.test \
-	%D%/e2e/log_format.test \
-	%D%/e2e/long_tokens.test \
-	%D%/e2e/metrics.test \
-	%D%/e2e/migrated_templates.test \
-	%D%/e2e/modes.test \
-	%D%/e2e/monitor_query.test \
-	%D%/e2e/monitor_role.test \
-	%D%/e2e/near_misses.test \
-	%D%/e2e/node_websocket.test \
-	%D%/e2e/operations.test \
-	%D%/e2e/outbound.test \
-	%D%/e2e/outbound_auth.test \
-	%D%/e2e/outbox_failover.test \
-	%D%/e2e/platform.test \
-	%D%/e2e/ports.test \
-	%D%/e2e/presence_events.test \
-	%D%/e2e/presence_users.test \
-	%D%/e2e/privilege.test \
-	%D%/e2e/publishers.test \
-	%D%/e2e/refusals.test \
-	%D%/e2e/reload.test \
-	%D%/e2e/repair.test \
-	%D%/e2e/replaced_nodes.test \
-	%D%/e2e/rfc_6455.test \
-	%D%/e2e/rfc_9110.test \
-	%D%/e2e/rfc_9112.test \
-	%D%/e2e/saved_files.test \
-	%D%/e2e/sigv4.test \
-	%D%/e2e/sinks_show.test \
-	%D%/e2e/sinks_unconfirmed.test \
-	%D%/e2e/shards.test \
-	%D%/e2e/site.test \
-	%D%/e2e/slow.test \
-	%D%/e2e/source_cursors.test \
-	%D%/e2e/stack_guards.test \
-	%D%/e2e/start_guides.test \
-	%D%/e2e/yjs.test \
-	%D%/e2e/yjs_editor.test \
-	%D%/e2e/status.test \
-	%D%/e2e/latest.test \
-	%D%/e2e/streams.test \
-	%D%/e2e/supervisor.test \
-	%D%/e2e/surveys.test \
-	%D%/e2e/top.test \
-	%D%/e2e/troubleshooting.test \
-	%D%/e2e/unfinished.test \
-	%D%/e2e/vanished.test \
-	%D%/e2e/websockets.test
+# The files of TIERS up to a tier. The longest come first, so that none is left
+# alone at the end. configure.ac defines TESTS_E2E as all of them.
+up_to_tier = $(shell $(AWK) '/^[a-z]/ && !/^ci\// && $$2 <= $(1) \
+	{ print $$6, "tests/" $$1 ".test" }' $(srcdir)/%D%/TIERS | \
+	sort -rn | cut -d ' ' -f 2)
+TESTS_MAIN = $(call up_to_tier,0)
 
 UNIT_TESTS = $(SIM_CLUSTER) $(UNIT_BASE) $(UNIT_PROTO) $(UNIT_STORAGE) \
 	$(UNIT_CLUSTER) $(UNIT_NODE) $(UNIT_IO) $(UNIT_PROGRAM)
@@ -702,16 +498,21 @@ $(FUZZ_TARGETS): libreplay.a $(PROGRAM_LIBS)
 # TESTS_E2E= on the command line leaves the end-to-end tests out, TESTS_LINT= the
 # lints.
 TESTS_LINT = $(LINT_TESTS)
-TESTS_E2E = $(E2E_TESTS)
-# ./check runs TESTS_QUICK, TESTS_MAIN and TESTS_REST, which together are TESTS.
 TESTS_QUICK = $(UNIT_TESTS) $(FUZZ_REPLAYED) $(TESTS_LINT)
-TESTS_REST = $(filter-out $(TESTS_QUICK) $(TESTS_MAIN),$(TESTS_ALL))
-TESTS_ALL = $(TESTS_QUICK) $(ANALYSIS_TESTS) $(TESTS_E2E)
-TESTS = $(TESTS_ALL)
+TESTS = $(TESTS_QUICK) $(TESTS_E2E)
+
+# check_PROGRAMS='$(PROGRAMS_FOR_TESTS)' builds only what TESTS needs.
+PROGRAMS_FOR_TESTS = $(filter-out %.test,$(TESTS)) $(if $(shell cd $(srcdir) && \
+	grep -lE 'tests/bench|kafka_mock' /dev/null \
+	$(filter %D%/e2e/%,$(TESTS))),$(BENCH_TARGETS))
+
+# Optimizing a unit test takes longer than running it.
+%D%/unit/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
+
 EXTRA_DIST += $(LINT_TESTS) %D%/lint/lib.sh %D%/README %D%/e2e \
 	%D%/fuzz/corpus %D%/fuzz/sessions %D%/fuzz/walk %D%/report %D%/deb \
 	%D%/docker %D%/timed %D%/upgrade %D%/compat %D%/http-conformance.md \
-	%D%/signed %D%/arm64
+	%D%/signed %D%/arm64 %D%/TIERS %D%/plan
 
 TEST_EXTENSIONS = .test
 TAP_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) \

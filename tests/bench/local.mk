@@ -21,7 +21,6 @@ EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
 	%D%/unconfirmed \
 	%D%/shards %D%/shards_locks.c %D%/slow_subscribers
-E2E_TESTS += tests/e2e/compare.test tests/e2e/crowd.test
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
 
