@@ -15,7 +15,7 @@ def status(r):
     node = r.cluster[0]
 
     def peer_is_measured():
-        node.publish("/default/a", "1")
+        node.publish("/default/a", 1)
         members = r.http("GET", "/cluster", node=node)["members"]
         return any({"behind_ms", "clock_ms"} <= set(m) for m in members)
 

@@ -88,7 +88,7 @@ class AgingCluster(Cluster):
 
     def next_day(self):
         def has_new_time(node):
-            identifier, = node.publish("/default/probe", "1")
+            identifier, = node.publish("/default/probe", 1)
             accepted_s = int(identifier.replace("-", "")[:12], 16) / 1000
             return accepted_s > self.now() - DAY_S / 2
 
@@ -99,7 +99,7 @@ class AgingCluster(Cluster):
 
     def await_replication(self):
         """Each node shows an origin's events in order."""
-        markers = {node.publish("/default/marker", "1")[0] for node in self}
+        markers = {node.publish("/default/marker", 1)[0] for node in self}
         for node in self:
             tap.wait_until(
                 lambda: markers <= {event["identifier"] for event

@@ -12,9 +12,10 @@ import threading
 
 from lib import tap
 from lib.http import Http
-from lib.node import directory, weir
+from lib.node import directory
 from lib.packages import npm_environment
 from lib.ports import free_port
+from lib.tap import until
 from lib.timeouts import SETTLE_S
 
 E2E = pathlib.Path(__file__).resolve().parent.parent
@@ -184,10 +185,6 @@ BAD_BODIES = {
 }
 
 
-def until(condition, about):
-    return tap.wait_until(condition, about, SETTLE_S)
-
-
 def file_of(text, name="file"):
     path = directory() / name
     path.write_text(text)
@@ -212,13 +209,19 @@ def stored(node, channel):
 
 
 def sink(node, action, *words, status=0):
-    return weir("sink", action, f"http://{node.host}:{node.port}", *words,
-                "--key", node.key(), status=status)
+    return node.command(f"sink {action}", *words, status=status)[0]
 
 
 def status_of(node, name="s"):
-    return next((s for s in get(node, "/sinks").json()["sinks"]
+    return next((s for s in node.get("/sinks").json()["sinks"]
                  if s["name"] == name), {})
+
+
+def await_status(node, **wanted):
+    """Waits until the status of the sink "s" has these members."""
+    tap.until_equal(lambda: {name: value for name, value
+                             in status_of(node).items() if name in wanted},
+                    wanted, "the sink's status")
 
 
 @contextlib.contextmanager

@@ -73,9 +73,12 @@ class Ledger:
             return sum(map(len, self.certain.values()))
 
 
+def event_value(channel, publisher, number, fill=""):
+    return {"c": channel, "p": publisher, "n": number, "fill": fill}
+
+
 def event_text(channel, publisher, number, fill=""):
-    return json.dumps({"c": channel, "p": publisher, "n": number,
-                       "fill": fill})
+    return json.dumps(event_value(channel, publisher, number, fill))
 
 
 def event_of(channel, value):

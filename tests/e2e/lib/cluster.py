@@ -6,8 +6,7 @@ import re
 
 from lib import node as nodes
 from lib import tap
-from lib.checker import Ledger, compare, event_text
-from lib.http import Http
+from lib.checker import Ledger, compare, event_value
 from lib.node import Node, weir
 from lib.options import SEED
 from lib.ports import free_port
@@ -28,10 +27,11 @@ class Member(Node):
     and shares the keys of no other."""
 
     def __init__(self, secret, host="127.0.0.1", config=None, path=None,
-                 ports=None, namespaces='namespace "default" {}'):
+                 ports=None, namespaces='namespace "default" {}', **options):
         self.host = host
         self.fixed = ports or [free_port(host) for _ in range(3)]
-        super().__init__(config, path, listen=f"{host}:{self.fixed[0]}")
+        super().__init__(config, path, listen=f"{host}:{self.fixed[0]}",
+                         **options)
         self.secret = secret
         self.namespaces = namespaces
         self.seeds = []
@@ -83,23 +83,17 @@ class Member(Node):
         """What it said last of each member that it has said anything of."""
         return dict(MEMBER_LINE.findall(self.said))
 
-    def publish(self, channel, *events):
-        with Http(self) as http:
-            return http.publish(self.key(), channel, *events)
-
     def takes(self):
         """Whether it takes a publish now."""
         try:
-            with Http(self, timeout_s=SETTLE_S) as http:
-                return http.post(self.key(), {
-                    "channel": "/default/probe",
-                    "events": ["1"]}).status == 200
+            return self.post("/default/probe", 1).status == 200
         except (OSError, Closed):
             return False
 
 
 class Cluster:
-    """`count` nodes that know the addresses of all."""
+    """`count` nodes that know the addresses of all. `options` are those of
+    Member and Node."""
 
     def __init__(self, count=3, make=Member, **options):
         directory = nodes.directory()
@@ -244,7 +238,7 @@ class Traffic:
         for index, node in enumerate(self.cluster):
             for channel in CHANNELS:
                 self.ledger.take(channel, f"end{index}", 1)
-                node.publish(channel, event_text(channel, f"end{index}", 0))
+                node.publish(channel, event_value(channel, f"end{index}", 0))
                 self.ledger.acknowledge(channel, f"end{index}", [0])
         for subscriber in self.subscribers:
             subscriber.finish()

@@ -20,13 +20,14 @@ import traceback
 from lib import tap
 from lib.auth import (MODES, Shown, Socket, b64, claims_of, everywhere,
                       private_file, stream)
-from lib.backend import Backend, sink, status_of, until
+from lib.backend import Backend, sink, status_of
 from lib.cluster import Cluster, Member
-from lib.control import Api, administered, do, export
+from lib.control import Api, do, export
 from lib.engine_nats import Nats
 from lib.engine_program import Record
 from lib.node import Node
 from lib.stream import Closed
+from lib.tap import until
 
 # If a page took this for markup, it would contain an element #planted.
 MARKUP = '<img id=planted src=x>"&amp;'
@@ -77,7 +78,7 @@ class Production(Member):
     def __init__(self, secret, keys, namespaces):
         super().__init__(secret, config="", namespaces=namespaces)
         (self.path / "dev").symlink_to(keys.path / "dev")
-        administered(self)
+        self.admin = True
 
 
 class World:
@@ -178,8 +179,7 @@ class World:
 
     def describe(self):
         return {"nodes": [{"id": node.identity(), "admin": node.admin_url,
-                           "url": f"http://{node.host}:{node.port}"}
-                          for node in self.cluster],
+                           "url": node.url} for node in self.cluster],
                 "adminKey": self.cluster[0].key(),
                 "monitorKey": self.monitor_key,
                 "api": {"id": self.api.id, "key": self.api.key},
@@ -221,7 +221,7 @@ class World:
 
     def publish(self, channel, event, node=0):
         """The event's identifier."""
-        return self.cluster[node].publish(channel, json.dumps(event))[0]
+        return self.cluster[node].publish(channel, event)[0]
 
     def issue(self, *words):
         return self.cluster[0].issue(*words)

@@ -71,9 +71,10 @@ class Http(Stream):
         return self.ask("POST", "/event",
                         [("x-api-key", key), *fields], encode(body))
 
-    def publish(self, key, channel, *events):
+    def publish(self, key, channel, *events, fields=(), **members):
         """Publish what must be taken; the identifiers."""
-        answer = self.post(key, {"channel": channel, "events": list(events)})
+        answer = self.post(key, {"channel": channel, "events": list(events),
+                                 **members}, fields)
         tap.equal(answer.status, 200, f"the status, with {answer.body[:300]}")
         value = answer.json()
         tap.equal(value["failed"], [])

@@ -73,7 +73,7 @@ def need():
 class Wired(Member):
     """A node on a wire of its own to the switch, 10.77.NUMBER.2."""
 
-    def __init__(self, secret, config=None, path=None):
+    def __init__(self, secret, **options):
         global _count
         need()
         self.number = _count = _count + 1
@@ -90,8 +90,8 @@ class Wired(Member):
                       ["link", "set", "lo", "up"],
                       ["route", "add", "default", "via", f"{subnet}.1"]):
             run("ip", "-n", self.space, *words)
-        super().__init__(secret, f"{subnet}.2", config, path,
-                         ports=[8080, 8443, 7946])
+        super().__init__(secret, f"{subnet}.2", ports=[8080, 8443, 7946],
+                         **options)
         self.before = ("ip", "netns", "exec", self.space)
 
 

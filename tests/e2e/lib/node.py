@@ -14,6 +14,7 @@ import tempfile
 import time
 
 from lib import tap
+from lib.client import Client
 from lib.output import Output
 from lib.ports import free_port
 from lib.timeouts import RESPONSE_S, SETTLE_S
@@ -57,9 +58,16 @@ def weir(*arguments, status=0, env=None):
     return run(*arguments, status=status, env=env)[0]
 
 
-class Node:
-    """`weir serve`, with --dev or, when `config` is given, --config: its text
-    comes behind the settings that the harness needs."""
+class Node(Client):
+    """One `weir serve`. Its requests are in lib.client.Client.
+
+    config   text to append to the settings that the harness needs; without
+             it, the node runs with --dev
+    tls      adds a TLS listener to `config`
+    admin    adds the control plane, for lib.control
+    flags    more words for the command line
+
+    Each is also an attribute, which a test may change before start()."""
 
     program = PROGRAM
     host = "127.0.0.1"  # where its clients connect to
@@ -70,11 +78,15 @@ class Node:
     admin_url = None    # of its control plane, where it has one
     unavailable = ()    # what a proxy in its place says while nodes are away
 
-    def __init__(self, config=None, path=None, listen=None, tls=False):
+    def __init__(self, config=None, path=None, listen=None, tls=False,
+                 admin=False, flags=()):
         self.path = pathlib.Path(path) if path else directory()
         self.config = config
         self.listen = listen or f"127.0.0.1:{free_port()}"
+        self.url = f"http://{self.listen}"
         self.tls = tls
+        self.admin = admin
+        self.flags = flags
         self.process = None
         self.errors = None
         self.port = self.tls_port = 0
@@ -94,6 +106,11 @@ class Node:
         """Another API key of the node's issuer, or of another."""
         issuer = issuer or self.path / "dev" / "issuer"
         return weir("key", "issue", "--issuer", issuer, *arguments).strip()
+
+    def copy_keys(self, other):
+        """Takes the issuer, API key and certificates of another node."""
+        shutil.copytree(other.path / "dev", self.path / "dev")
+        return self
 
     def settings(self):
         """What its file says besides."""
@@ -127,9 +144,10 @@ class Node:
                 "--tls-listen", "127.0.0.1:0", *self.replay]
 
     def spawn(self, preexec=None):
+        admin = ["--admin-listen", f"{self.host}:0"] if self.admin else []
         self.process = subprocess.Popen(
             [*self.before, self.program, "serve", *self.arguments(),
-             *self.limits], text=True,
+             *self.limits, *admin, *self.flags], text=True,
             bufsize=1, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
             preexec_fn=preexec)
         self.errors = Output(self.process.stderr)
@@ -148,6 +166,7 @@ class Node:
                                  f"{status}, saying {self.errors.text!r}")
         tap.true(words[2].startswith("http://"), f"the ready line: {line}")
         self.port = int(words[2].rsplit(":", 1)[1])
+        self.url = f"http://{self.host}:{self.port}"
         if words[-1].startswith("admin="):
             self.admin_url = words.pop().removeprefix("admin=")
         if len(words) > 3:
@@ -158,18 +177,17 @@ class Node:
     def alive(self):
         return self.process is not None and self.process.poll() is None
 
-    def reload(self, config, says="config.reloaded"):
+    def reload(self, config=None, says="config.reloaded", times=2):
         """Waits for the log to say this, and returns the new lines. The node
         logs before it hands a configuration to its threads, so only the line
         of a second reload proves that it has done so."""
-        self.config = config
+        if config is not None:
+            self.config = config
         self.write_config()
         before = len(self.errors.text)
-        for count in 1, 2:
+        for done in range(times):
             self.signal(signal.SIGHUP)
-            tap.wait_until(
-                lambda: self.errors.text.count(says, before) >= count, says,
-                SETTLE_S)
+            tap.until(lambda: self.errors.text.count(says, before) > done, says)
         return self.errors.text[before:]
 
     def programs(self):
@@ -220,6 +238,21 @@ class Node:
 
     # Looking at it
 
+    def command(self, name, *words, key=None, status=0):
+        """Runs a command such as "sink add" with the node's URL and API key.
+        Returns its standard output and standard error."""
+        return run(*name.split(), self.url, *words, "--key", key or self.key(),
+                   status=status)
+
+    def logged(self, event, words=""):
+        """The lines of a log event, such as "sink.begun", with these words."""
+        return [line for line in self.errors.text.splitlines()
+                if f" {event} " in line and words in line]
+
+    def await_logged(self, event, words=""):
+        return tap.until(lambda: self.logged(event, words),
+                         f"{event} with {words!r} in the log")
+
     def memory(self):
         """Bytes that the process holds, without what it maps from files."""
         with open(f"/proc/{self.process.pid}/status") as status:
@@ -227,19 +260,6 @@ class Node:
                 if line.startswith("RssAnon:"):
                     return int(line.split()[1]) * 1024
         raise AssertionError("no RssAnon")
-
-    def metrics(self):
-        from lib.http import Http
-        with Http(self) as http:
-            return http.ask("GET", "/metrics",
-                            [("x-api-key", self.key())]).body.decode()
-
-    def metric(self, name):
-        """A number; without what is in front of its name and behind it."""
-        for line in self.metrics().splitlines():
-            if line.startswith((f"weir_{name} ", f"weir_{name}_total ")):
-                return float(line.split()[1])
-        raise AssertionError(f"no metric {name}")
 
     def descriptors(self):
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))

@@ -49,6 +49,19 @@ def wait_until(condition, about, timeout_s=RESPONSE_S):
         _pause(begin)
 
 
+def until(condition, about):
+    """wait_until(), for a state that a cluster or a backend must reach."""
+    return wait_until(condition, about, SETTLE_S)
+
+
+def until_equal(read, wanted, about):
+    """until() `read()` returns `wanted`. A failure shows both values."""
+    begin = time.monotonic()
+    while (got := read()) != wanted and time.monotonic() < begin + SETTLE_S:
+        _pause(begin)
+    equal(got, wanted, f"after {SETTLE_S} s, {about}")
+
+
 def wait_while_rising(condition, count, about, still_s=SETTLE_S):
     """Poll for what takes as long as the machine is slow: it fails only once
     `count()` has not changed for `still_s`."""
@@ -87,23 +100,25 @@ def say(text):
         print("# " + line[:500])
 
 
+def report(number, passed, sentence):
+    print(f"{'ok' if passed else 'not ok'} {number} - {sentence}", flush=True)
+    return passed
+
+
 def run_case(number, function):
     sentence = function.__name__.replace("_", " ").strip()
     begin = time.monotonic()
     try:
         function()
     except Skip as why:
-        print(f"ok {number} - {sentence} # SKIP {why}", flush=True)
-        return True
+        return report(number, True, f"{sentence} # SKIP {why}")
     except Exception:
         say(traceback.format_exc())
-        print(f"not ok {number} - {sentence}", flush=True)
-        return False
+        return report(number, False, sentence)
     spent = time.monotonic() - begin
     if spent > 2:
         say(f"{spent:.1f} s")
-    print(f"ok {number} - {sentence}", flush=True)
-    return True
+    return report(number, True, sentence)
 
 
 def run_end(number):
@@ -111,9 +126,7 @@ def run_end(number):
     wrong = [text for text in (call() for call in AT_END) if text]
     for text in wrong:
         say(text)
-    print(f"{'not ok' if wrong else 'ok'} {number} - every node ends cleanly",
-          flush=True)
-    return not wrong
+    return report(number, not wrong, "every node ends cleanly")
 
 
 def main():

@@ -174,19 +174,27 @@ class WebSocket(Http):
         self.expect(type="ka")
         return self
 
-    def subscribe(self, name, channel, key=None):
+    def send_subscribe(self, name, channel, key=None, **members):
         self.send_message(type="subscribe", id=name, channel=channel,
-                          authorization=self.authorization(key))
-        tap.equal(self.reply(), {"type": "subscribe_success", "id": name})
+                          authorization=self.authorization(key), **members)
+
+    def try_subscribe(self, name, channel, key=None, **members):
+        """The response, which may be an error."""
+        self.send_subscribe(name, channel, key, **members)
+        return self.reply()
+
+    def subscribe(self, name, channel, key=None):
+        tap.equal(self.try_subscribe(name, channel, key),
+                  {"type": "subscribe_success", "id": name})
         return self
 
     def unsubscribe(self, name):
         self.send_message(type="unsubscribe", id=name)
         tap.equal(self.reply(), {"type": "unsubscribe_success", "id": name})
 
-    def send_publish(self, name, channel, *events, key=None):
+    def send_publish(self, name, channel, *events, key=None, **members):
         self.send_message(type="publish", id=name, channel=channel,
-                          events=list(events),
+                          events=list(events), **members,
                           authorization=self.authorization(key))
 
     def publish(self, name, channel, *events, key=None):
