@@ -8,7 +8,7 @@ from lib import node as nodes
 from lib import tap
 from lib.checker import Ledger, compare, event_value
 from lib.node import Node, weir
-from lib.options import SEED
+from lib.options import SEED, size
 from lib.ports import free_port
 from lib.publisher import Publisher
 from lib.stream import Closed
@@ -212,7 +212,7 @@ class Traffic:
     def taken(self):
         return [publisher.taken for publisher in self.publishers]
 
-    def flows(self, members=None, count=20):
+    def flows(self, members=None, count=size(5, 20)):
         """Wait until these nodes have taken some more."""
         members = list(members or self.cluster.alive())
         mine = [p for p in self.publishers if p.node in members]
