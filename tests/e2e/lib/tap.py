@@ -15,6 +15,17 @@ class Skip(Exception):
     """Raised by a case that cannot run here."""
 
 
+def _skip_file(kind, error, trace):
+    """A Skip outside of any case skips the whole test file."""
+    if kind is not Skip or not sys.argv[0].endswith(".test"):
+        return sys.__excepthook__(kind, error, trace)
+    print(f"1..0 # SKIP {error}")
+    sys.exit("".join(call() or "" for call in AT_END) or 0)
+
+
+sys.excepthook = _skip_file
+
+
 def case(function):
     CASES.append(function)
     return function

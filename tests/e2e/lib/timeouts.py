@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """How long tests wait before they report a hang, in seconds.
 
-WEIR_TEST_TIMEOUT_SCALE multiplies every limit, for slow machines. A bound
-that a test asserts is not one of these limits and is not scaled."""
+WEIR_TEST_TIMEOUT_SCALE multiplies every limit, for slow machines."""
 import os
 
 SCALE = float(os.environ.get("WEIR_TEST_TIMEOUT_SCALE") or 1)
