@@ -75,12 +75,20 @@ class Http(Stream):
         """Publish what must be taken; the identifiers."""
         answer = self.post(key, {"channel": channel, "events": list(events),
                                  **members}, fields)
-        tap.equal(answer.status, 200, f"the status, with {answer.body[:300]}")
-        value = answer.json()
-        tap.equal(value["failed"], [])
-        tap.equal([item["index"] for item in value["successful"]],
-                  list(range(len(events))))
-        return [item["identifier"] for item in value["successful"]]
+        accepted = identifiers(answer)
+        tap.equal(len(accepted), len(events), "the number of identifiers")
+        return accepted
+
+
+def identifiers(response):
+    """The identifiers in an Answer or message that must accept every event."""
+    if isinstance(response, Answer):
+        tap.equal(response.status, 200, f"the status ({response.body[:300]})")
+        response = response.json()
+    tap.equal(response["failed"], [])
+    tap.equal([item["index"] for item in response["successful"]],
+              list(range(len(response["successful"]))))
+    return [item["identifier"] for item in response["successful"]]
 
 
 def encode(body):

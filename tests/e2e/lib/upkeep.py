@@ -7,9 +7,7 @@ it counts gaps, or kills a node that has deleted events."""
 import re
 
 from lib import tap
-from lib.http import Http
 from lib.node import weir
-from lib.timeouts import SETTLE_S
 
 
 def await_upkeep(node, gone=None, left=None, **least):
@@ -30,8 +28,6 @@ def await_upkeep(node, gone=None, left=None, **least):
                 and re.search(rf"\nevents +{log['events']}\n",
                               weir("log", node.data)))
 
-    tap.wait_until(is_done, "the log's upkeep", SETTLE_S)
+    tap.until(is_done, "the log's upkeep")
     # This request passes through each shard's mailbox, behind its events.
-    with Http(node, timeout_s=SETTLE_S) as http:
-        tap.equal(http.ask("GET", "/connections?limit=1",
-                           [("x-api-key", node.key())]).status, 200)
+    tap.equal(node.get("/connections?limit=1").status, 200)
