@@ -448,6 +448,8 @@ libnode_a_SOURCES = \
 	%D%/scope/scope.h \
 	%D%/scope/scope_check.c \
 	%D%/scope/scope_check.h \
+	%D%/scope/scope_history.c \
+	%D%/scope/scope_history.h \
 	%D%/shard/deadline.c \
 	%D%/shard/deadline.h \
 	%D%/shard/drain.c \

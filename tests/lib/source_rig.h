@@ -26,7 +26,8 @@ struct partition {
     uint32_t serial; /* of the last READ */
     uint64_t stored; /* a sequence */
     struct event *event;
-    uint64_t from; /* where the last READ began */
+    uint64_t from;    /* where the last READ began */
+    uint64_t damaged; /* the log cannot read the records up to this sequence */
     size_t kept_count;
     struct event *kept[KEPT_MAX]; /* the first records of the log */
 };
@@ -91,6 +92,11 @@ static inline struct event *kept_record(void *context, struct vector_entry name)
         }
     }
     return NULL;
+}
+
+static inline bool is_damaged(void *context, struct vector_entry name)
+{
+    return name.sequence <= part_of(context, name.origin)->damaged;
 }
 
 static inline void store(void *context, struct batch *batch)
@@ -256,14 +262,20 @@ static inline void start(struct rig *g)
         source_reader_free(g->reader);
     }
     g->reader = source_reader_new(
-        &(struct source_reader_options){
-            .host = {g, last, last_event, store, send, tell, kept_record},
-            .rules = &g->rules,
-            .members = &g->members,
-            .registry = g->registry,
-            .intake = &g->intake,
-            .shard_count = 1,
-            .taken = &g->taken},
+        &(struct source_reader_options){.host = {g,
+                                                 last,
+                                                 last_event,
+                                                 store,
+                                                 send,
+                                                 tell,
+                                                 kept_record,
+                                                 is_damaged},
+                                        .rules = &g->rules,
+                                        .members = &g->members,
+                                        .registry = g->registry,
+                                        .intake = &g->intake,
+                                        .shard_count = 1,
+                                        .taken = &g->taken},
         g->now);
     source_reader_linked(g->reader);
 }

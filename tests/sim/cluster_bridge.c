@@ -101,7 +101,6 @@ static bool may_lack(const struct sim_bridge *b, const struct check_event *e)
     bool told = !e->stored;
     bool erased = false;
     bool lost = false;
-    bool damaged = false;
 
     for (size_t i = 0; i < fact->name_count; i++) {
         const struct check_event *name = &b->check->events[fact->names[i]];
@@ -110,15 +109,11 @@ static bool may_lack(const struct sim_bridge *b, const struct check_event *e)
             told |= is_told(b, name);
             erased |= gone_may_be_erased(b->check, name);
             lost |= name->broken && name->holders == 0;
-            damaged |= name->broken;
         }
     }
     return told || is_received(b, e) || erased ||
            excuse_harm(
-               AFTER_DATA_LOSS, lost, "every copy of an event was lost") ||
-           excuse_harm(AFTER_DAMAGE,
-                       damaged && b->told_corrupt,
-                       "may not enclose the damaged events");
+               AFTER_DATA_LOSS, lost, "every copy of an event was lost");
 }
 
 /* Whether neither the event nor a retry of it has had its turn. */
@@ -253,7 +248,6 @@ static void take_gap(struct sim_bridge *b, struct bytes gap)
 {
     static const char *const ends[] = {"from", "to"};
 
-    b->told_corrupt |= json_value_is(json_value_find(gap, "reason"), "corrupt");
     b->gaps = alloc_resize(b->gaps, (b->gap_count + 2) * sizeof(*b->gaps));
     for (size_t i = 0; i < 2; i++) {
         AUTO_FREE char *cursor =

@@ -32,7 +32,6 @@ struct sim_bridge {
     uint8_t *fates;      /* by event */
     struct vector *gaps; /* from, to, of each */
     size_t gap_count;
-    bool told_corrupt;
     size_t delivered;
     size_t repeated;
 };

@@ -553,9 +553,9 @@ bool sim_catalog_settled(const struct sim_catalog *c,
     }
     for (size_t i = 0; i < SIM_CATALOG_STACKS; i++) {
         if (!may_hold(&c->stacks[i], first->has[i], false) &&
-            !excuse_harm(AFTER_LOST_DISK,
+            !excuse_harm(AFTER_OUTAGE,
                          may_hold(&c->stacks[i], first->has[i], true),
-                         "every copy of a change was lost")) {
+                         "a node has failed with the only copy of a change")) {
             return UNSETTLED("stack %s is at generation %zu, which is replaced",
                              c->stacks[i].name,
                              first->has[i]);

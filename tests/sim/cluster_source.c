@@ -78,6 +78,13 @@ bool sim_source_ends_before(void *context,
     return false;
 }
 
+static bool is_damaged(void *context, struct vector_entry name)
+{
+    const struct sim_source_node *n = context;
+
+    return log_locate_is_damaged(n->node->disk.log, name);
+}
+
 static void store(void *context, struct batch *batch)
 {
     struct sim_source_node *n = context;
@@ -202,6 +209,7 @@ static void begin_reader(struct sim_source_node *n, struct moment now)
                                                  .store = store,
                                                  .send = send_frame,
                                                  .tell = tell,
+                                                 .is_damaged = is_damaged,
                                                  .record = record_at},
                                         .rules = n->node->compiled->sources[0],
                                         .members = &n->members,

@@ -40,7 +40,8 @@ struct sim_source_node {
 struct sim_source_client {
     struct sim_client client; /* first, so that a way finds the rest */
     struct sim_source *all;
-    bool only_a; /* its channel is /engine/a, not the wildcard */
+    bool only_a;       /* its channel is /engine/a, not the wildcard */
+    bool told_corrupt; /* and it got a gap that may end before the damage */
     uint64_t at[MODEL_PARTITIONS];       /* no record up to here is due */
     uint64_t position[MODEL_PARTITIONS]; /* with failovers: its cursor's */
     bool checked[MODEL_PARTITIONS];      /* that has a check */
@@ -50,7 +51,6 @@ struct sim_source_client {
     /* With failovers, by write: 0, or one more than `gaps` when it came. */
     unsigned got[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1];
     bool covered[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1]; /* by a gap */
-    bool told_late[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1];
 
     /* By number: a cursor without a check has passed it in a lost history. */
     bool unverified[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1];

@@ -48,18 +48,14 @@ static bool may_miss(const struct sim_source_client *c,
     const struct model_partition *p = &c->all->topic[partition];
 
     return excuse_harm(AFTER_FAILOVER,
-                       c->told_late[partition][p->writes[number]],
-                       "the gap can come late") ||
-           excuse_harm(AFTER_FAILOVER,
                        p->lost[number] && number < p->first,
                        "the engine has deleted the records that show a loss") ||
            excuse_harm(AFTER_FAILOVER,
                        c->unverified[partition][number],
                        "no log and no cursor has a lost record to compare") ||
-           excuse_harm(
-               AFTER_DAMAGE,
-               c->all->damaged[partition][number],
-               "A gap can end before the damaged event that it reports");
+           excuse_harm(AFTER_DAMAGE,
+                       c->told_corrupt && c->all->damaged[partition][number],
+                       "a gap cannot name a damaged event");
 }
 
 uint64_t sim_source_client_lacks(const struct sim_source_client *c,
@@ -131,19 +127,6 @@ static uint64_t last_common(const struct model_partition *p, uint64_t number)
     return number;
 }
 
-/* A node that lacks the lost records can append the new history to those of a
- * peer. The next epoch then begins after all that it has appended. */
-static void note_late_gap(struct sim_source_client *c,
-                          size_t partition,
-                          uint64_t until)
-{
-    const struct model_partition *p = &c->all->topic[partition];
-
-    for (uint64_t n = 1; n <= until && c->client.all->world->count > 1; n++) {
-        c->told_late[partition][p->writes[n]] |= p->lost[n];
-    }
-}
-
 /* With failovers, numbers do not say which records a cursor has passed. So the
  * records are ticked off, and those that are left are looked for at the end.
  * A gap covers the records after its `from`. If that may be in a lost history,
@@ -183,9 +166,6 @@ static void cover(struct sim_source_client *c,
         }
         c->gaps[i]++;
         c->at_gap[i] = true;
-        if (event_epoch(begin) != event_epoch(end)) {
-            note_late_gap(c, i, smaller(n, event_number(end)));
-        }
         while (++n <= event_number(end)) {
             c->covered[i][p->writes[n]] = true;
         }
@@ -253,6 +233,8 @@ static void take_message(struct sim_source_client *c, struct bytes text)
         advance(c, id, true, 0);
         cover(c, m.gap.from, id);
         c->all->gaps++;
+        c->told_corrupt |=
+            c->only_a && bytes_equal_text(m.gap.reason, "corrupt");
     } else {
         if (c->cursor_len == 0) {
             cover(c, bytes_of(NULL, 0), id);
@@ -304,7 +286,7 @@ static void connect(struct sim_source_client *c)
     struct world *w = client->all->world;
     struct buffer *out = &client->all->out;
 
-    client->node = below(c, w->count);
+    client->node = client->pinned ? client->node : below(c, w->count);
     client->socket =
         world_connect(w, client->node, below(c, WORLD_SHARDS), client);
     if (client->socket == NULL) {
@@ -368,7 +350,7 @@ void sim_source_client_step(struct sim_source_client *c)
         }
     }
     if (client->state == SIM_CLIENT_AWAY) {
-        if (now_ms >= client->next_ms) {
+        if (now_ms >= client->next_ms && !client->held) {
             connect(c);
         }
     } else if (now_ms >= client->heard_ms + DEAF_MS ||

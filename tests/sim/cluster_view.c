@@ -549,10 +549,9 @@ static void tell_damaged(struct check_view *v, bool corrupt)
             matches(v, fact_of(v, e)->channel) &&
             (d->identity != v->asked_identity ||
              !disk_held_at(d, e->origin, e->sequence, v->asked_place)) &&
-            excuse_harm(
-                AFTER_DAMAGE,
-                corrupt || may_have_expired(v, e),
-                "A gap can end before the damaged event that it reports")) {
+            excuse_harm(AFTER_DAMAGE,
+                        corrupt || may_have_expired(v, e),
+                        "a gap cannot name a damaged event")) {
             v->seen[i] = TOLD;
         }
     }

@@ -120,3 +120,73 @@ SCENARIO(a_cursor_of_a_lost_record_gets_a_gap_at_a_new_node,
     AWAIT(readers_have_all(sim));
     EXPECT(readers_have_gaps(sim, 1));
 }
+
+static uint64_t last_at(const struct sim *sim, size_t node)
+{
+    return vector_get(&sim->world.nodes[node].walked, sim->source.origins[0]);
+}
+
+static void move_readers(struct sim *sim, size_t node)
+{
+    for (size_t i = 0; i < SIM_SOURCE_CLIENTS; i++) {
+        struct sim_client *c = &sim->source.list[i].client;
+
+        scenario_drop(c);
+        c->held = false;
+        c->pinned = true;
+        c->node = node;
+    }
+}
+
+/* All nodes but 1 read three records that are then lost. Node 0 cannot reach
+ * the engine, and copies the end of the new history from node 1. Its readers
+ * thus pass the three new records that have the same numbers. */
+static void append_to_lost_records(struct sim *sim)
+{
+    move_readers(sim, 0);
+    read_first_records(sim);
+    AWAIT(last_at(sim, 1) == last_at(sim, 0));
+    scenario_fault(sim, "isolate", 1);
+    sim->source.nodes[1].cut_until_ms = MOMENT_NEVER;
+    AWAIT(world_links(&sim->world, 1) == 0);
+    write_records(sim, 3);
+    AWAIT(readers_have_all(sim) && last_at(sim, 2) == last_at(sim, 0));
+    scenario_fault(sim, "isolate", 2);
+    lose_records(sim, 3);
+    sim->source.nodes[0].cut_until_ms = MOMENT_NEVER;
+    sim->source.nodes[2].cut_until_ms = MOMENT_NEVER;
+    write_records(sim, 5);
+    AWAIT(event_number(last_at(sim, 1)) == RECORDS + 5);
+    sim->world.cut[0][1] = sim->world.cut[1][0] = false;
+    AWAIT(readers_have_from(sim, RECORDS + 4));
+    EXPECT(!readers_have_all(sim) && sim->source.gaps == 0);
+}
+
+SCENARIO(records_that_a_peer_has_appended_hide_no_new_ones,
+         .nodes = 3,
+         .with = WITH_FAILOVER)
+{
+    append_to_lost_records(sim);
+    sim->source.nodes[0].cut_until_ms = 0;
+    AWAIT(readers_have_gaps(sim, 1));
+    AWAIT(sim_source_client_lacks(sim->source.list, 0, RECORDS + 5) == 0);
+    sim->source.nodes[2].cut_until_ms = 0;
+}
+
+/* Node 2 has the lost records too, and finds the loss while it is cut off. It
+ * has the last record of the cursors only in the new epoch. */
+SCENARIO(a_cursor_that_has_passed_a_loss_gets_a_gap_at_the_node_that_found_it,
+         .nodes = 3,
+         .with = WITH_FAILOVER)
+{
+    append_to_lost_records(sim);
+    if (sim->seed % 2 == 0) { /* they arrive ahead of that node */
+        move_readers(sim, 2);
+        scenario_idle(sim, 3000);
+    }
+    sim->source.nodes[2].cut_until_ms = 0;
+    AWAIT(last_at(sim, 2) == event_engine_sequence(1, RECORDS + 5));
+    move_readers(sim, 2);
+    AWAIT(readers_have_gaps(sim, 1));
+    sim->source.nodes[0].cut_until_ms = 0;
+}

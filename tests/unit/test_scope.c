@@ -533,9 +533,10 @@ TAP_CASE(the_gap_for_a_lost_record_reaches_the_start_of_the_epoch)
     const struct scope_check_reader reader = {
         .options = &options, .scope = &scope, .rewinds = true};
     struct vector at = only(epoch_origin, event_engine_sequence(2, 2));
+    struct vector from;
 
     (void)vector_set(&at, CURSOR_CHECKS, EVENT_ENGINE_BIT | 7);
-    tap_check(scope_check_decide(&reader, &at));
+    tap_check(scope_check_decide(&reader, &at, &from));
     tap_equal(vector_get(&at, epoch_origin), start);
 }
 

@@ -213,6 +213,20 @@ static void open_log(struct rig *g)
     source_due_open(g->registry, g->now.wall_ms, &have);
 }
 
+/* The node crashes before it has saved a digest. */
+TAP_CASE(damaged_records_count_as_lost_because_they_cannot_be_compared)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "12", "12");
+    source_digest_retire(g.reader, g.now.wall_ms);
+    g.parts[0].damaged = g.parts[0].stored;
+    open_log(&g);
+    start_trimmed(&g);
+    serve(&g, "789");
+    tap_equal_text(stored_since(&g), "epoch 0<2;diverged 1;1<0;2<1;3<2;");
+}
+
 /* A peer has read the next record. */
 static void append(struct rig *g, char digit)
 {
@@ -240,7 +254,7 @@ TAP_CASE(a_starting_node_compares_what_it_had_before_its_peers_added_to_it)
         }
         start(&g);
         serve(&g, "12789");
-        tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+        tap_equal_text(stored_since(&g), "epoch 2<5;diverged 3;3<2;4<3;5<4;");
         tap_equal(source_due_get(g.registry, g.source->partitions[0].origin),
                   0);
     }
@@ -273,9 +287,9 @@ TAP_CASE(a_new_node_compares_all_that_it_has_copied)
         {"12349", "1-3-9", ""}, /* compacted */
         {"1--49", "12-49", ""}, /* an earlier release could not read it */
         {"1--45", "19-45", ""}, /* and its producer's clock was ahead */
-        {"12349", "12789", "epoch 5<5;diverged 6;"},
-        {"12349", "56789", "epoch 5<5;diverged 6;"},
-        {"1--49", "1-7-9", "epoch 5<5;diverged 6;"},
+        {"12349", "12789", "epoch 2<5;diverged 3;3<2;4<3;5<4;"},
+        {"12349", "56789", "epoch 0<5;diverged 1;1<0;2<1;3<2;4<3;5<4;"},
+        {"1--49", "1-7-9", "epoch 1<5;diverged 2;3<1;5<3;"},
         {"1234", "1278", "epoch 2<4;diverged 3;3<2;4<3;"},
     };
 
@@ -310,7 +324,7 @@ TAP_CASE(a_starting_node_compares_what_it_has_copied_behind_its_own_records)
         g.parts[0].last = 5;
         pass(&g, 100);
         serve(&g, "12789");
-        tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+        tap_equal_text(stored_since(&g), "epoch 2<5;diverged 3;3<2;4<3;5<4;");
     }
 }
 
@@ -487,7 +501,7 @@ TAP_CASE(a_record_in_a_hole_of_the_log_shows_a_loss_after_a_peer_has_appended)
     append(&g, '9');
     start(&g);
     serve(&g, "1-7-9");
-    tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+    tap_equal_text(stored_since(&g), "epoch 1<5;diverged 2;3<1;5<3;");
 }
 
 TAP_CASE(a_comparison_that_a_failure_has_made_due_outlasts_a_restart)
@@ -503,7 +517,7 @@ TAP_CASE(a_comparison_that_a_failure_has_made_due_outlasts_a_restart)
     (void)said(&g);
     g.silent = false;
     serve(&g, "12789");
-    tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+    tap_equal_text(stored_since(&g), "epoch 2<5;diverged 3;3<2;4<3;5<4;");
 }
 
 TAP_CASE(a_record_that_came_just_before_the_failure_is_compared)
@@ -521,7 +535,7 @@ TAP_CASE(a_record_that_came_just_before_the_failure_is_compared)
     (void)said(&g);
     g.parts[0].from = 0;
     serve(&g, "12389");
-    tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+    tap_equal_text(stored_since(&g), "epoch 3<5;diverged 4;4<3;5<4;");
 }
 
 TAP_CASE(a_record_that_a_peer_has_just_appended_is_no_history_that_comes_back)
@@ -569,7 +583,7 @@ TAP_CASE(a_reader_compares_its_last_record_after_a_peer_has_taken_over)
     (void)said(&g);
     g.parts[0].from = 0;
     serve(&g, "12789");
-    tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+    tap_equal_text(stored_since(&g), "epoch 2<5;diverged 3;3<2;4<3;5<4;");
 }
 
 TAP_CASE(the_start_of_an_epoch_is_compared_after_a_peer_has_appended)
@@ -581,7 +595,7 @@ TAP_CASE(the_start_of_an_epoch_is_compared_after_a_peer_has_appended)
     append(&g, '9');
     start(&g);
     serve(&g, "789");
-    tap_equal_text(stored_since(&g), "epoch 3<3;diverged 4;");
+    tap_equal_text(stored_since(&g), "epoch 0<3;diverged 1;1<0;2<1;3<2;");
 }
 
 /* The node that began the epoch crashed before it could save the start. */
@@ -627,7 +641,7 @@ TAP_CASE(an_unsaved_start_is_compared_after_a_peer_has_appended)
     append(&g, '9');
     start(&g);
     serve(&g, "789");
-    tap_equal_text(stored_since(&g), "epoch 3<3;diverged 4;");
+    tap_equal_text(stored_since(&g), "epoch 0<3;diverged 1;1<0;2<1;3<2;");
 }
 
 /* Records 3 and 4 arrive between two periodic saves. They are damaged or

@@ -58,6 +58,13 @@ static struct event *record(void *context, struct vector_entry name)
     return log_locate_record(f->shared->log, name);
 }
 
+static bool is_damaged(void *context, struct vector_entry name)
+{
+    const struct source_feed *f = context;
+
+    return log_locate_is_damaged(f->shared->log, name);
+}
+
 static void store(void *context, struct batch *batch)
 {
     const struct source_feed *f = context;
@@ -226,7 +233,8 @@ struct source_feed *source_feed_new(struct source_feed_shared *shared,
                  .store = store,
                  .send = send_frame,
                  .tell = tell,
-                 .record = record},
+                 .record = record,
+                 .is_damaged = is_damaged},
         .rules = rules,
         .members = &shared->members,
         .registry = shared->registry,

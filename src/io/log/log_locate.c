@@ -191,3 +191,17 @@ void log_locate(void *context,
         }
     }
 }
+
+/* A search that gives up looks like damage, so the log must have found some. */
+bool log_locate_is_damaged(void *context, struct vector_entry name)
+{
+    struct event_location location;
+    struct log_stat stat;
+
+    log_locate(context, name, &location);
+    if (location.state != EVENT_LOCATION_DAMAGED) {
+        return false;
+    }
+    log_stat(context, &stat);
+    return stat.corrupt_count > 0;
+}

@@ -14,4 +14,7 @@ void log_locate(void *context,
 /* For shard_lookup.record. */
 struct event *log_locate_record(void *context, struct vector_entry name);
 
+/* Whether a damaged record may be the one with that name. */
+bool log_locate_is_damaged(void *context, struct vector_entry name);
+
 #endif

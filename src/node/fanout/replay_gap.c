@@ -67,12 +67,13 @@ void replay_gap_check(const struct shard *shard, struct replay_page *page)
         .now = shard->now,
         .began_ms = page->representative->began_ms,
         .rewinds = !s->latest};
+    struct vector from;
     struct vector wide;
 
-    if (scope_check_decide(&reader, &page->at)) {
+    if (scope_check_decide(&reader, &page->at, &from)) {
         page->gapped = true;
         page->gap = (struct answer_gap){.reason = "retention"};
-        subscriber_cursor(s, page->representative->at, &page->gap.from);
+        subscriber_cursor(s, &from, &page->gap.from);
         subscriber_cursor(s, &page->at, &page->gap.to);
     }
 
@@ -303,15 +304,17 @@ static void add_gone(const struct shard *shard, struct replay_page *page)
 void replay_gap_begin(const struct shard *shard, struct replay_page *page)
 {
     bool rewound = page->gapped; /* by replay_gap_check() */
+    struct vector from;
 
     if (!gone(shard, page, &page->at) || pass_others(shard, page, &page->at)) {
         return;
     }
+    if (rewound) {
+        vector_copy(&from, &page->gap.from);
+    }
     add_gone(shard, page);
     if (rewound) {
-        subscriber_cursor(page->representative->subscription,
-                          page->representative->at,
-                          &page->gap.from);
+        vector_copy(&page->gap.from, &from);
     }
 }
 

@@ -444,7 +444,7 @@ static void begin(struct client *client,
         vector_copy(&before,
                     s->scope != NULL ? &start->at : &request->begin.after);
         (void)origin_table_expand(shard->options.registry, &before);
-        scope_check_drop(&h->had, &before);
+        scope_check_drop(&shard->options, s->scope, &h->had, &before);
         replay_find_before(
             &shard->options, &before, h->limit, BEFORE_BYTES_MAX, start);
         if (!scope_covers(s->scope, &shard->fanout->vector, &before)) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A position with a pending check is always ahead of the log, so its reader
- * gets nothing of that partition until the check is decided. */
+/* A position whose check stays pending is ahead of the log, so its reader gets
+ * nothing of that partition until the check is decided. */
 #include "src/node/scope/scope_check.h"
 
 #include "base/alloc.h"
@@ -8,11 +8,11 @@
 #include "base/larger.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/config/shard_options.h"
+#include "src/node/scope/scope_history.h"
 #include "src/node/source/source_digest.h"
 
 #define CHECK_BITS 31
 #define CHECK_MASK ((UINT64_C(1) << CHECK_BITS) - 1)
-#define OWED_INDEX 510       /* of a pending check that only stands for a gap */
 #define UNCHECKED CHECK_MASK /* pending, for a position that has no check */
 #define CACHE_PARTITIONS 1024
 #define CACHE_WAYS 4
@@ -76,20 +76,6 @@ void scope_check_strip(struct vector *at)
     at->count = kept;
 }
 
-void scope_check_drop(const struct vector *have, struct vector *at)
-{
-    scope_check_strip(at);
-    for (size_t i = 0; i < at->count; i++) {
-        struct vector_entry *e = &at->entries[i];
-        uint64_t epoch = event_epoch(vector_get(have, e->origin));
-
-        if (event_epoch(e->sequence) > epoch) {
-            e->sequence =
-                event_engine_sequence(epoch, event_number(e->sequence));
-        }
-    }
-}
-
 bool scope_check_pending(const struct scope *scope,
                          const struct vector *at,
                          uint64_t origin)
@@ -98,73 +84,6 @@ bool scope_check_pending(const struct scope *scope,
 
     return count > 0 && is_check(at->entries[count - 1]) &&
            (origin == 0 || get_check(at, index_in(scope, origin)) != 0);
-}
-
-/* What the log has at a position. */
-struct lookup_result {
-    uint64_t time_ms; /* of the event there; 0: there is none */
-    uint64_t before;  /* in a hole, the event before it; otherwise 0 */
-    uint64_t start;   /* of its epoch, unless the position is later; or 0 */
-    bool trimmed;     /* what was there has left the log, */
-    uint64_t next_ms; /* and this is the time of what is left; 0: not known */
-};
-
-static struct lookup_result look(const struct shard_options *options,
-                                 uint64_t origin,
-                                 uint64_t sequence)
-{
-    const struct shard_lookup *lookup = &options->lookup;
-    struct vector_entry name = {origin, sequence};
-    struct event *e =
-        lookup->record != NULL ? lookup->record(lookup->context, name) : NULL;
-    struct lookup_result found = {0};
-
-    if (e != NULL && e->sequence == sequence) {
-        found.time_ms = e->gone ? 0 : e->time_ms;
-    } else if (e != NULL && e->predecessor < sequence) {
-        found.before = e->gone ? 0 : e->predecessor;
-    }
-    if (e != NULL && event_epoch(e->predecessor) < event_epoch(sequence)) {
-        found.start = e->sequence;
-    }
-    found.trimmed =
-        e == NULL || e->predecessor >= sequence ||
-        (e->gone && event_epoch(e->predecessor) == event_epoch(e->sequence));
-    found.next_ms = e != NULL && !e->gone ? e->time_ms : 0;
-    event_unref(e);
-    return found;
-}
-
-/* The position of a record's number, in `epoch` or the one that it continues.
- */
-static uint64_t position_of(const struct shard_options *options,
-                            uint64_t origin,
-                            uint64_t epoch,
-                            uint64_t number)
-{
-    uint64_t at = event_engine_sequence(epoch, number);
-
-    while (epoch > 0 && look(options, origin, at).start > at) {
-        at = event_engine_sequence(--epoch, number);
-    }
-    return at;
-}
-
-/* The time of the record at a position; 0: not known. The start of an epoch
- * stands for the record from which it continues. */
-static uint64_t time_at(const struct shard_options *options,
-                        struct vector_entry e)
-{
-    struct lookup_result found = look(options, e.origin, e.sequence);
-
-    while (found.time_ms == 0 && found.start == e.sequence) {
-        e.sequence = position_of(options,
-                                 e.origin,
-                                 event_epoch(e.sequence) - 1,
-                                 event_number(e.sequence));
-        found = look(options, e.origin, e.sequence);
-    }
-    return found.time_ms;
 }
 
 /* The last record of an idle partition leaves the log, but not the registry. */
@@ -225,7 +144,7 @@ static uint64_t check_of(struct scope_check_cache **cache,
             return row->checks[i];
         }
     }
-    time_ms = time_at(options, name);
+    time_ms = scope_history_time(options, name);
     if (time_ms == 0) {
         (void)lookup->vector(lookup->context, &have);
         if (vector_get(&have, name.origin) < name.sequence) {
@@ -293,7 +212,8 @@ static bool has_record(const struct shard_options *options,
 {
     uint64_t sequence = event_engine_sequence(epoch, event_number(e->sequence));
 
-    if ((look(options, e->origin, sequence).time_ms & CHECK_MASK) != check) {
+    if ((scope_history_look(options, e->origin, sequence).time_ms &
+         CHECK_MASK) != check) {
         return false;
     }
     e->sequence = sequence;
@@ -317,18 +237,18 @@ static enum verdict place(const struct shard_options *options,
     uint64_t epoch = event_epoch(e->sequence);
     uint64_t own = smaller(epoch, last);
     uint64_t number = event_number(e->sequence);
-    struct lookup_result found;
+    struct scope_history_record found;
     uint64_t before_ms;
 
     if (check == UNCHECKED && epoch > last && number > 0) {
         return VERDICT_OTHER;
     }
     if (check == 0 || check == UNCHECKED) {
-        e->sequence = position_of(options, e->origin, own, number);
+        e->sequence = scope_history_position(options, e->origin, own, number);
         return VERDICT_VALID;
     }
     e->sequence = event_engine_sequence(own, number);
-    if ((time_at(options, *e) & CHECK_MASK) == check) {
+    if ((scope_history_time(options, *e) & CHECK_MASK) == check) {
         return VERDICT_VALID;
     }
     for (uint64_t back = 0; back <= smaller(last, EPOCHS_MAX); back++) {
@@ -338,7 +258,7 @@ static enum verdict place(const struct shard_options *options,
     }
     if (own < last) {
         /* Unless it is too new for that, it may be this cluster's own. */
-        found = look(options, e->origin, e->sequence);
+        found = scope_history_look(options, e->origin, e->sequence);
         if (found.trimmed && (found.next_ms == 0 ||
                               time_of(check, found.next_ms) <= found.next_ms)) {
             return VERDICT_VALID;
@@ -348,18 +268,34 @@ static enum verdict place(const struct shard_options *options,
         e->sequence = event_engine_sequence(larger(epoch, last), number);
         return VERDICT_AHEAD;
     }
-    found =
-        look(options, e->origin, position_of(options, e->origin, last, number));
+    found = scope_history_look(
+        options,
+        e->origin,
+        scope_history_position(options, e->origin, last, number));
     before_ms =
-        found.before != 0 ? look(options, e->origin, found.before).time_ms : 0;
+        found.before != 0
+            ? scope_history_look(options, e->origin, found.before).time_ms
+            : 0;
     if (found.time_ms != 0 || before_ms > time_of(check, before_ms) ||
         (found.before != 0 && last > 0) ||
         (epoch > last && (saved_time(options, *e) & CHECK_MASK) != check)) {
         e->sequence = event_engine_sequence(last + 1, number);
         return VERDICT_OTHER;
     }
-    e->sequence = position_of(options, e->origin, own, number);
+    e->sequence = scope_history_position(options, e->origin, own, number);
     return VERDICT_VALID;
+}
+
+/* Whether a position that place() has moved may have passed a loss unawares. A
+ * node can append a peer's new records to its own lost ones before it notices.
+ * A single node without a control topic gets such cursors only from a cell that
+ * will never hear of the loss, and each move from there would get a gap. */
+static bool passes_loss(const struct shard_options *options,
+                        uint64_t from,
+                        uint64_t to)
+{
+    return event_epoch(to) > event_epoch(from) &&
+           (options->clustered || options->config->cell_name != NULL);
 }
 
 void scope_check_read(const struct shard_options *options,
@@ -381,21 +317,41 @@ void scope_check_read(const struct shard_options *options,
         }
         if (event_is_engine(e.sequence) &&
             scope_has_partition(scope, e.origin)) {
-            if (place(options, vector_get(have, e.origin), check, &e) !=
-                VERDICT_VALID) {
+            enum verdict verdict =
+                place(options, vector_get(have, e.origin), check, &e);
+            bool passes = passes_loss(options, in->sequence, e.sequence);
+
+            if (verdict != VERDICT_VALID || passes) {
                 set_check(&pending, index_in(scope, e.origin), check);
             }
-            /* Its cell had yet to hear of a loss. Without a control topic it
-             * never does, and each move from there would get a gap. */
-            if (options->config->cell_name != NULL &&
-                event_epoch(e.sequence) > event_epoch(in->sequence)) {
-                set_check(&pending, OWED_INDEX, 1);
-            }
-            in->sequence = e.sequence;
+            /* The cursor moves only together with its gap. */
+            in->sequence = passes ? in->sequence : e.sequence;
         }
     }
     scope_check_strip(cursor);
     vector_merge(cursor, &pending);
+}
+
+void scope_check_drop(const struct shard_options *options,
+                      const struct scope *scope,
+                      const struct vector *have,
+                      struct vector *at)
+{
+    for (size_t i = 0; scope != NULL && i < at->count; i++) {
+        struct vector_entry *e = &at->entries[i];
+        uint64_t last = vector_get(have, e->origin);
+
+        if (scope_has_partition(scope, e->origin) &&
+            scope_check_pending(scope, at, e->origin)) {
+            (void)place(
+                options, last, get_check(at, index_in(scope, e->origin)), e);
+            e->sequence =
+                smaller(e->sequence,
+                        event_engine_sequence(event_epoch(last),
+                                              event_number(e->sequence)));
+        }
+    }
+    scope_check_strip(at);
 }
 
 static bool ends_before(const struct scope_check_reader *reader,
@@ -431,8 +387,9 @@ static uint64_t rewind_to(const struct shard_options *options,
     const struct shard_lookup *lookup = &options->lookup;
     struct vector at;
 
-    limit.sequence = larger(limit.sequence,
-                            look(options, limit.origin, limit.sequence).start);
+    limit.sequence =
+        larger(limit.sequence,
+               scope_history_look(options, limit.origin, limit.sequence).start);
     at.count = 1;
     at.entries[0] = limit;
     if (lookup->since == NULL ||
@@ -442,46 +399,70 @@ static uint64_t rewind_to(const struct shard_options *options,
     return larger(vector_get(&at, limit.origin), EVENT_ENGINE_BIT);
 }
 
+/* Moves a position out of a lost history. False: it has to wait. */
+static bool leave_lost(const struct scope_check_reader *reader,
+                       enum verdict verdict,
+                       uint64_t last,
+                       uint64_t check,
+                       struct vector_entry *e)
+{
+    uint64_t last_ms =
+        scope_history_look(reader->options, e->origin, last).time_ms;
+    uint64_t time_ms =
+        time_of(check, last_ms != 0 ? last_ms : reader->now.wall_ms);
+
+    /* Without a time, the reader continues from the same number. */
+    time_ms = check != UNCHECKED ? time_ms : UINT64_MAX - 1;
+    if (verdict == VERDICT_AHEAD
+            ? !ends_before(reader, *e, SCOPE_CHECK_FRESH_MS)
+            : last_ms != 0 &&
+                  is_outdated(reader, e->origin, time_ms, last_ms)) {
+        return false;
+    }
+    e->sequence = smaller(
+        last,
+        event_engine_sequence(event_epoch(last), event_number(e->sequence)));
+    e->sequence = rewind_to(reader->options, *e, time_ms);
+    return true;
+}
+
 bool scope_check_decide(const struct scope_check_reader *reader,
-                        struct vector *at)
+                        struct vector *at,
+                        struct vector *ret_from)
 {
     const struct shard_options *options = reader->options;
     struct vector have;
-    bool lost = reader->rewinds && get_check(at, OWED_INDEX) != 0;
+    bool lost = false;
 
-    set_check(at, OWED_INDEX, 0);
+    vector_copy(ret_from, at);
     (void)options->lookup.vector(options->lookup.context, &have);
     for (size_t i = 0; i < reader->scope->count; i++) {
         uint64_t origin = reader->scope->partitions[i];
         uint64_t last = larger(vector_get(&have, origin), EVENT_ENGINE_BIT);
         uint64_t check = get_check(at, i);
-        struct vector_entry e = {origin, vector_get(at, origin)};
+        const struct vector_entry was = {origin, vector_get(at, origin)};
+        struct vector_entry e = was;
         enum verdict verdict;
 
         if (check == 0) {
             continue;
         }
         verdict = place(options, last, check, &e);
-        if (reader->rewinds &&
-            (verdict == VERDICT_OTHER ||
-             (verdict == VERDICT_AHEAD &&
-              ends_before(reader, e, SCOPE_CHECK_FRESH_MS)))) {
-            uint64_t last_ms = look(options, origin, last).time_ms;
-            uint64_t time_ms =
-                time_of(check, last_ms != 0 ? last_ms : reader->now.wall_ms);
-
-            /* Without a time, the reader continues from the same number. */
-            time_ms = check != UNCHECKED ? time_ms : UINT64_MAX - 1;
-            if (verdict == VERDICT_AHEAD || last_ms == 0 ||
-                !is_outdated(reader, origin, time_ms, last_ms)) {
-                e.sequence =
-                    smaller(last,
-                            event_engine_sequence(event_epoch(last),
-                                                  event_number(e.sequence)));
-                e.sequence = rewind_to(options, e, time_ms);
-                verdict = VERDICT_VALID;
-                lost = true;
+        if (reader->rewinds && verdict != VERDICT_VALID &&
+            leave_lost(reader, verdict, last, check, &e)) {
+            verdict = VERDICT_VALID;
+            lost = true;
+        }
+        if (passes_loss(options, was.sequence, e.sequence)) {
+            if (!reader->rewinds) {
+                continue;
             }
+            (void)vector_set(
+                ret_from,
+                origin,
+                scope_history_common(options, was, event_epoch(e.sequence)));
+            set_check(ret_from, i, 0);
+            lost = true;
         }
         (void)vector_set(at, origin, e.sequence);
         set_check(at, i, verdict == VERDICT_VALID ? 0 : check);

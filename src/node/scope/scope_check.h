@@ -13,7 +13,7 @@
  * An entry of the cursor holds two checks; 0 is none. For a client they are in
  * the order of the cursor's partitions. In a replay's position they are in the
  * order of the scope, and only the *pending* ones are left: those of records
- * that this node lacks or has others for. */
+ * that this node lacks, has others for, or has only in a later epoch. */
 #ifndef NODE_SCOPE_SCOPE_CHECK_H
 #define NODE_SCOPE_SCOPE_CHECK_H
 
@@ -53,7 +53,10 @@ void scope_check_strip(struct vector *at);
 
 /* Gives up the pending checks of a position, for a reader that needs no gap. A
  * lost record stands for the log's record with the same number. */
-void scope_check_drop(const struct vector *have, struct vector *at);
+void scope_check_drop(const struct shard_options *options,
+                      const struct scope *scope,
+                      const struct vector *have,
+                      struct vector *at);
 
 /* Whether `at` has a pending check: of this partition, or with 0 of any. */
 bool scope_check_pending(const struct scope *scope,
@@ -69,9 +72,11 @@ struct scope_check_reader {
 };
 
 /* Decides the pending checks that can be decided. A position in a lost history
- * moves back to before the first event that is newer than its record. Returns
- * whether there was one, and so a gap. */
+ * moves back to before the first event that is newer than its record. One that
+ * moves to a later epoch may have missed the records since that began. Returns
+ * whether there was either, and so a gap from `ret_from`. */
 bool scope_check_decide(const struct scope_check_reader *reader,
-                        struct vector *at);
+                        struct vector *at,
+                        struct vector *ret_from);
 
 #endif

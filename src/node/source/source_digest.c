@@ -34,6 +34,18 @@ static bool is_same(const struct event *a, const struct event *b)
                : source_record_digest(a) == source_record_digest(b);
 }
 
+bool source_digest_is_damaged(const struct source_reader *r,
+                              const struct source_part *p,
+                              uint64_t number)
+{
+    const struct source_host *host = &r->options.host;
+
+    return number != p->digest_of &&
+           host->is_damaged(host->context,
+                            (struct vector_entry){
+                                p->origin, source_state_sequence(p, number)});
+}
+
 enum source_digest_match source_digest_compare(const struct source_reader *r,
                                                const struct source_part *p,
                                                const struct event *event,
@@ -63,6 +75,10 @@ enum source_digest_match source_digest_compare(const struct source_reader *r,
         if (found && back == 0) {
             match = SOURCE_DIGEST_OTHER;
         }
+    }
+    if (match == SOURCE_DIGEST_UNKNOWN &&
+        source_digest_is_damaged(r, p, number)) {
+        return SOURCE_DIGEST_OTHER;
     }
     if (match == SOURCE_DIGEST_OTHER || number != p->digest_of) {
         return match;

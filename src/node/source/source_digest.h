@@ -58,4 +58,10 @@ void source_digest_tick(struct source_reader *r,
 /* Removes the registry's digests of the source. */
 void source_digest_retire(const struct source_reader *r, uint64_t wall_ms);
 
+/* Whether damage has left nothing to compare with that record. The engine may
+ * have lost it, so it compares as SOURCE_DIGEST_OTHER. */
+bool source_digest_is_damaged(const struct source_reader *r,
+                              const struct source_part *p,
+                              uint64_t number);
+
 #endif

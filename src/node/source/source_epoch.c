@@ -207,10 +207,16 @@ static void conclude(struct source_reader *r,
     }
 }
 
-/* From here on, the search goes back from the log's end. */
-static void leave_copies(struct source_search *s)
+/* The search extends to the log's end. It still begins at `suspect` or before,
+ * because peers may have appended the new history to lost records. */
+static void extend(struct source_part *p, uint64_t suspect)
 {
-    s->span = s->copies = s->next = 0;
+    struct source_search *s = &p->search;
+
+    s->suspect = suspect;
+    s->top = larger(p->stored, s->diverged ? larger(s->top, 1) : 1);
+    s->span = s->copies != 0 ? 0 : s->span;
+    s->copies = s->next = 0;
 }
 
 static void read_back(struct source_reader *r, struct source_part *p)
@@ -221,6 +227,10 @@ static void read_back(struct source_reader *r, struct source_part *p)
     if (end < p->first) {
         conclude(r, p, smaller(p->stored, p->last));
         return;
+    }
+    if (s->suspect != 0) {
+        end -= smaller(end - smaller(end, larger(s->suspect, p->first)),
+                       COPIES_MAX / r->count);
     }
     s->from = end - smaller(s->span, end - p->first);
     s->common = 0;
@@ -284,10 +294,7 @@ void source_epoch_search(struct source_reader *r, struct source_part *p)
         recover_start(r, p);
     }
     if (s->diverged || p->announced > p->epoch) {
-        s->top = larger(p->stored, s->diverged ? larger(s->top, 1) : 1);
-        if (s->copies != 0) {
-            leave_copies(s);
-        }
+        extend(p, source_state_unverified(p));
     } else if (s->copies != 0) {
         resume_copies(r, p);
         return;
@@ -317,6 +324,23 @@ static bool is_old(const struct source_reader *r,
         return event->time_ms < r->started_wall_ms;
     }
     return event->time_ms <= larger(p->digest_ms, source_state_window_ms(r));
+}
+
+/* If peers may have appended the new history, the last record's time proves
+ * nothing about a hole, or about the records up to the epoch's start. */
+static bool was_read(const struct source_reader *r,
+                     const struct source_part *p,
+                     const struct event *event,
+                     uint64_t number,
+                     enum source_digest_match match)
+{
+    if (source_state_unverified(p) < p->stored &&
+        !source_record_misplaced(r->source, event, p->index) &&
+        (number <= p->start ? event->time_ms > p->start_ms
+                            : match == SOURCE_DIGEST_NONE)) {
+        return false;
+    }
+    return is_old(r, p, event);
 }
 
 /* Whether a record in a hole of the log shows a loss. An old one may be one
@@ -362,7 +386,9 @@ static enum source_digest_match compare(const struct source_reader *r,
     }
     if (p->search.diverged &&
         (match == SOURCE_DIGEST_UNKNOWN || match == SOURCE_DIGEST_NONE)) {
-        match = is_old(r, p, event) ? SOURCE_DIGEST_SAME : SOURCE_DIGEST_OTHER;
+        match = was_read(r, p, event, frame->number, match)
+                    ? SOURCE_DIGEST_SAME
+                    : SOURCE_DIGEST_OTHER;
     } else if ((match == SOURCE_DIGEST_NONE &&
                 hole_shows_loss(r, p, frame->number, event)) ||
                (match != SOURCE_DIGEST_SAME && frame->number <= p->start &&
@@ -385,6 +411,7 @@ void source_epoch_frame(struct source_reader *r,
                         const struct engine_frame *frame)
 {
     struct source_search *s = &p->search;
+    uint64_t unmatched = larger(s->common + 1, s->from);
     enum source_digest_match match =
         frame->kind == ENGINE_FRAME_RECORD && frame->number <= s->top
             ? compare(r, p, frame)
@@ -406,9 +433,7 @@ void source_epoch_frame(struct source_reader *r,
     }
     s->diverged |= differs;
     if (differs && (s->top < p->stored || s->copies != 0)) {
-        /* What a peer has appended since need not be delivered again. */
-        s->top = p->stored;
-        leave_copies(s);
+        extend(p, unmatched);
         read_back(r, p);
     } else if (s->common == 0 && s->from > p->first &&
                (s->diverged || s->span < SPAN_ROUTINE_MAX)) {

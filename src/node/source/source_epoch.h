@@ -6,13 +6,15 @@
  * them with the log's. It starts at that position, and goes further back until
  * it finds a record that both have. The next epoch (base/event/event.h) then
  * begins with a stand-in that has the number of the last such record. Readers
- * get a gap when they pass it, and the earlier events stay in the log.
+ * get a gap when they pass it, and the earlier events stay in the log. A
+ * damaged record counts as a lost one.
  *
  * Every node also searches once after its start and after a failure of the
  * engine. Otherwise a peer that never had the lost records could append the new
  * history to them unnoticed. If the log's record compares equal, the search
  * continues through the *copies*: the events that peers have appended since.
- * The node that read them may be gone before it has compared them.
+ * The node that read them may be gone before it has compared them. The epoch
+ * begins before the first lost record, so the copies after that come again.
  *
  * The registry has the highest epoch of each partition. A cell that learns of a
  * higher one adopts it, so that its readers get the gap too, and all cells name

@@ -124,6 +124,7 @@ static bool needs_search(const struct source_reader *r,
     return s->top != 0 &&
            (s->diverged || p->announced > p->epoch || s->top != p->stored ||
             s->top == p->absent || s->copies != 0 ||
+            source_digest_is_damaged(r, p, s->top) ||
             (p->epoch > 0 && p->digest_of == 0) ||
             source_rank(r->options.members, p->origin) > 0);
 }
@@ -290,7 +291,7 @@ static void measure_lag(const struct source_reader *r, struct source_part *p)
 
 static void save_due(const struct source_reader *r, struct source_part *p)
 {
-    uint64_t top = smaller(p->search.top, p->sent);
+    uint64_t top = smaller(source_state_unverified(p), p->sent);
 
     if (p->due_saved != (top != 0)) {
         p->due_saved = top != 0;

@@ -47,8 +47,11 @@ static void diverge(struct source_reader *r,
     source_read_end(r, p);
     p->unconfirmed = 0;
     if (!source_state_stops(r) && p->epoch < EVENT_EPOCH_MAX) {
-        p->search = (struct source_search){
-            .top = p->stored, .since_ms = r->clock_ms, .diverged = true};
+        p->search =
+            (struct source_search){.top = p->stored,
+                                   .suspect = source_state_unverified(p),
+                                   .since_ms = r->clock_ms,
+                                   .diverged = true};
         return;
     }
     p->retry_ms = r->clock_ms + RECHECK_MS;

@@ -58,6 +58,9 @@ struct source_host {
 
     /* As shard_lookup.record. */
     struct event *(*record)(void *context, struct vector_entry name);
+
+    /* Whether the log may have that record, but cannot read it. */
+    bool (*is_damaged)(void *context, struct vector_entry name);
 };
 
 /* What is pointed to must outlive the reader. */

@@ -22,7 +22,8 @@ struct source_search {
     uint64_t top;      /* the last record to compare; 0: none is due */
     uint64_t since_ms; /* it became due */
     bool diverged;     /* the histories are known to differ */
-    uint64_t span;     /* how far before `top` its READ starts */
+    uint64_t suspect;  /* the first record that may be a lost one; 0: `top` */
+    uint64_t span;     /* how far before that its READ starts */
     uint64_t from;     /* where that is; 0: the current READ is not for this */
     uint64_t common;   /* the last record of that READ that the log has */
     uint64_t digest;   /* of that record */
@@ -170,6 +171,17 @@ static inline void source_state_suspect(const struct source_reader *r,
     if (p->search.top == 0 && !source_state_stops(r)) {
         p->search = (struct source_search){.top = top, .since_ms = r->clock_ms};
     }
+}
+
+/* The first record whose comparison is due; 0: none is. */
+static inline uint64_t source_state_unverified(const struct source_part *p)
+{
+    const struct source_search *s = &p->search;
+
+    if (s->top == 0) {
+        return 0;
+    }
+    return s->suspect != 0 ? s->suspect : s->copies != 0 ? s->copies : s->top;
 }
 
 static inline void source_state_send(const struct source_reader *r,
