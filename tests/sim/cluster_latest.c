@@ -81,22 +81,22 @@ static bool is_excused(const struct check *c, const struct check_event *e)
                         "a peer may have lost a value rather than removed it"));
 }
 
-/* Until it is repaired, its node serves what it has instead. */
-static bool was_damaged(const struct check *c, const struct check_event *e)
+/* Whether damage has kept `e` or a later write from the reader's node . */
+static bool is_damaged_at(const struct latest_map *m,
+                          const struct check_event *e)
 {
-    bool any = false;
+    const struct check *c = m->check;
 
     for (size_t i = 0; e != NULL && i < c->event_count; i++) {
         const struct check_event *other = &c->events[i];
 
-        any |= other->damaged != 0 &&
-               channel_of(c, other) == channel_of(c, e) && !beats(e, other);
+        if (other->damaged != 0 && channel_of(c, other) == channel_of(c, e) &&
+            !beats(e, other) &&
+            ((other->damaged | ~other->had) >> m->node & 1) != 0) {
+            return true;
+        }
     }
-    return excuse_harm(
-        AFTER_DAMAGE,
-        any,
-        "A node with a damaged value can give its readers an older "
-        "one until the repair");
+    return false;
 }
 
 /* Whether a disk has an intact record of the event; with `content`, one that
@@ -273,6 +273,7 @@ static bool matches(const struct latest_map *m, size_t channel)
 
 void latest_clear(struct latest_map *m)
 {
+    m->told_corrupt = false;
     for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
         m->entries[i] = (struct latest_entry){.shown = m->entries[i].shown};
     }
@@ -394,7 +395,8 @@ static bool may_go_back(const struct latest_map *m, const struct check_event *e)
                    e->sequence <=
                        vector_get(&c->world->nodes[m->node].walked, e->origin),
                "a node that catches up has only an older value") ||
-           is_excused(c, e) || was_damaged(c, e);
+           is_excused(c, e) ||
+           ((m->told_corrupt || m->plain) && is_damaged_at(m, e));
 }
 
 static bool is_plain_wildcard(const struct latest_map *m)
@@ -451,7 +453,7 @@ void latest_live(struct latest_map *m)
         if (entry->shown != NULL && matches(m, i) &&
             find(m->check, i, number, entry->shown) == NULL &&
             !is_excused(m->check, entry->shown) &&
-            !was_damaged(m->check, entry->shown)) {
+            !(m->told_corrupt && is_damaged_at(m, entry->shown))) {
             wrong(m, i, "is behind at live", number, entry->shown);
         }
     }
@@ -483,10 +485,9 @@ bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
 
         if (has != due && matches(m, i) &&
             !(due == 0 && may_keep(m, entry, e, erased)) &&
-            !excuse_harm(AFTER_OUTAGE,
-                         has == 0 && e != NULL && entry->event != NULL &&
-                             gone_may_be_erased(c, e),
-                         "A crash can undo an erasure before its response") &&
+            !excuse_harm(AFTER_LOST_DISK,
+                         has == 0 && e != NULL && gone_may_be_erased(c, e),
+                         "every copy of an erasure was lost") &&
             !is_excused(c, e)) {
             snprintf(ret,
                      CHECK_TEXT_BYTES,

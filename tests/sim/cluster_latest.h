@@ -62,7 +62,8 @@ struct latest_map {
     size_t node;
     uint64_t asked_ms;
     const char *pattern;
-    bool plain; /* it has no cursors */
+    bool plain;        /* it has no cursors */
+    bool told_corrupt; /* a gap says that its map may lack values */
     struct latest_entry entries[WORLD_ALL_CHANNELS];
 };
 

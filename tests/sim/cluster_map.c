@@ -130,6 +130,7 @@ static void take_gap(struct sim_map *r, const struct message *m)
                r->map.index,
                (int)m->gap.reason.len,
                (const char *)m->gap.reason.data);
+    r->map.told_corrupt = !reset;
     if (reset) {
         latest_clear(&r->map);
         r->all->resets++;

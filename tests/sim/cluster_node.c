@@ -69,7 +69,7 @@ void world_node_keep(struct world_node *n)
     CLEANUP(buffer_done) struct buffer news;
 
     buffer_init(&news, REGISTRY_NEWS_BYTES_MAX);
-    while (n->disk.fault == DISK_GOOD &&
+    while (n->disk.fault == DISK_GOOD && !n->registry_stalls &&
            registry_news(n->registry, &n->kept_edition, false, &news)) {
         buffer_append(&n->disk.registry, buffer_view(&news));
     }

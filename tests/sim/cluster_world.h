@@ -126,6 +126,7 @@ struct world_node {
     struct registry *registry;
     struct roster *roster;
     struct resume_store *resumes;
+    bool registry_stalls;  /* a scenario keeps it from being synced */
     uint64_t kept_edition; /* of the registry, on its disk */
     bool has_news;         /* in either, for the hub */
     bool works_sinks;

@@ -199,13 +199,18 @@ static void drop_reader(struct sim_map *r)
 }
 
 /* It chooses a node at random, and subscribes only in a later step. */
-static void move_reader(struct sim *sim, struct sim_map *r, size_t node)
+static void connect_reader(struct sim *sim, struct sim_map *r, size_t node)
 {
     do {
         drop_reader(r);
         r->client.next_ms = 0;
         AWAIT(r->client.state != SIM_CLIENT_AWAY);
     } while (r->client.node != node);
+}
+
+static void move_reader(struct sim *sim, struct sim_map *r, size_t node)
+{
+    connect_reader(sim, r, node);
     AWAIT(r->live);
 }
 
@@ -447,4 +452,57 @@ SCENARIO(a_poll_that_got_null_for_a_damaged_value_gets_it_after_the_repair,
     AWAIT(!r->map.entries[ON_STATE].has_value);
     scenario_fault(sim, "start", 1);
     AWAIT(r->map.entries[ON_STATE].has_value);
+}
+
+/* Node 0 hides a value for an erasure that it can neither sync nor share. */
+static const struct check_event *erase_without_sync(struct sim *sim)
+{
+    const struct check_event *e =
+        scenario_commit(sim, scenario_client(sim, 0, 0), ON_STATE);
+
+    AWAIT(scenario_holds(sim, 1, e));
+    scenario_fault(sim, "isolate", 0);
+    sim->world.nodes[0].registry_stalls = true;
+    sim_erase_request(
+        &sim->erase,
+        &(struct gone_request){.pattern = world_channels[ON_STATE],
+                               .named = {e->number},
+                               .named_count = 1});
+    AWAIT(registry_count(sim->world.nodes[0].registry, ERASURE_PREFIX) > 0);
+    return e;
+}
+
+SCENARIO(a_reader_gets_a_value_whose_erasure_a_crash_has_undone,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES) | FAULTS_BIT(ERASE))
+{
+    const struct check_event *e = erase_without_sync(sim);
+    struct sim_map *r = reader_of_states(sim);
+
+    EXPECT(!r->map.entries[ON_STATE].has_value);
+    scenario_idle(sim, 2000);
+    scenario_fault(sim, "crash", 0);
+    sim->world.nodes[0].registry_stalls = false;
+    scenario_fault(sim, "start", 0);
+    EXPECT(!is_blank(&sim->world.nodes[0].disk, e));
+    move_reader(sim, r, sim->seed % 2);
+    EXPECT(r->map.entries[ON_STATE].has_value);
+}
+
+SCENARIO(a_snapshot_waits_for_the_sync_of_an_erasure_and_needs_no_reset,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES) | FAULTS_BIT(ERASE))
+{
+    struct sim_map *r = reader_of_states(sim);
+
+    (void)erase_without_sync(sim);
+    start_over(r);
+    connect_reader(sim, r, 0);
+    AWAIT(r->subscribed);
+    scenario_idle(sim, 200);
+    EXPECT(!r->live);
+    sim->world.nodes[0].registry_stalls = false;
+    AWAIT(r->live);
+    scenario_idle(sim, 2000);
+    EXPECT(!r->map.entries[ON_STATE].has_value && sim->maps.resets == 0);
 }

@@ -474,6 +474,7 @@ TAP_CASE(a_pass_follows_a_repair_also_if_every_erasure_is_archived)
     tap_equal(apply(&n), 0);
     scrubber = log_scrubber_new(&(struct log_scrubber_options){
         .log = log, .registry = n.registry, .metrics = &metrics});
+    registry_kept(n.registry, registry_edition(n.registry));
     tap_equal(log_scrubber_follow(scrubber, NULL), 0);
     for (int steps = 0; log_scrubber_due_ms(scrubber) != MOMENT_NEVER;
          steps++) {

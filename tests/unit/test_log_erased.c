@@ -616,6 +616,7 @@ TAP_CASE(a_pass_for_an_erasure_leaves_expired_events_to_the_regular_pass)
         .metrics = world.shards->shard->options.metrics,
         .scrub_after_ms = 86400000});
     put_erasure(r, 6000);
+    registry_kept(r, registry_edition(r));
     tap_equal(log_scrubber_follow(s, NULL), 0);
     for (int steps = 0; progress.wiped < registry_edition(r); steps++) {
         tap_check(steps < 100);

@@ -36,6 +36,7 @@
 #define READER_POLL_MS 200
 
 #define RETRY_MS 5000
+#define SYNC_POLL_MS 10
 
 /* Wipes ahead of an erasure pause for so many times as long as they took. */
 #define AHEAD_REST 10
@@ -92,6 +93,7 @@ static bool is_erased(void *context, const struct record *record)
 static bool visit_record(void *context, const struct record *record)
 {
     struct log_scrubber *s = context;
+    struct erasure_table begun = erasure_table_until(s->erasures, s->begun);
 
     if (s->urgent &&
         erasure_copies_concern(
@@ -104,7 +106,7 @@ static bool visit_record(void *context, const struct record *record)
             &s->copied,
             (struct vector_entry){record->origin, record->sequence});
     }
-    return is_erased(s->erasures, record);
+    return is_erased(&begun, record);
 }
 
 static uint64_t next_pass_ms(const struct log_scrubber *s)
@@ -349,10 +351,10 @@ uint64_t log_scrubber_due_ms(const struct log_scrubber *s)
                : larger(s->step_ms, smaller(s->pass_ms, erase_ms));
 }
 
-static void begin_erasing(struct log_scrubber *s)
+static void begin_erasing(struct log_scrubber *s, uint64_t edition)
 {
     log_targets_mark(s->options.log, s->erasures, s->begun);
-    s->begun = s->erasures->edition;
+    s->begun = larger(s->begun, edition);
     s->blanked = s->repaired ? 0 : s->blanked;
     s->repaired = s->erased_copies = false;
     s->erasing = (struct log_scrub){.task = INDEX_TO_ERASE,
@@ -390,7 +392,8 @@ static int scrub(struct log_scrubber *s, struct why *why)
     pass->count = 0;
     s->erased_copies |= log_targets_erase_copies(&s->copies, &s->copied);
     if (rc == 0 && pass->from == UINT64_MAX && s->erased_copies) {
-        begin_erasing(s); /* the erasure is not complete without them */
+        /* The erasure is not complete without them. */
+        begin_erasing(s, s->erasures->edition);
     } else if (rc == 0 && pass->from == UINT64_MAX) {
         s->blanked = s->begun;
         begin_wipe(s);
@@ -467,7 +470,14 @@ int log_scrubber_step(struct log_scrubber *s, bool busy, struct why *why)
         return 0;
     }
     if (!s->urgent && erasure_waits(s) && now_ms >= s->erase_ms) {
-        begin_erasing(s);
+        /* A crash must not leave a blank record without its erasure. */
+        erasure_table_follow(s->erasures, s->options.registry);
+        if (!s->repaired &&
+            !erasure_table_synced_since(s->erasures, s->begun)) {
+            s->erase_ms = now_ms + SYNC_POLL_MS;
+            return 0;
+        }
+        begin_erasing(s, s->erasures->synced_edition);
     } else if (s->stage == STAGE_IDLE) {
         begin_expiring(s);
     }

@@ -22,7 +22,7 @@ struct erasure_row {
 struct erasure_link {
     struct list node;
     struct erasure_row *row;
-    const struct erasure *erasure;
+    const struct erasure_entry *entry;
 };
 
 struct erasure_table *erasure_table_new(uint64_t seed)
@@ -111,7 +111,7 @@ static void link_row(struct erasure_table *t,
         list_init(&row->links);
     }
     row->references++;
-    *link = (struct erasure_link){.row = row, .erasure = &e->erasure};
+    *link = (struct erasure_link){.row = row, .entry = e};
     list_init(&link->node);
     if (listed) {
         list_push_back(row->links.next, &link->node); /* at the front */
@@ -210,16 +210,13 @@ static void follow_archive(struct erasure_table *t, struct registry *r)
     t->newest[0] = larger(t->newest[0], a->items->newest_ms << 16 | UINT16_MAX);
 }
 
-void erasure_table_follow(struct erasure_table *t, struct registry *r)
+static void follow_changes(struct erasure_table *t, struct registry *r)
 {
     CLEANUP(buffer_done) struct buffer changes = {.cap = SIZE_MAX / 4};
     struct bytes key;
     struct bytes value;
     bool known;
 
-    if (r == NULL || t->histories.edition == registry_edition(r)) {
-        return;
-    }
     /* With another history, each erasure may cover more, as a new one does. */
     if (source_history_follow(&t->histories, r)) {
         t->edition = 0;
@@ -241,6 +238,22 @@ void erasure_table_follow(struct erasure_table *t, struct registry *r)
     t->any = t->entries.count > 0 || t->archive != NULL;
 }
 
+void erasure_table_follow(struct erasure_table *t, struct registry *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    if (t->histories.edition != registry_edition(r)) {
+        follow_changes(t, r);
+    }
+    /* Under a stream of changes, the disk never has the newest edition. */
+    while (t->synced_edition < t->edition &&
+           registry_is_kept(r, t->syncing_edition)) {
+        t->synced_edition = t->syncing_edition;
+        t->syncing_edition = t->edition;
+    }
+}
+
 bool erasure_table_row_covers(const struct erasure_table *t,
                               struct bytes key,
                               erasure_test *reaches,
@@ -255,10 +268,11 @@ bool erasure_table_row_covers(const struct erasure_table *t,
     }
     list_each(node, &row->links)
     {
-        const struct erasure *e =
-            list_entry(node, struct erasure_link, node)->erasure;
+        const struct erasure_entry *e =
+            list_entry(node, struct erasure_link, node)->entry;
 
-        if (reaches(e, event)) {
+        if ((t->ignored_from == 0 || e->edition < t->ignored_from) &&
+            reaches(&e->erasure, event)) {
             return true;
         }
     }
@@ -289,7 +303,8 @@ void erasure_table_search(const struct erasure_table *t,
         list_each(node, &found->links)
         {
             if (match(context,
-                      list_entry(node, struct erasure_link, node)->erasure)) {
+                      &list_entry(node, struct erasure_link, node)
+                           ->entry->erasure)) {
                 return;
             }
         }
@@ -347,4 +362,18 @@ uint64_t erasure_table_oldest_ms(const struct erasure_table *t,
 
     erasure_table_since(t, edition, visit_oldest, &time_ms);
     return time_ms;
+}
+
+bool erasure_table_synced_since(const struct erasure_table *t, uint64_t edition)
+{
+    list_each(node, &t->arrivals)
+    {
+        uint64_t came =
+            list_entry(node, struct erasure_entry, arrival)->edition;
+
+        if (came > edition && came <= t->synced_edition) {
+            return true;
+        }
+    }
+    return t->added_edition <= t->synced_edition;
 }

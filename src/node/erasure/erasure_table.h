@@ -56,7 +56,10 @@ struct erasure_table {
         newest[2]; /* no covered sequence is higher: a node's, an engine's */
     uint64_t horizon_ms; /* of the erasures that go by time; 0: there is none */
     uint64_t edition;    /* of the registry, as far as it was followed */
-    uint64_t added_edition; /* that of the newest entry */
+    uint64_t added_edition;   /* that of the newest entry */
+    uint64_t synced_edition;  /* the entries up to it are on this node's disk */
+    uint64_t syncing_edition; /* what that becomes next */
+    uint64_t ignored_from;    /* in a view: the first edition left out, or 0 */
     struct source_history_list histories;
     size_t fetched_bytes;
     struct archive *archive;   /* NULL while it is empty */
@@ -87,6 +90,16 @@ static inline struct erasure_table erasure_table_newer(
     struct erasure_table view = *t;
 
     view.archive = t->archived_edition > checked ? t->archive : NULL;
+    return view;
+}
+
+/* A view for lookups without the entries that came after `edition`. */
+static inline struct erasure_table erasure_table_until(
+    const struct erasure_table *t, uint64_t edition)
+{
+    struct erasure_table view = *t;
+
+    view.ignored_from = edition + 1;
     return view;
 }
 
@@ -142,6 +155,10 @@ struct erasure erasure_table_get(const struct erasure_table *t,
 /* NULL: there is none, or it is archived. */
 const struct erasure_entry *erasure_table_find(const struct erasure_table *t,
                                                uint64_t id);
+
+/* Whether the disk has an entry that came after `edition`, or has them all. */
+bool erasure_table_synced_since(const struct erasure_table *t,
+                                uint64_t edition);
 
 /* The time of the oldest entry that came after `edition`, or UINT64_MAX. */
 uint64_t erasure_table_oldest_ms(const struct erasure_table *t,

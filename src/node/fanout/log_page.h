@@ -85,8 +85,9 @@ struct log_page {
     uint64_t covered_place; /* all that was asked for up to there (down to it,
                                when read back) is in the page or not there */
     bool corrupt;           /* something was, behind the last record */
-    bool damaged; /* with `before`: a record up to `until` may be corrupt */
-    size_t bytes; /* what its events come to, as `bytes_max` counts them */
+    bool damaged;  /* with `before`: a record up to `until` may be corrupt */
+    size_t bytes;  /* what its events come to, as `bytes_max` counts them */
+    bool unsynced; /* an erasure that is not on disk has hidden a value */
     struct latest_marks marks; /* of values, from after the read */
     uint64_t complete_place; /* it may lack a value that was superseded there */
     size_t read_count;       /* of the log's records that were looked at */

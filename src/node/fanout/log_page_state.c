@@ -156,9 +156,14 @@ enum event_state log_page_state_latest(const struct log_page_source *source,
         page->complete_place = source->visible_place;
         return EVENT_OTHER;
     }
-    if (empty || state != EVENT_RETAINED ||
-        (request->erasures != NULL &&
-         erasure_table_covers(request->erasures, &name))) {
+    if (empty || state != EVENT_RETAINED) {
+        record->content = bytes_text("null");
+    } else if (request->erasures != NULL &&
+               erasure_table_covers(request->erasures, &name)) {
+        const struct erasure_table synced = erasure_table_until(
+            request->erasures, request->erasures->synced_edition);
+
+        page->unsynced |= !erasure_table_covers(&synced, &name);
         record->content = bytes_text("null");
     }
     return event_removes(record->content, record->end) &&

@@ -9,8 +9,12 @@
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
+#include "src/node/fanout/replay_gap.h"
 
 #define LOOK_MS 500
+#define SYNC_WAIT_MS 2000
+#define UNSYNCED (UINT64_C(1) << 63) /* in the damage: that wait was in vain \
+                                      */
 #define COPIED_MAX 32
 
 /* A returning reader with cursors gets a snapshot rather than more `null`s. */
@@ -19,10 +23,28 @@
 static void find(const struct shard *shard, struct ended_query *query)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
+    const struct replay_ended *e = &shard->fanout->ended;
 
     if (lookup->ended != NULL) {
         lookup->ended(lookup->context, query);
     }
+    if (e->sync_late &&
+        !registry_is_kept(shard->options.registry, e->sync_edition)) {
+        query->state.damage |= UNSYNCED;
+    }
+}
+
+bool replay_ended_awaits_sync(struct shard *shard)
+{
+    const struct shard_options *o = &shard->options;
+    struct replay_ended *e = &shard->fanout->ended;
+
+    if (registry_is_kept(o->registry, e->sync_edition)) {
+        e->sync_edition = o->erasures->added_edition;
+        e->sync_due_ms = shard->now.mono_ms + SYNC_WAIT_MS;
+    }
+    e->sync_late = shard->now.mono_ms >= e->sync_due_ms;
+    return !e->sync_late;
 }
 
 /* Of two times, where 0 is none. */
@@ -269,6 +291,22 @@ static bool predates_process(const struct shard *shard,
                              : t != NULL && t->any));
 }
 
+/* A reader that `has_values` may be past the damaged record, where others get
+ * their gap. It must be told before it gets what that record had replaced. */
+static void make_incomplete(const struct replay_ended *e,
+                            struct replay_page *page,
+                            bool has_values)
+{
+    static const struct vector none;
+    const struct format *format = page->representative->subscription->format;
+
+    page->next.latest.incomplete = damage_of(e);
+    if (has_values && (e->log.damage & ~UNSYNCED) != 0 && format->cursors &&
+        !format->unscoped) {
+        replay_gap_add(page, &none, "corrupt");
+    }
+}
+
 bool replay_ended_lost(struct shard *shard,
                        struct replay_page *page,
                        const struct latest_marks *marks,
@@ -288,7 +326,7 @@ bool replay_ended_lost(struct shard *shard,
     /* Polls that alternate between nodes must still complete a snapshot, and
      * are not affected by damage while they get only new events. */
     if (l->incomplete == 0 && (!polls || page->oldest_ms < e->log.opened_ms)) {
-        l->incomplete = damage_of(e);
+        make_incomplete(e, page, l->from_cursor);
     }
     lost = (l->incomplete != 0 && l->incomplete != damage_of(e) &&
             !(polls && cursor_first_count(&page->at) < page->at.count)) ||
@@ -348,7 +386,7 @@ bool replay_ended_add(struct shard *shard,
         find(shard, &query);
         /* A damaged record may be the value that has replaced an ended one. */
         if (c.count > 0 && l->incomplete == 0) {
-            l->incomplete = damage_of(&shard->fanout->ended);
+            make_incomplete(&shard->fanout->ended, page, true);
         }
         for (size_t i = 0; i < c.count; i++) {
             if (!add(shard, page, &c.list[i])) {

@@ -16,8 +16,12 @@
  * cursors then also have the time since when, and other processes go by that.
  *
  * A damaged record may hide a channel's value. A reader that reads while the
- * log has one is *incomplete*, and its cursors say so. It is reset after each
- * repair, and when it comes to another node. */
+ * log has one is *incomplete*, gets a `corrupt` gap, and has cursors that say
+ * so. It is reset after each repair, and when it comes to another node.
+ *
+ * A crash undoes an erasure that is not on disk, and the value then returns. So
+ * a page with such a value waits for the sync. If that is late, as on a full
+ * disk, the erasure counts as damage until it is synced. */
 #ifndef NODE_FANOUT_REPLAY_ENDED_H
 #define NODE_FANOUT_REPLAY_ENDED_H
 
@@ -39,6 +43,11 @@ struct replay_ended {
     uint64_t process;       /* in marks; 0: an older release must read them */
     bool marks;             /* cursors need them */
     uint64_t behind_ms;     /* since when `log` is behind; 0: it is not */
+
+    /* The edition of the registry for which pages wait, and until when. */
+    uint64_t sync_edition;
+    uint64_t sync_due_ms;
+    bool sync_late;
 
     /* The newest reader and its cursor's time mark, or 0. The response to its
      * subscribe has a cursor, and precedes its replay. */
@@ -77,6 +86,9 @@ void replay_ended_mark_live(const struct replay_ended *e,
 void replay_ended_update(const struct replay_ended *e,
                          const struct replay_page *page,
                          struct cursor_marks *marks);
+
+/* A page is `unsynced` (log_page.h). Returns whether it must wait. */
+bool replay_ended_awaits_sync(struct shard *shard);
 
 /* Whether the page's members must be reset. `has_deleted`: the log may have
  * deleted a removal of their channels, at any time. */

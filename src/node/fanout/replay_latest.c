@@ -132,7 +132,7 @@ static bool must_reset(struct shard *shard,
 
 static uint64_t oldest_ms(const struct log_page *read)
 {
-    uint64_t ms = read->corrupt ? 0 : UINT64_MAX;
+    uint64_t ms = read->corrupt || read->unsynced ? 0 : UINT64_MAX;
 
     for (size_t i = 0; i < read->count; i++) {
         const struct log_page_record *r = &read->records[i];
@@ -150,7 +150,8 @@ bool replay_latest_accept(struct shard *shard,
                           struct replay_page *page,
                           const struct log_page *read)
 {
-    page->waits = read->marks.unready;
+    page->waits = read->marks.unready ||
+                  (read->unsynced && replay_ended_awaits_sync(shard));
     page->oldest_ms = oldest_ms(read);
     if (!page->waits && must_reset(shard, page, &read->marks)) {
         reset(shard, page);
