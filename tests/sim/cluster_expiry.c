@@ -153,6 +153,8 @@ void gone_check_window(struct check *c,
     }
 }
 
+/* A repair can bring back a record that has left the log, which then expires.
+ */
 void gone_blank(struct check *c,
                 size_t node,
                 const struct check_event *e,
@@ -162,7 +164,8 @@ void gone_blank(struct check *c,
 
     if (blank == EVENT_BLANK_ERASED
             ? !gone_may_be_erased(c, e)
-            : world_rules_of(channel)->window_max == INDEX_UNLIMITED) {
+            : world_rules_of(channel)->window_max == INDEX_UNLIMITED &&
+                  e->left == 0) {
         check_wrong(c,
                     "node %zu has lost the content of event %" PRIu64,
                     node,
