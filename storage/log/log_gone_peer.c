@@ -181,12 +181,57 @@ static void note_stored(struct log *log,
     }
 }
 
+struct recent {
+    struct log *log;
+    uint64_t origin;
+    uint64_t oldest; /* the last place that was read */
+};
+
+static bool note_recent(uint64_t place, const struct record *r, void *context)
+{
+    struct recent *recent = context;
+    struct log *log = recent->log;
+    HOLD(&log->known_lock);
+
+    recent->oldest = place;
+    if (r->origin == recent->origin && !r->gone &&
+        r->sequence > log_origin_find(log, r->origin)->low) {
+        log_gone_raise_unnamed(
+            log,
+            gone_table_note_space(
+                &log->gone,
+                gone_table_space_key(event_namespace(r->channel), r->origin),
+                (struct vector_entry){r->origin, r->sequence}));
+    }
+    return true;
+}
+
+/* Note the origin's events in the page that ends at `end`. Returns the last
+ * place that has yet to be noted. */
+static uint64_t note_page(struct log *log, uint64_t origin, uint64_t end)
+{
+    struct recent recent = {log, origin, end + 1};
+    struct why why;
+
+    return end > 0 &&
+                   log_read_back(log,
+                                 end,
+                                 LOG_PAGE_BYTES_MAX,
+                                 note_recent,
+                                 &recent,
+                                 &why) == 0 &&
+                   log_corrupt_next(log, 1, false) == UINT64_MAX
+               ? recent.oldest - 1
+               : end;
+}
+
 /* The low-water mark also passes the origin's stored events. After a fork the
- * peer does not know those, and reading them all would take too long, so the
- * index tells how far each namespace reaches. */
+ * peer does not know those, and reading them all would take too long. So the
+ * log reads the newest, which live readers may still lack, and the index tells
+ * how far each namespace reaches before them. */
 void log_gone_peer_skip(struct log *log, uint64_t origin, uint64_t sequence)
 {
-    uint64_t end = note_told(log, origin, sequence);
+    uint64_t end = note_page(log, origin, note_told(log, origin, sequence));
     size_t count = 0;
     struct bytes *names =
         end > 0 ? index_window_names(log->index, &count) : NULL;

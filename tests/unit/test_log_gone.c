@@ -181,7 +181,7 @@ TAP_CASE(a_later_description_also_serves_an_earlier_skip)
 /* The peer has never had these events, as after a fork. */
 TAP_CASE(stored_events_before_a_skip_count_only_for_their_namespaces)
 {
-    const struct hole range = {.origin = B, .after = 3, .until = 9};
+    const struct hole range = {.origin = B, .after = 4, .until = 9};
     const struct gone_spaces spaces = {
         .count = 1,
         .keys = {gone_table_space_key(bytes_text("busy"), B)},
@@ -192,7 +192,11 @@ TAP_CASE(stored_events_before_a_skip_count_only_for_their_namespaces)
 
     put(log, B, "/expired/a");
     put(log, B, "/bare");
+    /* The skip reads only the records after this one. */
+    fixture_put_of(log, A, 0, 1, LOG_PAGE_BYTES_MAX);
     put(log, B, "/busy/a");
+    put(log, A, "/between/a");
+    put(log, B, "/recent/a");
     put(log, A, "/later/a");
     index_expire_before(log->index, bytes_text("expired"), 2);
     log_gone_peer_expect(log, &range, &spaces);
@@ -202,6 +206,9 @@ TAP_CASE(stored_events_before_a_skip_count_only_for_their_namespaces)
         tap_check(!lacks(log, "/expired/", 0, 1));
         tap_check(lacks(log, "/bare", 0, 1) && !lacks(log, "/bare", 0, 2));
         tap_check(lacks(log, "/busy/b", 0, 8));
+        tap_check(lacks(log, "/recent/", 0, 3) &&
+                  !lacks(log, "/recent/", 0, 4));
+        tap_check(!lacks(log, "/between/", 0, 0));
         tap_check(!lacks(log, "/later/", 0, 0) && !lacks(log, "/never/", 0, 0));
         log = reopen(log, dir);
     }
