@@ -415,13 +415,20 @@ static void end_pass(struct log_scrubber *s)
     s->stage = s->expiring.from != UINT64_MAX ? STAGE_SCRUB : STAGE_IDLE;
 }
 
+/* A full disk also keeps a wipe in this phase. */
+static bool awaits_reader(const struct log_scrubber *s)
+{
+    return s->wipe.phase == LOG_WIPE_READERS &&
+           log_readers_oldest(s->options.log) <= s->wipe.txn_id;
+}
+
 /* Only an erasure is worth detaching a reader. */
 static int wipe(struct log_scrubber *s, uint64_t now_ms, struct why *why)
 {
     struct log *log = s->options.log;
     int rc = 0;
 
-    if (s->wipe.phase != LOG_WIPE_READERS) {
+    if (!awaits_reader(s)) {
         s->waits_ms = now_ms;
     } else if (s->urgent && now_ms - s->waits_ms >= READER_WAIT_MS &&
                log_readers_detach(log, "the node erases events", why) != 0) {
@@ -453,9 +460,7 @@ static uint64_t pause_ms(const struct log_scrubber *s,
         return RETRY_MS;
     }
     if (s->stage == STAGE_WIPE && s->wipe.phase == LOG_WIPE_READERS) {
-        return log_readers_oldest(s->options.log) <= s->wipe.txn_id
-                   ? READER_POLL_MS
-                   : 0;
+        return awaits_reader(s) ? READER_POLL_MS : 0;
     }
     return busy ? took_ms + 1 : 0;
 }
