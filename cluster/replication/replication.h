@@ -116,7 +116,8 @@ struct replication_options {
                              struct replication_record *hole,
                              uint8_t room[REPLICATION_STAND_IN_BYTES_MAX]);
 
-    /* Each origin's last record in the base; it counts as safe. May be NULL. */
+    /* Each origin's last visible record in the base; it counts as safe. May be
+     * NULL. */
     void (*base)(void *context, struct vector *ret);
 
     /* Whether a namespace has `keep = latest`, or may be about to. NULL: no. */

@@ -59,6 +59,20 @@ void log_base_remove(struct log_base *b, uint64_t sequence)
     resize(b);
 }
 
+void log_base_rewind(struct log_base *b, uint64_t sequence)
+{
+    while (b->count > 0 && b->entries[b->count - 1].sequence >= sequence) {
+        b->removed -= b->entries[--b->count].place & REMOVED;
+    }
+}
+
+uint64_t log_base_last(const struct log_base *b, uint64_t sequence)
+{
+    size_t at = RANK_OF(b->entries, b->count, sequence, sequence + 1);
+
+    return at > 0 ? b->entries[at - 1].sequence : 0;
+}
+
 uint64_t log_base_seek(const struct log_base *b, uint64_t sequence)
 {
     if (b->count == 0 || sequence >= b->entries[b->count - 1].sequence) {

@@ -46,4 +46,10 @@ void log_base_around(const struct log_base *b,
 /* The highest sequence at or before `place`; 0: none. */
 uint64_t log_base_sequence(const struct log_base *b, uint64_t place);
 
+/* The highest sequence up to `sequence` that has an entry, or 0. */
+uint64_t log_base_last(const struct log_base *b, uint64_t sequence);
+
+/* Drop the entries from `sequence` on, whose events take new places. */
+void log_base_rewind(struct log_base *b, uint64_t sequence);
+
 #endif

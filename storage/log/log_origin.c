@@ -390,6 +390,7 @@ void log_origin_rewind(struct log *log, const struct event *first)
         behind_break = gone->adjacent && gone->sequence == first->sequence;
     }
     rewind_low(o, first);
+    log_base_rewind(&o->base, first->sequence);
     o->last = (struct log_mark){.sequence = first->predecessor,
                                 .predecessor = first->predecessor,
                                 .place = first->place - 1};

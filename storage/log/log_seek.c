@@ -182,10 +182,13 @@ void log_seek_base(struct log *log, struct vector *ret)
     ret->count = 0;
     for (size_t i = 0; i < log->origin_count; i++) {
         const struct log_origin *o = &log->origins[i];
+        uint64_t last = log_base_last(
+            &o->base,
+            log->visible.all ? o->sequence
+                             : vector_get(&log->visible.vector, o->origin));
 
-        if (o->base.count > 0) {
-            (void)vector_raise(
-                ret, o->origin, log_base_sequence(&o->base, log->base_end));
+        if (last > 0) {
+            (void)vector_raise(ret, o->origin, last);
         }
     }
 }

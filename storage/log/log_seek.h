@@ -55,7 +55,7 @@ int log_seek_since(struct log *log,
  * is there or not. This node's own origin is always listed. */
 void log_seek_vector(struct log *log, struct vector *ret);
 
-/* Each origin's last event that has joined the base (upkeep/log_latest.h). */
+/* Each origin's last visible event in the base (upkeep/log_latest.h). */
 void log_seek_base(struct log *log, struct vector *ret);
 
 /* The same of one origin; 0: the log never had an event of it. Of one that is

@@ -8,6 +8,9 @@
  * and only readers of values and peers read there. A sweep goes round the base
  * and deletes what has been superseded since.
  *
+ * A trim waits for a pending value, unless the log lacks room. That value then
+ * joins the base too, so that peers can get it, and leaves it by log_move().
+ *
  * A removal stays until it is trimmed, is its channel's last record, and no
  * member can need it (log_owed.removals_from). The log then *forgets* it, and
  * a reader that lacks it must start again.

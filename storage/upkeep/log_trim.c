@@ -202,6 +202,7 @@ static int delete_head(struct log *log, MDB_cursor *cursor, struct step *step)
             step->spared = true;
             return 0;
         }
+        need = need == LOG_LATEST_PENDING ? LOG_LATEST_KEEP : need;
         buffer_append(&step->left, bytes_of(&left, sizeof(left)));
     } else {
         need = log_latest_need_damaged(log, place);
