@@ -4,7 +4,7 @@
 #include "base/larger.h"
 #include "src/io/log/log_view.h"
 #include "src/node/fanout/subscription.h"
-#include "storage/index/index_latest.h"
+#include "storage/index/index_window.h"
 #include "storage/log/log_gone.h"
 #include "storage/log/log_state.h"
 #include "storage/upkeep/log_repair.h"
@@ -17,18 +17,22 @@
 static void check_records(struct storm *p)
 {
     storm_read(p, STORM_NONE);
+    storm_expect(p,
+                 vector_covers(&p->disk.base.removed, &p->forgotten),
+                 "peers are not told of a forgotten removal");
     for (size_t n = 0; n < storm_record_count(p); n++) {
         const struct disk_record *r = storm_record_at(p, n);
 
         if (!r->gone && r->blank == EVENT_NOT_BLANK) {
             storm_event(p, r->sequence)->held_step = p->step;
         }
-        storm_expect(p,
-                     n < p->disk.base.count || r->damaged ||
-                         r->sequence > vector_get(&p->disk.low, r->origin) ||
-                         r->sequence <= vector_get(&p->skipped, r->origin) ||
-                         p->damaged,
-                     "an intact event counts as gone");
+        storm_expect(
+            p,
+            index_window_is_latest(log_index(p->log), storm_channel(r)) ||
+                r->damaged ||
+                r->sequence > vector_get(&p->disk.low, r->origin) ||
+                r->sequence <= vector_get(&p->skipped, r->origin) || p->damaged,
+            "an intact event counts as gone");
     }
 }
 
@@ -109,10 +113,13 @@ static void check_base(struct storm *p)
                      r->damaged || vector_get(&damaged, r->origin) <= after ||
                          log_hole_in_base(p->log, r->origin, after, r->place),
                      "a peer gets a stand-in for a damaged value");
-        tap_check(vector_raise(
-            r->damaged ? &damaged : &intact, r->origin, r->sequence));
+        tap_check(storm_event(p, r->sequence)->pending ||
+                  vector_raise(
+                      r->damaged ? &damaged : &intact, r->origin, r->sequence));
     }
     log_seek_base(p->log, &told);
+    storm_expect(
+        p, vector_covers(&p->visible, &told), "a pending value counts as safe");
     storm_expect(p,
                  p->damaged || vector_covers(&told, &intact),
                  "peers are not told of the whole base");
@@ -173,12 +180,9 @@ static void choose_reader(struct storm *p, struct reader *ret)
     ret->from = log_seek(p->log, &ret->at);
 }
 
-static bool wants(const struct storm *p,
-                  const struct reader *reader,
-                  const struct event *e)
+static bool wants(const struct reader *reader, const struct event *e)
 {
     return !e->gone && e->sequence > vector_get(&reader->at, e->origin) &&
-           e->sequence <= vector_get(&p->visible, e->origin) &&
            channel_name_covers(channel_name_view(&reader->pattern), e->channel);
 }
 
@@ -268,11 +272,14 @@ static void check_pages(struct storm *p, const struct reader *reader)
     for (size_t n = 0; n < p->event_count; n++) {
         const struct storm_event *e = &p->events[n];
 
-        if (r.got[n] || !wants(p, reader, e->event)) {
+        if (r.got[n] || !wants(reader, e->event)) {
             continue;
         }
         overtaken |=
             e->event->sequence <= vector_get(&p->disk.low, e->event->origin);
+        if (e->event->sequence > vector_get(&p->visible, e->event->origin)) {
+            continue;
+        }
         storm_expect(
             p,
             e->held_step < p->step || e->was_damaged ||
@@ -284,7 +291,10 @@ static void check_pages(struct storm *p, const struct reader *reader)
                      "a reader is not told of a gap");
     }
     storm_expect(p,
-                 reader->values || !overtaken || gone,
+                 reader->values || !overtaken ||
+                     log_gone_at_head(p->log,
+                                      channel_name_prefix(&reader->pattern),
+                                      &reader->at),
                  "a reader passes its own events without a gap");
     storm_expect(p,
                  reader->values || overtaken || !gone || p->evicted ||

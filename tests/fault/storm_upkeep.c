@@ -180,22 +180,6 @@ void storm_trim(struct storm *p)
     storm_read(p, STORM_TRIM);
 }
 
-/* A log that lacks room deletes a pending value at its head.
- * So such values are shown first. */
-static void show_candidates(struct storm *p)
-{
-    for (size_t n = 0; n < p->event_count; n++) {
-        const struct event *event = p->events[n].event;
-
-        if (p->events[n].pending &&
-            bytes_equal_text(event_namespace(event->channel), "v")) {
-            storm_show(p,
-                       event->origin == p->origins[STORM_FAST] ? STORM_FAST
-                                                               : STORM_SLOW);
-        }
-    }
-}
-
 /* The budgets are lowered for one call, as a full log would be slow. */
 void storm_evict(struct storm *p)
 {
@@ -206,7 +190,6 @@ void storm_evict(struct storm *p)
     if (!p->mix.evicts) {
         return;
     }
-    show_candidates(p);
     stat = fixture_stat(p->log);
     if (storm_below(p, 4) == 0) {
         p->log->budget.index_bytes_max = stat.index_bytes * percent / 100;

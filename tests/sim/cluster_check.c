@@ -496,6 +496,15 @@ bool check_has_left(const struct check *c,
                vector_get(&c->world->nodes[node].disk.low, e->origin);
 }
 
+bool check_has_aged(const struct check *c,
+                    const struct check_event *e,
+                    uint64_t age_ms)
+{
+    return c->world->ages &&
+           (c->world->now_ms >= c->facts[e->number].sent_ms + age_ms ||
+            excuse_harm(AFTER_CLOCK_JUMP, true, "events expire by the clocks"));
+}
+
 void check_stopped(struct check *c, size_t node)
 {
     scan(c, node);

@@ -200,6 +200,12 @@ void check_batch(struct check *c, size_t node, struct batch *batch);
 void check_skipped(
     struct check *c, size_t node, uint64_t origin, uint64_t from, uint64_t to);
 
+/* Whether the world has age limits, and a node may count the event as that old.
+ */
+bool check_has_aged(const struct check *c,
+                    const struct check_event *e,
+                    uint64_t age_ms);
+
 /* The disk of `node` was set back, or damaged. */
 void check_damaged(struct check *c, size_t node);
 

@@ -13,6 +13,8 @@
 #include <stdlib.h>
 
 #define BUDGET_BYTES (4 * LOG_BYTES_MIN)
+#define BASE_BYTES 32768
+#define RECORD_BYTES 128
 #define FEW_ROWS 16
 #define OVERFLOW_ONE_IN 3 /* disks */
 
@@ -87,6 +89,12 @@ void disk_open(struct disk *d, uint64_t seed)
         d->log->gone.names.count_max =
             larger(d->log->gone.names.count, FEW_ROWS);
     }
+}
+
+void disk_lower_budget(struct disk *d)
+{
+    log_journal_create(d->log); /* its size follows the budget */
+    d->log->budget.bytes_max = BASE_BYTES + d->window_max * RECORD_BYTES;
 }
 
 void disk_close(struct disk *d)
@@ -248,6 +256,13 @@ void disk_refresh(struct disk *d, disk_change *changed, void *context)
     log_seek_low_water(d->log, bytes_of(NULL, 0), &d->low);
     log_removed_forgotten(d->log, &none, &d->base.removed);
     log_visible_now(d->log, &d->visible);
+    /* An eviction counts from before its commit, which a full disk delays. */
+    for (size_t i = 0; d->fault == DISK_FULL && i < d->log->thinning.count;
+         i++) {
+        const struct log_thin *t = &d->log->thinning.entries[i];
+
+        check(vector_raise(&d->base.evicted, t->origin, t->sequence));
+    }
     report(&f, changed, context);
 }
 

@@ -86,6 +86,10 @@ void disk_copy(struct disk *to, const struct disk *from);
 void disk_open(struct disk *d, uint64_t seed);
 void disk_close(struct disk *d);
 
+/* Give the open log a budget for about `window_max` records, which is less than
+ * a configuration may set. */
+void disk_lower_budget(struct disk *d);
+
 /* Update the view from the open log, and then report each change. */
 void disk_refresh(struct disk *d, disk_change *changed, void *context);
 

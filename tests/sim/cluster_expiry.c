@@ -165,7 +165,7 @@ void gone_blank(struct check *c,
     if (blank == EVENT_BLANK_ERASED
             ? !gone_may_be_erased(c, e)
             : world_rules_of(channel)->window_max == INDEX_UNLIMITED &&
-                  e->left == 0) {
+                  !check_has_aged(c, e, WORLD_LOG_AGE_MS) && e->left == 0) {
         check_wrong(c,
                     "node %zu has lost the content of event %" PRIu64,
                     node,
@@ -201,7 +201,8 @@ void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
         return;
     }
     gone_blank(c, node, e, r->blank);
-    if (r->blank != EVENT_BLANK_EXPIRED || !has_window(r)) {
+    if (r->blank != EVENT_BLANK_EXPIRED || !has_window(r) ||
+        check_has_aged(c, e, WORLD_LOG_AGE_MS)) {
         return;
     }
     for (const struct disk_record *at = r + 1; at < d->records + d->count;

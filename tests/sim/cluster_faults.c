@@ -347,6 +347,8 @@ static const struct {
     [FAULTS_FOLD] = {"fold", 2},
     [FAULTS_UNCONFIRMED] = {"unconfirmed", 8},
     [FAULTS_RECHECK] = {"recheck", 8},
+    [FAULTS_EVICT] = {"evict", 4},
+    [FAULTS_AGES] = {"ages", 4},
 };
 
 const char *faults_name(size_t kind)

@@ -31,6 +31,8 @@ enum {
     FAULTS_FOLD,        /* cluster_fold.h; only with replaced nodes */
     FAULTS_UNCONFIRMED, /* there is a sink, and it has unconfirmed_after */
     FAULTS_RECHECK,     /* cluster_access.h, with the clients of resume */
+    FAULTS_EVICT,       /* logs have small budgets, and evict from the middle */
+    FAULTS_AGES,        /* logs and values have short age limits */
     FAULTS_COUNT,
 };
 

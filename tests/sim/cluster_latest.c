@@ -54,6 +54,18 @@ static bool removes(const struct check *c, const struct check_event *e)
            latest_is_null(channel_of(c, e), e->number);
 }
 
+static bool expires(const struct check *c, size_t channel)
+{
+    return world_rules_expire(c->world,
+                              world_rules_of(world_channels[channel]));
+}
+
+static bool may_have_expired(const struct check *c, const struct check_event *e)
+{
+    return expires(c, channel_of(c, e)) &&
+           check_has_aged(c, e, WORLD_VALUE_AGE_MS);
+}
+
 /* Either may be NULL, which is older than any event. */
 static bool beats(const struct check_event *a, const struct check_event *b)
 {
@@ -339,7 +351,7 @@ static const struct check_event *find(const struct check *c,
 
         if (e->stored && channel_of(c, e) == channel && !beats(floor, e) &&
             (number != 0 || removes(c, e) || e->blank ||
-             gone_may_be_erased(c, e)) &&
+             gone_may_be_erased(c, e) || may_have_expired(c, e)) &&
             (found == NULL || beats(found, e))) {
             found = e;
         }
@@ -479,8 +491,8 @@ bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
         const struct latest_entry *entry = &m->entries[i];
         const struct check_event *e = c->winners[i];
         uint64_t has = entry->has_value ? entry->event->number : 0;
-        bool erased =
-            e != NULL && gone_may_be_erased(c, e) && !is_on_a_disk(c, e, true);
+        bool erased = expires(c, i) || (e != NULL && gone_may_be_erased(c, e) &&
+                                        !is_on_a_disk(c, e, true));
         uint64_t due = e != NULL && !removes(c, e) && !erased ? e->number : 0;
 
         if (has != due && matches(m, i) &&
@@ -514,6 +526,16 @@ bool latest_may_await_scrub(const struct latest_map *m)
         if (e != NULL && matches(m, i) && !m->entries[i].has_value &&
             !removes(m->check, e) && gone_may_be_erased(m->check, e) &&
             is_on_a_disk(m->check, e, true)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool latest_awaits_expiry(const struct latest_map *m)
+{
+    for (size_t i = WORLD_CHANNELS; i < WORLD_ALL_CHANNELS; i++) {
+        if (m->entries[i].has_value && expires(m->check, i)) {
             return true;
         }
     }

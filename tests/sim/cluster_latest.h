@@ -90,4 +90,7 @@ bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES]);
  * disks show it. */
 bool latest_may_await_scrub(const struct latest_map *m);
 
+/* Whether the map has a value that must expire before the run ends. */
+bool latest_awaits_expiry(const struct latest_map *m);
+
 #endif

@@ -482,7 +482,8 @@ static bool audit(struct sim_maps *all, char ret[CHECK_TEXT_BYTES])
     }
     if (r->client.state != SIM_CLIENT_AWAY && r->live) {
         if (!latest_is_final(&r->map, ret)) {
-            if (latest_may_await_scrub(&r->map)) {
+            if (latest_may_await_scrub(&r->map) ||
+                latest_awaits_expiry(&r->map)) {
                 return false;
             }
             check_wrong(c, "in a new snapshot, %s", ret);

@@ -10,6 +10,7 @@
 
 #define LEAVE_ONE_IN 300 /* steps */
 #define ANEW_ONE_IN 20   /* connections */
+#define NEW_STREAM_ONE_IN 4
 #define DEAF_MS 20000
 #define LAG_WAIT_MS 4900 /* five seconds on a fast clock */
 #define LIMIT_MAX 20
@@ -159,6 +160,43 @@ static void take_live(struct sim_reader *r, const struct message *m)
     }
 }
 
+/* The first cursor may pass only streams that have ended, and with `complete`
+ * no event at all. The end is the channel's last event of some origin. */
+static void check_start(struct sim_reader *r)
+{
+    struct check *c = r->view.check;
+    uint64_t passed = 0;
+    bool ended = false;
+
+    for (size_t i = 0; i < r->view.at.count; i++) {
+        const struct vector_entry *at = &r->view.at.entries[i];
+        size_t first;
+        size_t end;
+        const struct check_origin *o =
+            check_between(c, at->origin, 0, at->sequence, &first, &end);
+
+        while (end-- > first) {
+            const struct check_event *e = &c->events[o->events[end]];
+
+            if (e->had != 0 && r->view.matches[c->facts[e->number].channel]) {
+                passed = e->number;
+                ended |= c->facts[e->number].end;
+                break;
+            }
+        }
+    }
+    if (passed != 0 && (r->complete || !ended)) {
+        check_wrong(c,
+                    "reader %zu (%s) at node %zu begins after event %" PRIu64
+                    " without a gap",
+                    r->client.index,
+                    r->view.pattern,
+                    r->client.node,
+                    passed);
+    }
+    r->from_start = false;
+}
+
 static void take_message(struct sim_reader *r, struct bytes text)
 {
     struct bytes rest = text;
@@ -190,6 +228,9 @@ static void take_message(struct sim_reader *r, struct bytes text)
         r->client.next_ms = r->view.check->world->now_ms + below(r, 300);
     } else if (id.len > 0) {
         move_to(r, id); /* the start, or a gap */
+        if (r->from_start) {
+            check_start(r);
+        }
     }
 }
 
@@ -276,7 +317,14 @@ static void send_request(struct sim_reader *r)
 {
     struct buffer *out = &r->client.all->out;
     bool pages = r->kind == READER_BACKWARDS;
+    const char *start = "last=3";
 
+    r->from_start =
+        r->kind == READER_UNTIL && r->cursor_len == 0 && below(r, 4) > 0;
+    if (r->from_start) {
+        r->complete = below(r, 2) == 0;
+        start = r->complete ? "complete=true" : "all=true";
+    }
     r->limit = 1 + below(r, LIMIT_MAX);
     if (pages) {
         buffer_printf(out, "GET /event?limit=%zu", r->limit);
@@ -284,16 +332,16 @@ static void send_request(struct sim_reader *r)
         buffer_text(out, "GET /event/stream?batch=true&live=true");
     }
     buffer_printf(out,
-                  "&channel=%s%s&%s=%.*s%s HTTP/1.1\r\n"
+                  "&channel=%s%s&%s%.*s HTTP/1.1\r\n"
                   "Host: h\r\nx-api-key: %s\r\n\r\n",
                   r->view.pattern,
                   r->kind == READER_UNTIL ? "&until=end" : "",
-                  r->cursor_len == 0 ? "last"
-                  : pages            ? "before"
-                                     : "after",
+                  r->cursor_len == 0 ? start
+                  : pages            ? "before="
+                                     : "after=",
                   (int)r->cursor_len,
                   r->cursor,
-                  r->cursor_len == 0 ? "3" : "",
+
                   r->client.all->world->key);
     sim_client_write(&r->client);
 }
@@ -310,7 +358,9 @@ static void connect(struct sim_reader *r)
         client->next_ms = w->now_ms + 1 + below(r, 500);
         return;
     }
-    if (r->cursor_len == 0 || below(r, ANEW_ONE_IN) == 0) {
+    if (r->cursor_len == 0 ||
+        below(r, r->kind == READER_UNTIL ? NEW_STREAM_ONE_IN : ANEW_ONE_IN) ==
+            0) {
         choose_pattern(r);
     }
     client->socket->asks_pages = r->kind == READER_BACKWARDS;

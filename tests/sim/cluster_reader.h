@@ -22,7 +22,10 @@ struct sim_reader {
     enum sim_reader_kind kind;
     struct check_view view; /* only for its pattern and position */
     struct vector shown;    /* by the node when the reader connected */
-    size_t mended;          /* by then, in the whole cluster */
+    bool from_start; /* it has asked for all retained events, and awaits its
+                        cursor */
+    bool complete;   /* and for a gap if there were earlier ones */
+    size_t mended;   /* by then, in the whole cluster */
     size_t limit;
     bool known; /* its node had to know its cursor */
     bool live;  /* this connection was told so */

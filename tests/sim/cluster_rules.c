@@ -148,6 +148,11 @@ static size_t namespace_count(const struct world *w)
     return w->keeps_values ? WORLD_ALL_NAMESPACES : WORLD_NAMESPACES;
 }
 
+bool world_rules_expire(const struct world *w, const struct world_namespace *n)
+{
+    return w->ages && strcmp(n->name, "states") == 0;
+}
+
 static void put_namespace(const struct world *w,
                           const struct world_namespace *n,
                           bool latest,
@@ -171,6 +176,9 @@ static void put_namespace(const struct world *w,
                   n->window_max > 0 ? "true" : "false");
     if (n->window_max > 0 && n->window_max != INDEX_UNLIMITED) {
         buffer_printf(&spec, ",\"events_max\":%" PRIu64, n->window_max);
+    }
+    if (world_rules_expire(w, n)) {
+        buffer_printf(&spec, ",\"age_max\":\"%ds\"", WORLD_VALUE_AGE_MS / 1000);
     }
     buffer_text(&spec, w->rechecks ? HANDLER : "");
     buffer_text(&spec, latest ? ",\"keep\":\"latest\"}}" : "}}");

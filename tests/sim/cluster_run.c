@@ -308,6 +308,8 @@ static void add_features(struct sim *sim)
     bool unconfirmed = faults_has(f, FAULTS_UNCONFIRMED);
 
     sim->world.rechecks = faults_has(f, FAULTS_RECHECK);
+    sim->world.evicts = faults_has(f, FAULTS_EVICT);
+    sim->world.ages = faults_has(f, FAULTS_AGES);
     sim->world.surveys = sim->world.rechecks || unconfirmed;
     if (faults_has(f, FAULTS_VALUES)) {
         world_rules_add_values(&sim->world);

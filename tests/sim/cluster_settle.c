@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether all have come to rest, and have the same. */
+#include "base/larger.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_store.h"
 #include "tests/sim/cluster_view.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+
+#define LOOK_BACK 16 /* records */
 
 /* The first origin of which one has more than the other; 0: none. */
 static uint64_t differ(const struct vector *a, const struct vector *b)
@@ -63,6 +66,7 @@ static const struct disk_record *missing(const struct disk *a,
             continue;
         }
         /* They are in nearly the same order. */
+        k -= smaller(k, LOOK_BACK);
         while (tried < b->count && (b->records[k].origin != r->origin ||
                                     b->records[k].sequence != r->sequence)) {
             k = k + 1 < b->count ? k + 1 : 0;

@@ -9,9 +9,9 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_world.h"
 
-#include <inttypes.h>
 #include <setjmp.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -108,6 +108,22 @@ static bool has_channel(const struct disk *d, const char *channel)
     return false;
 }
 
+/* The checker accepts a gap for whatever has left a log, so the log must have
+ * had a reason to delete it. */
+static bool may_delete(const struct world_node *n, const struct disk_record *r)
+{
+    const struct world *w = n->world;
+
+    return n->store->trims || n->store->was_full || w->evicts ||
+           disk_holds(&n->disk, r->origin, r->sequence) ||
+           (w->ages &&
+            (event_is_engine(r->sequence) ||
+             event_sequence_ms(r->sequence) + WORLD_LOG_AGE_MS <=
+                 clock_now().wall_ms ||
+             excuse_harm(
+                 AFTER_CLOCK_JUMP, true, "events expire by the clocks")));
+}
+
 static void on_change(void *context,
                       const struct disk_record *before,
                       const struct disk_record *now)
@@ -123,9 +139,14 @@ static void on_change(void *context,
             (now->blank == EVENT_BLANK_ERASED || !is_value(now))) {
             w->scrubbed(w->context, n->index, now);
         }
+    } else if (!is_value(before)) {
+        if (!may_delete(n, before)) {
+            w->wrong(
+                w->context, n->index, "deletes an event within its limits");
+        }
     } else if (before->sequence <=
                    vector_get(&n->disk.base.removed, before->origin) &&
-               is_value(before) && !has_channel(&n->disk, before->channel)) {
+               !has_channel(&n->disk, before->channel)) {
         w->forgot(w->context, n->index, before);
     }
 }
@@ -219,6 +240,9 @@ static struct log_scrubber *open_log(struct world_node *n)
     config = world_rules_for_log(n);
     disk_open(&n->disk, splitmix_next(&w->random));
     log = n->disk.log;
+    if (w->evicts) {
+        disk_lower_budget(&n->disk);
+    }
     log_sources_configure(log, config);
     log_window_now(log, clock_now());
     scrubber = log_scrubber_new(&(struct log_scrubber_options){
@@ -249,6 +273,10 @@ void store_begin(struct world_node *n)
     struct log *log;
 
     store_enter(n);
+    /* A source compares its records after a failover, so they must last. */
+    if (n->world->ages && !n->world->fails_over) {
+        options.age_max_ms = WORLD_LOG_AGE_MS;
+    }
     options.scrubber = open_log(n);
     options.log = log = n->disk.log;
     t = log_thread_new(&options);
@@ -294,15 +322,16 @@ void store_end(struct world_node *n)
     struct log_thread *t = n->store->thread;
     struct log_scrubber *scrubber = t->options.scrubber;
 
+    store_enter(n);
     publish_free_all(&t->inbox.work.publishes, &n->intake);
     log_thread_stop(t);
     log_scrubber_free(scrubber);
     cluster_members_done(&n->store->members);
-    free(n->store);
     disk_close(&n->disk);
     if (n->disk.fault == DISK_FAILS_BEFORE) {
         view_recovered(n);
     }
+    free(n->store);
 }
 
 void store_measure(struct world_node *n)
@@ -387,10 +416,13 @@ static void run_turn(struct log_thread *t)
     }
     n->scrub.floors_edition = t->work.edition;
     n->store->posted = NULL;
-    n->store->watched = n->store->wakes_hub = false;
+    n->store->watched = n->store->wakes_hub = n->store->trims = false;
+    n->store->was_full |= d->fault == DISK_FULL;
     log_turn_run(t);
     watch_commit(n);
-    if (d->count > d->window_max + d->window_max / TRIM_SLACK_PART) {
+    if (!n->world->evicts &&
+        d->count > d->window_max + d->window_max / TRIM_SLACK_PART) {
+        n->store->trims = true;
         trim(d);
         disk_refresh(d, on_change, n);
     }

@@ -21,8 +21,10 @@ struct store {
     struct vector known; /* the members that the hub has reported */
     uint64_t measure_ms; /* when the members are next compared with the log */
     bool shown;          /* the events that it has caught up with are visible */
+    bool was_full;
 
     /* Of a turn. */
+    bool trims;                 /* the simulator has asked for it */
     const struct batch *posted; /* the last one */
     bool watched;               /* the watcher has seen the commit */
     bool wakes_hub;

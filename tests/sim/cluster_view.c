@@ -108,6 +108,9 @@ static bool may_have_expired(const struct check_view *v,
     uint64_t later = 0;
     size_t at;
 
+    if (check_has_aged(v->check, e, WORLD_LOG_AGE_MS)) {
+        return true;
+    }
     if (!has_window(v, e)) {
         return false;
     }

@@ -31,6 +31,8 @@
 #define WORLD_SHARDS 2
 #define WORLD_KEEPALIVE_MS 2000
 #define WORLD_DRAIN_MS 2000
+#define WORLD_LOG_AGE_MS 20000
+#define WORLD_VALUE_AGE_MS 8000
 
 /* What exists, and what it promises unless a node is told otherwise. A window
  * without a bound never gets one. */
@@ -53,6 +55,11 @@ extern const struct world_namespace world_namespaces[WORLD_ALL_NAMESPACES];
 #define WORLD_ALL_CHANNELS (WORLD_CHANNELS + WORLD_VALUE_CHANNELS)
 extern const char *const world_channels[WORLD_ALL_CHANNELS];
 const struct world_namespace *world_rules_of(const char *channel);
+
+struct world;
+
+/* Whether the namespace's values expire after WORLD_VALUE_AGE_MS. */
+bool world_rules_expire(const struct world *w, const struct world_namespace *n);
 
 struct world_faults {
     unsigned loss_permille; /* of datagrams */
@@ -82,7 +89,6 @@ struct scrub {
 };
 
 struct survey_tally;
-struct world;
 
 /* A shard of a process, and its mail. */
 struct world_shard {
@@ -205,6 +211,8 @@ struct world {
     bool surveys;      /* a feature needs cluster_survey.h */
     bool fails_over;   /* the engine of cluster_source.h */
     bool keeps_values; /* cluster_latest.h */
+    bool evicts;       /* a budget limits each log, instead of a count */
+    bool ages;         /* WORLD_LOG_AGE_MS and WORLD_VALUE_AGE_MS apply */
     bool old_peers;    /* a node that starts may be one */
     bool rules_change; /* when a node starts */
     uint64_t rules_random;

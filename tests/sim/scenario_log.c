@@ -262,6 +262,34 @@ SCENARIO(a_damaged_value_before_a_skip_is_repaired,
     AWAIT(scenario_holds(sim, 1, value));
 }
 
+/* In every other seed, node 0 restarts while the value is in its base. */
+SCENARIO(a_full_log_keeps_a_value_that_waits_for_its_copy,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES))
+{
+    const struct world_node *nodes = sim->world.nodes;
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *writer = scenario_client(sim, 1, 0);
+    const struct check_event *e;
+
+    scenario_fault(sim, "full-disk", 1);
+    e = scenario_stored(sim, scenario_publish(sim, writer, WORLD_CHANNELS));
+    scenario_drop(writer);
+    scenario_fault(sim, "crash", 1);
+    scenario_fault(sim, "full-disk", 0);
+    (void)scenario_publish(sim, c, ON_DISK);
+    scenario_drop(c);
+    scenario_idle(sim, WORLD_QUORUM_TIMEOUT_MS);
+    scenario_fault(sim, "full-disk", 0); /* now the trim succeeds */
+    AWAIT(!scenario_holds(sim, 0, e));
+    if (sim->seed % 2 == 0) {
+        scenario_fault(sim, "crash", 0);
+        scenario_fault(sim, "start", 0);
+    }
+    scenario_fault(sim, "start", 1);
+    AWAIT(base_intact(&nodes[1].disk, e->origin, e->sequence) != NULL);
+}
+
 SCENARIO(a_restored_node_gets_its_own_events_back_before_it_serves, .nodes = 3)
 {
     struct sim_client *c = scenario_client(sim, 0, 0);

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Erased events and removed values must not return, and no reader of values may
  * keep an older one. */
+#include "base/event/ended.h"
 #include "tests/sim/scenario.h"
 
 #define CLOCK_AHEAD_MS 10000
-#define BEYOND_LAG_MS 12000 /* see `lag_ms` of struct ended_state */
+#define FULL_MS 30000 /* longer than a wipe waits for a reader */
+#define FLUSH_MS 3000 /* then a log has saved its state with its last event */
+#define BEYOND_LAG_MS (ENDED_LAG_MS + 4000)
 #define LARGE_RECORD_BYTES 500
 #define UPKEEP_EVENTS \
     50 /* a simulated log does its upkeep after some commits */
@@ -45,6 +48,30 @@ SCENARIO(an_erasure_covers_an_event_that_arrives_after_a_partition,
     AWAIT(scenario_holds(sim, 0, e));
     e = scenario_commit(sim, c, ON_DISK);
     AWAIT(scenario_got(reader, e));
+}
+
+/* The seed chooses the wipe's step, each of which takes a millisecond. A
+ * simulated volume has no room for the file that detaches readers. */
+SCENARIO(a_wipe_continues_after_a_full_disk,
+         .nodes = 1,
+         .with = FAULTS_BIT(ERASE))
+{
+    struct world *w = &sim->world;
+    struct world_node *n = &w->nodes[0];
+    const struct check_event *e =
+        scenario_commit(sim, scenario_client(sim, 0, 0), ON_DISK);
+
+    erase(sim, (struct gone_request){.node = 0});
+    world_node_keep(n);
+    for (int ms = 0; ms < FULL_MS && !is_blank(&n->disk, e); ms++) {
+        world_run(w, w->now_ms + 1);
+    }
+    EXPECT(is_blank(&n->disk, e));
+    world_run(w, w->now_ms + sim->seed % 5);
+    scenario_fault(sim, "full-disk", 0);
+    scenario_idle(sim, FULL_MS);
+    scenario_fault(sim, "full-disk", 0);
+    AWAIT(n->scrub.progress.wiped >= n->scrub.progress.blanked);
 }
 
 SCENARIO(an_erasure_of_an_event_covers_its_retry_at_another_node,
@@ -179,6 +206,8 @@ SCENARIO(a_stale_node_becomes_ready_after_its_only_witness_is_lost,
     (void)scenario_commit(sim, c, ON_STATE + 2);
     await_forgotten(sim, c, remove_value(sim, c));
     AWAIT(w->nodes[1].disk.base.removed.count > 0);
+    (void)scenario_commit(sim, c, ON_LIVE);
+    scenario_idle(sim, FLUSH_MS);
     scenario_fault(sim, "copy", 1);
     await_forgotten(sim, c, remove_value(sim, c));
     scenario_drop(c);
@@ -362,7 +391,8 @@ static void leave_lagging_node(struct sim *sim, const char *fault)
                                 .named_count = 1});
     AWAIT(is_blank(&sim->world.nodes[1].disk, e));
     drop_reader(r);
-    scenario_idle(sim, BEYOND_LAG_MS);
+    scenario_idle(sim, BEYOND_LAG_MS / 2);
+    scenario_idle(sim, BEYOND_LAG_MS / 2);
     move_reader(sim, r, 0);
     EXPECT(r->map.entries[ON_STATE].has_value);
     move_reader(sim, r, 1);

@@ -82,6 +82,11 @@ static const struct profile {
      FAULTS_BIT(RECHECK),
      8,
      "a recheck stops denied readers, and others miss nothing"},
+    {"evict", FAULTS_BIT(EVICT), 10, "a full log reports what it evicts"},
+    {"ages",
+     FAULTS_BIT(AGES) | FAULTS_BIT(VALUES),
+     10,
+     "values expire for all readers, and not early"},
 };
 
 #define PROFILE_COUNT (sizeof(profiles) / sizeof(profiles[0]))
