@@ -23,7 +23,6 @@ static bool is_owed(const struct hub *h,
     const struct replication_options *o = &h->options.replication;
 
     return !event_is_engine(e.sequence) || vector_knows(have, e.origin) ||
-           o->wants_partition == NULL ||
            o->wants_partition(o->context, e.origin);
 }
 

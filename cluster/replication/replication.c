@@ -75,12 +75,10 @@ struct replication_peer *replication_open(struct replication *r,
         vector_remove_partitions(&peer->told); /* it skipped them in HELLO */
     }
     peer->told_partitions = lists_partitions(&peer->told);
-    if (r->options.opened != NULL) {
-        struct vector have = hello->have;
+    struct vector have = hello->have;
 
-        (void)vector_raise(&have, VECTOR_FLOOR, hello->floor);
-        r->options.opened(r->options.context, peer->node, &have);
-    }
+    (void)vector_raise(&have, VECTOR_FLOOR, hello->floor);
+    r->options.opened(r->options.context, peer->node, &have);
     r->now_ms = now_ms;
     replication_lease_open(r, peer, hello);
     list_push_back(&r->peers, &peer->entry);
@@ -196,7 +194,7 @@ static void announce_partitions(struct replication *r,
     if (peer->engines) {
         peer->told_partitions = true;
         replication_prune_withdraw(r, peer);
-    } else if (!peer->outdated && r->options.outdated != NULL) {
+    } else if (!peer->outdated) {
         peer->outdated = true;
         r->options.outdated(r->options.context, peer->node);
     }
@@ -351,9 +349,7 @@ void replication_committed(struct replication *r, uint64_t now_ms)
         replication_prune(r);
     }
     replication_lease_committed(r);
-    if (r->options.request != NULL) {
-        take_request(r);
-    }
+    take_request(r);
     replication_safe_look(r);
     list_each(node, &r->peers)
     {

@@ -90,8 +90,7 @@ struct replication_options {
     void (*have)(void *context, struct vector *ret);
     void (*low_water)(void *context, struct vector *ret);
 
-    /* What readers can see when replication starts; it counts as safe. NULL:
-     * nothing. */
+    /* What readers can see when replication starts; it counts as safe. */
     void (*visible)(void *context, struct vector *ret);
 
     /* The place from which on all stands that follows `after`; at most a few
@@ -116,11 +115,10 @@ struct replication_options {
                              struct replication_record *hole,
                              uint8_t room[REPLICATION_STAND_IN_BYTES_MAX]);
 
-    /* Each origin's last visible record in the base; it counts as safe. May be
-     * NULL. */
+    /* Each origin's last visible record in the base; it counts as safe. */
     void (*base)(void *context, struct vector *ret);
 
-    /* Whether a namespace has `keep = latest`, or may be about to. NULL: no. */
+    /* Whether a namespace has `keep = latest`, or may be about to. */
     bool (*keeps_values)(void *context);
 
     /* Events that came, to be appended; replication_committed() follows when
@@ -128,8 +126,7 @@ struct replication_options {
      * asked for again. */
     void (*store)(void *context, const struct peer_events *events);
 
-    /* What the committer asks for; read by replication_committed(). NULL:
-     * nothing. */
+    /* What the committer asks for; read by replication_committed(). */
     struct order_request (*request)(void *context);
 
     /* Events of `origin` after `from`, up to and with `to`, are not to be had
@@ -138,7 +135,7 @@ struct replication_options {
 
     /* Fill in the damaged values and the namespaces of a gap that is about to
      * be sent; and note those of a peer's gap (storage/log/log_placeholder.h,
-     * log_gone.h). May be NULL. */
+     * log_gone.h). */
     void (*find_damaged)(void *context, struct peer_gap *gap);
     void (*note_damaged)(void *context, const struct peer_gap *gap);
 
@@ -147,19 +144,18 @@ struct replication_options {
      * older copy of its log, and went on before anybody told it of them. */
     void (*forked)(void *context, uint64_t origin, uint64_t from, uint64_t to);
 
-    /* Whether this node wants a partition that it does not list yet. NULL: it
-     * wants all. */
+    /* Whether this node wants a partition that it does not list yet. */
     bool (*wants_partition)(void *context, uint64_t origin);
 
     /* Called once for a link: the node's release cannot store the engine events
-     * that this log has. May be NULL. */
+     * that this log has. */
     void (*outdated)(void *context, uint64_t node);
 
     /* Called once for a link: the node's release deletes values, so we wait for
-     * an absent member instead. May be NULL if `keeps_values` is. */
+     * an absent member instead. */
     void (*avoided)(void *context, uint64_t node);
 
-    /* A link has opened to a node that has this, and its floor. May be NULL. */
+    /* A link has opened to a node that has this, and its floor. */
     void (*opened)(void *context, uint64_t node, const struct vector *have);
 
     /* The next four are for replication_stale.h, and may all be NULL. This one
@@ -182,8 +178,7 @@ struct replication_options {
     void (*drop)(void *context, const uint64_t *places, size_t count);
 
     /* The holes that are known now and should be filled, up to `max`; asked
-     * about twice a second, when those named before are filled or given up.
-     * NULL: damage stays. */
+     * about twice a second, when those named before are filled or given up. */
     size_t (*holes)(void *context, struct hole *ret, size_t max);
 
     /* What a peer has of a hole, unchecked. */

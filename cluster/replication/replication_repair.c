@@ -6,7 +6,7 @@
  * storage/upkeep/log_hole identifies. For an event that needs three copies or
  * more, it first waits until enough nodes have that event. Meanwhile, peers
  * fetch the event elsewhere. A record that was damaged while deferred moves
- * with the events around it (log_move_carries()). If older ones move past it
+ * with the events around it (log_move()). If older ones move past it
  * instead, it counts as gone. */
 #include "base/event/event.h"
 #include "cluster/replication/replication_state.h"
@@ -112,7 +112,7 @@ void replication_repair(struct replication *r, uint64_t now_ms)
     const struct replication_options *o = &r->options;
     struct hole holes[REPLICATION_HOLES_MAX];
 
-    if (o->holes == NULL || list_empty(&r->peers)) {
+    if (list_empty(&r->peers)) {
         return;
     }
     ask_due(r, now_ms);

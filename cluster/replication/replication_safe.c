@@ -105,9 +105,6 @@ void replication_safe_start(struct replication *r)
     struct vector visible;
     struct vector low;
 
-    if (r->options.visible == NULL) {
-        return;
-    }
     r->options.visible(r->options.context, &visible);
     r->options.low_water(r->options.context, &low);
     for (size_t i = 0; i < visible.count; i++) {
@@ -119,11 +116,9 @@ void replication_safe_start(struct replication *r)
             (void)vector_raise(&r->safe, e->origin, e->sequence);
         }
     }
-    if (r->options.base != NULL) {
-        r->options.base(r->options.context, &visible);
-        vector_remove_partitions(&visible);
-        vector_merge(&r->safe, &visible);
-    }
+    r->options.base(r->options.context, &visible);
+    vector_remove_partitions(&visible);
+    vector_merge(&r->safe, &visible);
 }
 
 void replication_safe_look(struct replication *r)

@@ -125,7 +125,7 @@ bool replication_source_may_lack(const struct replication *r,
 {
     const struct replication_options *o = &r->options;
 
-    return !peer->latest && o->keeps_values != NULL &&
+    return !peer->latest &&
            (peer->node != event_origin_node(origin) ||
             vector_get(&r->have, origin) < vector_get(&peer->had, origin)) &&
            o->keeps_values(o->context);

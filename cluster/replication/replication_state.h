@@ -197,8 +197,7 @@ static inline bool replication_takes_partition(const struct replication *r,
 
     return vector_knows(&r->have, origin) ||
            (replication_takes(&r->have, origin) &&
-            (o->wants_partition == NULL ||
-             o->wants_partition(o->context, origin)));
+            o->wants_partition(o->context, origin));
 }
 
 /* Whether we have all that we want of what the peer had at first. */

@@ -64,9 +64,7 @@ static bool send_gap(const struct stream_walk *w, uint64_t origin, uint64_t to)
                                        .from = vector_get(&peer->sent, origin),
                                        .to = to}};
 
-    if (o->find_damaged != NULL) {
-        o->find_damaged(o->context, &frame.gap);
-    }
+    o->find_damaged(o->context, &frame.gap);
     if (!may_stream(w) || !replication_stale_tell(w->replication, peer) ||
         link_send(peer->link, &frame) != 0) {
         return false;

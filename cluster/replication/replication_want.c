@@ -409,9 +409,7 @@ void replication_want_gap(struct replication *r,
                             &(struct peer_gap){.origin = told->origin,
                                                .from = told->from,
                                                .to = to});
-    if (o->note_damaged != NULL) {
-        o->note_damaged(o->context, told);
-    }
+    o->note_damaged(o->context, told);
     if (want == NULL || want->peer != peer || avoid(r, want)) {
         return; /* who is asked now will say what it has */
     }

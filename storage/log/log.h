@@ -170,15 +170,6 @@ bool log_is_raised(const struct log *log);
  * would cost an additional transaction. */
 bool log_append_waits(const struct log *log);
 
-/* Whether the damaged record at `place` is an event that is missing between two
- * of `events`, or after them up to the log's vector `have`. log_move() then
- * moves it too, because a repair needs a place in the order of its origin. */
-bool log_move_carries(struct event *const *events,
-                      size_t count,
-                      const struct vector *have,
-                      uint64_t place,
-                      struct bytes damaged);
-
 /* Give events new places at the end, because others became visible before them;
  * in one transaction. They are in the log at their places, and the newest of
  * their origins. */

@@ -15,9 +15,9 @@
 /* Enough for HOLE_VALUES_MAX placeholders and the log's state. */
 #define STORE_PAGES 64
 
-void log_placeholder_names_add(struct log_placeholder_names *names,
-                               uint64_t origin,
-                               const struct hole_values *values)
+static void names_add(struct log_placeholder_names *names,
+                      uint64_t origin,
+                      const struct hole_values *values)
 {
     for (size_t n = 0; n < values->count; n++) {
         names->list[names->next++ % LOG_PLACEHOLDER_NAMES_MAX] =
@@ -46,9 +46,9 @@ static bool is_in(const struct hole *range, uint64_t sequence)
     return sequence > range->after && sequence <= range->until;
 }
 
-void log_placeholder_names_in(const struct log_placeholder_names *names,
-                              const struct hole *range,
-                              struct hole_values *ret)
+static void names_in(const struct log_placeholder_names *names,
+                     const struct hole *range,
+                     struct hole_values *ret)
 {
     ret->count = 0;
     for (size_t n = smaller(names->next, LOG_PLACEHOLDER_NAMES_MAX); n-- > 0;) {
@@ -60,9 +60,17 @@ void log_placeholder_names_in(const struct log_placeholder_names *names,
     }
 }
 
-void log_placeholder_search_add(struct log_placeholder_search *s,
-                                struct bytes damaged,
-                                bool may_be_value)
+/* A sender's search among its damaged records. */
+struct log_placeholder_search {
+    const struct hole *range;
+    struct hole_values *found;
+    uint64_t visible; /* of the origin; any later event may become a value */
+    bool end_known;   /* the last event was trimmed, or a record has named it */
+};
+
+static void search_add(struct log_placeholder_search *s,
+                       struct bytes damaged,
+                       bool may_be_value)
 {
     const struct hole *range = s->range;
     struct record head;
@@ -85,7 +93,7 @@ void log_placeholder_search_add(struct log_placeholder_search *s,
 }
 
 /* The last event's head is unreadable, or it has just been repaired. */
-void log_placeholder_search_end(struct log_placeholder_search *s)
+static void search_end(struct log_placeholder_search *s)
 {
     if (!s->end_known) {
         add(s->found, s->range->until);
@@ -103,11 +111,10 @@ static int search(struct log *log, MDB_cursor *cursor, void *context)
         MDB_val v;
 
         if (log_txn_get(cursor, MDB_SET_KEY, &place, &v) == 0) {
-            log_placeholder_search_add(context,
-                                       bytes_of(v.mv_data, v.mv_size),
-                                       index_latest_has(log->index, place) ||
-                                           log_corrupt_next(log, place, true) ==
-                                               place);
+            search_add(context,
+                       bytes_of(v.mv_data, v.mv_size),
+                       index_latest_has(log->index, place) ||
+                           log_corrupt_next(log, place, true) == place);
         }
     }
     return 0;
@@ -132,7 +139,7 @@ void log_placeholder_find(struct log *log,
     if (index_latest_any(log->index)) {
         begin_search(log, &s);
         (void)log_read_events(log, search, &s);
-        log_placeholder_search_end(&s);
+        search_end(&s);
     }
 }
 
@@ -142,7 +149,7 @@ void log_placeholder_note(struct log *log,
 {
     HOLD(&log->known_lock);
 
-    log_placeholder_names_add(&log->damage.awaited, origin, values);
+    names_add(&log->damage.awaited, origin, values);
 }
 
 static void find_skipped(struct log *log,
@@ -154,7 +161,7 @@ static void find_skipped(struct log *log,
                                .until = skip->sequence};
     HOLD(&log->known_lock);
 
-    log_placeholder_names_in(&log->damage.awaited, &range, ret);
+    names_in(&log->damage.awaited, &range, ret);
 }
 
 int log_placeholder_store(struct log *log, const struct vector_entry *skip)

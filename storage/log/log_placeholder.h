@@ -20,29 +20,6 @@ struct log_placeholder_names {
     size_t next;
 };
 
-void log_placeholder_names_add(struct log_placeholder_names *names,
-                               uint64_t origin,
-                               const struct hole_values *values);
-
-/* Those in `range`, ascending. A range's places are not used in this module. */
-void log_placeholder_names_in(const struct log_placeholder_names *names,
-                              const struct hole *range,
-                              struct hole_values *ret);
-
-/* A sender's search among its damaged records. */
-struct log_placeholder_search {
-    const struct hole *range;
-    struct hole_values *found;
-    uint64_t visible; /* of the origin; any later event may become a value */
-    bool end_known;   /* the last event was trimmed, or a record has named it */
-};
-
-/* Call the first for each damaged record, and then the second. */
-void log_placeholder_search_add(struct log_placeholder_search *s,
-                                struct bytes damaged,
-                                bool may_be_value);
-void log_placeholder_search_end(struct log_placeholder_search *s);
-
 /* The events to name in a GAP. Any thread. */
 void log_placeholder_find(struct log *log,
                           const struct hole *range,

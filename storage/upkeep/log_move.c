@@ -24,11 +24,14 @@ static bool is_missing(const struct record *head,
            (head->predecessor >= e->sequence && head->predecessor < until);
 }
 
-bool log_move_carries(struct event *const *events,
-                      size_t count,
-                      const struct vector *have,
-                      uint64_t place,
-                      struct bytes damaged)
+/* Whether the damaged record at `place` is an event that is missing between two
+ * of `events`, or after them up to the log's vector `have`. log_move() then
+ * moves it too, because a repair needs a place in the order of its origin. */
+static bool carries(struct event *const *events,
+                    size_t count,
+                    const struct vector *have,
+                    uint64_t place,
+                    struct bytes damaged)
 {
     struct record head;
     struct vector until;
@@ -64,11 +67,11 @@ static int find_carried(struct log *log, MDB_cursor *cursor, void *context)
         if (place < log->base_end ||
             log_txn_get(cursor, MDB_SET_KEY, &place, &v) != 0 ||
             v.mv_size > LOG_RECORD_BYTES_MAX ||
-            !log_move_carries(f->events,
-                              f->count,
-                              &have,
-                              place,
-                              bytes_of(v.mv_data, v.mv_size))) {
+            !carries(f->events,
+                     f->count,
+                     &have,
+                     place,
+                     bytes_of(v.mv_data, v.mv_size))) {
             continue;
         }
         while (rank < f->count && f->events[rank]->place < place) {

@@ -39,7 +39,15 @@ void log_stale_describe(struct index *index,
     }
 }
 
-void log_stale_view(struct log *log, struct log_stale_view *ret)
+/* What a verdict depends on. */
+struct log_stale_view {
+    struct index *index;
+    struct vector visible; /* read before the index; its floor does not count */
+    struct vector lost;    /* see log_removed_lose() */
+    bool damaged;          /* a damaged record has an unknown channel */
+};
+
+static void take_view(struct log *log, struct log_stale_view *ret)
 {
     ret->index = log->index;
     ret->damaged = log_corrupt_next(log, 1, true) != UINT64_MAX;
@@ -79,14 +87,16 @@ static enum value_verdict judge(const struct log_stale_view *view,
                : VALUE_ABSENT;
 }
 
-void log_stale_judge(const struct log_stale_view *view,
+void log_stale_judge(struct log *log,
                      struct bytes question,
                      struct buffer *verdicts)
 {
     struct bytes description;
+    struct log_stale_view view;
 
+    take_view(log, &view);
     while (bytes_take_blob(&question, &description)) {
-        buffer_u8(verdicts, (uint8_t)judge(view, description));
+        buffer_u8(verdicts, (uint8_t)judge(&view, description));
     }
 }
 

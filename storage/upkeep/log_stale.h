@@ -16,19 +16,9 @@ void log_stale_describe(struct index *index,
                         bool pending,
                         struct buffer *question);
 
-/* What a verdict depends on. */
-struct log_stale_view {
-    struct index *index;
-    struct vector visible; /* read before the index; its floor does not count */
-    struct vector lost;    /* see log_removed_lose() */
-    bool damaged;          /* a damaged record has an unknown channel */
-};
-
-/* Any thread. */
-void log_stale_view(struct log *log, struct log_stale_view *ret);
-
-/* Append one byte, an enum value_verdict, for each value of the question. */
-void log_stale_judge(const struct log_stale_view *view,
+/* Append one byte, an enum value_verdict, for each value of the question. Any
+ * thread. */
+void log_stale_judge(struct log *log,
                      struct bytes question,
                      struct buffer *verdicts);
 

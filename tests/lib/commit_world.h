@@ -69,6 +69,28 @@ static inline uint64_t last_sequence(void *context, uint64_t origin)
     return had(origin);
 }
 
+static inline uint64_t last_place(void *context)
+{
+    (void)context;
+    return w.last_place;
+}
+
+/* The log keeps no values. */
+static inline void stamp(void *context,
+                         struct event *const *events,
+                         size_t count,
+                         size_t own_count)
+{
+    (void)context, (void)events, (void)count, (void)own_count;
+}
+
+static inline void mark_lost(void *context,
+                             struct event *const *events,
+                             size_t count)
+{
+    (void)context, (void)events, (void)count;
+}
+
 static inline int append(void *context,
                          struct event *const *events,
                          size_t count,
@@ -216,6 +238,9 @@ static inline void begin_as(bool alone, uint64_t reserved_before)
 {
     const struct commit_options options = {
         .log = {.last_sequence = last_sequence,
+                .last_place = last_place,
+                .stamp = stamp,
+                .mark_lost = mark_lost,
                 .append = append,
                 .move = move,
                 .skip = skip,

@@ -1,23 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What replication is given where there is no log: nothing is in it, nothing
+/* What a core is given where there is no log: nothing is in it, nothing
  * has left it, and nothing may come into it. A test puts its own functions in
  * place of those that it is about. */
 #ifndef TESTS_LIB_NO_LOG_H
 #define TESTS_LIB_NO_LOG_H
 
+#include "base/event/channel_start.h"
+#include "base/event/event_location.h"
 #include "cluster/replication/replication.h"
+#include "src/node/config/shard_options.h"
+#include "src/node/config/usage_lookup.h"
+#include "src/node/fanout/log_page.h"
 #include "tests/lib/tap.h"
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wunused-parameter"
 
 static inline void no_log_vector(void *context, struct vector *ret)
 {
-    (void)context;
     *ret = (struct vector){0};
 }
 
 static inline uint64_t no_log_seek(void *context, const struct vector *after)
 {
-    (void)context;
-    (void)after;
     return 1;
 }
 
@@ -28,18 +33,11 @@ static inline int no_log_read(void *context,
                                             const struct replication_record *r),
                               void *visitor)
 {
-    (void)context;
-    (void)from;
-    (void)bytes_max;
-    (void)visit;
-    (void)visitor;
     return 0;
 }
 
 static inline void no_log_store(void *context, const struct peer_events *events)
 {
-    (void)context;
-    (void)events;
     tap_check(false);
 }
 
@@ -49,11 +47,46 @@ static inline void no_log_range(void *context,
                                 uint64_t from,
                                 uint64_t to)
 {
-    (void)context;
-    (void)origin;
-    (void)from;
-    (void)to;
     tap_check(false);
+}
+
+static inline bool no_log_keeps_values(void *context)
+{
+    return false;
+}
+
+static inline struct order_request no_log_request(void *context)
+{
+    return (struct order_request){0};
+}
+
+static inline void no_log_find_damaged(void *context, struct peer_gap *gap)
+{
+}
+
+static inline void no_log_note_damaged(void *context,
+                                       const struct peer_gap *gap)
+{
+}
+
+static inline bool no_log_wants_partition(void *context, uint64_t origin)
+{
+    return true;
+}
+
+static inline void no_log_outdated(void *context, uint64_t node)
+{
+}
+
+static inline void no_log_opened(void *context,
+                                 uint64_t node,
+                                 const struct vector *have)
+{
+}
+
+static inline size_t no_log_holes(void *context, struct hole *ret, size_t max)
+{
+    return 0;
 }
 
 static inline struct replication_options no_log(void *context)
@@ -65,7 +98,150 @@ static inline struct replication_options no_log(void *context)
                                         .read = no_log_read,
                                         .store = no_log_store,
                                         .skip = no_log_range,
-                                        .forked = no_log_range};
+                                        .forked = no_log_range,
+                                        .visible = no_log_vector,
+                                        .base = no_log_vector,
+                                        .keeps_values = no_log_keeps_values,
+                                        .request = no_log_request,
+                                        .find_damaged = no_log_find_damaged,
+                                        .note_damaged = no_log_note_damaged,
+                                        .wants_partition =
+                                            no_log_wants_partition,
+                                        .outdated = no_log_outdated,
+                                        .opened = no_log_opened,
+                                        .holes = no_log_holes};
 }
+
+/* For struct usage_lookup, shard_lookup and log_page_source. */
+
+static inline bool no_log_names(void *context,
+                                struct map_scan *scan,
+                                struct buffer *out)
+{
+    return true;
+}
+
+static inline struct usage_channel no_log_channel(void *context,
+                                                  struct bytes channel,
+                                                  uint64_t after)
+{
+    return (struct usage_channel){0};
+}
+
+static inline void no_log_namespaces(void *context,
+                                     usage_visit *visit,
+                                     void *to)
+{
+}
+
+static inline struct usage_values no_log_values(void *context,
+                                                struct bytes channel,
+                                                uint64_t *own)
+{
+    return (struct usage_values){0};
+}
+
+static inline bool no_log_event(void *context,
+                                uint64_t place,
+                                struct usage_event *ret)
+{
+    return false;
+}
+
+static inline uint64_t no_log_next(void *context,
+                                   const struct channel_name *pattern,
+                                   uint64_t from)
+{
+    return UINT64_MAX;
+}
+
+static inline struct usage_period no_log_period(void *context, uint64_t ms)
+{
+    return (struct usage_period){.from_ms = ms};
+}
+
+static inline uint64_t no_log_dated_ms(void *context, uint64_t origin)
+{
+    return 0;
+}
+
+static inline int no_log_newest(void *context,
+                                struct bytes channel,
+                                uint64_t *place,
+                                bool *end)
+{
+    return RC_IO;
+}
+
+static inline int no_log_start(void *context,
+                               struct bytes channel,
+                               uint64_t last_place,
+                               const struct vector *origins,
+                               struct channel_start *ret)
+{
+    *ret = (struct channel_start){0};
+    return 0;
+}
+
+static inline int no_log_since(void *context, uint64_t ms, struct vector *at)
+{
+    return 0;
+}
+
+static inline void no_log_ended(void *context, struct ended_query *query)
+{
+}
+
+static inline bool no_log_gone_at_head(void *context,
+                                       struct bytes name,
+                                       const struct vector *at)
+{
+    return true;
+}
+
+static inline void no_log_locate(void *context,
+                                 struct vector_entry name,
+                                 struct event_location *ret)
+{
+    *ret = (struct event_location){.state = EVENT_LOCATION_UNREADABLE};
+}
+
+static inline struct event *no_log_record(void *context,
+                                          struct vector_entry name)
+{
+    return NULL;
+}
+
+static inline bool no_log_find_key(void *context,
+                                   struct bytes channel,
+                                   struct bytes key,
+                                   struct vector_entry *ret)
+{
+    return false;
+}
+
+static inline size_t no_log_copies(void *context,
+                                   uint64_t key_digest,
+                                   struct vector_entry name,
+                                   size_t count_max,
+                                   struct vector_entry *ret)
+{
+    return 0;
+}
+
+static inline struct log_page_dropped no_log_dropped(void *context,
+                                                     struct bytes pattern)
+{
+    return (struct log_page_dropped){0};
+}
+
+static inline bool no_log_gone_after(void *context,
+                                     struct bytes name,
+                                     struct vector_entry at)
+{
+    return true;
+}
+
+#pragma GCC diagnostic pop
 
 #endif

@@ -16,6 +16,7 @@
 #include "src/node/config/config_sink.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/mode/key_store.h"
+#include "tests/lib/no_log.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -191,8 +192,30 @@ static enum shard_readiness readiness(void *context)
     return w->readiness;
 }
 
+static uint64_t lookup_covered(void *context, const struct vector *before)
+{
+    const struct shard_world *w = context;
+
+    (void)before;
+    return w->log_count > 0 ? w->log_count : 1;
+}
+
+static void lookup_stored(void *context, struct vector *ret)
+{
+    (void)lookup_vector(context, ret);
+}
+
 static struct shard_lookup lookup(struct shard_world *w)
 {
+    static const struct usage_lookup usage = {.names = no_log_names,
+                                              .channel = no_log_channel,
+                                              .namespaces = no_log_namespaces,
+                                              .values = no_log_values,
+                                              .event = no_log_event,
+                                              .next = no_log_next,
+                                              .period = no_log_period,
+                                              .dated_ms = no_log_dated_ms};
+
     return (struct shard_lookup){.context = w,
                                  .vector = lookup_vector,
                                  .knows = lookup_knows,
@@ -204,7 +227,19 @@ static struct shard_lookup lookup(struct shard_world *w)
                                  .last = lookup_last,
                                  .vector_at = lookup_vector_at,
                                  .retained_from = lookup_retained_from,
-                                 .gone = lookup_gone};
+                                 .gone = lookup_gone,
+                                 .covered = lookup_covered,
+                                 .stored = lookup_stored,
+                                 .usage = &usage,
+                                 .newest = no_log_newest,
+                                 .start = no_log_start,
+                                 .since = no_log_since,
+                                 .ended = no_log_ended,
+                                 .gone_at_head = no_log_gone_at_head,
+                                 .locate = no_log_locate,
+                                 .record = no_log_record,
+                                 .find_key = no_log_find_key,
+                                 .copies = no_log_copies};
 }
 
 struct shard_rules shard_world_rules(const struct shard_world *w)
@@ -611,7 +646,9 @@ void shard_world_read(struct shard_world *w,
                                            .find_places = find_places,
                                            .marks = marks_of,
                                            .state = state_of,
-                                           .next_corrupt = next_corrupt};
+                                           .next_corrupt = next_corrupt,
+                                           .dropped = no_log_dropped,
+                                           .gone_after = no_log_gone_after};
 
     log_page_read(&source, request, &w->page);
     w->pages++;

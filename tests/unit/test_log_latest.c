@@ -572,15 +572,13 @@ static void check_verdicts(struct model *stale,
                            struct model *peer,
                            const char *wanted)
 {
-    static struct log_stale_view view;
     struct asking a = {stale->log, {.cap = 4096}};
     CLEANUP(buffer_done) struct buffer verdicts = {.cap = 64};
     struct why why;
 
     tap_equal(log_read(stale->log, 1, LOG_PAGE_BYTES_MAX, describe, &a, &why),
               0);
-    log_stale_view(peer->log, &view);
-    log_stale_judge(&view, buffer_view(&a.question), &verdicts);
+    log_stale_judge(peer->log, buffer_view(&a.question), &verdicts);
     tap_equal(verdicts.len, strlen(wanted));
     for (size_t n = 0; n < verdicts.len; n++) {
         tap_equal("UAKR"[buffer_view(&verdicts).data[n]], wanted[n]);

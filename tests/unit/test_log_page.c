@@ -12,6 +12,7 @@
 #include "src/node/fanout/log_page.h"
 
 #include "src/node/fanout/subscription.h"
+#include "tests/lib/no_log.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>
@@ -204,7 +205,9 @@ static void check_page(const struct reader *reader, struct log_page *page)
         .read_places = read_places,
         .find_places = find_places,
         .state = state,
-        .next_corrupt = next_corrupt};
+        .next_corrupt = next_corrupt,
+        .dropped = no_log_dropped,
+        .gone_after = no_log_gone_after};
     struct log_page_request request = reader->request;
     struct subscription_table subscriptions;
     struct subscription *subscription;

@@ -15,6 +15,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/resume/resume_round.h"
 #include "src/node/source/source_digest.h"
+#include "tests/lib/no_log.h"
 #include "tests/lib/replay_told.h"
 #include "tests/lib/resume_disk.h"
 
@@ -528,6 +529,7 @@ TAP_CASE(the_gap_for_a_lost_record_reaches_the_start_of_the_epoch)
     uint64_t start = event_engine_sequence(1, 50);
     const struct shard_options options = {.lookup = {.context = &start,
                                                      .record = epoch_record,
+                                                     .since = no_log_since,
                                                      .vector = epoch_vector}};
     const struct scope scope = {.count = 1, .partitions = &epoch_origin};
     const struct scope_check_reader reader = {
@@ -547,6 +549,7 @@ TAP_CASE(a_cursor_at_the_start_of_an_epoch_checks_the_common_record)
     const struct shard_options options = {.config = &config,
                                           .lookup = {.context = &start,
                                                      .record = epoch_record,
+                                                     .since = no_log_since,
                                                      .vector = epoch_vector}};
     const struct scope scope = {.count = 1, .partitions = &epoch_origin};
     const struct vector have = only(epoch_origin, start);
@@ -593,7 +596,10 @@ TAP_CASE(a_cursor_has_a_check_after_its_record_has_left_the_log)
     const struct shard_options options = {
         .config = &config,
         .registry = registry_new(8, (struct guard){0}),
-        .lookup = {.context = &last, .vector = epoch_vector}};
+        .lookup = {.context = &last,
+                   .record = no_log_record,
+                   .since = no_log_since,
+                   .vector = epoch_vector}};
     const struct source_reader_options reader = {.registry = options.registry};
     AUTO_FREE struct source_reader *r = alloc_zero(sizeof(*r));
     const struct scope scope = {.count = 1, .partitions = &epoch_origin};

@@ -5,6 +5,7 @@
 #include "base/event/vector.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/sink/sink_queue.h"
+#include "tests/lib/no_log.h"
 #include "tests/lib/tap.h"
 
 static struct sink_item *taken[10];
@@ -185,7 +186,7 @@ TAP_CASE(the_cursor_stays_before_copies_that_the_log_has_trimmed)
     e->key_digest = 1;
     sink_queue_add(&q, 0, e, NULL);
     sink_queue_add(&q, 0, NULL, &at);
-    log.copies = NULL;
+    log.copies = no_log_copies;
     tap_equal(vector_get(sink_queue_cursor(&q), 16), 4);
 
     /* As sink_call_name() gives it the name of the oldest copy. */
@@ -201,7 +202,7 @@ TAP_CASE(the_cursor_stays_before_copies_that_the_log_has_trimmed)
 TAP_CASE(the_cursor_stays_before_a_later_copy_that_only_the_log_knows)
 {
     CLEANUP(sink_queue_done) struct sink_queue q;
-    struct shard_lookup log = {0};
+    struct shard_lookup log = {.copies = no_log_copies};
     struct event *e = event_new(bytes_text("a"), bytes_text("1"));
     const struct vector at = {2, {{8, 9}, {16, 9}}};
 

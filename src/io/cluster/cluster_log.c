@@ -170,10 +170,8 @@ static bool judge(void *context, struct bytes question, struct buffer *verdicts)
 {
     const struct cluster_log *l = context;
     bool behind = log_inbox_is_behind(l->inbox);
-    struct log_stale_view view;
 
-    log_stale_view(l->log, &view);
-    log_stale_judge(&view, question, verdicts);
+    log_stale_judge(l->log, question, verdicts);
     return !behind;
 }
 

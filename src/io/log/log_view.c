@@ -462,7 +462,7 @@ void log_view_read_within(struct log *log,
                                   .nearest = nearest,
                                   .first_corrupt = first_corrupt,
                                   .evicted = evicted,
-                                  .erased = limits.jump_min > 0 ? erased : NULL,
+                                  .erased = erased,
                                   .vector_at = page_vector_at},
         request,
         page);

@@ -208,9 +208,7 @@ static void gather(struct commit_turn *turn)
     for (size_t i = 0; i < OWN_COUNT; i++) {
         add_events(turn, turn->own[i]);
     }
-    if (log->stamp != NULL) {
-        log->stamp(log->context, turn->events, turn->event_count, own_count);
-    }
+    log->stamp(log->context, turn->events, turn->event_count, own_count);
 }
 
 static void settle_own(struct commit *c,
@@ -244,7 +242,7 @@ static void restore(struct commit *c, const struct batch *batch)
 
 static uint64_t last_place(const struct commit_log *log)
 {
-    return log->last_place != NULL ? log->last_place(log->context) : 0;
+    return log->last_place(log->context);
 }
 
 static int take_skip(struct commit *c,
@@ -463,7 +461,7 @@ struct batch *commit_take(struct commit *c)
             metrics_add(c->options.metrics, events_duplicate, 1);
         }
     }
-    if (count > 0 && log->mark_lost != NULL) {
+    if (count > 0) {
         log->mark_lost(log->context, batch->events, count);
     }
     return batch;

@@ -29,7 +29,7 @@ struct commit_log {
     /* The highest that the log ever had of an origin, be it trimmed since. */
     uint64_t (*last_sequence)(void *context, uint64_t origin);
 
-    /* The place of the last record, which may be damaged. May be NULL. */
+    /* The place of the last record, which may be damaged. */
     uint64_t (*last_place)(void *context);
 
     /* Put events at the end, and set the place of each. */
@@ -68,7 +68,7 @@ struct commit_log {
     bool (*is_duplicate)(void *context, const struct event *event);
 
     /* index_latest_stamp() and index_latest_mark(), for namespaces that keep
-     * values (storage/index/index_latest.h). Both may be NULL. */
+     * values (storage/index/index_latest.h). */
     void (*stamp)(void *context,
                   struct event *const *events,
                   size_t count,

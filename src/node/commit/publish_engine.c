@@ -291,7 +291,7 @@ static bool find_key(const struct engine_lane *lane,
 {
     const struct shard_lookup *log = &lane->engine->options->lookup;
 
-    return event->key.len > 0 && log->find_key != NULL &&
+    return event->key.len > 0 &&
            log->find_key(log->context, event->channel, event->key, ret) &&
            ret->origin == lane->origin;
 }

@@ -86,8 +86,7 @@ static void count(const struct shard_options *o,
 enum problem publish_quota_check(const struct shard_options *options,
                                  const struct publish *p)
 {
-    const struct event *e =
-        options->lookup.usage != NULL ? last_event(p) : NULL;
+    const struct event *e = last_event(p);
     enum problem problem = e != NULL ? judge(options, e) : PROBLEM_NONE;
 
     if (problem != PROBLEM_NONE) {

@@ -206,9 +206,7 @@ void namespace_metrics_print(const struct shard_options *options,
     for (size_t i = 0; i < options->all_metrics_count; i++) {
         add_shard(all, options->all_metrics[i]);
     }
-    if (log->usage != NULL) {
-        log->usage->namespaces(log->context, add_usage, all);
-    }
+    log->usage->namespaces(log->context, add_usage, all);
 #define X(name, kind, help) \
     print_family(all, METRICS_TOLD_##name, offsetof(struct series, name), out);
     METRICS_NAMESPACE_MAP(X)

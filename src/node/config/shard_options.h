@@ -50,18 +50,16 @@ struct shard_lookup {
     /* The place from which on to read for whoever has had `after`. */
     uint64_t (*seek)(void *context, const struct vector *after);
 
-    /* A place after which no event is covered by `before`. May be NULL. */
+    /* A place after which no event is covered by `before`. */
     uint64_t (*covered)(void *context, const struct vector *before);
 
-    /* As log_newest() (storage/log/log_newest.h). Errors as vector_at(). May
-     * be NULL. */
+    /* As log_newest() (storage/log/log_newest.h). Errors as vector_at(). */
     int (*newest)(void *context,
                   struct bytes channel,
                   uint64_t *ret_place,
                   bool *ret_end);
 
-    /* As log_start_find() (storage/log/log_start.h). Errors as vector_at(). May
-     * be NULL. */
+    /* As log_start_find() (storage/log/log_start.h). Errors as vector_at(). */
     int (*start)(void *context,
                  struct bytes channel,
                  uint64_t last_place,
@@ -73,8 +71,7 @@ struct shard_lookup {
     uint64_t (*taken_before)(void *context, uint64_t ms);
 
     /* Lower each partition in `at` to just before its first event of `ms` or
-     * later, by the engine's time; or take it out. Errors as vector_at(). NULL:
-     * only taken_before() limits partitions. */
+     * later, by the engine's time; or take it out. Errors as vector_at(). */
     int (*since)(void *context, uint64_t ms, struct vector *at);
 
     /* The oldest of the channel's last `count` that are visible; 0: none is. */
@@ -85,7 +82,7 @@ struct shard_lookup {
     int (*vector_at)(void *context, uint64_t place, struct vector *ret);
 
     /* For namespaces that keep values: log_seek_passed(), with errors as above,
-     * log_view_latest_forgot(), and index_ended_find(), which may be NULL. */
+     * log_view_latest_forgot(), and index_ended_find(). */
     int (*passed)(void *context, uint64_t place, struct vector *ret);
     bool (*forgot)(void *context,
                    struct bytes channel,
@@ -104,7 +101,7 @@ struct shard_lookup {
                  struct bytes channel,
                  const struct vector *after);
 
-    /* As log_gone_at_head() (storage/log/log_gone.h). NULL: always. */
+    /* As log_gone_at_head() (storage/log/log_gone.h). */
     bool (*gone_at_head)(void *context,
                          struct bytes name,
                          const struct vector *after);
@@ -115,33 +112,33 @@ struct shard_lookup {
                       struct bytes channel,
                       uint64_t *ret_channels);
 
-    /* Looks an event up by its origin and sequence. May be NULL. */
+    /* Looks an event up by its origin and sequence. */
     void (*locate)(void *context,
                    struct vector_entry name,
                    struct event_location *ret);
 
     /* A reference to the origin's first record at or after `name`, which may be
-     * blank or a stand-in; NULL if there is none. May be NULL. */
+     * blank or a stand-in; NULL if there is none. */
     struct event *(*record)(void *context, struct vector_entry name);
 
-    /* Finds the event that has this idempotency key. May be NULL. */
+    /* Finds the event that has this idempotency key. */
     bool (*find_key)(void *context,
                      struct bytes channel,
                      struct bytes key,
                      struct vector_entry *ret);
 
     /* The names under which nodes have stored the event `name`, whose key has
-     * that digest. Returns how many; 0: it has no duplicate. May be NULL. */
+     * that digest. Returns how many; 0: it has no duplicate. */
     size_t (*copies)(void *context,
                      uint64_t key_digest,
                      struct vector_entry name,
                      size_t count_max,
                      struct vector_entry *ret);
 
-    /* What the log has, whether it is visible or not. May be NULL. */
+    /* What the log has, whether it is visible or not. */
     void (*stored)(void *context, struct vector *ret);
 
-    const struct usage_lookup *usage; /* usage_lookup.h; may be NULL */
+    const struct usage_lookup *usage; /* usage_lookup.h */
 };
 
 /* The node's cluster, be it the node alone; asked in the shard's thread. */

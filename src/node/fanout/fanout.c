@@ -47,9 +47,7 @@ struct fanout *fanout_new(const struct shard_options *options)
     list_init(&f->ended_subscriptions);
     list_init(&f->ended_replays);
     f->place = options->last_place;
-    if (options->lookup.vector != NULL) {
-        (void)options->lookup.vector(options->lookup.context, &f->vector);
-    }
+    (void)options->lookup.vector(options->lookup.context, &f->vector);
     for (size_t i = 0; i < f->vector.count; i++) {
         if (event_is_engine(f->vector.entries[i].sequence)) {
             fanout_narrow(f);

@@ -118,7 +118,7 @@ static bool lost_place(const struct log_page_reading *r, uint64_t place)
     uint64_t next = r->next < r->places.count ? r->places.list[r->next] : place;
     struct log_page_dropped dropped;
 
-    if (next >= place || source->dropped == NULL || r->values) {
+    if (next >= place || r->values) {
         return false;
     }
     dropped = source->dropped(source->context, r->channel);

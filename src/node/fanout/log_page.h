@@ -162,10 +162,10 @@ struct log_page_source {
      * `nameless`: and of a channel that is not known. */
     uint64_t (*next_corrupt)(void *context, uint64_t from, bool nameless);
 
-    /* For the namespace of `pattern`. NULL: the log never drops any. */
+    /* For the namespace of `pattern`. */
     struct log_page_dropped (*dropped)(void *context, struct bytes pattern);
 
-    /* As log_gone_after() (storage/log/log_gone.h). NULL: always. */
+    /* As log_gone_after() (storage/log/log_gone.h). */
     bool (*gone_after)(void *context,
                        struct bytes name,
                        struct vector_entry after);
@@ -186,13 +186,13 @@ struct log_page_source {
     uint64_t (*first_corrupt)(void *context, const struct vector *at);
 
     /* Whether the pattern's namespace has lost events from the middle of the
-     * log that `at` does not cover. NULL: it never has. */
+     * log that `at` does not cover. */
     bool (*evicted)(void *context,
                     struct bytes pattern,
                     const struct vector *at);
 
     /* If a scan begins with a long run of erased events, put that into the
-     * page's `missed`. Lower its `run_place`. May be NULL. */
+     * page's `missed`. Lower its `run_place`. */
     int (*erased)(void *context,
                   const struct log_page_request *request,
                   struct log_page *page);

@@ -14,7 +14,7 @@ bool log_page_state_concerns(const struct log_page_source *source,
         stand_in->origin,
         larger(stand_in->predecessor,
                vector_get(request->at, stand_in->origin))};
-    bool any = source->gone_after == NULL;
+    bool any = false;
     size_t count;
 
     if (!subscription_in(request->subscription, stand_in->channel)) {
@@ -36,9 +36,7 @@ bool log_page_state_dropped(const struct log_page_source *source,
                             uint64_t to)
 {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
-    size_t count = source->dropped == NULL
-                       ? 0
-                       : subscription_patterns(request->subscription, patterns);
+    size_t count = subscription_patterns(request->subscription, patterns);
 
     for (size_t i = 0; i < count; i++) {
         struct log_page_dropped d =
@@ -63,7 +61,7 @@ bool log_page_state_lost(const struct log_page_source *source,
     size_t count = subscription_patterns(request->subscription, patterns);
     bool lost = log_page_state_dropped(source, request, from, to);
 
-    for (size_t i = 0; i < count && source->evicted != NULL; i++) {
+    for (size_t i = 0; i < count; i++) {
         lost |= source->evicted(
             source->context, channel_name_prefix(&patterns[i]), request->at);
     }
@@ -95,7 +93,7 @@ int log_page_state_skip(const struct log_page_source *source,
     uint64_t corrupt;
     int rc;
 
-    if (source->erased == NULL) {
+    if (source->jump_min == 0) {
         return 0;
     }
     corrupt = source->first_corrupt(source->context, request->at);

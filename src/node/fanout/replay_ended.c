@@ -13,8 +13,9 @@
 
 #define LOOK_MS 500
 #define SYNC_WAIT_MS 2000
-#define UNSYNCED (UINT64_C(1) << 63) /* in the damage: that wait was in vain \
-                                      */
+
+/* In the damage: that wait was in vain. */
+#define UNSYNCED (UINT64_C(1) << 63)
 #define COPIED_MAX 32
 
 /* A returning reader with cursors gets a snapshot rather than more `null`s. */
@@ -25,9 +26,7 @@ static void find(const struct shard *shard, struct ended_query *query)
     const struct shard_lookup *lookup = &shard->options.lookup;
     const struct replay_ended *e = &shard->fanout->ended;
 
-    if (lookup->ended != NULL) {
-        lookup->ended(lookup->context, query);
-    }
+    lookup->ended(lookup->context, query);
     if (e->sync_late &&
         !registry_is_kept(shard->options.registry, e->sync_edition)) {
         query->state.damage |= UNSYNCED;

@@ -122,7 +122,7 @@ static int since_partitions(const struct shard_options *options,
     }
     scope_unref(scope);
     map_done(&scopes);
-    if (met.count > 0 && lookup->since != NULL) {
+    if (met.count > 0) {
         rc = lookup->since(lookup->context, ms, &met);
         vector_merge(at, &met);
     }

@@ -250,8 +250,7 @@ static bool pass_others(const struct shard *shard,
     struct vector wide;
     struct vector low;
 
-    if (lookup->gone_at_head == NULL || subscription_channel(s).len > 0 ||
-        page->gapped ||
+    if (subscription_channel(s).len > 0 || page->gapped ||
         (s->scope != NULL && scope_check_pending(s->scope, &page->at, 0))) {
         return false;
     }

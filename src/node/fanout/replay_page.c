@@ -22,8 +22,7 @@ static uint64_t covered_place(const struct shard *shard,
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
 
-    return lookup->covered != NULL ? lookup->covered(lookup->context, before)
-                                   : larger(shard->fanout->place, 1);
+    return lookup->covered(lookup->context, before);
 }
 
 /* Where the page lies in a replay that has `before`, or probes. */

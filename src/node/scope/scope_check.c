@@ -392,8 +392,7 @@ static uint64_t rewind_to(const struct shard_options *options,
                scope_history_look(options, limit.origin, limit.sequence).start);
     at.count = 1;
     at.entries[0] = limit;
-    if (lookup->since == NULL ||
-        lookup->since(lookup->context, time_ms + 1, &at) != 0) {
+    if (lookup->since(lookup->context, time_ms + 1, &at) != 0) {
         return limit.sequence;
     }
     return larger(vector_get(&at, limit.origin), EVENT_ENGINE_BIT);

@@ -11,8 +11,7 @@ struct scope_history_record scope_history_look(
 {
     const struct shard_lookup *lookup = &options->lookup;
     struct vector_entry name = {origin, sequence};
-    struct event *e =
-        lookup->record != NULL ? lookup->record(lookup->context, name) : NULL;
+    struct event *e = lookup->record(lookup->context, name);
     struct scope_history_record found = {0};
 
     if (e != NULL && e->sequence == sequence) {

@@ -20,7 +20,7 @@ void sink_copies_find(const struct shard_lookup *log,
                       struct sink_copies *ret)
 {
     ret->count = 0;
-    if (key_digest != 0 && log != NULL && log->copies != NULL) {
+    if (key_digest != 0 && log != NULL) {
         ret->count = log->copies(
             log->context, key_digest, name, SINK_COPIES_MAX, ret->names);
     }

@@ -96,7 +96,7 @@ bool sink_values_retry(struct sink_sender *s, const struct event *parked)
     struct event_location found = {.state = EVENT_LOCATION_UNREADABLE};
     char id[TEXT_UUID_LEN + 1];
 
-    if (parked->channel.len > 0 && log->locate != NULL) {
+    if (parked->channel.len > 0) {
         log->locate(log->context,
                     (struct vector_entry){parked->origin, parked->sequence},
                     &found);

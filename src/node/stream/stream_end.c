@@ -103,8 +103,7 @@ static enum answer_stream outcome_of(const struct subscription *s,
     uint64_t place;
     bool end;
 
-    if (lookup->newest == NULL ||
-        lookup->newest(
+    if (lookup->newest(
             lookup->context, subscription_channel(s), &place, &end) != 0 ||
         place > had) {
         return ANSWER_STREAM_OPEN;

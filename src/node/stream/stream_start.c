@@ -85,7 +85,6 @@ enum problem stream_start_find(struct shard *shard,
     struct channel_start start;
 
     if (problem != PROBLEM_NONE || !past || !(until_end || request->complete) ||
-        shard->options.lookup.start == NULL ||
         apis_count_latest(shard->options.config, patterns, pattern_count) > 0) {
         return problem;
     }

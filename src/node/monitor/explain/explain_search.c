@@ -272,7 +272,7 @@ bool explain_search_step(struct explain_search **state,
         }
         return false;
     }
-    if (s->current == s->count || shard->options.lookup.usage == NULL) {
+    if (s->current == s->count) {
         buffer_u8(&part->out, '{');
         survey_list_write(s->list, &part->out);
         json_edit_number(&part->out, "searched", s->current);

@@ -45,9 +45,7 @@ static void locate(const struct shard *shard, struct state *s)
     struct event_location *l = &s->location;
 
     s->location.state = EVENT_LOCATION_UNREADABLE;
-    if (lookup->locate != NULL) {
-        lookup->locate(lookup->context, s->event.name, &s->location);
-    }
+    lookup->locate(lookup->context, s->event.name, &s->location);
     erasure_table_follow(shard->options.erasures, shard->options.registry);
     if (l->place > 0 &&
         eligibility_state(

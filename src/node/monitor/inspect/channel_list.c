@@ -66,11 +66,9 @@ static void offer(struct listing *l, struct bytes key)
 static bool is_stored(const struct listing *l, struct bytes key)
 {
     const struct shard_lookup *log = &l->shard->options.lookup;
-    struct usage_channel usage = {0};
+    struct usage_channel usage =
+        log->usage->channel(log->context, key, UINT64_MAX);
 
-    if (log->usage != NULL) {
-        usage = log->usage->channel(log->context, key, UINT64_MAX);
-    }
     return (l->retained ? usage.events : usage.disk_events) > 0;
 }
 
@@ -102,7 +100,7 @@ static bool scan_stored(struct listing *l)
     struct bytes key;
     bool done;
 
-    if (l->shard->options.index != 0 || log->usage == NULL) {
+    if (l->shard->options.index != 0) {
         return true;
     }
     if (channel_name_parse(l->filter.pattern, &one) == 0) {

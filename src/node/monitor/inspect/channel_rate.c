@@ -233,9 +233,6 @@ static bool step_sample(struct shard *shard, struct survey_part *part)
 {
     struct sample *s = part->state;
 
-    if (shard->options.lookup.usage == NULL) {
-        return true;
-    }
     if (s->log == NULL) {
         begin_sample(s, shard, part->question);
         return false;

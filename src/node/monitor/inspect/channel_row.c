@@ -79,7 +79,7 @@ struct channel_row channel_row_find(const struct shard *shard,
     if (node != NULL) {
         row.subscribers = map_entry(node, struct topic, node)->count;
     }
-    if (shard->options.index == 0 && log->usage != NULL) {
+    if (shard->options.index == 0) {
         row.usage = log->usage->channel(log->context, key, UINT64_MAX);
         if (row.usage.last_place > 0 &&
             log->usage->event(log->context, row.usage.last_place, &last)) {

@@ -54,7 +54,7 @@ static void print_keys(const struct shard_lookup *lookup,
 
     json_edit_open(out, "keys", '[');
     json_value_items(&j, json_value_find(question, "identifiers"));
-    while (lookup->locate != NULL && json_value_item(&j, &item) &&
+    while (json_value_item(&j, &item) &&
            erasure_text_identifier(json_value_inside(item), &name)) {
         lookup->locate(lookup->context, name, &location);
         if (location.key_digest != 0) {
@@ -67,15 +67,6 @@ static void print_keys(const struct shard_lookup *lookup,
         }
     }
     buffer_u8(out, ']');
-}
-
-static void read_stored(const struct shard_lookup *lookup, struct vector *ret)
-{
-    if (lookup->stored != NULL) {
-        lookup->stored(lookup->context, ret);
-    } else {
-        (void)lookup->vector(lookup->context, ret);
-    }
 }
 
 /* The erasure's time suits all partitions but two kinds: those with records
@@ -95,7 +86,7 @@ static void print_dates(const struct shard_options *o,
         json_value_inside(json_value_find(question, "time")), &time_ms);
     vector_copy(&current, have);
     scope_remove_retired(o->config, &current);
-    for (size_t n = 0; o->lookup.usage != NULL && n < have->count; n++) {
+    for (size_t n = 0; n < have->count; n++) {
         uint64_t origin = have->entries[n].origin;
         uint64_t ms =
             larger(o->lookup.usage->dated_ms(o->lookup.context, origin),
@@ -118,7 +109,7 @@ static void read_existing(const struct shard *shard,
     /* First, because the commit that follows takes it into the log. */
     uint64_t acknowledged = o->progress != NULL ? o->progress->acknowledged : 0;
 
-    read_stored(&o->lookup, ret);
+    o->lookup.stored(o->lookup.context, ret);
     (void)vector_raise(ret, o->node, acknowledged);
     if (of_engines) {
         vector_merge(ret, &shard->publishes->engine.written);
@@ -180,7 +171,7 @@ static bool covers_log(const struct shard_lookup *lookup,
     uint64_t place;
 
     channel_name_of(e->pattern, &pattern);
-    read_stored(lookup, &covered);
+    lookup->stored(lookup->context, &covered);
     for (size_t n = 0; n < covered.count; n++) {
         struct vector_entry *v = &covered.entries[n];
 
@@ -233,7 +224,7 @@ static void begin_scope(const struct shard *shard,
     struct erasure e = {0};
 
     s->until_ms = shard->now.mono_ms + REPEAT_WAIT_MS;
-    if (o->config->cell_name != NULL || o->lookup.usage == NULL ||
+    if (o->config->cell_name != NULL ||
         !bytes_equal_text(json_value_find(question, "identifiers"), "[]") ||
         !erasure_text_pattern(question, &pattern)) {
         return;
@@ -262,7 +253,7 @@ static bool step_scope(struct shard *shard, struct survey_part *part)
     if (s->until_ms == 0) {
         begin_scope(shard, part->question, s);
     }
-    read_stored(&o->lookup, &stored);
+    o->lookup.stored(o->lookup.context, &stored);
     if (s->may_repeat && vector_covers(&stored, &s->existing)) {
         e = erasure_table_get(o->erasures, s->id, &room);
     } else if (s->may_repeat && shard->now.mono_ms < s->until_ms) {
@@ -359,7 +350,7 @@ static bool expects_event(const struct shard_lookup *lookup,
     struct vector_entry pair;
     struct vector have;
 
-    read_stored(lookup, &have);
+    lookup->stored(lookup->context, &have);
     for (struct bytes rest = e->bounds; erasure_take_pair(&rest, &pair);) {
         (void)vector_set(&bounds, pair.origin, pair.sequence);
     }
@@ -409,8 +400,7 @@ static bool step_status(struct shard *shard, struct survey_part *part)
     struct erasure e = {0};
     bool lacks;
     uint64_t *until_ms = part->state;
-    bool locates = o->lookup.locate != NULL &&
-                   json_value_true(json_value_find(part->question, "locate"));
+    bool locates = json_value_true(json_value_find(part->question, "locate"));
     uint64_t id;
 
     erasure_table_follow(o->erasures, o->registry);
