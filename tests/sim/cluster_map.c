@@ -98,6 +98,8 @@ static void note_request(struct sim_map *r)
     }
     r->all->moved += cursor_first_count(&at) < at.count;
     latest_asks(&r->map, r->client.node, &at);
+    cursor_flatten(&at, true);
+    r->ahead = !vector_covers(&world_of(r)->nodes[r->client.node].walked, &at);
     check_tell(r->map.check,
                r->client.node,
                "map %zu (%s) %s",
@@ -120,6 +122,21 @@ static void take_refusal(struct sim_map *r, const struct message *m)
     leave(r, false, 500);
 }
 
+/* A node resets a reader that is ahead of it, or that may lack the end of a
+ * value. After a restart or an absence, it does not know which deleted events
+ * were such. */
+static bool may_be_reset(const struct sim_map *r)
+{
+    const struct check *c = r->map.check;
+    const struct disk *d = &c->world->nodes[r->client.node].disk;
+    struct vector at;
+
+    parse_cursor(r, &at);
+    cursor_flatten(&at, true);
+    return r->ahead || !vector_covers(&at, &c->left_ever) || d->any_gone ||
+           c->forgotten > 0 || c->gone != NULL || excuse_caution();
+}
+
 static void take_gap(struct sim_map *r, const struct message *m)
 {
     bool reset = bytes_equal_text(m->gap.reason, "reset");
@@ -132,6 +149,9 @@ static void take_gap(struct sim_map *r, const struct message *m)
                (const char *)m->gap.reason.data);
     r->map.told_corrupt = !reset;
     if (reset) {
+        if (!may_be_reset(r)) {
+            sim_client_wrong(&r->client, "a needless reset", m->gap.reason);
+        }
         latest_clear(&r->map);
         r->all->resets++;
     } else if (!bytes_equal_text(m->gap.reason, "corrupt") ||

@@ -29,6 +29,7 @@ struct sim_map {
     struct latest_map map;
     bool subscribed;
     bool live;
+    bool ahead; /* its cursor was, of its node */
     bool known; /* the node knew all origins of its cursor when it asked */
     unsigned refusals;
     size_t cursor_len;
