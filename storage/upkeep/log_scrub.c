@@ -40,10 +40,13 @@ static enum event_blank choose(const struct scrub_step *s,
     uint64_t owed_from = s->log->expiry.owed.any_from;
     enum event_state state;
 
+    /* A blank record still has the key by which the caller finds its copies. */
+    bool erased = !record->gone && pass->is_erased(pass->context, record);
+
     if (record->gone || record->blank != EVENT_NOT_BLANK) {
         return EVENT_NOT_BLANK;
     }
-    if (pass->is_erased(pass->context, record)) {
+    if (erased) {
         index_window_mark(s->log->index, INDEX_TO_SKIP, place);
         return EVENT_BLANK_ERASED;
     }

@@ -201,6 +201,9 @@ void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
         return;
     }
     gone_blank(c, node, e, r->blank);
+    if (r->blank == EVENT_BLANK_ERASED) {
+        gone_erased(c, node, e);
+    }
     if (r->blank != EVENT_BLANK_EXPIRED || !has_window(r) ||
         check_has_aged(c, e, WORLD_LOG_AGE_MS)) {
         return;

@@ -80,6 +80,18 @@ static bool has_key(struct registry *r, const char *key)
             erasure_decode(bytes_text(key), buffer_view(&value)).nodes.len > 0);
 }
 
+/* An erasure that only adds an event's key has the time of the first. */
+static bool is_same(const struct gone_erasure *e,
+                    struct registry *r,
+                    const char *key)
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = SIZE_MAX / 4};
+
+    (void)registry_get(r, key, &value);
+    return erasure_decode(bytes_text(key), buffer_view(&value)).time_ms ==
+           e->time_ms;
+}
+
 /* Put the key of an erasure that has no record yet into `ret`. */
 static bool find_new(const struct gone *g, struct registry *r, char *ret)
 {
@@ -89,8 +101,7 @@ static bool find_new(const struct gone *g, struct registry *r, char *ret)
         size_t i = 0;
 
         snprintf(ret, REGISTRY_KEY_BYTES_MAX, ERASURE_PREFIX "%.16s", name);
-        while (i < g->erasure_count &&
-               strcmp(g->erasures[i].known.key, ret) != 0) {
+        while (i < g->erasure_count && !is_same(&g->erasures[i], r, ret)) {
             i++;
         }
         if (i == g->erasure_count && has_key(r, ret)) {
@@ -395,8 +406,47 @@ static bool is_intact(const struct disk *d, const struct check_event *e)
     return i < d->count && !d->records[i].damaged && !d->records[i].gone;
 }
 
+void gone_erased(struct check *c, size_t node, const struct check_event *e)
+{
+    for (size_t i = 0; i < gone_erasure_count(c); i++) {
+        struct gone_erasure *r = &c->gone->erasures[i];
+        size_t at = find_named(r, e);
+
+        if (at < r->request.named_count &&
+            gone_known_ms(c, &r->known, node) != 0 &&
+            e == &c->events[c->facts[e->number].acknowledged_as] &&
+            may_cover(c, r, e)) {
+            r->met_key[at] = true;
+        }
+    }
+}
+
+/* Whether an erasure by identifier finds this copy by its key. */
+static bool is_keyed(const struct check *c,
+                     size_t node,
+                     const struct check_event *e)
+{
+    for (size_t i = 0; i < gone_erasure_count(c); i++) {
+        const struct gone_erasure *r = &c->gone->erasures[i];
+        size_t at = find_named(r, e);
+
+        if (at < r->request.named_count &&
+            gone_known_ms(c, &r->known, node) != 0 &&
+            (e->met_at < r->sent_at ||
+             !has_responded(r, event_origin_node(e->origin))) &&
+            (r->had_key[at] ||
+             (r->met_key[at] &&
+              !excuse_harm(AFTER_LOST_DISK,
+                           true,
+                           "every copy of an erasure was lost")))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether the node must have erased the event, as itself or as a retry's copy.
- */
+ * A key identifies a retry only while a log has the first event. */
 static bool is_due(struct check *c, size_t node, const struct check_event *e)
 {
     const struct check_fact *fact = &c->facts[e->number];
@@ -413,10 +463,10 @@ static bool is_due(struct check *c, size_t node, const struct check_event *e)
         }
     }
     return erased &&
-           !excuse_harm(AFTER_OUTAGE,
-                        !together,
-                        "A copy that turns up after the erased event has "
-                        "left the log can count as a new event");
+           !excuse_harm(
+               AFTER_OUTAGE,
+               !together && !is_keyed(c, node, e),
+               "a retry arrives after the erased event and its key have left");
 }
 
 bool gone_settled(struct check *c, char ret[CHECK_TEXT_BYTES])

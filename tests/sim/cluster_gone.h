@@ -5,8 +5,9 @@
  * it was sent, with the retries that were stored by then. It may cover those
  * that existed when the nodes responded to its survey. Of a node that did not
  * respond, it covers exactly what that node named up to the erasure's time.
- * Any copy of a covered event may go, and must once a disk has both. An event
- * that is named may go as soon as the request is sent.
+ * Any copy of a covered event may go, and must once a disk has both, or an
+ * erasure by identifier has met the event. An event that is named may go as
+ * soon as the request is sent.
  *
  * No reader gets a covered event from a node that knows the erasure, and at the
  * end no disk has its content. A node learns what its peers know before it is
@@ -49,6 +50,7 @@ struct gone_erasure {
     struct gone_key known;
     bool matches[WORLD_ALL_CHANNELS];
     bool had_key[GONE_NAMED_MAX];   /* the node that was asked had the event */
+    bool met_key[GONE_NAMED_MAX];   /* some node had both it and the erasure */
     uint64_t runs[WORLD_NODES_MAX]; /* when it was sent */
     uint64_t sent_at;               /* by the check's clock, as is the next */
     uint64_t surveyed_at;
@@ -119,6 +121,9 @@ void gone_blank(struct check *c,
                 const struct check_event *e,
                 enum event_blank blank);
 void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r);
+
+/* For gone_scrubbed(): the node has erased its record of the event. */
+void gone_erased(struct check *c, size_t node, const struct check_event *e);
 
 /* cluster_expiry.c, for gone_page(). */
 void gone_check_window(struct check *c,

@@ -536,3 +536,25 @@ SCENARIO(a_snapshot_waits_for_the_sync_of_an_erasure_and_needs_no_reset,
     scenario_idle(sim, 2000);
     EXPECT(!r->map.entries[ON_STATE].has_value && sim->maps.resets == 0);
 }
+
+/* No log ever has both copies, and the node that is asked has neither. */
+SCENARIO(an_erasure_by_a_node_without_the_event_covers_its_retry,
+         .nodes = 3,
+         .with = FAULTS_BIT(ERASE))
+{
+    struct world *w = &sim->world;
+    const struct check_event *retry;
+    const struct check_event *original;
+
+    scenario_fault(sim, "isolate", 2);
+    original = scenario_store_twice(sim, 0, &retry);
+    erase(sim,
+          (struct gone_request){
+              .node = 2, .named = {retry->number}, .named_count = 1});
+    w->cut[1][2] = w->cut[2][1] = false;
+    AWAIT(is_blank(&w->nodes[1].disk, retry));
+    scenario_trim(sim, &sim->clients.clients[0], ON_LIVE, 1, retry);
+    scenario_trim(sim, &sim->clients.clients[0], ON_LIVE, 2, retry);
+    scenario_fault(sim, "mend", 0);
+    AWAIT(is_blank(&w->nodes[0].disk, original));
+}

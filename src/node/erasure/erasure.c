@@ -148,7 +148,7 @@ uint64_t erasure_record_digest(struct vector_entry name, uint64_t time_ms)
     return splitmix_next(&state) | 1;
 }
 
-static bool has_digest(const struct erasure *e, uint64_t digest)
+bool erasure_has_digest(const struct erasure *e, uint64_t digest)
 {
     struct bytes rest = e->names;
     struct vector_entry name;
@@ -167,9 +167,10 @@ static bool names_another(const struct erasure *e,
     const struct vector_entry name = {event->origin, event->sequence};
 
     return event->time_ms > 0 &&
-           has_digest(e, erasure_record_digest(name, 0)) &&
-           !has_digest(e, erasure_record_digest(name, event->time_ms)) &&
-           !has_digest(e, event->key_digest);
+           erasure_has_digest(e, erasure_record_digest(name, 0)) &&
+           !erasure_has_digest(e,
+                               erasure_record_digest(name, event->time_ms)) &&
+           !erasure_has_digest(e, event->key_digest);
 }
 
 bool erasure_reaches(const struct erasure *e, const struct erasure_event *event)
@@ -210,9 +211,10 @@ static bool has_key(const struct erasure *e)
     int count = 0;
 
     for (struct bytes rest = e->names; erasure_take_pair(&rest, &name);) {
-        count += name.origin == ERASURE_NAME_KEY
-                     ? 1
-                     : -2 * has_digest(e, erasure_record_digest(name, 0));
+        count +=
+            name.origin == ERASURE_NAME_KEY
+                ? 1
+                : -2 * erasure_has_digest(e, erasure_record_digest(name, 0));
     }
     return count != 0;
 }

@@ -135,6 +135,9 @@ uint64_t erasure_horizon_ms(const struct erasure *e);
  * and with 0. They are stored, so they never change. */
 uint64_t erasure_record_digest(struct vector_entry name, uint64_t time_ms);
 
+/* Whether its names include that key. */
+bool erasure_has_digest(const struct erasure *e, uint64_t digest);
+
 /* A sequence as the names of foreign erasures have it. */
 uint64_t erasure_without_epoch(uint64_t sequence);
 

@@ -28,13 +28,48 @@ static size_t find(const struct erasure_copies *c,
                : 0;
 }
 
+struct keyless {
+    const struct erasure_event *event;
+    const struct erasure *found;
+};
+
+static bool note_keyless(void *context, const struct erasure *e)
+{
+    struct keyless *k = context;
+
+    if (e->nodes.len == 0 || !erasure_reaches(e, k->event)) {
+        return false;
+    }
+    k->found = erasure_has_digest(e, k->event->key_digest) ? NULL : e;
+    return k->found == NULL;
+}
+
+/* An erasure that names a node's event, unless one also has its key; or NULL.
+ */
+static const struct erasure *find_keyless(const struct erasure_table *t,
+                                          const struct erasure_event *event)
+{
+    const struct vector_entry name = {event->origin, event->sequence};
+    struct keyless k = {.event = event};
+
+    if (event->key_digest != 0 && !event_is_engine(name.sequence) &&
+        erasure_table_may_cover(t, name.sequence)) {
+        const struct erasure_table entries = erasure_table_newer(t, UINT64_MAX);
+
+        erasure_table_search(
+            &entries, bytes_of(&name, sizeof(name)), note_keyless, &k);
+    }
+    return k.found;
+}
+
 bool erasure_copies_concern(const struct erasure_copies *c,
                             const struct erasure_event *event)
 {
     struct vector_entry names[COPIES_MAX];
 
     return find(c, event, names) > 0 ||
-           erasure_table_covers_retry(c->table, event);
+           erasure_table_covers_retry(c->table, event) ||
+           find_keyless(c->table, event) != NULL;
 }
 
 /* Gives `copy` this name, and its time. */
@@ -53,6 +88,19 @@ static bool is_erased(const struct erasure_copies *c,
     return blank || erasure_table_covers_ever(c->table, copy);
 }
 
+static bool add(struct erasure_copies *c,
+                const struct erasure *e,
+                uint64_t wall_ms)
+{
+    if (c->table->bytes >= ROOM_BYTES) {
+        c->refused++;
+        return false;
+    }
+    erasure_put(c->registry, wall_ms, e);
+    erasure_table_follow(c->table, c->registry);
+    return true;
+}
+
 static bool put(struct erasure_copies *c,
                 const struct erasure_event *copy,
                 uint64_t wall_ms)
@@ -64,13 +112,28 @@ static bool put(struct erasure_copies *c,
     erasure_add_pair(&pair, name);
     e.names = e.bounds = buffer_view(&pair);
     e.id = erasure_record_digest(name, copy->sequence);
-    if (c->table->bytes >= ROOM_BYTES) {
-        c->refused++;
+    return add(c, &e, wall_ms);
+}
+
+static bool put_key(struct erasure_copies *c,
+                    const struct erasure_event *event,
+                    uint64_t wall_ms)
+{
+    const struct erasure *keyless = find_keyless(c->table, event);
+    const struct vector_entry name = {event->origin, event->sequence};
+    CLEANUP(buffer_done) struct buffer names = {.cap = 2 * sizeof(name)};
+    struct erasure e;
+
+    if (keyless == NULL) {
         return false;
     }
-    erasure_put(c->registry, wall_ms, &e);
-    erasure_table_follow(c->table, c->registry);
-    return true;
+    erasure_add_pair(&names, name);
+    erasure_add_pair(
+        &names, (struct vector_entry){ERASURE_NAME_KEY, event->key_digest});
+    e = *keyless;
+    e.id = erasure_record_digest(name, keyless->id ^ name.sequence);
+    e.names = buffer_view(&names);
+    return add(c, &e, wall_ms);
 }
 
 bool erasure_copies_erase(struct erasure_copies *c,
@@ -91,6 +154,7 @@ bool erasure_copies_erase(struct erasure_copies *c,
                  !erasure_table_covers_ever(c->table, &copy) &&
                  put(c, &copy, wall_ms);
 
+    added |= put_key(c, &copy, wall_ms);
     for (size_t i = 0; i < count; i++) {
         erased += is_erased(c, names[i], &copy);
     }

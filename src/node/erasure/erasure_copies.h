@@ -6,7 +6,8 @@
  * follows from the copy, so several nodes make one entry.
  *
  * An erasure by identifier also has the event's key, which finds a copy without
- * the event, up to ERASURE_RETRY_MS. */
+ * the event, up to ERASURE_RETRY_MS. If the node that made it lacked the event,
+ * a node that has both adds the same erasure with the key. */
 #ifndef NODE_ERASURE_ERASURE_COPIES_H
 #define NODE_ERASURE_ERASURE_COPIES_H
 
