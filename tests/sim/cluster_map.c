@@ -134,7 +134,8 @@ static bool may_be_reset(const struct sim_map *r)
     parse_cursor(r, &at);
     cursor_flatten(&at, true);
     return r->ahead || !vector_covers(&at, &c->left_ever) || d->any_gone ||
-           c->forgotten > 0 || c->gone != NULL || excuse_caution();
+           c->forgotten > 0 || c->gone != NULL || c->world->ages ||
+           excuse_caution();
 }
 
 static void take_gap(struct sim_map *r, const struct message *m)

@@ -73,6 +73,9 @@ static const struct disk_record *missing(const struct disk *a,
             tried++;
         }
         if (tried == b->count && !disk_stands_in(b, r->origin, r->sequence) &&
+            !(event_is_engine(r->sequence) &&
+              event_epoch(vector_get(&b->have, r->origin)) > 0 &&
+              excuse_caution()) &&
             !excuse_harm(
                 AFTER_FAILOVER,
                 event_is_engine(r->sequence),

@@ -118,11 +118,13 @@ static void tell(void *context, const struct source_news *news)
                (int)news->kind,
                (int)news->partition,
                news->number);
+    n->all->has_epochs |= news->kind == SOURCE_NEWS_DIVERGED;
     if (news->kind == SOURCE_NEWS_STOPPED ||
-        ((news->kind == SOURCE_NEWS_DIVERGED ||
-          (news->kind == SOURCE_NEWS_BAD &&
-           n->all->topic[news->partition].records[news->number] !=
-               MODEL_BAD)) &&
+        (news->kind == SOURCE_NEWS_DIVERGED &&
+         n->all->topic[news->partition].failovers == 0 &&
+         !(c->damages > 0 && excuse_caution())) ||
+        (news->kind == SOURCE_NEWS_BAD &&
+         n->all->topic[news->partition].records[news->number] != MODEL_BAD &&
          n->all->topic[news->partition].failovers == 0)) {
         check_wrong(c,
                     "node %zu finds fault with record %" PRIu64 ": %.*s",
@@ -148,7 +150,7 @@ void sim_source_init(struct sim_source *s,
     s->clients = clients;
     s->random = ~seed;
     s->blind = w->count > 1 ? below(s, 2 * w->count) : 1;
-    s->fails_over = w->fails_over = fails_over;
+    s->has_epochs = s->fails_over = w->fails_over = fails_over;
     if (fails_over) {
         s->blind = w->count; /* such a node could not compare its records */
     }

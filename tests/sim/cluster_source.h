@@ -7,7 +7,7 @@
  *  - a subscriber gets each record of its channels once and in the order of its
  *    partition, or a gap that covers it;
  *  - a reader skips only after the engine has trimmed a record that it lacks;
- *  - no partition stops, and none diverges before a failover;
+ *  - no partition stops, and none diverges before a failover or damage;
  *  - once the faults are over, every node has every partition to its end.
  *
  * In some seeds the engine fails over, and loses its last records or all. A
@@ -62,6 +62,7 @@ struct sim_source {
     struct sim_clients *clients; /* NULL: this run has no source */
     uint64_t random;
     bool fails_over;
+    bool has_epochs; /* it may, or damage has begun one */
     size_t blind; /* the node that never reaches the engine, or none's index */
     uint64_t origins[MODEL_PARTITIONS];
     struct model_partition topic[MODEL_PARTITIONS];

@@ -86,7 +86,7 @@ static void advance(struct sim_source_client *c,
         sim_client_wrong(&c->client, "not a cursor", cursor);
         return;
     }
-    for (size_t i = 0; i < MODEL_PARTITIONS && !c->all->fails_over; i++) {
+    for (size_t i = 0; i < MODEL_PARTITIONS && !c->all->has_epochs; i++) {
         uint64_t at = vector_get(&to, c->all->origins[i]) & ~EVENT_ENGINE_BIT;
         bool is_event = at * MODEL_PARTITIONS + i == value && at > 0;
         uint64_t missed =
@@ -102,7 +102,7 @@ static void advance(struct sim_source_client *c,
         }
         c->at[i] = at > c->at[i] ? at : c->at[i];
     }
-    for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
+    for (size_t i = 0; i < MODEL_PARTITIONS && c->all->has_epochs; i++) {
         uint64_t origin = c->all->origins[i];
 
         /* Another epoch shows that the cursor or the node knows of a loss. */
@@ -140,7 +140,7 @@ static void cover(struct sim_source_client *c,
 
     (void)cursor_parse(from_text, &from);
     (void)cursor_parse(to_text, &to);
-    for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
+    for (size_t i = 0; i < MODEL_PARTITIONS && c->all->has_epochs; i++) {
         const struct model_partition *p = &c->all->topic[i];
         uint64_t origin = c->all->origins[i];
         uint64_t begin = vector_get(&from, origin);
@@ -180,7 +180,7 @@ static void take_event(struct sim_source_client *c,
     size_t partition = value % MODEL_PARTITIONS;
     uint64_t number = value / MODEL_PARTITIONS;
 
-    if (c->all->fails_over) {
+    if (c->all->has_epochs) {
         unsigned got = c->got[partition][number];
 
         if (got != 0 && !(got <= c->gaps[partition] && excuse_caution())) {
@@ -344,7 +344,7 @@ void sim_source_client_step(struct sim_source_client *c)
     struct sim_client *client = &c->client;
     uint64_t now_ms = client->all->world->now_ms;
 
-    for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
+    for (size_t i = 0; i < MODEL_PARTITIONS && c->all->has_epochs; i++) {
         if (!c->checked[i] || c->at_gap[i]) {
             note_unverified(c, i);
         }
