@@ -160,17 +160,17 @@ static void erase(struct sim_erase *e)
 }
 
 /* As the control plane does: the floor first, and then the change. */
-static void change_window(struct sim_erase *e, struct world_node *n)
+void sim_erase_set_window(struct sim_erase *e,
+                          struct world_node *n,
+                          uint64_t events_max)
 {
-    static const uint64_t windows[] = {1, 4, 12, 40, INDEX_UNLIMITED};
     CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(uint64_t)};
     uint64_t wall_ms = world_moment(n->world, n->index).wall_ms;
     uint64_t version = registry_get(n->registry, SCRUB_WINDOW_KEY, NULL);
     const struct log_window before = scrub_window(n->registry);
     struct log_window after = before;
 
-    after.channel.events_max =
-        windows[below(e, sizeof(windows) / sizeof(windows[0]))];
+    after.channel.events_max = events_max;
     buffer_u64(&value, after.channel.events_max);
     floor_put(n->registry, wall_ms, version, &before, &after);
     registry_put(n->registry, wall_ms, SCRUB_WINDOW_KEY, buffer_view(&value));
@@ -183,10 +183,13 @@ static void change_window(struct sim_erase *e, struct world_node *n)
 
 static void step_node(struct sim_erase *e, struct world_node *n)
 {
+    static const uint64_t windows[] = {1, 4, 12, 40, INDEX_UNLIMITED};
+
     survey_step(n);
     if (n->world->erases && n->ready && !e->client.all->calm &&
         below(e, CHANGE_ONE_IN * n->world->count) == 0) {
-        change_window(e, n);
+        sim_erase_set_window(
+            e, n, windows[below(e, sizeof(windows) / sizeof(windows[0]))]);
     }
     if (below(e, KEEP_ONE_IN) == 0) {
         world_node_keep(n);

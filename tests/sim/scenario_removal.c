@@ -2,6 +2,7 @@
 /* Erased events and removed values must not return, and no reader of values may
  * keep an older one. */
 #include "base/event/ended.h"
+#include "storage/index/index.h"
 #include "tests/sim/scenario.h"
 
 #define CLOCK_AHEAD_MS 10000
@@ -557,4 +558,30 @@ SCENARIO(an_erasure_by_a_node_without_the_event_covers_its_retry,
     scenario_trim(sim, &sim->clients.clients[0], ON_LIVE, 2, retry);
     scenario_fault(sim, "mend", 0);
     AWAIT(is_blank(&w->nodes[0].disk, original));
+}
+
+SCENARIO(a_longer_window_revives_nothing_at_a_node_that_catches_up,
+         .nodes = 4,
+         .with = FAULTS_BIT(ERASE))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct world_node *late = &sim->world.nodes[3];
+    const char *channel = world_channels[ON_SHORT];
+    const struct check_event *first;
+    const struct check_event *last;
+
+    scenario_fault(sim, "isolate", 3);
+    first = last = scenario_commit(sim, c, ON_SHORT);
+    for (uint64_t i = 0; i < world_rules_of(channel)->window_max; i++) {
+        last = scenario_commit(sim, c, ON_SHORT);
+    }
+    scenario_idle(sim, 2000);
+    sim_erase_set_window(&sim->erase, late, INDEX_UNLIMITED);
+    AWAIT(late->scrub.window_max == INDEX_UNLIMITED);
+    scenario_fault(sim, "mend", 3);
+    AWAIT(vector_get(&late->walked, last->origin) >= last->sequence);
+    EXPECT(index_state(log_index(late->disk.log),
+                       bytes_text(channel),
+                       disk_place(&late->disk, first->origin, first->sequence),
+                       0) != EVENT_RETAINED);
 }

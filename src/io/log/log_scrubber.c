@@ -218,21 +218,20 @@ static void report_format(const struct log_scrubber *s)
 int log_scrubber_follow(struct log_scrubber *s, struct why *why)
 {
     struct registry *registry = s->options.registry;
+    bool changed;
 
     if (registry == NULL || s->floors_edition == registry_edition(registry)) {
-        return 0;
+        return apply_floors(s, false, why);
     }
-    if (registry_changed(registry, FLOOR_PREFIX, &s->floors_edition)) {
+    changed = registry_changed(registry, FLOOR_PREFIX, &s->floors_edition);
+    if (changed) {
         floor_list_read(&s->floors, registry);
-        if (apply_floors(s, true, why) != 0) {
-            return RC_IO;
-        }
     }
     s->for_0_9 = rollout_formats(registry) < RELEASE_0_17;
     owe(s);
     erasure_table_follow(s->erasures, registry);
     tell_progress(s);
-    return 0;
+    return apply_floors(s, changed, why);
 }
 
 static int change_windows(struct log_scrubber *s,
@@ -326,9 +325,7 @@ int log_scrubber_review(struct log_scrubber *s,
         log_wipe_is_behind(s->options.log)) {
         begin_wipe(s);
     }
-    return log_erased_index(s->options.log, UINT64_MAX, why) != 0
-               ? RC_IO
-               : apply_floors(s, false, why);
+    return log_erased_index(s->options.log, UINT64_MAX, why) != 0 ? RC_IO : 0;
 }
 
 void log_scrubber_repairing(struct log_scrubber *s)

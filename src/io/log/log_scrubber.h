@@ -45,8 +45,8 @@ struct erasure_copies *log_scrubber_copies(struct log_scrubber *s);
 
 struct registry *log_scrubber_registry(const struct log_scrubber *s);
 
-/* Take in new erasures and floors. Call it before each commit, and before the
- * windows change. */
+/* Take in new erasures and floors, and extend the floors over what has arrived.
+ * Call it before and after each commit, and before the windows change. */
 int log_scrubber_follow(struct log_scrubber *s, struct why *why);
 
 /* The windows and sinks are this snapshot's from now on; it takes a reference.
@@ -61,7 +61,7 @@ enum event_blank log_scrubber_judge(void *context,
                                     uint64_t place,
                                     const struct record *record);
 
-/* Once a second or so: extend the floors over what has arrived, and note what
+/* Once a second or so: note what
  * peers and sinks are owed. The places are those of struct log_owed. */
 int log_scrubber_review(struct log_scrubber *s,
                         uint64_t linked_from,

@@ -221,6 +221,7 @@ static void commit(struct log_thread *t, bool appends)
         end_process(&why);
     }
     log_report_lost_events(commit_take_lost(t->commit));
+    follow_registry(t, false); /* a floor may cover the new events */
     deliver(t);
     if (t->work.shown != NULL) {
         t->trimmer.joining = false;
