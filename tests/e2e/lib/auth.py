@@ -203,8 +203,4 @@ def revoke(node, *words, status=0):
 
 
 def reload(node):
-    before = node.errors.text.count("config.reloaded")
-    node.write_config()
-    node.signal(1)
-    tap.wait_until(lambda: node.errors.text.count("config.reloaded") > before,
-                   "the reload", SETTLE_S)
+    node.reload(times=1)

@@ -11,6 +11,7 @@ import sys
 import threading
 
 from lib import tap
+from lib.client import Client
 from lib.http import Http
 from lib.node import directory
 from lib.packages import npm_environment
@@ -191,16 +192,8 @@ def file_of(text, name="file"):
     return path
 
 
-def post(node, channel, *values, fields=(), **members):
-    with Http(node, timeout_s=SETTLE_S) as connection:
-        return connection.post(node.key(), {
-            "channel": channel, "events": [json.dumps(v) for v in values],
-            **members}, fields)
-
-
-def get(node, path, key=None):
-    with Http(node, timeout_s=SETTLE_S) as connection:
-        return connection.ask("GET", path, [("x-api-key", key or node.key())])
+# tests/compat and tests/upgrade call these methods as functions.
+get, post = Client.get, Client.post
 
 
 def stored(node, channel):

@@ -14,7 +14,7 @@ from lib.websocket import WebSocket
 def administered(node=None):
     """The node, or one for development, with a control plane."""
     node = node or Node()
-    node.limits = (*node.limits, "--admin-listen", f"{node.host}:0")
+    node.admin = True
     return node
 
 

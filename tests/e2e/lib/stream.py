@@ -20,6 +20,13 @@ class Closed(Exception):
     """The other side ended the connection."""
 
 
+def drop_packets(connection):
+    """The socket no longer receives or acknowledges anything."""
+    drop = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
+    connection.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER,
+                          struct.pack("HP", 1, ctypes.addressof(drop)))
+
+
 class Stream:
     def __init__(self, node, tls=None, timeout_s=RESPONSE_S, window=None):
         tls = node.port == 0 if tls is None else tls
@@ -124,11 +131,7 @@ class Stream:
         self.socket.close()
 
     def vanish(self):
-        """Nothing that comes is seen any more, or answered."""
-        drop = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
-        self.socket.setsockopt(
-            socket.SOL_SOCKET, SO_ATTACH_FILTER,
-            struct.pack("HL", 1, ctypes.addressof(drop)))
+        drop_packets(self.socket)
 
     def __enter__(self):
         return self

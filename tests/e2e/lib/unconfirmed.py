@@ -3,7 +3,7 @@
 import functools
 
 from lib import tap
-from lib.backend import get, post, until
+from lib.tap import until
 from lib.websocket import PING, PONG, TEXT
 
 
@@ -31,8 +31,9 @@ def patient(scenario):
 
 def send(node, *channels, **members):
     """Publishes each channel's name on it. Returns the identifiers by name."""
-    return {name: post(node, name, name, **members).json()["successful"][0][
-        "identifier"] for name in channels}
+    return {name: node.post(name, name,
+                            **members).json()["successful"][0]["identifier"]
+            for name in channels}
 
 
 def confirm(client):
@@ -52,7 +53,7 @@ def confirm(client):
 
 
 def state(node, identifier):
-    sinks = get(node, f"/explain?identifier={identifier}").json()["sinks"]
+    sinks = node.get(f"/explain?identifier={identifier}").json()["sinks"]
     return sinks[0]["state"] if sinks else None
 
 
