@@ -4,6 +4,7 @@
 A fixture is fixtures/NAME.tar.xz, with the directories that one release
 wrote, and fixtures/NAME.json, with the responses that this release gave. The
 keys and secrets in them were made for the fixture and protect nothing."""
+import contextlib
 import functools
 import io
 import json
@@ -21,6 +22,7 @@ from lib import tap
 from lib.backend import Backend, get
 from lib.clock import Clock
 from lib.cluster import Cluster, Member
+from lib.engines import engine_of
 from lib.http import Http
 from lib.node import Node, directory, weir
 from lib.ports import claimed
@@ -40,6 +42,23 @@ FILE_SINK = f"""sink "from-file" {{ channels = ["/orders/*"]
     url = "http://127.0.0.1:{RECEIVER_PORT}/from-file"
     tries_max = 1; retry_min = 5ms; retry_max = 50ms }}
 """
+
+
+def names(pattern):
+    return sorted(path.stem for path in FIXTURES.glob(f"{pattern}.json"))
+
+
+def for_each(fixtures, opener=contextlib.nullcontext):
+    """Registers a case for each name. Its argument is the value of the context
+    manager `opener(name)`."""
+    def register(function):
+        for name in fixtures:
+            def run(name=name):
+                with opener(name) as opened:
+                    function(opened)
+            run.__name__ = f"{name}: {function.__name__}"
+            tap.case(run)
+    return register
 
 
 def source_config(engine):
@@ -134,6 +153,11 @@ def only_in_journal(data):
     return identifiers(data) - identifiers(alone)
 
 
+def restore(node, backup):
+    shutil.rmtree(node.data)
+    weir("log", "restore", backup, node.data)
+
+
 def save(name, root, manifest):
     """Writes a new fixture from the files below `root`."""
     manifest["written"] = int(time.time())
@@ -141,12 +165,35 @@ def save(name, root, manifest):
         for path in sorted(root.rglob("*")):
             if path.is_file() and path.name not in ("weir.conf", "lock",
                                                     "lock.mdb"):
+                content = path.read_bytes()
+                tap.true(bytes(root) not in content, f"no local path in {path}")
                 member = tarfile.TarInfo(str(path.relative_to(root)))
                 member.size = path.stat().st_size
                 member.mode = path.stat().st_mode & 0o777
-                archive.addfile(member, io.BytesIO(path.read_bytes()))
+                archive.addfile(member, io.BytesIO(content))
     (FIXTURES / f"{name}.json").write_text(
         json.dumps(manifest, indent=1) + "\n")
+
+
+@functools.cache
+def _files(name):
+    """Each file with its non-zero blocks by offset. Most blocks are zero, so
+    this makes a copy cheap."""
+    files, zero = {}, bytes(16384)
+    with tarfile.open(FIXTURES / f"{name}.tar.xz") as archive:
+        for member in archive:
+            content = archive.extractfile(member).read()
+            files[member] = {at: content[at:at + len(zero)]
+                             for at in range(0, member.size, len(zero))
+                             if not content.startswith(zero, at)}
+    return files
+
+
+def database(sql):
+    """The shared PostgreSQL server, with only the tables of this dump."""
+    pg = engine_of("postgres")
+    pg.sql("DROP SCHEMA public CASCADE; CREATE SCHEMA public;" + sql)
+    return pg
 
 
 class Fixture:
@@ -156,12 +203,15 @@ class Fixture:
     def __init__(self, name, path=None):
         self.manifest = json.loads((FIXTURES / f"{name}.json").read_text())
         self.path = path or directory()
-        with tarfile.open(FIXTURES / f"{name}.tar.xz") as archive:
-            for member in archive:
-                path = self.path / member.name
-                path.parent.mkdir(parents=True, exist_ok=True)
-                path.write_bytes(archive.extractfile(member).read())
-                path.chmod(member.mode)
+        for member, blocks in _files(name).items():
+            path = self.path / member.name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            with path.open("wb") as file:
+                file.truncate(member.size)
+                for at, block in blocks.items():
+                    file.seek(at)
+                    file.write(block)
+            path.chmod(member.mode)
 
     @functools.cached_property
     def clock(self):
@@ -171,11 +221,13 @@ class Fixture:
         node.before = self.clock.before
         return node
 
-    def back_up(self, node, backup):
+    def back_up(self, node):
         """By the real clock, the events have expired and would be left out."""
+        backup = directory() / "backup"
         subprocess.run([*self.clock.before, node.program, "log", "backup",
                         node.data, backup], check=True, timeout=SETTLE_S,
                        stdout=subprocess.DEVNULL)
+        return backup
 
     def single(self, config=NAMESPACES):
         """With `config` None, it runs with --dev."""

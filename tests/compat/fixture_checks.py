@@ -1,15 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The fixtures of make_fixture by what they hold, and checks that a node has
 what a fixture's manifest lists."""
-import functools
-
 import fixture
 from fixture import history
-from lib import tap
 from lib.backend import until
 from lib.tap import equal
 
-NAMES = sorted(path.stem for path in fixture.FIXTURES.glob("*.json"))
+NAMES = fixture.names("*")
 WITH_CONTROL_PLANE = [name for name in NAMES if name != "format-1"]
 WITH_SOURCE = [name for name in WITH_CONTROL_PLANE if name != "format-2"]
 WITH_JOURNAL = [name for name in WITH_SOURCE if name != "format-3"]
@@ -18,15 +15,6 @@ WITH_LEDGER = [name for name in WITH_JOURNAL if name != "format-4"]
 WITH_ERASURE = [name for name in WITH_LEDGER if name != "release-0.9.0"]
 WITH_VALUES = [name for name in WITH_ERASURE
                if name not in ("format-5", "format-6")]
-
-
-def for_each(names):
-    def register(function):
-        for name in names:
-            one = functools.partial(function, name)
-            one.__name__ = f"{name}: {function.__name__}"
-            tap.case(one)
-    return register
 
 
 def described(events):

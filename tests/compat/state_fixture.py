@@ -17,6 +17,9 @@ from lib.ports import closed_port
 
 DEFAULT = 'namespace "default" {}\n'
 VALUES = DEFAULT + 'namespace "v" { keep = latest }\n'
+INBOX = DEFAULT + 'namespace "inbox" {}\n'
+RESUMING = 'namespace "default" { resume = 1h }\n'
+AGED = "log.age_max = 1s\n"
 MEMBER_PORTS = [15272, 15274]
 
 
@@ -64,6 +67,14 @@ def member(root: Path, name: str, index: int, config: str) -> Member:
     return share_keys(one)
 
 
+def link(one: Member, running: Member) -> Member:
+    """Starts `one` as a peer of `running`."""
+    one.seeds = [running.peer_address]
+    one.start()
+    until(lambda: one.identity() in running.linked() and one.linked(), "a link")
+    return one
+
+
 def share_keys(one: Node) -> Node:
     one.path.mkdir(exist_ok=True)
     (one.path / "dev").symlink_to("../dev")
@@ -82,27 +93,31 @@ def lose(pg: Postgres, topic: str, kept: int) -> None:
            f"UPDATE {topic}_head SET last = {kept}")
 
 
+def page(one: Node, channel: str, query: str = "") -> dict[str, Any]:
+    response = get(one, f"/event?channel={channel}&{query}")
+    tap.equal(response.status, 200, f"history, with {response.body}")
+    return response.json()
+
+
 def items(one: Node, after: str = "",
           channel: str = "/feed/a") -> list[dict[str, Any]]:
     """All pages of history. A gap appears as the event "gap"."""
     found = []
     while True:
-        response = get(one, f"/event?channel={channel}" +
-                       (after and f"&after={after}"))
-        tap.equal(response.status, 200, f"history, with {response.body}")
-        page = response.json()
-        if "gap" in page:
+        result = page(one, channel, after and f"after={after}")
+        if "gap" in result:
             found.append({"event": "gap", "identifier": None})
-        found += page["events"]
-        if not page.get("more"):
+        found += result["events"]
+        if not result.get("more"):
             return found
-        after = page["next"]
+        after = result["next"]
 
 
 def events(one: Node, after: str = "", channel: str = "/feed/a") -> list[Any]:
     return [item["event"] for item in items(one, after, channel)]
 
 
-def await_event(one: Node, event: str) -> dict[str, Any]:
-    return until(lambda: [i for i in items(one) if i["event"] == event],
-                 f"the event {event}")[-1]
+def await_event(one: Node, event: Any,
+                channel: str = "/feed/a") -> dict[str, Any]:
+    return until(lambda: [item for item in items(one, "", channel)
+                          if item["event"] == event], f"the event {event}")[-1]
