@@ -10,9 +10,8 @@ import urllib.parse
 from lib import tap
 from lib.clock import Clock
 from lib.cluster import Cluster, Member
-from lib.http import Http, encode
 from lib.node import PROGRAM, directory, weir
-from lib.timeouts import HANG_S, SETTLE_S
+from lib.timeouts import HANG_S
 
 DAY_S = 86400
 
@@ -35,23 +34,14 @@ class AgingMember(Member):
     def ask(self, method, path, body=None, **query):
         """The JSON response to an admin's request, which must succeed."""
         target = path + "?" * bool(query) + urllib.parse.urlencode(query)
-        with Http(self, timeout_s=SETTLE_S) as http:
-            response = http.ask(method, target, [("x-api-key", self.key())],
-                                body and encode(body))
-        tap.equal(response.status, 200, f"{target}: {response.body[:300]}")
-        return response.json()
+        return self.call(method, target, body)
 
     def read(self, channel, after=None):
         """The events up to the end, the gaps' reasons, and the next cursor."""
-        events, gaps = [], set()
-        while True:
-            page = self.ask("GET", "/event", channel=channel, limit=1000,
-                            **({"after": after} if after else {}))
-            events += page["events"]
-            gaps |= {page["gap"]["reason"]} if "gap" in page else set()
-            after = page["next"]
-            if not page.get("more"):
-                return events, gaps, after
+        pages = list(self.pages(channel, f"after={after}" if after else ""))
+        return ([item for page in pages for item in page["events"]],
+                {page["gap"]["reason"] for page in pages if "gap" in page},
+                pages[-1]["next"])
 
 
 class AgingCluster(Cluster):
@@ -95,16 +85,15 @@ class AgingCluster(Cluster):
         self.day += 1
         self.clock.set(self.day * DAY_S)
         for node in self:
-            tap.wait_until(lambda: has_new_time(node), "the new day", SETTLE_S)
+            tap.until(lambda: has_new_time(node), "the new day")
 
     def await_replication(self):
         """Each node shows an origin's events in order."""
         markers = {node.publish("/default/marker", 1)[0] for node in self}
         for node in self:
-            tap.wait_until(
-                lambda: markers <= {event["identifier"] for event
-                                    in node.read("/default/marker")[0]},
-                "the other nodes' events", SETTLE_S)
+            tap.until(lambda: markers <= {event["identifier"] for event
+                                          in node.read("/default/marker")[0]},
+                      "the other nodes' events")
 
     def begin_backup(self, node):
         with open(self.path / "backup.new", "wb") as file:
@@ -151,8 +140,8 @@ class AgingCluster(Cluster):
 
     def forget(self, identity):
         self.await_links()
-        tap.wait_until(lambda: self.state(identity) == "dead",
-                       "the replaced member's failure", SETTLE_S)
+        tap.until(lambda: self.state(identity) == "dead",
+                  "the replaced member's failure")
         self[0].ask("POST", "/cluster/forget", {"node": identity})
 
     def usage(self):
