@@ -23,6 +23,7 @@
     16 /* of the window, so that the journal gets to fill \
         */
 #define INTERRUPT_SYNCS_MAX 4
+#define DRIFT_MS (WORLD_LOG_AGE_MS / 100) /* of the fastest monotonic clock */
 #define TEXT_BYTES 200
 
 static struct world_node *current;
@@ -36,6 +37,7 @@ static struct mailbox *const shards[WORLD_SHARDS] = {&mailboxes[0],
 void store_enter(struct world_node *n)
 {
     current = n;
+    n->disk.wall_ms = clock_now().wall_ms;
     volume_mount(&n->disk.volume, &n->disk.fault);
 }
 
@@ -113,13 +115,15 @@ static bool has_channel(const struct disk *d, const char *channel)
 static bool may_delete(const struct world_node *n, const struct disk_record *r)
 {
     const struct world *w = n->world;
+    uint64_t since_ms =
+        event_is_engine(r->sequence)
+            ? r->stored_ms
+            : smaller(r->stored_ms, event_sequence_ms(r->sequence));
 
     return n->store->trims || n->store->was_full || w->evicts ||
            disk_holds(&n->disk, r->origin, r->sequence) ||
            (w->ages &&
-            (event_is_engine(r->sequence) ||
-             event_sequence_ms(r->sequence) + WORLD_LOG_AGE_MS <=
-                 clock_now().wall_ms ||
+            (since_ms + WORLD_LOG_AGE_MS <= n->disk.wall_ms + DRIFT_MS ||
              excuse_harm(
                  AFTER_CLOCK_JUMP, true, "events expire by the clocks")));
 }
