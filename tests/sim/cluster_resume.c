@@ -222,7 +222,8 @@ static bool is_lost_at(const struct check *check,
             return true;
         }
     }
-    return (e->damaged & nodes) != 0;
+    return (e->damaged & nodes) != 0 ||
+           check_has_aged(check, e, WORLD_LOG_AGE_MS);
 }
 
 /* Whether the event is gone from a node that may have moved the client past it.
