@@ -9,7 +9,7 @@ import uuid
 import fixture
 from lib import control, tap
 from lib.auth import Shown, Signed, b64, compact, everywhere, fields_of
-from lib.backend import get, until
+from lib.backend import until
 from lib.http import Http
 from lib.timeouts import SETTLE_S
 from lib.websocket import PROTOCOL, WebSocket, credentials
@@ -175,7 +175,7 @@ def read_exports(node):
 def read_sinks(node):
     """Their definitions and states, once each one runs or is paused."""
     def settled():
-        sinks = get(node, "/sinks").json()["sinks"]
+        sinks = node.get("/sinks").json()["sinks"]
         return all(s["state"] in ("running", "paused") for s in sinks) and sinks
 
     def describe(status):

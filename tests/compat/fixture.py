@@ -19,7 +19,7 @@ import urllib.parse
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 from lib import tap
-from lib.backend import Backend, get
+from lib.backend import Backend
 from lib.clock import Clock
 from lib.cluster import Cluster, Member
 from lib.engines import engine_of
@@ -130,7 +130,7 @@ def history(node, pattern, after=None):
     query = {"channel": pattern, "limit": 1000}
     if after is not None:
         query["after"] = after
-    response = get(node, "/event?" + urllib.parse.urlencode(query, safe="/*"))
+    response = node.get("/event?" + urllib.parse.urlencode(query, safe="/*"))
     tap.equal(response.status, 200, f"history, with {response.body[:300]}")
     page = response.json()
     tap.equal(page.get("gap"), None, f"the gap in {pattern}")

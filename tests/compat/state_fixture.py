@@ -8,7 +8,7 @@ from typing import Any
 import fixture
 from lib import control, tap
 from lib.auth import everywhere
-from lib.backend import get, until
+from lib.backend import until
 from lib.cluster import Member
 from lib.engine_postgres import Postgres
 from lib.engine_program import Record
@@ -94,7 +94,7 @@ def lose(pg: Postgres, topic: str, kept: int) -> None:
 
 
 def page(one: Node, channel: str, query: str = "") -> dict[str, Any]:
-    response = get(one, f"/event?channel={channel}&{query}")
+    response = one.get(f"/event?channel={channel}&{query}")
     tap.equal(response.status, 200, f"history, with {response.body}")
     return response.json()
 

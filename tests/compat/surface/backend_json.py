@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Probes for the JSON of handlers, authorizers and sinks."""
 from lib import tap
-from lib.backend import post, sink, status_of, until
+from lib.backend import sink, status_of, until
 from lib.http import Http, encode
 from lib.timeouts import SETTLE_S
 from lib.websocket import WebSocket
@@ -51,15 +51,15 @@ def sinks(r):
              "--set", "tries_max=1")
         until(lambda: status_of(r.node, name).get("state") == "running",
               "the sink runs")
-        post(r.node, f"/default/{name}", 1, end=True)
+        r.node.post(f"/default/{name}", 1, end=True)
         until(lambda: status_of(r.node, name)["delivered"], "a delivery")
         record_requests(r, f"/{name}", f"sink request ({name})")
         sink(r.node, "add", "values", "--channel", f"/kept/{name}", "--replace",
              "--to", f"{r.backend.url}/v{name}", "--set", f"format={name}")
-        post(r.node, f"/kept/{name}", 1)
+        r.node.post(f"/kept/{name}", 1)
         until(lambda: r.backend.requests[-1].path == f"/v{name}", "a value")
         record_requests(r, f"/v{name}", f"sink request ({name})")
-    post(r.node, "/default/json", "poison", end=True)
+    r.node.post("/default/json", "poison", end=True)
     until(lambda: status_of(r.node, "json")["parked"], "a parked event")
     sink(r.node, "add", "push", "--channel", "/default/push", "--to",
          r.backend.url, "--set", "unconfirmed_after=3s")
@@ -74,7 +74,7 @@ def sinks(r):
     r.client("sink test --json", "json")
     for action in "show", "parked", "test":
         r.http("POST", "/sinks", {"action": action, "name": "json"})
-    post(r.node, "/default/json", "blocker")
+    r.node.post("/default/json", "blocker")
     until(lambda: "retry_after_ms" in sink(r.node, "show", "json"), "a wait")
     r.client("sink show --json", "json")
     for action in "show", "skip":

@@ -200,7 +200,3 @@ def outcome(answer):
 def revoke(node, *words, status=0):
     return weir("key", "revoke", "--url", f"http://{node.host}:{node.port}",
                 "--key", node.key(), *words, status=status)
-
-
-def reload(node):
-    node.reload(times=1)

@@ -11,7 +11,6 @@ import sys
 import threading
 
 from lib import tap
-from lib.client import Client
 from lib.http import Http
 from lib.node import directory
 from lib.packages import npm_environment
@@ -190,10 +189,6 @@ def file_of(text, name="file"):
     path = directory() / name
     path.write_text(text)
     return path
-
-
-# tests/compat and tests/upgrade call these methods as functions.
-get, post = Client.get, Client.post
 
 
 def stored(node, channel):
