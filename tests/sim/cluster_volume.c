@@ -218,7 +218,7 @@ static int measure(int fd, struct statvfs *ret)
 
 REPLACES(open, open_file);
 REPLACES(open64, open_file);
-REPLACES(__open_2, open_file); /* with _FORTIFY_SOURCE */
+REPLACES(__open_2, open_file); /* in fortified builds */
 REPLACES(__open64_2, open_file);
 REPLACES(unlink, unlink_file);
 REPLACES(fsync, sync_file);
