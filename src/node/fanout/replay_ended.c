@@ -9,8 +9,6 @@
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
-#include "src/node/fanout/replay_gap.h"
-
 #define LOOK_MS 500
 #define SYNC_WAIT_MS 2000
 
@@ -296,13 +294,12 @@ static void make_incomplete(const struct replay_ended *e,
                             struct replay_page *page,
                             bool has_values)
 {
-    static const struct vector none;
     const struct format *format = page->representative->subscription->format;
 
     page->next.latest.incomplete = damage_of(e);
     if (has_values && (e->log.damage & ~UNSYNCED) != 0 && format->cursors &&
         !format->unscoped) {
-        replay_gap_add(page, &none, "corrupt");
+        page->corrupt = true;
     }
 }
 

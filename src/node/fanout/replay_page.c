@@ -328,6 +328,10 @@ static bool add_null(struct shard *shard,
     if (is_full(page)) {
         return false;
     }
+    if (page->corrupt && replay_gap_fits(page)) {
+        replay_gap_add(page, &(struct vector){0}, "corrupt");
+        page->corrupt = false;
+    }
     page->next.latest.ended = value->stamp;
     add_event(shard,
               page,
