@@ -293,8 +293,9 @@ static void report_series(struct series s, const char *name)
 
     if (getenv("WEIR_TEST_BRIEF") != NULL) {
         one_in = SIM_BRIEF_ONE_IN;
-    } else if (sanitizers != NULL && sanitizers[0] != '\0') {
-        one_in = SIM_SANITIZED_ONE_IN;
+    }
+    if (sanitizers != NULL && sanitizers[0] != '\0') {
+        one_in *= SIM_SANITIZED_ONE_IN;
     }
     s.count = (s.count + one_in - 1) / one_in;
     report(series_holds(&s), name);
