@@ -11,9 +11,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* For LMDB's table of readers, 64 bytes each. */
-#define READERS_BYTES 16384
-
 #define DATABASE_COUNT 4 /* with those of log_repair.c and log_split.c */
 
 char *log_directory_path(const struct log *log, const char *name)
@@ -38,15 +35,23 @@ int log_directory_sync(const char *path)
 
 /* LMDB maps its table of readers; a page of it that the disk cannot hold would
  * end the process with a signal. */
-int log_directory_allocate_table(const char *path)
+int log_directory_allocate_table(const char *path, int bytes, const char *data)
 {
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    int flags = O_RDWR | O_CREAT | O_CLOEXEC | (data != NULL ? O_EXCL : 0);
+    int fd = open(path, flags, 0600);
+    struct stat owner;
     int error;
 
     if (fd < 0) {
-        return errno;
+        return errno == EEXIST || (data != NULL && errno == EROFS) ? 0 : errno;
     }
-    error = posix_fallocate(fd, 0, READERS_BYTES);
+    error = data != NULL && stat(data, &owner) == 0 && geteuid() == 0 &&
+                    fchown(fd, owner.st_uid, owner.st_gid) != 0
+                ? errno
+                : posix_fallocate(fd, 0, bytes);
+    if (error != 0 && data != NULL) {
+        (void)unlink(path);
+    }
     close(fd);
     return error;
 }

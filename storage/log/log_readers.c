@@ -63,10 +63,10 @@ static int replace_table(struct log *log, const char *path, MDB_env **ret_env)
     int error;
 
     (void)unlink(path); /* a crash may have left it */
-    error = log_directory_allocate_table(path);
+    error = log_directory_allocate_table(path, LOG_TABLE_BYTES, NULL);
     if (log_error_rc(error) == RC_NO_SPACE &&
         log_grow_release(log, RELEASED_BYTES)) {
-        error = log_directory_allocate_table(path);
+        error = log_directory_allocate_table(path, LOG_TABLE_BYTES, NULL);
     }
     if (error == 0) {
         error = log_directory_open_env(data, MDB_NOSUBDIR, ret_env);

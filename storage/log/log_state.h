@@ -49,9 +49,11 @@ int log_directory_sync(const char *path);
 
 /* LMDB's table of readers. */
 #define LOG_TABLE_NAME "lock.mdb"
+#define LOG_TABLE_BYTES 16384 /* 64 for each reader */
 
-/* Create it at `path` with all its blocks. Returns an errno. */
-int log_directory_allocate_table(const char *path);
+/* Create it at `path` with all its blocks. Returns an errno. A command passes
+ * `data`, the file whose owner gets a new table; an existing one then stays. */
+int log_directory_allocate_table(const char *path, int bytes, const char *data);
 
 /* Returns LMDB's error. The caller closes `*ret`, also after an error. */
 int log_directory_open_env(const char *path, unsigned flags, MDB_env **ret);

@@ -157,7 +157,7 @@ static int hold_readers(const struct log *log, struct why *why)
                        log->dir);
     }
     (void)unlink(unfinished); /* it takes space, and no erasure reaches it */
-    error = log_directory_allocate_table(path);
+    error = log_directory_allocate_table(path, LOG_TABLE_BYTES, NULL);
     if (error == 0) {
         return 0;
     }
@@ -205,12 +205,16 @@ static int open_table(struct log *log)
 {
     AUTO_FREE char *data = log_directory_path(log, "data.mdb");
     AUTO_FREE char *path = log_directory_path(log, LOG_TABLE_NAME);
+    int error = access(data, R_OK) != 0
+                    ? errno
+                    : log_directory_allocate_table(path, LOG_TABLE_BYTES, data);
 
-    if (access(data, R_OK) != 0) {
-        return errno;
+    if (error != 0) {
+        return error;
     }
-    log->readers.table_fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
-    return log->readers.table_fd >= 0 || log_error_rc(errno) == RC_DENIED
+    log->readers.table_fd = open(path, O_RDONLY | O_CLOEXEC);
+    return log->readers.table_fd >= 0 || errno == ENOENT ||
+                   log_error_rc(errno) == RC_DENIED
                ? 0
                : errno;
 }

@@ -151,12 +151,13 @@ enum shard_cluster_form {
     SHARD_CLUSTER_FORMS,
 };
 
-/* Whether the node's place in its cluster lets it take clients. */
+/* Whether the node can take clients. */
 enum shard_readiness {
     SHARD_READY,
     SHARD_ALONE,        /* it must join a cluster and has never met a member */
     SHARD_INCOMPATIBLE, /* its peers speak another protocol version */
     SHARD_STALE,        /* it may have values that the cluster has removed */
+    SHARD_DIRECTORY,    /* its files were deleted, replaced or made read-only */
 };
 
 struct shard_cluster {
