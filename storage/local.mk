@@ -70,6 +70,7 @@ libstorage_a_SOURCES = \
 	%D%/log/log_journal.c \
 	%D%/log/log_lag.c \
 	%D%/log/log_lag.h \
+	%D%/log/log_manifest.c \
 	%D%/log/log_meta.c \
 	%D%/log/log_newest.c \
 	%D%/log/log_newest.h \
@@ -107,6 +108,7 @@ libstorage_a_SOURCES = \
 	%D%/log/log_window.h \
 	%D%/log/record.c \
 	%D%/log/record.h \
+	%D%/manifest.h \
 	%D%/open/log_migrate.c \
 	%D%/open/log_open.c \
 	%D%/open/log_scan.c \

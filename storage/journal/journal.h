@@ -49,6 +49,13 @@ struct journal_start {
     uint64_t bytes; /* of the file */
 };
 
+/* A generation is a random number that ends with 20 bits of its node's ID.
+ * Those of releases up to 0.18.0 are all random. */
+static inline uint64_t journal_generation(uint64_t random, uint64_t node)
+{
+    return random >> 20 << 20 | (node >> 3 & 0xfffff);
+}
+
 struct journal_slot {
     uint32_t offset;
     uint32_t len;
@@ -126,9 +133,9 @@ struct journal_recovery {
  * record. */
 void journal_load_records(struct journal *j, const struct journal_recovery *r);
 
-/* After that: whether a later generation has overwritten the one that counts.
- */
-bool journal_load_is_newer(const struct journal *j);
+/* After that: whether the file is another node's, or a later generation has
+ * overwritten the one that counts. */
+bool journal_load_is_foreign(const struct journal *j, uint64_t node);
 
 /* Reading. */
 

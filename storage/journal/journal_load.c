@@ -111,12 +111,16 @@ static bool read_head(const struct journal *j,
            has_valid_head(j, e);
 }
 
-bool journal_load_is_newer(const struct journal *j)
+bool journal_load_is_foreign(const struct journal *j, uint64_t node)
 {
+    uint64_t own = j->start.generation;
     struct journal_entry e;
 
-    return parse_head(j, 0, &e) && e.generation != j->start.generation &&
-           e.first_place >= j->start.place && has_valid_head(j, &e);
+    return parse_head(j, 0, &e) && e.generation != own &&
+           has_valid_head(j, &e) &&
+           (e.first_place >= j->start.place ||
+            (journal_generation(own, node) == own &&
+             journal_generation(e.generation, node) != e.generation));
 }
 
 /* Whether the invalid head at `offset` was written and was damaged later: a

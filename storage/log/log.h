@@ -27,6 +27,7 @@
 #include "storage/log/log_visible.h"
 #include "storage/log/log_window.h"
 #include "storage/log/record.h"
+#include "storage/manifest.h"
 
 /* The format that is written, and the oldest that log_open() migrates. A log
  * has LOG_FORMAT_ENGINE only while it lists a partition of an engine, so that a
@@ -73,6 +74,10 @@ struct log_options {
     const struct log_window *windows; /* borrowed for the call */
     size_t window_count;
     bool windows_follow; /* log_window_change() brings the real ones */
+    /* Unless `read_only`: called under the directory's lock before any change,
+     * with NULL if there is no log yet. An error ends log_open(). May be NULL.
+     */
+    int (*on_found)(struct log *log, void *context, struct why *why);
     /* Called now and then while every record is read; may be NULL. */
     void (*on_progress)(uint64_t done, uint64_t all, void *context);
     /* Called before a log of an older format is migrated; may be NULL. */
@@ -139,10 +144,19 @@ struct log_stat {
     uint64_t evicted_count; /* since it was opened, from the middle */
     unsigned opened_format; /* that log_open() found, apart from a journal */
     int journal_error;      /* errno: why the journal cannot be created; or 0 */
-    bool journal_lost;      /* it was missing, cut short or too new */
+    bool journal_lost;      /* it was missing, cut short or not this log's */
 };
 
 void log_stat(struct log *log, struct log_stat *ret); /* any thread */
+
+/* Read the manifest that is on disk. Any thread. */
+int log_manifest_read(struct log *log, struct manifest *ret, struct why *why);
+
+/* Store this manifest now, with each later transaction, and by
+ * log_visible_save(). It is borrowed. Errors as log_append(). */
+int log_manifest_attach(struct log *log,
+                        const struct manifest *manifest,
+                        struct why *why);
 
 /* Which places belong to which channel. It lives as long as the log; callers
  * only read it. Any thread. */

@@ -22,6 +22,15 @@ char *log_directory_path(const struct log *log, const char *name)
     return path;
 }
 
+/* LMDB would create the file, and takes an empty one for new. */
+bool log_directory_lacks_log(const struct log *log)
+{
+    AUTO_FREE char *path = log_directory_path(log, "data.mdb");
+    struct stat file;
+
+    return lstat(path, &file) != 0 ? errno == ENOENT : file.st_size == 0;
+}
+
 int log_directory_sync(const char *path)
 {
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -93,4 +102,26 @@ bool log_directory_is_detached(const struct log *log)
     path = log_directory_path(log, LOG_TABLE_NAME);
     return fstat(log->readers.table_fd, &opened) != 0 ||
            stat(path, &named) != 0 || opened.st_ino != named.st_ino;
+}
+
+/* The wipe knows only the pages of LMDB 0.9. Version 0.9.90 is the preview of
+ * 1.0, which has another file format. */
+int log_directory_check_lmdb(struct why *why)
+{
+    int major;
+    int minor;
+    int patch;
+
+    (void)mdb_version(&major, &minor, &patch);
+    if (major == 0 && minor == 9 && patch < 90) {
+        return 0;
+    }
+    return why_set(why,
+                   RC_UNSUPPORTED,
+                   "LMDB %d.%d.%d is not supported: weir cannot wipe erased "
+                   "events from its pages; install LMDB 0.9 (before 0.9.90), "
+                   "or run the bundle or the container image",
+                   major,
+                   minor,
+                   patch);
 }

@@ -93,10 +93,12 @@ static struct flush_result result_of(const struct log *log,
         .node_place =
             log->format.engine ? log->journaling.node_place : log->last_place,
         .journaled = log->journal.fd >= 0 && !f->closes,
-        .start = {.generation = hash_seeded(bytes_of(&before, sizeof(before)),
-                                            log->keys.seed),
-                  .place = log->last_place + f->count + f->carried_count + 1,
-                  .bytes = log->journal.bytes}};
+        .start = {
+            .generation = journal_generation(
+                hash_seeded(bytes_of(&before, sizeof(before)), log->keys.seed),
+                log->origin),
+            .place = log->last_place + f->count + f->carried_count + 1,
+            .bytes = log->journal.bytes}};
 
     for (size_t n = 0; n < f->count; n++) {
         if (event_is_engine(f->events[n]->sequence)) {
@@ -146,8 +148,15 @@ int log_flush_state(struct log *log, MDB_txn *txn)
 
 static int begin_write(struct log *log, MDB_txn **ret_txn)
 {
+    int error;
+
     log_residue_follow(log);
-    return mdb_txn_begin(log->env, NULL, 0, ret_txn);
+    error = mdb_txn_begin(log->env, NULL, 0, ret_txn);
+    if (error != 0) {
+        return error;
+    }
+    error = log_manifest_put(log, *ret_txn);
+    return error != 0 ? log_txn_end(*ret_txn, error) : 0;
 }
 
 static int commit_all(struct log *log,

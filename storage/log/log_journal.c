@@ -101,7 +101,7 @@ int log_journal_recover(struct log *log, int error, struct why *why)
     }
     journal_load_records(&log->journal, &recovery);
     log->journaling.lost =
-        is_short(log) || journal_load_is_newer(&log->journal);
+        is_short(log) || journal_load_is_foreign(&log->journal, log->origin);
     log->last_place = larger(log->last_place, journal_end(&log->journal) - 1);
     if (log->format.engine && log->journaling.node_place > 0) {
         log->opened_node_place = log->journaling.node_place;

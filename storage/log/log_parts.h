@@ -181,6 +181,7 @@ struct log {
     MDB_dbi events;
     MDB_dbi meta;
     struct index *index;
+    const struct manifest *manifest; /* NULL: the stored one stays */
     char *dir;
     int lock_fd; /* -1: none is held */
     bool read_only;

@@ -61,6 +61,12 @@ int log_directory_open_env(const char *path, unsigned flags, MDB_env **ret);
 /* Whether the node has detached this read-only log. */
 bool log_directory_is_detached(const struct log *log);
 
+/* Whether data.mdb is missing or empty. */
+bool log_directory_lacks_log(const struct log *log);
+
+/* RC_UNSUPPORTED: the installed LMDB has another file format. */
+int log_directory_check_lmdb(struct why *why);
+
 /* Errors (log_error.c). `error` is LMDB's or the system's. */
 
 /* The code for it. */
@@ -331,6 +337,11 @@ int log_flush_journal(struct log *log);
  * saves what is visible, because it may delete a superseded value, whose
  * successor must then not be pending after a crash. */
 int log_flush_begin(struct log *log, MDB_txn **ret_txn);
+
+/* log_manifest.c: store the attached manifest, and tell whether that is worth
+ * a transaction of its own. */
+int log_manifest_put(struct log *log, MDB_txn *txn);
+bool log_manifest_is_behind(struct log *log);
 
 /* log_meta_save_origins() in a transaction of its own. */
 int log_flush_origins(struct log *log, const struct vector_entry *skip);

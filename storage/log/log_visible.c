@@ -26,7 +26,7 @@ int log_visible_save(struct log *log, struct why *why)
     MDB_txn *txn;
     int error;
 
-    if (!log->visible_ahead || log->failed) {
+    if (log->failed || (!log->visible_ahead && !log_manifest_is_behind(log))) {
         return 0;
     }
     error = log_flush_begin(log, &txn);

@@ -383,6 +383,7 @@ static int open_owned(struct log *log,
                       struct why *why)
 {
     bool empty = false;
+    bool unchecked = options->on_found != NULL;
     int dead;
     int rc = make_dir(log, why);
 
@@ -392,6 +393,10 @@ static int open_owned(struct log *log,
     if (rc == 0) {
         rc = hold_readers(log, why);
     }
+    if (rc == 0 && unchecked && log_directory_lacks_log(log)) {
+        rc = options->on_found(NULL, options->context, why);
+        unchecked = false;
+    }
     if (rc == 0) {
         rc = open_env(log, why);
     }
@@ -400,6 +405,9 @@ static int open_owned(struct log *log,
     }
     if (rc == 0) {
         rc = load(log, &empty, why);
+    }
+    if (rc == 0 && unchecked) {
+        rc = options->on_found(empty ? NULL : log, options->context, why);
     }
     if (rc != 0) {
         return rc;
@@ -432,34 +440,12 @@ static int close_journal(struct log *log, struct why *why)
                : RC_IO;
 }
 
-/* The wipe knows only the pages of LMDB 0.9. Version 0.9.90 is the preview of
- * 1.0, which has another file format. */
-static int check_library(struct why *why)
-{
-    int major;
-    int minor;
-    int patch;
-
-    (void)mdb_version(&major, &minor, &patch);
-    if (major == 0 && minor == 9 && patch < 90) {
-        return 0;
-    }
-    return why_set(why,
-                   RC_UNSUPPORTED,
-                   "LMDB %d.%d.%d is not supported: weir cannot wipe erased "
-                   "events from its pages; install LMDB 0.9 (before 0.9.90), "
-                   "or run the bundle or the container image",
-                   major,
-                   minor,
-                   patch);
-}
-
 int log_open(struct log **ret,
              const struct log_options *options,
              struct why *why)
 {
     struct log *log;
-    int rc = check_library(why);
+    int rc = log_directory_check_lmdb(why);
 
     if (rc != 0) {
         return rc;

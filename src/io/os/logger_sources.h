@@ -89,6 +89,11 @@
       "log.hidden",                                                            \
       "After startup, some events stay hidden until enough nodes confirm "     \
       "that they have them.")                                                  \
+    X(LOG_INCOMPLETE,                                                          \
+      WARN,                                                                    \
+      "log.incomplete",                                                        \
+      "A file of the data directory is missing or older than the others. The " \
+      "node starts because it has peers, or because of the file accept-loss.") \
     X(LOG_JOURNAL,                                                             \
       WARN,                                                                    \
       "log.journal",                                                           \
