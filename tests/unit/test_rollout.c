@@ -43,6 +43,46 @@ TAP_CASE(a_node_that_has_lost_its_registry_takes_the_level_of_its_cluster)
     registry_free(r);
 }
 
+TAP_CASE(the_setting_corrects_the_formats_only_where_0_18_has_guessed)
+{
+    for (int member = 0; member < 2; member++) {
+        struct registry *r = registry_new(8, (struct guard){0});
+
+        registry_put(r, 1, "upgrade/origin", STORED("\x09\0\0"));
+        registry_put(r, 1, "upgrade/formats", STORED("\x09\0\0"));
+        rollout_announce(r, 1, 8, true);
+        rollout_open(
+            r,
+            2,
+            &(struct rollout_directory){.node = 8, .had_members = member});
+        rollout_note_setting(r, 3, COMPATIBILITY_0_17);
+        tap_equal(rollout_formats(r), member ? RELEASE_0_9 : RELEASE_0_17);
+
+        /* It overrules neither an older member nor a final upgrade. */
+        rollout_note_silent(r, 4, 16, RELEASE_0_9);
+        rollout_note_setting(r, 5, COMPATIBILITY_0_17);
+        tap_equal(rollout_formats(r), RELEASE_0_9);
+        rollout_finalize(r, 6);
+        rollout_note_setting(r, 7, COMPATIBILITY_0_9);
+        tap_equal(rollout_formats(r), RELEASE_CURRENT);
+        registry_free(r);
+    }
+}
+
+TAP_CASE(the_stored_release_and_level_of_a_backup_are_read)
+{
+    struct registry *r = registry_new(8, (struct guard){0});
+
+    registry_put(r, 1, "upgrade/origin", STORED("\x09\0\0"));
+    registry_put(r, 1, "upgrade/guess", STORED("\x09\0\0"));
+    registry_put(r, 1, ".release", STORED("\x11\0\2"));
+    rollout_open(
+        r, 2, &(struct rollout_directory){.node = 8, .had_members = true});
+    tap_equal(level(r), COMPATIBILITY_0_17);
+    tap_equal(rollout_formats(r), RELEASE_0_17);
+    registry_free(r);
+}
+
 TAP_CASE(the_stored_state_of_an_upgrade_is_read)
 {
     CLEANUP(buffer_done) struct buffer json = {.cap = 1024};

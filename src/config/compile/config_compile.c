@@ -440,6 +440,7 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
             ((size_t)(sinks->end - sinks->at) + catalog->added_sinks.count) *
             sizeof(void *)),
         .compatibility = node->compatibility,
+        .compatibility_setting = node->compatibility_setting,
         .upgrade_hold = node->upgrade_hold,
         .resource_count = catalog->all.count,
         .unusable_count = catalog->unread};

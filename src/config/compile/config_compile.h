@@ -25,6 +25,7 @@ struct config_node {
     const char *cell_name;
     struct aws_options aws;
     enum compatibility compatibility;
+    enum compatibility compatibility_setting;
     bool upgrade_hold;
     uint64_t revision;
 

@@ -295,6 +295,7 @@ struct config_node settings_load_node(const struct settings *s)
         .engines = s->engines,
         .engine_count = s->engine_count,
         .cell_name = s->server.cell.name,
+        .compatibility_setting = s->compatibility,
         .upgrade_hold = s->upgrade_hold,
         .any_namespace = s->any_namespace,
         .check_identity = tls_identity_check};

@@ -44,7 +44,8 @@ static const struct settings_entry node_entries[] = {
     CHOICE("compatibility", compatibility, "auto", "auto 0.9 0.17",
            "Release whose defaults apply where they have changed. With auto, "
            "that is 0.9 for a cluster that was upgraded from 0.9.0 or earlier, "
-           "and 0.17 for any other.", AGAIN),
+           "and 0.17 for any other. If a single node's data does not show its "
+           "release, weir status warns until this is set.", AGAIN),
 
     LIST("hosts", hosts, "", SETTINGS_LIST_MAX,
          "Host names that clients may use besides IP addresses, such as "

@@ -156,6 +156,7 @@ static void follow_upgrade(struct server_common *c,
     enum release formats;
 
     rollout_announce(registry, wall_ms, c->node, config->upgrade_hold);
+    rollout_note_setting(registry, wall_ms, config->compatibility_setting);
     if (c->options->cluster == NULL && rollout_agrees(registry, c->node)) {
         rollout_finalize(registry, wall_ms);
     }
@@ -284,13 +285,19 @@ static int open_catalog(struct server_common *c, struct why *why)
 
 static int open_shared(struct server_common *c, struct why *why)
 {
+    char members[FILE_PATH_BYTES_MAX];
     struct log_stat stat;
-    int rc;
+    int rc = file_join(c->options->log.dir, CLUSTER_TABLE_FILE, members, why);
 
     log_stat(c->log, &stat);
     c->node = stat.origin;
-    rc = server_shared_open(
-        &c->shared, c->node, c->options, &c->config, &c->progress, why);
+    rc = rc != 0 ? rc
+                 : server_shared_open(&c->shared,
+                                      c->node,
+                                      c->options,
+                                      &c->config,
+                                      &c->progress,
+                                      why);
     if (rc == 0) {
         rollout_open(
             c->shared.registry,
@@ -299,6 +306,7 @@ static int open_shared(struct server_common *c, struct why *why)
                 .node = c->node,
                 .resumes_had_version = c->shared.resumes_file.had_version,
                 .had_events = stat.last_place > 0,
+                .had_members = file_exists(members),
                 .log_is_raised = log_is_raised(c->log)});
         c->formats = rollout_formats(c->shared.registry);
     }

@@ -89,6 +89,7 @@ struct config_snapshot {
     struct texts engines;             /* the names in this node's file */
     char *cell_name;                  /* NULL: there is no control topic */
     enum compatibility compatibility; /* in effect, so never AUTO */
+    enum compatibility compatibility_setting;
     bool upgrade_hold;
 
     /* Of namespaces that are not served: first the undeclared ones, then those

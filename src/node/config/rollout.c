@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Releases before 0.18.0 stored no version of their own, so rollout_open()
- * recognizes 0.17.0 by keys and formats that 0.9.0 never wrote. */
+ * recognizes 0.17.0 by keys and formats that 0.9.0 never wrote. Every
+ * cluster member has such a key, but a single node may have none. */
 #include "src/node/config/rollout.h"
 
 #include "base/cleanup.h"
@@ -13,6 +14,8 @@
 
 #define ORIGIN_KEY "upgrade/origin"
 #define FORMATS_KEY "upgrade/formats"
+#define GUESS_KEY "upgrade/guess"
+#define OWN_KEY ".release"
 #define MEMBER_PREFIX "upgrade/member/"
 #define ENDED_PREFIX "upgrade/ended/"
 
@@ -22,7 +25,7 @@ struct rollout_key {
 
 struct rollout_value {
     uint16_t release; /* 0: the key has no value */
-    uint8_t hold;
+    uint8_t detail;   /* upgrade.hold, or a level */
 };
 
 static struct rollout_key key_of(const char *prefix, uint64_t node)
@@ -41,7 +44,8 @@ static struct rollout_value get(struct registry *r, const char *key)
 
     (void)registry_get(r, key, &copy);
     rest = buffer_view(&copy);
-    (void)(bytes_take_u16(&rest, &v.release) && bytes_take_u8(&rest, &v.hold));
+    (void)(bytes_take_u16(&rest, &v.release) &&
+           bytes_take_u8(&rest, &v.detail));
     return v;
 }
 
@@ -53,10 +57,10 @@ static bool put(struct registry *r,
 {
     CLEANUP(buffer_done) struct buffer change = {.cap = SIZE_MAX / 4};
     const uint8_t value[] = {
-        (uint8_t)v.release, (uint8_t)(v.release >> 8), v.hold};
+        (uint8_t)v.release, (uint8_t)(v.release >> 8), v.detail};
     struct rollout_value old = get(r, key);
 
-    if (old.release == v.release && old.hold == v.hold) {
+    if (old.release == v.release && old.detail == v.detail) {
         return false;
     }
     buffer_blob(&change, bytes_text(key));
@@ -75,14 +79,29 @@ static bool put_release(struct registry *r,
         r, wall_ms, key, (struct rollout_value){.release = (uint16_t)release});
 }
 
+/* A cluster's own origin replaces the guess of a node that joins it. */
+static bool is_guess(struct registry *r)
+{
+    return get(r, ORIGIN_KEY).release == RELEASE_0_9 &&
+           get(r, GUESS_KEY).release > 0;
+}
+
+static bool needs_setting(struct registry *r)
+{
+    return is_guess(r) && get(r, GUESS_KEY).detail == COMPATIBILITY_AUTO &&
+           get(r, OWN_KEY).detail == COMPATIBILITY_AUTO;
+}
+
 enum compatibility rollout_compatibility(struct registry *r,
                                          enum compatibility setting)
 {
     if (setting != COMPATIBILITY_AUTO) {
         return setting;
     }
-    return get(r, ORIGIN_KEY).release == RELEASE_0_9 ? COMPATIBILITY_0_9
-                                                     : COMPATIBILITY_0_17;
+    return get(r, ORIGIN_KEY).release == RELEASE_0_9 &&
+                   get(r, GUESS_KEY).detail != COMPATIBILITY_0_17
+               ? COMPATIBILITY_0_9
+               : COMPATIBILITY_0_17;
 }
 
 const char *rollout_compatibility_name(enum compatibility level)
@@ -132,12 +151,22 @@ void rollout_open(struct registry *r,
                   const struct rollout_directory *d)
 {
     uint16_t own = get(r, key_of(MEMBER_PREFIX, d->node).text).release;
+    struct rollout_value last = get(r, OWN_KEY);
+    uint16_t release = own > 0 ? own : last.release; /* a restore changes IDs */
 
-    if (own > 0 && own < RELEASE_CURRENT) {
-        note(r, wall_ms, own);
+    if (release > 0 && release < RELEASE_CURRENT) {
+        note(r, wall_ms, release);
     } else if (!registry_reaches(r, "upgrade/", 1) &&
                (d->had_events || registry_edition(r) > 0)) {
         note(r, wall_ms, has_traces_of_0_17(r, d) ? RELEASE_0_17 : RELEASE_0_9);
+    }
+    /* This also finds the guesses of 0.18.0, which did not mark them. */
+    if (get(r, ORIGIN_KEY).release == RELEASE_0_9 && !is_guess(r) &&
+        !d->had_members && !registry_reaches(r, "latest/", 1)) {
+        (void)put_release(r, wall_ms, GUESS_KEY, RELEASE_0_9);
+    }
+    if (own == 0 && last.detail != COMPATIBILITY_AUTO && is_guess(r)) {
+        (void)put(r, wall_ms, GUESS_KEY, last);
     }
 }
 
@@ -150,6 +179,20 @@ void rollout_announce(struct registry *r,
               wall_ms,
               key_of(MEMBER_PREFIX, node).text,
               (struct rollout_value){RELEASE_CURRENT, hold});
+}
+
+/* Only a change counts, or members that differ would overwrite each other. */
+void rollout_note_setting(struct registry *r,
+                          uint64_t wall_ms,
+                          enum compatibility setting)
+{
+    struct rollout_value v = {RELEASE_CURRENT, (uint8_t)setting};
+    unsigned kept = setting == COMPATIBILITY_0_9 ? RELEASE_0_9 : RELEASE_0_17;
+
+    if (put(r, wall_ms, OWN_KEY, v) && setting != COMPATIBILITY_AUTO &&
+        is_guess(r) && rollout_formats(r) <= RELEASE_0_17) {
+        (void)put_release(r, wall_ms, FORMATS_KEY, kept);
+    }
 }
 
 void rollout_note_silent(struct registry *r,
@@ -179,7 +222,7 @@ bool rollout_end_rollback(struct registry *r,
 
 static bool holds(struct registry *r, uint64_t node)
 {
-    return get(r, key_of(MEMBER_PREFIX, node).text).hold != 0;
+    return get(r, key_of(MEMBER_PREFIX, node).text).detail != 0;
 }
 
 static bool has_ended(struct registry *r, uint64_t node)
@@ -194,7 +237,7 @@ bool rollout_agrees(struct registry *r, uint64_t node)
     struct rollout_value v = get(r, key_of(MEMBER_PREFIX, node).text);
 
     return v.release >= RELEASE_CURRENT &&
-           (v.hold == 0 || rollout_formats(r) == RELEASE_CURRENT);
+           (v.detail == 0 || rollout_formats(r) == RELEASE_CURRENT);
 }
 
 void rollout_forget(struct registry *r, uint64_t node)
@@ -246,7 +289,7 @@ void rollout_write_json(struct registry *r, struct buffer *out)
     buffer_printf(out, ",\"formats\":\"0.%u\"", rollout_formats(r));
     write_nodes(r, "held_by", holds, out);
     write_nodes(r, "no_rollback", has_ended, out);
-    buffer_u8(out, '}');
+    buffer_text(out, needs_setting(r) ? ",\"level_guessed\":true}" : "}");
 }
 
 /* A cluster that was never upgraded gets no line. */
@@ -254,6 +297,9 @@ void rollout_write_text(struct registry *r, struct buffer *out)
 {
     unsigned formats = get(r, FORMATS_KEY).release;
 
+    if (needs_setting(r)) {
+        buffer_text(out, "warning  " ROLLOUT_GUESS_WARNING "\n");
+    }
     if (formats == 0 || formats >= RELEASE_CURRENT) {
         buffer_text(out, formats > 0 ? "upgrade  final\n" : "");
         return;

@@ -8,6 +8,10 @@
  *                           the nodes write; absent if none ever had to
  *     "upgrade/member/ID"   a member's release, and u8 upgrade.hold
  *     "upgrade/ended/ID"    a release that cannot open that member's data
+ *     "upgrade/guess"       the origin 0.9 is a guess; u8 the level that a
+ *                           restored backup had set, or AUTO
+ *     ".release"            the release that last used this directory, and u8
+ *                           its setting `compatibility`; for backups
  *
  * A release is a u16. An older member or older data lowers `formats`. The
  * upgrade becomes final, which raises it, when every member is linked, runs
@@ -28,7 +32,7 @@ enum release {
     RELEASE_CURRENT = RELEASE_0_18,
 };
 
-/* The setting `compatibility`. Only the setting can be AUTO. */
+/* Only the setting `compatibility` can be AUTO. The numbers are stored. */
 enum compatibility {
     COMPATIBILITY_AUTO,
     COMPATIBILITY_0_9,
@@ -46,6 +50,7 @@ struct rollout_directory {
     uint64_t node;
     bool resumes_had_version;
     bool had_events;
+    bool had_members;
     bool log_is_raised; /* to a format that 0.9.0 cannot open */
 };
 
@@ -55,13 +60,19 @@ void rollout_open(struct registry *r,
                   uint64_t wall_ms,
                   const struct rollout_directory *d);
 
-/* These four write only what has changed. */
+/* These five write only what has changed. */
 
 /* Announce this node's own release. */
 void rollout_announce(struct registry *r,
                       uint64_t wall_ms,
                       uint64_t node,
                       bool hold);
+
+/* Record this node's setting. Where the origin is a guess, the setting also
+ * chooses the formats until the upgrade is final. */
+void rollout_note_setting(struct registry *r,
+                          uint64_t wall_ms,
+                          enum compatibility setting);
 
 /* A linked member runs a release that announces nothing. */
 void rollout_note_silent(struct registry *r,
@@ -86,6 +97,10 @@ void rollout_forget(struct registry *r, uint64_t node);
 
 /* Iterate over the nodes that have announced themselves, from `*node` 0. */
 bool rollout_next_member(struct registry *r, uint64_t *node);
+
+#define ROLLOUT_GUESS_WARNING                                                \
+    "The level 0.9 is a guess. Set compatibility = 0.17 if this data comes " \
+    "from 0.17.0, or 0.9 if it is older."
 
 /* For `weir status`: the member "upgrade" of an object, or lines of text. */
 void rollout_write_json(struct registry *r, struct buffer *out);

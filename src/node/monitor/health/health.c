@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "proto/json/json_value.h"
+#include "src/node/config/rollout.h"
 #include "src/node/monitor/health/health_capacity.h"
 #include "src/node/monitor/health/health_flows.h"
 
@@ -395,6 +396,13 @@ static void check_config(struct health *h, struct bytes stats)
             "Namespace %.*s has events, but is no longer declared. "
             "Declare it again before they expire, if you need them.",
             HEALTH_NAME(name));
+    }
+    if (json_value_true(json_value_at(stats, "upgrade.level_guessed"))) {
+        health_list_add(&h->list,
+                        HEALTH_WARNING,
+                        "compatibility_guessed",
+                        (struct health_about){0},
+                        ROLLOUT_GUESS_WARNING);
     }
     if (json_value_is(json_value_at(stats, "upgrade.state"), "held")) {
         health_list_add(&h->list,
