@@ -45,7 +45,8 @@ export interface Options {
     apiKeyTimeoutMs?: number;
     /** After this many failures of the apiKey function before the first
      * connection, whatever waits for the connection rejects. With Infinity, it
-     * keeps waiting. Default: 5. */
+     * keeps waiting. The default is 5, but only connect() then rejects during
+     * the first 30 seconds in which the function returns no key. */
     apiKeyTries?: number;
     /** The WebSocket class. Before Node 22, pass the one from "ws", unless the
      * client uses only HTTP. */

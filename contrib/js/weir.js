@@ -13,6 +13,7 @@ const KEY_TIMEOUT_MS = 10000; // for the apiKey function
 const RENEW_TIMEOUT_MS = 60000; // the same in renew(), which has one try
 const KEY_LENGTH_MAX = 32768; // more than any server accepts
 const KEY_TRIES = 5; // before the first connection
+const KEY_OUTAGE_MS = 30000; // of a token service, which `ready` outlasts
 const LOOKUP_MS = 2000; // too short for a user to log in
 const LOOKUPS_AT_ONCE = 3; // then one in each LOOKUP_MS
 const RENEW_AHEAD_MS = 120000; // a background tab's timer can be a minute late
@@ -2200,6 +2201,7 @@ export class Weir {
     #failures = 0;
     #keyFailures = 0; // before the first connection
     #keyError = null; // the last of those
+    #keyFailingSince = 0;
     #keyReported = false; // and the application has made no call since
     #timer = null;
     #connecting = []; // who waits in connect()
@@ -2233,14 +2235,13 @@ export class Weir {
         this.#options = {
             publishTimeoutMs: PUBLISH_TIMEOUT_MS,
             publishBytesMax: PUBLISHES_WAITING_BYTES_MAX,
-            apiKeyTries: KEY_TRIES,
             ...given(options),
             fetch: options?.fetch || globalThis.fetch?.bind(globalThis),
         };
         if (this.#urls.length === 0) {
             throw new TypeError('weir: no url');
         }
-        if (!(this.#options.apiKeyTries >= 1)) {
+        if (!((this.#options.apiKeyTries ?? KEY_TRIES) >= 1)) {
             throw new TypeError('weir: apiKeyTries must be 1 or more');
         }
         if (!['random', 'listed'].includes(options.urlOrder ?? 'random')) {
@@ -2783,27 +2784,40 @@ export class Weir {
      * Before the first connection, the apiKey function has failed, or the
      * server has rejected its result, which may be the text of an error page.
      * The client retries, but reports a failure that lasts: it may be a bug.
+     * A rejected `ready` or publish can end the program, so by default these
+     * outlast a restart of the token service.
      * @param {WeirError} error
      */
     #keyFailed(error) {
         const attempt = this.#attempt;
         const failures = ++this.#keyFailures;
+        const {apiKeyTries} = this.#options;
+
+        if (this.#keyError === null) {
+            this.#keyFailingSince = Date.now();
+        }
+        const waits = !apiKeyTries && error.errorType === 'ApiKeyError' &&
+            Date.now() - this.#keyFailingSince <= KEY_OUTAGE_MS;
+        // In another cell's client, the function has worked before.
+        const rejectsFlows = !waits && this.#home === this;
 
         this.#keyError = error;
         this.#wait(error, false);
-        if (failures < this.#options.apiKeyTries || attempt !== this.#attempt) {
+        if (failures < (apiKeyTries ?? KEY_TRIES) ||
+            attempt !== this.#attempt) {
             return;
         }
         this.#keyReported = true;
         for (const {reject} of this.#connecting.splice(0)) {
             reject(error);
         }
-        this.#queue.rejectAll(error);
+        if (!waits) {
+            this.#queue.rejectAll(error);
+        }
         for (const flow of [...this.#flows]) {
-            // In another cell's client, the function has worked before.
-            if (this.#home === this && flow.endsOnRejection) {
+            if (rejectsFlows && flow.endsOnRejection) {
                 this.#endFlow(flow, error);
-            } else if (this.#home === this && !flow.ended) {
+            } else if (rejectsFlows && !flow.ended) {
                 flow.postpone(error);
             }
             if (!flow.warned && !flow.ended) {
@@ -2811,7 +2825,8 @@ export class Weir {
                 flow.fail(error);
             }
         }
-        if (this.#flows.size === 0 && this.#keyReported) {
+        if (this.#flows.size === 0 && this.#keyReported &&
+            !(waits && this.#waiting > 0)) {
             this.#timer.unref?.(); // nothing waits, so Node may exit
         }
     }

@@ -182,10 +182,11 @@ function reports({library, using, listen}) {
 function waits({using, listen, arrived}) {
     return {
         async 'whatever waits rejects when connect() does'(node) {
-            for (const fault of [down, () => 'wrong']) {
+            for (const [fault, apiKeyTries] of [[down, 5], [() => 'wrong']]) {
                 let current = fault;
+                const apiKey = () => current();
 
-                await using(node, {...FAST, apiKey: () => current()},
+                await using(node, {...FAST, apiKeyTries, apiKey},
                     async (weir) => {
                         const got = listen(weir, CHANNEL);
                         const subs = [got.sub, weir.subscribe(CHANNEL),
@@ -233,10 +234,35 @@ function waits({using, listen, arrived}) {
 }
 
 const processes = {
+    async 'ready, for await and a publish outlast 30 s without a key'(node) {
+        const {stdout} = await program(node, `
+            const channel = '${CHANNEL}-outage';
+            let now = Date.now();
+
+            Date.now = () => now;
+            for (const seconds of [30, 31]) {
+                for (const wait of [(weir) => weir.publish(channel, 1),
+                    (weir) => weir.subscribe(channel).ready,
+                    (weir) => weir.subscribe(channel, {replay: {last: 1}})
+                        [Symbol.asyncIterator]().next(),
+                    (weir) => weir.connect()]) {
+                    const end = now + 1000 + seconds * 1000;
+                    const weir = new Weir({url, WebSocket, random: () => 0,
+                        apiKey: () => (now += 1000) > end ? key
+                            : Promise.reject('down')});
+
+                    console.log(await wait(weir)
+                        .then(() => 'ok', (error) => error.message));
+                    weir.close();
+                }
+            }`);
+
+        assert.strictEqual(stdout, 'ok\n'.repeat(3) + 'down\n'.repeat(5));
+    },
     async 'Node exits after a subscription has rejected'(node) {
         const {stdout} = await program(node, `
             const weir = new Weir({url, WebSocket, random: () => 0,
-                apiKey: () => Promise.reject('down')});
+                apiKeyTries: 5, apiKey: () => Promise.reject('down')});
 
             for (const wait of [(sub) => sub.ready,
                 async (sub) => { for await (const item of sub); }]) {
