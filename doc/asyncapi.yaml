@@ -270,7 +270,8 @@ channels:
                       events: ['{"order":17}'], idempotencyKeys: [order-17],
                       authorization: {x-api-key: KEY}}
       publish_success:
-        summary: The events in `successful` are durable. Check `failed`.
+        summary: The events in `successful` are durable. Check `failed`. With
+          `"end":false`, a handler has left the stream open.
         payload:
           allOf:
             - $ref: '#/components/schemas/Operation'

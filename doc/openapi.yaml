@@ -1268,7 +1268,8 @@ components:
         failed: {type: array, items: {$ref: '#/components/schemas/EventResult'}}
         end:
           type: boolean
-          description: In the last line of NDJSON with `end`; the stream ended.
+          description: False if a handler dropped the end mark, so that the
+            stream is still open. True in the last line of NDJSON with `end`.
     EventResult:
       type: object
       required: [identifier, index]
@@ -1597,6 +1598,9 @@ components:
         formats:
           type: string
           description: The oldest release whose formats the nodes keep to.
+        level_guessed:
+          type: boolean
+          description: Present while the node needs the setting `compatibility`.
         held_by: {type: array, items: {type: string}}
         no_rollback:
           type: array

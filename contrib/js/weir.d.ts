@@ -101,6 +101,9 @@ export interface PublishResult {
     /** With `replace`: the client gave the publish up, and both lists are
      * empty. If only its response was lost, it is stored nevertheless. */
     dropped?: true;
+    /** With `end`: a handler dropped the last event, so the stream is still
+     * open, or the value was not removed. */
+    end?: false;
 }
 
 /** Without a value, there is no replay. Infinity means all events. */

@@ -132,7 +132,7 @@ function explain(error, channel) {
 }
 
 /**
- * A server can refuse events in a successful response.
+ * A server can refuse events, or drop an end mark, in a successful response.
  * @param {import('./weir.js').PublishResult} result
  * @param {string} channel
  * @param {boolean} [rejectFailed]
@@ -140,6 +140,10 @@ function explain(error, channel) {
 function checkFailed(result, channel, rejectFailed) {
     const {successful, failed} = result;
 
+    if (result.end === false) {
+        console.warn(`weir: the stream ${quote(channel)} is still open: the ` +
+            'onPublish handler dropped the event that would end it');
+    }
     if (failed?.length > 0 && rejectFailed) {
         throw new WeirError('EventsRefused',
             failed[0].message || String(failed[0].code), {successful, failed});
@@ -1975,7 +1979,7 @@ class PublishQueue {
     }
 
     /** @param {Record<string, any>} response */
-    take({type, id, successful, failed, errors}) {
+    take({type, id, successful, failed, end, errors}) {
         const {publish, key} = this.#window?.remove(id) ?? {};
 
         // It may have timed out.
@@ -1989,7 +1993,8 @@ class PublishQueue {
                     lane.refused.clear();
                     lane.unsent = new Fifo(lane.all);
                 }
-                this.#settle(publish, null, {successful, failed});
+                this.#settle(publish, null,
+                    {successful, failed, ...end === false && {end}});
             } else if (type === 'publish_error') {
                 this.#refused(publish, key, WeirError.from(errors));
             } else {

@@ -281,7 +281,8 @@ class _Calls:
         """Publishes the events and returns their identifiers. Pass `keys`, one
         idempotency key for each event, to deduplicate across restarts.
         `end` marks the last event as the end of the channel's stream; without
-        events, it publishes None to carry the mark.
+        events, it publishes None to carry the mark. If a handler drops the
+        mark, the client logs a warning.
 
         `replace` is for events that the next one makes obsolete. A channel has
         one such publish running, and only the newest waits for it. One that is
@@ -295,8 +296,9 @@ class _Calls:
             **({"end": True} if end else {}),
             "events": [json.dumps(event) for event in events],
             "idempotencyKeys": keys or [_new_key() for _ in events]})
-        return _Call("POST", "/event", _identifiers, 1 if replace else tries,
-                     body.encode(), 0, str(channel).strip("/"), replace)
+        return _Call("POST", "/event", functools.partial(_identifiers, channel),
+                     1 if replace else tries, body.encode(), 0,
+                     str(channel).strip("/"), replace)
 
     def presence(self, channel: str,
                  tries: Optional[float] = _TRIES) -> _Call[dict[str, Any]]:
@@ -385,7 +387,10 @@ def _parse(body: bytes) -> Any:
                               "is not from weir") from error
 
 
-def _identifiers(response: Any) -> list[str]:
+def _identifiers(channel: str, response: Any) -> list[str]:
+    if response.get("end") is False:
+        _log.warning("the stream %a is still open: the onPublish handler "
+                     "dropped the event that would end it", channel)
     if failed := response["failed"]:
         raise Refused(200, failed[0]["code"], failed[0].get("message"), failed)
     return [item["identifier"] for item in response["successful"]]

@@ -242,13 +242,19 @@ static bool read_failed(struct reader *r, struct json_token value, void *to)
     return read_outcomes(r, value, r->msg->failed, &r->msg->failed_count);
 }
 
+static bool read_end(struct reader *r, struct json_token value, void *to)
+{
+    r->msg->still_open = value.type == JSON_FALSE;
+    return read_flag(r, value, to);
+}
+
 static const struct json_member message_members[] = {
     {"type", read_type, offsetof(struct server_msg, type)},
     {"id", read_string, offsetof(struct server_msg, id)},
     {"event", read_string, offsetof(struct server_msg, event)},
     {"events", read_events, offsetof(struct server_msg, events)},
     {"empty", read_flag, offsetof(struct server_msg, empty)},
-    {"end", read_flag, offsetof(struct server_msg, end)},
+    {"end", read_end, offsetof(struct server_msg, end)},
     {"channel", read_string_or_null, offsetof(struct server_msg, channel)},
     {"cursor", read_string_or_null, offsetof(struct server_msg, cursor)},
     {"time", read_string_or_null, offsetof(struct server_msg, time)},

@@ -52,6 +52,7 @@ struct server_msg {
     struct bytes identifier; /* and which it is; likewise */
     struct bytes events;     /* of a batch: its array, a view into the text */
     bool end;                /* the event, or the last one, ends its stream */
+    bool still_open;         /* of a publish: a handler dropped the end */
     bool empty;              /* of an end: the channel has no event */
     struct bytes reason;     /* of a gap or an end */
     struct bytes from;       /* of a gap: a cursor */

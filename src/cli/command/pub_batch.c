@@ -247,6 +247,11 @@ int pub_batch_judge(struct pub_batch batch,
                       failed->message,
                       why);
     }
+    if (answer->still_open) {
+        say_line("weir",
+                 "warning: the stream is still open, because the onPublish "
+                 "handler dropped the event that would end it");
+    }
     return 0;
 }
 

@@ -45,6 +45,7 @@ void publish_init(struct publish *p,
     p->to_engine = false;
     p->latest = false;
     p->handled = false;
+    p->end_dropped = false;
     p->metrics_slot = 0;
     p->count = 0;
     p->id_len = id.len;
@@ -208,6 +209,10 @@ void publish_print(const struct publish *p, struct bytes id, struct buffer *out)
             outcomes[i] = p->items[i].outcome;
         }
         answer_publish_result(out, id, outcomes, p->count);
+        if (p->end_dropped && !out->overflowed) {
+            out->len--;
+            buffer_text(out, ",\"end\":false}");
+        }
     } else if (id.data != NULL) {
         answer_error(
             out, "publish_error", id, p->problem, publish_words(p, &words));

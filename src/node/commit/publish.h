@@ -58,6 +58,7 @@ struct publish {
     bool to_engine;       /* and not to the log (publish_engine.h) */
     bool latest;          /* its namespace keeps values (publish_quota.h) */
     bool handled;         /* a handler was invoked for it */
+    bool end_dropped;     /* the response says that the stream stays open */
     enum problem problem; /* of the whole request; PROBLEM_NONE: see items */
     struct problem_words *words; /* of that; owned, as those of items */
     publish_done *done;          /* of the node's own, in place of a client */

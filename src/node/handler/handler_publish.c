@@ -105,6 +105,7 @@ static void take_entry(struct shard *shard,
         item->handled = PUBLISH_OVERSIZED;
     } else if (payload.len == 0) {
         item->handled = PUBLISH_DROPPED;
+        p->end_dropped |= item->event->end;
     } else {
         item->handled = same_value(payload, item->event->content)
                             ? PUBLISH_PASSED

@@ -90,6 +90,9 @@ void line_end_result(struct line_end *end,
 
         answer_line_error(
             out, publish->problem, publish_words(publish, &words));
+    } else if (end->state != LINE_END_NONE) { /* the report tells of the end */
+        answer_publish_result(
+            out, bytes_of(NULL, 0), &publish->items[0].outcome, 1);
     } else {
         publish_print(publish, bytes_of(NULL, 0), out);
     }

@@ -12,7 +12,8 @@ def answer(request):
         return {"isAuthorized": True}
     if request.path == "/on_publish":
         return {"events": [{"id": event["id"], "error": "refused"}
-                           for event in request.json["events"]]}
+                           for event in request.json["events"]
+                           if event["payload"] is not None]}
     if request.path == "/on_subscribe":
         return None
     if b"blocker" in request.body:
@@ -35,6 +36,12 @@ def handlers(r):
         r.members("WebSocket publish_success", ws.reply())
     record_requests(r, "/on_publish", "on_publish request")
     record_requests(r, "/on_subscribe", "on_subscribe request")
+    dropped = {"channel": "/handled/a", "events": ["null"], "end": True}
+    r.http("POST", "/event", dropped)
+    with r.node.websocket().begin() as ws:
+        r.members("WebSocket publish_success", ws.ask(
+            type="publish", id="p", authorization=ws.authorization(),
+            **dropped))
 
 
 def authorizer(r):

@@ -178,6 +178,31 @@ async function refusedEvents(node) {
     });
 }
 
+async function droppedEnd() {
+    const node = new Node('');
+    const {warn} = console;
+    const warnings = [];
+
+    fs.writeFileSync(`${node.dir}/filter.js`, `export function onPublish(ctx) {
+        return ctx.events.filter((event) => event.payload); }`);
+    node.config = `namespace "default" { code = "${node.dir}/filter.js" }`;
+    await node.start();
+    console.warn = (text) => warnings.push(text);
+    await using(node, {}, async (weir) => {
+        for (const transport of ['ws', 'http']) {
+            for (const [event, end, wanted] of [[null, false], [1, true],
+                [null, true, false]]) {
+                assert.strictEqual((await weir.publish(CHANNEL, event,
+                    {transport, end})).end, wanted);
+            }
+            assert.match(warnings.pop(), /js\/room" is still open/);
+            assert.deepStrictEqual(warnings, []);
+        }
+    }).finally(() => {
+        console.warn = warn;
+    });
+}
+
 async function wrongKey(node) {
     const weir = make(node, {apiKey: 'wrong'});
     const got = listen(weir, CHANNEL);
@@ -799,6 +824,7 @@ async function main() {
         'errors are told': errors,
         'an error names its channel and the rule': namesChannel,
         'refused events are listed, warned of, or an error': refusedEvents,
+        'an end that a handler drops causes a warning': droppedEnd,
         'a wrong key is refused': wrongKey,
         ...callbacks({library, using, listen, arrived}),
         ...clock,
