@@ -201,7 +201,8 @@ static void take_other(struct resume_store *s, struct format_entry e)
     } else if (bytes_starts_with(e.key, prefix) &&
                text_decimal(bytes_from(e.key, prefix.len), &format)) {
         s->file.format = larger(s->file.format, format);
-    } else if (!bytes_starts_with(e.key, bytes_text("=q"))) {
+    } else if (!bytes_starts_with(e.key, bytes_text("=q")) &&
+               !bytes_equal_text(e.key, ".manifest")) {
         print_entry(&s->file.unknown, e);
     }
 }

@@ -184,6 +184,8 @@ libio_a_SOURCES = \
 	%D%/sandbox/sandbox_programs.h \
 	%D%/server/audit_log.c \
 	%D%/server/audit_log.h \
+	%D%/server/data_dir.c \
+	%D%/server/data_dir.h \
 	%D%/server/resume_file.c \
 	%D%/server/resume_file.h \
 	%D%/server/server.c \

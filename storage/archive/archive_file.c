@@ -47,6 +47,19 @@ static int put_number(MDB_txn *txn, MDB_dbi dbi, uint64_t key, uint64_t value)
     return error == MDB_NOTFOUND ? 0 : error;
 }
 
+static int put_manifest(const struct archive_change *c)
+{
+    const struct manifest *m = c->file->options.manifest;
+    uint64_t key = htobe64(ARCHIVE_META_MANIFEST);
+    uint64_t words[MANIFEST_WORDS];
+    MDB_val k = {sizeof(key), &key};
+    MDB_val v = {sizeof(words), words};
+
+    manifest_encode(
+        m, MANIFEST_ARCHIVE, m->writes[MANIFEST_ARCHIVE] + 1, words);
+    return mdb_put(c->txn, c->file->databases[ARCHIVE_META], &k, &v, 0);
+}
+
 static int finish(MDB_txn *txn, int error)
 {
     if (error == 0) {
@@ -209,6 +222,7 @@ static int load(struct archive_file *f)
     error = error || read_only ? error : extend(f);
     error = error ? error : archive_read_begin(f, &txn);
     error = error ? error : open_databases(f, txn, 0);
+    error = error ? error : archive_read_manifest(f, txn);
     error = error ? error : measure(f, txn);
     error = finish(txn, error);
     if (error != 0) {
@@ -390,6 +404,7 @@ static int commit(struct archive_change *c,
                   struct why *why)
 {
     struct archive_file *f = c->file;
+    struct manifest *manifest = f->options.manifest;
     int error = f->env == NULL ? reopen(f) : 0;
 
     /* A killed backup would keep free pages from being used again. */
@@ -398,8 +413,12 @@ static int commit(struct archive_change *c,
         c->txn = NULL;
         error = mdb_txn_begin(f->env, NULL, 0, &c->txn);
         error = error ? error : change(c);
+        error = error || manifest == NULL ? error : put_manifest(c);
         error = error ? error : measure(f, c->txn);
         error = finish(c->txn, error);
+        if (error == 0 && manifest != NULL) {
+            manifest->writes[MANIFEST_ARCHIVE]++;
+        }
         if (error == 0) {
             return 0;
         }
@@ -420,7 +439,7 @@ static int add(struct archive *a, struct bytes items, struct why *why)
 {
     struct archive_change c = {(struct archive_file *)a, .items = items};
 
-    return items.len > 0 ? commit(&c, add_items, why) : 0;
+    return items.len > 0 || a->bytes > 0 ? commit(&c, add_items, why) : 0;
 }
 
 static int forget(struct archive *a,

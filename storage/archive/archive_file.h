@@ -9,12 +9,14 @@
  *     spans   time >> 18 -> the sum of the checksums in those 4.4 minutes
  *     meta    0 -> the format, 1
  *             1 -> the time before which items were forgotten
+ *             2 -> the directory's manifest (storage/manifest.h)
  *
  * No read transaction outlasts a call, so readers do not make the file grow. */
 #ifndef STORAGE_ARCHIVE_ARCHIVE_FILE_H
 #define STORAGE_ARCHIVE_ARCHIVE_FILE_H
 
 #include "base/archive.h"
+#include "storage/manifest.h"
 
 struct archive_file_options {
     const char *dir; /* copied, as the next */
@@ -22,6 +24,8 @@ struct archive_file_options {
     bool read_only; /* another process may be writing */
     archive_describe *describe;
     void (*on_failed_read)(const char *reason); /* any thread; may be NULL */
+    struct manifest *found;    /* gets the file's manifest; may be NULL */
+    struct manifest *manifest; /* even an empty add() stores it; or NULL */
 };
 
 /* RC_IO, RC_NO_SPACE, or RC_UNSUPPORTED for a newer format. */

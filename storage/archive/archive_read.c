@@ -356,3 +356,16 @@ void archive_read_init(struct archive *a)
     a->summarize = summarize;
     a->compare = compare;
 }
+
+int archive_read_manifest(const struct archive_file *f, MDB_txn *txn)
+{
+    uint64_t key = htobe64(ARCHIVE_META_MANIFEST);
+    MDB_val v;
+    int error = mdb_get(
+        txn, f->databases[ARCHIVE_META], &(MDB_val){sizeof(key), &key}, &v);
+
+    if (error == 0 && f->options.found != NULL) {
+        manifest_decode(bytes_of(v.mv_data, v.mv_size), f->options.found);
+    }
+    return error == MDB_NOTFOUND ? 0 : error;
+}

@@ -18,7 +18,7 @@ enum archive_database {
     ARCHIVE_DATABASES,
 };
 
-enum { ARCHIVE_META_FORMAT, ARCHIVE_META_FORGOTTEN };
+enum { ARCHIVE_META_FORMAT, ARCHIVE_META_FORGOTTEN, ARCHIVE_META_MANIFEST };
 
 struct archive_file {
     struct archive archive;
@@ -54,6 +54,9 @@ struct archive_position archive_read_position(MDB_val key);
 
 /* A number of `spans` or `meta`; 0 if it is absent. */
 int archive_read_number(MDB_txn *txn, MDB_dbi dbi, uint64_t key, uint64_t *ret);
+
+/* Fill in `options.found`, if that is set and the file has a manifest. */
+int archive_read_manifest(const struct archive_file *f, MDB_txn *txn);
 
 /* Begin a read transaction. The caller holds the lock, or is the writer. */
 int archive_read_begin(struct archive_file *f, MDB_txn **ret);

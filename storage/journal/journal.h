@@ -45,16 +45,10 @@
  * records of the generation before. */
 struct journal_start {
     uint64_t generation;
-    uint64_t place; /* of the first record */
-    uint64_t bytes; /* of the file */
+    uint64_t place;    /* of the first record */
+    uint64_t bytes;    /* of the file */
+    uint64_t previous; /* the last generation with entries; 0: unknown */
 };
-
-/* A generation is a random number that ends with 20 bits of its node's ID.
- * Those of releases up to 0.18.0 are all random. */
-static inline uint64_t journal_generation(uint64_t random, uint64_t node)
-{
-    return random >> 20 << 20 | (node >> 3 & 0xfffff);
-}
 
 struct journal_slot {
     uint32_t offset;
@@ -133,9 +127,10 @@ struct journal_recovery {
  * record. */
 void journal_load_records(struct journal *j, const struct journal_recovery *r);
 
-/* After that: whether the file is another node's, or a later generation has
- * overwritten the one that counts. */
-bool journal_load_is_foreign(const struct journal *j, uint64_t node);
+/* After that: whether the file is of another time or log, or begins with
+ * damage. It reads the file again, to tell that from a running node's writes.
+ */
+bool journal_load_is_wrong(const struct journal *j, const char *path);
 
 /* Reading. */
 

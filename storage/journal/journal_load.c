@@ -111,16 +111,26 @@ static bool read_head(const struct journal *j,
            has_valid_head(j, e);
 }
 
-bool journal_load_is_foreign(const struct journal *j, uint64_t node)
+static bool has_changed(const struct journal *j, const char *path)
 {
-    uint64_t own = j->start.generation;
-    struct journal_entry e;
+    CLEANUP(journal_done) struct journal again;
 
-    return parse_head(j, 0, &e) && e.generation != own &&
-           has_valid_head(j, &e) &&
-           (e.first_place >= j->start.place ||
-            (journal_generation(own, node) == own &&
-             journal_generation(e.generation, node) != e.generation));
+    journal_init(&again);
+    return journal_load(&again, path) != 0 ||
+           memcmp(again.image, j->image, JOURNAL_SECTOR_BYTES) != 0;
+}
+
+bool journal_load_is_wrong(const struct journal *j, const char *path)
+{
+    struct journal_entry e = {.generation = 0}; /* as in a wiped file */
+    bool valid = parse_head(j, 0, &e) && has_valid_head(j, &e);
+
+    if (e.generation == 0 || e.generation == j->start.generation) {
+        return false;
+    }
+    return (valid && e.first_place >= j->start.place) ||
+           (j->start.previous != 0 && e.generation != j->start.previous &&
+            journal_count(j) == 0 && !has_changed(j, path));
 }
 
 /* Whether the invalid head at `offset` was written and was damaged later: a

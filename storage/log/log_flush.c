@@ -93,13 +93,15 @@ static struct flush_result result_of(const struct log *log,
         .node_place =
             log->format.engine ? log->journaling.node_place : log->last_place,
         .journaled = log->journal.fd >= 0 && !f->closes,
-        .start = {
-            .generation = journal_generation(
-                hash_seeded(bytes_of(&before, sizeof(before)), log->keys.seed),
-                log->origin),
-            .place = log->last_place + f->count + f->carried_count + 1,
-            .bytes = log->journal.bytes}};
+        .start = {.generation = hash_seeded(bytes_of(&before, sizeof(before)),
+                                            log->keys.seed),
+                  .place = log->last_place + f->count + f->carried_count + 1,
+                  .bytes = log->journal.bytes}};
 
+    r.start.previous = !log->format.journal ? r.start.generation
+                       : journal_count(&log->journal) > 0
+                           ? before
+                           : log->journal.start.previous;
     for (size_t n = 0; n < f->count; n++) {
         if (event_is_engine(f->events[n]->sequence)) {
             r.engine = true;

@@ -75,14 +75,15 @@ static void take_state(void *context, uint64_t first_place, struct bytes state)
 }
 
 /* A node beside this reader may have created the file since it was loaded. */
-static bool is_short(const struct log *log)
+static bool is_lost(const struct log *log)
 {
     AUTO_FREE char *path = log_directory_path(log, JOURNAL_NAME);
     uint64_t bytes = log->journal.start.bytes;
     struct stat file;
 
-    return log->journal.bytes < bytes &&
-           (stat(path, &file) != 0 || (uint64_t)file.st_size < bytes);
+    return log->journal.bytes < bytes
+               ? stat(path, &file) != 0 || (uint64_t)file.st_size < bytes
+               : journal_load_is_wrong(&log->journal, path);
 }
 
 int log_journal_recover(struct log *log, int error, struct why *why)
@@ -100,8 +101,7 @@ int log_journal_recover(struct log *log, int error, struct why *why)
             log, error, "cannot read the journal of the log", why);
     }
     journal_load_records(&log->journal, &recovery);
-    log->journaling.lost =
-        is_short(log) || journal_load_is_foreign(&log->journal, log->origin);
+    log->journaling.lost = is_lost(log);
     log->last_place = larger(log->last_place, journal_end(&log->journal) - 1);
     if (log->format.engine && log->journaling.node_place > 0) {
         log->opened_node_place = log->journaling.node_place;

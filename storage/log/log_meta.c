@@ -240,6 +240,7 @@ bool log_meta_format(struct log *log,
            bytes_take_u64(&value, &ret_journal->place) &&
            bytes_take_u64(&value, &ret_journal->bytes) &&
            bytes_take_u64(&value, ret) && ret_journal->place > 0 &&
+           (value.len == 0 || bytes_take_u64(&value, &ret_journal->previous)) &&
            (*ret == LOG_FORMAT_VERSION || *ret == LOG_FORMAT_ENGINE);
 }
 
@@ -304,7 +305,8 @@ static int save_journal(struct log *log,
     const uint64_t little[] = {htole64(start->generation),
                                htole64(start->place),
                                htole64(start->bytes),
-                               htole64(format)};
+                               htole64(format),
+                               htole64(start->previous)};
 
     return log_txn_put_key(txn, log->meta, KEY_JOURNAL, little, sizeof(little));
 }

@@ -178,7 +178,7 @@ static int open_failed(const struct log *log, int error, struct why *why)
                        data,
                        mdb_strerror(error));
     }
-    if (log->read_only && error == ENOENT) {
+    if (log->read_only && log_directory_lacks_log(log)) {
         return why_set(why, RC_NOT_FOUND, "there is no log in '%s'", log->dir);
     }
     if (error == ENOMEM) {

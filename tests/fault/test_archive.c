@@ -63,7 +63,7 @@ static void begin(void)
 static struct archive *open_archive(const char *name)
 {
     const struct archive_file_options o = {
-        world.dir, name, false, describe, on_failed_read};
+        world.dir, name, false, describe, .on_failed_read = on_failed_read};
     struct archive *a = NULL;
 
     tap_equal(archive_file_open(&o, &a, NULL), 0);

@@ -10,13 +10,15 @@
 
 static struct homes h;
 static struct resume_file file;
+static struct manifest manifest;
 
 static size_t reopen(const char *dir)
 {
     resume_store_free(h.nodes[0].store);
     h.nodes[0].store =
         resume_store_new(8, ++h.nodes[0].owner, (struct guard){0});
-    tap_equal(resume_file_open(&file, dir, h.nodes[0].store, NULL), 0);
+    tap_equal(resume_file_open(&file, dir, h.nodes[0].store, &manifest, NULL),
+              0);
     return resume_store_stat(file.store).records;
 }
 

@@ -24,8 +24,12 @@ static int open_archive(const char *dir,
                         struct archive **ret,
                         struct why *why)
 {
-    const struct archive_file_options options = {
-        dir, ERASURE_ARCHIVE_NAME, read_only, erasure_archive_describe, warn};
+    const struct archive_file_options options = {.dir = dir,
+                                                 .name = ERASURE_ARCHIVE_NAME,
+                                                 .read_only = read_only,
+                                                 .describe =
+                                                     erasure_archive_describe,
+                                                 .on_failed_read = warn};
 
     return archive_file_open(&options, ret, why);
 }

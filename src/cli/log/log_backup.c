@@ -54,6 +54,8 @@ static void open_step(void *context)
     struct backup *b = context;
     int rc = log_dir_open(b->from, &b->log, &b->why);
 
+    rc =
+        rc != 0 ? rc : log_dir_check(b->from, b->log, DATA_DIR_BACKUP, &b->why);
     rc = rc != 0 ? rc : log_rules_read(&b->rules, b->from, b->log, &b->why);
     b->open_rc = rc != 0 ? rc : log_rules_expire(&b->rules, &b->why);
 }

@@ -31,8 +31,9 @@ static const struct options_entry entries[] = {
     {"content", NULL, "With --events: include the payloads.", false},
     {"check",
      NULL,
-     "Verify every checksum; exit with status 1 if a record is corrupt or the "
-     "journal is lost.",
+     "Verify every checksum; exit with status 1 if a record is corrupt, or if "
+     "a "
+     "file is lost or does not match the others.",
      false},
 };
 
@@ -220,7 +221,7 @@ static int print_check(const struct options *o, struct log *log)
     }
     log_stat(log, &stat);
     log_dir_print_checked(stdout, walk.count, stat.corrupt_count);
-    return stat.corrupt_count == 0 && !stat.journal_lost ? 0 : 1;
+    return stat.corrupt_count == 0 ? 0 : 1;
 }
 
 static int check_together(const struct options *o)
@@ -242,18 +243,26 @@ static int check_together(const struct options *o)
 
 static int inspect(const struct options *o, const char *dir)
 {
+    bool checks = options_has(o, "check");
     struct log *log = NULL;
+    bool matches;
     struct why why;
     int status;
 
     if (log_dir_open(dir, &log, &why) != 0) {
         return options_fail(o, &why);
     }
+    matches =
+        log_dir_check(
+            dir, log, checks ? DATA_DIR_CHECK : DATA_DIR_INSPECT, &why) == 0;
+    if (!matches) {
+        say_line(o->command->name, "%s", why.text);
+    }
     if (options_has(o, "events")) {
         status = print_events(o, dir, log);
     } else if (options_has(o, "channels")) {
         status = print_channels(log);
-    } else if (options_has(o, "check")) {
+    } else if (checks) {
         status = print_check(o, log);
     } else {
         status = print_summary(log);
@@ -262,7 +271,7 @@ static int inspect(const struct options *o, const char *dir)
         status = options_fail(o, &why);
     }
     log_close(log);
-    return status;
+    return checks && !matches ? 1 : status;
 }
 
 struct inspection {

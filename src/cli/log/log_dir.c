@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "base/rc.h"
+#include "src/cli/log/backup_dir.h"
 #include "src/cli/log/log_fork.h"
 
 #include <inttypes.h>
@@ -42,7 +43,7 @@ static bool has_node_pid(const char *dir)
            bytes_equal_text(buffer_view(&text), own);
 }
 
-static int open_read_only(const char *dir, struct log **ret, struct why *why)
+int log_dir_open(const char *dir, struct log **ret, struct why *why)
 {
     const struct log_options options = {.dir = dir,
                                         .read_only = true,
@@ -52,6 +53,10 @@ static int open_read_only(const char *dir, struct log **ret, struct why *why)
     for (int forks = 0; forks < FORKS_MAX; forks++) {
         int rc = has_node_pid(dir) ? RC_EXISTS : log_open(ret, &options, why);
 
+        if (rc == RC_NOT_FOUND &&
+            log_dir_check(dir, NULL, DATA_DIR_CHECK, why) != 0) {
+            return RC_CORRUPT;
+        }
         if (rc != RC_EXISTS) {
             return rc;
         }
@@ -63,23 +68,21 @@ static int open_read_only(const char *dir, struct log **ret, struct why *why)
     return log_open(ret, &options, why);
 }
 
-int log_dir_open(const char *dir, struct log **ret, struct why *why)
+static void warn(const char *name, const char *fault)
 {
-    struct log_stat stat;
-    int rc = open_read_only(dir, ret, why);
+    fprintf(stderr, "weir log: the file '%s' %s\n", name, fault);
+}
 
-    if (rc != 0) {
-        return rc;
-    }
-    log_stat(*ret, &stat);
-    if (stat.journal_lost) {
-        fprintf(stderr,
-                "weir log: '%s/journal' is missing, truncated or newer than "
-                "data.mdb, so the events of the node's last seconds may be "
-                "lost\n",
-                dir);
-    }
-    return 0;
+int log_dir_check(const char *dir,
+                  struct log *log,
+                  enum data_dir_use use,
+                  struct why *why)
+{
+    struct data_dir d = {.path = dir, .use = use, .warn = warn};
+
+    d.is_backup = data_dir_has(&d, "SHA256SUMS") ||
+                  data_dir_has(&d, BACKUP_DIR_UNFINISHED "/" BACKUP_DIR_LOG);
+    return data_dir_check(&d, log, why);
 }
 
 void log_dir_print_checked(FILE *out, uint64_t good, uint64_t corrupt)

@@ -4,7 +4,7 @@
 #define CLI_LOG_LOG_DIR_H
 
 #include "src/io/os/file.h"
-#include "storage/log/log.h"
+#include "src/io/server/data_dir.h"
 
 #include <stdio.h>
 
@@ -13,9 +13,15 @@
 int log_dir_find(const char *dir, char *ret, struct why *why);
 
 /* Open the log in just this directory to read it, beside a node or without one.
- * May return in a child process (log_fork.h). Warns on standard error if the
- * journal is lost. Errors as log_open(). */
+ * May return in a child process (log_fork.h). Errors as log_open(). */
 int log_dir_open(const char *dir, struct log **ret, struct why *why);
+
+/* data_dir_check() with warnings on standard error. `dir` may be a backup, or
+ * the target of a restore. */
+int log_dir_check(const char *dir,
+                  struct log *log,
+                  enum data_dir_use use,
+                  struct why *why);
 
 /* What a check of all records found, as `weir log --check` says it. */
 void log_dir_print_checked(FILE *out, uint64_t good, uint64_t corrupt);

@@ -73,6 +73,7 @@ static int copy_checked(const char *from,
 
 /* Read every record, as the node will, and make it another node's. */
 static int settle_log(const char *dir,
+                      const char *to,
                       struct log_stat *ret,
                       uint64_t *ret_origin,
                       struct why *why)
@@ -90,7 +91,8 @@ static int settle_log(const char *dir,
     randombytes_buf(&random, sizeof(random));
     *ret_origin = event_origin_new(random);
     log_stat(log, ret);
-    rc = log_copy_rename(log, *ret_origin, why);
+    rc = log_dir_check(to, log, DATA_DIR_INSPECT, why);
+    rc = rc != 0 ? rc : log_copy_rename(log, *ret_origin, why);
     log_close(log);
     return rc;
 }
@@ -176,7 +178,7 @@ static int restore_log(struct restore_source *from,
         rc = backup_erasures_restore(to, why);
     }
     if (rc == 0) {
-        rc = settle_log(dir, ret, ret_origin, why);
+        rc = settle_log(dir, to, ret, ret_origin, why);
     }
     if (rc == 0) { /* no power cut may leave the log without the registry */
         rc = file_sync_directory(to, why);

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #define FILE_BYTES_MAX (SIZE_MAX / 4)
+#define MANIFEST_KEY ".manifest"
 #define READ_BYTES ((size_t)256 << 10)
 #define SLACK_BYTES ((size_t)1 << 20)
 
@@ -132,15 +133,11 @@ int registry_file_open(struct registry_file *f,
     if (rc != 0 || !file_exists(f->path)) {
         return rc;
     }
-    rc = registry_file_read(
-        f->path,
-        "which stores APIs, sinks and revocations, is damaged: move it "
-        "away, and the node fetches it from its peers; a standalone "
-        "node then keeps only what its configuration defines, and its "
-        "sinks start over",
-        merge,
-        &load,
-        why);
+    rc = registry_file_read(f->path,
+                            "the registry, is damaged; see 'weir log --check'",
+                            merge,
+                            &load,
+                            why);
     buffer_done(&load.held);
     f->edition = registry_edition(registry);
     registry_kept(registry, f->edition);
@@ -154,15 +151,47 @@ void registry_file_frame(struct buffer *out, struct bytes piece)
     buffer_u64(out, hash_checksum(piece));
 }
 
-static void gather(struct registry *registry,
+/* The entry's stamp rises, so that an earlier release keeps the last one. */
+void registry_file_frame_manifest(struct buffer *out,
+                                  const struct manifest *m,
+                                  enum manifest_file file)
+{
+    CLEANUP(buffer_done) struct buffer entry = {.cap = FILE_BYTES_MAX};
+    uint64_t words[MANIFEST_WORDS];
+
+    buffer_u64(&entry, m->writes[file] + 1);
+    buffer_u64(&entry, m->node);
+    buffer_blob(&entry, bytes_text(MANIFEST_KEY));
+    buffer_blob(&entry, manifest_encode(m, file, m->writes[file] + 1, words));
+    registry_file_frame(out, buffer_view(&entry));
+}
+
+int registry_file_take_manifest(void *manifest, struct bytes piece)
+{
+    struct bytes key;
+    struct bytes value;
+
+    while (bytes_take(&piece, 2 * sizeof(uint64_t), &value) &&
+           bytes_take_blob(&piece, &key) && bytes_take_blob(&piece, &value)) {
+        if (bytes_equal_text(key, MANIFEST_KEY)) {
+            manifest_decode(value, manifest);
+        }
+    }
+    return 0;
+}
+
+static void gather(const struct registry_file *f,
                    uint64_t *edition,
                    struct buffer *out)
 {
     CLEANUP(buffer_done) struct buffer news;
 
     buffer_init(&news, REGISTRY_NEWS_BYTES_MAX);
-    while (registry_news(registry, edition, false, &news)) {
+    while (registry_news(f->registry, edition, false, &news)) {
         registry_file_frame(out, buffer_view(&news));
+    }
+    if (f->manifest != NULL && (out->len > 0 || f->touch)) {
+        registry_file_frame_manifest(out, f->manifest, MANIFEST_REGISTRY);
     }
 }
 
@@ -189,20 +218,23 @@ int registry_file_save(struct registry_file *f, struct why *why)
     int rc = 0;
 
     buffer_init(&pieces, FILE_BYTES_MAX);
-    gather(f->registry, &edition, &pieces);
+    gather(f, &edition, &pieces);
     if (f->rewrite ||
         (pieces.len > 0 && (anew || !append(f->path, buffer_view(&pieces))))) {
         f->bytes = 0;
         edition = 0;
         buffer_clear(&pieces);
         buffer_append(&pieces, first_line);
-        gather(f->registry, &edition, &pieces);
+        gather(f, &edition, &pieces);
         rc = file_write(f->path, 0600, buffer_view(&pieces), why);
+    }
+    if (rc == 0 && pieces.len > 0 && f->manifest != NULL) {
+        f->manifest->writes[MANIFEST_REGISTRY]++;
     }
     if (rc == 0) {
         f->bytes += pieces.len;
         f->edition = edition;
-        f->rewrite = false;
+        f->rewrite = f->touch = false;
         registry_kept(f->registry, edition);
     }
     return rc;

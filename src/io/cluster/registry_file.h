@@ -9,13 +9,16 @@
  *     u64  hash_checksum() of those
  *
  * A piece that a crash has cut short was never said to be kept, and is passed
- * over; so are those that wait for it (registry_hear()). */
+ * over; so are those that wait for it (registry_hear()).
+ *
+ * A node ends each write with a piece that has only the key ".manifest". */
 #ifndef IO_CLUSTER_REGISTRY_FILE_H
 #define IO_CLUSTER_REGISTRY_FILE_H
 
 #include "base/why.h"
 #include "cluster/shared/registry.h"
 #include "src/io/os/file.h"
+#include "storage/manifest.h"
 
 #define REGISTRY_FILE_NAME "registry" /* in the data directory */
 #define REGISTRY_FILE_FIRST_LINE "weir registry 1\n"
@@ -26,6 +29,8 @@ struct registry_file {
     uint64_t edition; /* up to which it is there */
     size_t bytes;     /* 0: it is to be written anew */
     bool rewrite;     /* the next save does that, even without a change */
+    bool touch;       /* the next save writes at least the manifest */
+    struct manifest *manifest; /* NULL: none is written */
 };
 
 /* Merge what it has into the registry. RC_CORRUPT, RC_UNSUPPORTED (a newer
@@ -46,5 +51,13 @@ int registry_file_read(const char *path,
                        void *context,
                        struct why *why);
 void registry_file_frame(struct buffer *out, struct bytes piece);
+
+/* Append the piece with the manifest for the next write to `file`. */
+void registry_file_frame_manifest(struct buffer *out,
+                                  const struct manifest *m,
+                                  enum manifest_file file);
+
+/* A `take` that decodes each manifest into a struct manifest. */
+int registry_file_take_manifest(void *manifest, struct bytes piece);
 
 #endif

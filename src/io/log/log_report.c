@@ -54,21 +54,6 @@ void log_report_lost_events(size_t count)
     }
 }
 
-void log_report_lost_journal(struct log *log)
-{
-    struct log_stat stat;
-
-    log_stat(log, &stat);
-    if (stat.journal_lost) {
-        logger_line(LOGGER_LOG_JOURNAL,
-                    "reason=\"the node did not stop cleanly, and the file "
-                    "'journal' in data_dir is missing, truncated or newer than "
-                    "data.mdb\" "
-                    "action=\"the node starts; the events of its last seconds "
-                    "may be lost unless another node has them\"");
-    }
-}
-
 void log_report_kept_journal(const struct why *why)
 {
     logger_line(LOGGER_LOG_JOURNAL,

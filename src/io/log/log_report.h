@@ -15,9 +15,6 @@ void log_report_state(struct log *log,
 /* Report `count` acknowledged events that the log refused, if there are any. */
 void log_report_lost_events(size_t count);
 
-/* Warn if the log was opened without its journal. */
-void log_report_lost_journal(struct log *log);
-
 /* Warn that log_finish() has failed. */
 void log_report_kept_journal(const struct why *why);
 

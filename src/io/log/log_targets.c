@@ -5,6 +5,7 @@
 #include "src/io/log/log_locate.h"
 #include "src/io/os/clock.h"
 #include "storage/index/index_window.h"
+#include "storage/upkeep/log_scrub.h"
 
 #include <stdlib.h>
 
@@ -18,6 +19,7 @@ struct targets {
     struct log_stat stat;
     struct map patterns;
     size_t search_count;
+    uint64_t next_place;
 };
 
 /* False: the name may cover a record that it has not marked. */
@@ -106,4 +108,47 @@ bool log_targets_erase_copies(struct erasure_copies *c, struct buffer *names)
     }
     buffer_clear(names);
     return added;
+}
+
+static bool is_erased(void *context, const struct record *r)
+{
+    const struct targets *t = context;
+    const struct erasure_event event = {
+        r->channel, r->origin, r->sequence, record_key_digest(r), r->time_ms};
+
+    return !r->gone && r->blank == EVENT_NOT_BLANK &&
+           erasure_table_covers_ever(t->table, &event);
+}
+
+static bool mark_erased(uint64_t place, const struct record *r, void *context)
+{
+    struct targets *t = context;
+
+    if (is_erased(t, r)) {
+        index_window_mark(log_index(t->log), INDEX_TO_ERASE, place);
+    }
+    t->next_place = place + 1;
+    return true;
+}
+
+int log_targets_erase_archived(struct log *log,
+                               const struct erasure_table *table,
+                               struct why *why)
+{
+    struct targets t = {.log = log, .table = table, .next_place = 1};
+    struct log_scrub pass = {.task = INDEX_TO_ERASE,
+                             .is_erased = is_erased,
+                             .context = &t,
+                             .until = UINT64_MAX};
+    uint64_t from = 0;
+    int rc = 0;
+
+    while (rc == 0 && table->archive != NULL && from < t.next_place) {
+        from = t.next_place;
+        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, mark_erased, &t, why);
+    }
+    while (rc == 0 && pass.from != UINT64_MAX) {
+        rc = log_scrub_step(log, &pass, why);
+    }
+    return rc;
 }

@@ -20,4 +20,11 @@ void log_targets_mark(struct log *log,
  */
 bool log_targets_erase_copies(struct erasure_copies *c, struct buffer *names);
 
+/* Blank what the archived erasures cover, in a log that may be older than the
+ * archive and has no readers yet. It reads every record. Errors as
+ * log_append(). */
+int log_targets_erase_archived(struct log *log,
+                               const struct erasure_table *table,
+                               struct why *why);
+
 #endif

@@ -4,7 +4,6 @@
 
 #include "base/alloc.h"
 #include "src/io/log/log_commit.h"
-#include "src/io/log/log_report.h"
 #include "src/io/log/log_turn.h"
 #include "src/io/os/machine.h"
 
@@ -32,7 +31,6 @@ struct log_thread *log_thread_new(const struct log_thread_options *options)
             log_scrubber_new(&(struct log_scrubber_options){
                 .log = options->log, .metrics = options->metrics});
     }
-    log_report_lost_journal(options->log);
     log_inbox_init(&t->inbox);
     t->trimmer = (struct log_trimmer){.log = options->log,
                                       .inbox = &t->inbox,

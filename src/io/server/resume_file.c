@@ -10,7 +10,6 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#define NAME "resume"
 #define SLACK_BYTES ((size_t)1 << 20)
 
 static int take(void *store, struct bytes piece)
@@ -21,30 +20,28 @@ static int take(void *store, struct bytes piece)
 int resume_file_open(struct resume_file *f,
                      const char *data_dir,
                      struct resume_store *store,
+                     struct manifest *manifest,
                      struct why *why)
 {
     uint64_t format;
     int rc;
 
-    *f = (struct resume_file){.store = store};
-    rc = file_join(data_dir, NAME, f->path, why);
+    *f = (struct resume_file){.store = store, .manifest = manifest};
+    rc = file_join(data_dir, RESUME_FILE_NAME, f->path, why);
     if (rc == 0 && file_exists(f->path)) {
-        rc = registry_file_read(
-            f->path,
-            "which holds the positions of resumable subscriptions, is "
-            "damaged: move it away; a cluster node then gets the positions "
-            "from its peers, and on a single node those subscriptions "
-            "start with new events",
-            take,
-            store,
-            why);
+        rc = registry_file_read(f->path,
+                                "the resume state, is damaged; move it away",
+                                take,
+                                store,
+                                why);
     }
     format = resume_format_loaded(store);
     f->had_version = format > 0;
     if (rc == 0 && format > RESUME_FORMAT) {
         rc = file_too_new(why, f->path);
     }
-    return rc != 0 ? rc : file_remove_temporaries(data_dir, NAME, why);
+    return rc != 0 ? rc
+                   : file_remove_temporaries(data_dir, RESUME_FILE_NAME, why);
 }
 
 static int write_pieces(void *file, int fd)
@@ -57,6 +54,9 @@ static int write_pieces(void *file, int fd)
     for (bool more = true; more; buffer_clear(&out)) {
         more = resume_format_next(f->store, &piece);
         registry_file_frame(&out, buffer_view(&piece));
+        if (!more) {
+            registry_file_frame_manifest(&out, f->manifest, MANIFEST_RESUME);
+        }
         if (file_write_fd(fd, buffer_view(&out)) != 0) {
             return -1;
         }
@@ -88,6 +88,7 @@ int resume_file_save(struct resume_file *f, struct why *why)
         f->first_bytes = f->bytes;
     }
     if (rc == 0) {
+        f->manifest->writes[MANIFEST_RESUME]++;
         resume_format_saved(f->store);
     }
     return rc;

@@ -7,10 +7,14 @@
 
 #include "cluster/resume/resume_store.h"
 #include "src/io/os/file.h"
+#include "storage/manifest.h"
+
+#define RESUME_FILE_NAME "resume" /* in the data directory */
 
 struct resume_file {
     char path[FILE_PATH_BYTES_MAX];
     struct resume_store *store;
+    struct manifest *manifest;
     size_t bytes;
     size_t first_bytes; /* when it was written anew */
     bool closing;       /* the next start is faster if it is written anew */
@@ -21,6 +25,7 @@ struct resume_file {
 int resume_file_open(struct resume_file *f,
                      const char *data_dir,
                      struct resume_store *store,
+                     struct manifest *manifest,
                      struct why *why);
 
 /* Write and sync what has changed. Fails as file_write(). */

@@ -412,6 +412,7 @@ static void take_apart(struct server *server)
     backend_loop_stop(server->threads.backends);
     cluster_loop_free(server->threads.cluster);
     server->common.shared.cluster = NULL;
+    server_shared_touch(&server->common.shared);
     server_ports_close(&server->ports);
     server_shards_free(&server->shards);
     survey_runner_done(&server->surveys);
@@ -423,7 +424,7 @@ static int run(struct server *server)
     int rc = prepare(server);
 
     if (rc == 0) {
-        server_shared_save(&server->common.shared); /* what the file has said */
+        server_shared_begin(&server->common.shared);
         start(server);
         uv_run(&server->uv, UV_RUN_DEFAULT);
         rc = server->rc;

@@ -10,6 +10,7 @@
 #include "src/io/cluster/cluster_table.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_sources.h"
+#include "src/io/log/log_targets.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
@@ -111,6 +112,21 @@ static void tell_opened(struct log *log)
     }
 }
 
+static void on_fault(const char *name, const char *fault)
+{
+    logger_line(strcmp(name, "journal") == 0 ? LOGGER_LOG_JOURNAL
+                                             : LOGGER_LOG_INCOMPLETE,
+                "reason=\"the file '%s' in data_dir %s\" action=\"the node "
+                "starts; what it lacks is lost unless a peer has it\"",
+                name,
+                fault);
+}
+
+static int on_found(struct log *log, void *dir, struct why *why)
+{
+    return data_dir_check(dir, log, why);
+}
+
 static int open_log(struct server_common *c, struct why *why)
 {
     struct log_options options = c->options->log;
@@ -122,7 +138,14 @@ static int open_log(struct server_common *c, struct why *why)
     options.on_progress = on_progress;
     options.on_migration = on_migration;
     options.on_detach = on_detach;
+    options.on_found = on_found;
+    options.context = &c->shared.dir;
+    c->shared.dir = (struct data_dir){
+        .path = options.dir,
+        .use = c->options->cluster != NULL ? DATA_DIR_MEMBER : DATA_DIR_NODE,
+        .warn = on_fault};
     rc = log_open(&c->log, &options, why);
+    c->shared.log = c->log;
     if (rc == 0) {
         log_seek_vector(c->log, &c->inherited);
         tell_opened(c->log);
@@ -280,6 +303,10 @@ static int open_catalog(struct server_common *c, struct why *why)
     rc = shortened > 0 ? log_scrubber_configure(c->scrubber, previous, why) : 0;
     config_snapshot_unref(previous);
     rc = rc != 0 ? rc : log_scrubber_configure(c->scrubber, c->config, why);
+    if (rc == 0 && !c->shared.dir.archive_is_applied) {
+        rc = log_targets_erase_archived(
+            c->log, log_scrubber_erasures(c->scrubber), why);
+    }
     return rc != 0 ? rc : log_window_expire(c->log, now.wall_ms, why);
 }
 
@@ -305,7 +332,8 @@ static int open_shared(struct server_common *c, struct why *why)
             &(struct rollout_directory){
                 .node = c->node,
                 .resumes_had_version = c->shared.resumes_file.had_version,
-                .had_events = stat.last_place > 0,
+                .had_events = stat.last_place > 0 &&
+                              c->shared.dir.manifest.writes[MANIFEST_LOG] == 0,
                 .had_members = file_exists(members),
                 .log_is_raised = log_is_raised(c->log)});
         c->formats = rollout_formats(c->shared.registry);

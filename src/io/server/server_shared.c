@@ -18,6 +18,7 @@
 #include <sodium.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #define AGAIN_MS 2000
 
@@ -102,18 +103,13 @@ static int open_archive(struct server_shared *s,
         .dir = options->log.dir,
         .name = ERASURE_ARCHIVE_NAME,
         .describe = erasure_archive_describe,
-        .on_failed_read = on_archive_failure};
+        .on_failed_read = on_archive_failure,
+        .manifest = &s->dir.manifest};
     struct archive *items;
     int rc = archive_file_open(&file, &items, why);
 
     if (rc != 0) {
-        return rc != RC_IO
-                   ? rc
-                   : why_wrap(
-                         why,
-                         rc,
-                         "the list of erasures is unreadable (if you move the "
-                         "file away, the node fetches it from its peers)");
+        return rc;
     }
     erasure_archive_attach(s->registry, items, &s->archive);
     erasure_archive_limit(
@@ -152,17 +148,22 @@ int server_shared_open(struct server_shared *s,
     s->progress = progress;
     s->config = config;
     s->options = options;
+    s->dir.manifest.node = node;
     rc = open_archive(s, options, why);
     if (rc == 0) {
         rc = registry_file_open(&s->file, data_dir, s->registry, why);
     }
+    s->file.manifest = &s->dir.manifest;
     s->sweep.in_file = s->file.edition > 0;
     if (rc == 0) {
         rc = file_remove_temporaries(data_dir, REGISTRY_FILE_NAME, why);
     }
-    return rc != 0
-               ? rc
-               : resume_file_open(&s->resumes_file, data_dir, s->resumes, why);
+    return rc != 0 ? rc
+                   : resume_file_open(&s->resumes_file,
+                                      data_dir,
+                                      s->resumes,
+                                      &s->dir.manifest,
+                                      why);
 }
 
 void server_shared_close(struct server_shared *s)
@@ -203,6 +204,54 @@ void server_shared_unwatch(struct server_shared *s)
     uv_close((uv_handle_t *)&s->again, NULL);
     uv_close((uv_handle_t *)&s->retire_timer, NULL);
     uv_close((uv_handle_t *)&s->resumes_timer, NULL);
+}
+
+/* After a failure, the earlier count is still true. */
+static void count_log_writes(struct server_shared *s)
+{
+    struct manifest stored;
+
+    if (log_manifest_read(s->log, &stored, NULL) == 0) {
+        s->dir.manifest.writes[MANIFEST_LOG] = stored.writes[MANIFEST_LOG];
+    }
+}
+
+void server_shared_touch(struct server_shared *s)
+{
+    struct why why;
+
+    count_log_writes(s);
+    s->file.touch = true;
+    if (registry_file_save(&s->file, &why) != 0) {
+        logger_flood(LOGGER_FLOOD_REGISTRY, 1, "reason=\"%s\"", why.text);
+    }
+}
+
+/* The log comes after the others, because only its old manifest shows that the
+ * files of a restored directory belong together. On a full disk it keeps that
+ * manifest until the next start. */
+void server_shared_begin(struct server_shared *s)
+{
+    struct archive *archive = s->archive.items;
+    char accept[FILE_PATH_BYTES_MAX];
+    struct why why;
+    int rc = file_join(s->dir.path, DATA_DIR_ACCEPT_NAME, accept, &why);
+
+    s->file.touch = true;
+    server_shared_save(s);
+    rc = rc != 0 ? rc : registry_file_save(&s->file, &why);
+    rc = rc != 0 ? rc : archive->add(archive, bytes_of(NULL, 0), &why);
+    if (rc == 0 && file_exists(s->resumes_file.path)) {
+        rc = resume_file_save(&s->resumes_file, &why);
+    }
+    rc = rc != 0 ? rc : log_manifest_attach(s->log, &s->dir.manifest, &why);
+    if (rc == 0 && file_exists(accept) && unlink(accept) != 0) {
+        rc = file_failed(&why, "remove", accept);
+    }
+    if (rc != 0) {
+        logger_flood(LOGGER_FLOOD_REGISTRY, 1, "reason=\"%s\"", why.text);
+    }
+    server_shared_touch(s);
 }
 
 static void on_again(uv_timer_t *timer)
@@ -271,6 +320,7 @@ static void on_retire(uv_timer_t *timer)
     if (now.mono_ms >= s->retire.review_ms) {
         s->retire.spare_bytes = spare_bytes(s);
     }
+    count_log_writes(s);
     if (erasure_retire_step(&s->retire, *s->config, now, &wait_ms, &why) != 0) {
         on_archive_failure(why.text);
     }
@@ -283,6 +333,7 @@ void server_shared_save(struct server_shared *s)
 
     atomic_store(&s->told, false);
     metrics_set(s->metrics, file_since_ms, clock_now().mono_ms);
+    count_log_writes(s);
     save_registry(s);
     if (s->file.edition != before && s->cluster != NULL) {
         cluster_loop_wake(s->cluster); /* a peer may await the confirmation */

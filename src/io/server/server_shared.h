@@ -8,6 +8,7 @@
 #include "base/why.h"
 #include "src/io/cluster/registry_file.h"
 #include "src/io/os/mailbox.h"
+#include "src/io/server/data_dir.h"
 #include "src/io/server/resume_file.h"
 #include "src/node/common/metrics.h"
 #include "src/node/erasure/erasure_archive.h"
@@ -29,6 +30,10 @@ struct server_lock {
 };
 
 struct server_shared {
+    /* The caller sets these two before server_shared_open(). */
+    struct data_dir dir;
+    struct log *log;
+
     struct registry *registry;
     struct roster *roster;
     struct resume_store *resumes;
@@ -74,6 +79,12 @@ void server_shared_watch(struct server_shared *s,
                          struct mailbox *server,
                          struct metrics *metrics);
 void server_shared_unwatch(struct server_shared *s);
+
+/* Give every file the current manifest, before the log thread starts. */
+void server_shared_begin(struct server_shared *s);
+
+/* Record the log's last write in the registry, also without other changes. */
+void server_shared_touch(struct server_shared *s);
 
 /* What fails is logged, and tried again. */
 void server_shared_save(struct server_shared *s);

@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Erasures by a key that has only the admin permission, and their effect."""
 import functools
+import json
 import secrets
 
 from lib import tap
+
+PADDING = [f"{8 * n:016x}" for n in range(1, 1501)]
+PER_MB = 87
 
 
 @functools.cache
@@ -46,6 +50,23 @@ def listed(node):
         page = ask(node, "GET", f"/erasures?next={page['next']}").json()
         found += page["erasures"]
     return found
+
+
+def fill(node, megabytes):
+    """Apply large erasures of another channel, and return their IDs."""
+    model = {**ask(node, "GET", "/erasures").json()["erasures"][0],
+             "channel": "/default/padding", "identifiers": [], "nodes": PADDING}
+    ids = [secrets.token_hex(8) for _ in range(megabytes * PER_MB)]
+    for one in ids:
+        tap.equal(ask(node, "POST", "/erasures",
+                      json.dumps({**model, "id": one}).encode()).status, 200)
+    return ids
+
+
+def await_archive(node):
+    tap.until(lambda: node.metric("registry_bytes") < 1100000,
+              "the erasures have left the registry")
+    tap.true((node.data / "erasures.mdb").exists(), "there is an archive")
 
 
 def marker():

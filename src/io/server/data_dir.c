@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A node may reach none of its peers. So they are trusted with a repair only if
+ * the node accepts no revoked key and serves no erased event without it. */
+#include "src/io/server/data_dir.h"
+
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "src/io/cluster/cluster_table.h"
+#include "src/io/cluster/registry_file.h"
+#include "src/io/server/resume_file.h"
+#include "src/node/erasure/erasure_archive.h"
+#include "storage/archive/archive_file.h"
+
+#include <sys/stat.h>
+
+#define JOURNAL MANIFEST_FILES /* which has no manifest */
+#define LMDB_HEAD_BYTES 8192   /* LMDB takes a shorter file for new */
+
+#define FOREIGN "belongs to another node than data.mdb"
+#define REPLACE "; put the right file back, or move the bad one away"
+
+static const struct {
+    const char *name;
+    const char *content;
+} files[] = {
+    [MANIFEST_LOG] = {"data.mdb", "events"},
+    [MANIFEST_REGISTRY] = {REGISTRY_FILE_NAME,
+                           "revocations, erasures, APIs and sinks"},
+    [MANIFEST_ARCHIVE] = {ERASURE_ARCHIVE_NAME, "erasures"},
+    [MANIFEST_RESUME] = {RESUME_FILE_NAME, "positions of subscriptions"},
+    [JOURNAL] = {"journal", "events"},
+};
+
+bool data_dir_has(const struct data_dir *d, const char *name)
+{
+    char path[FILE_PATH_BYTES_MAX];
+
+    return file_join(d->path, name, path, NULL) == 0 && file_exists(path);
+}
+
+static void count_member(void *count, const struct gossip_member *m)
+{
+    (void)m;
+    ++*(size_t *)count;
+}
+
+static bool has_peers(const struct data_dir *d)
+{
+    CLEANUP(buffer_done) struct buffer table = {.cap = CLUSTER_TABLE_BYTES_MAX};
+    char path[FILE_PATH_BYTES_MAX];
+    size_t count = 0;
+
+    return d->use == DATA_DIR_MEMBER &&
+           file_join(d->path, CLUSTER_TABLE_FILE, path, NULL) == 0 &&
+           cluster_table_read(path, &table, NULL) == 0 &&
+           gossip_table_read(buffer_view(&table), count_member, &count) == 0 &&
+           count > 1;
+}
+
+static int report(const struct data_dir *d,
+                  size_t file,
+                  const char *fault,
+                  bool repairable,
+                  struct why *why)
+{
+    if ((repairable && has_peers(d)) || d->use == DATA_DIR_INSPECT ||
+        (d->use == DATA_DIR_BACKUP && file == JOURNAL) ||
+        (d->use != DATA_DIR_CHECK && data_dir_has(d, DATA_DIR_ACCEPT_NAME))) {
+        d->warn(files[file].name, fault);
+        return 0;
+    }
+    return why_set(why,
+                   RC_CORRUPT,
+                   "'%s/%s' %s; put the right file back, restore a backup, or "
+                   "give a cluster node an empty directory. To continue "
+                   "without the lost %s, create the file '%s' beside it",
+                   d->path,
+                   files[file].name,
+                   fault,
+                   files[file].content,
+                   DATA_DIR_ACCEPT_NAME);
+}
+
+static int read_archive(const struct data_dir *d,
+                        struct manifest *ret,
+                        struct why *why)
+{
+    const struct archive_file_options options = {.dir = d->path,
+                                                 .name = ERASURE_ARCHIVE_NAME,
+                                                 .read_only = true,
+                                                 .describe =
+                                                     erasure_archive_describe,
+                                                 .found = ret};
+    struct archive *a = NULL;
+    int rc = archive_file_open(&options, &a, why);
+
+    archive_file_close(a);
+    return rc;
+}
+
+static int read_manifest(const struct data_dir *d,
+                         struct log *log,
+                         size_t file,
+                         struct manifest *ret,
+                         struct why *why)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    int rc = file_join(d->path, files[file].name, path, why);
+    struct why damaged;
+    struct stat found;
+
+    why_set(&damaged,
+            RC_CORRUPT,
+            "which stores %s, is damaged" REPLACE,
+            files[file].content);
+    if (file == MANIFEST_LOG) {
+        return log != NULL ? log_manifest_read(log, ret, why) : 0;
+    }
+    if (rc != 0 || !file_exists(path)) {
+        return rc;
+    }
+    if (file != MANIFEST_ARCHIVE) {
+        return registry_file_read(
+            path, damaged.text, registry_file_take_manifest, ret, why);
+    }
+    return stat(path, &found) == 0 && found.st_size <= LMDB_HEAD_BYTES
+               ? why_set(why, RC_CORRUPT, "'%s', %s", path, damaged.text)
+               : read_archive(d, ret, why);
+}
+
+/* A new log beside the files of an old one would hide the loss. */
+static int check_unused(const struct data_dir *d, struct why *why)
+{
+    for (size_t i = MANIFEST_LOG + 1; i <= JOURNAL; i++) {
+        if (data_dir_has(d, files[i].name)) {
+            return report(d, MANIFEST_LOG, "is missing or empty", false, why);
+        }
+    }
+    return 0;
+}
+
+static int check_file(struct data_dir *d,
+                      struct log *log,
+                      const struct manifest all[MANIFEST_FILES],
+                      size_t file,
+                      struct why *why)
+{
+    uint64_t copied_from = all[MANIFEST_LOG].node;
+    struct manifest own = all[file];
+    uint64_t needed = file == MANIFEST_REGISTRY && copied_from != 0;
+    int rc = 0;
+
+    if (own.node != 0 && own.node != copied_from &&
+        own.node != d->manifest.node) {
+        /* A new log may inherit the files of a lost one. */
+        return copied_from == 0 ? report(d, file, FOREIGN, false, why)
+                                : why_set(why,
+                                          RC_CORRUPT,
+                                          "'%s/%s' " FOREIGN REPLACE,
+                                          d->path,
+                                          files[file].name);
+    }
+    for (size_t i = 0; i < MANIFEST_FILES; i++) {
+        if (all[i].node == d->manifest.node && !d->is_backup) {
+            needed = larger(needed, all[i].writes[file]);
+        }
+    }
+    if (own.writes[file] < needed) { /* a node may have written it meanwhile */
+        rc = read_manifest(d, log, file, &own, why);
+    }
+    if (rc != 0 || own.writes[file] >= needed) {
+        return rc;
+    }
+    d->log_is_older |= file == MANIFEST_LOG;
+    return report(d,
+                  file,
+                  data_dir_has(d, files[file].name)
+                      ? "is truncated or older than the other files"
+                      : "is missing",
+                  file == MANIFEST_ARCHIVE ? !d->log_is_older
+                                           : file != MANIFEST_REGISTRY,
+                  why);
+}
+
+int data_dir_check(struct data_dir *d, struct log *log, struct why *why)
+{
+    size_t count = d->use == DATA_DIR_BACKUP ? MANIFEST_RESUME : MANIFEST_FILES;
+    struct manifest all[MANIFEST_FILES] = {0};
+    struct log_stat stat;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < count; i++) {
+        rc = read_manifest(d, log, i, &all[i], why);
+        d->manifest.writes[i] = all[i].writes[i];
+    }
+    if (rc != 0 || log == NULL) {
+        return rc != 0 ? rc : check_unused(d, why);
+    }
+    log_stat(log, &stat);
+    d->manifest.node = stat.origin;
+    for (size_t i = 0; rc == 0 && i < count; i++) {
+        rc = check_file(d, log, all, i, why);
+    }
+    d->archive_is_applied = !d->log_is_older &&
+                            all[MANIFEST_LOG].node == stat.origin &&
+                            all[MANIFEST_ARCHIVE].node == stat.origin;
+    return rc != 0 || !stat.journal_lost
+               ? rc
+               : report(d,
+                        JOURNAL,
+                        "is damaged, old, another node's, missing, truncated "
+                        "or newer than data.mdb",
+                        true,
+                        why);
+}
