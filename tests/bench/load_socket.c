@@ -70,7 +70,8 @@ static void begin_tls(struct load_client *c)
         check(l->tls_context != NULL);
         /* The system's configuration may prefer a much slower group than
          * browsers use, and that would hide all other costs. */
-        check(SSL_CTX_set1_groups_list(l->tls_context, "X25519:P-256") == 1);
+        check(SSL_CTX_set1_groups_list(l->tls_context,
+                                       (char[]){"X25519:P-256"}) == 1);
         /* Chrome's first choice; OpenSSL's is AES-256. */
         check(SSL_CTX_set_ciphersuites(l->tls_context,
                                        "TLS_AES_128_GCM_SHA256") == 1);
