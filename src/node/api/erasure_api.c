@@ -212,7 +212,7 @@ static bool has_later_epoch(const struct shard *shard, struct bytes bounds)
     return later;
 }
 
-/* `text` is the erasure as erasure_text.h has it, from `latest_ms` at most. */
+/* `text` is as in erasure_text.h. A new erasure is from `latest_ms` at most. */
 static enum problem store(struct client *client,
                           const struct grant *grant,
                           struct bytes text,
@@ -222,13 +222,17 @@ static enum problem store(struct client *client,
     const struct shard *shard = client->shard;
     CLEANUP(buffer_done) struct buffer room = {0};
     CLEANUP(buffer_done) struct buffer bounds = {.cap = PAGE_BYTES};
+    CLEANUP(buffer_done) struct buffer old = {.cap = PAGE_BYTES};
     struct problem_words words = {0};
     enum problem problem = PROBLEM_NONE;
     struct erasure e = {0};
     const char *member =
         survey_is_object(text) ? erasure_text_read(text, &room, &e) : "id";
 
-    member = member == NULL && e.time_ms > latest_ms ? "time" : member;
+    if (member == NULL && e.time_ms > latest_ms &&
+        e.time_ms != erasure_store_find(shard, e.id, &old).time_ms) {
+        member = "time";
+    }
     if (member != NULL) {
         (void)snprintf(words.message,
                        sizeof(words.message),

@@ -146,6 +146,35 @@ static void pass_gate(struct commit *c,
     c->gates_used |= gate_waits(gate);
 }
 
+/* An erasure covers a node that did not respond up to a time, which this clock
+ * may not have reached. Bisection finds the last covered sequence, so events
+ * are dated no further ahead than their own channel requires. */
+static void skip_erased(struct commit *c, size_t kind, uint64_t wall_ms)
+{
+    struct sequencer *s = &c->sequencers[kind];
+
+    list_each(node, &c->publishes[kind])
+    {
+        const struct publish *p = list_entry(node, struct publish, node);
+        uint64_t end = EVENT_ENGINE_BIT / 2; /* leaves room for later events */
+        uint64_t low = event_sequence_next(s->last_given, wall_ms);
+        struct erasure_event e = {.origin = s->origin, .sequence = low};
+
+        for (size_t i = 0; i < p->count; i++) {
+            e.channel = p->items[i].event != NULL ? p->items[i].event->channel
+                                                  : e.channel;
+        }
+        for (; low < end; e.sequence = low + (end - low) / 2) {
+            if (erasure_table_covers_ever(c->options.erasures, &e)) {
+                s->last_given = e.sequence;
+                low = e.sequence + 1;
+            } else {
+                end = e.sequence;
+            }
+        }
+    }
+}
+
 static void take_own(struct commit_turn *turn, struct moment now, size_t kind)
 {
     struct commit *c = turn->commit;
@@ -162,6 +191,9 @@ static void take_own(struct commit_turn *turn, struct moment now, size_t kind)
     /* A node that was set back first stores what it gets back from a peer. */
     if (vector_knows(&turn->taken, sequencer->origin)) {
         return;
+    }
+    if (erasure_table_may_cover(c->options.erasures, now.wall_ms << 16)) {
+        skip_erased(c, kind, now.wall_ms);
     }
     turn->own[kind] = batch_new(c->options.intake, c->options.shard_count);
     turn->own[kind]->origin = sequencer->origin;
