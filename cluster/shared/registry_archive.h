@@ -21,6 +21,7 @@
 
 struct registry_archive {
     struct archive *items;
+    uint64_t inherited_ms;      /* no item of an earlier process is later */
     _Atomic uint64_t bytes_max; /* for those who add entries */
 
     /* Whether the archive has this entry, which the registry then refuses. It

@@ -206,6 +206,70 @@ TAP_CASE(an_erasure_stays_until_it_is_applied_and_the_upgrade_is_final)
     tap_equal(apply(&n), 1);
 }
 
+/* As in a new process, the archive's items count as inherited. */
+static void reopen(struct node *n)
+{
+    erasure_archive_attach(n->registry, n->archive.items, &n->archive);
+}
+
+static bool is_shared(struct node *n, uint64_t id)
+{
+    return registry_get(n->registry, erasure_key(id, false).text, NULL) != 0;
+}
+
+/* Returns how many of the first IDs had room. */
+static uint64_t recall(struct node *n, uint64_t count)
+{
+    uint64_t id = 0;
+
+    while (id < count && erasure_table_recall(n->table, n->registry, id, 1)) {
+        id++;
+    }
+    return id;
+}
+
+TAP_CASE(a_process_applies_an_inherited_erasure_once_more_within_its_memory)
+{
+    CLEANUP(node_done) struct node n;
+    const uint64_t count = 300;
+
+    node_init(&n);
+    n.now.wall_ms = 5;
+    put_large(&n, 0, count);
+    tap_equal(apply(&n), 0);
+    tap_equal(recall(&n, count + 1), count + 1);
+    tap_equal(run(&n), 0);
+    reopen(&n);
+    tap_equal(recall(&n, 2), 2);
+    tap_equal(run(&n), 2);
+    tap_check(erasure_table_find(n.table, 1)->edition > n.progress.wiped);
+    tap_check(!is_shared(&n, 1));
+    tap_equal(apply(&n), 0);
+    tap_check(recall(&n, count) < count);
+    tap_equal(apply(&n), 0);
+    tap_equal(recall(&n, count), count);
+    tap_check(run(&n) > 0 && apply(&n) == 0);
+    tap_equal(recall(&n, count), count);
+    tap_equal(run(&n), 0);
+}
+
+TAP_CASE(an_archived_erasure_is_shared_once_while_a_member_reads_no_archive)
+{
+    CLEANUP(node_done) struct node n;
+    uint64_t edition;
+
+    node_init(&n);
+    n.now.wall_ms = 5;
+    put_large(&n, 0, ROUND);
+    tap_equal(apply(&n), 0);
+    rollout_note_silent(n.registry, 1, FAR, RELEASE_0_17);
+    tap_equal(recall(&n, 1), 1);
+    tap_check(apply(&n) == 1 && is_shared(&n, 0));
+    edition = registry_edition(n.registry);
+    tap_equal(recall(&n, 1), 1);
+    tap_equal(registry_edition(n.registry), edition);
+}
+
 /* Returns the origin of its only partition. */
 static uint64_t put_history(struct node *n, uint64_t generation, bool latest)
 {

@@ -114,8 +114,8 @@ static struct bytes prepare_status(void *context,
     return bytes_of(NULL, 0);
 }
 
-/* A round ends at the first erasure that is not complete. A node that restarts
- * or is overloaded is asked again in the next. */
+/* A round polls several incomplete erasures, so that they can share a scrub. A
+ * node that restarts or is overloaded is asked again in the next round. */
 static bool finish_status(void *context,
                           size_t index,
                           int status,
@@ -133,7 +133,7 @@ static bool finish_status(void *context,
     }
     if (!json_value_true(json_value_find(text, "complete"))) {
         note_pending(e, text);
-        return false;
+        return clock_now().mono_ms < e->round_end_ms;
     }
     if (e->cell == NULL) {
         e->cell = json_value_string(json_value_find(text, "cell"));
@@ -196,6 +196,7 @@ void erase_job_wait(struct erase_job *e, uint64_t timeout_s)
             return;
         }
         uv_sleep(first ? 0 : POLL_MS);
+        e->round_end_ms = clock_now().mono_ms + POLL_MS;
         buffer_clear(&e->pending);
         buffer_clear(&e->outage);
         endpoint_series_run(

@@ -23,6 +23,7 @@ struct erase_job {
     size_t count;
     size_t stored;
     size_t not_found;      /* identifiers */
+    uint64_t round_end_ms; /* from then on, an incomplete erasure ends it */
     struct buffer pending; /* a line of JSON for each node */
     struct buffer outage;  /* why the last poll had no result */
     char *warning;         /* the first */

@@ -144,6 +144,7 @@ void erasure_archive_attach(struct registry *r,
                             struct registry_archive *ret)
 {
     *ret = (struct registry_archive){.items = items,
+                                     .inherited_ms = items->newest_ms,
                                      .bytes_max = LIMIT_BYTES_MIN,
                                      .has = has,
                                      .needed_from_ms = needed_from_ms,

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "src/node/config/rollout.h"
 #include "src/node/erasure/erasure_archive.h"
 
 #include <stdlib.h>
@@ -31,6 +32,7 @@ struct erasure_table *erasure_table_new(uint64_t seed)
 
     map_init(&t->entries, seed);
     map_init(&t->rows, seed);
+    map_init(&t->recalled, seed);
     list_init(&t->arrivals);
     return t;
 }
@@ -58,9 +60,17 @@ static void remove_entry(struct map_node *node, void *context)
     free(e);
 }
 
+static void remove_id(struct map_node *node, void *map)
+{
+    map_remove(map, node);
+    free(node);
+}
+
 void erasure_table_free(struct erasure_table *t)
 {
     if (t != NULL) {
+        map_each(&t->recalled, remove_id, &t->recalled);
+        map_done(&t->recalled);
         map_each(&t->entries, remove_entry, t);
         map_done(&t->entries);
         map_done(&t->rows);
@@ -323,6 +333,43 @@ struct erasure erasure_table_get(const struct erasure_table *t,
         e = erasure_archive_find(t->archive, id, room);
     }
     return entry != NULL && e.nodes.len == 0 ? entry->erasure : e;
+}
+
+bool erasure_table_recall(struct erasure_table *t,
+                          struct registry *r,
+                          uint64_t id,
+                          uint64_t wall_ms)
+{
+    CLEANUP(buffer_done) struct buffer item = {.cap = ARCHIVE_ITEM_BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer change = {.cap = SIZE_MAX / 4};
+    const struct bytes key = bytes_of(&id, sizeof(id));
+    const struct erasure_entry *entry = erasure_table_find(t, id);
+    const struct erasure e = erasure_table_get(t, id, &item);
+    bool archived = entry != NULL ? erasure_replaces(&e, &entry->erasure)
+                                  : e.pattern.len > 0;
+    bool shares =
+        rollout_formats(r) < RELEASE_0_18 && t->bytes < ERASURE_TABLE_BYTES_MAX;
+    bool inherited = e.pattern.len > 0 && t->archive != NULL &&
+                     e.time_ms <= registry_archive_of(r)->inherited_ms &&
+                     map_find(&t->recalled, key) == NULL;
+
+    if (archived && (shares || inherited) &&
+        t->fetched_bytes < REGISTRY_ARCHIVE_FETCHED_BYTES_MAX) {
+        buffer_blob(&change, bytes_text(erasure_key(id, !shares).text));
+        buffer_blob(&change, bytes_from(buffer_view(&item), sizeof(id)));
+        /* A less exact form must not replace the one that a peer has. */
+        registry_put_all(
+            r, wall_ms, buffer_view(&change), e.foreign || e.nodes.len == 0);
+        erasure_table_follow(t, r);
+        archived = erasure_table_find(t, id) == NULL;
+    }
+    if (inherited && !archived) {
+        if (t->recalled.count == ERASURE_TABLE_RECALLED_MAX) {
+            map_each(&t->recalled, remove_id, &t->recalled);
+        }
+        (void)map_add(&t->recalled, sizeof(struct map_node), key);
+    }
+    return !(inherited && archived);
 }
 
 const struct erasure_entry *erasure_table_find(const struct erasure_table *t,

@@ -20,6 +20,7 @@
 #define ERASURE_TABLE_BYTES_MAX ((size_t)16 << 20)
 #define ERASURE_TABLE_USERS_BYTES_MAX ((size_t)24 << 20)
 #define ERASURE_TABLE_ADMINS_BYTES_MAX ((size_t)48 << 20)
+#define ERASURE_TABLE_RECALLED_MAX 262144 /* IDs, which take 16 MB */
 
 struct archive;
 
@@ -50,6 +51,7 @@ struct erasure_table {
     struct map entries;
     struct list arrivals; /* of the entries, newest first */
     struct map rows;      /* by pattern, and by name */
+    struct map recalled;  /* IDs, for erasure_table_recall() */
     size_t named_count;   /* entries with names */
     size_t bytes;
     uint64_t
@@ -151,6 +153,15 @@ void erasure_table_search(const struct erasure_table *t,
 struct erasure erasure_table_get(const struct erasure_table *t,
                                  uint64_t id,
                                  struct buffer *room);
+
+/* Return an archived erasure to the registry if a log may still have its
+ * events. An earlier process may have applied it to another copy of the log, so
+ * each process applies it once more. While a member may run 0.17.0, which reads
+ * no archive, the links carry it too. False: this node must try again. */
+bool erasure_table_recall(struct erasure_table *t,
+                          struct registry *r,
+                          uint64_t id,
+                          uint64_t wall_ms);
 
 /* NULL: there is none, or it is archived. */
 const struct erasure_entry *erasure_table_find(const struct erasure_table *t,

@@ -405,7 +405,9 @@ static bool step_status(struct shard *shard, struct survey_part *part)
 
     erasure_table_follow(o->erasures, o->registry);
     if (text_hex_u64(json_value_inside(json_value_find(part->question, "id")),
-                     &id)) {
+                     &id) &&
+        erasure_table_recall(
+            o->erasures, o->registry, id, shard->now.wall_ms)) {
         entry = erasure_table_find(o->erasures, id);
         e = erasure_table_get(o->erasures, id, &room);
     }
