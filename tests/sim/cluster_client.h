@@ -46,6 +46,7 @@ struct sim_subscription {
     unsigned refusals; /* of its cursor, one after the other */
     size_t cursor_len; /* 0: it has none yet */
     char cursor[CURSOR_TEXT_MAX];
+    bool behind; /* its last page had events */
 };
 
 /* One over HTTP that has no answer yet: a publish, or for a subscription. */

@@ -177,6 +177,18 @@ static void requests_publish(struct sim_client *c,
     buffer_done(&body);
 }
 
+/* After the faults, a client reads a backlog without pauses or long polls. At
+ * its usual pace, that could take longer than a run has to settle. */
+static bool hurries(const struct sim_client *c)
+{
+    bool behind = false;
+
+    for (size_t i = 0; i < CLIENT_SUBSCRIPTIONS; i++) {
+        behind |= c->subscriptions[i].behind;
+    }
+    return behind && c->all->calm;
+}
+
 static void ask_page(struct sim_client *c, struct sim_subscription *s)
 {
     struct buffer *out = &c->all->out;
@@ -188,7 +200,7 @@ static void ask_page(struct sim_client *c, struct sim_subscription *s)
                   "GET /event?channel=%s&limit=%zu&wait=%d",
                   s->view->pattern,
                   limit,
-                  below(c, 3) == 0);
+                  below(c, 3) == 0 && !hurries(c));
     buffer_text(out, s->cursor_len > 0 ? "&after=" : s->begin->query);
     buffer_append(out, bytes_of(s->cursor, s->cursor_len));
     print_reader_fields(c);
@@ -201,7 +213,7 @@ static void requests_step(struct sim_client *c)
         struct sim_subscription *s = &c->subscriptions[i];
 
         if (!s->asked && s->begin->view != VIEW_PLAIN &&
-            below(c, ASK_ONE_IN) == 0) {
+            (below(c, ASK_ONE_IN) == 0 || (s->behind && hurries(c)))) {
             ask_page(c, s);
         }
     }
@@ -234,6 +246,7 @@ static void take_page(struct sim_client *c,
 
     check(message_split(&body, "]", &events));
     message_read(body, &end);
+    s->behind = bytes_contain_text(events, "}");
     if (s->cursor_len > 0) {
         sim_client_subscribed(c, s, bytes_of(s->cursor, s->cursor_len));
     }
