@@ -11,7 +11,9 @@
 #include "tests/lib/log_child.h"
 #include "tests/lib/log_fixture.h"
 
+#include <limits.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 
@@ -355,11 +357,16 @@ TAP_CASE(a_renamed_log_is_another_node_with_the_same_events)
     fixture_close(log);
 }
 
-/* A restore opens every copy with the smallest budget. */
+/* A restore opens every copy with the smallest budget. Opening makes room if
+ * the file can grow, so here the disk has only a part of the reserve. */
 TAP_CASE(a_log_above_its_budget_and_without_free_pages_is_renamed)
 {
     struct log_options options = fixture_options(fixture_dir());
     struct log *log = fixture_open_with(&options);
+    struct rlimit before;
+    struct stat file;
+    char path[PATH_MAX];
+    int rc;
 
     for (uint64_t n = 1; log_grow_used(log) < LOG_MAP_BYTES(SIZE); n += 40) {
         fixture_append(log, n, 40, EVENT_BYTES);
@@ -367,8 +374,20 @@ TAP_CASE(a_log_above_its_budget_and_without_free_pages_is_renamed)
     log_close(log);
     tap_equal(log_compact(&(struct log_compact){.dir = options.dir}, NULL), 0);
     options.bytes_max = LOG_BYTES_MIN;
+    snprintf(path, sizeof(path), "%s/data.mdb", options.dir);
+    tap_equal(stat(path, &file), 0);
+    file.st_size += LOG_BYTES_MIN / 2;
+    tap_equal(truncate(path, file.st_size), 0);
+    signal(SIGXFSZ, SIG_IGN);
+    tap_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
+    tap_equal(
+        setrlimit(RLIMIT_FSIZE,
+                  &(struct rlimit){(rlim_t)file.st_size, before.rlim_max}),
+        0);
     log = fixture_open_with(&options);
-    tap_equal(log_copy_rename(log, OTHER, NULL), 0);
+    rc = log_copy_rename(log, OTHER, NULL);
+    tap_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
+    tap_equal(rc, 0);
     log_close(log);
 }
 
