@@ -301,6 +301,7 @@ UNIT_IO = \
 	%D%/unit/test_certificate \
 	%D%/unit/test_clock \
 	%D%/unit/test_cluster_issuers \
+	%D%/unit/test_cluster_log \
 	%D%/unit/test_cluster_loop \
 	%D%/unit/test_file \
 	%D%/unit/test_http_client \

@@ -401,6 +401,28 @@ void gone_table_name(const struct gone_table *t,
     }
 }
 
+bool gone_table_narrow(const struct gone_table *t,
+                       struct bytes names,
+                       struct gone_table_run *run)
+{
+    struct bytes rest = bytes_from(names, 1);
+    struct bytes name;
+
+    check(names.len <= sizeof(run->channel));
+    run->len = 0;
+    while (bytes_split(&rest, '/', &name)) {
+        const uint64_t *row =
+            find(&t->spaces, gone_table_space_key(name, run->range.origin));
+
+        if (row != NULL && row[LAST] > run->range.after) {
+            run->range.until = smaller(run->range.until, row[LAST]);
+            memcpy(run->channel + run->len, name.data - 1, name.len + 1);
+            run->len += name.len + 1;
+        }
+    }
+    return run->len > 0;
+}
+
 void gone_table_drop_names(struct gone_table *t)
 {
     for (size_t n = 0; n < t->names.count; n++) {

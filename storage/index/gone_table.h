@@ -96,6 +96,12 @@ void gone_table_name(const struct gone_table *t,
                      uint64_t unnamed,
                      struct gone_table_run *run);
 
+/* The same among the namespaces of a stand-in's channel. False, with the range
+ * unchanged: none of them has an event there. */
+bool gone_table_narrow(const struct gone_table *t,
+                       struct bytes names,
+                       struct gone_table_run *run);
+
 /* Replace all names by the floors of their namespaces. */
 void gone_table_drop_names(struct gone_table *t);
 

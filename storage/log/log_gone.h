@@ -51,6 +51,12 @@ void log_gone_peer_expect(struct log *log,
  * shorter, but not empty. Any thread. */
 void log_gone_peer_name(struct log *log, struct gone_table_run *run);
 
+/* The same for the rest of a stored stand-in for a node's events, whose channel
+ * is `names`. */
+void log_gone_peer_narrow(struct log *log,
+                          struct bytes names,
+                          struct gone_table_run *run);
+
 /* The rest is for storage/. */
 
 /* log_gone_after() under known_lock. A name of len 0 stands for all. */

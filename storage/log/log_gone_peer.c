@@ -89,6 +89,20 @@ void log_gone_peer_name(struct log *log, struct gone_table_run *run)
     }
 }
 
+void log_gone_peer_narrow(struct log *log,
+                          struct bytes names,
+                          struct gone_table_run *run)
+{
+    HOLD(&log->known_lock);
+    const struct log_origin *o = log_origin_find(log, run->range.origin);
+
+    if (o == NULL || log_gone_unnamed(log, o) > run->range.after ||
+        !gone_table_narrow(&log->gone, names, run)) {
+        memcpy(run->channel, names.data, names.len);
+        run->len = names.len;
+    }
+}
+
 void log_gone_peer_expect(struct log *log,
                           const struct hole *range,
                           const struct gone_spaces *spaces)

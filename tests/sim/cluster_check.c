@@ -403,6 +403,13 @@ static bool meet_record(void *context, const struct replication_record *r)
     }
     check(record_decode(r->bytes, &record) == 0);
     if (record.gone) {
+        check_tell(c,
+                   scan->node,
+                   "stores a stand-in for %.*s, %" PRIx64 "/%" PRIx64,
+                   (int)record.channel.len,
+                   (const char *)record.channel.data,
+                   r->origin,
+                   r->sequence);
         return true;
     }
     e = meet(c,

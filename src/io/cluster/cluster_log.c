@@ -312,6 +312,40 @@ static bool give(uint64_t place, const struct record *record, void *context)
     return r->visit(r->visitor, &given);
 }
 
+/* A peer assumes that each namespace of a stand-in has lost events up to its
+ * end. So it gets a stand-in in parts, which end where a namespace does. */
+static bool give_parts(uint64_t place,
+                       const struct record *record,
+                       void *context)
+{
+    const struct peer_visit *r = context;
+    bool more = true;
+
+    if (!record->gone || event_is_engine(record->sequence)) {
+        return give(place, record, context);
+    }
+    for (uint64_t at = record->predecessor; more && at < record->sequence;) {
+        struct gone_table_run run = {.range = {.origin = record->origin,
+                                               .after = at,
+                                               .until = record->sequence}};
+        struct event event = {.origin = record->origin,
+                              .predecessor = at,
+                              .blank = record->blank,
+                              .gone = true};
+        uint8_t room[RECORD_BLANK_BYTES_MAX];
+        struct record part;
+
+        log_gone_peer_narrow(r->log, record->channel, &run);
+        event.sequence = at = run.range.until;
+        event.channel = bytes_of(run.channel, run.len);
+        record_encode(&event, room);
+        part = record_of(&event);
+        part.whole = bytes_of(room, record_len(&event));
+        more = give(place, &part, context);
+    }
+    return more;
+}
+
 static uint64_t old_place(struct log *log)
 {
     return index_latest_any(log_index(log))
@@ -333,7 +367,7 @@ static int read_log(void *context,
                       from,
                       bytes_max < LOG_PAGE_BYTES_MAX ? bytes_max
                                                      : LOG_PAGE_BYTES_MAX,
-                      give,
+                      give_parts,
                       &r,
                       &why);
 
