@@ -103,6 +103,32 @@ static void add_values(struct finding *f, uint64_t place, struct hole named)
     }
 }
 
+/* An origin without an intact record has no chain that shows its hole. If the
+ * damage is in the record's name, the other half of the name identifies it. */
+static void add_misnamed(struct finding *f, uint64_t place, MDB_val value)
+{
+    HOLD(&f->log->known_lock);
+    struct record head;
+
+    if (!record_read_head(bytes_of(value.mv_data, value.mv_size), &head)) {
+        return;
+    }
+    for (size_t n = 0; n < f->log->origin_count; n++) {
+        const struct log_origin *o = &f->log->origins[n];
+
+        if (o->low == o->sequence && o->last.place < place &&
+            head.predecessor < o->sequence &&
+            (head.origin == o->origin) != (head.sequence == o->sequence)) {
+            add(f,
+                &(struct hole){.origin = o->origin,
+                               .after = head.predecessor,
+                               .until = o->sequence,
+                               .after_place = place - 1,
+                               .until_place = UINT64_MAX});
+        }
+    }
+}
+
 static void pass_damaged(struct finding *f, uint64_t place, MDB_val value)
 {
     struct log_hole_walk *w = f->walk;
@@ -117,6 +143,9 @@ static void pass_damaged(struct finding *f, uint64_t place, MDB_val value)
     if (place < f->log->base_end) {
         add_values(f, place, named);
         return;
+    }
+    if (f->values && named.origin != 0) {
+        add_misnamed(f, place, value);
     }
     if (named.origin == 0 || !vector_knows(&w->after, named.origin)) {
         return;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Logs that trim events before a peer has them, are damaged or are restored. */
 #include "proto/appsync/cursor_fold.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_fold.h"
 #include "tests/sim/scenario.h"
 
@@ -260,6 +261,27 @@ SCENARIO(a_damaged_value_before_a_skip_is_repaired,
     AWAIT(vector_get(&sim->world.nodes[1].walked, e->origin) == e->sequence);
     scenario_damage(sim, 1, value);
     AWAIT(scenario_holds(sim, 1, value));
+}
+
+/* The seed chooses the damaged byte of the origin or the sequence. */
+SCENARIO(the_only_value_of_an_origin_is_repaired_despite_a_damaged_name,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES))
+{
+    struct disk *d = &sim->world.nodes[1].disk;
+    uint64_t offset = RECORD_NAME_OFFSET + sim->seed % RECORD_NAME_BYTES;
+    const struct check_event *e =
+        scenario_commit(sim, scenario_client(sim, 0, 0), ON_STATE);
+
+    AWAIT(scenario_holds(sim, 1, e));
+    scenario_fault(sim, "leave", 1);
+    AWAIT(!world_runs(&sim->world, 1));
+    disk_damage(d, &d->records[0], offset << 20);
+    excuse_note(AFTER_DAMAGE);
+    check_damaged(&sim->check, 1);
+    scenario_fault(sim, "start", 1);
+    EXPECT(!scenario_holds(sim, 1, e));
+    AWAIT(scenario_holds(sim, 1, e));
 }
 
 /* In every other seed, node 0 restarts while the value is in its base. */
