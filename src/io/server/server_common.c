@@ -312,19 +312,13 @@ static int open_catalog(struct server_common *c, struct why *why)
 
 static int open_shared(struct server_common *c, struct why *why)
 {
-    char members[FILE_PATH_BYTES_MAX];
     struct log_stat stat;
-    int rc = file_join(c->options->log.dir, CLUSTER_TABLE_FILE, members, why);
+    int rc;
 
     log_stat(c->log, &stat);
     c->node = stat.origin;
-    rc = rc != 0 ? rc
-                 : server_shared_open(&c->shared,
-                                      c->node,
-                                      c->options,
-                                      &c->config,
-                                      &c->progress,
-                                      why);
+    rc = server_shared_open(
+        &c->shared, c->node, c->options, &c->config, &c->progress, why);
     if (rc == 0) {
         rollout_open(
             c->shared.registry,
@@ -334,7 +328,7 @@ static int open_shared(struct server_common *c, struct why *why)
                 .resumes_had_version = c->shared.resumes_file.had_version,
                 .had_events = stat.last_place > 0 &&
                               c->shared.dir.manifest.writes[MANIFEST_LOG] == 0,
-                .had_members = file_exists(members),
+                .had_members = data_dir_has(&c->shared.dir, CLUSTER_TABLE_FILE),
                 .log_is_raised = log_is_raised(c->log)});
         c->formats = rollout_formats(c->shared.registry);
     }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Releases before 0.18.0 stored no version of their own, so rollout_open()
- * recognizes 0.17.0 by keys and formats that 0.9.0 never wrote. Every
- * cluster member has such a key, but a single node may have none. */
+ * recognizes 0.17.0 by keys and formats that 0.9.0 never wrote. */
 #include "src/node/config/rollout.h"
 
 #include "base/cleanup.h"
@@ -95,13 +94,11 @@ static bool needs_setting(struct registry *r)
 enum compatibility rollout_compatibility(struct registry *r,
                                          enum compatibility setting)
 {
-    if (setting != COMPATIBILITY_AUTO) {
-        return setting;
-    }
-    return get(r, ORIGIN_KEY).release == RELEASE_0_9 &&
-                   get(r, GUESS_KEY).detail != COMPATIBILITY_0_17
-               ? COMPATIBILITY_0_9
-               : COMPATIBILITY_0_17;
+    bool old = get(r, ORIGIN_KEY).release == RELEASE_0_9 &&
+               get(r, GUESS_KEY).detail != COMPATIBILITY_0_17;
+    enum compatibility stored = old ? COMPATIBILITY_0_9 : COMPATIBILITY_0_17;
+
+    return setting != COMPATIBILITY_AUTO ? setting : stored;
 }
 
 const char *rollout_compatibility_name(enum compatibility level)
@@ -160,7 +157,7 @@ void rollout_open(struct registry *r,
                (d->had_events || registry_edition(r) > 0)) {
         note(r, wall_ms, has_traces_of_0_17(r, d) ? RELEASE_0_17 : RELEASE_0_9);
     }
-    /* This also finds the guesses of 0.18.0, which did not mark them. */
+    /* 0.17.0 left traces on every cluster member. 0.18.0 marked no guess. */
     if (get(r, ORIGIN_KEY).release == RELEASE_0_9 && !is_guess(r) &&
         !d->had_members && !registry_reaches(r, "latest/", 1)) {
         (void)put_release(r, wall_ms, GUESS_KEY, RELEASE_0_9);
@@ -298,7 +295,7 @@ void rollout_write_text(struct registry *r, struct buffer *out)
     unsigned formats = get(r, FORMATS_KEY).release;
 
     if (needs_setting(r)) {
-        buffer_text(out, "warning  " ROLLOUT_GUESS_WARNING "\n");
+        buffer_text(out, "warning  level 0.9 is a guess: set compatibility\n");
     }
     if (formats == 0 || formats >= RELEASE_CURRENT) {
         buffer_text(out, formats > 0 ? "upgrade  final\n" : "");

@@ -98,10 +98,6 @@ void rollout_forget(struct registry *r, uint64_t node);
 /* Iterate over the nodes that have announced themselves, from `*node` 0. */
 bool rollout_next_member(struct registry *r, uint64_t *node);
 
-#define ROLLOUT_GUESS_WARNING                                                \
-    "The level 0.9 is a guess. Set compatibility = 0.17 if this data comes " \
-    "from 0.17.0, or 0.9 if it is older."
-
 /* For `weir status`: the member "upgrade" of an object, or lines of text. */
 void rollout_write_json(struct registry *r, struct buffer *out);
 void rollout_write_text(struct registry *r, struct buffer *out);

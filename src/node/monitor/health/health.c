@@ -7,7 +7,6 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "proto/json/json_value.h"
-#include "src/node/config/rollout.h"
 #include "src/node/monitor/health/health_capacity.h"
 #include "src/node/monitor/health/health_flows.h"
 
@@ -402,7 +401,8 @@ static void check_config(struct health *h, struct bytes stats)
                         HEALTH_WARNING,
                         "compatibility_guessed",
                         (struct health_about){0},
-                        ROLLOUT_GUESS_WARNING);
+                        "Level 0.9 is a guess. Set compatibility to 0.17 for "
+                        "data from 0.17.0, or to 0.9 for older data.");
     }
     if (json_value_is(json_value_at(stats, "upgrade.state"), "held")) {
         health_list_add(&h->list,
