@@ -104,6 +104,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_trap.c \
 	%D%/log/log_trap.h \
 	%D%/log/log_txn.h \
+	%D%/log/log_watch.c \
+	%D%/log/log_watch.h \
 	%D%/log/log_window.c \
 	%D%/log/log_window.h \
 	%D%/log/record.c \

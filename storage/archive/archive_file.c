@@ -9,9 +9,10 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "storage/archive/archive_read.h"
+#include "storage/log/log_state.h"
+#include "storage/log/log_trap.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -119,6 +120,7 @@ static int open_databases(struct archive_file *f, MDB_txn *txn, unsigned flags)
                 ? put_number(txn, *meta, ARCHIVE_META_FORMAT, format)
                 : archive_read_number(txn, *meta, ARCHIVE_META_FORMAT, &format);
     }
+    error = format == 0 ? MDB_CORRUPTED : error;
     error = format > FORMAT ? MDB_VERSION_MISMATCH : error;
     for (size_t i = 0; error == 0 && i < ARCHIVE_META; i++) {
         error = mdb_dbi_open(
@@ -135,6 +137,7 @@ static int open_env(struct archive_file *f, const char *path, unsigned flags)
     int error = mdb_env_create(&f->env);
 
     flags |= MDB_NOSUBDIR | MDB_NOTLS | MDB_NORDAHEAD;
+    error = error ? error : mdb_env_set_assert(f->env, log_trap_assertion);
     error = error ? error : mdb_env_set_maxdbs(f->env, ARCHIVE_DATABASES);
     return error ? error : mdb_env_open(f->env, path, flags, 0600);
 }
@@ -163,27 +166,16 @@ static int create(struct archive_file *f)
     return error == 0 && rename(path, f->path) != 0 ? errno : error;
 }
 
-/* Make the file's name durable, and allocate the table of readers: LMDB maps
- * it, so a full disk would end the process with a signal. */
+/* Make the file's name durable, and allocate the table of readers. */
 static int prepare(const struct archive_file *f)
 {
+    const char *owner = f->options.read_only ? f->path : NULL;
+    int error = f->options.read_only ? 0 : log_directory_sync(f->dir);
     char path[PATH_MAX + 8];
-    int fd = open(f->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int error;
 
-    if (fd < 0) {
-        return errno;
-    }
-    error = fsync(fd) == 0 ? 0 : errno;
-    close(fd);
     (void)snprintf(path, sizeof(path), "%s-lock", f->path);
-    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return errno;
-    }
-    error = error ? error : posix_fallocate(fd, 0, LOCK_BYTES);
-    close(fd);
-    return error;
+    return error ? error
+                 : log_directory_allocate_table(path, LOCK_BYTES, owner);
 }
 
 static bool is_absent(const struct archive_file *f)
@@ -216,8 +208,9 @@ static int load(struct archive_file *f)
 {
     bool read_only = f->options.read_only;
     MDB_txn *txn = NULL;
-    int error = read_only ? 0 : prepare(f);
+    int error = prepare(f);
 
+    log_trap_archive(1);
     error = error ? error : open_env(f, f->path, read_only ? MDB_RDONLY : 0);
     error = error || read_only ? error : extend(f);
     error = error ? error : archive_read_begin(f, &txn);
@@ -225,6 +218,7 @@ static int load(struct archive_file *f)
     error = error ? error : archive_read_manifest(f, txn);
     error = error ? error : measure(f, txn);
     error = finish(txn, error);
+    log_trap_archive(-1);
     if (error != 0) {
         close_env(f);
     }
@@ -378,7 +372,9 @@ static int failed(const struct archive_file *f,
                    error == ENOSPC    ? RC_NO_SPACE
                    : error == EBADMSG ? RC_MALFORMED
                                       : RC_IO,
-                   "cannot %s '%s': %s",
+                   error < 0 && error != MDB_READERS_FULL
+                       ? "cannot %s '%s': %s; " LOG_TRAP_ARCHIVE_REMEDY
+                       : "cannot %s '%s': %s",
                    what,
                    f->path,
                    mdb_strerror(error));
@@ -411,6 +407,7 @@ static int commit(struct archive_change *c,
     error = error ? error : mdb_reader_check(f->env, NULL);
     while (error == 0) {
         c->txn = NULL;
+        log_trap_archive(1);
         error = mdb_txn_begin(f->env, NULL, 0, &c->txn);
         error = error ? error : change(c);
         error = error || manifest == NULL ? error : put_manifest(c);
@@ -419,6 +416,7 @@ static int commit(struct archive_change *c,
         if (error == 0 && manifest != NULL) {
             manifest->writes[MANIFEST_ARCHIVE]++;
         }
+        log_trap_archive(-1);
         if (error == 0) {
             return 0;
         }
@@ -428,9 +426,11 @@ static int commit(struct archive_change *c,
         MDB_txn *txn = NULL;
         int state = archive_read_begin(f, &txn);
 
+        log_trap_archive(1);
         if (finish(txn, state ? state : measure(f, txn)) != 0) {
             (void)reopen(f); /* readers report it if this fails too */
         }
+        log_trap_archive(-1);
     }
     return failed(f, "write", error, why);
 }
@@ -495,15 +495,4 @@ void archive_file_close(struct archive *a)
         pthread_rwlock_destroy(&f->lock);
         free(f);
     }
-}
-
-int archive_file_export(struct archive *a,
-                        struct archive_position *at,
-                        struct buffer *items,
-                        struct why *why)
-{
-    struct archive_file *f = (struct archive_file *)a;
-    int error = archive_read_page(f, at, items);
-
-    return error != 0 ? failed(f, "read", error, why) : 0;
 }

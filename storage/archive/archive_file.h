@@ -40,4 +40,7 @@ int archive_file_export(struct archive *a,
                         struct buffer *items,
                         struct why *why);
 
+/* Read every page, and compare the index and the sums with the items. RC_IO. */
+int archive_file_verify(struct archive *a, struct why *why);
+
 #endif

@@ -3,7 +3,9 @@
  * a span and its sum. The last pair is the span at which it ends. */
 #include "storage/archive/archive_read.h"
 
+#include "base/cleanup.h"
 #include "base/hash.h"
+#include "storage/log/log_trap.h"
 
 #define SUMMARY_SPANS (ARCHIVE_SUMMARY_BYTES_MAX / 16 - 2)
 #define SPAN_END ((ARCHIVE_TIME_MAX >> ARCHIVE_SPAN_BITS) + 1)
@@ -65,6 +67,7 @@ static struct archive_reader begin(struct archive *a)
 {
     struct archive_reader r = {.file = (struct archive_file *)a};
 
+    log_trap_archive(1);
     pthread_rwlock_rdlock(&r.file->lock);
     if (r.file->env != NULL || r.file->broken != 0) {
         r.error = archive_read_begin(r.file, &r.txn);
@@ -93,6 +96,7 @@ static int end(struct archive_reader *r)
         mdb_txn_abort(r->txn);
     }
     pthread_rwlock_unlock(&r->file->lock);
+    log_trap_archive(-1);
     if (r->error != 0) {
         report(r->file, mdb_strerror(r->error));
     }
@@ -313,14 +317,83 @@ static int compare(struct archive *a,
     return end(&r) != 0 ? RC_IO : valid ? 0 : RC_MALFORMED;
 }
 
-int archive_read_page(struct archive_file *f,
-                      struct archive_position *at,
-                      struct buffer *items)
+static int damaged(const struct archive_file *f, struct why *why)
 {
-    struct archive_reader r = begin(&f->archive);
+    return why_set(
+        why,
+        RC_IO,
+        "cannot read '%s'; if it is damaged, " LOG_TRAP_ARCHIVE_REMEDY,
+        f->path);
+}
+
+int archive_file_export(struct archive *a,
+                        struct archive_position *at,
+                        struct buffer *items,
+                        struct why *why)
+{
+    struct archive_reader r = begin(a);
 
     (void)copy_until(&r, at, SPAN_END, items);
-    return end(&r);
+    return end(&r) == 0 ? 0 : damaged(r.file, why);
+}
+
+/* Whether the item at the cursor is whole, and every search finds it. */
+static bool is_indexed(struct archive_reader *r)
+{
+    CLEANUP(buffer_done) struct buffer keys = {.cap = SIZE_MAX / 4};
+    struct archive_pair pair = {0, htobe64(~number_at(r->key, 0))};
+    struct bytes rest;
+    bool good =
+        take_item(r, &rest) &&
+        mdb_get(
+            r->txn, r->file->databases[ARCHIVE_ITEMS], &r->key, &r->value) == 0;
+
+    if (good) {
+        (void)r->file->options.describe(rest, &keys);
+    }
+    rest = buffer_view(&keys);
+    for (uint64_t kind = htobe64(1); good && bytes_take_u64(&rest, &pair.first);
+         kind = 0) {
+        pair.first = htobe64(pair.first);
+        r->key = (MDB_val){sizeof(kind), &kind};
+        r->value = (MDB_val){sizeof(pair), &pair};
+        good = move(r, ARCHIVE_INDEX, MDB_GET_BOTH);
+        r->key = r->value = (MDB_val){0};
+    }
+    return good;
+}
+
+/* Database 0 lists the free pages, and only a write would read it. */
+static bool has_free_lists(MDB_txn *txn)
+{
+    MDB_cursor *cursor = NULL;
+    MDB_stat stat;
+    MDB_val key;
+    MDB_val list;
+    bool good = !mdb_cursor_open(txn, 0, &cursor) && !mdb_stat(txn, 0, &stat);
+
+    while (good && stat.ms_entries-- > 0) {
+        good = mdb_cursor_get(cursor, &key, &list, MDB_NEXT) == 0 &&
+               key.mv_size == sizeof(size_t);
+    }
+    mdb_cursor_close(cursor);
+    return good;
+}
+
+int archive_file_verify(struct archive *a, struct why *why)
+{
+    struct archive_reader r = begin(a);
+    bool good = r.txn == NULL || has_free_lists(r.txn);
+    uint64_t sum = 0;
+
+    while (good && move(&r, ARCHIVE_ITEMS, MDB_NEXT)) {
+        sum += number_at(r.key, 1);
+        good = is_indexed(&r);
+    }
+    while (good && move(&r, ARCHIVE_SPANS, MDB_NEXT)) {
+        sum -= number_at(r.value, 0);
+    }
+    return end(&r) == 0 && good && sum == 0 ? 0 : damaged(r.file, why);
 }
 
 static bool next_span(struct archive *a, uint64_t *span, uint64_t *ret_sum)

@@ -64,9 +64,4 @@ int archive_read_begin(struct archive_file *f, MDB_txn **ret);
 /* Set the functions of `a` that read. */
 void archive_read_init(struct archive *a);
 
-/* As archive_file_export(). */
-int archive_read_page(struct archive_file *f,
-                      struct archive_position *at,
-                      struct buffer *items);
-
 #endif

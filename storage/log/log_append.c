@@ -257,6 +257,9 @@ int log_append(struct log *log,
     if (log->failed) {
         return log_error_before(log, why);
     }
+    if (log->suspended) {
+        return why_set(why, RC_DENIED, "the data directory is unusable");
+    }
     check_names(log, events, count);
     if (size.too_large) {
         return why_set(

@@ -54,8 +54,11 @@ int log_directory_allocate_table(const char *path, int bytes, const char *data)
     if (fd < 0) {
         return errno == EEXIST || (data != NULL && errno == EROFS) ? 0 : errno;
     }
+    /* ENOSYS: the caller is a node in its sandbox, and keeps the file. */
     error = data != NULL && stat(data, &owner) == 0 && geteuid() == 0 &&
-                    fchown(fd, owner.st_uid, owner.st_gid) != 0
+                    owner.st_uid != 0 &&
+                    fchown(fd, owner.st_uid, owner.st_gid) != 0 &&
+                    errno != ENOSYS
                 ? errno
                 : posix_fallocate(fd, 0, bytes);
     if (error != 0 && data != NULL) {
@@ -65,20 +68,12 @@ int log_directory_allocate_table(const char *path, int bytes, const char *data)
     return error;
 }
 
-/* LMDB prints the message and aborts if this returns. */
-static void on_assertion(MDB_env *env, const char *message)
-{
-    (void)env;
-    (void)message;
-    log_trap_escape();
-}
-
 int log_directory_open_env(const char *path, unsigned flags, MDB_env **ret)
 {
     int error = mdb_env_create(ret);
 
     if (error == 0) {
-        (void)mdb_env_set_assert(*ret, on_assertion);
+        (void)mdb_env_set_assert(*ret, log_trap_assertion);
         error = mdb_env_set_maxdbs(*ret, DATABASE_COUNT);
     }
     /* LMDB would begin with the largest map that the log has ever had. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What went wrong with a log, as a code and a sentence. */
 #include "storage/log/log_state.h"
+#include "storage/log/log_trap.h"
 
 #include <errno.h>
 
@@ -34,9 +35,18 @@ int log_error_why(const struct log *log,
                   const char *doing,
                   struct why *why)
 {
+    /* LMDB's own errors are negative. Only limits cause them in a sound file.
+     */
+    bool damaged = error < 0 && error != MDB_MAP_FULL &&
+                   error != MDB_TXN_FULL && error != MDB_MAP_RESIZED &&
+                   error != MDB_READERS_FULL && error != MDB_PANIC &&
+                   error != MDB_BAD_RSLOT;
+
     return why_set(why,
                    log_error_rc(error),
-                   "%s '%s': %s",
+                   damaged
+                       ? "%s: '%s/data.mdb' is damaged (%s); " LOG_TRAP_REMEDY
+                       : "%s '%s': %s",
                    doing,
                    log->dir,
                    mdb_strerror(error));

@@ -150,6 +150,7 @@ int log_flush_state(struct log *log, MDB_txn *txn)
 
 static int begin_write(struct log *log, MDB_txn **ret_txn)
 {
+    MDB_envinfo info;
     int error;
 
     log_residue_follow(log);
@@ -157,7 +158,11 @@ static int begin_write(struct log *log, MDB_txn **ret_txn)
     if (error != 0) {
         return error;
     }
-    error = log_manifest_put(log, *ret_txn);
+    /* A commit would hide that an older copy was written over the file. */
+    mdb_env_info(log->env, &info);
+    error = info.me_last_txnid + 1 < mdb_txn_id(*ret_txn)
+                ? MDB_CORRUPTED
+                : log_manifest_put(log, *ret_txn);
     return error != 0 ? log_txn_end(*ret_txn, error) : 0;
 }
 

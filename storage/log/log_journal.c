@@ -118,9 +118,10 @@ void log_journal_create(struct log *log)
     AUTO_FREE char *path = NULL;
     uint64_t bytes =
         smaller(log->budget.bytes_max / JOURNAL_PART, JOURNAL_BYTES_MAX);
+    struct stat file;
     int error;
 
-    if (log->format.journal || log->journal.fd >= 0) {
+    if (log->format.journal || log->journal.fd >= 0 || log->suspended) {
         return;
     }
     if (log->journaling.retry > 0) {
@@ -128,6 +129,7 @@ void log_journal_create(struct log *log)
         return;
     }
     path = log_directory_path(log, JOURNAL_NAME);
+    log->journal_inode = 0;
     error = journal_create(
         &log->journal, path, bytes - bytes % JOURNAL_BLOCK_BYTES);
     if (error == 0) {
@@ -136,6 +138,8 @@ void log_journal_create(struct log *log)
     if (error != 0) {
         journal_remove(&log->journal, path);
         log->journaling.retry = RETRY_APPENDS;
+    } else if (fstat(log->journal.fd, &file) == 0) {
+        log->journal_inode = file.st_ino;
     }
     note_error(log, error);
 }
@@ -153,7 +157,8 @@ void log_journal_remove(struct log *log)
 {
     AUTO_FREE char *path = log_directory_path(log, JOURNAL_NAME);
 
-    journal_remove(&log->journal, path);
+    log->journal_inode = 0;
+    journal_remove(&log->journal, log->suspended ? "" : path);
 }
 
 /* Partitions are left out of `shown`: their events need no copies. */

@@ -7,6 +7,7 @@
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_trap.h"
 #include "storage/log/log_txn.h"
 
 #include <endian.h>
@@ -250,7 +251,7 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
     uint64_t number;
 
     if (!log_meta_format(log, txn, &format, &log->journal.start)) {
-        return why_set(why, RC_CORRUPT, "'%s' is not a weir log", log->dir);
+        return why_set(why, RC_CORRUPT, LOG_TRAP_NO_LOG, log->dir);
     }
     if (format > LOG_FORMAT_JOURNAL) {
         return why_set(why,
@@ -272,8 +273,7 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
         !load_taken(log, txn)) {
         return why_set(why,
                        RC_CORRUPT,
-                       "the log '%s' has no identity record; restore it from a "
-                       "backup, or use another directory",
+                       "'%s/data.mdb' has no identity record; " LOG_TRAP_REMEDY,
                        log->dir);
     }
     log_removed_load(log, txn);

@@ -157,7 +157,7 @@ int log_readers_reopen(struct log *log, struct why *why)
 
     pthread_rwlock_wrlock(&log->map_lock);
     log_read_close(log);
-    error = open_second_env(log, &env);
+    error = log->suspended ? ESTALE : open_second_env(log, &env);
     replaces = error == 0 || error == ENOTSUP || error == ENOMEM;
     if (replaces) {
         replace_env(log, env);
@@ -188,7 +188,7 @@ int log_readers_detach(struct log *log, const char *reason, struct why *why)
     int error;
 
     check(!log->read_only);
-    error = replace_table(log, path, &env);
+    error = log->suspended ? ESTALE : replace_table(log, path, &env);
     if (error == 0) {
         switch_env(log, env);
         report(log, reason, NULL);

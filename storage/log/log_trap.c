@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SIGNAL_COUNT 3
+#define SIGNAL_COUNT 4
 
 struct trap {
     sigjmp_buf exit;
@@ -21,9 +21,11 @@ struct trap {
     struct trap *outer;
 };
 
-static const int signals[SIGNAL_COUNT] = {SIGSEGV, SIGBUS, SIGABRT};
-static struct sigaction handlers[SIGNAL_COUNT]; /* before the first trap */
+static const int signals[SIGNAL_COUNT] = {SIGSEGV, SIGBUS, SIGFPE, SIGABRT};
+static struct sigaction handlers[SIGNAL_COUNT]; /* the previous ones */
 static struct trap *volatile innermost;
+static char directory[PATH_MAX]; /* empty: no handler is installed */
+static _Thread_local volatile int in_archive;
 
 static bool is_replaced(int table_fd)
 {
@@ -32,30 +34,71 @@ static bool is_replaced(int table_fd)
     return table_fd >= 0 && fstat(table_fd, &table) == 0 && table.st_nlink == 0;
 }
 
-void log_trap_escape(void)
+static void escape(void)
 {
-    if (innermost != NULL && is_replaced(innermost->table_fd)) {
+    if (innermost != NULL && !in_archive && is_replaced(innermost->table_fd)) {
         siglongjmp(innermost->exit, 1);
     }
 }
 
-static void restore_handlers(void)
+static void report(bool is_certain)
 {
-    for (size_t n = 0; n < SIGNAL_COUNT; n++) {
-        (void)sigaction(signals[n], &handlers[n], NULL);
+    char line[PATH_MAX + 256];
+    char *end = stpcpy(
+        line,
+        is_certain ? "weir: '" : "weir: crashed; if this repeats, probably '");
+
+    end = stpcpy(
+        stpcpy(end, directory),
+        in_archive ? "/erasures.mdb' is damaged; " LOG_TRAP_ARCHIVE_REMEDY "\n"
+                   : "/data.mdb' is damaged; " LOG_TRAP_REMEDY "\n");
+    (void)!write(STDERR_FILENO, line, (size_t)(end - line));
+    if (is_certain) {
+        _exit(1);
+    }
+}
+
+/* LMDB prints the message and aborts if this returns. */
+void log_trap_assertion(MDB_env *env, const char *message)
+{
+    (void)env;
+    escape();
+    if (directory[0] != '\0') {
+        fprintf(stderr, "weir: %s\n", message);
+        report(true);
     }
 }
 
 static void on_crash(int number, siginfo_t *info, void *context)
 {
     (void)context;
-    log_trap_escape();
-
+    escape();
+    if (info->si_code > 0 || info->si_pid == getpid()) {
+        report(info->si_code > 0 && in_archive);
+    }
+    for (size_t n = 0; n < SIGNAL_COUNT; n++) {
+        (void)sigaction(signals[n], &handlers[n], NULL);
+    }
     /* A fault happens again by itself, but a signal that was sent does not. */
-    restore_handlers();
     if (info->si_code <= 0) {
         (void)raise(number);
     }
+}
+
+void log_trap_install(const char *dir)
+{
+    const struct sigaction action = {.sa_sigaction = on_crash,
+                                     .sa_flags = SA_SIGINFO | SA_ONSTACK};
+
+    for (size_t n = 0; directory[0] == '\0' && n < SIGNAL_COUNT; n++) {
+        (void)sigaction(signals[n], &action, &handlers[n]);
+    }
+    (void)snprintf(directory, sizeof(directory), "%s", *dir ? dir : "/");
+}
+
+void log_trap_archive(int step)
+{
+    in_archive += step;
 }
 
 static enum log_trap_result run(struct trap *t,
@@ -72,19 +115,10 @@ static enum log_trap_result run(struct trap *t,
 
 enum log_trap_result log_trap(int table_fd, log_trap_step *step, void *context)
 {
-    const struct sigaction action = {.sa_sigaction = on_crash,
-                                     .sa_flags = SA_SIGINFO};
     struct trap t = {.table_fd = table_fd, .outer = innermost};
-    enum log_trap_result result;
+    enum log_trap_result result = run(&t, step, context);
 
-    for (size_t n = 0; t.outer == NULL && n < SIGNAL_COUNT; n++) {
-        (void)sigaction(signals[n], &action, &handlers[n]);
-    }
-    result = run(&t, step, context);
     innermost = t.outer;
-    if (t.outer == NULL) {
-        restore_handlers();
-    }
     return result;
 }
 
@@ -99,6 +133,7 @@ enum log_trap_result log_trap_open(const char *dir,
     /* Closing any other kind of descriptor would release LMDB's locks. */
     (void)snprintf(path, sizeof(path), "%s/" LOG_TABLE_NAME, dir);
     fd = open(path, O_PATH | O_CLOEXEC);
+    log_trap_install(dir);
     result = log_trap(fd, step, context);
     if (fd >= 0) {
         close(fd);

@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "storage/log/log_retries.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_trap.h"
 #include "storage/log/log_txn.h"
 
 #include <errno.h>
@@ -190,8 +191,8 @@ static int open_failed(const struct log *log, int error, struct why *why)
     if (log_error_rc(error) == RC_CORRUPT) {
         return why_set(why,
                        RC_CORRUPT,
-                       "'%s/data.mdb' is not a log (%s); it was not changed, "
-                       "choose another directory",
+                       "'%s/data.mdb' is not a log (%s); repeat an interrupted "
+                       "restore, or " LOG_TRAP_REMEDY,
                        log->dir,
                        mdb_strerror(error));
     }
@@ -319,7 +320,7 @@ static int load(struct log *log, bool *ret_empty, struct why *why)
         return 0;
     }
     if (error == MDB_NOTFOUND || error == MDB_INCOMPATIBLE) {
-        return why_set(why, RC_CORRUPT, "'%s' is not a weir log", log->dir);
+        return why_set(why, RC_CORRUPT, LOG_TRAP_NO_LOG, log->dir);
     }
     return log_error_why(log, error, "cannot open the log", why);
 }

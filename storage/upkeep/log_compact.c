@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_trap.h"
 #include "storage/log/log_txn.h"
 
 #include <errno.h>
@@ -45,6 +46,9 @@ static int failed(const struct compaction *c,
                   const char *what,
                   const char *path)
 {
+    if (error < 0 || error == EFAULT) { /* from LMDB, which only reads */
+        return why_set(c->why, RC_CORRUPT, LOG_TRAP_NO_LOG, c->job->dir);
+    }
     return why_set(c->why,
                    error == ENOENT ? RC_NOT_FOUND : log_error_rc(error),
                    "cannot %s '%s': %s",
@@ -377,9 +381,14 @@ int log_compact(struct log_compact *job, struct why *why)
 {
     struct compaction c = {
         .job = job, .dir_fd = -1, .lock_fd = -1, .table_fd = -1, .why = why};
+    char owner[sizeof(c.data)];
+    char table[sizeof(c.data)];
     int rc;
 
     (void)snprintf(c.data, sizeof(c.data), "%s/" DATA_NAME, job->dir);
+    (void)snprintf(table, sizeof(table), "%s/" LOG_TABLE_NAME, job->dir);
+    (void)snprintf(owner, sizeof(owner), "%s/lock", job->dir);
+    log_trap_install(job->dir);
     rc = lock(&c);
     rc = rc != 0 ? rc : open_data(&c);
     rc = rc != 0 ? rc : recover(&c);
@@ -387,6 +396,9 @@ int log_compact(struct log_compact *job, struct why *why)
     rc = rc != 0 ? rc : compact(&c);
     mdb_env_close(c.env);
     close_fd(&c.table_fd);
+    if (c.table_fd >= 0) { /* the volume may be full when the node starts */
+        (void)log_directory_allocate_table(table, LOG_TABLE_BYTES, owner);
+    }
     close_fd(&c.lock_fd);
     close_fd(&c.dir_fd);
     return rc;

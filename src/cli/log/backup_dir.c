@@ -11,7 +11,10 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,6 +22,9 @@
 #define FORMAT_NAME "format"
 #define FORMAT_PREFIX "weir backup "
 #define FORMAT_LINE FORMAT_PREFIX "1\n"
+#define PLACEHOLDER "not restored yet\n"
+#define NEW_LOG BACKUP_DIR_UNFINISHED "/" BACKUP_DIR_LOG
+#define NEW_TABLE BACKUP_DIR_UNFINISHED "/lock.mdb"
 #define SUMS_BYTES_MAX 4096
 #define SUM_TEXT_LEN (2 * BACKUP_FILE_SUM_BYTES)
 
@@ -31,22 +37,20 @@ const char *const backup_dir_names[BACKUP_DIR_FILES] = {
     BACKUP_DIR_ERASURES,
 };
 
-/* The other files of a finished backup or data directory. */
-static const char *const others[] = {SUMS_NAME,
-                                     FORMAT_NAME,
-                                     ERASURE_ARCHIVE_NAME,
-                                     (ERASURE_ARCHIVE_NAME "-lock")};
-
-/* What else stands in a directory until it is finished, in the order in which
- * it can be removed. */
-static const char *const temporary[] = {
-    BACKUP_DIR_UNFINISHED "/" BACKUP_DIR_LOG,
-    BACKUP_DIR_UNFINISHED "/lock.mdb",
-    BACKUP_DIR_UNFINISHED "/lock",
-    BACKUP_DIR_UNFINISHED,
-    "lock.mdb",
-    ERASURE_ARCHIVE_NAME "-new",
-};
+/* What else a command writes, in the order in which it can be removed. A node
+ * that is started on a placeholder creates the locks. */
+static const char *const restored[] = {NEW_LOG,
+                                       NEW_TABLE,
+                                       BACKUP_DIR_UNFINISHED "/lock",
+                                       BACKUP_DIR_UNFINISHED,
+                                       ERASURE_ARCHIVE_NAME,
+                                       ERASURE_ARCHIVE_NAME "-lock",
+                                       ERASURE_ARCHIVE_NAME "-new",
+                                       "lock",
+                                       "lock.mdb",
+                                       NULL};
+static const char *const backed_up[] = {
+    SUMS_NAME, FORMAT_NAME, "lock.mdb", NULL};
 
 /* The sum of the file `name` in a line "<hex>  <name>", one of `text`. */
 static bool find_sum(struct bytes text,
@@ -166,17 +170,30 @@ int backup_dir_write_sums(const char *path,
     return rc != 0 ? rc : file_write(to, 0600, buffer_view(&text), why);
 }
 
-/* A new disk has a directory for what is found on it. */
-static bool is_empty(const char *path)
+/* The n-th name that the command may write, or NULL. The log is the first. */
+static const char *own_name(const struct backup_dir *d, size_t n)
 {
-    DIR *dir = opendir(path);
+    return n < BACKUP_DIR_FILES
+               ? backup_dir_names[n]
+               : (d->restores ? restored : backed_up)[n - BACKUP_DIR_FILES];
+}
+
+/* A new disk has lost+found, and a placeholder begins as a temporary file. */
+static bool is_empty(const struct backup_dir *d, bool interrupted)
+{
+    DIR *dir = opendir(d->path);
     const struct dirent *entry;
     bool empty = true;
 
     while (dir != NULL && empty && (entry = readdir(dir)) != NULL) {
         empty = strcmp(entry->d_name, ".") == 0 ||
                 strcmp(entry->d_name, "..") == 0 ||
-                strcmp(entry->d_name, "lost+found") == 0;
+                strcmp(entry->d_name, "lost+found") == 0 ||
+                (d->restores &&
+                 fnmatch(BACKUP_DIR_LOG ".tmp-??????", entry->d_name, 0) == 0);
+        for (size_t n = 0; interrupted && own_name(d, n) != NULL; n++) {
+            empty |= strcmp(entry->d_name, own_name(d, n)) == 0;
+        }
     }
     if (dir != NULL) {
         closedir(dir);
@@ -184,65 +201,77 @@ static bool is_empty(const char *path)
     return dir != NULL && empty;
 }
 
-int backup_dir_begin(struct backup_dir *d, const char *path, struct why *why)
-{
-    d->path = path;
-    d->made = mkdir(path, 0700) == 0;
-    if (!d->made && errno != EEXIST) {
-        return file_failed(why, "create directory", path);
-    }
-    if (!d->made && !is_empty(path)) {
-        return why_set(
-            why, RC_EXISTS, "'%s' must be a new or empty directory", path);
-    }
-    return 0;
-}
-
 static void remove_from(const struct backup_dir *d, const char *name)
 {
-    char path[FILE_PATH_BYTES_MAX];
-
-    if (file_join(d->path, name, path, NULL) == 0) {
-        (void)remove(path);
+    if (unlinkat(d->fd, name, 0) != 0) {
+        (void)unlinkat(d->fd, name, AT_REMOVEDIR);
     }
 }
 
-static void take_back(const struct backup_dir *d)
+static void remove_all_but_log(const struct backup_dir *d)
 {
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        remove_from(d, others[i]);
-    }
-    for (size_t i = BACKUP_DIR_FILES; i-- > 0;) {
-        remove_from(d, backup_dir_names[i]);
-    }
-    if (d->made) {
-        (void)rmdir(d->path);
+    for (size_t n = 1; own_name(d, n) != NULL; n++) {
+        remove_from(d, own_name(d, n));
     }
 }
 
 /* What root puts into somebody's directory is for them. */
 static int give(const struct backup_dir *d, struct why *why)
 {
-    const size_t count = BACKUP_DIR_FILES + sizeof(others) / sizeof(others[0]);
     struct stat owner;
 
-    if (stat(d->path, &owner) != 0) {
+    if (fstat(d->fd, &owner) != 0) {
         return file_failed(why, "use", d->path);
     }
-    for (size_t i = 0; owner.st_uid != geteuid() && i < count; i++) {
-        const char *name = i < BACKUP_DIR_FILES ? backup_dir_names[i]
-                                                : others[i - BACKUP_DIR_FILES];
-        char path[FILE_PATH_BYTES_MAX];
-        int rc = file_join(d->path, name, path, why);
-
-        if (rc != 0) {
-            return rc;
-        }
-        if (chown(path, owner.st_uid, owner.st_gid) != 0 && errno != ENOENT) {
-            return file_failed(why, "change the owner of", path);
+    for (size_t n = 0; owner.st_uid != geteuid() && own_name(d, n); n++) {
+        if (fchownat(d->fd,
+                     own_name(d, n),
+                     owner.st_uid,
+                     owner.st_gid,
+                     AT_SYMLINK_NOFOLLOW) != 0 &&
+            errno != ENOENT) {
+            return file_failed(why, "change the owner of files in", d->path);
         }
     }
     return 0;
+}
+
+int backup_dir_begin(struct backup_dir *d, const char *path, struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = sizeof(PLACEHOLDER)};
+    char log[FILE_PATH_BYTES_MAX];
+    struct stat inner;
+    bool interrupted;
+    int rc = file_join(path, BACKUP_DIR_LOG, log, why);
+
+    d->path = path;
+    d->made = rc == 0 && mkdir(path, 0700) == 0;
+    if (rc != 0 || (!d->made && errno != EEXIST)) {
+        return rc != 0 ? rc : file_failed(why, "create directory", path);
+    }
+    d->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    interrupted =
+        d->restores && flock(d->fd, LOCK_EX | LOCK_NB) == 0 &&
+        file_read(log, &text, NULL) == 0 &&
+        bytes_equal_text(buffer_view(&text), PLACEHOLDER) &&
+        (fstatat(d->fd, BACKUP_DIR_UNFINISHED, &inner, AT_SYMLINK_NOFOLLOW) !=
+             0 ||
+         S_ISDIR(inner.st_mode));
+    if (!is_empty(d, interrupted)) {
+        rc = why_set(
+            why, RC_EXISTS, "'%s' must be a new or empty directory", path);
+    } else if (interrupted) {
+        remove_all_but_log(d);
+    } else if (d->restores) {
+        rc = file_create(log, 0600, bytes_text(PLACEHOLDER), why);
+    }
+    if (rc == RC_EXISTS) {
+        file_close(&d->fd);
+        return rc;
+    }
+    rc = rc != 0 ? rc : file_remove_temporaries(path, BACKUP_DIR_LOG, why);
+    rc = rc != 0 ? rc : give(d, why);
+    return rc == 0 ? 0 : backup_dir_end(d, rc, why);
 }
 
 /* Its names, and its own in what it stands in. */
@@ -258,19 +287,28 @@ static int sync_names(const struct backup_dir *d, struct why *why)
     return rc != 0 ? rc : file_sync_directory(parent, why);
 }
 
+/* No power cut may leave a restored log without the registry. Its lock.mdb
+ * stays, because the volume may be full when the node starts. */
 int backup_dir_end(struct backup_dir *d, int rc, struct why *why)
 {
-    for (size_t i = 0; i < sizeof(temporary) / sizeof(temporary[0]); i++) {
-        remove_from(d, temporary[i]);
+    remove_from(d, "lock.mdb");
+    remove_from(d, BACKUP_DIR_UNFINISHED "/lock");
+    rc = rc != 0 ? rc : give(d, why);
+    if (rc == 0 && d->restores &&
+        (renameat(d->fd, NEW_TABLE, d->fd, "lock.mdb") != 0 ||
+         fsync(d->fd) != 0 ||
+         renameat(d->fd, NEW_LOG, d->fd, BACKUP_DIR_LOG) != 0)) {
+        rc = file_failed(why, "write", d->path);
     }
-    if (rc == 0) {
-        rc = give(d, why);
-    }
-    if (rc == 0) {
-        rc = sync_names(d, why);
-    }
+    remove_from(d, BACKUP_DIR_UNFINISHED);
+    rc = rc != 0 ? rc : sync_names(d, why);
     if (rc != 0) {
-        take_back(d);
+        remove_all_but_log(d);
+        remove_from(d, BACKUP_DIR_LOG);
     }
+    if (rc != 0 && d->made) {
+        (void)rmdir(d->path);
+    }
+    file_close(&d->fd);
     return rc;
 }

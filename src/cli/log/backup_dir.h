@@ -35,10 +35,14 @@ int backup_dir_write_sums(const char *path,
 /* A directory to be filled. */
 struct backup_dir {
     const char *path; /* borrowed */
+    bool restores;    /* set by the caller */
     bool made;
+    int fd; /* locked by a restore */
 };
 
-/* Make it, mode 0700, or take one that is empty: RC_EXISTS when it is not. */
+/* Make it, mode 0700, or take one that is empty: RC_EXISTS when it is not.
+ * A restore also takes what an interrupted one has left. Until it ends, the log
+ * is a placeholder, with which no node starts. */
 int backup_dir_begin(struct backup_dir *d, const char *path, struct why *why);
 
 /* Where part of a log is made whole, before it takes its place. */

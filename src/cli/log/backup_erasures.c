@@ -34,6 +34,16 @@ static int open_archive(const char *dir,
     return archive_file_open(&options, ret, why);
 }
 
+int backup_erasures_verify(const char *dir, struct why *why)
+{
+    struct archive *a = NULL;
+    int rc = open_archive(dir, true, &a, why);
+
+    rc = rc != 0 ? rc : archive_file_verify(a, why);
+    archive_file_close(a);
+    return rc;
+}
+
 /* It ends at the erasure that was the newest, or a slow reader might never end.
  */
 int backup_erasures_read(const char *dir,

@@ -182,7 +182,7 @@ static int check_copy(struct backup *b, struct why *why)
 static int to_directory(struct backup *b, struct why *why)
 {
     char path[FILE_PATH_BYTES_MAX];
-    struct backup_dir dir;
+    struct backup_dir dir = {0};
     int rc = file_join(b->to, BACKUP_DIR_LOG, path, why);
 
     rc = rc != 0 ? rc : backup_dir_begin(&dir, b->to, why);

@@ -8,6 +8,7 @@
 #include "src/cli/args/commands.h"
 #include "src/cli/args/options.h"
 #include "src/cli/args/say.h"
+#include "src/cli/log/backup_erasures.h"
 #include "src/cli/log/log_dir.h"
 #include "src/cli/log/log_rules.h"
 #include "src/cli/log/log_walk.h"
@@ -32,8 +33,7 @@ static const struct options_entry entries[] = {
     {"check",
      NULL,
      "Verify every checksum; exit with status 1 if a record is corrupt, or if "
-     "a "
-     "file is lost or does not match the others.",
+     "a file is lost or does not match the others.",
      false},
 };
 
@@ -210,13 +210,17 @@ static int print_events(const struct options *o,
     return rc == 0 || rc == RC_CLOSED ? 0 : options_fail(o, &why);
 }
 
-static int print_check(const struct options *o, struct log *log)
+static int print_check(const struct options *o,
+                       const char *dir,
+                       struct log *log)
 {
     struct log_walk walk = {.log = log, .left = UINT64_MAX};
     struct log_stat stat;
     struct why why;
 
-    if (log_walk_events(&walk, bytes_of(NULL, 0), &why) != 0) {
+    if (log_walk_events(&walk, bytes_of(NULL, 0), &why) != 0 ||
+
+        backup_erasures_verify(dir, &why) != 0) {
         return options_fail(o, &why);
     }
     log_stat(log, &stat);
@@ -263,7 +267,7 @@ static int inspect(const struct options *o, const char *dir)
     } else if (options_has(o, "channels")) {
         status = print_channels(log);
     } else if (checks) {
-        status = print_check(o, log);
+        status = print_check(o, dir, log);
     } else {
         status = print_summary(log);
     }

@@ -34,16 +34,6 @@ const struct command log_restore_command = {
     .run = run,
 };
 
-/* A weir that is started meanwhile finds no log here, and leaves it alone. */
-static int keep_place(const char *to, struct why *why)
-{
-    static const char text[] = "not restored yet\n";
-    char path[FILE_PATH_BYTES_MAX];
-    int rc = file_join(to, BACKUP_DIR_LOG, path, why);
-
-    return rc != 0 ? rc : file_create(path, 0600, bytes_text(text), why);
-}
-
 static int copy_checked(const char *from,
                         const char *to,
                         const char *name,
@@ -151,7 +141,7 @@ static int copy_files(const struct restore_source *s,
     return rc;
 }
 
-/* The log is made whole in a directory of its own, then takes its place. */
+/* The log is made whole in a directory of its own. */
 static int restore_log(struct restore_source *from,
                        const char *to,
                        struct log_stat *ret,
@@ -160,7 +150,6 @@ static int restore_log(struct restore_source *from,
 {
     char dir[FILE_PATH_BYTES_MAX];
     char whole[FILE_PATH_BYTES_MAX];
-    char path[FILE_PATH_BYTES_MAX];
     int rc = file_join(to, BACKUP_DIR_UNFINISHED, dir, why);
 
     if (rc == 0) {
@@ -180,15 +169,6 @@ static int restore_log(struct restore_source *from,
     if (rc == 0) {
         rc = settle_log(dir, to, ret, ret_origin, why);
     }
-    if (rc == 0) { /* no power cut may leave the log without the registry */
-        rc = file_sync_directory(to, why);
-    }
-    if (rc == 0) {
-        rc = file_join(to, BACKUP_DIR_LOG, path, why);
-    }
-    if (rc == 0 && rename(whole, path) != 0) {
-        rc = file_failed(why, "write", path);
-    }
     return rc;
 }
 
@@ -199,7 +179,7 @@ static int restore(const char *from,
                    struct why *why)
 {
     CLEANUP(close_source) struct restore_source source = {0};
-    struct backup_dir dir;
+    struct backup_dir dir = {.restores = true};
     int rc = open_source(&source, from, why);
 
     if (rc == 0) {
@@ -208,10 +188,7 @@ static int restore(const char *from,
     if (rc != 0) {
         return rc;
     }
-    rc = keep_place(to, why);
-    if (rc == 0) {
-        rc = restore_log(&source, to, ret, ret_origin, why);
-    }
+    rc = restore_log(&source, to, ret, ret_origin, why);
     return backup_dir_end(&dir, rc, why);
 }
 

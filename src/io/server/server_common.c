@@ -18,6 +18,7 @@
 #include "src/node/config/apis.h"
 #include "src/node/erasure/floor.h"
 #include "storage/log/log.h"
+#include "storage/log/log_trap.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -144,6 +145,7 @@ static int open_log(struct server_common *c, struct why *why)
         .path = options.dir,
         .use = c->options->cluster != NULL ? DATA_DIR_MEMBER : DATA_DIR_NODE,
         .warn = on_fault};
+    log_trap_install(options.dir);
     rc = log_open(&c->log, &options, why);
     c->shared.log = c->log;
     if (rc == 0) {

@@ -209,6 +209,7 @@ static void on_timer(uv_timer_t *timer)
     metrics_set(c->server_metrics, resume_open_bytes, resumes.open_bytes);
     metrics_set(c->server_metrics, resume_evicted, resumes.evicted);
     server_common_check_javascript(c);
+    server_shared_check(&c->shared);
 }
 
 void server_limits_watch(struct server_limits *l,

@@ -9,6 +9,7 @@
 #include "cluster/shared/roster.h"
 #include "src/io/cluster/cluster_loop.h"
 #include "src/io/os/clock.h"
+#include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
 #include "src/io/server/server.h"
 #include "src/node/common/limiter.h"
@@ -200,6 +201,7 @@ void server_shared_unwatch(struct server_shared *s)
     (void)uv_timer_stop(&s->again);
     s->resumes_saved_ms = 0;
     s->resumes_file.closing = true;
+    server_shared_check(s);
     server_shared_save(s);
     uv_close((uv_handle_t *)&s->again, NULL);
     uv_close((uv_handle_t *)&s->retire_timer, NULL);
@@ -222,7 +224,7 @@ void server_shared_touch(struct server_shared *s)
 
     count_log_writes(s);
     s->file.touch = true;
-    if (registry_file_save(&s->file, &why) != 0) {
+    if (!s->suspended && registry_file_save(&s->file, &why) != 0) {
         logger_flood(LOGGER_FLOOD_REGISTRY, 1, "reason=\"%s\"", why.text);
     }
 }
@@ -252,6 +254,7 @@ void server_shared_begin(struct server_shared *s)
         logger_flood(LOGGER_FLOOD_REGISTRY, 1, "reason=\"%s\"", why.text);
     }
     server_shared_touch(s);
+    server_shared_check(s);
 }
 
 static void on_again(uv_timer_t *timer)
@@ -314,14 +317,15 @@ static void on_retire(uv_timer_t *timer)
 {
     struct server_shared *s = timer->data;
     struct moment now = clock_now();
-    uint64_t wait_ms;
+    uint64_t wait_ms = AGAIN_MS;
     struct why why;
 
     if (now.mono_ms >= s->retire.review_ms) {
         s->retire.spare_bytes = spare_bytes(s);
     }
     count_log_writes(s);
-    if (erasure_retire_step(&s->retire, *s->config, now, &wait_ms, &why) != 0) {
+    if (!s->suspended &&
+        erasure_retire_step(&s->retire, *s->config, now, &wait_ms, &why) != 0) {
         on_archive_failure(why.text);
     }
     (void)uv_timer_start(timer, on_retire, wait_ms, 0);
@@ -332,6 +336,9 @@ void server_shared_save(struct server_shared *s)
     uint64_t before = s->file.edition;
 
     atomic_store(&s->told, false);
+    if (s->suspended) {
+        return;
+    }
     metrics_set(s->metrics, file_since_ms, clock_now().mono_ms);
     count_log_writes(s);
     save_registry(s);
@@ -343,6 +350,33 @@ void server_shared_save(struct server_shared *s)
         (void)uv_timer_start(&s->retire_timer, on_retire, 0, 0);
     }
     metrics_set(s->metrics, file_since_ms, 0);
+}
+
+void server_shared_check(struct server_shared *s)
+{
+    struct stat file;
+    struct why why;
+    size_t bytes;
+    bool was_suspended = s->suspended;
+
+    metrics_set(s->metrics, file_since_ms, clock_now().mono_ms);
+    bytes = stat(s->file.path, &file) == 0 ? (size_t)file.st_size : 0;
+    s->suspended = log_watch_check(&s->watch, s->log, &why) != 0;
+    metrics_set(s->metrics, file_since_ms, 0);
+    if (s->suspended && !was_suspended) {
+        logger_line(LOGGER_LOG_REFUSES, "reason=\"%s\"", why.text);
+    } else if (was_suspended && !s->suspended) {
+        logger_line(LOGGER_LOG_ACCEPTS, "again=yes");
+    }
+    s->file_bytes = s->file.bytes > 0 ? s->file.bytes : s->file_bytes;
+    if (s->file_bytes > 0 && bytes != s->file_bytes) {
+        logger_flood(LOGGER_FLOOD_REGISTRY, 1, "reason=\"its file changed\"");
+        s->file.rewrite = true;
+    }
+    s->file_bytes = bytes;
+    if (was_suspended || s->file.rewrite) {
+        server_shared_save(s);
+    }
 }
 
 bool server_shared_save_now(struct server_shared *s)

@@ -15,6 +15,7 @@
 #include "src/node/erasure/erasure_retire.h"
 #include "src/node/mode/keys_in_use.h"
 #include "src/node/sink/sink_parked.h"
+#include "storage/log/log_watch.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -54,6 +55,9 @@ struct server_shared {
     uv_timer_t resumes_timer;
     uint64_t resumes_saved_ms; /* or up to a burst earlier */
     bool resumes_failed;
+    struct log_watch watch;
+    atomic_bool suspended;   /* as the log is; nothing is saved meanwhile */
+    size_t file_bytes;       /* that the registry's file should have */
     uv_timer_t again;        /* after a save that failed */
     struct metrics *metrics; /* the main thread's */
     atomic_bool told;        /* MAIL_SHARED is on its way */
@@ -85,6 +89,9 @@ void server_shared_begin(struct server_shared *s);
 
 /* Record the log's last write in the registry, also without other changes. */
 void server_shared_touch(struct server_shared *s);
+
+/* Run log_watch_check(), and write a lost file of the registry again. */
+void server_shared_check(struct server_shared *s);
 
 /* What fails is logged, and tried again. */
 void server_shared_save(struct server_shared *s);

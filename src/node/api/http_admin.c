@@ -121,6 +121,11 @@ static struct fault find_fault(const struct client *client, bool publishes)
     struct metrics *const *all = o->all_metrics;
     size_t count = o->all_metrics_count;
 
+    if (readiness(client) == SHARD_DIRECTORY) {
+        return (struct fault){"directory",
+                              "This node refuses publishes: its data files "
+                              "were deleted, replaced or made read-only"};
+    }
     if (readiness(client) == SHARD_INCOMPATIBLE) {
         return (struct fault){"version",
                               "This node cannot link with its peers, which run "

@@ -241,6 +241,9 @@ static const char *unready_cause(struct bytes status)
     if (json_value_is(status, "alone")) {
         return "it has not reached any member of its cluster";
     }
+    if (json_value_is(status, "directory")) {
+        return "its data files were deleted, replaced or made read-only";
+    }
     if (json_value_is(status, "version")) {
         return "its peers run an incompatible release";
     }
@@ -295,7 +298,8 @@ static void check_disk(struct health *h, const struct health_node *n)
 
     if (bytes_equal_text(n->is[DISK_STALLED], "true")) {
         add_stalled(h, n);
-    } else if (gauge(n, "log_write_failing") > 0) {
+    } else if (gauge(n, "log_write_failing") > 0 &&
+               !json_value_is(n->is[READINESS], "directory")) {
         health_list_add(
             &h->list,
             HEALTH_ERROR,
