@@ -89,6 +89,7 @@ libcluster_a_SOURCES = \
 	%D%/shared/registry_archive.h \
 	%D%/shared/registry_feed.c \
 	%D%/shared/registry_feed.h \
+	%D%/shared/registry_key.h \
 	%D%/shared/registry_table.c \
 	%D%/shared/registry_table.h \
 	%D%/shared/roster.c \

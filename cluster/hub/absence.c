@@ -4,22 +4,12 @@
 
 #include "base/cleanup.h"
 #include "base/larger.h"
-#include "base/text.h"
-
-#include <inttypes.h>
-#include <stdio.h>
+#include "cluster/shared/registry_key.h"
 
 struct absence {
     uint64_t gone_ms;
     uint64_t wall_ms;
 };
-
-static const char *key_of(uint64_t node, char ret[REGISTRY_KEY_BYTES_MAX])
-{
-    (void)snprintf(
-        ret, REGISTRY_KEY_BYTES_MAX, ABSENCE_PREFIX "%016" PRIx64, node);
-    return ret;
-}
 
 static bool is_gone(const struct gossip_member *member)
 {
@@ -32,11 +22,10 @@ static uint64_t load(struct registry *r, uint64_t node, struct absence *ret)
 {
     CLEANUP(buffer_done)
     struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    char key[REGISTRY_KEY_BYTES_MAX];
     uint64_t incarnation;
     struct bytes rest;
 
-    (void)registry_get(r, key_of(node, key), &value);
+    (void)registry_get(r, REGISTRY_KEY(ABSENCE_PREFIX, node), &value);
     rest = buffer_view(&value);
     return bytes_take_u64(&rest, &incarnation) &&
                    bytes_take_u64(&rest, &ret->gone_ms) &&
@@ -51,13 +40,14 @@ static void save(struct registry *r,
 {
     CLEANUP(buffer_done)
     struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    char key[REGISTRY_KEY_BYTES_MAX];
 
     buffer_u64(&value, member->incarnation);
     buffer_u64(&value, absence.gone_ms);
     buffer_u64(&value, absence.wall_ms);
-    registry_put(
-        r, absence.wall_ms, key_of(member->id, key), buffer_view(&value));
+    registry_put(r,
+                 absence.wall_ms,
+                 REGISTRY_KEY(ABSENCE_PREFIX, member->id),
+                 buffer_view(&value));
 }
 
 void absence_sync(struct membership *m,
@@ -95,14 +85,9 @@ void absence_sync(struct membership *m,
 
 void absence_prune(const struct membership *m, struct registry *r)
 {
-    char name[REGISTRY_KEY_BYTES_MAX] = "";
-    char key[REGISTRY_KEY_BYTES_MAX];
-    uint64_t node;
-
-    while (registry_next(r, ABSENCE_PREFIX, name)) {
-        if (text_hex_u64(bytes_text(name), &node) &&
-            !is_gone(membership_find(m, node))) {
-            registry_forget(r, key_of(node, key));
+    for (uint64_t node = 0; registry_key_next(r, ABSENCE_PREFIX, &node);) {
+        if (!is_gone(membership_find(m, node))) {
+            registry_forget(r, REGISTRY_KEY(ABSENCE_PREFIX, node));
         }
     }
 }

@@ -431,8 +431,8 @@ static void hear_from_peer(struct node *n, struct archive *a, uint64_t id)
 {
     CLEANUP(buffer_done) struct buffer room = {.cap = BYTES_MAX};
     CLEANUP(buffer_done) struct buffer value = {.cap = BYTES_MAX};
-    const struct erasure_key name = erasure_key(id, false);
-    struct cell_entry e = {.stamp = 3, .key = bytes_text(name.text)};
+    const char *name = REGISTRY_KEY(ERASURE_PREFIX, id);
+    struct cell_entry e = {.stamp = 3, .key = bytes_text(name)};
 
     (void)erasure_archive_find(a, id, &room);
     tap_check(erasure_make_foreign(

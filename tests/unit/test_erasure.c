@@ -116,7 +116,7 @@ TAP_CASE(the_table_covers_what_its_erasures_do_as_they_come_and_go)
         tap_check(compare(t, rules, RULES) > 0);
         for (size_t n = RULES; n-- > 0;) {
             registry_put(
-                r, 200, erasure_key(1 + n, false).text, bytes_text(""));
+                r, 200, REGISTRY_KEY(ERASURE_PREFIX, 1 + n), bytes_text(""));
             erasure_table_follow(t, r);
             (void)compare(t, rules, n);
             rule_done(&rules[n]);

@@ -214,7 +214,8 @@ static void reopen(struct node *n)
 
 static bool is_shared(struct node *n, uint64_t id)
 {
-    return registry_get(n->registry, erasure_key(id, false).text, NULL) != 0;
+    return registry_get(n->registry, REGISTRY_KEY(ERASURE_PREFIX, id), NULL) !=
+           0;
 }
 
 /* Returns how many of the first IDs had room. */

@@ -8,15 +8,13 @@
 #include "base/larger.h"
 #include "base/moment.h"
 #include "base/text.h"
-#include "cluster/shared/registry.h"
+#include "cluster/shared/registry_key.h"
 #include "proto/appsync/credentials.h"
 #include "proto/auth/imported_key.h"
 #include "proto/auth/jwt.h"
 #include "proto/key/api_key.h"
 #include "src/node/config/auth_rules.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -95,13 +93,6 @@ enum revocation_kind revocation_kind_of(const struct revocation *revocation)
                : REVOCATION_KEY;
 }
 
-static char *key_of(uint64_t name, char ret[REGISTRY_KEY_BYTES_MAX])
-{
-    (void)snprintf(
-        ret, REGISTRY_KEY_BYTES_MAX, REVOCATION_PREFIX "%016" PRIx64, name);
-    return ret;
-}
-
 /* One that cannot be read holds for ever. */
 static struct revocation decode(uint64_t name, struct bytes value)
 {
@@ -119,10 +110,9 @@ static struct revocation decode(uint64_t name, struct bytes value)
 static uint64_t stored_end_ms(struct registry *r, uint64_t name)
 {
     CLEANUP(buffer_done) struct buffer value;
-    char key[REGISTRY_KEY_BYTES_MAX];
 
     buffer_init(&value, REGISTRY_VALUE_BYTES_MAX);
-    (void)registry_get(r, key_of(name, key), &value);
+    (void)registry_get(r, REGISTRY_KEY(REVOCATION_PREFIX, name), &value);
     return decode(name, buffer_view(&value)).end_ms;
 }
 
@@ -147,21 +137,20 @@ void revocation_put(struct registry *r,
                     struct revocation *revocation)
 {
     CLEANUP(buffer_done) struct buffer value;
-    char key[REGISTRY_KEY_BYTES_MAX];
+    const char *key = REGISTRY_KEY(REVOCATION_PREFIX, revocation->name);
     uint64_t before_ms = stored_end_ms(r, revocation->name);
 
     buffer_init(&value, REGISTRY_VALUE_BYTES_MAX);
     revocation->end_ms = larger(revocation->end_ms, before_ms);
     buffer_u64(&value, revocation->end_ms);
     buffer_blob(&value, bytes_text(revocation->id));
-    registry_put(
-        r, wall_ms, key_of(revocation->name, key), buffer_view(&value));
+    registry_put(r, wall_ms, key, buffer_view(&value));
 }
 
 bool revocation_undo(struct registry *r, uint64_t wall_ms, uint64_t name)
 {
-    char key[REGISTRY_KEY_BYTES_MAX];
-    bool was = registry_get(r, key_of(name, key), NULL) != 0;
+    const char *key = REGISTRY_KEY(REVOCATION_PREFIX, name);
+    bool was = registry_get(r, key, NULL) != 0;
 
     registry_put(r, wall_ms, key, bytes_of(NULL, 0));
     return was;

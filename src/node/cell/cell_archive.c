@@ -67,7 +67,7 @@ static bool admit(struct cell_topic *t,
     struct cell_archive *c = &t->archive;
 
     if (a == NULL || e.pattern.len == 0 ||
-        registry_get(r, erasure_key(e.id, false).text, NULL) != 0) {
+        registry_get(r, REGISTRY_KEY(ERASURE_PREFIX, e.id), NULL) != 0) {
         return true;
     }
     if (!is_needed(t, a->items, &e)) {
@@ -228,10 +228,10 @@ static void visit_item(struct cell_topic *t,
     }
     t->archive.current.sum += splitmix_next(&(uint64_t){e.id}) >> surveyed;
     if (t->archive.stage == CELL_ARCHIVE_WRITES) {
-        const struct erasure_key key = erasure_key(e.id, false);
+        const char *key = REGISTRY_KEY(ERASURE_PREFIX, e.id);
         struct cell_entry entry = {2U + surveyed,
                                    FROM_ARCHIVE,
-                                   bytes_text(key.text),
+                                   bytes_text(key),
                                    bytes_from(item, sizeof(e.id))};
 
         if (erasure_make_foreign(entry.key, entry.value, &room)) {

@@ -5,11 +5,10 @@
 
 #include "base/cleanup.h"
 #include "base/larger.h"
-#include "base/text.h"
+#include "cluster/shared/registry_key.h"
 #include "proto/json/json_edit.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #define ORIGIN_KEY "upgrade/origin"
 #define FORMATS_KEY "upgrade/formats"
@@ -18,22 +17,10 @@
 #define MEMBER_PREFIX "upgrade/member/"
 #define ENDED_PREFIX "upgrade/ended/"
 
-struct rollout_key {
-    char text[REGISTRY_KEY_BYTES_MAX];
-};
-
 struct rollout_value {
     uint16_t release; /* 0: the key has no value */
     uint8_t detail;   /* upgrade.hold, or a level */
 };
-
-static struct rollout_key key_of(const char *prefix, uint64_t node)
-{
-    struct rollout_key key;
-
-    (void)snprintf(key.text, sizeof(key.text), "%s%016" PRIx64, prefix, node);
-    return key;
-}
 
 static struct rollout_value get(struct registry *r, const char *key)
 {
@@ -147,7 +134,7 @@ void rollout_open(struct registry *r,
                   uint64_t wall_ms,
                   const struct rollout_directory *d)
 {
-    uint16_t own = get(r, key_of(MEMBER_PREFIX, d->node).text).release;
+    uint16_t own = get(r, REGISTRY_KEY(MEMBER_PREFIX, d->node)).release;
     struct rollout_value last = get(r, OWN_KEY);
     uint16_t release = own > 0 ? own : last.release; /* a restore changes IDs */
 
@@ -174,7 +161,7 @@ void rollout_announce(struct registry *r,
 {
     (void)put(r,
               wall_ms,
-              key_of(MEMBER_PREFIX, node).text,
+              REGISTRY_KEY(MEMBER_PREFIX, node),
               (struct rollout_value){RELEASE_CURRENT, hold});
 }
 
@@ -198,7 +185,7 @@ void rollout_note_silent(struct registry *r,
                          enum release release)
 {
     note(r, wall_ms, release);
-    (void)put_release(r, wall_ms, key_of(MEMBER_PREFIX, node).text, 0);
+    (void)put_release(r, wall_ms, REGISTRY_KEY(MEMBER_PREFIX, node), 0);
 }
 
 void rollout_finalize(struct registry *r, uint64_t wall_ms)
@@ -214,24 +201,24 @@ bool rollout_end_rollback(struct registry *r,
                           uint64_t node,
                           enum release release)
 {
-    return put_release(r, wall_ms, key_of(ENDED_PREFIX, node).text, release);
+    return put_release(r, wall_ms, REGISTRY_KEY(ENDED_PREFIX, node), release);
 }
 
 static bool holds(struct registry *r, uint64_t node)
 {
-    return get(r, key_of(MEMBER_PREFIX, node).text).detail != 0;
+    return get(r, REGISTRY_KEY(MEMBER_PREFIX, node)).detail != 0;
 }
 
 static bool has_ended(struct registry *r, uint64_t node)
 {
-    return get(r, key_of(ENDED_PREFIX, node).text).release >=
+    return get(r, REGISTRY_KEY(ENDED_PREFIX, node)).release >=
            rollout_formats(r);
 }
 
 /* A hold means nothing while there is no upgrade. */
 bool rollout_agrees(struct registry *r, uint64_t node)
 {
-    struct rollout_value v = get(r, key_of(MEMBER_PREFIX, node).text);
+    struct rollout_value v = get(r, REGISTRY_KEY(MEMBER_PREFIX, node));
 
     return v.release >= RELEASE_CURRENT &&
            (v.detail == 0 || rollout_formats(r) == RELEASE_CURRENT);
@@ -239,16 +226,13 @@ bool rollout_agrees(struct registry *r, uint64_t node)
 
 void rollout_forget(struct registry *r, uint64_t node)
 {
-    registry_forget(r, key_of(MEMBER_PREFIX, node).text);
-    registry_forget(r, key_of(ENDED_PREFIX, node).text);
+    registry_forget(r, REGISTRY_KEY(MEMBER_PREFIX, node));
+    registry_forget(r, REGISTRY_KEY(ENDED_PREFIX, node));
 }
 
 bool rollout_next_member(struct registry *r, uint64_t *node)
 {
-    struct rollout_key name = key_of("", *node);
-
-    return registry_next(r, MEMBER_PREFIX, name.text) &&
-           text_hex_u64(bytes_text(name.text), node);
+    return registry_key_next(r, MEMBER_PREFIX, node);
 }
 
 static const char *state_name(struct registry *r)

@@ -10,9 +10,6 @@
 #include "base/text.h"
 #include "proto/appsync/channel_name.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 /* How far an engine's or producer's clock may be ahead; Kafka 4 refuses more
  * than an hour. An event of a later epoch than the bound is either the same
  * record under another name, or a new one with its number. So it gets less time
@@ -254,18 +251,6 @@ bool erasure_reaches_again(const struct erasure *e,
                 erasure_find_pair(e->dates, event->origin, e->time_ms));
 }
 
-struct erasure_key erasure_key(uint64_t id, bool fetched)
-{
-    struct erasure_key key;
-
-    (void)snprintf(key.text,
-                   sizeof(key.text),
-                   "%s%016" PRIx64,
-                   fetched ? ERASURE_FETCHED_PREFIX : ERASURE_PREFIX,
-                   id);
-    return key;
-}
-
 static void encode_names(struct bytes pairs, bool foreign, struct buffer *out)
 {
     struct vector_entry pair;
@@ -317,7 +302,7 @@ void erasure_put(struct registry *r, uint64_t wall_ms, const struct erasure *e)
     encode(e, &value);
     check(!value.overflowed);
     registry_put(
-        r, wall_ms, erasure_key(e->id, false).text, buffer_view(&value));
+        r, wall_ms, REGISTRY_KEY(ERASURE_PREFIX, e->id), buffer_view(&value));
 }
 
 struct erasure erasure_decode(struct bytes key, struct bytes value)

@@ -30,7 +30,7 @@
 
 #include "base/buffer.h"
 #include "base/event/vector.h"
-#include "cluster/shared/registry.h"
+#include "cluster/shared/registry_key.h"
 
 #define ERASURE_PREFIX "erased/"
 #define ERASURE_FETCHED_PREFIX "." ERASURE_PREFIX /* erasure_archive.h */
@@ -146,11 +146,6 @@ uint64_t erasure_without_epoch(uint64_t sequence);
 bool erasure_make_foreign(struct bytes key,
                           struct bytes value,
                           struct buffer *out);
-
-struct erasure_key {
-    char text[sizeof(ERASURE_FETCHED_PREFIX) + 16];
-};
-struct erasure_key erasure_key(uint64_t id, bool fetched);
 
 void erasure_put(struct registry *r, uint64_t wall_ms, const struct erasure *e);
 

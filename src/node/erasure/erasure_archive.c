@@ -129,13 +129,13 @@ static void take(struct registry *r, struct bytes item)
 {
     struct registry_archive *a = registry_archive_of(r);
     const struct erasure e = erasure_archive_decode(item);
-    const struct erasure_key key = erasure_key(e.id, true);
+    const char *key = REGISTRY_KEY(ERASURE_FETCHED_PREFIX, e.id);
 
-    if (e.pattern.len > 0 && !is_known(r, key.text, &e) &&
-        !is_known(r, erasure_key(e.id, false).text, &e) &&
+    if (e.pattern.len > 0 && !is_known(r, key, &e) &&
+        !is_known(r, REGISTRY_KEY(ERASURE_PREFIX, e.id), &e) &&
         !a->items->has(a->items, item) && !erasure_archive_has_expired(r, &e)) {
         a->fetched_bytes += ERASURE_ENTRY_BYTES + item.len;
-        registry_put(r, 1, key.text, bytes_from(item, sizeof(e.id)));
+        registry_put(r, 1, key, bytes_from(item, sizeof(e.id)));
     }
 }
 

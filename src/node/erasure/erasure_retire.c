@@ -60,9 +60,9 @@ static void drop(struct erasure_retire *r,
         uint64_t id = entries[i]->erasure.id;
 
         registry_archive_drop(
-            r->registry, erasure_key(id, false).text, r->edition);
+            r->registry, REGISTRY_KEY(ERASURE_PREFIX, id), r->edition);
         registry_archive_drop(
-            r->registry, erasure_key(id, true).text, r->edition);
+            r->registry, REGISTRY_KEY(ERASURE_FETCHED_PREFIX, id), r->edition);
         registry_archive_of(r->registry)->fetched_count += entries[i]->fetched;
     }
     registry_put(r->registry, 1, ERASURE_ARCHIVE_KEY, bytes_text("1"));

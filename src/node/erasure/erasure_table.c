@@ -208,8 +208,9 @@ static void follow_archive(struct erasure_table *t, struct registry *r)
         uint64_t id = e->erasure.id;
 
         node = node->next;
-        if (registry_get(r, erasure_key(id, false).text, NULL) == 0 &&
-            registry_get(r, erasure_key(id, true).text, NULL) == 0) {
+        if (registry_get(r, REGISTRY_KEY(ERASURE_PREFIX, id), NULL) == 0 &&
+            registry_get(r, REGISTRY_KEY(ERASURE_FETCHED_PREFIX, id), NULL) ==
+                0) {
             t->archived_edition = larger(t->archived_edition, e->edition);
             remove_entry(&e->node, t);
         }
@@ -355,7 +356,9 @@ bool erasure_table_recall(struct erasure_table *t,
 
     if (archived && (shares || inherited) &&
         t->fetched_bytes < REGISTRY_ARCHIVE_FETCHED_BYTES_MAX) {
-        buffer_blob(&change, bytes_text(erasure_key(id, !shares).text));
+        buffer_blob(&change,
+                    bytes_text(REGISTRY_KEY(
+                        shares ? ERASURE_PREFIX : ERASURE_FETCHED_PREFIX, id)));
         buffer_blob(&change, bytes_from(buffer_view(&item), sizeof(id)));
         /* A less exact form must not replace the one that a peer has. */
         registry_put_all(

@@ -5,21 +5,13 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "cluster/shared/registry_key.h"
 #include "src/node/config/rollout.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #define USED_KEY "origins-used"
 #define HASH_RANGE (UINT64_C(1) << 40)
-
-static const char *key_of(uint64_t id, char ret[REGISTRY_KEY_BYTES_MAX])
-{
-    (void)snprintf(
-        ret, REGISTRY_KEY_BYTES_MAX, ORIGIN_TABLE_PREFIX "%016" PRIx64, id);
-    return ret;
-}
 
 static uint64_t hash_of(const struct buffer *rows)
 {
@@ -29,12 +21,11 @@ static uint64_t hash_of(const struct buffer *rows)
 static bool load(struct registry *r, uint64_t id, struct cursor_fold_table *ret)
 {
     CLEANUP(buffer_done) struct buffer rows = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    char key[REGISTRY_KEY_BYTES_MAX];
     struct vector_entry row;
     struct bytes rest;
 
     ret->id = ret->count = 0;
-    if (registry_get(r, key_of(id, key), &rows) == 0 ||
+    if (registry_get(r, REGISTRY_KEY(ORIGIN_TABLE_PREFIX, id), &rows) == 0 ||
         hash_of(&rows) != id % HASH_RANGE) {
         return false;
     }
@@ -97,12 +88,14 @@ static uint64_t trim(struct registry *r, uint64_t wall_ms)
 {
     size_t count = registry_count(r, ORIGIN_TABLE_PREFIX);
     char name[REGISTRY_KEY_BYTES_MAX] = "";
-    char key[REGISTRY_KEY_BYTES_MAX];
     uint64_t id = 0;
 
     while (registry_next(r, ORIGIN_TABLE_PREFIX, name)) {
         if (text_hex_u64(bytes_text(name), &id) && count > ORIGIN_TABLE_KEPT) {
-            registry_put(r, wall_ms, key_of(id, key), bytes_of(NULL, 0));
+            registry_put(r,
+                         wall_ms,
+                         REGISTRY_KEY(ORIGIN_TABLE_PREFIX, id),
+                         bytes_of(NULL, 0));
             count--;
         }
     }
@@ -158,7 +151,6 @@ void origin_table_renew(struct registry *r,
 {
     CLEANUP(buffer_done)
     struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    char key[REGISTRY_KEY_BYTES_MAX];
     struct cursor_fold_table old;
     struct cursor_fold_table now;
     uint64_t id = trim(r, wall_ms);
@@ -184,5 +176,6 @@ void origin_table_renew(struct registry *r,
         buffer_u64(&value, now.entries[i].sequence);
     }
     id = (id / HASH_RANGE + 1) * HASH_RANGE + hash_of(&value);
-    registry_put(r, wall_ms, key_of(id, key), buffer_view(&value));
+    registry_put(
+        r, wall_ms, REGISTRY_KEY(ORIGIN_TABLE_PREFIX, id), buffer_view(&value));
 }

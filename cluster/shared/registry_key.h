@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Registry keys that consist of a prefix and an ID in hex. */
+#ifndef CLUSTER_SHARED_REGISTRY_KEY_H
+#define CLUSTER_SHARED_REGISTRY_KEY_H
+
+#include "base/text.h"
+#include "cluster/shared/registry.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* The text lasts until the end of the enclosing block. */
+#define REGISTRY_KEY(prefix, id) \
+    registry_key((char[REGISTRY_KEY_BYTES_MAX]){0}, prefix, id)
+
+static inline char *registry_key(char *ret, const char *prefix, uint64_t id)
+{
+    (void)snprintf(ret, REGISTRY_KEY_BYTES_MAX, "%s%016" PRIx64, prefix, id);
+    return ret;
+}
+
+/* Move `id` to the next one that has a key with this prefix, if any has. */
+static inline bool registry_key_next(struct registry *r,
+                                     const char *prefix,
+                                     uint64_t *id)
+{
+    char *name = REGISTRY_KEY("", *id);
+
+    return registry_next(r, prefix, name) && text_hex_u64(bytes_text(name), id);
+}
+
+#endif
