@@ -442,6 +442,8 @@ libnode_a_SOURCES = \
 	%D%/resume/resume_table.h \
 	%D%/resume/resume_user.c \
 	%D%/resume/resume_user.h \
+	%D%/scope/downtime.c \
+	%D%/scope/downtime.h \
 	%D%/scope/origin_table.c \
 	%D%/scope/origin_table.h \
 	%D%/scope/scope.c \

@@ -472,7 +472,7 @@ int cluster_loop_open(const struct cluster_options *options,
     }
     if (rc == 0) {
         make_hub(c, buffer_view(&table));
-        cluster_members_restore(c->inlet.hub, c->options.registry);
+        cluster_members_restore(&c->members, c->inlet.hub, buffer_view(&table));
         cluster_status_write(c->options.status, c->inlet.hub, &c->members);
     }
     return rc;

@@ -11,12 +11,14 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "cluster/hub/absence.h"
+#include "cluster/shared/registry_key.h"
 #include "src/io/cluster/cluster_table.h"
 #include "src/io/log/log_crowd.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
 #include "src/node/config/rollout.h"
+#include "src/node/scope/downtime.h"
 #include "src/node/scope/origin_table.h"
 #include "storage/index/index_latest.h"
 
@@ -117,15 +119,27 @@ static void follow_upgrade(struct cluster_members *m,
     }
 }
 
-static void prune_releases(const struct membership *members,
-                           struct registry *registry)
+/* Delete this node's copies of the keys of former members. */
+static void prune_keys(struct log *log, struct hub *hub, struct registry *r)
 {
-    cluster_table_prune_latest(registry, members);
-    for (uint64_t node = 0; rollout_next_member(registry, &node);) {
-        const struct gossip_member *m = membership_find(members, node);
+    const struct membership *members = hub_membership(hub);
+
+    absence_prune(members, r);
+    for (uint64_t id = 0; registry_key_next(r, CLUSTER_TABLE_LATEST, &id);) {
+        if (membership_find(members, id) == NULL) {
+            registry_forget(r, REGISTRY_KEY(CLUSTER_TABLE_LATEST, id));
+        }
+    }
+    for (uint64_t id = 0; registry_key_next(r, DOWNTIME_PREFIX, &id);) {
+        if (!log_seek_knows(log, id) && hub_values_complete(hub)) {
+            registry_forget(r, REGISTRY_KEY(DOWNTIME_PREFIX, id));
+        }
+    }
+    for (uint64_t id = 0; rollout_next_member(r, &id);) {
+        const struct gossip_member *m = membership_find(members, id);
 
         if (m == NULL || m->state == GOSSIP_FORGOTTEN) {
-            rollout_forget(registry, node);
+            rollout_forget(r, id);
         }
     }
 }
@@ -173,6 +187,36 @@ static void renew_table(const struct hub *hub, struct registry *registry)
     }
 }
 
+/* A node that is not among its stored members and meets none of them was
+ * restored with its whole cluster. They may only be out of reach, so it forgets
+ * them only when other nodes have all of their addresses. */
+static void follow_lost(struct cluster_members *m,
+                        struct hub *hub,
+                        struct registry *registry)
+{
+    struct membership *members = hub_membership_mutable(hub);
+    bool absent = hub_values_member_absent(hub);
+    bool restored =
+        m->former.count > 0 && !vector_knows(&m->former, hub_identity(hub));
+    bool due = !m->noted && hub_values_complete(hub) && (!absent || restored);
+    const struct gossip_member *at;
+    struct hub_link_stat stat;
+
+    m->noted |= due;
+    for (size_t i = 0; (at = membership_at(members, i)) != NULL; i++) {
+        hub_link_stat(hub, at->id, &stat);
+        if (stat.open && vector_knows(&m->former, at->id)) {
+            m->former.count = 0;
+        } else if (due && !stat.open && at->id != hub_identity(hub)) {
+            downtime_note(registry, clock_now().wall_ms, at->id, &m->due);
+        }
+    }
+    for (size_t i = 0; restored && !absent && i < m->former.count; i++) {
+        (void)membership_forget(
+            members, clock_now().mono_ms, m->former.entries[i].origin);
+    }
+}
+
 void cluster_members_look(struct cluster_members *m,
                           struct hub *hub,
                           struct registry *registry)
@@ -194,6 +238,7 @@ void cluster_members_look(struct cluster_members *m,
     pthread_mutex_unlock(&m->lock);
     if (registry != NULL) {
         follow_upgrade(m, hub, registry);
+        follow_lost(m, hub, registry);
         absence_sync(
             hub_membership_mutable(hub), registry, clock_now().wall_ms, false);
     }
@@ -208,8 +253,7 @@ void cluster_members_look(struct cluster_members *m,
             prune(m, members);
         }
         if (registry != NULL) {
-            prune_releases(members, registry);
-            absence_prune(members, registry);
+            prune_keys(m->log, hub, registry);
         }
         tell_origins(m);
     }
@@ -345,10 +389,20 @@ void cluster_members_begin(struct cluster_members *m)
     }
 }
 
-void cluster_members_restore(struct hub *hub, struct registry *registry)
+static void add_former(void *former, const struct gossip_member *member)
 {
-    absence_sync(
-        hub_membership_mutable(hub), registry, clock_now().wall_ms, true);
+    (void)vector_set(former, member->id, 0);
+}
+
+void cluster_members_restore(struct cluster_members *m,
+                             struct hub *hub,
+                             struct bytes table)
+{
+    (void)gossip_table_read(table, add_former, &m->former);
+    absence_sync(hub_membership_mutable(hub),
+                 m->inbox->registry,
+                 clock_now().wall_ms,
+                 true);
 }
 
 void cluster_members_done(struct cluster_members *m)

@@ -35,6 +35,8 @@ struct cluster_members {
     uint64_t table_due_ms;
     uint64_t final_ms; /* when the upgrade becomes final; 0: it must not */
     struct vector at_start;
+    struct vector former;     /* the stored members, until one of them links */
+    bool noted;               /* it has recorded the downtime of lost members */
     struct vector due;        /* what the log had at the last measurement */
     struct cluster_lag *lags; /* in the order of membership_at() */
     size_t lag_count;
@@ -51,8 +53,10 @@ struct cluster_members {
 void cluster_members_begin(struct cluster_members *m);
 void cluster_members_done(struct cluster_members *m);
 
-/* Tell a new hub how long its dead members have been gone. */
-void cluster_members_restore(struct hub *hub, struct registry *registry);
+/* Tell a new hub how long the dead members of its table have been gone. */
+void cluster_members_restore(struct cluster_members *m,
+                             struct hub *hub,
+                             struct bytes table);
 
 /* Take in what the hub knows now; once a minute, have the log forget origins
  * that will send nothing more. From the cluster's thread, a few times a second.

@@ -4,18 +4,15 @@
 
 #include "base/cleanup.h"
 #include "base/event/event.h"
-#include "base/text.h"
+#include "cluster/shared/registry_key.h"
 #include "src/io/cluster/cluster_address.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/file.h"
 #include "src/io/os/logger.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #define SAVE_RETRY_MS 5000
-
-#define LATEST_PREFIX "latest/"
 
 #define HEADER_NAME "weir members "
 
@@ -120,43 +117,18 @@ void cluster_table_save(struct cluster_table *t, const struct hub *hub)
     metrics_set(t->metrics, file_since_ms, 0);
 }
 
-struct latest_key {
-    char text[REGISTRY_KEY_BYTES_MAX];
-};
-
-static struct latest_key key_of(uint64_t node)
-{
-    struct latest_key key;
-
-    (void)snprintf(
-        key.text, sizeof(key.text), LATEST_PREFIX "%016" PRIx64, node);
-    return key;
-}
-
 static bool is_noted(struct registry *r, uint64_t node)
 {
-    return registry_get(r, key_of(node).text, NULL) != 0;
+    return registry_get(r, REGISTRY_KEY(CLUSTER_TABLE_LATEST, node), NULL) != 0;
 }
 
 void cluster_table_note_latest(struct registry *r, uint64_t node, bool honors)
 {
     if (is_noted(r, node) != honors) {
-        registry_put(
-            r, clock_now().wall_ms, key_of(node).text, bytes_of("\1", honors));
-    }
-}
-
-void cluster_table_prune_latest(struct registry *r,
-                                const struct membership *members)
-{
-    char name[REGISTRY_KEY_BYTES_MAX] = "";
-    uint64_t node;
-
-    while (registry_next(r, LATEST_PREFIX, name)) {
-        if (text_hex_u64(bytes_text(name), &node) &&
-            membership_find(members, node) == NULL) {
-            registry_forget(r, key_of(node).text);
-        }
+        registry_put(r,
+                     clock_now().wall_ms,
+                     REGISTRY_KEY(CLUSTER_TABLE_LATEST, node),
+                     bytes_of("\1", honors));
     }
 }
 

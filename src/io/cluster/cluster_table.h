@@ -12,7 +12,8 @@
 #include "cluster/hub/hub.h"
 #include "src/node/common/metrics.h"
 
-#define CLUSTER_TABLE_FILE "members" /* in the data directory */
+#define CLUSTER_TABLE_FILE "members"   /* in the data directory */
+#define CLUSTER_TABLE_LATEST "latest/" /* in the registry */
 #define CLUSTER_TABLE_BYTES_MAX ((size_t)1 << 20)
 
 struct cluster_table {
@@ -37,10 +38,6 @@ void cluster_table_save(struct cluster_table *t, const struct hub *hub);
  *
  * A member writes its own key. Its peers remove it after a rollback. */
 void cluster_table_note_latest(struct registry *r, uint64_t node, bool honors);
-
-/* Delete this node's copy of the keys of nodes that are no members. */
-void cluster_table_prune_latest(struct registry *r,
-                                const struct membership *members);
 
 /* RC_UNSUPPORTED, and a sentence that names it: a member in `table_file` that
  * is not forgotten has no key. Other errors as cluster_table_read(). */

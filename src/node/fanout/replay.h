@@ -29,6 +29,7 @@ struct replay {
     uint64_t stored_place; /* as in struct replay_start, like the next two */
     bool resumed;
     bool tells_live;
+    bool ahead; /* its client's cursor named events that had yet to arrive */
 
     /* While its subscription is suspended. */
     bool parked;            /* it is in no list */

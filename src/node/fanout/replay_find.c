@@ -11,6 +11,7 @@
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/scope/downtime.h"
 #include "src/node/scope/scope.h"
 
 /* By how much the clocks of two nodes may differ: an hour, as when one of them
@@ -384,6 +385,9 @@ enum problem replay_find_scoped(struct shard *shard,
     }
     scope_narrow(scope, &have, &ret->at, &ret->at);
     scope_unref(scope);
+    if (ret->marks != NULL && downtime_covers(options, &have, &ret->at)) {
+        problem = PROBLEM_CURSOR_UNKNOWN;
+    }
     if (latest > 0) {
         ret->position.horizon = ret->stored_place;
     }

@@ -9,6 +9,7 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
+#include "src/node/scope/downtime.h"
 
 /* So much is a write worth, however short. */
 #define GIVEN_BYTES_MIN 4096
@@ -129,8 +130,7 @@ static void give_one(struct replay *replay,
     replay_queue_offer(client);
 }
 
-/* The log cannot be read. */
-static void fail(struct replay_group *group, struct moment now)
+static void fail(struct replay_group *group, struct moment now, enum problem p)
 {
     struct list *node;
 
@@ -139,7 +139,7 @@ static void fail(struct replay_group *group, struct moment now)
             list_entry(node, struct replay, wait_node)->subscription;
 
         if (client_subscribes(s->client)) {
-            s->format->end(s, now, PROBLEM_STORAGE_READ);
+            s->format->end(s, now, p);
         }
     }
 }
@@ -255,13 +255,17 @@ size_t replay_give(struct shard *shard,
                    const struct log_page *read)
 {
     struct replay_page *page = &shard->fanout->page;
+    const struct replay *r = page->representative;
     bool back = replay_mode_is_back(page->mode);
     size_t bytes = 0;
 
     check(page->group != NULL);
     shard_count(shard, replay_pages, 1);
-    if (read->failed || (back && !take_back(shard, page, read))) {
-        fail(page->group, now);
+    if (r->ahead &&
+        downtime_covers(&shard->options, &shard->fanout->vector, r->at)) {
+        fail(page->group, now, PROBLEM_CURSOR_UNKNOWN);
+    } else if (read->failed || (back && !take_back(shard, page, read))) {
+        fail(page->group, now, PROBLEM_STORAGE_READ);
     } else if (back || replay_page_take(shard, page, read)) {
         bytes = give(shard, page, now);
     }

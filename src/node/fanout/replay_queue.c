@@ -250,9 +250,7 @@ uint64_t replay_queue_due_ms(const struct shard *shard)
 {
     const struct fanout *f = shard->fanout;
 
-    return (f->narrows || f->queue.polls) && !list_empty(&f->queue.walkless)
-               ? f->queue.retry_ms
-               : MOMENT_NEVER;
+    return list_empty(&f->queue.walkless) ? MOMENT_NEVER : f->queue.retry_ms;
 }
 
 void replay_queue_tick(struct shard *shard)

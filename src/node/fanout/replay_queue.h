@@ -57,10 +57,9 @@ void replay_queue_wait(struct replay *replay);
 /* The shard has walked on: those that waited for it are added again. */
 void replay_queue_walked(struct shard *shard);
 
-/* A cursor that is ahead of a quiet partition may be beyond its end. So on a
- * shard that has met a partition, waiting replays also retry once a second. A
- * replay of values may wait for the log or for a time limit, and retries
- * sooner. */
+/* A cursor that is ahead may turn out to name lost events, so waiting replays
+ * also retry once a second. A replay of values may wait for the log or for a
+ * time limit, and retries sooner. */
 void replay_queue_tick(struct shard *shard);
 uint64_t replay_queue_due_ms(const struct shard *shard);
 

@@ -130,7 +130,7 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
     struct client *c = s->client;
 
     if (problem != PROBLEM_STORAGE_READ && problem != PROBLEM_SOURCE_CHANGED &&
-        problem != PROBLEM_KEEP_CHANGED) {
+        problem != PROBLEM_KEEP_CHANGED && problem != PROBLEM_CURSOR_UNKNOWN) {
         answer_stream_end(delivery_output(c),
                           problem,
                           subscriber_referral(s, problem, &referral));

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A node can return with events that were taken for lost, so the log decides.
+ */
+#include "src/node/scope/downtime.h"
+
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "cluster/shared/registry_key.h"
+#include "proto/appsync/cursor.h"
+
+#define ROW_BYTES ((EVENT_COPIES_MAX + 1) * sizeof(uint64_t))
+#define ROWS_BYTES_MAX (64 * ROW_BYTES)
+
+void downtime_note(struct registry *r,
+                   uint64_t wall_ms,
+                   uint64_t node,
+                   const struct vector *have)
+{
+    CLEANUP(buffer_done) struct buffer old = {.cap = ROWS_BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer rows = {.cap = ROWS_BYTES_MAX};
+    const char *key = REGISTRY_KEY(DOWNTIME_PREFIX, node);
+    struct bytes rest;
+
+    for (unsigned i = 0; i < EVENT_COPIES_MAX; i++) {
+        buffer_u64(&rows, vector_get(have, node + i));
+    }
+    (void)registry_get(r, key, &old);
+    rest = bytes_of(old.data, smaller(old.len, ROWS_BYTES_MAX - ROW_BYTES));
+    if (bytes_starts_with(rest, buffer_view(&rows))) { /* no event since then */
+        rest = bytes_from(buffer_view(&old), smaller(old.len, ROW_BYTES));
+    }
+    buffer_u64(&rows, event_sequence_next(0, wall_ms));
+    buffer_append(&rows, rest);
+    registry_put(r, wall_ms, key, buffer_view(&rows));
+}
+
+static bool was_down(struct registry *r, struct vector_entry e)
+{
+    CLEANUP(buffer_done) struct buffer rows = {.cap = ROWS_BYTES_MAX};
+    uint64_t node = event_origin_node(e.origin);
+    uint64_t row[EVENT_COPIES_MAX + 1];
+    bool down = false;
+
+    (void)registry_get(r, REGISTRY_KEY(DOWNTIME_PREFIX, node), &rows);
+    for (struct bytes rest = buffer_view(&rows);
+         bytes_take_copy(&rest, sizeof(row), row);) {
+        down |= e.sequence > le64toh(row[e.origin - node]) &&
+                e.sequence < le64toh(row[EVENT_COPIES_MAX]);
+    }
+    return down;
+}
+
+bool downtime_covers(const struct shard_options *o,
+                     const struct vector *have,
+                     const struct vector *cursor)
+{
+    struct event_location found;
+    struct vector low;
+    bool lost = false;
+
+    for (size_t i = 0; o->registry != NULL && !lost && i < cursor->count; i++) {
+        struct vector_entry e = cursor->entries[i];
+
+        /* A floor names no event. Nor does the millisecond's end of `since`. */
+        e.origin &= ~CURSOR_SNAPSHOT;
+        if (e.sequence != vector_get(have, e.origin) &&
+            e.sequence > vector_get(have, VECTOR_FLOOR) &&
+            e.sequence > vector_get(cursor, VECTOR_FLOOR) &&
+            (uint16_t)e.sequence != UINT16_MAX && was_down(o->registry, e)) {
+            o->lookup.locate(o->lookup.context, e, &found);
+            o->lookup.low_water(o->lookup.context, bytes_of(NULL, 0), &low);
+            lost = found.place == 0 && e.sequence != vector_get(&low, e.origin);
+        }
+    }
+    return lost;
+}
