@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A node may reach none of its peers. So they are trusted with a repair only if
- * the node accepts no revoked key and serves no erased event without it. */
+/* A node may reach none of its peers. It must then neither accept a revoked key
+ * nor serve an erased event. */
 #include "src/io/server/data_dir.h"
 
 #include "base/cleanup.h"
@@ -147,6 +147,9 @@ static int check_file(struct data_dir *d,
 {
     uint64_t copied_from = all[MANIFEST_LOG].node;
     struct manifest own = all[file];
+    const char *fault = data_dir_has(d, files[file].name)
+                            ? "is truncated or older than the other files"
+                            : "is missing";
     uint64_t needed = file == MANIFEST_REGISTRY && copied_from != 0;
     int rc = 0;
 
@@ -172,14 +175,15 @@ static int check_file(struct data_dir *d,
         return rc;
     }
     d->log_is_older |= file == MANIFEST_LOG;
-    return report(d,
-                  file,
-                  data_dir_has(d, files[file].name)
-                      ? "is truncated or older than the other files"
-                      : "is missing",
-                  file == MANIFEST_ARCHIVE ? !d->log_is_older
-                                           : file != MANIFEST_REGISTRY,
-                  why);
+    if (file == MANIFEST_REGISTRY) {
+        d->manifest.writes[file] =
+            needed; /* the loss outlasts a failed start */
+        if (report(d, file, fault, false, &d->refusal) == 0) {
+            return 0;
+        }
+    }
+    return report(
+        d, file, fault, file != MANIFEST_ARCHIVE || !d->log_is_older, why);
 }
 
 int data_dir_check(struct data_dir *d, struct log *log, struct why *why)

@@ -19,7 +19,7 @@ enum data_dir_use {
     DATA_DIR_BACKUP,  /* the journal and the resume file may be lost */
     DATA_DIR_INSPECT, /* every loss is a warning */
     DATA_DIR_NODE,
-    DATA_DIR_MEMBER, /* of a cluster, whose peers repair all but the registry */
+    DATA_DIR_MEMBER, /* of a cluster, whose peers repair most losses */
 };
 
 struct data_dir {
@@ -32,6 +32,7 @@ struct data_dir {
     struct manifest manifest; /* with the writes that each file has */
     bool log_is_older;        /* than another file */
     bool archive_is_applied;  /* its events are known to be blank */
+    struct why refusal;       /* if set, a peer must supply the registry */
 };
 
 /* `log` is NULL if there is none. The errors name the file and the remedy:

@@ -9,7 +9,6 @@
 #include "cluster/shared/registry.h"
 #include "config.h"
 #include "src/io/cluster/cluster_loop.h"
-#include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
 #include "src/io/os/mailbox.h"
@@ -30,7 +29,6 @@
 #include "src/io/survey/survey_runner.h"
 #include "src/node/auth/revocation.h"
 #include "src/node/mode/key_store.h"
-#include "src/node/scope/downtime.h"
 
 #include <signal.h>
 #include <sodium.h>
@@ -160,11 +158,11 @@ static void serve_clients(struct server *server)
 /* The node has what its peers have. Clients wait for its sources as well. */
 static void read_sources(struct server *server)
 {
-    const struct server_common *c = &server->common;
-    struct vector have;
-
-    log_seek_vector(c->log, &have);
-    downtime_note(c->shared.registry, clock_now().wall_ms, c->node, &have);
+    server->rc = server_shared_ready(&server->common.shared, server->why);
+    if (server->rc != 0) {
+        begin_stop(server);
+        return;
+    }
     server_control_follow(&server->control);
     server_control_tell_sources(&server->control);
     if (source_loop_start(server->threads.sources)) {

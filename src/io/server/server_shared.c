@@ -14,6 +14,7 @@
 #include "src/io/server/server.h"
 #include "src/node/common/limiter.h"
 #include "src/node/mode/key_store.h"
+#include "src/node/scope/downtime.h"
 #include "storage/archive/archive_file.h"
 
 #include <sodium.h>
@@ -22,6 +23,10 @@
 #include <unistd.h>
 
 #define AGAIN_MS 2000
+
+/* No file keeps this key, so it proves that a peer has sent an intact registry.
+ */
+#define INTACT_KEY "~intact"
 
 /* Saves of the resume state that a subscribe awaits are this far apart on
  * average, and unused time is kept for a burst. Other changes wait longer. */
@@ -154,7 +159,7 @@ int server_shared_open(struct server_shared *s,
     if (rc == 0) {
         rc = registry_file_open(&s->file, data_dir, s->registry, why);
     }
-    s->file.manifest = &s->dir.manifest;
+    s->file.manifest = s->dir.refusal.text[0] ? NULL : &s->dir.manifest;
     s->sweep.in_file = s->file.edition > 0;
     if (rc == 0) {
         rc = file_remove_temporaries(data_dir, REGISTRY_FILE_NAME, why);
@@ -239,6 +244,9 @@ void server_shared_begin(struct server_shared *s)
     struct why why;
     int rc = file_join(s->dir.path, DATA_DIR_ACCEPT_NAME, accept, &why);
 
+    if (s->file.manifest != NULL) {
+        registry_put(s->registry, 1, INTACT_KEY, bytes_text("1"));
+    }
     s->file.touch = true;
     server_shared_save(s);
     rc = rc != 0 ? rc : registry_file_save(&s->file, &why);
@@ -255,6 +263,21 @@ void server_shared_begin(struct server_shared *s)
     }
     server_shared_touch(s);
     server_shared_check(s);
+}
+
+int server_shared_ready(struct server_shared *s, struct why *why)
+{
+    uint64_t wall_ms = clock_now().wall_ms;
+    struct vector have;
+
+    if (s->file.manifest == NULL &&
+        !registry_get(s->registry, INTACT_KEY, NULL)) {
+        return why_set(why, RC_CORRUPT, "%s", s->dir.refusal.text);
+    }
+    s->file.manifest = &s->dir.manifest;
+    log_seek_vector(s->log, &have);
+    downtime_note(s->registry, wall_ms, s->dir.manifest.node, &have);
+    return 0;
 }
 
 static void on_again(uv_timer_t *timer)

@@ -87,6 +87,10 @@ void server_shared_unwatch(struct server_shared *s);
 /* Give every file the current manifest, before the log thread starts. */
 void server_shared_begin(struct server_shared *s);
 
+/* The node has caught up with the peers that it reaches. RC_CORRUPT: it has
+ * lost its registry, and none of them had one. */
+int server_shared_ready(struct server_shared *s, struct why *why);
+
 /* Record the log's last write in the registry, also without other changes. */
 void server_shared_touch(struct server_shared *s);
 
