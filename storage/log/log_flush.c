@@ -126,7 +126,7 @@ static int put_state(struct log *log,
         error = log_meta_save_node_place(log, txn, r->node_place);
     }
     if (error == 0) {
-        error = log_meta_save_visible(log, txn);
+        error = log_meta_save_visible(log, txn, f->events, f->count);
     }
     if (error == 0 && reserved > 0) {
         error = log_meta_reserve(log, txn, reserved);
@@ -234,7 +234,7 @@ int log_flush_begin(struct log *log, MDB_txn **ret_txn)
     if (error != 0 || !log->visible_ahead) {
         return error;
     }
-    error = log_meta_save_visible(log, *ret_txn);
+    error = log_meta_save_visible(log, *ret_txn, NULL, 0);
     return error != 0 ? log_txn_end(*ret_txn, error) : 0;
 }
 

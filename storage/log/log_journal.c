@@ -161,12 +161,11 @@ void log_journal_remove(struct log *log)
     journal_remove(&log->journal, log->suspended ? "" : path);
 }
 
-/* Partitions are left out of `shown`: their events need no copies. */
 static struct bytes encode_state(const struct log *log,
+                                 const struct vector *shown,
                                  uint64_t node_place,
                                  uint64_t words[STATE_WORDS_MAX])
 {
-    const struct vector *shown = &log->visible.vector;
     size_t count = 0;
 
     words[count++] = htole64(log_taken_last_ms(&log->taken));
@@ -174,11 +173,9 @@ static struct bytes encode_state(const struct log *log,
         htole64(larger(log->reservation.stored, log->reservation.next));
     words[count++] = htole64(node_place);
     words[count++] = htole64(log->visible.all ? 0 : 1);
-    for (size_t n = 0; !log->visible.all && n < shown->count; n++) {
-        if (!event_is_engine(shown->entries[n].sequence)) {
-            words[count++] = htole64(shown->entries[n].origin);
-            words[count++] = htole64(shown->entries[n].sequence);
-        }
+    for (size_t n = 0; n < shown->count; n++) {
+        words[count++] = htole64(shown->entries[n].origin);
+        words[count++] = htole64(shown->entries[n].sequence);
     }
     return bytes_of(words, count * sizeof(words[0]));
 }
@@ -190,6 +187,7 @@ int log_journal_write(struct log *log,
 {
     uint64_t node_place = log->journaling.node_place;
     uint64_t words[STATE_WORDS_MAX];
+    struct vector shown;
     int error;
 
     for (size_t n = 0; n < count; n++) {
@@ -199,9 +197,13 @@ int log_journal_write(struct log *log,
             return MDB_MAP_FULL; /* only a transaction changes the format */
         }
     }
+    shown.count = 0;
+    if (!log->visible.all) {
+        log_visible_to_save(log, events, count, &shown);
+    }
     if (record_bytes > log->journal.bytes / BATCH_PART ||
         !journal_begin(&log->journal,
-                       encode_state(log, node_place, words),
+                       encode_state(log, &shown, node_place, words),
                        count,
                        record_bytes)) {
         return MDB_MAP_FULL;

@@ -434,23 +434,21 @@ int log_meta_save_origins(struct log *log,
     return error;
 }
 
-int log_meta_save_visible(struct log *log, MDB_txn *txn)
+int log_meta_save_visible(struct log *log,
+                          MDB_txn *txn,
+                          struct event *const *events,
+                          size_t count)
 {
-    const struct vector *visible = &log->visible.vector;
     MDB_val key = log_txn_key(KEY_SHOWN);
-    struct vector nodes;
+    struct vector shown;
     int error;
 
     if (log->visible.all) {
         error = mdb_del(txn, log->meta, &key, NULL);
         return error == MDB_NOTFOUND ? 0 : error;
     }
-    if (log->format.engine) {
-        vector_copy(&nodes, visible);
-        vector_remove_partitions(&nodes);
-        visible = &nodes;
-    }
-    return put_entries(log, txn, KEY_SHOWN, visible->entries, visible->count);
+    log_visible_to_save(log, events, count, &shown);
+    return put_entries(log, txn, KEY_SHOWN, shown.entries, shown.count);
 }
 
 int log_meta_create(struct log *log, MDB_txn *txn, uint64_t new_origin)

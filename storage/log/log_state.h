@@ -201,9 +201,18 @@ int log_meta_save_node_place(struct log *log, MDB_txn *txn, uint64_t place);
 /* Write what log_reserve() is about. */
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence);
 
-/* Write the vector of what is visible, unless everything is. Partitions are
- * left out: their events need no copies. */
-int log_meta_save_visible(struct log *log, MDB_txn *txn);
+/* What a start shows, once `events` are appended. Partitions are left out:
+ * their events need no copies. */
+void log_visible_to_save(struct log *log,
+                         struct event *const *events,
+                         size_t count,
+                         struct vector *ret);
+
+/* Write that vector, unless everything is visible. */
+int log_meta_save_visible(struct log *log,
+                          MDB_txn *txn,
+                          struct event *const *events,
+                          size_t count);
 
 /* Write and read the marks of log_removed.h. */
 int log_removed_save(struct log *log, MDB_txn *txn);

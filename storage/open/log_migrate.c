@@ -29,7 +29,7 @@ static int commit_migration(struct log *log)
     }
     error = log_meta_create(log, txn, event_origin_node(log->origin));
     if (error == 0) {
-        error = log_meta_save_visible(log, txn);
+        error = log_meta_save_visible(log, txn, NULL, 0);
     }
     return log_txn_end(txn, error);
 }

@@ -218,7 +218,7 @@ static void append_with_state(struct log *log)
                        (struct moment){.wall_ms = n * 100 * SECOND_MS,
                                        .mono_ms = n * 100 * SECOND_MS});
         if (n == 3) {
-            (void)vector_set(&visible.vector, FIXTURE_ORIGIN, 6);
+            (void)vector_set(&visible.vector, FIXTURE_ORIGIN + 1, 6);
             log_visible_set(log, &visible);
             log_reserve(log, 777);
         }
@@ -236,7 +236,8 @@ TAP_CASE(the_state_of_an_append_survives_a_crash)
 
         log_visible_now(log, &visible);
         tap_check(!visible.all);
-        tap_equal(vector_get(&visible.vector, FIXTURE_ORIGIN), 6);
+        tap_equal(vector_get(&visible.vector, FIXTURE_ORIGIN + 1), 6);
+        tap_equal(vector_get(&visible.vector, FIXTURE_ORIGIN), 3 * BATCH);
         tap_equal(log_reserved(log), 777);
         for (uint64_t place = 1; place <= 3 * BATCH; place++) {
             tap_equal(log_taken_ms(&log->taken, place),

@@ -63,6 +63,29 @@ SCENARIO(a_damaged_last_event_is_a_gap_after_it_was_trimmed, .nodes = 2)
     AWAIT(scenario_got_gap(reader, e));
 }
 
+/* In every other seed, it is the log's first event and bypasses the journal. */
+SCENARIO(a_damaged_last_event_without_a_copy_is_a_gap_after_a_crash, .nodes = 2)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader = scenario_client(sim, 1, 0);
+    const struct check_event *e;
+
+    if (sim->seed % 2 == 0) {
+        e = scenario_commit(sim, c, ON_DISK);
+        AWAIT(scenario_got(reader, e));
+    }
+    scenario_drop(reader);
+    scenario_fault(sim, "crash", 1);
+    e = scenario_commit(sim, c, ON_DISK);
+    scenario_fault(sim, "crash", 0);
+    scenario_damage(sim, 0, e);
+    scenario_fault(sim, "start", 0);
+    scenario_fault(sim, "start", 1);
+    (void)scenario_commit(sim, scenario_client(sim, 0, 0), ON_DISK);
+    (void)scenario_client(sim, 1, 0);
+    AWAIT(scenario_got_gap(reader, e));
+}
+
 SCENARIO(a_damaged_event_is_repaired_from_a_peer, .nodes = 2)
 {
     struct sim_client *c = scenario_client(sim, 0, 0);

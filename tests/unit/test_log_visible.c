@@ -71,10 +71,20 @@ TAP_CASE(log_hides_by_place_and_by_sequence)
     fixture_close(log);
 }
 
+/* At their own node, a start shows the fixture's events: they need no copies.
+ */
+static struct log *open_as_peer(const char *dir)
+{
+    struct log_options options = fixture_options(dir);
+
+    options.new_origin += 8;
+    return fixture_open_with(&options);
+}
+
 TAP_CASE(log_hides_again_after_a_start_what_was_pending_at_the_last_append)
 {
     const char *dir = fixture_dir();
-    struct log *log = fixture_open(dir);
+    struct log *log = open_as_peer(dir);
     struct log_visible s;
 
     fixture_append(log, 1, 2, 30);
@@ -98,7 +108,7 @@ TAP_CASE(log_hides_again_after_a_start_what_was_pending_at_the_last_append)
 TAP_CASE(log_shows_after_a_start_what_was_seen_when_that_was_saved)
 {
     const char *dir = fixture_dir();
-    struct log *log = fixture_open(dir);
+    struct log *log = open_as_peer(dir);
     struct log_visible s;
 
     hide_after(log, 0, 0);
