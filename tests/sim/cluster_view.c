@@ -172,7 +172,7 @@ static bool may_miss(const struct check_view *v, size_t index)
 
     return is_replaced(v, index) ||
            (v->begin == VIEW_PLAIN && gone_may_lack(v->check, e->number)) ||
-           is_past(v, index, e) ||
+           is_past(v, index, e) || (v->resumes && may_have_expired(v, e)) ||
            excuse_harm(
                AFTER_LOST_DISK, e->had == 0, "every copy of an event was lost");
 }
@@ -307,6 +307,8 @@ void view_on(struct check_view *v, size_t node, struct bytes cursor)
                v->begun ? "goes on" : "begins");
     v->node = node;
     v->on = true;
+    v->resumes =
+        v->begin == VIEW_PLAIN && v->begun && v->check->world->rechecks;
     if (v->begin == VIEW_PLAIN) {
         forget(v);
     } else if (!parse(v, cursor, &at)) {

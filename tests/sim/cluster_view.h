@@ -38,6 +38,10 @@ struct check_view {
     uint8_t *seen;  /* by event: seen, or told that it is gone */
     bool *spared;   /* by event: passed without either, under an excuse */
     uint32_t *last; /* by connection and channel: the last number */
+
+    /* With rechecks it has a user, so its node resumes it without cursors. It
+     * then continues with the events that are left (cluster_resume.c). */
+    bool resumes;
 };
 
 void view_init(struct check_view *v, struct check *c, size_t index);
