@@ -70,11 +70,11 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
         note_date(log, place, record);
     }
     if (record->gone) {
-        log_thin_note(log, place, record);
         log_table_missed(log, record->sequence);
         if (place > log->start.saved_place) { /* this log did not make it */
             log_summary_skip(log, record->origin, record->sequence);
         }
+        log_thin_note(log, place, record);
         if (place > log->start.saved_place || !log->start.gone_loaded) {
             log_gone_note(log, record);
         }

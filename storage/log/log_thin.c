@@ -71,8 +71,11 @@ static void note_unread(struct log *log,
                         struct log_thin *t,
                         struct log_thin_unread unread)
 {
-    /* Among values, any of those records may have been a removal. */
-    t->removed = larger(t->removed, unread.sequence);
+    /* Pending stand-ins come again at later places. */
+    while (t->unread_count > 0 &&
+           t->unread[t->unread_count - 1].sequence >= unread.sequence) {
+        t->unread_count--;
+    }
     if (t->unread_count > 0 &&
         t->unread[t->unread_count - 1].place >= unread.place) {
         return;
@@ -108,12 +111,19 @@ void log_thin_note(struct log *log, uint64_t place, const struct record *gone)
             bytes_contain_text(gone->channel, EVENT_GONE_UNREAD)) {
             if (!bytes_equal_text(name_space, &EVENT_GONE_UNREAD[1])) {
                 t = raise_dropped(log, name_space, gone, place);
+                /* Any of those records may have been a value's removal. */
+                t->removed = larger(t->removed, gone->sequence);
                 note_unread(
                     log, t, (struct log_thin_unread){place, gone->sequence});
             }
         } else if (gone->blank != EVENT_NOT_BLANK) {
             t = raise_dropped(log, name_space, gone, place);
             t->dropped_nameless = larger(t->dropped_nameless, gone->sequence);
+            if (gone->sequence <=
+                log_origin_get(log, gone->origin)->unseen.sequence) {
+                note_unread(
+                    log, t, (struct log_thin_unread){place, gone->sequence});
+            }
         } else {
             t = raise(log, name_space, gone->origin, gone->sequence);
             t->nameless = larger(t->nameless, gone->sequence);

@@ -30,7 +30,7 @@ struct log_thin {
 
     uint64_t removed; /* the last removal of a value that was forgotten */
 
-    /* Its stand-ins with EVENT_GONE_UNREAD, by place; owned. */
+    /* Its blank stand-ins for events that never came, by place; owned. */
     struct log_thin_unread *unread;
     size_t unread_count;
     size_t unread_capacity;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A channel loses its oldest events first, so all that it has lost lies before
- * its first retained event. */
+ * its first retained event. That does not hold for what a peer has dropped. */
 #include "storage/upkeep/log_dropped.h"
 
 #include "base/larger.h"
@@ -158,16 +158,32 @@ void log_dropped_unread(struct log *log,
 
     for (size_t n = 0; n < log->thinning.count; n++) {
         const struct log_thin *t = &log->thinning.entries[n];
-        struct log_dropped_unread u = {t->origin, 0, 0, UINT64_MAX};
+        struct log_dropped_unread u = {.origin = t->origin,
+                                       .next_place = UINT64_MAX};
         size_t next = count_unread(t, larger(place, reader->from));
+        size_t last = next; /* that is visible, plus 1 */
 
         if (t->unread_count == 0 ||
-            !bytes_equal(t->name_space, event_namespace(reader->channel))) {
+            (t->name_space.len > 0 &&
+             !bytes_equal(t->name_space, event_namespace(reader->channel)))) {
             continue;
         }
-        if (next > 0 && t->unread[next - 1].place >= reader->from) {
-            u.sequence = t->unread[next - 1].sequence;
-            u.place = t->unread[next - 1].place;
+        u.engine = event_is_engine(t->dropped);
+        if (!u.engine && reader->after != NULL &&
+            !log_gone_concerns(log,
+                               log_origin_find(log, t->origin),
+                               reader->channel,
+                               vector_get(reader->after, t->origin))) {
+            continue;
+        }
+        while (!u.engine && !log->visible.all && last > 0 &&
+               t->unread[last - 1].sequence >
+                   vector_get(&log->visible.vector, t->origin)) {
+            last--;
+        }
+        if (last > 0 && t->unread[last - 1].place >= reader->from) {
+            u.sequence = t->unread[last - 1].sequence;
+            u.place = t->unread[last - 1].place;
         }
         if (next < t->unread_count) {
             u.next_place = t->unread[next].place;

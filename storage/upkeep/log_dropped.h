@@ -27,16 +27,18 @@ int log_dropped_missed(struct log *log,
                        struct vector *to,
                        struct why *why);
 
-/* The stand-ins of one partition for records that its engine deleted unread
- * (EVENT_GONE_UNREAD), around a place. */
+/* The stand-ins of one origin around a place, for events that this log never
+ * had: an engine deleted them unread (EVENT_GONE_UNREAD), or a peer dropped
+ * them. They can lie between a channel's retained events. */
 struct log_dropped_unread {
     uint64_t origin;
+    bool engine;
     uint64_t sequence; /* of the last one before it; 0: there is none */
     uint64_t place;
     uint64_t next_place; /* of the first one after it; UINT64_MAX: none */
 };
 
-/* Visit each partition of the reader's namespace that has such stand-ins, and
+/* Visit each origin of the reader's namespace that has such stand-ins, and
  * count those from the reader's `from` on. `visit` must not use the log. */
 void log_dropped_unread(struct log *log,
                         const struct log_reader *reader,

@@ -2,6 +2,7 @@
 /* A shard and a real log: pages, and what of them is visible. */
 #include "src/io/log/log_view.h"
 
+#include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
@@ -59,8 +60,10 @@ static size_t count_events(struct bytes answer)
     return count;
 }
 
-/* How many events history has for a query. */
-static size_t ask(struct log *log, const char *query)
+/* The output after the first pages. */
+static struct bytes respond(struct log *log,
+                            const char *path,
+                            const char *query)
 {
     struct shard_input in = {.kind = SHARD_INPUT_OPENED, .socket = w};
     struct client *client;
@@ -74,12 +77,17 @@ static size_t ask(struct log *log, const char *query)
     client = in.client;
     (void)snprintf(text,
                    sizeof(text),
-                   "GET /event?%s HTTP/1.1\r\nhost: h\r\nx-api-key: %s\r\n\r\n",
+                   "GET %s?%s HTTP/1.1\r\nhost: h\r\nx-api-key: %s\r\n\r\n",
+                   path,
                    query,
                    w->key);
     in = (struct shard_input){
         .kind = SHARD_INPUT_BYTES, .client = client, .bytes = bytes_text(text)};
     step(NULL, &in);
+    if (strstr(path, "stream") != NULL) {
+        tap_check(shard_next_send(shard, &client, &socket, &answer));
+        shard_sent(shard, w->now, client, answer.len);
+    }
     log_page_init(&page);
     while (shard_next_page(shard, &request)) {
         log_view_read(log, &request, &page);
@@ -87,7 +95,13 @@ static size_t ask(struct log *log, const char *query)
     }
     log_page_done(&page);
     tap_check(shard_next_send(shard, &client, &socket, &answer));
-    return count_events(answer);
+    return answer;
+}
+
+/* How many events history has for a query. */
+static size_t ask(struct log *log, const char *query)
+{
+    return count_events(respond(log, "/event", query));
 }
 
 /* Places 3, 6, 9 and so on are of one channel. */
@@ -232,13 +246,84 @@ TAP_CASE(a_reader_passes_a_trimmed_damaged_event_before_dropped_ones)
         subscription_new(&table, NULL, bytes_of(NULL, 0), &name, 1, 0);
     log_page_init(&page);
     log_view_read(log, &q, &page);
-    tap_equal(page.covered_place, 5);
+    tap_equal(page.covered_place, 4); /* the next page begins with a gap */
     tap_equal(page.count, 1);
     tap_check(log_window_gone(log, fixture_channel(1001), &at));
     log_page_done(&page);
     subscription_end(&table, s);
     subscription_free(s);
     subscription_table_done(&table);
+    fixture_close(log);
+}
+
+/* A peer has dropped event 6, which was of /default/a like 3 and 9. */
+static struct log *log_with_dropped_event(const char *dir)
+{
+    struct log *log = fixture_open(dir);
+    struct event *dropped =
+        event_new(bytes_text("/default"), bytes_of(NULL, 0));
+
+    fixture_append(log, 1, 5, 40);
+    dropped->origin = FIXTURE_ORIGIN;
+    dropped->predecessor = 5;
+    dropped->sequence = 6;
+    dropped->gone = true;
+    dropped->blank = EVENT_BLANK_EXPIRED;
+    fixture_put(log, dropped);
+    fixture_append(log, 7, 3, 40);
+    return log;
+}
+
+/* Whether the channel's first page after that event has a gap that ends at
+ * event 6.
+ */
+static bool has_gap_to_dropped(struct log *log, uint64_t after)
+{
+    CLEANUP(buffer_done) struct buffer query = {.cap = 256};
+    CLEANUP(buffer_done) struct buffer to = {.cap = 256};
+    struct vector at = {.count = 1, .entries = {{FIXTURE_ORIGIN, after}}};
+    struct shard_options options = begin_over(log, 9);
+    bool found;
+
+    buffer_text(&query, "channel=/default/a&after=");
+    cursor_print(&at, &query);
+    buffer_append(&query, bytes_of("", 1));
+    at.entries[0].sequence = 6;
+    buffer_text(&to, "\"to\":\"");
+    cursor_print(&at, &to);
+    buffer_append(&to, bytes_of("", 1));
+    shard = shard_new(&options);
+    found = bytes_contain_text(
+        respond(log, "/event/stream", (const char *)query.data),
+        (const char *)to.data);
+    shard_free(shard);
+    shard_world_free(w);
+    return found;
+}
+
+TAP_CASE(what_a_peer_has_dropped_between_retained_events_is_a_gap)
+{
+    const char *dir = fixture_dir();
+    struct log *log = log_with_dropped_event(dir);
+
+    tap_check(has_gap_to_dropped(log, 3));
+    tap_check(!has_gap_to_dropped(log, 6));
+    tap_equal(log_trim(log, UINT64_MAX, 1, NULL), 1);
+    fixture_close(log);
+    log = fixture_open(dir);
+    tap_check(has_gap_to_dropped(log, 3));
+    fixture_close(log);
+}
+
+TAP_CASE(the_trimmed_head_and_later_dropped_events_are_one_gap)
+{
+    const char *dir = fixture_dir();
+    struct log *log = log_with_dropped_event(dir);
+
+    tap_equal(log_trim(log, UINT64_MAX, 4, NULL), 4);
+    fixture_close(log);
+    log = fixture_open(dir);
+    tap_check(has_gap_to_dropped(log, 3));
     fixture_close(log);
 }
 

@@ -109,7 +109,9 @@ static void add_unread(void *context, const struct log_dropped_unread *u)
     struct unread_reading *r = context;
     struct log_page_missed *missed = r->missed;
 
-    if (!scope_has_partition(r->request->subscription->scope, u->origin)) {
+    if (!scope_meets(r->request->subscription->scope,
+                     u->origin,
+                     u->engine ? EVENT_ENGINE_BIT : 0)) {
         return;
     }
     while (r->places->count > 1 &&
@@ -145,9 +147,10 @@ int log_view_channel_lacks(struct log *log,
                               request->until + 1);
     int rc = add_dropped(log, &reader, before, missed, why);
 
-    if (request->position.only_retained) {
-        reader.from = larger(reader.from, request->position.since_place + 1);
-    }
+    /* A seek can pass the place of a stand-in that has joined a later one. */
+    reader.from = request->position.only_retained
+                      ? larger(reader.from, request->position.since_place + 1)
+                      : 0;
     log_dropped_unread(log,
                        &reader,
                        before,

@@ -44,7 +44,7 @@ static void end_at_unread(void *context, const struct log_dropped_unread *u)
     s->until = smaller(s->until, u->next_place - 1);
 }
 
-/* End before a record that is damaged, stands for an engine's loss, is pending,
+/* End before a record that is damaged, stands for unread events, is pending,
  * or belongs to a later page. */
 static void limit(struct erased_skip *s, const struct vector *wanted)
 {

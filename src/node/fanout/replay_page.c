@@ -191,6 +191,13 @@ static void add_window_gap(const struct shard *shard,
 
     check(missed->place <= shard->fanout->place);
     if (!replay_gap_fits(page)) {
+        /* The log's head is a gap even if the channel has lost only these later
+         * events, so both make one gap. */
+        if (!missed->exact && !missed->erased) {
+            replay_gap_pass(page, &missed->to);
+            subscriber_cursor(replay->subscription, &page->at, &page->gap.to);
+            page->next.place = larger(page->next.place, missed->place + 1);
+        }
         page->ended = true;
         return;
     }
