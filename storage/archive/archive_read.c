@@ -326,7 +326,7 @@ static int damaged(const struct archive_file *f, struct why *why)
         f->path);
 }
 
-int archive_file_export(struct archive *a,
+int archive_read_export(struct archive *a,
                         struct archive_position *at,
                         struct buffer *items,
                         struct why *why)
@@ -380,7 +380,7 @@ static bool has_free_lists(MDB_txn *txn)
     return good;
 }
 
-int archive_file_verify(struct archive *a, struct why *why)
+int archive_read_verify(struct archive *a, struct why *why)
 {
     struct archive_reader r = begin(a);
     bool good = r.txn == NULL || has_free_lists(r.txn);

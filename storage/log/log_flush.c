@@ -160,9 +160,11 @@ static int begin_write(struct log *log, MDB_txn **ret_txn)
     }
     /* A commit would hide that an older copy was written over the file. */
     mdb_env_info(log->env, &info);
-    error = info.me_last_txnid + 1 < mdb_txn_id(*ret_txn)
-                ? MDB_CORRUPTED
-                : log_manifest_put(log, *ret_txn);
+    if (info.me_last_txnid + 1 < mdb_txn_id(*ret_txn)) {
+        error = MDB_CORRUPTED;
+    } else if (log->manifest != NULL) {
+        error = log_meta_save_manifest(log, *ret_txn);
+    }
     return error != 0 ? log_txn_end(*ret_txn, error) : 0;
 }
 

@@ -27,6 +27,7 @@
 #define KEY_JOURNAL "journal"
 #define KEY_BASE_END "base_end"
 #define KEY_VERSION "version"
+#define KEY_MANIFEST "manifest"
 
 #define VECTOR_ENTRY_BYTES (2 * sizeof(uint64_t))
 
@@ -340,6 +341,25 @@ int log_meta_allow(struct log *log, MDB_txn *txn, unsigned format)
                                 log->format.engine,
                                 log->format.journal ? &log->journal.start
                                                     : NULL);
+}
+
+void log_meta_manifest(struct log *log, MDB_txn *txn, struct manifest *ret)
+{
+    struct bytes value = {0};
+
+    (void)log_txn_get_key(txn, log->meta, KEY_MANIFEST, &value);
+    manifest_decode(value, ret);
+}
+
+int log_meta_save_manifest(struct log *log, MDB_txn *txn)
+{
+    uint64_t words[MANIFEST_WORDS];
+    struct manifest old;
+
+    log_meta_manifest(log, txn, &old);
+    manifest_encode(
+        log->manifest, MANIFEST_LOG, old.writes[MANIFEST_LOG] + 1, words);
+    return log_txn_put_key(txn, log->meta, KEY_MANIFEST, words, sizeof(words));
 }
 
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence)

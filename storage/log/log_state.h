@@ -347,9 +347,10 @@ int log_flush_journal(struct log *log);
  * successor must then not be pending after a crash. */
 int log_flush_begin(struct log *log, MDB_txn **ret_txn);
 
-/* log_manifest.c: store the attached manifest, and tell whether that is worth
- * a transaction of its own. */
-int log_manifest_put(struct log *log, MDB_txn *txn);
+/* Read the stored manifest, store the attached one, and tell whether that is
+ * worth a transaction of its own. */
+void log_meta_manifest(struct log *log, MDB_txn *txn, struct manifest *ret);
+int log_meta_save_manifest(struct log *log, MDB_txn *txn);
 bool log_manifest_is_behind(struct log *log);
 
 /* log_meta_save_origins() in a transaction of its own. */
