@@ -586,6 +586,53 @@ TAP_CASE(a_reader_compares_its_last_record_after_a_peer_has_taken_over)
     tap_equal_text(stored_since(&g), "epoch 2<5;diverged 3;3<2;4<3;5<4;");
 }
 
+/* The READ fails before or after the peer's records arrive. */
+TAP_CASE(a_record_that_the_log_has_dropped_hides_no_loss)
+{
+    for (int before = 0; before < 2; before++) {
+        RIG(g, 0);
+
+        pass(&g, 100);
+        g.rules.source_age_ms = UINT64_MAX;
+        serve(&g, "123");
+        pass(&g, 200);
+        g.drops = true;
+        record(&g, 4, "4");
+        pass(&g, 200);
+        g.drops = false;
+        if (before) {
+            end_read(&g);
+        }
+        append(&g, '8');
+        append(&g, '9');
+        if (!before) {
+            pass(&g, 200);
+            end_read(&g);
+        }
+        (void)said(&g);
+        g.parts[0].from = 0;
+        serve(&g, "12789");
+        tap_equal_text(stored_since(&g), "epoch 2<5;diverged 3;3<2;4<3;5<4;");
+    }
+}
+
+TAP_CASE(a_trimmed_record_is_compared_after_a_peer_has_appended)
+{
+    RIG(g, 0);
+    struct partition *p = &g.parts[0];
+
+    (void)fail_over(&g, "1234", "1234");
+    end_read(&g);
+    while (p->kept_count > 0) {
+        event_unref(p->kept[--p->kept_count]);
+    }
+    append(&g, '9');
+    p->from = 0;
+    (void)said(&g);
+    serve(&g, "12789");
+    tap_equal_text(stored_since(&g), "epoch 2<5;diverged 3;3<2;4<3;5<4;");
+}
+
 TAP_CASE(the_start_of_an_epoch_is_compared_after_a_peer_has_appended)
 {
     RIG(g, 0);

@@ -583,6 +583,7 @@ TAP_CASE(a_substitute_waits_for_its_rank_and_yields_to_another_reader)
     pass(&g, 200);
     record(&g, 5, "5");
     tap_equal_text(said(&g), "read 0@5;5<4;");
+    pass(&g, 100); /* the reader sees that the log has it */
     g.parts[0].stored = EVENT_ENGINE_BIT | 9;
     pass(&g, 3000);
     tap_equal_text(said(&g), "end;read 0@5;"); /* only to compare its own */

@@ -88,12 +88,22 @@ enum source_digest_match source_digest_compare(const struct source_reader *r,
                : SOURCE_DIGEST_OTHER;
 }
 
+/* Whether a search has yet to compare the digest. That of a peer's later record
+ * must not replace it, because the log may trim the record before then. */
+static bool is_awaited(const struct source_part *p)
+{
+    return p->digest_of != 0 && p->digest_of < p->stored &&
+           p->digest_of == source_state_unverified(p) &&
+           p->search.copies == 0 && (p->serial == 0 || p->search.from != 0);
+}
+
 static void take_from_log(struct source_reader *r, struct source_part *p)
 {
     const struct source_host *host = &r->options.host;
     struct event *event;
 
-    if (p->digest_tried == p->stored || p->stopped || p->check != 0) {
+    if (p->digest_tried == p->stored || p->stopped || p->check != 0 ||
+        is_awaited(p)) {
         return;
     }
     p->digest_tried = p->stored;
@@ -155,7 +165,7 @@ static void take_from_registry(const struct source_reader *r,
     number = event_epoch(EVENT_ENGINE_BIT | words[0]) == p->epoch
                  ? event_number(EVENT_ENGINE_BIT | words[0])
                  : 0;
-    if (number > p->digest_of && number <= p->stored) {
+    if (number > p->digest_of && number <= p->stored && !is_awaited(p)) {
         p->digest_of = p->saved = number;
         p->digest = words[1];
         p->digest_ms = words[2];

@@ -23,13 +23,25 @@ bool source_part_awaited(const struct source_part *p)
     return !p->stopped && (!p->known || source_state_position(p) < p->target);
 }
 
+/* The log may have dropped the batches that were on their way. A peer's newer
+ * history can take their numbers, so the last stored record is compared. */
+static void forget_sent(struct source_part *p)
+{
+    struct source_search *s = &p->search;
+
+    if (s->top > larger(p->stored, 1) && !s->diverged && s->from == 0) {
+        s->top = larger(p->stored, 1);
+    }
+    p->sent = p->stored;
+}
+
 /* A READ that a peer has overtaken compares the peer's last record when it gets
  * there, because the peer may have it from before a failover. Until then this
  * node's own last record is due: its program may have missed a failover. */
 static void follow_peer(struct source_reader *r, struct source_part *p)
 {
     uint64_t passed = p->passed;
-    uint64_t own = p->supplied ? p->sent : 0;
+    uint64_t own = p->supplied ? larger(p->sent, 1) : 0;
 
     p->sent = p->stored;
     p->failures = p->search.copies != 0 ? p->failures : 0;
@@ -65,6 +77,9 @@ void source_part_sample(struct source_reader *r, struct source_part *p)
     }
     if (p->known && source_part_awaited(p)) {
         r->progress_ms = r->clock_ms;
+    }
+    if (stored > p->sent) {
+        forget_sent(p);
     }
     p->stored = stored;
     p->stored_ms = p->moved_ms = r->clock_ms;
@@ -317,7 +332,8 @@ bool source_part_tick(struct source_reader *r, struct source_part *p)
         p->stored_ms = r->clock_ms;
     } else if (r->clock_ms - p->stored_ms >= DROPPED_MS) {
         source_read_end(r, p);
-        p->sent = p->passed = p->stored;
+        forget_sent(p);
+        p->passed = p->stored;
         p->missed = 0;
     }
     if (source_state_position(p) >= p->last) {
