@@ -60,7 +60,6 @@ static size_t count_events(struct bytes answer)
     return count;
 }
 
-/* The output after the first pages. */
 static struct bytes respond(struct log *log,
                             const char *path,
                             const char *query)
@@ -274,9 +273,7 @@ static struct log *log_with_dropped_event(const char *dir)
     return log;
 }
 
-/* Whether the channel's first page after that event has a gap that ends at
- * event 6.
- */
+/* Whether the first page after that event has a gap up to event 6. */
 static bool has_gap_to_dropped(struct log *log, uint64_t after)
 {
     CLEANUP(buffer_done) struct buffer query = {.cap = 256};
