@@ -209,12 +209,23 @@ TAP_CASE(history_is_answered_when_the_last_record_is_damaged)
     log_close(log);
 }
 
+static void put_dropped(struct log *log, struct bytes names, uint64_t sequence)
+{
+    struct event *dropped = event_new(names, bytes_of(NULL, 0));
+
+    dropped->origin = FIXTURE_ORIGIN;
+    dropped->predecessor = sequence - 1;
+    dropped->sequence = sequence;
+    dropped->gone = true;
+    dropped->blank = EVENT_BLANK_EXPIRED;
+    fixture_put(log, dropped);
+}
+
 /* The index keeps place 1, because a trim cannot read its channel. */
 TAP_CASE(a_reader_passes_a_trimmed_damaged_event_before_dropped_ones)
 {
     const char *dir = fixture_dir();
     struct log *log = fixture_open(dir);
-    struct event *dropped = event_new(fixture_channel(1001), bytes_of(NULL, 0));
     const struct vector at = {0};
     struct log_page_request q = {
         .position = {.mode = REPLAY_MODE_FORWARD, .place = 1},
@@ -229,12 +240,7 @@ TAP_CASE(a_reader_passes_a_trimmed_damaged_event_before_dropped_ones)
     struct log_page page;
 
     fixture_append(log, 1001, 4, 100);
-    dropped->origin = FIXTURE_ORIGIN;
-    dropped->predecessor = 1004;
-    dropped->sequence = 1005;
-    dropped->gone = true;
-    dropped->blank = EVENT_BLANK_EXPIRED;
-    fixture_put(log, dropped);
+    put_dropped(log, fixture_channel(1001), 1005);
     tap_equal(log_finish(log, NULL), 0);
     tap_check(damage_flip(dir, "\"1001:", 8) > 0);
     tap_equal(log_trim(log, UINT64_MAX, 1, NULL), 1);
@@ -253,24 +259,6 @@ TAP_CASE(a_reader_passes_a_trimmed_damaged_event_before_dropped_ones)
     subscription_free(s);
     subscription_table_done(&table);
     fixture_close(log);
-}
-
-/* A peer has dropped event 6, which was of /default/a like 3 and 9. */
-static struct log *log_with_dropped_event(const char *dir)
-{
-    struct log *log = fixture_open(dir);
-    struct event *dropped =
-        event_new(bytes_text("/default"), bytes_of(NULL, 0));
-
-    fixture_append(log, 1, 5, 40);
-    dropped->origin = FIXTURE_ORIGIN;
-    dropped->predecessor = 5;
-    dropped->sequence = 6;
-    dropped->gone = true;
-    dropped->blank = EVENT_BLANK_EXPIRED;
-    fixture_put(log, dropped);
-    fixture_append(log, 7, 3, 40);
-    return log;
 }
 
 /* Whether the first page after that event has a gap up to event 6. */
@@ -298,29 +286,23 @@ static bool has_gap_to_dropped(struct log *log, uint64_t after)
     return found;
 }
 
-TAP_CASE(what_a_peer_has_dropped_between_retained_events_is_a_gap)
+/* Events 3, 6 and 9 are of /default/a. The second trim passes the cursor. */
+TAP_CASE(what_a_peer_has_dropped_between_retained_events_is_one_gap)
 {
     const char *dir = fixture_dir();
-    struct log *log = log_with_dropped_event(dir);
+    struct log *log = fixture_open(dir);
 
+    fixture_append(log, 1, 5, 40);
+    put_dropped(log, bytes_text("/default"), 6);
+    fixture_append(log, 7, 3, 40);
     tap_check(has_gap_to_dropped(log, 3));
     tap_check(!has_gap_to_dropped(log, 6));
-    tap_equal(log_trim(log, UINT64_MAX, 1, NULL), 1);
-    fixture_close(log);
-    log = fixture_open(dir);
-    tap_check(has_gap_to_dropped(log, 3));
-    fixture_close(log);
-}
-
-TAP_CASE(the_trimmed_head_and_later_dropped_events_are_one_gap)
-{
-    const char *dir = fixture_dir();
-    struct log *log = log_with_dropped_event(dir);
-
-    tap_equal(log_trim(log, UINT64_MAX, 4, NULL), 4);
-    fixture_close(log);
-    log = fixture_open(dir);
-    tap_check(has_gap_to_dropped(log, 3));
+    for (int n = 0; n < 2; n++) {
+        tap_equal(log_trim(log, UINT64_MAX, 2, NULL), 2);
+        fixture_close(log);
+        log = fixture_open(dir);
+        tap_check(has_gap_to_dropped(log, 3));
+    }
     fixture_close(log);
 }
 
