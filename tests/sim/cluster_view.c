@@ -642,7 +642,7 @@ static struct lacked find_lacked(const struct check_view *v,
         l.own = matches(v, fact_of(v, e)->channel) &&
                 e->sequence <= vector_get(to, e->origin);
         l.sibling |= e->left != 0 && world_rules_of(channel_of(v, e)) == space;
-        l.unseen |= (e->skipped >> v->node & 1) != 0;
+        l.unseen |= ((e->skipped | e->skipping) >> v->node & 1) != 0;
     }
     return l;
 }
