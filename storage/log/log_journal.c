@@ -199,7 +199,7 @@ int log_journal_write(struct log *log,
     }
     shown.count = 0;
     if (!log->visible.all) {
-        log_visible_to_save(log, events, count, &shown);
+        log_seek_to_show(log, events, count, &shown);
     }
     if (record_bytes > log->journal.bytes / BATCH_PART ||
         !journal_begin(&log->journal,

@@ -467,7 +467,7 @@ int log_meta_save_visible(struct log *log,
         error = mdb_del(txn, log->meta, &key, NULL);
         return error == MDB_NOTFOUND ? 0 : error;
     }
-    log_visible_to_save(log, events, count, &shown);
+    log_seek_to_show(log, events, count, &shown);
     return put_entries(log, txn, KEY_SHOWN, shown.entries, shown.count);
 }
 

@@ -203,10 +203,10 @@ int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence);
 
 /* What a start shows, once `events` are appended. Partitions are left out:
  * their events need no copies. */
-void log_visible_to_save(struct log *log,
-                         struct event *const *events,
-                         size_t count,
-                         struct vector *ret);
+void log_seek_to_show(struct log *log,
+                      struct event *const *events,
+                      size_t count,
+                      struct vector *ret);
 
 /* Write that vector, unless everything is visible. */
 int log_meta_save_visible(struct log *log,
