@@ -43,10 +43,12 @@ static void escape(void)
 
 static void report(bool is_certain)
 {
-    char line[PATH_MAX + 256];
-    char *end = stpcpy(
-        line,
-        is_certain ? "weir: '" : "weir: crashed; if this repeats, probably '");
+    char line[PATH_MAX + 512];
+    char *end =
+        stpcpy(line,
+               is_certain ? "weir: '"
+                          : "weir: crashed, which may be a bug; if only this "
+                            "directory causes it, and does so again, '");
 
     end = stpcpy(
         stpcpy(end, directory),
