@@ -176,8 +176,8 @@ static int check_file(struct data_dir *d,
     }
     d->log_is_older |= file == MANIFEST_LOG;
     if (file == MANIFEST_REGISTRY) {
-        d->manifest.writes[file] =
-            needed; /* the loss outlasts a failed start */
+        /* The other files must still show the loss after a failed start. */
+        d->manifest.writes[file] = needed;
         if (report(d, file, fault, false, &d->refusal) == 0) {
             return 0;
         }

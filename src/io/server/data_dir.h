@@ -5,7 +5,8 @@
  * A restored log has a new node ID, but the old manifest until its first start.
  * A backup omits some files and copies the others one by one, so only its
  * registry is required. Manifests cannot show the loss of a file's last writes
- * before a crash, nor that the whole directory is old. */
+ * before a crash, nor that the whole directory is old. The file `retries` has
+ * none, because it is a cache that is never synced. */
 #ifndef IO_SERVER_DATA_DIR_H
 #define IO_SERVER_DATA_DIR_H
 
