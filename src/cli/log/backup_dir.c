@@ -173,9 +173,11 @@ int backup_dir_write_sums(const char *path,
 /* The n-th name that the command may write, or NULL. The log is the first. */
 static const char *own_name(const struct backup_dir *d, size_t n)
 {
-    return n < BACKUP_DIR_FILES
-               ? backup_dir_names[n]
-               : (d->restores ? restored : backed_up)[n - BACKUP_DIR_FILES];
+    if (n < BACKUP_DIR_FILES) {
+        return backup_dir_names[n];
+    }
+    n -= BACKUP_DIR_FILES;
+    return d->restores ? restored[n] : backed_up[n];
 }
 
 /* A new disk has lost+found, and a placeholder begins as a temporary file. */
