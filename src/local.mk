@@ -69,8 +69,6 @@ libprogram_a_SOURCES = \
 	%D%/cli/client/endpoint_route.h \
 	%D%/cli/client/endpoint_series.c \
 	%D%/cli/client/endpoint_series.h \
-	%D%/cli/client/status_short.c \
-	%D%/cli/client/status_short.h \
 	%D%/cli/command/dev.c \
 	%D%/cli/command/dev.h \
 	%D%/cli/command/dev_rotation.c \

@@ -61,6 +61,8 @@ libio_a_SOURCES = \
 	%D%/cluster/cluster_strangers.h \
 	%D%/cluster/cluster_table.c \
 	%D%/cluster/cluster_table.h \
+	%D%/cluster/status_table.c \
+	%D%/cluster/status_table.h \
 	%D%/cluster/registry_file.c \
 	%D%/cluster/registry_file.h \
 	%D%/engine/cell_feed.c \

@@ -3,16 +3,17 @@
 #include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/text.h"
+#include "proto/json/json_value.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/options.h"
 #include "src/cli/args/say.h"
 #include "src/cli/client/endpoint.h"
 #include "src/cli/client/endpoint_ask.h"
-#include "src/cli/client/status_short.h"
 #include "src/cli/monitor/status_cells.h"
 #include "src/cli/monitor/status_check.h"
 #include "src/cli/monitor/status_nodes.h"
 #include "src/cli/monitor/status_terminal.h"
+#include "src/io/cluster/status_table.h"
 #include "src/io/os/clock.h"
 
 #include <stdio.h>
@@ -94,12 +95,20 @@ static void print_body(bool json, struct bytes body)
 
 static int print_short(struct bytes json)
 {
-    CLEANUP(buffer_done) struct buffer table;
+    CLEANUP(buffer_done) struct buffer table = {.cap = SIZE_MAX / 4};
+    struct bytes member;
+    struct json j;
 
-    buffer_init(&table, HTTP_CLIENT_ANSWER_BYTES_MAX);
-    if (!status_short_table(json, &table)) {
+    if (!json_valid(json) || !json_value_open(&j,
+                                              json_value_find(json, "members"),
+                                              JSON_ARRAY_BEGIN)) {
         say_line("weir", "the server's response is not a list of members");
         return 1;
+    }
+    status_table_heading(false, &table);
+    while (json_value_item(&j, &member)) {
+        buffer_text(&table, "\n");
+        status_table_row(member, false, &table);
     }
     print_body(false, buffer_view(&table));
     return 0;

@@ -12,6 +12,7 @@
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/inspect/table.h"
 #include "src/cli/monitor/status_terminal.h"
+#include "src/io/cluster/status_table.h"
 
 #define NODE_ID_LEN 16
 
@@ -118,72 +119,46 @@ void status_nodes_join(struct bytes cluster,
     buffer_u8(out, '}');
 }
 
-/* A value that the member should have, but lacks, is "?". */
-static struct bytes expected(struct bytes member, const char *name, bool should)
+static void print_wide(struct bytes members)
 {
-    struct bytes value = json_value_find(member, name);
-
-    return value.len == 0 && should ? bytes_text("\"?\"") : value;
-}
-
-static void add_cells(struct table *t, struct bytes members, struct bytes id)
-{
-    char quoted[NODE_ID_LEN + 3];
+    static const char *const added[][2] = {{"backlog", "behind_events"},
+                                           {"version", "version"},
+                                           {"clients", "clients"},
+                                           {"host", "host"},
+                                           {NULL}};
+    CLEANUP(buffer_done) struct buffer row = {.cap = SIZE_MAX / 4};
+    struct table *t =
+        table_new((const char *const[]){"", ">", "", ">", "", NULL});
     struct bytes member;
-    bool alive;
-    bool self;
+    struct json j;
 
-    (void)snprintf(
-        quoted, sizeof(quoted), "\"%.*s\"", NODE_ID_LEN, (const char *)id.data);
-    member = status_nodes_find(members, "node", bytes_text(quoted));
-    self = bytes_equal_text(json_value_find(member, "self"), "true");
-    alive = json_value_is(json_value_find(member, "state"), "alive");
-    table_value(t, expected(member, "behind_events", alive && !self));
-    table_value(t, expected(member, "version", alive));
-    table_value(t, expected(member, "clients", alive));
-    table_value(t, expected(member, "host", alive));
-}
-
-/* False: the line is neither the heading nor a member's. */
-static bool add_row(struct table *t, struct bytes members, struct bytes line)
-{
-    static const char *const titles[] = {
-        "backlog", "version", "clients", "host"};
-    uint64_t node;
-
-    if (bytes_starts_with(line, bytes_text("node "))) {
-        table_text(t, line);
-        for (size_t i = 0; i < sizeof(titles) / sizeof(titles[0]); i++) {
-            table_text(t, bytes_text(titles[i]));
+    status_table_heading(true, &row);
+    table_text(t, buffer_view(&row));
+    for (size_t i = 0; added[i][0] != NULL; i++) {
+        table_text(t, bytes_text(added[i][0]));
+    }
+    for (json_value_items(&j, members); json_value_item(&j, &member);) {
+        buffer_clear(&row);
+        status_table_row(member, true, &row);
+        table_text(t, buffer_view(&row));
+        for (size_t i = 0; added[i][0] != NULL; i++) {
+            table_value(t, status_table_value(member, added[i][1]));
         }
-        return true;
     }
-    if (line.len <= NODE_ID_LEN ||
-        !text_hex_u64(bytes_of(line.data, NODE_ID_LEN), &node)) {
-        return false;
-    }
-    table_text(t, line);
-    add_cells(t, members, line);
-    return true;
+    table_end(t, NULL);
 }
 
 static void add_state(struct table *t, struct bytes member)
 {
-    bool self = json_value_true(json_value_find(member, "self"));
-    bool alive = json_value_is(json_value_find(member, "state"), "alive");
-    struct bytes link = json_value_find(member, "link");
     struct bytes clock = json_value_find(member, "clock_ms");
 
     table_member(t, member, "node");
     table_member(t, member, "state");
     table_duration(t, json_value_find(member, "since_ms"));
-    table_value(t, self ? bytes_text("\"self\"") : link);
-    table_duration(t,
-                   json_value_is(link, "open")
-                       ? json_value_find(member, "lag_ms")
-                       : bytes_of(NULL, 0));
-    table_duration(t, expected(member, "behind_ms", !self));
-    table_value(t, expected(member, "behind_events", alive && !self));
+    table_value(t, status_table_value(member, "link"));
+    table_duration(t, status_table_value(member, "lag_ms"));
+    table_duration(t, status_table_value(member, "behind_ms"));
+    table_value(t, status_table_value(member, "behind_events"));
     if (clock.len > 0) {
         table_printf(t,
                      "%s%.*sms",
@@ -193,19 +168,18 @@ static void add_state(struct table *t, struct bytes member)
     } else {
         table_text(t, bytes_text("?"));
     }
-    table_value(t, expected(member, "version", alive));
-    table_value(t, expected(member, "clients", alive));
+    table_value(t, status_table_value(member, "version"));
+    table_value(t, status_table_value(member, "clients"));
 }
 
 /* Each URL after the first has a row of its own. */
 static void add_addresses(struct table *t, struct bytes member)
 {
-    bool alive = json_value_is(json_value_find(member, "state"), "alive");
     struct bytes url = {0};
     struct json j;
 
     table_member(t, member, "node");
-    table_value(t, expected(member, "host", alive));
+    table_value(t, status_table_value(member, "host"));
     table_member(t, member, "address");
     json_value_items(&j, json_value_find(member, "urls"));
     (void)json_value_item(&j, &url);
@@ -264,23 +238,21 @@ static void print_unseen(struct bytes problems)
 
 void status_nodes_print(struct bytes joined, struct bytes text)
 {
-    static const char *const columns[] = {"", ">", "", ">", "", NULL};
     struct bytes members = json_value_find(joined, "members");
-    struct table *t = table_new(columns);
-    struct bytes rest = text;
     struct bytes line;
+    uint64_t node;
 
-    while (bytes_split(&rest, '\n', &line) && add_row(t, members, line)) {
-        text = rest;
-    }
     if (status_terminal_is_used()) {
         print_narrow(members);
     } else {
-        table_print(t, stdout);
+        print_wide(members);
     }
-    table_free(t);
+    (void)bytes_split(&text, '\n', &line); /* the heading */
     while (bytes_split(&text, '\n', &line)) {
-        if (line.len > 0) {
+        bool is_row = line.len > NODE_ID_LEN &&
+                      text_hex_u64(bytes_of(line.data, NODE_ID_LEN), &node);
+
+        if (line.len > 0 && !is_row) {
             status_terminal_print(line);
         }
     }

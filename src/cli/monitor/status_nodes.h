@@ -19,8 +19,8 @@ void status_nodes_join(struct bytes cluster,
                        struct bytes stats,
                        struct buffer *out);
 
-/* Print the `text` of /cluster.txt, with more columns from `joined`. On a
- * terminal, the members' lines come from `joined` alone. */
+/* Print the members of `joined`, and then the notes that follow the table in
+ * the `text` of /cluster.txt. */
 void status_nodes_print(struct bytes joined, struct bytes text);
 
 /* The connections of an entry of "nodes", without the one that asked. */

@@ -8,8 +8,10 @@
 #include "cluster/hub/hub.h"
 #include "config.h"
 #include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
 #include "src/io/cluster/cluster_address.h"
 #include "src/io/cluster/cluster_members.h"
+#include "src/io/cluster/status_table.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/issuer.h"
 
@@ -37,7 +39,6 @@ void cluster_status_done(struct cluster_status *s)
     pthread_mutex_destroy(&s->lock);
 }
 
-#define MS_TEXT_BYTES 32
 #define NODE_TEXT_BYTES 17
 
 /* One member, as it is told. */
@@ -60,25 +61,17 @@ struct line {
 };
 
 /* The URLs stand in one text by spaces; they are printable ASCII. */
-static bool write_urls(struct buffer *out, const char *urls, bool any)
+static void write_urls(struct buffer *out, const char *urls)
 {
     struct bytes rest = bytes_text(urls);
     struct bytes url;
 
     while (bytes_split(&rest, ' ', &url)) {
         if (url.len > 0) {
-            buffer_text(out, any ? ",\"" : "\"");
-            buffer_append(out, url);
-            buffer_text(out, "\"");
-            any = true;
+            json_edit_next(out);
+            json_value_quote(url, out);
         }
     }
-    return any;
-}
-
-static const char *link_text(const struct line *l)
-{
-    return l->open ? "open" : "none";
 }
 
 static const char *const basis_names[] = {
@@ -87,24 +80,23 @@ static const char *const basis_names[] = {
     [CLUSTER_BASIS_START] = "start",
 };
 
-static void write_json(struct buffer *out, const struct line *l, bool first)
+static void write_json(struct buffer *out, const struct line *l)
 {
     buffer_printf(out,
-                  "%s{\"node\":\"%016" PRIx64 "\",\"self\":%s,\"state\":\"%s\","
+                  "{\"node\":\"%016" PRIx64 "\",\"self\":%s,\"state\":\"%s\","
                   "\"since_ms\":%" PRIu64 ",\"address\":\"%s\",\"urls\":[",
-                  first ? "" : ",",
                   l->node,
                   l->self ? "true" : "false",
                   l->state,
                   l->since_ms,
                   l->address);
-    (void)write_urls(out, l->urls, false);
+    write_urls(out, l->urls);
     buffer_text(out, "]");
     if (!l->self) {
         buffer_printf(out,
                       ",\"link\":\"%s\",\"lag_ms\":%" PRIu64
                       ",\"inflight_bytes\":%zu",
-                      link_text(l),
+                      l->open ? "open" : "none",
                       l->lag_ms,
                       l->inflight_bytes);
     }
@@ -117,45 +109,6 @@ static void write_json(struct buffer *out, const struct line *l, bool first)
         buffer_printf(out, ",\"clock_ms\":%" PRId64, l->clock_ms);
     }
     buffer_text(out, "}");
-}
-
-/* "12 ms", or `otherwise` when there is no such time. */
-static void print_ms(bool known, uint64_t ms, const char *otherwise, char *ret)
-{
-    if (known) {
-        (void)snprintf(ret, MS_TEXT_BYTES, "%" PRIu64 " ms", ms);
-    } else {
-        (void)snprintf(ret, MS_TEXT_BYTES, "%s", otherwise);
-    }
-}
-
-static void write_text(struct buffer *out, const struct line *l)
-{
-    char lag[MS_TEXT_BYTES];
-    char behind[MS_TEXT_BYTES];
-    char clock[MS_TEXT_BYTES] = "?";
-
-    print_ms(l->open, l->lag_ms, "-", lag);
-    print_ms(l->basis != CLUSTER_BASIS_NONE,
-             l->behind_ms,
-             l->self ? "-" : "?",
-             behind);
-    if (l->clock_known) {
-        (void)snprintf(clock, sizeof(clock), "%+" PRId64 " ms", l->clock_ms);
-    }
-    buffer_printf(out,
-                  "%016" PRIx64 "  %-9s %7" PRIu64
-                  " s  %-4s %9s  %10s  %12s  %s%s%s\n",
-                  l->node,
-                  l->state,
-                  l->since_ms / 1000,
-                  l->self ? "self" : link_text(l),
-                  lag,
-                  behind,
-                  clock,
-                  l->address,
-                  l->urls[0] != '\0' ? "  " : "",
-                  l->urls);
 }
 
 /* An event from a clock that is ahead has no age yet, but it is lacking. */
@@ -203,9 +156,8 @@ static void begin(struct cluster_status *s, uint64_t self)
     json_edit_number(json, "started_ms", s->started.wall_ms);
     s->members.peer_count = 0;
     s->members.partitions.count = 0;
-    buffer_text(&s->forms[SHARD_CLUSTER_TEXT],
-                "node              state          for  link       lag  "
-                "    behind         clock  address  urls\n");
+    status_table_heading(true, &s->forms[SHARD_CLUSTER_TEXT]);
+    buffer_text(&s->forms[SHARD_CLUSTER_TEXT], "\n");
     buffer_text(&s->forms[SHARD_CLUSTER_URLS], "{\"urls\":[");
     metrics_family(&s->forms[SHARD_CLUSTER_METRICS],
                    METRICS_TOLD_cluster_peer_behind_ms);
@@ -259,16 +211,20 @@ static void write_behind(struct cluster_status *s, const struct line *l)
     }
 }
 
-static void add(struct cluster_status *s,
-                const struct line *l,
-                bool first,
-                bool *any_url)
+static void add(struct cluster_status *s, const struct line *l)
 {
-    write_json(&s->forms[SHARD_CLUSTER_JSON], l, first);
-    write_text(&s->forms[SHARD_CLUSTER_TEXT], l);
+    struct buffer *json = &s->forms[SHARD_CLUSTER_JSON];
+    struct buffer *text = &s->forms[SHARD_CLUSTER_TEXT];
+    size_t start;
+
+    json_edit_next(json);
+    start = json->len;
+    write_json(json, l);
+    status_table_row(bytes_from(buffer_view(json), start), true, text);
+    buffer_text(text, "\n");
     write_behind(s, l);
     if (l->reachable) {
-        *any_url = write_urls(&s->forms[SHARD_CLUSTER_URLS], l->urls, *any_url);
+        write_urls(&s->forms[SHARD_CLUSTER_URLS], l->urls);
     }
     if (l->self) {
         s->members.self = l->node;
@@ -297,7 +253,6 @@ void cluster_status_write(struct cluster_status *s,
     uint64_t self = hub_identity(hub);
     const struct gossip_member *m;
     struct states states = {{0}};
-    bool any_url = false;
 
     cluster_members_measure(lags, hub);
     pthread_mutex_lock(&s->lock);
@@ -330,7 +285,7 @@ void cluster_status_write(struct cluster_status *s,
         if (stat.open) {
             add_partitions(&s->members.partitions, &stat.have);
         }
-        add(s, &line, i == 0, &any_url);
+        add(s, &line);
     }
     if (hub_clock_is_wrong(hub)) {
         buffer_text(&s->forms[SHARD_CLUSTER_TEXT],
@@ -370,13 +325,12 @@ void cluster_status_write_alone(struct cluster_status *s,
                               .urls = urls,
                               .reachable = true};
     const struct states states = {.counts = {[GOSSIP_ALIVE] = 1}};
-    bool any_url = false;
 
     pthread_mutex_lock(&s->lock);
     begin(s, identity);
     buffer_text(&s->forms[SHARD_CLUSTER_JSON],
                 ",\"size\":1,\"reachable\":1,\"members\":[");
-    add(s, &line, true, &any_url);
+    add(s, &line);
     end(s, issuers, &states);
     pthread_mutex_unlock(&s->lock);
 }
