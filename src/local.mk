@@ -4,8 +4,6 @@ libprogram_a_SOURCES = \
 	%D%/cli/apply/admin.c \
 	%D%/cli/apply/admin.h \
 	%D%/cli/apply/apply.c \
-	%D%/cli/apply/apply_print.c \
-	%D%/cli/apply/apply_print.h \
 	%D%/cli/apply/assembly.c \
 	%D%/cli/apply/assembly.h \
 	%D%/cli/apply/export.c \
@@ -135,8 +133,6 @@ libprogram_a_SOURCES = \
 	%D%/cli/log/log_compact_command.c \
 	%D%/cli/log/log_dir.c \
 	%D%/cli/log/log_dir.h \
-	%D%/cli/log/log_fork.c \
-	%D%/cli/log/log_fork.h \
 	%D%/cli/log/log_restore.c \
 	%D%/cli/log/log_rules.c \
 	%D%/cli/log/log_rules.h \
@@ -153,8 +149,6 @@ libprogram_a_SOURCES = \
 	%D%/cli/monitor/top.c \
 	%D%/cli/monitor/top_sample.c \
 	%D%/cli/monitor/top_sample.h \
-	%D%/cli/monitor/top_terminal.c \
-	%D%/cli/monitor/top_terminal.h \
 	%D%/cli/monitor/top_view.c \
 	%D%/cli/monitor/top_view.h \
 	%D%/cli/setup/init.c \
@@ -166,8 +160,6 @@ libprogram_a_SOURCES = \
 	%D%/cli/sink/sink.c \
 	%D%/cli/sink/sink_print.c \
 	%D%/cli/sink/sink_print.h \
-	%D%/cli/sink/sink_show.c \
-	%D%/cli/sink/sink_show.h \
 	%D%/config/catalog/catalog.c \
 	%D%/config/catalog/catalog.h \
 	%D%/config/catalog/catalog_changes.c \
@@ -202,8 +194,6 @@ libprogram_a_SOURCES = \
 	%D%/config/compile/compile_sink.c \
 	%D%/config/compile/compile_sources.c \
 	%D%/config/compile/compile_sources.h \
-	%D%/config/compile/compile_unserved.c \
-	%D%/config/compile/compile_unserved.h \
 	%D%/config/compile/config_compile.c \
 	%D%/config/compile/config_compile.h \
 	%D%/config/control_plane/plane.c \
@@ -216,20 +206,10 @@ libprogram_a_SOURCES = \
 	%D%/config/control_plane/plane_file.h \
 	%D%/config/control_plane/plane_floors.c \
 	%D%/config/control_plane/plane_floors.h \
-	%D%/config/control_plane/plane_report.c \
-	%D%/config/control_plane/plane_report.h \
-	%D%/config/control_plane/plane_keys.c \
-	%D%/config/control_plane/plane_keys.h \
-	%D%/config/control_plane/plane_sinks.c \
-	%D%/config/control_plane/plane_sinks.h \
-	%D%/config/control_plane/plane_validate.c \
-	%D%/config/control_plane/plane_validate.h \
 	%D%/config/load/access_keys.c \
 	%D%/config/load/access_keys.h \
 	%D%/config/load/config_variable.c \
 	%D%/config/load/config_variable.h \
-	%D%/config/load/load_auth.c \
-	%D%/config/load/load_auth.h \
 	%D%/config/load/load_aws.c \
 	%D%/config/load/load_aws.h \
 	%D%/config/load/load_catalog.c \
@@ -242,8 +222,6 @@ libprogram_a_SOURCES = \
 	%D%/config/load/settings_file.h \
 	%D%/config/load/settings_load.c \
 	%D%/config/load/settings_load.h \
-	%D%/config/load/settings_path.c \
-	%D%/config/load/settings_path.h \
 	%D%/config/migration/foreign_type.c \
 	%D%/config/migration/foreign_type.h \
 	%D%/config/migration/overrides.c \

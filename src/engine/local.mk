@@ -22,8 +22,6 @@ weir_kafka_SOURCES = \
 	%D%/kafka/kafka_offsets.h \
 	%D%/kafka/kafka_reader.c \
 	%D%/kafka/kafka_reader.h \
-	%D%/kafka/kafka_token.c \
-	%D%/kafka/kafka_token.h \
 	%D%/kafka/kafka_topic.c \
 	%D%/kafka/kafka_topic.h \
 	%D%/kafka/kafka_write.c \

@@ -20,8 +20,6 @@ libio_a_SOURCES = \
 	%D%/backend/backend_pool.h \
 	%D%/backend/backend_reach.c \
 	%D%/backend/backend_reach.h \
-	%D%/backend/backend_reason.c \
-	%D%/backend/backend_reason.h \
 	%D%/backend/backend_share.c \
 	%D%/backend/backend_share.h \
 	%D%/backend/backend_sigv4.c \
@@ -77,8 +75,6 @@ libio_a_SOURCES = \
 	%D%/engine/source_board.h \
 	%D%/engine/source_feed.c \
 	%D%/engine/source_feed.h \
-	%D%/engine/source_lines.c \
-	%D%/engine/source_lines.h \
 	%D%/engine/source_loop.c \
 	%D%/engine/source_loop.h \
 	%D%/log/log_commit.c \
@@ -208,12 +204,8 @@ libio_a_SOURCES = \
 	%D%/server/server_shards.h \
 	%D%/server/server_shared.c \
 	%D%/server/server_shared.h \
-	%D%/server/server_status.c \
-	%D%/server/server_status.h \
 	%D%/server/server_supervisor.c \
 	%D%/server/server_supervisor.h \
-	%D%/server/shard_listen.c \
-	%D%/server/shard_listen.h \
 	%D%/server/shard_loop.c \
 	%D%/server/shard_loop.h \
 	%D%/server/shard_mail.c \

@@ -32,8 +32,6 @@ libnode_a_SOURCES = \
 	%D%/api/recheck_api.h \
 	%D%/api/sink_api.c \
 	%D%/api/sink_api.h \
-	%D%/api/sink_test_api.c \
-	%D%/api/sink_test_api.h \
 	%D%/api/survey_topics.c \
 	%D%/api/survey_topics.h \
 	%D%/auth/access_scope.h \
@@ -76,8 +74,6 @@ libnode_a_SOURCES = \
 	%D%/cell/cell_state.h \
 	%D%/cell/cell_topic.c \
 	%D%/cell/cell_topic.h \
-	%D%/cell/cell_write.c \
-	%D%/cell/cell_write.h \
 	%D%/client/api_choice.c \
 	%D%/client/api_choice.h \
 	%D%/client/arrival.c \
@@ -123,8 +119,6 @@ libnode_a_SOURCES = \
 	%D%/commit/publish_accept.h \
 	%D%/commit/publish_engine.c \
 	%D%/commit/publish_engine.h \
-	%D%/commit/publish_quota.c \
-	%D%/commit/publish_quota.h \
 	%D%/commit/repeats.c \
 	%D%/commit/repeats.h \
 	%D%/commit/sequencer.c \
@@ -319,8 +313,6 @@ libnode_a_SOURCES = \
 	%D%/monitor/explain/explain_doubt.h \
 	%D%/monitor/explain/explain_event.c \
 	%D%/monitor/explain/explain_event.h \
-	%D%/monitor/explain/explain_node.c \
-	%D%/monitor/explain/explain_node.h \
 	%D%/monitor/explain/explain_origin.c \
 	%D%/monitor/explain/explain_origin.h \
 	%D%/monitor/explain/explain_range.c \
@@ -343,10 +335,6 @@ libnode_a_SOURCES = \
 	%D%/monitor/health/capacity_table.h \
 	%D%/monitor/health/health.c \
 	%D%/monitor/health/health.h \
-	%D%/monitor/health/health_capacity.c \
-	%D%/monitor/health/health_capacity.h \
-	%D%/monitor/health/health_flows.c \
-	%D%/monitor/health/health_flows.h \
 	%D%/monitor/health/health_list.c \
 	%D%/monitor/health/health_list.h \
 	%D%/monitor/health/stats.c \
@@ -421,8 +409,6 @@ libnode_a_SOURCES = \
 	%D%/presence/presence_ledger.h \
 	%D%/presence/presence_text.c \
 	%D%/presence/presence_text.h \
-	%D%/presence/presence_user.c \
-	%D%/presence/presence_user.h \
 	%D%/resume/resume.c \
 	%D%/resume/resume.h \
 	%D%/resume/resume_claim.c \

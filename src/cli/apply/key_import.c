@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `weir key import`: one request to the control plane (plane_keys.h). */
+/* `weir key import`: one request to POST /control/keys. */
 #include "src/cli/args/commands.h"
 
 #include "base/cleanup.h"

@@ -2,13 +2,18 @@
 /* What a node for development has beside its log gives it away. */
 #include "src/cli/log/log_dir.h"
 
+#include "base/check.h"
 #include "base/cleanup.h"
 #include "base/rc.h"
 #include "src/cli/log/backup_dir.h"
-#include "src/cli/log/log_fork.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 /* More than LMDB's table of readers holds. */
@@ -41,6 +46,63 @@ static bool has_node_pid(const char *dir)
     return file_join(dir, "lock", path, NULL) == 0 &&
            file_read(path, &text, NULL) == 0 &&
            bytes_equal_text(buffer_view(&text), own);
+}
+
+/* A new process ID for a command. LMDB tells the readers of a log apart by
+ * their IDs, and processes in different containers often have the same one.
+ * The parent blocks the signals that it passes on, so that they also reach it
+ * as process 1 of a container. */
+
+/* As a shell reports a command that a signal has ended. */
+#define SIGNALED_STATUS 128
+
+static _Noreturn void follow(pid_t child, const sigset_t *signals)
+{
+    int status = 0;
+
+    while (waitpid(child, &status, WNOHANG) == 0) {
+        int number = sigwaitinfo(signals, NULL);
+
+        if (number > 0 && number != SIGCHLD) {
+            (void)kill(child, number);
+        }
+    }
+    _exit(WIFEXITED(status) ? WEXITSTATUS(status)
+                            : SIGNALED_STATUS + WTERMSIG(status));
+}
+
+/* Returns 0 in a child process, which continues the command. The parent passes
+ * on signals and exits as the child does. Call it with one thread and no open
+ * log. RC_IO: there is no child, and the caller is the same process. */
+static int log_fork_continue(struct why *why)
+{
+    sigset_t signals;
+    sigset_t before;
+    pid_t child;
+    int error;
+
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGCHLD);
+    sigaddset(&signals, SIGHUP);
+    sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGTERM);
+    (void)signal(SIGCHLD, SIG_DFL); /* if ignored, the status would be lost */
+    check(sigprocmask(SIG_BLOCK, &signals, &before) == 0);
+    child = fork();
+    error = errno;
+    if (child > 0) {
+        follow(child, &signals);
+    }
+    check(sigprocmask(SIG_SETMASK, &before, NULL) == 0);
+    if (child < 0) {
+        return why_set(why,
+                       RC_IO,
+                       "cannot start a process to read the log beside another "
+                       "container: %s",
+                       strerror(error));
+    }
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0);
+    return 0;
 }
 
 int log_dir_open(const char *dir, struct log **ret, struct why *why)

@@ -13,7 +13,7 @@
 int log_dir_find(const char *dir, char *ret, struct why *why);
 
 /* Open the log in just this directory to read it, beside a node or without one.
- * May return in a child process (log_fork.h). Errors as log_open(). */
+ * May return in a child process. Errors as log_open(). */
 int log_dir_open(const char *dir, struct log **ret, struct why *why);
 
 /* data_dir_check() with warnings on standard error. `dir` may be a backup, or

@@ -13,10 +13,14 @@
 #include "src/cli/args/say.h"
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/monitor/top_sample.h"
-#include "src/cli/monitor/top_terminal.h"
+#include "src/cli/monitor/top_view.h"
 
 #include <errno.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <termios.h>
 #include <unistd.h>
 
 #define UNBOUNDED (SIZE_MAX / 4)
@@ -32,6 +36,98 @@
 static const int signal_numbers[] = {
     SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGWINCH, SIGTSTP};
 #define SIGNALS (sizeof(signal_numbers) / sizeof(signal_numbers[0]))
+
+/* The terminal on standard output while `weir top` has it: the alternate
+ * screen, no cursor, and keys without echo. Ctrl-C and Ctrl-Z stay signals.
+ * Control sequences of ECMA-48, and xterm's private modes 7 (wrap), 25 (cursor)
+ * and 1049 (alternate screen). */
+
+/* Zeroed, it is not entered. */
+struct top_terminal {
+    bool entered;
+    bool has_modes;
+    struct termios modes; /* to restore */
+};
+
+#define ENTER "\033[?1049h\033[?25l\033[?7l"
+#define LEAVE "\033[?7h\033[?25h\033[?1049l"
+#define ERASE_LINE "\033[2K"
+#define ERASE_BELOW "\033[J"
+
+/* Whether standard output is a terminal that can be redrawn. */
+static bool top_terminal_usable(void)
+{
+    const char *kind = getenv("TERM");
+
+    return isatty(STDOUT_FILENO) && (kind == NULL || strcmp(kind, "dumb") != 0);
+}
+
+/* A terminal that has gone also sends SIGHUP, which ends the command. */
+static void send_bytes(struct bytes bytes)
+{
+    (void)fwrite(bytes.data, 1, bytes.len, stdout);
+    (void)fflush(stdout);
+}
+
+/* Entering or leaving a second time does nothing. */
+static void top_terminal_enter(struct top_terminal *t)
+{
+    if (t->entered) {
+        return;
+    }
+    t->entered = true;
+    t->has_modes = tcgetattr(STDIN_FILENO, &t->modes) == 0;
+    if (t->has_modes) {
+        struct termios modes = t->modes;
+
+        modes.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
+        modes.c_cc[VMIN] = 1;
+        modes.c_cc[VTIME] = 0;
+        (void)tcsetattr(STDIN_FILENO, TCSANOW, &modes);
+    }
+    send_bytes(bytes_text(ENTER));
+}
+
+static void top_terminal_leave(struct top_terminal *t)
+{
+    if (!t->entered) {
+        return;
+    }
+    t->entered = false;
+    send_bytes(bytes_text(LEAVE));
+    if (t->has_modes) {
+        (void)tcsetattr(STDIN_FILENO, TCSANOW, &t->modes);
+    }
+}
+
+static struct top_view_size top_terminal_size(void)
+{
+    struct winsize size;
+
+    if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0 ||
+        size.ws_row == 0) {
+        return (struct top_view_size){.columns = 80, .rows = 24};
+    }
+    return (struct top_view_size){.columns = size.ws_col, .rows = size.ws_row};
+}
+
+/* Replace the screen with these lines, which fit it.
+ * Each line is addressed, so a window that has just shrunk does not scroll. */
+static void top_terminal_draw(struct bytes lines)
+{
+    CLEANUP(buffer_done) struct buffer out = {.cap = SIZE_MAX / 4};
+    struct bytes line;
+    size_t row = 1;
+
+    for (; lines.len > 0 && bytes_split(&lines, '\n', &line); row++) {
+        buffer_printf(&out, "\033[%zu;1H" ERASE_LINE, row);
+        buffer_append(&out, line);
+    }
+    if (row <= top_terminal_size().rows) {
+        buffer_printf(&out, "\033[%zu;1H" ERASE_BELOW, row);
+    }
+    send_bytes(buffer_view(&out));
+}
 
 struct top {
     const struct options *options;

@@ -5,24 +5,31 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "cluster/shared/registry.h"
+#include "proto/appsync/api_id.h"
+#include "proto/auth/imported_key.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "proto/proxy/ip.h"
+#include "src/config/catalog/change.h"
 #include "src/config/catalog/operation.h"
+#include "src/config/compile/compile_sources.h"
 #include "src/config/control_plane/plane_catalog.h"
 #include "src/config/control_plane/plane_file.h"
 #include "src/config/control_plane/plane_floors.h"
-#include "src/config/control_plane/plane_keys.h"
-#include "src/config/control_plane/plane_report.h"
-#include "src/config/control_plane/plane_sinks.h"
-#include "src/config/control_plane/plane_validate.h"
+#include "src/config/load/load_catalog.h"
 #include "src/config/load/settings_load.h"
+#include "src/config/template/export_template.h"
 #include "src/config/template/stack.h"
 #include "src/io/backend/worker.h"
+#include "src/io/cluster/cluster_table.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/api/control_api.h"
+#include "src/node/auth/revocation.h"
 #include "src/node/auth/token.h"
+#include "src/node/config/apis.h"
+#include "src/node/config/config_sink.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -64,6 +71,70 @@ static int try_code(void *context,
         return RC_MALFORMED; /* no use asking again */
     }
     return rc != 0 ? rc : worker_try(&w->worker, use, ret, why);
+}
+
+/* Decides whether the cluster can serve a changed catalog.
+ * Only what the change introduces counts, so an old error blocks nothing. */
+
+/* The first namespace that keeps values in `next`, and not in `before`. */
+static const struct resource *find_new_latest(
+    const struct config_snapshot *next,
+    const struct config_snapshot *before,
+    const struct catalog *c)
+{
+    for (size_t i = 0; i < next->api_count; i++) {
+        const struct shard_rules *api = apis_at(next, i);
+
+        for (size_t k = 0; k < api->namespaces->count; k++) {
+            const struct log_window *w = &api->namespaces->items[k]->window;
+
+            if (w->channel.latest &&
+                !apis_keeps_values(before, w->name_space)) {
+                return catalog_namespace(c, w->name_space);
+            }
+        }
+    }
+    return NULL;
+}
+
+/* The namespace that a member could not serve; NULL: there is none. */
+static const struct resource *check_members(const struct plane *p,
+                                            const struct config_snapshot *next,
+                                            const struct catalog *c,
+                                            struct why *why)
+{
+    const struct resource *r =
+        p->members_file != NULL ? find_new_latest(next, p->config, c) : NULL;
+
+    if (r == NULL ||
+        cluster_table_check_latest(p->registry, p->members_file, why) == 0) {
+        return NULL;
+    }
+    (void)why_wrap(why, RC_UNSUPPORTED, "keep = latest");
+    return r;
+}
+
+/* The resource of `c` that is refused, with the reason; NULL: none is. `next`
+ * is compiled from `c`. `strict` is as for config_compile_new_error(). */
+static const struct resource *plane_validate(const struct plane *p,
+                                             const struct catalog *c,
+                                             const struct config_snapshot *next,
+                                             bool strict,
+                                             struct why *why)
+{
+    const struct config_error *error =
+        config_compile_new_error(next, p->config, strict);
+    const struct resource *r;
+
+    if (error != NULL) {
+        *why = error->why;
+        return catalog_same(c, error->resource);
+    }
+    r = compile_sources_find_moved(next, p->config, c, why);
+    if (r == NULL) {
+        r = compile_sources_find_mixed(next, p->config, c, why);
+    }
+    return r != NULL ? r : check_members(p, next, c, why);
 }
 
 static const struct resource *validate(void *context,
@@ -202,6 +273,104 @@ static struct plane_floors floors_of(const struct plane_work *w)
         .deletes = w->deletes,
         .regains = w->node.compatibility == COMPATIBILITY_0_9 &&
                    w->settings->server.log_thread.scrub_after_ms == 0};
+}
+
+/* The log events about changes of the catalog.
+ * A line names a resource, and never shows its definition. */
+
+static void report(enum logger_event event,
+                   const struct resource *r,
+                   const char *reason)
+{
+    CLEANUP(buffer_done) struct buffer name = {.cap = WHY_BYTES_MAX};
+
+    resource_describe(r, &name);
+    logger_line(event,
+                "resource=\"%.*s\" reason=\"%s\"",
+                (int)name.len,
+                (const char *)name.data,
+                reason);
+}
+
+/* Resources with data that a draft deletes, and one that a reload will. */
+static void plane_report_deleted(const struct catalog *c)
+{
+    for (size_t i = 0; i < c->former.count; i++) {
+        const struct resource *r = c->former.items[i];
+
+        if (plane_file_is_protected(r) && !r->changed &&
+            catalog_same(c, r) == NULL) {
+            report(LOGGER_CATALOG_DELETED,
+                   r,
+                   r->implied ? "it was implicit, and the API now has another "
+                                "namespace; declare it to keep it"
+                              : "a reload, a start or a request at this node");
+        }
+    }
+}
+
+static void plane_report_pending(const struct resource *r)
+{
+    report(LOGGER_CONFIG_DELETION_PENDING,
+           r,
+           "the file does not declare it; a reload or restart deletes it");
+}
+
+/* Resources of the node's file that the cluster defines differently. */
+static void plane_report_overruled(struct plane *p)
+{
+    const struct catalog_list *said = &p->file.declared->all;
+
+    catalog_follow(&p->catalog, p->registry);
+    for (size_t i = 0; i < said->count; i++) {
+        const struct resource *there =
+            catalog_same(&p->catalog, said->items[i]);
+
+        if (there == NULL || !bytes_equal(there->spec, said->items[i]->spec)) {
+            report(LOGGER_CONFIG_OVERRULED,
+                   said->items[i],
+                   there == NULL ? "the resource does not exist in the cluster"
+                                 : "the cluster has a different definition");
+        }
+    }
+}
+
+/* A new catalog, and its faults. */
+static void plane_report_changed(const struct plane *p, const struct catalog *c)
+{
+    logger_line(LOGGER_CATALOG_CHANGED,
+                "apis=%zu resources=%zu sum=%016" PRIx64,
+                p->config->api_count,
+                c->all.count,
+                c->sum);
+    for (size_t i = 0; i < p->config->error_count; i++) {
+        const struct config_error *e = p->config->errors[i];
+
+        if (!e->tolerated || e->of_engine) {
+            report(LOGGER_CATALOG_FAULT, e->resource, e->why.text);
+        }
+    }
+    if (c->unread > 0) {
+        logger_line(
+            LOGGER_CATALOG_FAULT,
+            "resources=%zu reason=\"this release does not support them\"",
+            c->unread);
+    }
+}
+
+/* A new API that clients cannot reach by a host name.
+ * CreateApi has no field for a note, so the log is where its caller can look.
+ */
+static void plane_report_without_host(const struct change *c)
+{
+    const struct resource *api =
+        catalog_find(&c->catalog, RESOURCE_API, "", c->created_api);
+
+    if (api != NULL && change_needs_host(c, api)) {
+        logger_line(LOGGER_CATALOG_NO_HOST_NAME,
+                    "api=%s action=\"set admin.dns to *.DOMAIN\"",
+                    api->name);
+    }
 }
 
 /* `remembered` is the value of FILE_KEY from now on; len 0: as it is. */
@@ -364,6 +533,77 @@ static struct config_snapshot *current_config(void *context)
     return p->config;
 }
 
+/* Presents the sinks that POST /sinks added as resources, so that an export
+ * includes them and a stack can import them. The added definition stays stored,
+ * and applies again once the stack no longer has the sink.
+ * An added sink becomes the resource that a file's section would. */
+
+static void omit(const char *name, const char *reason, struct buffer *omitted)
+{
+    buffer_printf(omitted,
+                  "%sThe sink %s is omitted: %s.",
+                  omitted->len > 0 ? " " : "",
+                  name,
+                  reason);
+}
+
+/* Put the added sinks into `into`, except where it has the name. */
+static void read_added(const struct catalog_list *added,
+                       struct catalog *into,
+                       struct buffer *omitted)
+{
+    for (size_t i = 0; i < added->count; i++) {
+        struct config_sink *sink = config_sink_parse(
+            bytes_text(added->items[i]->name), added->items[i]->spec);
+        const struct sink_options *o = &sink->options;
+        struct why why;
+
+        if (catalog_find(into, RESOURCE_SINK, "", o->name) == NULL &&
+            (sink->error != NULL || load_catalog_sink(o, into, &why) != 0)) {
+            omit(
+                o->name, sink->error != NULL ? sink->error : why.text, omitted);
+        }
+        config_sink_unref(sink);
+    }
+}
+
+/* Fill `c->added`, before a template is applied. */
+static void plane_sinks_read(struct change *c)
+{
+    CLEANUP(buffer_done) struct buffer unused = {.cap = WHY_BYTES_MAX};
+
+    read_added(&c->catalog.added_sinks, &c->added, &unused);
+}
+
+/* As export_template(), with the added sinks. It omits those that no template
+ * could create, and names them in Description. `c` must not be stored. */
+static void plane_sinks_export(struct change *c,
+                               bool with_secrets,
+                               struct buffer *out)
+{
+    AUTO_FREE char *description = NULL;
+    CLEANUP(buffer_done) struct buffer omitted = {.cap = out->cap};
+    const struct resource *r;
+    struct why why;
+
+    read_added(&c->catalog.added_sinks, &c->catalog, &omitted);
+    /* For example, its namespace was deleted after the sink was added. */
+    while (c->catalog.changed.count > 0 &&
+           (r = c->world->judge(c->world->context, &c->catalog, &why)) !=
+               NULL &&
+           r->changed) {
+        omit(r->name, why.text, &omitted);
+        catalog_remove(&c->catalog, r);
+    }
+    export_template(&c->catalog, c->now_s, with_secrets, out);
+    if (omitted.len > 0 && !out->overflowed) {
+        description = texts_string(buffer_view(&omitted));
+        out->len--; /* reopen the template's object */
+        json_edit_text(out, "Description", description);
+        buffer_u8(out, '}');
+    }
+}
+
 /* `weir apply` and `weir diff`. */
 static bool apply(struct plane_work *w, struct call *call, bool *ret_keep)
 {
@@ -386,6 +626,192 @@ static bool apply(struct plane_work *w, struct call *call, bool *ret_keep)
         buffer_u8(out, '}');
     }
     return true;
+}
+
+/* POST /control/keys: imports an AWS AppSync key (imported_key.h).
+ *
+ * The request has "key" and "expires", and optionally "api", an ID or a name,
+ * and "description". The response has "id", "api", "expires" and "action",
+ * which is "imported", "updated" or "unchanged".
+ * An imported key belongs to no stack, so `weir apply` leaves it alone. No
+ * error repeats a text of the request, which could be a misplaced key. */
+
+/* Returns the API's ID, or NULL after a refusal. */
+static const char *find_api(struct change *c, struct bytes value)
+{
+    AUTO_FREE char *wanted = json_value_string(value);
+    const char *found = NULL;
+    size_t count = 0;
+
+    if (value.len == 0) {
+        return API_ID_DEFAULT;
+    }
+    if (wanted == NULL) {
+        (void)change_refuse(c, CHANGE_BAD, "api: expected an ID or a name");
+        return NULL;
+    }
+    catalog_each(r, &c->catalog, RESOURCE_API, NULL)
+    {
+        if (strcmp(r->name, wanted) == 0) {
+            return r->name;
+        }
+        if (json_value_is(json_value_find(r->spec, "name"), wanted)) {
+            found = r->name;
+            count++;
+        }
+    }
+    if (count == 0) {
+        (void)change_refuse(c,
+                            CHANGE_NOT_FOUND,
+                            "no API has that ID or name; an API's ID in weir "
+                            "is not its ID at AWS");
+    } else if (count > 1) {
+        (void)change_refuse(
+            c, CHANGE_BAD, "several APIs have that name: use the ID");
+    }
+    return count == 1 ? found : NULL;
+}
+
+static bool may_import(struct change *c,
+                       struct registry *registry,
+                       struct bytes key,
+                       const struct resource *wish)
+{
+    uint64_t now_ms = c->now_s * 1000;
+    bool by_id =
+        revocation_holds(registry, now_ms, hash_name(bytes_text(wish->name)));
+
+    if (by_id || revocation_holds(registry, now_ms, hash_name(key))) {
+        return change_refuse(c,
+                             CHANGE_CONFLICT,
+                             "the key is revoked; to use it again, run 'weir "
+                             "key revoke --undo %s'",
+                             by_id ? wish->name : "KEY");
+    }
+    /* A key can select its API (api_choice.h), so it must have only one. */
+    catalog_each(r, &c->catalog, RESOURCE_KEY, NULL)
+    {
+        if (strcmp(r->name, wish->name) == 0 &&
+            strcmp(r->api, wish->api) != 0) {
+            return change_refuse(
+                c,
+                CHANGE_CONFLICT,
+                "the key is already imported into the API %s; to move it, "
+                "first delete %s there with DeleteApiKey",
+                r->api,
+                r->name);
+        }
+    }
+    return true;
+}
+
+/* The description defaults to that of `old`, which may be NULL. */
+static bool read_spec(struct change *c,
+                      struct bytes body,
+                      const struct resource *old,
+                      struct buffer *ret)
+{
+    CLEANUP(buffer_done)
+    struct buffer object = {.cap = SHAPE_BYTES_MAX + body.len};
+    struct bytes description = json_value_find(body, "description");
+
+    if (description.len == 0 && old != NULL) {
+        description = json_value_find(old->spec, "description");
+    }
+    buffer_u8(&object, '{');
+    json_edit_value(&object, "description", description);
+    json_edit_value(&object, "expires", json_value_find(body, "expires"));
+    buffer_u8(&object, '}');
+    return shape_read(resource_types[RESOURCE_KEY].shape,
+                      buffer_view(&object),
+                      SHAPE_SDK,
+                      ret,
+                      &c->why) == 0 ||
+           change_refuse(c, CHANGE_BAD, "%s", c->why.text);
+}
+
+static void print_result(const struct resource *r,
+                         const char *action,
+                         struct buffer *out)
+{
+    buffer_u8(out, '{');
+    json_edit_text(out, "id", r->name);
+    json_edit_text(out, "api", r->api);
+    json_edit_number(out, "expires", change_key_end_s(r));
+    json_edit_text(out, "action", action);
+    buffer_u8(out, '}');
+}
+
+/* Returns as the functions of change.h do. */
+static bool plane_keys_import(struct change *c,
+                              struct registry *registry,
+                              struct bytes body,
+                              struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer spec = {.cap = SHAPE_BYTES_MAX};
+    struct bytes key = json_value_inside(json_value_find(body, "key"));
+    struct resource wish = {.kind = RESOURCE_KEY};
+    char id[IMPORTED_KEY_ID_BYTES];
+    const struct resource *r;
+    const char *action;
+
+    if (!json_valid(body) || !imported_key_valid(key)) {
+        return change_refuse(
+            c,
+            CHANGE_BAD,
+            "expected a JSON object whose \"key\" is " IMPORTED_KEY_FORM);
+    }
+    wish.name = imported_key_id(key, id);
+    wish.api = find_api(c, json_value_find(body, "api"));
+    if (wish.api == NULL || !may_import(c, registry, key, &wish)) {
+        return false;
+    }
+    r = catalog_same(&c->catalog, &wish);
+    if (!read_spec(c, body, r, &spec)) {
+        return false;
+    }
+    wish.spec = buffer_view(&spec);
+    if (r != NULL && bytes_equal(r->spec, wish.spec) &&
+        change_key_end_s(r) == json_value_number_at(wish.spec, "expires")) {
+        print_result(r, "unchanged", out);
+        return true;
+    }
+    wish.stack = r != NULL ? r->stack : "";
+    action = r != NULL ? "updated" : "imported";
+    r = change_put(c, &wish);
+    if (r == NULL || !change_finish(c)) {
+        return change_name_culprit(c);
+    }
+    print_result(r, action, out);
+    return true;
+}
+
+static const struct resource *find_key(const struct catalog *c, const char *id)
+{
+    catalog_each(r, c, RESOURCE_KEY, NULL)
+    {
+        if (strcmp(r->name, id) == 0) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+/* Remove revoked imported keys from a draft that is about to be exported. An
+ * export has no revocations, so applying it would make them valid again. */
+static void plane_keys_omit_revoked(struct change *c, struct registry *registry)
+{
+    CLEANUP(buffer_done) struct buffer all = {.cap = SIZE_MAX / 4};
+    const struct resource *r;
+    struct revocation one;
+
+    registry_copy(registry, REVOCATION_PREFIX, &all);
+    for (struct bytes rest = buffer_view(&all); revocation_take(&rest, &one);) {
+        while (one.end_ms > c->now_s * 1000 && imported_key_is_id(one.id) &&
+               (r = find_key(&c->catalog, one.id)) != NULL) {
+            catalog_remove(&c->catalog, r);
+        }
+    }
 }
 
 static bool run(struct plane_work *w,

@@ -3,6 +3,7 @@
  * repetitions and of settings that do not go together. */
 #include "src/config/load/settings_file.h"
 
+#include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/rc.h"
@@ -11,7 +12,6 @@
 #include "proto/appsync/url.h"
 #include "src/config/load/config_variable.h"
 #include "src/config/load/load_engines.h"
-#include "src/config/load/settings_path.h"
 #include "src/config/settings/config_text.h"
 #include "src/config/settings/settings_auth.h"
 #include "src/config/settings/settings_engine.h"
@@ -20,10 +20,15 @@
 #include "src/config/settings/settings_value.h"
 #include "src/io/os/file.h"
 #include "src/io/os/issuer.h"
+#include "src/node/common/backend.h"
 
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #define ENTRIES_MAX 192
 #define NAME_BYTES_MAX 128
@@ -90,6 +95,81 @@ static unsigned *lines_of(struct load *l, const struct settings_table *table)
     return table == &settings_table_node    ? l->lines
            : table == &settings_titled_role ? l->role_lines
                                             : l->titled_lines;
+}
+
+/* Resolves the relative paths of a configuration file against the directory of
+ * that file.
+ *
+ * Earlier releases used the working directory, so a path that works from there
+ * stays as it is: one that exists there, and one that the node creates, if it
+ * exists in neither place and can be created there. The setting
+ * search_working_directory (`search`) turns that off.
+ * Symbolic links to the configuration file are not followed: Kubernetes swaps
+ * their targets at every change, and the paths must stay the same. */
+
+static bool is_working_directory(const char *directory)
+{
+    struct stat working;
+    struct stat other;
+
+    return stat(".", &working) == 0 && stat(directory, &other) == 0 &&
+           working.st_dev == other.st_dev && working.st_ino == other.st_ino;
+}
+
+static bool can_create(const char *path)
+{
+    AUTO_FREE char *copy = alloc_text(path);
+
+    return access(dirname(copy), W_OK | X_OK) == 0;
+}
+
+/* Returns true if `*path` stays relative to the working directory. */
+static bool resolve(const char *directory,
+                    bool search,
+                    enum settings_path kind,
+                    char **path)
+{
+    char beside[FILE_PATH_BYTES_MAX];
+
+    if ((*path)[0] == '/' || backend_url_valid(*path)) {
+        return false;
+    }
+    if ((search && file_exists(*path)) ||
+        file_join(directory, *path, beside, NULL) != 0 ||
+        (search && kind == SETTINGS_PATH_MADE && !file_exists(beside) &&
+         can_create(*path))) {
+        return true;
+    }
+    free(*path);
+    *path = alloc_text(beside);
+    return false;
+}
+
+/* Resolve the paths that the file `config` has just assigned to `entry` in
+ * `target`. Does nothing for a setting that is no path, or for a URL. Returns
+ * true if a path stays relative to a working directory that is not the
+ * directory of `config`. */
+static bool settings_path_resolve(const char *config,
+                                  bool search,
+                                  const struct settings_entry *entry,
+                                  void *target)
+{
+    AUTO_FREE char *copy = alloc_text(config);
+    const char *directory = dirname(copy);
+    void *field = (char *)target + entry->offset;
+    const struct texts *list = field;
+    bool stays = false;
+
+    if (entry->path == SETTINGS_PATH_NONE || is_working_directory(directory)) {
+        return false;
+    }
+    if (entry->type == SETTINGS_TEXT) {
+        return resolve(directory, search, entry->path, field);
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        stays |= resolve(directory, search, entry->path, &list->items[i]);
+    }
+    return stays;
 }
 
 static int take_setting(struct load *l,

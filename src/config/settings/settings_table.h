@@ -45,7 +45,7 @@ enum settings_scope {
     SETTINGS_OF_EITHER, /* an API has the node's, unless it says */
 };
 
-/* Whether a text, or each item of a list, is a path: see settings_path.h. */
+/* Whether a text, or each item of a list, is a path: see settings_file.c. */
 enum settings_path {
     SETTINGS_PATH_NONE,
     SETTINGS_PATH_READ, /* it must exist */

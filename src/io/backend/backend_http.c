@@ -13,12 +13,13 @@
 #include "proto/http/http_coding.h"
 #include "src/io/backend/backend_fields.h"
 #include "src/io/backend/backend_pool.h"
-#include "src/io/backend/backend_reason.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/file.h"
 #include "src/node/common/backend.h"
+#include "src/node/common/call.h"
 
 #include <curl/curl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -236,6 +237,50 @@ static void release(struct backend_transfer *t)
     }
     list_remove(&t->node);
     list_push_back(t->http->spare.next, &t->node);
+}
+
+/* Why a request of libcurl has failed, for logs and statuses.
+ * libcurl's details are used only for socket and TLS errors: others can repeat
+ * the URL or the response. */
+
+static const char *detail_of(CURL *easy, CURLcode code, const char *error)
+{
+    long number = 0;
+
+    if (code == CURLE_COULDNT_CONNECT) {
+        (void)curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &number);
+        return number != 0 ? strerror((int)number) : "";
+    }
+    return code == CURLE_PEER_FAILED_VERIFICATION ||
+                   code == CURLE_SSL_CONNECT_ERROR ||
+                   code == CURLE_SSL_CERTPROBLEM || code == CURLE_RECV_ERROR ||
+                   code == CURLE_SEND_ERROR
+               ? error
+               : "";
+}
+
+/* Fail the call. `error` is the text in the handle's CURLOPT_ERRORBUFFER. */
+static void backend_reason_fail(struct call *call,
+                                CURL *easy,
+                                CURLcode code,
+                                const char *error)
+{
+    const char *detail = detail_of(easy, code, error);
+    char reason[CALL_FAILURE_BYTES_MAX];
+
+    /* These two codes come from the callbacks in backend_http.c. */
+    if (code == CURLE_WRITE_ERROR) {
+        call_fail(call, "the response is too large");
+        return;
+    }
+    code = code == CURLE_ABORTED_BY_CALLBACK ? CURLE_GOT_NOTHING : code;
+    (void)snprintf(reason,
+                   sizeof(reason),
+                   "%.80s%s%.170s",
+                   curl_easy_strerror(code),
+                   detail[0] != '\0' ? ": " : "",
+                   detail);
+    call_fail(call, reason);
 }
 
 static void fail(const struct backend_transfer *t, CURLcode code)

@@ -6,13 +6,16 @@
 #include "base/address.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/larger.h"
 #include "proto/json/json_edit.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/server/server.h"
-#include "src/io/server/server_status.h"
+#include "src/io/server/server_common.h"
+#include "src/io/server/server_limits.h"
 #include "src/node/common/disk_stall.h"
+#include "storage/index/index_usage.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -135,6 +138,82 @@ static void write_alone(const struct server_threads *threads)
     make_urls(threads, urls);
     cluster_status_write_alone(
         &common->status, stat.origin, urls, &common->issuers.set);
+}
+
+/* What `weir status` shows of the configuration: the compatibility level, the
+ * state of an upgrade, undeclared namespaces that still have events, and the
+ * use of each limit.
+ * The text has lines only for what differs from a new cluster. */
+
+static enum compatibility read_config(struct server_common *c,
+                                      struct texts *ret_undeclared)
+{
+    struct config_snapshot *config;
+    enum compatibility level;
+
+    pthread_mutex_lock(&c->status.lock);
+    config = config_snapshot_ref(c->config);
+    pthread_mutex_unlock(&c->status.lock);
+    for (size_t i = 0; i < config->undeclared_count; i++) {
+        struct bytes name = config->unserved[i].name_space;
+
+        if (index_usage_retains(log_index(c->log), name)) {
+            texts_add(ret_undeclared, name);
+        }
+    }
+    level = config->compatibility;
+    config_snapshot_unref(config);
+    return level;
+}
+
+static void write_json(struct server_common *c, struct buffer *out)
+{
+    CLEANUP(texts_done) struct texts undeclared = {0};
+    CLEANUP(capacity_list_done) struct capacity_list capacity = {0};
+    enum compatibility level = read_config(c, &undeclared);
+
+    out->len--;
+    json_edit_text(out, "compatibility", rollout_compatibility_name(level));
+    rollout_write_json(c->shared.registry, out);
+    json_edit_name(out, bytes_text("undeclared"));
+    json_edit_texts(out, &undeclared);
+    server_limits_measure(c, &capacity);
+    capacity_write_json(&capacity, out);
+    buffer_u8(out, '}');
+}
+
+static void write_text(struct server_common *c, struct buffer *out)
+{
+    CLEANUP(texts_done) struct texts undeclared = {0};
+
+    if (read_config(c, &undeclared) == COMPATIBILITY_0_9) {
+        buffer_text(out, "compatibility  0.9\n");
+    }
+    rollout_write_text(c->shared.registry, out);
+    for (size_t i = 0; i < undeclared.count; i++) {
+        buffer_printf(out,
+                      "undeclared  namespace \"%s\" is not served; its events "
+                      "return if you declare it again\n",
+                      undeclared.items[i]);
+    }
+}
+
+/* Add it to a form from cluster_status_copy(). Any thread. */
+static void server_status_show(struct server_common *c,
+                               enum shard_cluster_form form,
+                               struct buffer *out)
+{
+    if (form == SHARD_CLUSTER_TEXT) {
+        write_text(c, out);
+    } else if (form == SHARD_CLUSTER_METRICS) {
+        CLEANUP(capacity_list_done) struct capacity_list capacity = {0};
+
+        server_limits_measure(c, &capacity);
+        capacity_write_metrics(&capacity, out);
+    } else if (form == SHARD_CLUSTER_JSON &&
+               bytes_ends_with(buffer_view(out), bytes_text("}"))) {
+        write_json(c, out);
+    }
 }
 
 static void show(void *context,

@@ -12,7 +12,6 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
-#include "src/io/server/shard_listen.h"
 #include "src/io/server/shard_mail.h"
 #include "src/io/server/shard_turn.h"
 #include "src/io/survey/survey_task.h"
@@ -273,6 +272,52 @@ static void begin_drain(struct shard_loop *loop)
         acceptor_stop(&loop->acceptors[port]);
     }
     step(loop, &in);
+}
+
+/* What a shard's settings mean for its listening sockets.
+ * The limits come from the current configuration, so a reload changes them. */
+
+/* To one connection too many; over TLS it would take a handshake to say so. */
+#define BUSY                               \
+    "HTTP/1.1 503 Service Unavailable\r\n" \
+    "Retry-After: 1\r\n"                   \
+    "Content-Length: 0\r\n"                \
+    "Connection: close\r\n\r\n"
+
+static bool shard_listen_is_secure(const struct shard_loop_options *o,
+                                   size_t port)
+{
+    return port == SERVER_TLS || (port == SERVER_ADMIN && o->admin_tls);
+}
+
+static struct socket_limits shard_listen_bounds(
+    const struct shard_loop_options *o)
+{
+    const struct shard_limits *l = o->config->apis->limits;
+
+    return (struct socket_limits){
+        l->send_buffer_max, l->receive_buffer_max, l->silence_timeout_ms};
+}
+
+/* The response to a connection beyond limits.connections_max. */
+static struct bytes shard_listen_farewell(const struct shard_loop_options *o,
+                                          size_t port)
+{
+    return bytes_text(shard_listen_is_secure(o, port) ? "" : BUSY);
+}
+
+/* Connections inherit their options, which saves eight system calls each. */
+static void shard_listen_configure(const struct shard_loop_options *o,
+                                   struct acceptor acceptors[SERVER_PORTS])
+{
+    const struct socket_limits bounds = shard_listen_bounds(o);
+
+    for (size_t port = 0; port < SERVER_PORTS; port++) {
+        if (acceptors[port].fd >= 0) {
+            socket_configure(acceptors[port].fd, &bounds);
+            acceptor_changed(&acceptors[port]);
+        }
+    }
 }
 
 static void on_accepted(void *context, struct acceptor *acceptor, int fd)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Private state of cell_topic, cell_write and cell_archive. */
+/* Private state of cell_topic and cell_archive. */
 #ifndef NODE_CELL_CELL_STATE_H
 #define NODE_CELL_CELL_STATE_H
 

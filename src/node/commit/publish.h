@@ -56,7 +56,7 @@ struct publish {
     unsigned reach;       /* how many nodes there were for them */
     bool early;           /* answered before its events are on disk */
     bool to_engine;       /* and not to the log (publish_engine.h) */
-    bool latest;          /* its namespace keeps values (publish_quota.h) */
+    bool latest;          /* its namespace keeps values (publish_accept.c) */
     bool handled;         /* a handler was invoked for it */
     bool end_dropped;     /* the response says that the stream stays open */
     enum problem problem; /* of the whole request; PROBLEM_NONE: see items */

@@ -5,12 +5,13 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/splitmix.h"
-#include "src/node/commit/publish_quota.h"
+#include "src/node/commit/publish.h"
 #include "src/node/common/intake.h"
 #include "src/node/common/metrics.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/namespace_metrics.h"
 #include "src/node/config/shard_options.h"
+#include "src/node/config/usage_lookup.h"
 
 #include <stdlib.h>
 
@@ -110,6 +111,105 @@ enum problem publish_accept_make(struct publish_accept *accept,
     }
     *ret = p;
     return PROBLEM_NONE;
+}
+
+/* The quotas of namespaces with `keep = latest`. They evict nothing, and never
+ * refuse a removal.
+ *
+ * A namespace's channels_max and log_bytes_max, and the node's value quota
+ * (base/event/usage.h), refuse a value for a channel that has none. From 1.5
+ * times the node's quota of bytes on, a value also cannot grow. Publishes on
+ * their way to the log are not counted.
+ * Below the node's quota, only a namespace with its own limits pays for a
+ * lookup in the index. */
+
+/* The event that would become the channel's winner; NULL: there is none. */
+static const struct event *last_event(const struct publish *p)
+{
+    for (size_t i = p->count; i-- > 0;) {
+        const struct event *e = p->items[i].event;
+
+        if (e != NULL) {
+            return e;
+        }
+    }
+    return NULL;
+}
+
+static bool reaches(uint64_t used, uint64_t max)
+{
+    return max > 0 && used >= max;
+}
+
+static enum problem judge(const struct shard_options *o, const struct event *e)
+{
+    const struct shard_lookup *log = &o->lookup;
+    const struct namespace_rules *rules =
+        apis_namespace(o->config, event_namespace(e->channel));
+    struct usage_values all =
+        log->usage->values(log->context, bytes_of(NULL, 0), NULL);
+    struct usage_values space;
+    uint64_t own;
+
+    if (rules == NULL ||
+        (!reaches(all.bytes, o->values_bytes_max) &&
+         !reaches(all.memory, o->values_memory_max) &&
+         rules->log_bytes_max == 0 && rules->channels_max == 0)) {
+        return PROBLEM_NONE;
+    }
+    space = log->usage->values(log->context, e->channel, &own);
+    if (own > 0) {
+        return reaches(all.bytes, o->values_bytes_max / 2 * 3) &&
+                       !event_removes(e->content, false) &&
+                       own < USAGE_RECORD_BYTES + e->channel.len +
+                                 e->content.len + (e->key.len > 0) + e->key.len
+                   ? PROBLEM_LIMIT_VALUE_BYTES
+                   : PROBLEM_NONE;
+    }
+    /* A removal is a record too, and stays while a member lacks it. */
+    return reaches(all.bytes, o->values_bytes_max) ? PROBLEM_LIMIT_VALUE_BYTES
+           : reaches(all.memory, o->values_memory_max)
+               ? PROBLEM_LIMIT_VALUE_MEMORY
+           : event_removes(e->content, e->end) ? PROBLEM_NONE
+           : reaches(space.bytes, rules->log_bytes_max)
+               ? PROBLEM_LIMIT_NAMESPACE_LOG
+           : reaches(space.count, rules->channels_max)
+               ? PROBLEM_LIMIT_NAMESPACE_CHANNELS
+               : PROBLEM_NONE;
+}
+
+static void count(const struct shard_options *o,
+                  struct bytes channel,
+                  enum problem problem)
+{
+    struct bytes id = channel_name_api(event_namespace(channel));
+    struct metrics_api *api =
+        apis_at(o->config, id.len > 0 ? apis_find(o->config, id) : 0)
+            ->api.metrics;
+
+    if (problem == PROBLEM_LIMIT_NAMESPACE_LOG) {
+        metrics_add(o->metrics, limited_namespace_log, 1);
+    } else if (problem == PROBLEM_LIMIT_NAMESPACE_CHANNELS) {
+        metrics_add(o->metrics, limited_namespace_channels, 1);
+    } else {
+        metrics_add(o->metrics, limited_values, 1);
+    }
+    if (api != NULL) {
+        metrics_add(&api->shards[o->index], api_limited, 1);
+    }
+}
+
+/* For a publish as its handler has left it. It counts a refusal. */
+static enum problem publish_quota_check(const struct shard_options *options,
+                                        const struct publish *p)
+{
+    const struct event *e = last_event(p);
+    enum problem problem = e != NULL ? judge(options, e) : PROBLEM_NONE;
+
+    if (problem != PROBLEM_NONE) {
+        count(options, e->channel, problem);
+    }
+    return problem;
 }
 
 enum problem publish_accept_queue(struct publish_accept *accept,
