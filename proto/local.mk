@@ -19,8 +19,6 @@ libproto_a_SOURCES = \
 	%D%/appsync/credentials.h \
 	%D%/appsync/cursor.c \
 	%D%/appsync/cursor.h \
-	%D%/appsync/cursor_fold.c \
-	%D%/appsync/cursor_fold.h \
 	%D%/appsync/idempotency.c \
 	%D%/appsync/idempotency.h \
 	%D%/appsync/problem.c \

@@ -6,7 +6,6 @@
 #include "base/event/event.h"
 #include "base/text.h"
 #include "proto/appsync/channel_name.h"
-#include "proto/appsync/cursor.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 
@@ -208,12 +207,12 @@ void answer_data_suffix(struct buffer *out, struct bytes event)
 
 static void cursor_member(struct buffer *out,
                           const char *name,
-                          const struct vector *cursor)
+                          const struct cursor *cursor)
 {
     buffer_text(out, ",\"");
     buffer_text(out, name);
     buffer_text(out, "\":\"");
-    cursor_print(cursor, out);
+    cursor_encode(cursor, out);
     buffer_text(out, "\"");
 }
 
@@ -227,7 +226,7 @@ static void channel_member(struct buffer *out, struct bytes channel)
 
 void answer_subscribed(struct buffer *out,
                        struct bytes id,
-                       const struct vector *from)
+                       const struct cursor *from)
 {
     begin(out, "subscribe_success", id);
     cursor_member(out, "cursor", from);
@@ -268,7 +267,7 @@ void answer_data_suffix_cursor(struct buffer *out,
     buffer_text(out, "\"");
     json_escape(event->content, out);
     buffer_text(out, "\",\"cursor\":\"");
-    cursor_print(event->cursor, out);
+    cursor_encode(event->cursor, out);
     buffer_text(out, "\",\"channel\":\"");
     channel_name_print(event->channel, out);
     buffer_text(out, "\"");
@@ -276,7 +275,7 @@ void answer_data_suffix_cursor(struct buffer *out,
     buffer_text(out, "}");
 }
 
-void answer_live(struct buffer *out, struct bytes id, const struct vector *at)
+void answer_live(struct buffer *out, struct bytes id, const struct cursor *at)
 {
     begin(out, "live", id);
     cursor_member(out, "cursor", at);
@@ -285,7 +284,7 @@ void answer_live(struct buffer *out, struct bytes id, const struct vector *at)
 
 void answer_progress(struct buffer *out,
                      struct bytes id,
-                     const struct vector *at)
+                     const struct cursor *at)
 {
     begin(out, "progress", id);
     cursor_member(out, "cursor", at);
@@ -298,7 +297,7 @@ static void empty_member(struct buffer *out, enum answer_stream outcome)
 }
 
 static void outcome_members(struct buffer *out,
-                            const struct vector *at,
+                            const struct cursor *at,
                             enum answer_stream outcome)
 {
     buffer_text(out,
@@ -310,7 +309,7 @@ static void outcome_members(struct buffer *out,
 
 void answer_finished(struct buffer *out,
                      struct bytes id,
-                     const struct vector *at,
+                     const struct cursor *at,
                      enum answer_stream outcome)
 {
     begin(out, "end", id);
@@ -348,10 +347,10 @@ void answer_gap(struct buffer *out,
     buffer_text(out, "}");
 }
 
-static void stream_id(struct buffer *out, const struct vector *cursor)
+static void stream_id(struct buffer *out, const struct cursor *cursor)
 {
     buffer_text(out, "id: ");
-    cursor_print(cursor, out);
+    cursor_encode(cursor, out);
     buffer_text(out, "\n");
 }
 
@@ -377,7 +376,7 @@ void answer_gap_object(struct buffer *out, const struct answer_gap *gap)
     buffer_text(out, "}");
 }
 
-void answer_stream_begin(struct buffer *out, const struct vector *from)
+void answer_stream_begin(struct buffer *out, const struct cursor *from)
 {
     stream_id(out, from);
     buffer_text(out, "\n");
@@ -391,19 +390,19 @@ void answer_stream_event(struct buffer *out, const struct answer_event *event)
     buffer_text(out, "}\n\n");
 }
 
-void answer_stream_live(struct buffer *out, const struct vector *at)
+void answer_stream_live(struct buffer *out, const struct cursor *at)
 {
     buffer_text(out, "event: live\ndata: {\"cursor\":\"");
-    cursor_print(at, out);
+    cursor_encode(at, out);
     buffer_text(out, "\"}\n\n");
 }
 
 void answer_stream_finished(struct buffer *out,
-                            const struct vector *at,
+                            const struct cursor *at,
                             enum answer_stream outcome)
 {
     buffer_text(out, "event: end\nid: ");
-    cursor_print(at, out);
+    cursor_encode(at, out);
     buffer_text(out, ANSWER_STREAM_ENDED "\ndata: {");
     outcome_members(out, at, outcome);
     buffer_text(out, "}\n\n");

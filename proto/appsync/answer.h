@@ -9,8 +9,8 @@
 #define PROTO_APPSYNC_ANSWER_H
 
 #include "base/buffer.h"
-#include "base/event/vector.h"
 #include "proto/appsync/client_msg.h"
+#include "proto/appsync/cursor.h"
 #include "proto/appsync/problem.h"
 
 /* `type`: "subscribe_success", "unsubscribe_success". */
@@ -65,7 +65,7 @@ void answer_data_suffix(struct buffer *out, struct bytes event);
  * begin. */
 void answer_subscribed(struct buffer *out,
                        struct bytes id,
-                       const struct vector *from);
+                       const struct cursor *from);
 
 /* An event, for those who asked for cursors: they are also told when it was
  * accepted, and the identifier that its publisher was answered with. */
@@ -75,7 +75,7 @@ struct answer_event {
     uint64_t origin;
     uint64_t sequence;
     uint64_t time_ms;            /* see event_time_ms() */
-    const struct vector *cursor; /* where they are once they have it */
+    const struct cursor *cursor; /* behind it; only for clients' formats */
     uint64_t key_digest;         /* in a page of the log; only sinks use it */
     bool end;                    /* as in struct event */
 };
@@ -99,11 +99,11 @@ enum answer_stream {
 /* The messages "progress", "live" and "end". */
 void answer_progress(struct buffer *out,
                      struct bytes id,
-                     const struct vector *at);
-void answer_live(struct buffer *out, struct bytes id, const struct vector *at);
+                     const struct cursor *at);
+void answer_live(struct buffer *out, struct bytes id, const struct cursor *at);
 void answer_finished(struct buffer *out,
                      struct bytes id,
-                     const struct vector *at,
+                     const struct cursor *at,
                      enum answer_stream outcome);
 
 /* A batch of one event is followed by its seam, which is not sent. Batches with
@@ -122,8 +122,8 @@ void answer_batch_frame(struct buffer *out, const struct answer_event *event);
 /* Events after `from` up to `to` that can no longer be had. */
 struct answer_gap {
     const char *reason; /* "retention", "slow", "corrupt" */
-    struct vector from;
-    struct vector to;
+    struct cursor from;
+    struct cursor to;
     bool counted;
     uint64_t missed; /* when counted */
 };
@@ -136,17 +136,17 @@ void answer_gap(struct buffer *out,
 /* Server-Sent Events (HTML standard, 9.2) are the same for who reads by HTTP,
  * in lines instead of frames; a browser comes back with the last cursor that it
  * had. First, the place where a stream begins: a cursor without an event. */
-void answer_stream_begin(struct buffer *out, const struct vector *from);
+void answer_stream_begin(struct buffer *out, const struct cursor *from);
 
 void answer_stream_event(struct buffer *out, const struct answer_event *event);
 
 void answer_batch_stream(struct buffer *out, const struct answer_event *event);
-void answer_stream_live(struct buffer *out, const struct vector *at);
+void answer_stream_live(struct buffer *out, const struct cursor *at);
 
 /* Its id is the cursor with this suffix, by which a reconnect is recognized. */
 #define ANSWER_STREAM_ENDED ".end"
 void answer_stream_finished(struct buffer *out,
-                            const struct vector *at,
+                            const struct cursor *at,
                             enum answer_stream outcome);
 
 void answer_stream_gap(struct buffer *out, const struct answer_gap *gap);
@@ -166,8 +166,8 @@ void answer_history_event(struct buffer *out, const struct answer_event *event);
 void answer_batch_item(struct buffer *out, const struct answer_event *event);
 
 struct answer_page {
-    const struct vector *next;     /* where the page after this one begins */
-    const struct vector *previous; /* NULL: no older event is retained */
+    const struct cursor *next;     /* where the page after this one begins */
+    const struct cursor *previous; /* NULL: no older event is retained */
     const struct answer_gap *gap;  /* what it is missing; NULL: nothing */
     bool more;                     /* events or a gap follow it */
     enum answer_stream outcome;

@@ -2,7 +2,6 @@
 /* One event as a batch, in each format. Delivery joins them at their seams. */
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
-#include "proto/appsync/cursor.h"
 #include "proto/json/json_value.h"
 
 /* Append all but the opening brace. The batch began at the offset `begin`. */
@@ -19,7 +18,7 @@ static struct answer_seam members(struct buffer *out,
     json_value_line(event->content, out);
     seam.value_end = (uint32_t)(out->len - begin);
     buffer_text(out, "],\"cursor\":\"");
-    cursor_print(event->cursor, out);
+    cursor_encode(event->cursor, out);
     buffer_text(out, event->end ? "\",\"end\":true}" : "\"}");
     return seam;
 }
@@ -49,7 +48,7 @@ void answer_batch_stream(struct buffer *out, const struct answer_event *event)
     buffer_text(out, "event: events\ndata: {");
     seam = members(out, begin, event);
     buffer_text(out, "\nid: ");
-    cursor_print(event->cursor, out);
+    cursor_encode(event->cursor, out);
     buffer_text(out, "\n\n");
     buffer_append(out, bytes_of(&seam, sizeof(seam)));
 }

@@ -308,7 +308,7 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
 void client_msg_clear(struct client_msg *msg)
 {
     memset(msg, 0, offsetof(struct client_msg, events));
-    memset(&msg->replay, 0, offsetof(struct replay_request, after.entries));
+    memset(&msg->replay, 0, offsetof(struct replay_request, after));
     msg->idempotency.count = 0;
     msg->type = CLIENT_MSG_UNKNOWN;
 }

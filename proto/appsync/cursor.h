@@ -9,7 +9,12 @@
  *         for each origin, ascending:  u64 origin, u64 sequence
  *         u32  checksum of all before it
  *
- * Integers are little-endian. */
+ * Integers are little-endian. The other members of a `struct cursor` are
+ * written as entries with reserved origins, which cursor.c describes.
+ *
+ * A *position* is the part that a node keeps for a reader. It stays a single
+ * vector, because resume records store and replicate it in that form. Behind
+ * its origins it may have pending checks and a snapshot's vector. */
 #ifndef PROTO_APPSYNC_CURSOR_H
 #define PROTO_APPSYNC_CURSOR_H
 
@@ -21,65 +26,118 @@
 #define CURSOR_BYTES_MAX (1 + 16 * VECTOR_ORIGINS_MAX + 4)
 #define CURSOR_TEXT_MAX ((CURSOR_BYTES_MAX * 4 + 2) / 3)
 
-/* Append the text, of at most CURSOR_TEXT_MAX characters that need no escapes
- * in JSON or a URL. */
-void cursor_print(const struct vector *v, struct buffer *out);
-
-/* RC_MALFORMED: not such a text, or a character of it was changed.
- * RC_UNSUPPORTED: whole, but of a later version. */
-int cursor_parse(struct bytes text, struct vector *ret);
-
-/* A cursor of partitions alone may also have *checks*, in entries with origins
- * from this one on (src/node/scope/scope_check.h). Releases before 0.16.0 take
- * them for partitions of another source, and ignore them. */
+/* The entries of a position from this origin on are its pending checks. */
 #define CURSOR_CHECKS (EVENT_ORIGIN_MAX - 255)
+#define CURSOR_CHECK_BITS 31
+#define CURSOR_CHECK_MASK ((UINT64_C(1) << CURSOR_CHECK_BITS) - 1)
 
-/* Within a snapshot of values, a cursor has a second vector behind the first
+/* Within a snapshot of values, a position has a second vector behind the first
  * (src/node/fanout/replay_latest.h). Its origins have this bit. */
 #define CURSOR_SNAPSHOT (EVENT_ORIGIN_MAX + 1)
 
-/* How many entries belong to the first vector. */
-static inline size_t cursor_first_count(const struct vector *cursor)
-{
-    size_t count = cursor->count;
+#define CURSOR_ENDED_MAX 40
+#define CURSOR_PROCESS_MIN 2
 
-    while (count > 0 && cursor->entries[count - 1].origin >= CURSOR_SNAPSHOT) {
-        count--;
-    }
-    return count;
+/* What a reader knows of ended values (src/node/fanout/replay_ended.h). */
+struct cursor_ended {
+    uint64_t incomplete; /* names the damage beside which it has read, or 0 */
+    uint64_t told_ms;    /* it may lack the `null`s since then; 0: see stamps */
+    size_t count;
+    struct cursor_stamp {
+        uint64_t process;
+        uint64_t stamp;
+    } stamps[CURSOR_ENDED_MAX];
+};
+
+/* A *table* keeps cursors short in a cluster that has replaced many nodes. It
+ * is an immutable list of origins with their last sequences, oldest first. Most
+ * cursors agree with it for long runs of origins, and a *folded* cursor has the
+ * runs in place of those origins. It covers exactly the same events, so a node
+ * may return with more events than the table says. */
+struct cursor_table {
+    uint64_t id; /* below 2^60; 0: there is no table */
+    size_t count;
+    struct vector_entry entries[VECTOR_ORIGINS_MAX];
+};
+
+/* A fold takes up to so many entries, and replaces at least as many. */
+#define CURSOR_FOLD_ENTRIES 8
+
+struct cursor_fold {
+    uint64_t table;  /* its ID */
+    uint64_t shared; /* a sequence that many origins have, or 0 */
+    uint64_t runs[CURSOR_FOLD_ENTRIES - 2];
+};
+
+struct cursor {
+    struct vector at; /* a position without pending checks */
+    struct cursor_ended ended;
+
+    /* For the first entries of `at` (src/node/scope/scope_check.h); 0: none. */
+    size_t check_count;
+    uint32_t checks[VECTOR_ORIGINS_MAX];
+
+    const struct cursor_table *table; /* to fold the text with; may be NULL */
+    bool folded; /* it was decoded, and `at` lacks the origins in `fold` */
+    struct cursor_fold fold;
+};
+
+/* Empty every member but `at`. */
+static inline void cursor_clear(struct cursor *c)
+{
+    c->ended.incomplete = c->ended.told_ms = 0;
+    c->ended.count = c->check_count = 0;
+    c->table = NULL;
+    c->folded = false;
 }
 
-/* Turn a vector into a cursor that has it as its second, and no first. */
+/* Append the text, of at most CURSOR_TEXT_MAX characters that need no escapes
+ * in JSON or a URL. Checks and stamps without room are left out. */
+void cursor_encode(const struct cursor *c, struct buffer *out);
+
+/* RC_MALFORMED: not such a text, or a character of it was changed.
+ * RC_UNSUPPORTED: whole, but of a later version. */
+int cursor_decode(struct bytes text, struct cursor *ret);
+
+/* The same for a bare vector, as nodes store and exchange it. */
+void cursor_print(const struct vector *v, struct buffer *out);
+int cursor_parse(struct bytes text, struct vector *ret);
+
+/* Add the origins of a fold to its cursor's position. False: it does not fit
+ * the table that it names. */
+bool cursor_expand(const struct cursor_fold *fold,
+                   const struct cursor_table *table,
+                   struct vector *at);
+
+/* Assert the invariants of a cursor that a node has made. For tests only,
+ * because a client can send any other. */
+void cursor_check(const struct cursor *c);
+
+/* How many entries it takes. */
+static inline size_t cursor_ended_size(const struct cursor_ended *e)
+{
+    return e->count + (e->incomplete != 0) + (e->told_ms != 0);
+}
+
+/* A `stamp` of 0 removes that of the process. The oldest stamps make room. */
+void cursor_set_stamp(struct cursor_ended *e, uint64_t process, uint64_t stamp);
+
+static inline bool cursor_in_snapshot(const struct vector *at)
+{
+    return at->count > 0 &&
+           at->entries[at->count - 1].origin >= CURSOR_SNAPSHOT;
+}
+
+/* Turn a vector into a position that has it as its second, and no first. */
 void cursor_make_second(struct vector *v);
 
 /* Remove the second vector. With `merge`, the first then covers it too. */
-void cursor_flatten(struct vector *cursor, bool merge);
+void cursor_flatten(struct vector *at, bool merge);
 
-/* A cursor of values may end with *marks* (src/node/fanout/replay_ended.h):
- * entries whose origins have this bit. Releases before 0.18.0 refuse them.
- * Without the bit, an origin names a process or is one of these two. */
-#define CURSOR_MARK (2 * CURSOR_SNAPSHOT)
-#define CURSOR_MARK_INCOMPLETE 0
-#define CURSOR_MARK_TIME 1
-#define CURSOR_MARKS_MAX 40
-
-struct cursor_marks {
-    size_t count;
-    struct vector_entry entries[CURSOR_MARKS_MAX];
-};
-
-/* As cursor_parse(), which leaves out the marks. */
-int cursor_parse_marked(struct bytes text,
-                        struct vector *ret,
-                        struct cursor_marks *ret_marks);
-
-/* A `stamp` of 0 removes the mark. One without room replaces the oldest. */
-void cursor_marks_set(struct cursor_marks *marks,
-                      uint64_t origin,
-                      uint64_t stamp);
-
-/* Replace the cursor's marks, as far as it has room. It is then only fit for
- * cursor_print(). */
-void cursor_marks_add(const struct cursor_marks *marks, struct vector *cursor);
+/* A position's pending checks, by their partitions' indexes in its scope. */
+bool cursor_has_pending(const struct vector *at);
+uint64_t cursor_pending(const struct vector *at, size_t index);
+void cursor_set_pending(struct vector *at, size_t index, uint64_t value);
+void cursor_clear_pending(struct vector *at);
 
 #endif

@@ -30,9 +30,8 @@ static enum problem take_value(size_t word,
     ret->kind = words[word].kind;
     ret->complete = strcmp(words[word].name, "complete") == 0;
     if (ret->kind == REPLAY_AFTER) {
-        return cursor_parse_marked(text, &ret->after, &ret->marks) == 0
-                   ? PROBLEM_NONE
-                   : PROBLEM_CURSOR_MALFORMED;
+        return cursor_decode(text, &ret->after) == 0 ? PROBLEM_NONE
+                                                     : PROBLEM_CURSOR_MALFORMED;
     }
     if (ret->kind == REPLAY_SINCE) {
         good = text_time_parse(text, &ret->count);

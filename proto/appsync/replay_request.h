@@ -5,7 +5,6 @@
 #ifndef PROTO_APPSYNC_REPLAY_REQUEST_H
 #define PROTO_APPSYNC_REPLAY_REQUEST_H
 
-#include "base/event/vector.h"
 #include "proto/appsync/cursor.h"
 #include "proto/appsync/problem.h"
 #include "proto/json/json.h"
@@ -26,8 +25,7 @@ struct replay_request {
     enum replay_kind kind;
     bool complete; /* of REPLAY_ALL: earlier events are reported as a gap */
     uint64_t count;
-    struct vector after;
-    struct cursor_marks marks; /* of `after` */
+    struct cursor after; /* set only for REPLAY_AFTER */
 };
 
 /* What a reader can ask for besides (doc/reference/streams.md). */

@@ -10,6 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     struct vector v;
     struct vector again;
+    struct cursor cursor;
     struct buffer text;
 
     if (cursor_parse(bytes_of(data, len), &v) != 0) {
@@ -20,6 +21,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     check(!text.overflowed);
     check(cursor_parse(buffer_view(&text), &again) == 0);
     check(vector_equal(&v, &again));
+    check(cursor_decode(bytes_of(data, len), &cursor) == 0);
+    if (!cursor.folded) {
+        vector_copy(&v, &cursor.at);
+        buffer_clear(&text);
+        cursor_encode(&cursor, &text);
+        check(cursor_decode(buffer_view(&text), &cursor) == 0);
+        check(vector_equal(&v, &cursor.at));
+    }
     buffer_done(&text);
     return 0;
 }

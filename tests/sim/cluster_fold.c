@@ -46,9 +46,14 @@ void fold_step(struct check *c)
 
 int fold_parse(struct check *c, struct bytes text, struct vector *ret)
 {
-    int rc = cursor_parse(text, ret);
+    struct cursor cursor;
+    int rc = cursor_decode(text, &cursor);
 
-    return rc == 0 && !origin_table_expand(c->tables, ret) ? RC_MALFORMED : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    cursor_check(&cursor);
+    return origin_table_expand(c->tables, &cursor, ret) ? 0 : RC_MALFORMED;
 }
 
 bool fold_is_known(const struct check *c, size_t node)

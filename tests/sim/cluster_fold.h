@@ -11,7 +11,7 @@
 void fold_renew(struct check *c, size_t node);
 void fold_step(struct check *c);
 
-/* As cursor_parse(), but it expands a folded cursor. */
+/* The position of a cursor from a node, whose invariants it also checks. */
 int fold_parse(struct check *c, struct bytes text, struct vector *ret);
 
 /* Whether the node has every table. */

@@ -75,7 +75,7 @@ static bool is_in_snapshot(const struct sim_map *r)
     struct vector at;
 
     parse_cursor(r, &at);
-    return cursor_first_count(&at) < at.count;
+    return cursor_in_snapshot(&at);
 }
 
 static void leave(struct sim_map *r, bool silent, uint64_t away_ms)
@@ -96,7 +96,7 @@ static void note_request(struct sim_map *r)
         r->known &=
             vector_knows(&d->have, at.entries[i].origin & ~CURSOR_SNAPSHOT);
     }
-    r->all->moved += cursor_first_count(&at) < at.count;
+    r->all->moved += cursor_in_snapshot(&at);
     latest_asks(&r->map, r->client.node, &at);
     cursor_flatten(&at, true);
     r->ahead = !vector_covers(&world_of(r)->nodes[r->client.node].walked, &at);

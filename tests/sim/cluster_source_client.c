@@ -80,12 +80,15 @@ static void advance(struct sim_source_client *c,
                     bool skips,
                     uint64_t value)
 {
+    struct cursor decoded;
     struct vector to;
 
-    if (cursor_parse(cursor, &to) != 0) {
+    if (cursor_parse(cursor, &to) != 0 ||
+        cursor_decode(cursor, &decoded) != 0) {
         sim_client_wrong(&c->client, "not a cursor", cursor);
         return;
     }
+    cursor_check(&decoded);
     for (size_t i = 0; i < MODEL_PARTITIONS && !c->all->has_epochs; i++) {
         uint64_t at = vector_get(&to, c->all->origins[i]) & ~EVENT_ENGINE_BIT;
         bool is_event = at * MODEL_PARTITIONS + i == value && at > 0;

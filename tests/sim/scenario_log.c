@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Logs that trim events before a peer has them, are damaged or are restored. */
-#include "proto/appsync/cursor_fold.h"
+#include "proto/appsync/cursor.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_fold.h"
 #include "tests/sim/scenario.h"
@@ -404,10 +404,10 @@ SCENARIO(a_new_node_gives_no_gap_for_other_events_before_a_value,
 static bool has_folded_cursor(const struct sim_client *c)
 {
     const struct sim_subscription *s = &c->subscriptions[0];
-    struct vector at;
+    struct cursor cursor;
 
-    return cursor_parse(bytes_of(s->cursor, s->cursor_len), &at) == 0 &&
-           vector_knows(&at, CURSOR_FOLD);
+    return cursor_decode(bytes_of(s->cursor, s->cursor_len), &cursor) == 0 &&
+           cursor.folded;
 }
 
 /* Each new node adds two origins. */

@@ -34,26 +34,65 @@ TAP_CASE(what_was_printed_is_read_back)
     buffer_done(&text);
 }
 
-TAP_CASE(marks_travel_beside_the_vector_and_the_oldest_gives_way)
+static uint64_t stamp_of(const struct cursor *c, uint64_t process)
 {
-    const struct vector plain = vector_of_three();
-    struct cursor_marks marks = {0};
-    struct vector v = plain;
-    struct buffer text;
-
-    cursor_marks_set(&marks, CURSOR_MARK_INCOMPLETE, 1);
-    for (uint64_t n = 1; n <= CURSOR_MARKS_MAX; n++) {
-        cursor_marks_set(&marks, 100 + n, 1000 + n);
+    for (size_t i = 0; i < c->ended.count; i++) {
+        if (c->ended.stamps[i].process == process) {
+            return c->ended.stamps[i].stamp;
+        }
     }
-    cursor_marks_add(&marks, &v);
-    cursor_marks_set(&marks, 103, 0);
-    cursor_marks_add(&marks, &v);
-    tap_equal(cursor_parse_marked(print(&v, &text), &v, &marks), 0);
-    tap_check(v.count == plain.count && vector_equal(&v, &plain));
-    tap_equal(marks.count, CURSOR_MARKS_MAX - 1);
-    tap_equal(marks.entries[0].origin, CURSOR_MARK_INCOMPLETE);
-    tap_equal(marks.entries[1].origin, 102);
-    tap_equal(marks.entries[2].sequence, 1004);
+    return 0;
+}
+
+TAP_CASE(stamps_travel_beside_the_vector_and_the_oldest_gives_way)
+{
+    struct cursor c = {.at = {1, {{8, 9}}}, .ended.incomplete = 1};
+    struct buffer text = {.cap = CURSOR_TEXT_MAX};
+    struct cursor back;
+
+    for (uint64_t n = 1; n <= CURSOR_ENDED_MAX; n++) {
+        cursor_set_stamp(&c.ended, 100 + n, 1000 + n);
+    }
+    cursor_set_stamp(&c.ended, 103, 0);
+    cursor_set_stamp(&c.ended, 104, 2000);
+    cursor_check(&c);
+    cursor_encode(&c, &text);
+    tap_equal(cursor_decode(buffer_view(&text), &back), 0);
+    tap_check(back.at.count == 1 && vector_equal(&back.at, &c.at));
+    tap_equal(cursor_ended_size(&back.ended), CURSOR_ENDED_MAX - 1);
+    tap_equal(back.ended.incomplete, 1);
+    tap_equal(stamp_of(&back, 101), 0);
+    tap_equal(stamp_of(&back, 102), 1002);
+    tap_equal(stamp_of(&back, 103), 0);
+    tap_equal(stamp_of(&back, 104), 2000);
+    buffer_done(&text);
+}
+
+/* Clients keep these entries across upgrades. */
+TAP_CASE(each_member_has_its_reserved_origin)
+{
+    const struct vector entries = {7,
+                                   {{1, EVENT_ENGINE_BIT | 1},
+                                    {2, EVENT_ENGINE_BIT | 2},
+                                    {3, EVENT_ENGINE_BIT | 3},
+                                    {0x3ffffffffffff01, EVENT_ENGINE_BIT | 4},
+                                    {0x800000000000000, 5},
+                                    {0x800000000000001, 6 << 16},
+                                    {0x800000000000007, 8}}};
+    struct buffer again = {.cap = CURSOR_TEXT_MAX};
+    struct buffer text;
+    struct cursor c;
+
+    tap_equal(cursor_decode(print(&entries, &text), &c), 0);
+    cursor_check(&c);
+    tap_equal(c.at.count, 3);
+    tap_check(c.checks[0] == 0 && c.checks[1] == 0 && c.checks[2] == 4);
+    tap_equal(c.ended.incomplete, 5);
+    tap_equal(c.ended.told_ms, 6);
+    tap_equal(stamp_of(&c, 7), 8);
+    cursor_encode(&c, &again);
+    tap_check(bytes_equal(buffer_view(&again), buffer_view(&text)));
+    buffer_done(&again);
     buffer_done(&text);
 }
 

@@ -35,31 +35,41 @@ static void begin(uint64_t nodes)
     renew(false);
 }
 
-/* Returns the folded cursor's number of entries. */
-static size_t round_trip(const struct vector *cursor)
+/* What a client sends back. Returns the number of entries in its text. */
+static size_t fold(const struct vector *at, struct cursor *ret)
 {
     struct buffer text = {.cap = CURSOR_TEXT_MAX};
-    struct vector v = *cursor;
-    size_t count;
+    struct vector entries;
 
-    origin_table_fold(&table, &v);
-    count = v.count;
-    cursor_print(&v, &text);
-    tap_equal(cursor_parse(buffer_view(&text), &v), 0);
-    tap_check(origin_table_expand(table.registry, &v));
+    ret->at = *at;
+    origin_table_cursor(&table, ret);
+    cursor_encode(ret, &text);
+    tap_equal(cursor_decode(buffer_view(&text), ret), 0);
+    tap_equal(cursor_parse(buffer_view(&text), &entries), 0);
+    cursor_check(ret);
+    buffer_done(&text);
+    return entries.count;
+}
+
+static size_t round_trip(const struct vector *cursor)
+{
+    struct cursor folded;
+    size_t count = fold(cursor, &folded);
+    struct vector v;
+
+    tap_check(origin_table_expand(table.registry, &folded, &v));
     tap_check(vector_equal(&v, cursor));
     tap_equal(vector_get(&v, VECTOR_FLOOR), vector_get(cursor, VECTOR_FLOOR));
     if (vector_knows(cursor, VECTOR_FLOOR)) {
         tap_check(v.count == cursor->count &&
                   memcmp(&v, cursor, vector_bytes(&v)) == 0);
     }
-    buffer_done(&text);
     return count;
 }
 
 TAP_CASE(cursors_and_tables_stay_bounded_through_1000_replacements)
 {
-    struct vector old = {0};
+    struct cursor old = {0};
 
     begin(0);
     for (uint64_t n = 1; n <= 1000; n++) {
@@ -70,12 +80,11 @@ TAP_CASE(cursors_and_tables_stay_bounded_through_1000_replacements)
         renew(true);
         tap_check(round_trip(&have) <= 2 * ORIGIN_TABLE_STEP);
         if (n == 100) {
-            old = have;
-            origin_table_fold(&table, &old);
+            (void)fold(&have, &old);
         } else if (n == 600 || n == 1000) {
-            struct vector v = old;
+            struct vector v;
 
-            tap_equal(origin_table_expand(table.registry, &v), n == 600);
+            tap_equal(origin_table_expand(table.registry, &old, &v), n == 600);
         }
     }
     renew(true);
@@ -136,11 +145,12 @@ TAP_CASE(runs_beyond_the_table_or_the_vector_are_refused)
     begin(300);
     renew(false);
     for (size_t i = 0; i < 3; i++) {
-        struct vector v = have;
+        struct cursor cursor;
+        struct vector v;
 
-        origin_table_fold(&table, &v);
-        (void)vector_set(&v, CURSOR_FOLD + 2, 2 << 10 | lengths[i]);
-        tap_equal(origin_table_expand(table.registry, &v), i == 0);
+        (void)fold(&have, &cursor);
+        cursor.fold.runs[0] = 2 << 10 | lengths[i];
+        tap_equal(origin_table_expand(table.registry, &cursor, &v), i == 0);
     }
     registry_free(table.registry);
 }
@@ -149,12 +159,14 @@ TAP_CASE(runs_beyond_the_table_or_the_vector_are_refused)
 TAP_CASE(the_stored_format_stays_the_same)
 {
     struct buffer text = {.cap = CURSOR_TEXT_MAX};
+    struct cursor cursor;
 
     begin(20);
     renew(false);
     vector_cap(&have, 10500);
-    origin_table_fold(&table, &have);
-    cursor_print(&have, &text);
+    cursor.at = have;
+    origin_table_cursor(&table, &cursor);
+    cursor_encode(&cursor, &text);
     tap_check(bytes_equal_text(buffer_view(&text),
                                "Afj-______8DePizTSQBAAD5_v______AwQp"
                                "AAAAAAAA-v7______wMKqMAAAAAAAMDhNJE"));

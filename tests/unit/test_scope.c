@@ -9,7 +9,6 @@
 #include "base/larger.h"
 #include "cluster/shared/registry.h"
 #include "proto/appsync/cursor.h"
-#include "proto/appsync/cursor_fold.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/source_rules.h"
 #include "src/node/fanout/fanout_state.h"
@@ -193,7 +192,7 @@ static struct vector cursors_have(const char *text, size_t origins)
 
                 tap_equal(cursor_parse(bytes_of(at, strcspn(at, "\"\n")), &v),
                           0);
-                scope_check_strip(&v);
+                cursor_clear_pending(&v);
                 tap_equal(v.count, origins);
                 found++;
             }
@@ -304,7 +303,7 @@ CELL_CASE(a_cursor_that_another_cell_has_folded_is_valid_for_its_partitions)
 
     chat(c, "/chat/a/x", 1);
     chat(c, "/chat/a/x", 2);
-    tap_check(vector_set(&cursor, CURSOR_FOLD, 7));
+    tap_check(vector_set(&cursor, CURSOR_CHECKS - CURSOR_FOLD_ENTRIES, 7));
     lines = lines_of(after(w, "/chat/a/x", cursor));
     says(lines, "\"2:");
     tap_check(strstr(lines, "\"1:") == NULL);
@@ -554,13 +553,14 @@ TAP_CASE(a_cursor_at_the_start_of_an_epoch_checks_the_common_record)
     const struct scope scope = {.count = 1, .partitions = &epoch_origin};
     const struct vector have = only(epoch_origin, start);
     struct scope_check_cache *cache = NULL;
+    struct cursor cursor = {.at = have};
     struct vector at = have;
 
     scope_check_note(&cache, at.entries[0], 0); /* a shard passes the start */
-    scope_check_add(&cache, &options, &scope, &at);
+    scope_check_add(&cache, &options, &scope, &cursor);
     free(cache);
-    tap_equal(vector_get(&at, CURSOR_CHECKS), EVENT_ENGINE_BIT | 5);
-    scope_check_read(&options, &scope, &have, &at);
+    tap_equal(cursor.checks[0], 5);
+    scope_check_read(&options, &scope, &have, &cursor, &at);
     tap_equal(at.count, 1);
     tap_equal(vector_get(&at, epoch_origin), start); /* so no second gap */
 }
@@ -605,17 +605,18 @@ TAP_CASE(a_cursor_has_a_check_after_its_record_has_left_the_log)
     const struct scope scope = {.count = 1, .partitions = &epoch_origin};
     const struct vector have = only(epoch_origin, last);
     struct scope_check_cache *cache = NULL;
+    struct cursor cursor = {.at = have};
     struct vector at = have;
 
     r->options = reader;
     source_digest_start(r, have.entries[0], 99, 5);
-    scope_check_add(&cache, &options, &scope, &at);
+    scope_check_add(&cache, &options, &scope, &cursor);
     free(cache);
-    tap_equal(vector_get(&at, CURSOR_CHECKS), EVENT_ENGINE_BIT | 5);
+    tap_equal(cursor.checks[0], 5);
 
     /* That check is also good in a cell whose epoch is behind. */
     (void)vector_set(&at, epoch_origin, event_engine_sequence(1, 3));
-    scope_check_read(&options, &scope, &have, &at);
+    scope_check_read(&options, &scope, &have, &cursor, &at);
     tap_check(vector_equal(&at, &have));
     registry_free(options.registry);
 }

@@ -33,20 +33,6 @@ bool delivery_arena_sent(const struct delivery_arena *a, uint32_t count)
                    ->first_delivery > count;
 }
 
-static __attribute__((noinline)) void print_folded(
-    struct delivery_arena *a,
-    const struct format *format,
-    const struct answer_event *event)
-{
-    struct answer_event folded = *event;
-    struct vector cursor;
-
-    vector_copy(&cursor, event->cursor);
-    origin_table_fold(&a->origins, &cursor);
-    folded.cursor = &cursor;
-    format->print(&a->text, &folded);
-}
-
 uint32_t delivery_suffix(struct delivery_arena *a,
                          const struct format *format,
                          const struct answer_event *event)
@@ -64,12 +50,7 @@ uint32_t delivery_suffix(struct delivery_arena *a,
         confirm_delay_ms(a->confirms, event->channel) > 0) {
         suffix->event = (struct vector_entry){event->origin, event->sequence};
     }
-    if (format->cursors && event->cursor->count > CURSOR_FOLD_ENTRIES &&
-        !format->unscoped) {
-        print_folded(a, format, event);
-    } else {
-        format->print(&a->text, event);
-    }
+    format->print(&a->text, event);
     check(!a->text.overflowed);
     suffix->len = (uint32_t)a->text.len - suffix->offset;
     return a->suffix_count++;

@@ -92,16 +92,26 @@ struct walked {
 
 static uint32_t render(struct fanout *f,
                        const struct event *event,
-                       const struct subscription *s,
-                       const struct vector *cursor)
+                       const struct subscription *s)
 {
-    struct vector marked;
+    const struct scope *scope = s->scope;
+    struct cursor cursor;
 
-    /* If one subscription to an event reads values, all do. */
-    if (f->ended.marks && s->latest && s->format->cursors) {
-        vector_copy(&marked, cursor);
-        replay_ended_mark_live(&f->ended, &marked);
-        cursor = &marked;
+    if (s->format->cursors && !s->format->unscoped) {
+        if (scope != NULL) {
+            scope_narrow(scope, &f->vector, &f->vector, &cursor.at);
+        } else {
+            vector_copy(&cursor.at, f->narrows ? &f->nodes : &f->vector);
+        }
+        origin_table_cursor(&f->deliveries.origins, &cursor);
+        if (scope != NULL) {
+            scope_check_add(
+                &f->checks, &s->client->shard->options, scope, &cursor);
+        }
+        /* If one subscription to an event reads values, all do. */
+        if (f->ended.in_cursors && s->latest) {
+            replay_ended_update(&f->ended, NULL, &cursor.ended);
+        }
     }
     return delivery_suffix(&f->deliveries,
                            s->format,
@@ -110,7 +120,7 @@ static uint32_t render(struct fanout *f,
                                                   .origin = event->origin,
                                                   .sequence = event->sequence,
                                                   .time_ms = event->time_ms,
-                                                  .cursor = cursor,
+                                                  .cursor = &cursor,
                                                   .end = event->end});
 }
 
@@ -124,22 +134,14 @@ static bool scoped_suffix(struct fanout *f,
     struct scope_suffix *last =
         (s->scope != NULL ? s->scope->suffixes : f->suffixes) +
         s->format->framed + (s->format->batch ? 2 : 0);
-    struct vector cursor;
 
     if (last->place != event->place || last->format != s->format) {
         if (f->deliveries.text.len > SCOPED_BYTES_MAX) {
             return false;
         }
-        if (s->scope != NULL) {
-            scope_narrow(s->scope, &f->vector, &f->vector, &cursor);
-            scope_check_add(
-                &f->checks, &s->client->shard->options, s->scope, &cursor);
-        }
-        *last = (struct scope_suffix){
-            .place = event->place,
-            .format = s->format,
-            .index =
-                render(f, event, s, s->scope != NULL ? &cursor : &f->nodes)};
+        *last = (struct scope_suffix){.place = event->place,
+                                      .format = s->format,
+                                      .index = render(f, event, s)};
     }
     *ret = last->index;
     return true;
@@ -164,7 +166,7 @@ static inline __attribute__((always_inline)) bool suffix_of(
         }
         check(i < FORMATS_MAX);
         walked->formats[i] = format;
-        walked->suffixes[i] = render(f, walked->event, s, &f->vector);
+        walked->suffixes[i] = render(f, walked->event, s);
         walked->suffix_count++;
     }
     *ret = walked->suffixes[i];

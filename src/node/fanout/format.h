@@ -58,7 +58,7 @@ struct format {
 
     /* Give it a newer cursor (progress.h). NULL: it cannot ask for one. */
     void (*progress)(struct subscription *subscription,
-                     const struct vector *cursor);
+                     const struct cursor *cursor);
 
     /* Its stream has finished or is abandoned, and it ends (stream_end.h). */
     void (*finish)(struct subscription *subscription,

@@ -19,7 +19,7 @@ void progress_send(struct client *client)
 {
     const struct shard *shard = client->shard;
     const struct fanout *f = shard->fanout;
-    struct vector cursor;
+    struct cursor cursor;
 
     list_each(node, &client->subscriptions)
     {
@@ -29,8 +29,7 @@ void progress_send(struct client *client)
         if (is_due(s, f->place) && client_subscribes(client) &&
             client->out.len + client->delivery_bytes <=
                 shard->options.rules.limits->send_buffer_max / 2) {
-            subscriber_cursor(s, &f->vector, &cursor);
-            s->format->progress(s, subscriber_fold(s, &cursor));
+            s->format->progress(s, subscriber_cursor(s, &f->vector, &cursor));
             s->after_place = f->place;
             s->replayed = false;
         }

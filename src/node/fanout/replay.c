@@ -83,7 +83,7 @@ void replay_begin(struct subscription *subscription,
     vector_copy(&at, &start->at);
     replay_narrow(replay, &at);
     replay->at = vector_compact(&at);
-    replay->ahead = start->marks != NULL && replay_queue_is_ahead(replay);
+    replay->ahead = start->ended != NULL && replay_queue_is_ahead(replay);
     replay->tells_live = start->tells_live;
     replay->stored_place = start->stored_place;
     if (start->first && subscription->format->live) {

@@ -79,26 +79,16 @@ void replay_ended_follow(struct shard *shard,
 
     e->log = *log;
     e->behind_ms = behind_ms;
-    e->marks |= log->any || log->damage != 0 || behind_ms > 0;
+    e->in_cursors |= log->any || log->damage != 0 || behind_ms > 0;
     e->process =
         o->registry == NULL || rollout_formats(o->registry) >= RELEASE_0_18
-            ? larger(process, CURSOR_MARK_TIME + 1)
+            ? larger(process, CURSOR_PROCESS_MIN)
             : 0;
     e->due_ms = shard->now.mono_ms + LOOK_MS;
 }
 
-static uint64_t time_mark_ms(const struct cursor_marks *marks)
-{
-    for (size_t i = 0; marks != NULL && i < marks->count; i++) {
-        if (marks->entries[i].origin == CURSOR_MARK_TIME) {
-            return event_sequence_ms(marks->entries[i].sequence);
-        }
-    }
-    return 0;
-}
-
 void replay_ended_enter(struct subscription *s,
-                        const struct cursor_marks *marks)
+                        const struct cursor_ended *ended)
 {
     struct shard *shard = s->client->shard;
     struct replay_ended *e = &shard->fanout->ended;
@@ -109,10 +99,10 @@ void replay_ended_enter(struct subscription *s,
             shard, &query.state, replay_ended_look(shard, &query));
     }
     e->entered = s;
-    e->entered_ms = time_mark_ms(marks);
-    for (size_t i = 0; marks != NULL && i < marks->count; i++) {
-        s->incomplete |= marks->entries[i].origin == CURSOR_MARK_INCOMPLETE;
-        e->marks = true;
+    e->entered_ms = ended != NULL ? ended->told_ms : 0;
+    if (ended != NULL && cursor_ended_size(ended) > 0) {
+        s->incomplete |= ended->incomplete != 0;
+        e->in_cursors = true;
     }
 }
 
@@ -123,7 +113,7 @@ uint64_t replay_ended_due_ms(const struct shard *shard)
     return e->reader_count > 0 ? e->due_ms : MOMENT_NEVER;
 }
 
-/* It is 0 or above 1, and in a mark its time is 0. */
+/* It is 0 or above 1, and as a sequence its time is 0. */
 static uint64_t damage_of(const struct replay_ended *e)
 {
     return e->log.damage != 0 ? 2 + (e->process ^ e->log.damage) % 65521 : 0;
@@ -157,13 +147,13 @@ void replay_ended_start(const struct subscription *s,
 {
     const struct shard *shard = s->client->shard;
     const struct replay_ended *e = &shard->fanout->ended;
-    const struct cursor_marks *marks = start->marks;
+    const struct cursor_ended *ended = start->ended;
     bool polls = !s->format->live && !s->format->unscoped;
     uint64_t told_ms = 0;
 
     latest->incomplete = s->incomplete ? larger(damage_of(e), 1) : 0;
 
-    /* A plain `null` names no channel, and a poll without a mark would get it
+    /* A plain `null` names no channel, and a poll without a stamp would get it
      * again at once. */
     if (!latest->from_cursor || (polls && e->process == 0) ||
         (!s->format->cursors && subscription_channel(s).len == 0)) {
@@ -171,53 +161,41 @@ void replay_ended_start(const struct subscription *s,
         latest->told_ms = larger(latest->told_ms, e->behind_ms);
         return;
     }
-    for (size_t i = 0; marks != NULL && i < marks->count; i++) {
-        struct vector_entry m = marks->entries[i];
+    for (size_t i = 0; ended != NULL && i < ended->count; i++) {
+        struct cursor_stamp c = ended->stamps[i];
 
-        latest->ended = m.origin == e->process ? m.sequence : latest->ended;
-        if (m.origin == CURSOR_MARK_INCOMPLETE) {
-            latest->incomplete = m.sequence;
-        }
-        told_ms = larger(told_ms, event_sequence_ms(m.sequence));
+        latest->ended = c.process == e->process ? c.stamp : latest->ended;
+        told_ms = larger(told_ms, event_sequence_ms(c.stamp));
     }
-    told_ms = earlier(told_ms, time_mark_ms(marks));
+    if (ended != NULL && ended->incomplete != 0) {
+        latest->incomplete = ended->incomplete;
+    }
+    told_ms = ended != NULL && ended->told_ms > 0 ? ended->told_ms : told_ms;
     told_ms = told_ms > 0 ? told_ms : cursor_ms(shard, &start->at);
     latest->told_ms = larger(smaller(told_ms, shard->now.wall_ms), 1);
 }
 
 /* `latest` is NULL for a reader that is live. */
-static void own_marks(const struct replay_ended *e,
-                      const struct replay_latest *latest,
-                      struct cursor_marks *marks)
+static void set_own(const struct replay_ended *e,
+                    const struct replay_latest *latest,
+                    struct cursor_ended *ended)
 {
     const struct replay_latest live = {.ended = e->log.stamp,
                                        .told_ms = e->behind_ms,
                                        .incomplete = damage_of(e)};
-    uint64_t told_ms;
 
-    latest = latest != NULL ? latest : &live;
-    told_ms = latest->told_ms > 0 ? earlier(latest->told_ms, e->behind_ms) : 0;
-    if (!e->marks || e->process == 0) {
-        marks->count = 0;
+    if (!e->in_cursors || e->process == 0) {
+        ended->incomplete = ended->told_ms = ended->count = 0;
         return;
     }
-    cursor_marks_set(marks, CURSOR_MARK_INCOMPLETE, latest->incomplete);
-    cursor_marks_set(marks, CURSOR_MARK_TIME, told_ms << 16);
-    cursor_marks_set(marks, e->process, latest->ended);
+    latest = latest != NULL ? latest : &live;
+    ended->incomplete = latest->incomplete;
+    ended->told_ms =
+        latest->told_ms > 0 ? earlier(latest->told_ms, e->behind_ms) : 0;
+    cursor_set_stamp(ended, e->process, latest->ended);
 }
 
-static void mark(const struct replay_ended *e,
-                 const struct replay_latest *latest,
-                 struct vector *cursor)
-{
-    struct cursor_marks marks;
-
-    marks.count = 0;
-    own_marks(e, latest, &marks);
-    cursor_marks_add(&marks, cursor);
-}
-
-void replay_ended_mark(const struct subscription *s, struct vector *cursor)
+void replay_ended_stamp(const struct subscription *s, struct cursor *cursor)
 {
     const struct fanout *f = s->client->shard->fanout;
     struct replay_latest unknown = {.incomplete = s->incomplete};
@@ -227,35 +205,30 @@ void replay_ended_mark(const struct subscription *s, struct vector *cursor)
 
     if (s->replay == NULL && behind_ms > 0) {
         unknown.told_ms =
-            smaller(behind_ms, cursor_ms(s->client->shard, cursor));
+            smaller(behind_ms, cursor_ms(s->client->shard, &cursor->at));
     }
-    mark(&f->ended,
-         s->replay == NULL ? &unknown
-         : paging          ? &f->page.next.latest
-                           : &s->replay->position.latest,
-         cursor);
+    set_own(&f->ended,
+            s->replay == NULL ? &unknown
+            : paging          ? &f->page.next.latest
+                              : &s->replay->position.latest,
+            &cursor->ended);
 }
 
-void replay_ended_mark_live(const struct replay_ended *e, struct vector *cursor)
-{
-    mark(e, NULL, cursor);
-}
-
-/* Another node may have ended a value before its mark that this one still
+/* Another node may have ended a value before its stamp that this one still
  * delivers. */
 void replay_ended_update(const struct replay_ended *e,
                          const struct replay_page *page,
-                         struct cursor_marks *marks)
+                         struct cursor_ended *ended)
 {
-    for (size_t i = marks->count;
+    for (size_t i = ended->count;
          page != NULL && !page->nulls_left && i-- > 0;) {
-        struct vector_entry m = marks->entries[i];
+        struct cursor_stamp c = ended->stamps[i];
 
-        if (event_sequence_ms(m.sequence) > page->oldest_ms) {
-            cursor_marks_set(marks, m.origin, 0);
+        if (event_sequence_ms(c.stamp) > page->oldest_ms) {
+            cursor_set_stamp(ended, c.process, 0);
         }
     }
-    own_marks(e, page != NULL ? &page->next.latest : NULL, marks);
+    set_own(e, page != NULL ? &page->next.latest : NULL, ended);
 }
 
 static struct ended_query query_of(const struct shard *shard,
@@ -325,12 +298,12 @@ bool replay_ended_lost(struct shard *shard,
         make_incomplete(e, page, l->from_cursor);
     }
     lost = (l->incomplete != 0 && l->incomplete != damage_of(e) &&
-            !(polls && cursor_first_count(&page->at) < page->at.count)) ||
+            !(polls && cursor_in_snapshot(&page->at))) ||
            (marks->ended > l->ended &&
             marks->ended_ms + e->log.lag_ms > l->told_ms) ||
            (has_deleted && predates_process(shard, page, marks)) ||
            (l->from_cursor && query.count > REPEATS_MAX && format->live);
-    e->marks |= lost || e->log.damage != 0;
+    e->in_cursors |= lost || e->log.damage != 0;
     return lost;
 }
 
@@ -370,7 +343,7 @@ bool replay_ended_add(struct shard *shard,
     if (l->ended >= query.until ||
         replay_queue_is_ahead(page->representative) ||
         (l->ended == 0 && !page->representative->subscription->format->live &&
-         cursor_first_count(&page->at) < page->at.count)) {
+         cursor_in_snapshot(&page->at))) {
         return true;
     }
     c.page = page;

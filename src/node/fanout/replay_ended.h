@@ -7,8 +7,8 @@
  * through replay_wake.h.
  *
  * Stamps mean something only to the process that gave them. A cursor therefore
- * has a *mark* with that process and its stamp (proto/appsync/cursor.h). Any
- * other process goes by the mark's time, or without marks by the time of the
+ * names that process together with its stamp (proto/appsync/cursor.h). Any
+ * other process goes by the stamp's time, or without one by the time of the
  * cursor's newest event, and repeats the `null`s since shortly before then. If
  * the log has forgotten one of them, the reader is reset.
  *
@@ -40,8 +40,8 @@ struct replay_ended {
     size_t reader_count; /* subscriptions of values */
     uint64_t due_ms;
     struct ended_state log; /* live readers are told up to its stamp */
-    uint64_t process;       /* in marks; 0: an older release must read them */
-    bool marks;             /* cursors need them */
+    uint64_t process;       /* 0: an older release must read the cursors */
+    bool in_cursors;        /* they need their `ended` */
     uint64_t behind_ms;     /* since when `log` is behind; 0: it is not */
 
     /* The edition of the registry for which pages wait, and until when. */
@@ -49,15 +49,15 @@ struct replay_ended {
     uint64_t sync_due_ms;
     bool sync_late;
 
-    /* The newest reader and its cursor's time mark, or 0. The response to its
+    /* The newest reader and its cursor's `told_ms`, or 0. The response to its
      * subscribe has a cursor, and precedes its replay. */
     const struct subscription *entered;
     uint64_t entered_ms;
 };
 
-/* A subscription of values was added. `marks` may be NULL. */
+/* A subscription of values was added. `ended` may be NULL. */
 void replay_ended_enter(struct subscription *s,
-                        const struct cursor_marks *marks);
+                        const struct cursor_ended *ended);
 
 /* For replay_wake.h: the time of the next query, the query itself, and the
  * update of the shard's state with its result. The query returns the next
@@ -74,18 +74,14 @@ void replay_ended_start(const struct subscription *s,
                         const struct replay_start *start,
                         struct replay_latest *latest);
 
-/* Add marks to the cursor of a reader that replays or is about to; and to that
- * of a live event. */
-void replay_ended_mark(const struct subscription *s, struct vector *cursor);
-void replay_ended_mark_live(const struct replay_ended *e,
-                            struct vector *cursor);
+/* Set `ended` in the cursor of a reader that replays or is about to. */
+void replay_ended_stamp(const struct subscription *s, struct cursor *cursor);
 
-/* A reader that polls visits several nodes, and keeps the marks of all so that
- * none repeats itself. Update them after a page, or with NULL while it is live.
- */
+/* Update it after a page, or with NULL for a live reader. One that polls visits
+ * several nodes, and keeps the stamps of all so that none repeats itself. */
 void replay_ended_update(const struct replay_ended *e,
                          const struct replay_page *page,
-                         struct cursor_marks *marks);
+                         struct cursor_ended *ended);
 
 /* A page is `unsynced` (log_page.h). Returns whether it must wait. */
 bool replay_ended_awaits_sync(struct shard *shard);

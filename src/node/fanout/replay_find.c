@@ -264,12 +264,9 @@ enum problem replay_find(const struct shard_options *options,
     case REPLAY_NONE:
         return place_now(&present, ret);
     case REPLAY_AFTER:
-        ret->at = request->after;
-        if (!origin_table_expand(options->registry, &ret->at)) {
-            return PROBLEM_CURSOR_UNKNOWN;
-        }
-        scope_check_strip(&ret->at);
-        return PROBLEM_NONE;
+        return origin_table_expand(options->registry, &request->after, &ret->at)
+                   ? PROBLEM_NONE
+                   : PROBLEM_CURSOR_UNKNOWN;
     case REPLAY_LAST:
         if (request->count == 0 || present.place == 0) {
             return place_now(&present, ret);
@@ -321,7 +318,7 @@ static enum problem place_cursor(const struct shard *shard,
     enum problem problem;
 
     start->position.latest.from_cursor = start->at.count > 0;
-    if (cursor_first_count(&start->at) == start->at.count) {
+    if (!cursor_in_snapshot(&start->at)) {
         return place_after(shard, scope, have, start);
     }
     vector_copy(&cursor, &start->at);
@@ -347,7 +344,7 @@ void replay_find_snapshot(struct replay_start *start)
 static bool wants_snapshot(const struct replay_request *request)
 {
     return request->kind == REPLAY_AFTER
-               ? request->after.count == 0
+               ? request->after.at.count == 0 && !request->after.folded
                : request->kind != REPLAY_LAST || request->count > 0;
 }
 
@@ -377,15 +374,13 @@ enum problem replay_find_scoped(struct shard *shard,
     }
     (void)options->lookup.vector(options->lookup.context, &have);
     if (request->kind == REPLAY_AFTER && !snapshot && problem == PROBLEM_NONE) {
-        vector_copy(&ret->at, &request->after);
-        (void)origin_table_expand(options->registry, &ret->at);
-        ret->marks = &request->marks;
-        scope_check_read(options, scope, &have, &ret->at);
+        ret->ended = &request->after.ended;
+        scope_check_read(options, scope, &have, &request->after, &ret->at);
         problem = place_cursor(shard, scope, &have, latest > 0, ret);
     }
     scope_narrow(scope, &have, &ret->at, &ret->at);
     scope_unref(scope);
-    if (ret->marks != NULL && downtime_covers(options, &have, &ret->at)) {
+    if (ret->ended != NULL && downtime_covers(options, &have, &ret->at)) {
         problem = PROBLEM_CURSOR_UNKNOWN;
     }
     if (latest > 0) {

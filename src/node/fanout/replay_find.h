@@ -28,7 +28,7 @@ struct replay_start {
     bool tells_live; /* its format is told when it has read `stored_place` */
     uint64_t stored_place;       /* the last that was visible when it began */
     const struct vector *before; /* see replay_find_before(); may be NULL */
-    const struct cursor_marks *marks; /* the request's; may be NULL */
+    const struct cursor_ended *ended; /* the request's; may be NULL */
     struct vector at; /* in REPLAY_MODE_LAST, only what has left the log */
 };
 

@@ -18,8 +18,7 @@ static void find_ended(struct fanout *f,
                        uint64_t sequence,
                        struct vector *ret)
 {
-    const struct cursor_fold_table *t =
-        origin_table_used(&f->deliveries.origins);
+    const struct cursor_table *t = origin_table_used(&f->deliveries.origins);
 
     ret->count = 0;
     for (size_t i = 0; t != NULL && i < t->count; i++) {

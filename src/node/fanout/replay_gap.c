@@ -303,17 +303,17 @@ static void add_gone(const struct shard *shard, struct replay_page *page)
 void replay_gap_begin(const struct shard *shard, struct replay_page *page)
 {
     bool rewound = page->gapped; /* by replay_gap_check() */
-    struct vector from;
+    struct cursor from;
 
     if (!gone(shard, page, &page->at) || pass_others(shard, page, &page->at)) {
         return;
     }
     if (rewound) {
-        vector_copy(&from, &page->gap.from);
+        from = page->gap.from;
     }
     add_gone(shard, page);
     if (rewound) {
-        vector_copy(&page->gap.from, &from);
+        page->gap.from = from;
     }
 }
 

@@ -78,8 +78,9 @@ static void reset(struct shard *shard, struct replay_page *page)
     page->next.place = 1;
     scope_narrow(s->scope, &f->vector, &page->known, &page->at);
     cursor_make_second(&page->at);
-    vector_copy(&page->gap.to, &page->at);
-    replay_ended_mark(s, &page->gap.to);
+    vector_copy(&page->gap.to.at, &page->at);
+    origin_table_cursor(&f->deliveries.origins, &page->gap.to);
+    replay_ended_stamp(s, &page->gap.to);
     find_known(shard, page);
 }
 

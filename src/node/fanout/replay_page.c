@@ -301,13 +301,15 @@ static void add_event(struct shard *shard,
                       const struct log_page_record *record)
 {
     const struct subscription *s = page->representative->subscription;
-    bool checked =
-        !s->format->unscoped &&
-        (s->scope != NULL || (s->latest && shard->fanout->ended.marks));
-    struct vector cursor;
+    bool wanted = s->format->cursors && !s->format->unscoped;
+    struct cursor cursor;
 
-    if (checked) {
+    if (wanted &&
+        (s->scope != NULL || (s->latest && shard->fanout->ended.in_cursors))) {
         subscriber_cursor(s, &page->at, &cursor);
+    } else if (wanted) {
+        vector_copy(&cursor.at, &page->at);
+        origin_table_cursor(&shard->fanout->deliveries.origins, &cursor);
     }
     page->bytes += delivery_page_add(
         &shard->fanout->deliveries,
@@ -317,7 +319,7 @@ static void add_event(struct shard *shard,
                                .origin = record->origin,
                                .sequence = record->sequence,
                                .time_ms = record->time_ms,
-                               .cursor = checked ? &cursor : &page->at,
+                               .cursor = &cursor,
                                .key_digest = record->key_digest,
                                .end = record->end});
     page->count++;

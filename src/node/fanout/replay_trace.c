@@ -115,15 +115,16 @@ void replay_trace_gap(struct subscription *s, const struct answer_gap *gap)
         d->gaps =
             alloc_resize(d->gaps, (d->gap_count + 1U) * sizeof(d->gaps[0]));
     }
-    d->gaps[d->gap_count++] = (struct gap){.from = vector_compact(&gap->from),
-                                           .to = vector_compact(&gap->to),
-                                           .reason = gap->reason};
+    d->gaps[d->gap_count++] =
+        (struct gap){.from = vector_compact(&gap->from.at),
+                     .to = vector_compact(&gap->to.at),
+                     .reason = gap->reason};
     if (d->start != NULL) {
         struct vector start;
 
         /* replay_gap_beyond() moves a cursor back. */
         vector_copy(&start, d->start);
-        vector_limit(&start, &gap->to);
+        vector_limit(&start, &gap->to.at);
         replace(&d->start, &start);
     }
 }

@@ -99,7 +99,7 @@ struct subscription *subscriber_add(struct client *client,
                                   params.patterns,
                                   params.pattern_count) == params.pattern_count;
     if (s->latest) {
-        replay_ended_enter(s, params.marks);
+        replay_ended_enter(s, params.ended);
     }
     if (s->latest && s->format->live) {
         limit_lag(s);
@@ -124,36 +124,24 @@ struct subscription *subscriber_add(struct client *client,
     return s;
 }
 
-void subscriber_cursor(const struct subscription *subscription,
-                       const struct vector *at,
-                       struct vector *ret)
+struct cursor *subscriber_cursor(const struct subscription *subscription,
+                                 const struct vector *at,
+                                 struct cursor *ret)
 {
     const struct shard *shard = subscription->client->shard;
     struct fanout *f = shard->fanout;
 
-    scope_narrow(subscription->scope, &f->vector, at, ret);
-    if (subscription->format->cursors && !subscription->format->unscoped) {
-        scope_check_add(&f->checks, &shard->options, subscription->scope, ret);
-        if (subscription->latest) {
-            replay_ended_mark(subscription, ret);
-        }
+    scope_narrow(subscription->scope, &f->vector, at, &ret->at);
+    if (!subscription->format->cursors || subscription->format->unscoped) {
+        cursor_clear(ret);
+        return ret;
     }
-}
-
-struct vector *subscriber_fold(const struct subscription *subscription,
-                               struct vector *cursor)
-{
-    origin_table_fold(&subscription->client->shard->fanout->deliveries.origins,
-                      cursor);
-    return cursor;
-}
-
-struct answer_gap *subscriber_fold_gap(const struct subscription *subscription,
-                                       struct answer_gap *gap)
-{
-    (void)subscriber_fold(subscription, &gap->from);
-    (void)subscriber_fold(subscription, &gap->to);
-    return gap;
+    origin_table_cursor(&f->deliveries.origins, ret);
+    scope_check_add(&f->checks, &shard->options, subscription->scope, ret);
+    if (subscription->latest) {
+        replay_ended_stamp(subscription, ret);
+    }
+    return ret;
 }
 
 enum problem subscriber_review(const struct subscription *subscription)

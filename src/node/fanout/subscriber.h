@@ -7,18 +7,18 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/subscription.h"
 
+struct cursor;
+struct cursor_ended;
 struct grant;
 
 /* See subscription_new(). */
-struct cursor_marks;
-
 struct subscriber_params {
     const struct format *format;
     struct bytes id;
     const struct channel_name *patterns;
     size_t pattern_count;
     uint64_t after_place;             /* live events follow it */
-    const struct cursor_marks *marks; /* of its client's cursor; may be NULL */
+    const struct cursor_ended *ended; /* of its client's cursor; may be NULL */
 };
 
 /* Subscribe the client for as long as `grant` lasts; that is NULL for the
@@ -28,18 +28,10 @@ struct subscription *subscriber_add(struct client *client,
                                     const struct grant *grant,
                                     struct subscriber_params params);
 
-/* The cursor that it is given for the position `at`; `ret` may be `at`. It has
- * checks (scope_check.h), so it is no position itself. */
-void subscriber_cursor(const struct subscription *subscription,
-                       const struct vector *at,
-                       struct vector *ret);
-
-/* Shorten a cursor, or those of a gap, just before a client gets it
- * (proto/appsync/cursor_fold.h). Both return their argument. */
-struct vector *subscriber_fold(const struct subscription *subscription,
-                               struct vector *cursor);
-struct answer_gap *subscriber_fold_gap(const struct subscription *subscription,
-                                       struct answer_gap *gap);
+/* The cursor that it is given for the position `at`. Returns `ret`. */
+struct cursor *subscriber_cursor(const struct subscription *subscription,
+                                 const struct vector *at,
+                                 struct cursor *ret);
 
 /* After a change of the configuration: PROBLEM_NONE if its scope is the same.
  * Otherwise it must end, with PROBLEM_WRONG_CELL, PROBLEM_SOURCE_CHANGED or

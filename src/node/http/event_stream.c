@@ -103,21 +103,17 @@ static void answer_head(struct client *c, struct moment now)
 
 static void begun(struct subscription *s, const struct vector *at)
 {
-    struct vector cursor;
+    struct cursor cursor;
 
-    subscriber_cursor(s, at, &cursor);
     answer_stream_begin(delivery_output(s->client),
-                        subscriber_fold(s, &cursor));
+                        subscriber_cursor(s, at, &cursor));
 }
 
 static bool gap(struct subscription *s,
                 struct moment now,
                 const struct answer_gap *gap)
 {
-    struct answer_gap copy = *gap;
-
     (void)now;
-    gap = subscriber_fold_gap(s, &copy);
     answer_stream_gap(delivery_output(s->client), gap);
     return true;
 }
@@ -143,13 +139,13 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
 
 static void caught_up(struct subscription *s, const struct vector *at)
 {
-    struct vector cursor;
+    struct cursor cursor;
 
-    subscriber_cursor(s, at, &cursor);
-    answer_stream_live(delivery_output(s->client), subscriber_fold(s, &cursor));
+    answer_stream_live(delivery_output(s->client),
+                       subscriber_cursor(s, at, &cursor));
 }
 
-static void progress(struct subscription *s, const struct vector *cursor)
+static void progress(struct subscription *s, const struct cursor *cursor)
 {
     answer_stream_begin(delivery_output(s->client), cursor);
 }
@@ -160,12 +156,11 @@ static void finish(struct subscription *s,
                    enum answer_stream outcome)
 {
     struct client *c = s->client;
-    struct vector cursor;
+    struct cursor cursor;
 
     (void)now;
-    subscriber_cursor(s, at, &cursor);
     answer_stream_finished(
-        delivery_output(c), subscriber_fold(s, &cursor), outcome);
+        delivery_output(c), subscriber_cursor(s, at, &cursor), outcome);
     connection_record_end(c, CONNECTION_END_STREAM, 0);
     connection_event_goodbye(c, 1000, bytes_text("the stream has ended"));
     client_finish(c);
@@ -289,7 +284,7 @@ static void begin(struct client *c,
                                    .patterns = request->patterns,
                                    .pattern_count = request->pattern_count,
                                    .after_place = start->position.place - 1,
-                                   .marks = start->marks});
+                                   .ended = start->ended});
 
     s->progress = request->options.progress;
     presence_attach(s, seats);

@@ -53,12 +53,11 @@ struct history {
     struct buffer body;
     bool full; /* it reads on only to see whether an event follows */
     bool more;
-    bool gapped;
-    bool backward;           /* it has `before` */
-    bool begun;              /* `body` has an item */
-    struct vector *previous; /* compact; NULL: the response has none */
-    struct answer_gap gap;
-    struct cursor_marks marks; /* for `next`, in a namespace of values */
+    bool backward;             /* it has `before` */
+    bool begun;                /* `body` has an item */
+    struct vector *previous;   /* compact; NULL: the response has none */
+    struct answer_gap *gap;    /* likewise */
+    struct cursor_ended ended; /* for `next`, in a namespace of values */
 };
 
 struct history_request {
@@ -204,10 +203,7 @@ static bool lags(const struct subscription *s)
 
 static void older(struct subscription *s, const struct vector *at)
 {
-    struct vector cursor;
-
-    subscriber_cursor(s, at, &cursor);
-    s->client->history->previous = vector_compact(subscriber_fold(s, &cursor));
+    s->client->history->previous = vector_compact(at);
 }
 
 /* An ordinary connection again, but for the answer. */
@@ -238,6 +234,7 @@ static void dropped(struct subscription *s)
     stream_end_drop(s);
     buffer_done(&h->body);
     free(h->previous);
+    free(h->gap);
     free(h);
 }
 
@@ -248,13 +245,16 @@ static void answer_with(struct client *client,
                         struct answer_page page)
 {
     struct history *h = client->history;
-    struct vector next;
+    struct cursor next;
+    struct cursor previous;
 
-    subscriber_cursor(h->subscription, at, &next);
-    cursor_marks_add(&h->marks, &next);
-    page.next = subscriber_fold(h->subscription, &next);
-    page.previous = h->previous;
-    page.gap = h->gapped ? subscriber_fold_gap(h->subscription, &h->gap) : NULL;
+    page.next = subscriber_cursor(h->subscription, at, &next);
+    next.ended = h->ended;
+    if (h->previous != NULL) {
+        page.previous =
+            subscriber_cursor(h->subscription, h->previous, &previous);
+    }
+    page.gap = h->gap;
     answer_history_end(&h->body, &page);
     check(!h->body.overflowed);
     leave(client, now, PROBLEM_NONE, buffer_view(&h->body));
@@ -303,21 +303,21 @@ static bool gap(struct subscription *s,
     bool erased = is_erasure(gap);
 
     if (h->count > 0 && !h->backward &&
-        (h->full || !erased || (h->gapped && !is_erasure(&h->gap)))) {
+        (h->full || !erased || (h->gap != NULL && !is_erasure(h->gap)))) {
         answer(s->client, now, s->replay->at, true);
         return false;
     }
-    if (h->gapped) {
-        if (is_reset(gap) || is_erasure(&h->gap) ||
-            (strcmp(gap->reason, "corrupt") == 0 && !is_reset(&h->gap))) {
-            h->gap.reason = gap->reason;
+    if (h->gap != NULL) {
+        if (is_reset(gap) || is_erasure(h->gap) ||
+            (strcmp(gap->reason, "corrupt") == 0 && !is_reset(h->gap))) {
+            h->gap->reason = gap->reason;
         }
-        h->gap.to = gap->to;
-        h->gap.counted = h->gap.counted && gap->counted;
-        h->gap.missed += gap->missed;
+        h->gap->to = gap->to;
+        h->gap->counted = h->gap->counted && gap->counted;
+        h->gap->missed += gap->missed;
     } else {
-        h->gapped = true;
-        h->gap = *gap;
+        h->gap = alloc_raw(sizeof(*gap));
+        *h->gap = *gap;
     }
     return true;
 }
@@ -332,7 +332,7 @@ static bool page_end(struct subscription *s,
 {
     struct history *h = s->client->history;
     const struct fanout *f = s->client->shard->fanout;
-    bool waits = h->deadline_ms != 0 && !h->begun && !h->gapped;
+    bool waits = h->deadline_ms != 0 && !h->begun && h->gap == NULL;
     struct vector behind;
 
     if (h->more) {
@@ -340,7 +340,7 @@ static bool page_end(struct subscription *s,
         return false;
     }
     if (s->latest) {
-        replay_ended_update(&f->ended, &f->page, &h->marks);
+        replay_ended_update(&f->ended, &f->page, &h->ended);
     }
     if (!stream_end_page(s, now, at, present)) {
         return false;
@@ -391,7 +391,7 @@ void history_timeout(struct client *client, struct moment now)
     }
     if (replay == NULL && client->history->subscription->latest) {
         replay_ended_update(
-            &client->shard->fanout->ended, NULL, &client->history->marks);
+            &client->shard->fanout->ended, NULL, &client->history->ended);
     }
     answer(client,
            now,
@@ -426,10 +426,10 @@ static void begin(struct client *client,
                                    .patterns = &request->pattern,
                                    .pattern_count = 1,
                                    .after_place = shard->fanout->place,
-                                   .marks = start->marks});
+                                   .ended = start->ended});
 
-    if (s->latest && start->marks != NULL) {
-        h->marks = *start->marks;
+    if (s->latest && start->ended != NULL) {
+        h->ended = *start->ended;
     }
     access_admit(s, &grant, NULL, NULL);
     h->subscription = s;
@@ -441,9 +441,12 @@ static void begin(struct client *client,
         client_timer_start(client, h->deadline_ms);
     }
     if (h->backward) {
-        vector_copy(&before,
-                    s->scope != NULL ? &start->at : &request->begin.after);
-        (void)origin_table_expand(shard->options.registry, &before);
+        if (s->scope != NULL) {
+            vector_copy(&before, &start->at);
+        } else {
+            (void)origin_table_expand(
+                shard->options.registry, &request->begin.after, &before);
+        }
         scope_check_drop(&shard->options, s->scope, &h->had, &before);
         replay_find_before(
             &shard->options, &before, h->limit, BEFORE_BYTES_MAX, start);

@@ -91,8 +91,9 @@ struct event *sink_event_of_gap(const struct answer_gap *gap, uint64_t now_ms)
     answer_gap_object(&text, gap);
     event = event_new(bytes_text(""), buffer_view(&text));
     event->origin = event_origin_new(hash_checksum(event->content));
-    for (size_t i = 0; i < gap->to.count; i++) {
-        event->sequence = larger(event->sequence, gap->to.entries[i].sequence);
+    for (size_t i = 0; i < gap->to.at.count; i++) {
+        event->sequence =
+            larger(event->sequence, gap->to.at.entries[i].sequence);
     }
     event->time_ms = event_is_engine(event->sequence) ? now_ms : 0;
     return event;

@@ -64,7 +64,7 @@ static bool start_resumed(const struct subscription *s,
         s->latest &&
         (shard->options.clustered || claim->age != RESUME_RECORD_VALID ||
          claim->takes_sibling || claim->may_lack_values ||
-         cursor_first_count(confirmed) < confirmed->count);
+         cursor_in_snapshot(confirmed));
 
     cursor_flatten(confirmed, true);
     if (!snapshot && claim->may_be_new) {

@@ -67,16 +67,11 @@ void resume_entry_free(struct resume_entry *e)
     free(e);
 }
 
-static bool is_in_snapshot(const struct resume_position *p)
-{
-    return cursor_first_count(p->at) < p->at->count;
-}
-
 bool resume_entry_covers(const struct resume_entry *e,
                          const struct resume_position *p)
 {
     return e->confirmed == p ||
-           (!is_in_snapshot(e->confirmed) &&
+           (!cursor_in_snapshot(e->confirmed->at) &&
             scope_covers(e->scope, e->confirmed->at, p->at));
 }
 
@@ -95,8 +90,8 @@ static void confirm(struct resume_entry *e, struct resume_position *p)
         e->confirmed = resume_entry_ref(p);
     } else {
         vector_copy(&both, old->at);
-        if (is_in_snapshot(old) && !is_in_snapshot(p)) {
-            both.count = cursor_first_count(&both);
+        if (cursor_in_snapshot(old->at) && !cursor_in_snapshot(p->at)) {
+            cursor_flatten(&both, false);
             e->moved = true;
         }
         vector_merge(&both, p->at);

@@ -18,7 +18,7 @@ static uint64_t hash_of(const struct buffer *rows)
     return hash_checksum(buffer_view(rows)) % HASH_RANGE;
 }
 
-static bool load(struct registry *r, uint64_t id, struct cursor_fold_table *ret)
+static bool load(struct registry *r, uint64_t id, struct cursor_table *ret)
 {
     CLEANUP(buffer_done) struct buffer rows = {.cap = REGISTRY_VALUE_BYTES_MAX};
     struct vector_entry row;
@@ -51,7 +51,7 @@ static uint64_t used_id(struct registry *r)
     return bytes_take_u64(&rest, &id) ? id : 0;
 }
 
-const struct cursor_fold_table *origin_table_used(struct origin_table *t)
+const struct cursor_table *origin_table_used(struct origin_table *t)
 {
     struct registry *r = t->registry;
 
@@ -67,20 +67,16 @@ const struct cursor_fold_table *origin_table_used(struct origin_table *t)
     return t->used.id != 0 ? &t->used : NULL;
 }
 
-void origin_table_fold(struct origin_table *t, struct vector *cursor)
+bool origin_table_expand(struct registry *r,
+                         const struct cursor *cursor,
+                         struct vector *ret)
 {
-    if (cursor->count > CURSOR_FOLD_ENTRIES && origin_table_used(t) != NULL) {
-        cursor_fold(&t->used, cursor);
-    }
-}
+    struct cursor_table table;
 
-bool origin_table_expand(struct registry *r, struct vector *cursor)
-{
-    struct cursor_fold_table table;
-
-    return !vector_knows(cursor, CURSOR_FOLD) ||
-           (r != NULL && load(r, vector_get(cursor, CURSOR_FOLD), &table) &&
-            cursor_fold_expand(&table, cursor));
+    vector_copy(ret, &cursor->at);
+    return !cursor->folded ||
+           (r != NULL && load(r, cursor->fold.table, &table) &&
+            cursor_expand(&cursor->fold, &table, ret));
 }
 
 /* Remove the oldest tables beyond the limit. Returns the newest ID, or 0. */
@@ -110,7 +106,7 @@ static int by_sequence(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static void list_rows(const struct vector *have, struct cursor_fold_table *ret)
+static void list_rows(const struct vector *have, struct cursor_table *ret)
 {
     ret->count = 0;
     for (size_t i = 0; i < have->count; i++) {
@@ -126,8 +122,8 @@ static void list_rows(const struct vector *have, struct cursor_fold_table *ret)
 
 /* Whether a node has begun to publish since `old`, which is not empty. A member
  * that has been cut off for so long refuses new cursors anyway. */
-static bool has_new_node(const struct cursor_fold_table *old,
-                         const struct cursor_fold_table *now)
+static bool has_new_node(const struct cursor_table *old,
+                         const struct cursor_table *now)
 {
     for (size_t i = 0; i < now->count; i++) {
         struct vector_entry e = now->entries[i];
@@ -151,8 +147,8 @@ void origin_table_renew(struct registry *r,
 {
     CLEANUP(buffer_done)
     struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    struct cursor_fold_table old;
-    struct cursor_fold_table now;
+    struct cursor_table old;
+    struct cursor_table now;
     uint64_t id = trim(r, wall_ms);
     size_t common = 0;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The tables with which cursors are folded (proto/appsync/cursor_fold.h). They
+/* The tables with which cursors are folded (proto/appsync/cursor.h). They
  * are in the registry:
  *
  *     "origins/" and an ID, in hex   u64 origin, u64 sequence, for each row
@@ -11,7 +11,7 @@
 #define NODE_SCOPE_ORIGIN_TABLE_H
 
 #include "cluster/shared/registry.h"
-#include "proto/appsync/cursor_fold.h"
+#include "proto/appsync/cursor.h"
 
 #define ORIGIN_TABLE_PREFIX "origins/"
 
@@ -25,17 +25,26 @@
 struct origin_table {
     struct registry *registry;
     uint64_t edition;
-    struct cursor_fold_table used;
+    struct cursor_table used;
 };
 
 /* NULL: cursors are not folded. */
-const struct cursor_fold_table *origin_table_used(struct origin_table *t);
+const struct cursor_table *origin_table_used(struct origin_table *t);
 
-/* cursor_fold() with that table, if there is one. */
-void origin_table_fold(struct origin_table *t, struct vector *cursor);
+/* Make a cursor of `cursor->at` that is folded with that table. */
+static inline void origin_table_cursor(struct origin_table *t,
+                                       struct cursor *cursor)
+{
+    cursor_clear(cursor);
+    if (cursor->at.count >= CURSOR_FOLD_ENTRIES) {
+        cursor->table = origin_table_used(t);
+    }
+}
 
-/* Expand a cursor if it is folded. False: no table here fits it. */
-bool origin_table_expand(struct registry *r, struct vector *cursor);
+/* The position of a decoded cursor. False: no table here fits its fold. */
+bool origin_table_expand(struct registry *r,
+                         const struct cursor *cursor,
+                         struct vector *ret);
 
 /* Put the newest table to use, or else write one for `have` if that is due. One
  * node calls this, at intervals in which a table reaches its peers. `absent`: a

@@ -11,8 +11,7 @@
 #include "src/node/scope/scope_history.h"
 #include "src/node/source/source_digest.h"
 
-#define CHECK_BITS 31
-#define CHECK_MASK ((UINT64_C(1) << CHECK_BITS) - 1)
+#define CHECK_MASK CURSOR_CHECK_MASK
 #define UNCHECKED CHECK_MASK /* pending, for a position that has no check */
 #define CACHE_PARTITIONS 1024
 #define CACHE_WAYS 4
@@ -32,58 +31,18 @@ struct scope_check_cache {
     } rows[CACHE_PARTITIONS];
 };
 
-static uint64_t get_check(const struct vector *v, size_t index)
-{
-    uint64_t both = vector_get(v, CURSOR_CHECKS + index / 2);
-
-    return event_is_engine(both) ? both >> index % 2 * CHECK_BITS & CHECK_MASK
-                                 : 0;
-}
-
-static void set_check(struct vector *v, size_t index, uint64_t check)
-{
-    size_t other = index ^ 1;
-    uint64_t both = check << index % 2 * CHECK_BITS |
-                    get_check(v, other) << other % 2 * CHECK_BITS;
-
-    if (both != 0) {
-        (void)vector_set(v, CURSOR_CHECKS + index / 2, EVENT_ENGINE_BIT | both);
-    } else {
-        vector_remove(v, CURSOR_CHECKS + index / 2);
-    }
-}
-
-static bool is_check(struct vector_entry e)
-{
-    return e.origin >= CURSOR_CHECKS && e.origin < CURSOR_SNAPSHOT;
-}
-
 static size_t index_in(const struct scope *scope, uint64_t origin)
 {
     return rank_find(
         scope->partitions, scope->count, sizeof(origin), 0, origin);
 }
 
-void scope_check_strip(struct vector *at)
-{
-    size_t kept = 0;
-
-    for (size_t i = 0; i < at->count; i++) {
-        if (!is_check(at->entries[i])) {
-            at->entries[kept++] = at->entries[i];
-        }
-    }
-    at->count = kept;
-}
-
 bool scope_check_pending(const struct scope *scope,
                          const struct vector *at,
                          uint64_t origin)
 {
-    size_t count = cursor_first_count(at);
-
-    return count > 0 && is_check(at->entries[count - 1]) &&
-           (origin == 0 || get_check(at, index_in(scope, origin)) != 0);
+    return cursor_has_pending(at) &&
+           (origin == 0 || cursor_pending(at, index_in(scope, origin)) != 0);
 }
 
 /* The last record of an idle partition leaves the log, but not the registry. */
@@ -159,39 +118,31 @@ static uint64_t check_of(struct scope_check_cache **cache,
 void scope_check_add(struct scope_check_cache **cache,
                      const struct shard_options *options,
                      const struct scope *scope,
-                     struct vector *at)
+                     struct cursor *cursor)
 {
-    bool pending = scope_check_pending(scope, at, 0);
-    struct vector position;
-    size_t count = 0;
-    uint64_t both = 0;
+    struct vector *at = &cursor->at;
+    bool pending;
+    size_t i = 0;
 
     if (scope == NULL || scope->nodes) {
         return;
     }
-    if (pending) {
-        vector_copy(&position, at);
-        scope_check_strip(at);
-    }
-    while (count < at->count && at->entries[count].origin < CURSOR_CHECKS) {
-        count++;
-    }
-    for (size_t i = 0; i < count; i++) {
+    pending = cursor_has_pending(at);
+    for (; i < at->count && at->entries[i].origin < CURSOR_CHECKS; i++) {
         struct vector_entry e = at->entries[i];
         uint64_t check =
-            pending ? get_check(&position, index_in(scope, e.origin)) : 0;
+            pending ? cursor_pending(at, index_in(scope, e.origin)) : 0;
 
         if (check == UNCHECKED) {
             check = 0;
         } else if (check == 0 && event_number(e.sequence) > 0) {
             check = check_of(cache, options, e);
         }
-        both |= check << i % 2 * CHECK_BITS;
-        if (both != 0 && (i % 2 == 1 || i + 1 == count)) {
-            (void)vector_set(
-                at, CURSOR_CHECKS + i / 2, EVENT_ENGINE_BIT | both);
-            both = 0;
-        }
+        cursor->checks[i] = (uint32_t)check;
+    }
+    cursor->check_count = i;
+    if (pending) {
+        cursor_clear_pending(at);
     }
 }
 
@@ -301,18 +252,19 @@ static bool passes_loss(const struct shard_options *options,
 void scope_check_read(const struct shard_options *options,
                       const struct scope *scope,
                       const struct vector *have,
-                      struct vector *cursor)
+                      const struct cursor *cursor,
+                      struct vector *at)
 {
     struct vector pending;
 
     pending.count = 0;
-    for (size_t i = 0; scope != NULL && i < cursor->count; i++) {
-        struct vector_entry *in = &cursor->entries[i];
+    for (size_t i = 0; scope != NULL && i < at->count; i++) {
+        struct vector_entry *in = &at->entries[i];
         struct vector_entry e = {in->origin & ~CURSOR_SNAPSHOT, in->sequence};
         uint64_t check = 0;
 
         if (in->origin == e.origin && !scope->nodes) {
-            check = get_check(cursor, i);
+            check = i < cursor->check_count ? cursor->checks[i] : 0;
             check = check != 0 ? check : UNCHECKED;
         }
         if (event_is_engine(e.sequence) &&
@@ -322,14 +274,13 @@ void scope_check_read(const struct shard_options *options,
             bool passes = passes_loss(options, in->sequence, e.sequence);
 
             if (verdict != VERDICT_VALID || passes) {
-                set_check(&pending, index_in(scope, e.origin), check);
+                cursor_set_pending(&pending, index_in(scope, e.origin), check);
             }
             /* The cursor moves only together with its gap. */
             in->sequence = passes ? in->sequence : e.sequence;
         }
     }
-    scope_check_strip(cursor);
-    vector_merge(cursor, &pending);
+    vector_merge(at, &pending);
 }
 
 void scope_check_drop(const struct shard_options *options,
@@ -343,15 +294,17 @@ void scope_check_drop(const struct shard_options *options,
 
         if (scope_has_partition(scope, e->origin) &&
             scope_check_pending(scope, at, e->origin)) {
-            (void)place(
-                options, last, get_check(at, index_in(scope, e->origin)), e);
+            (void)place(options,
+                        last,
+                        cursor_pending(at, index_in(scope, e->origin)),
+                        e);
             e->sequence =
                 smaller(e->sequence,
                         event_engine_sequence(event_epoch(last),
                                               event_number(e->sequence)));
         }
     }
-    scope_check_strip(at);
+    cursor_clear_pending(at);
 }
 
 static bool ends_before(const struct scope_check_reader *reader,
@@ -438,7 +391,7 @@ bool scope_check_decide(const struct scope_check_reader *reader,
     for (size_t i = 0; i < reader->scope->count; i++) {
         uint64_t origin = reader->scope->partitions[i];
         uint64_t last = larger(vector_get(&have, origin), EVENT_ENGINE_BIT);
-        uint64_t check = get_check(at, i);
+        uint64_t check = cursor_pending(at, i);
         const struct vector_entry was = {origin, vector_get(at, origin)};
         struct vector_entry e = was;
         enum verdict verdict;
@@ -460,11 +413,11 @@ bool scope_check_decide(const struct scope_check_reader *reader,
                 ret_from,
                 origin,
                 scope_history_common(options, was, event_epoch(e.sequence)));
-            set_check(ret_from, i, 0);
+            cursor_set_pending(ret_from, i, 0);
             lost = true;
         }
         (void)vector_set(at, origin, e.sequence);
-        set_check(at, i, verdict == VERDICT_VALID ? 0 : check);
+        cursor_set_pending(at, i, verdict == VERDICT_VALID ? 0 : check);
     }
     return lost;
 }

@@ -10,10 +10,8 @@
  * if its epoch shows a loss that this node does not know of. The reader of an
  * earlier epoch gets its gap when it passes the start of the next.
  *
- * An entry of the cursor holds two checks; 0 is none. For a client they are in
- * the order of the cursor's partitions. In a replay's position they are in the
- * order of the scope, and only the *pending* ones are left: those of records
- * that this node lacks, has others for, or has only in a later epoch. */
+ * A replay's position keeps only the *pending* checks: those of records that
+ * this node lacks, has others for, or has only in a later epoch. */
 #ifndef NODE_SCOPE_SCOPE_CHECK_H
 #define NODE_SCOPE_SCOPE_CHECK_H
 
@@ -24,6 +22,7 @@
  * came: a shard's clock is read before its sockets are. */
 #define SCOPE_CHECK_FRESH_MS 1000
 
+struct cursor;
 struct shard_options;
 
 /* The checks of recent positions, so that few need a read of the log. */
@@ -35,21 +34,19 @@ void scope_check_note(struct scope_check_cache **cache,
                       struct vector_entry name,
                       uint64_t time_ms);
 
-/* Makes a client's cursor of a position that scope_narrow() has made. */
+/* Gives checks to a cursor whose position scope_narrow() has made. */
 void scope_check_add(struct scope_check_cache **cache,
                      const struct shard_options *options,
                      const struct scope *scope,
-                     struct vector *at);
+                     struct cursor *cursor);
 
-/* The reverse: makes a position in this cluster's epochs of a client's cursor.
- * `have` is the log's vector. */
+/* The reverse: moves `at`, the position of a client's cursor, to this cluster's
+ * epochs. `have` is the log's vector. */
 void scope_check_read(const struct shard_options *options,
                       const struct scope *scope,
                       const struct vector *have,
-                      struct vector *cursor);
-
-/* Removes all checks. */
-void scope_check_strip(struct vector *at);
+                      const struct cursor *cursor,
+                      struct vector *at);
 
 /* Gives up the pending checks of a position, for a reader that needs no gap. A
  * lost record stands for the log's record with the same number. */

@@ -102,7 +102,7 @@ struct event *sink_outcome_gap(struct sink_sender *s,
     }
     shard_count(shard, sink_gaps, 1);
     shard_tell(shard, SHARD_SINK_GAP, s->record->name, gap->reason);
-    sink_ledger_gap(&s->ledger, &gap->from, &gap->to, channel);
+    sink_ledger_gap(&s->ledger, &gap->from.at, &gap->to.at, channel);
     return sink_event_of_gap(gap, shard->now.wall_ms);
 }
 

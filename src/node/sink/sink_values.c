@@ -35,7 +35,7 @@ void sink_values_begin(struct sink_sender *s, const struct subscription *sub)
     }
     s->values.reset_place = shard->fanout->place + 1;
     subscriber_cursor(sub, &shard->fanout->vector, &gap.from);
-    vector_copy(&gap.to, &gap.from);
+    gap.to = gap.from;
     sink_queue_add(&s->queue,
                    shard->now.mono_ms,
                    sink_outcome_gap(s, &gap, bytes_of(NULL, 0)),

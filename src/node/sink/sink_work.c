@@ -177,7 +177,7 @@ static bool gap(struct subscription *s,
     }
     enqueue(s->client,
             sink_outcome_gap(&w->sender, gap, bytes_of(NULL, 0)),
-            &gap->to);
+            &gap->to.at);
     return true;
 }
 
@@ -224,7 +224,7 @@ static void tell_forgotten(struct sink_work *w)
         return;
     }
     subscriber_cursor(w->subscription, &w->sender.queue.read, &lost.from);
-    vector_copy(&lost.to, &lost.from);
+    lost.to = lost.from;
     (void)gap(w->subscription, w->client->shard->now, &lost);
 }
 

@@ -35,11 +35,10 @@ void ws_format_subscribed(struct subscription *s, const struct vector *at)
     struct bytes present = presence_greeting(s);
 
     if (s->format->cursors) {
-        struct vector cursor;
+        struct cursor cursor;
 
-        subscriber_cursor(s, at, &cursor);
         answer_subscribed(
-            text, subscription_id(s), subscriber_fold(s, &cursor));
+            text, subscription_id(s), subscriber_cursor(s, at, &cursor));
     } else {
         answer_success(text, "subscribe_success", subscription_id(s));
     }
@@ -99,12 +98,8 @@ static bool gap(struct subscription *s,
                 struct moment now,
                 const struct answer_gap *gap)
 {
-    struct answer_gap copy = *gap;
-
     (void)now;
-    answer_gap(ws_output_begin(s->client),
-               subscription_id(s),
-               subscriber_fold_gap(s, &copy));
+    answer_gap(ws_output_begin(s->client), subscription_id(s), gap);
     ws_output_send(s->client);
     return true;
 }
@@ -123,16 +118,15 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
 
 static void caught_up(struct subscription *s, const struct vector *at)
 {
-    struct vector cursor;
+    struct cursor cursor;
 
-    subscriber_cursor(s, at, &cursor);
     answer_live(ws_output_begin(s->client),
                 subscription_id(s),
-                subscriber_fold(s, &cursor));
+                subscriber_cursor(s, at, &cursor));
     ws_output_send(s->client);
 }
 
-static void progress(struct subscription *s, const struct vector *cursor)
+static void progress(struct subscription *s, const struct cursor *cursor)
 {
     answer_progress(ws_output_begin(s->client), subscription_id(s), cursor);
     ws_output_send(s->client);
@@ -143,13 +137,12 @@ static void finish(struct subscription *s,
                    const struct vector *at,
                    enum answer_stream outcome)
 {
-    struct vector cursor;
+    struct cursor cursor;
 
     (void)now;
-    subscriber_cursor(s, at, &cursor);
     answer_finished(ws_output_begin(s->client),
                     subscription_id(s),
-                    subscriber_fold(s, &cursor),
+                    subscriber_cursor(s, at, &cursor),
                     outcome);
     ws_output_send(s->client);
     subscriber_drop(s);

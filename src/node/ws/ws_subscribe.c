@@ -74,7 +74,6 @@ static const struct replay_request *first_events(
         own->kind = REPLAY_SECONDS;
         own->count = rules->replay_ms / 1000;
         own->complete = false;
-        own->after.count = 0;
         return own;
     }
     return &msg->replay;
@@ -124,7 +123,7 @@ static enum problem begin(struct client *c,
                                    .patterns = pattern,
                                    .pattern_count = 1,
                                    .after_place = start.position.place - 1,
-                                   .marks = start.marks});
+                                   .ended = start.ended});
     s->more_rights =
         authorize_more(&msg->replay, msg->presence) & CHANNEL_RIGHTS;
     s->observes = msg->stream.observes;
