@@ -130,6 +130,8 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_wipe.h \
 	%D%/upkeep/lmdb_page.c \
 	%D%/upkeep/lmdb_page.h \
+	%D%/upkeep/log_edit.c \
+	%D%/upkeep/log_edit.h \
 	%D%/upkeep/log_evict.c \
 	%D%/upkeep/log_evict.h \
 	%D%/upkeep/log_hole.c \
@@ -139,7 +141,6 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_live.h \
 	%D%/upkeep/log_lost.c \
 	%D%/upkeep/log_move.c \
-	%D%/upkeep/log_pack.c \
 	%D%/upkeep/log_partition.c \
 	%D%/upkeep/log_partition.h \
 	%D%/upkeep/log_prune.c \

@@ -4,6 +4,7 @@
 #include "base/event/rank.h"
 #include "base/larger.h"
 #include "storage/hold.h"
+#include "storage/index/index_latest.h"
 #include "storage/log/log_state.h"
 
 /* Where `place` stands, or would stand, among them. */
@@ -87,4 +88,10 @@ uint64_t log_corrupt_next(struct log *log, uint64_t from, bool nameless)
         }
     }
     return UINT64_MAX;
+}
+
+bool log_corrupt_may_be_value(struct log *log, uint64_t place)
+{
+    return index_latest_has(log->index, place) ||
+           (log->spaces.latest && log_corrupt_next(log, place, true) == place);
 }

@@ -60,6 +60,7 @@ static int put_records(struct log *log, MDB_txn *txn, const struct log_flush *f)
     if (error == 0) {
         error = put_journal(log, cursor);
     }
+    log->residue.any |= f->moves;
     for (size_t n = 0; error == 0 && f->moves && n < f->count; n++) {
         error = log_txn_delete(cursor, f->events[n]->place);
         error = error == MDB_NOTFOUND ? 0 : error; /* it was trimmed */

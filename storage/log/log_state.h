@@ -6,12 +6,6 @@
 
 #include "storage/log/log_parts.h"
 
-/* Records are about to be deleted or replaced, so a wipe is needed. */
-static inline void log_residue_note(struct log *log)
-{
-    log->residue.any = true;
-}
-
 /* The next transaction that saves the format writes at least this one. */
 static inline void log_raise_format(struct log *log, unsigned format)
 {
@@ -108,6 +102,9 @@ void log_corrupt_forget(struct log *log, uint64_t place);
 
 /* It was deleted while it was damaged, so it hides no retry any more. */
 void log_corrupt_left(struct log *log, uint64_t place);
+
+/* Whether it is a channel's winner, or was never read and may be one. */
+bool log_corrupt_may_be_value(struct log *log, uint64_t place);
 
 /* Whether one is between two places: what is missing there is not gone, it may
  * be whole again. Under known_lock. */

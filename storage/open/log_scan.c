@@ -134,7 +134,7 @@ int log_scan(struct log *log,
     log_table_show(log, &log->visible);
     log->expiry.spared_after = log->expiry.next_place = log->last_place;
     if (log->last_place > 0) {
-        log_residue_note(log); /* the last run may have left some */
+        log->residue.any = true; /* the last run may have left some */
     }
     log->scanned = true;
     return 0;

@@ -26,7 +26,6 @@
  * it on as many pages as it was on. So much at once; records that have pages of
  * their own stay there. */
 #define KEPT_BYTES_MAX ((size_t)4 << 20)
-#define KEPT_RECORD_BYTES_MAX 2000
 
 /* The next walk begins so much before the end of this one at most, to go on
  * with what was joined. */
@@ -149,23 +148,12 @@ bool log_evict_spares(const struct index_heavy *heavy,
 }
 
 /* False: it is enough for one walk. */
-static bool note_kept(struct log_evict *e,
-                      uint64_t place,
-                      const struct record *record)
+static bool note_kept(struct log_evict *e, size_t bytes)
 {
-    struct bytes whole = record->whole;
-
-    if (e->count == 0 || whole.len > KEPT_RECORD_BYTES_MAX) {
-        return true;
+    if (e->count > 0 && bytes <= LOG_EDIT_PACKED_BYTES_MAX) {
+        e->kept_bytes += bytes;
     }
-    if (e->kept.len + whole.len + 2 * sizeof(uint64_t) > KEPT_BYTES_MAX) {
-        return false;
-    }
-    buffer_u64(&e->kept, place);
-    buffer_u64(&e->kept, whole.len);
-    buffer_append(&e->kept, whole);
-    e->kept_bytes += whole.len;
-    return true;
+    return e->kept_bytes <= KEPT_BYTES_MAX;
 }
 
 /* The two kinds of stand-in say different things about earlier events of their
@@ -199,22 +187,22 @@ static bool has_expired(struct log *log,
 }
 
 /* One record; false ends the walk before it. */
-static bool pass(struct log *log,
+static bool pass(struct log_edit *edit,
                  struct log_evict *e,
                  const struct log_visible *visible,
                  uint64_t place,
                  const struct record *record)
 {
+    struct log *log = edit->log;
     bool drops = e->expired_until != 0;
     uint64_t since = 0;
     bool evicted =
         !record->gone && (drops ? has_expired(log, place, record, &since)
                                 : !log_evict_spares(&e->heavy, record));
-    enum log_latest_need need = evicted && log->spaces.latest
-                                    ? log_latest_need(log, place, record)
-                                    : LOG_LATEST_NONE;
 
-    evicted &= need <= LOG_LATEST_FORGET;
+    if (evicted && log->spaces.latest) {
+        evicted = log_latest_review(log, place, record) == LOG_LATEST_NONE;
+    }
     if (!log_visible_covers(visible, place, record->origin, record->sequence) ||
         (drops &&
          (place >= e->expired_until || e->kept_count >= KEPT_COUNT_MAX)) ||
@@ -224,20 +212,21 @@ static bool pass(struct log *log,
     e->kept_count = evicted ? 0 : e->kept_count + 1;
     if (!evicted && (!record->gone || !joins(e, record))) {
         close_run(e, open_run(e, record->origin));
-        return note_kept(e, place, record);
+        return note_kept(e, record->whole.len);
     }
     if ((evicted &&
          !vector_raise(&e->last, record->origin, record->sequence)) ||
         !join(e, place, record)) {
         return false;
     }
-    if (need == LOG_LATEST_FORGET) {
-        log_latest_forget(log, place, record);
-    }
     if (evicted) {
-        e->count++;
+        enum log_edit_action action =
+            drops ? LOG_EDIT_EVICT_EXPIRED : LOG_EDIT_EVICT;
+
+        e->first = e->count++ == 0 ? place : e->first;
         e->bytes += record->whole.len;
-        e->on_evict(e->context, place, record);
+        log_window_leave(log, place, record, e->older_than_ms);
+        check(log_edit_record(edit, action, place, record) == 0);
     }
     if (evicted && drops) {
         log_thin_drop(log, record, e->expired_until, since);
@@ -246,15 +235,16 @@ static bool pass(struct log *log,
 }
 
 /* Nothing is written yet, so that what is read stays where it is. */
-static int walk(struct log *log, MDB_cursor *cursor, struct log_evict *e)
+static int walk(struct log_edit *edit, struct log_evict *e)
 {
+    struct log *log = edit->log;
     uint64_t place = larger(
-        e->base_end,
+        edit->base_end,
         e->heavy.from -
             smaller(e->heavy.from, e->expired_until != 0 ? LEAD_PLACES : 0));
     MDB_val value;
     struct log_visible visible;
-    int error = log_txn_get(cursor, MDB_SET_RANGE, &place, &value);
+    int error = log_txn_get(edit->cursor, MDB_SET_RANGE, &place, &value);
 
     log_visible_now(log, &visible);
     e->end = e->heavy.from;
@@ -263,25 +253,24 @@ static int walk(struct log *log, MDB_cursor *cursor, struct log_evict *e)
 
         if (log_read_record(value, &record) != 0) {
             log->thinning.passed_damaged = true;
-        } else if (!pass(log, e, &visible, place, &record)) {
+        } else if (!pass(edit, e, &visible, place, &record)) {
             e->end = e->expired_until != 0 ? place : e->end;
             return 0;
         }
         e->end = place + 1;
-        error = log_txn_get(cursor, MDB_NEXT, &place, &value);
+        error = log_txn_get(edit->cursor, MDB_NEXT, &place, &value);
     }
     e->more = error == 0;
     return error == MDB_NOTFOUND ? 0 : error;
 }
 
 static int put_run(const struct log_evict *e,
-                   MDB_cursor *cursor,
+                   struct log_edit *edit,
                    const struct log_evict_run *run)
 {
     struct event *event =
         event_new(bytes_of(run->names, run->names_len), bytes_of(NULL, 0));
     uint8_t bytes[RECORD_OVERHEAD_BYTES + sizeof(run->names)];
-    MDB_val value = {.mv_data = bytes};
     int error;
 
     check(run->predecessor < run->sequence && run->names_len > 0);
@@ -291,93 +280,25 @@ static int put_run(const struct log_evict *e,
     event->origin = run->origin;
     event->sequence = run->sequence;
     event->predecessor = run->predecessor;
-    value.mv_size = record_len(event);
     record_encode(event, bytes);
-    error = log_txn_put(cursor, run->place, &value, 0);
+    error =
+        log_edit_replace(edit, run->place, bytes_of(bytes, record_len(event)));
     event_unref(event);
     return error;
 }
 
-static int delete_places(MDB_cursor *cursor, struct bytes places)
+static int write_runs(struct log_evict *e, struct log_edit *edit)
 {
+    struct bytes places = buffer_view(&e->places);
     uint64_t place;
     int error = 0;
 
     while (error == 0 && bytes_take_u64(&places, &place)) {
-        error = log_txn_delete(cursor, place);
+        error = log_edit_replace(edit, place, bytes_of(NULL, 0));
     }
-    return error;
-}
-
-static bool take_kept(struct bytes *rest,
-                      uint64_t *ret_place,
-                      struct bytes *ret_record)
-{
-    uint64_t len;
-
-    return bytes_take_u64(rest, ret_place) && bytes_take_u64(rest, &len) &&
-           bytes_take(rest, (size_t)len, ret_record);
-}
-
-static int by_place(const void *a, const void *b)
-{
-    const struct log_evict_run *one = a;
-    const struct log_evict_run *two = b;
-
-    return one->place < two->place ? -1 : one->place > two->place;
-}
-
-/* LMDB halves a page that overflows, so ascending inserts fill pages by half.
- * Two of every five records therefore wait for a second pass. */
-static int put_all(struct log_evict *e, MDB_cursor *cursor, unsigned round)
-{
-    struct bytes rest = buffer_view(&e->kept);
-    struct bytes record;
-    uint64_t place = 0;
-    bool more = take_kept(&rest, &place, &record);
-    int error = 0;
-
-    for (size_t n = 0, k = 0; error == 0 && (more || n < e->run_count);) {
-        if (!more || (n < e->run_count && e->runs[n].place < place)) {
-            error = n % 5 % 2 == round ? put_run(e, cursor, &e->runs[n]) : 0;
-            n++;
-        } else {
-            MDB_val value = {record.len, (void *)(uintptr_t)record.data};
-
-            if (k++ % 5 % 2 == round) {
-                error = log_txn_put(cursor, place, &value, 0);
-            }
-            more = take_kept(&rest, &place, &record);
-        }
-    }
-    return error;
-}
-
-static int write_anew(struct log_evict *e, MDB_cursor *cursor)
-{
-    struct bytes rest = buffer_view(&e->kept);
-    struct bytes record;
-    uint64_t place;
-    int error = 0;
-
-    while (error == 0 && take_kept(&rest, &place, &record)) {
-        error = log_txn_delete(cursor, place);
-    }
-    for (size_t n = 0; error == 0 && n < e->run_count; n++) {
-        error = log_txn_delete(cursor, e->runs[n].place);
-    }
-    qsort(e->runs, e->run_count, sizeof(e->runs[0]), by_place);
-    error = error != 0 ? error : put_all(e, cursor, 0);
-    return error != 0 ? error : put_all(e, cursor, 1);
-}
-
-static int write_runs(struct log_evict *e, MDB_cursor *cursor)
-{
-    int error = 0;
-
     for (size_t n = 0; error == 0 && n < e->run_count; n++) {
         if (e->runs[n].changed) {
-            error = put_run(e, cursor, &e->runs[n]);
+            error = put_run(e, edit, &e->runs[n]);
         }
     }
     return error;
@@ -386,7 +307,6 @@ static int write_runs(struct log_evict *e, MDB_cursor *cursor)
 void log_evict_init(struct log_evict *e, size_t count_max)
 {
     buffer_init(&e->places, (count_max + LOOK_MAX) * sizeof(uint64_t));
-    buffer_init(&e->kept, KEPT_BYTES_MAX);
 }
 
 void log_evict_done(struct log_evict *e)
@@ -394,7 +314,6 @@ void log_evict_done(struct log_evict *e)
     free(e->open);
     free(e->runs);
     buffer_done(&e->places);
-    buffer_done(&e->kept);
 }
 
 static void begin(struct log_evict *e)
@@ -411,7 +330,6 @@ static void begin(struct log_evict *e)
     e->open_count = 0;
     e->last = (struct vector){0};
     buffer_clear(&e->places);
-    buffer_clear(&e->kept);
 }
 
 /* What goes on in the next walk begins it. */
@@ -426,21 +344,21 @@ static void end(struct log_evict *e)
             e->from = run->place;
         }
     }
-    check(!e->places.overflowed && !e->kept.overflowed);
+    check(!e->places.overflowed);
     check(e->count <= e->count_max && (e->count == 0 || e->run_count > 0));
 }
 
-int log_evict(struct log *log, MDB_cursor *cursor, struct log_evict *e)
+int log_evict(struct log_edit *edit, struct log_evict *e)
 {
+    struct log *log = edit->log;
     int error;
 
     begin(e);
-    error = walk(log, cursor, e);
+    error = walk(edit, e);
     end(e);
     if (error != 0 || e->count == 0) {
         return error;
     }
-    log_residue_note(log);
     if (e->expired_until == 0) {
         log_thin_evicted(log, e->heavy.name_space, &e->last);
     }
@@ -450,17 +368,14 @@ int log_evict(struct log *log, MDB_cursor *cursor, struct log_evict *e)
         log_thin_join(
             log, r->origin, bytes_of(r->names, r->names_len), r->place);
     }
-    error = e->expired_until != 0
-                ? log_meta_allow(log, mdb_cursor_txn(cursor), LOG_FORMAT_BLANK)
-                : 0;
-    error = error != 0 ? error : delete_places(cursor, buffer_view(&e->places));
+    error = write_runs(e, edit);
     if (error != 0) {
         return error;
     }
     /* A record frees at most half a leaf. This also keeps small steps small. */
     return e->kept_bytes < 3 * smaller(e->bytes, e->count * log->page_bytes / 2)
-               ? write_anew(e, cursor)
-               : write_runs(e, cursor);
+               ? log_edit_pack(edit, e->first, e->end)
+               : 0;
 }
 
 static void count_evicted(struct log *log, size_t count)

@@ -20,11 +20,7 @@
 #include "base/buffer.h"
 #include "base/event/vector.h"
 #include "storage/index/index.h"
-#include "storage/log/record.h"
-
-#include <lmdb.h>
-
-struct log;
+#include "storage/upkeep/log_edit.h"
 
 /* Records of one origin that follow each other and become one. */
 struct log_evict_run {
@@ -43,13 +39,9 @@ struct log_evict {
     /* Not 0: expired events go instead, from `heavy.from` until this place, or
      * until the walk has passed some blocks without any. */
     uint64_t expired_until;
-    uint64_t base_end; /* the walk begins no earlier */
+    uint64_t older_than_ms; /* as for log_trim() */
     size_t count_max;
     uint64_t bytes_max; /* about so much is to go */
-    void (*on_evict)(void *context,
-                     uint64_t place,
-                     const struct record *record);
-    void *context;
 
     /* What came of it. */
     size_t count; /* that went */
@@ -67,8 +59,8 @@ struct log_evict {
     size_t run_count;
     size_t run_capacity;
     struct buffer places; /* that become free */
-    struct buffer kept;   /* what stays between: place, length, record */
-    uint64_t kept_bytes;
+    uint64_t first;       /* the place of the first evicted event */
+    uint64_t kept_bytes;  /* of the short records that stay behind it */
 };
 
 /* `count_max` is the most that one walk will be asked to take. */
@@ -79,9 +71,8 @@ void log_evict_done(struct log_evict *e);
 bool log_evict_spares(const struct index_heavy *heavy,
                       const struct record *record);
 
-/* Walk and delete, in the cursor's transaction. Errors are LMDB's; when one is
- * met the transaction is to be aborted, and may be tried again. */
-int log_evict(struct log *log, MDB_cursor *cursor, struct log_evict *e);
+/* Walk and delete. Errors are LMDB's. */
+int log_evict(struct log_edit *edit, struct log_evict *e);
 
 /* That was committed: let marks and the index know. */
 void log_evict_settle(struct log *log, const struct log_evict *e);

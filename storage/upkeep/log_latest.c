@@ -2,18 +2,14 @@
 /* The sweep reads first, so that a base without garbage costs no write. */
 #include "storage/upkeep/log_latest.h"
 
-#include "base/alloc.h"
 #include "base/check.h"
 #include "base/event/rank.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
-#include "storage/log/log_removed.h"
-#include "storage/log/log_retries.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
-
-#include <stdlib.h>
+#include "storage/upkeep/log_edit.h"
 
 /* A step of the sweep reads so many records, and four more for each that may
  * have become garbage. That keeps garbage at about an eighth of the base. A
@@ -25,9 +21,15 @@
 
 /* Deleted in one transaction. Each may copy a page. */
 #define SWEEP_DELETED_MAX 4096
-#define SWEEP_DELETED_IN_RESERVE 64
 
 #define GIVEN_UP_MAX 64
+
+/* Packed in one transaction. The pages at both ends of such a part say little,
+ * so it must have more. */
+#define PART_BYTES ((size_t)512 << 10)
+#define PAGES_MIN 8
+#define FILL_PERCENT_MIN 40
+#define NODE_BYTES 18 /* that LMDB adds to a record */
 
 /* A walk over the places in [next, until). */
 struct record_walk {
@@ -65,7 +67,7 @@ int log_latest_elect(struct log *log, struct why *why)
     return 0;
 }
 
-static uint64_t held_from(const struct log *log)
+static uint64_t needed_from(const struct log *log)
 {
     uint64_t place = log->expiry.owed.removals_from;
 
@@ -80,7 +82,7 @@ static bool release(uint64_t place, const struct record *record, void *context)
                          record->channel,
                          place,
                          record->sequence,
-                         place < held_from(log) ? 0 : record->whole.len);
+                         place < needed_from(log) ? 0 : record->whole.len);
     return true;
 }
 
@@ -92,33 +94,30 @@ int log_latest_expire(struct log *log, struct why *why)
 
     while (rc == 0 && index_latest_any(log->index) &&
            (count = index_latest_due(
-                log->index, held_from(log), places, SWEEP_MIN)) > 0) {
+                log->index, needed_from(log), places, SWEEP_MIN)) > 0) {
         rc = log_read_places(log, places, count, release, log, why);
     }
     return rc;
 }
 
-enum log_latest_need log_latest_need(struct log *log,
-                                     uint64_t place,
-                                     const struct record *record)
+enum log_latest_need log_latest_review(struct log *log,
+                                       uint64_t place,
+                                       const struct record *record)
 {
     if (record->gone || !index_latest_any(log->index)) {
         return LOG_LATEST_NONE;
     }
     switch (index_latest_role(log->index, record->channel, place)) {
     case INDEX_ORDINARY:
-        return LOG_LATEST_NONE;
     case INDEX_OUTDATED:
-        log_retries_keep(log, place, record);
         return LOG_LATEST_NONE;
     case INDEX_CANDIDATE:
         return LOG_LATEST_PENDING;
     case INDEX_VALUE:
         return LOG_LATEST_KEEP;
     case INDEX_LAST_REMOVAL:
-        if (place < held_from(log)) {
-            log_retries_keep(log, place, record);
-            return LOG_LATEST_FORGET;
+        if (place < needed_from(log)) {
+            return LOG_LATEST_NONE;
         }
         break;
     case INDEX_REMOVAL:
@@ -132,114 +131,100 @@ enum log_latest_need log_latest_need(struct log *log,
     return LOG_LATEST_KEEP;
 }
 
-void log_latest_forget(struct log *log,
-                       uint64_t place,
-                       const struct record *record)
-{
-    check(index_latest_role(log->index, record->channel, place) ==
-          INDEX_LAST_REMOVAL);
-    log_thin_removed(log, record);
-    index_latest_forget(log->index, record->channel, place);
-    HOLD(&log->known_lock);
-    struct log_origin *o = log_origin_get(log, record->origin);
+struct packed_part {
+    uint64_t from; /* place */
+    uint64_t next;
+    uint64_t until;
+    uint64_t pages;
+    uint64_t bytes; /* that its records take in them */
+};
 
-    o->forgotten = larger(o->forgotten, record->sequence);
+static int measure_part(struct log *log, MDB_cursor *cursor, void *context)
+{
+    struct packed_part *p = context;
+    uintptr_t last_page = 0;
+    MDB_val value;
+    int error = log_txn_get(cursor, MDB_SET_RANGE, &p->next, &value);
+
+    for (; error == 0 && p->next < p->until && p->bytes < PART_BYTES;
+         error = log_txn_get(cursor, MDB_NEXT, &p->next, &value)) {
+        uintptr_t page = (uintptr_t)value.mv_data / log->page_bytes;
+
+        p->bytes += NODE_BYTES;
+        if (value.mv_size <= LOG_EDIT_PACKED_BYTES_MAX) {
+            p->pages += page != last_page;
+            /* Two of these fit into a page, and a split leaves only one. */
+            p->bytes += value.mv_size + NODE_BYTES > log->page_bytes / 3 - 16
+                            ? log->page_bytes / 2
+                            : value.mv_size;
+            last_page = page;
+        }
+    }
+    p->next = error == 0 ? smaller(p->next, p->until) : p->until;
+    return error == MDB_NOTFOUND ? 0 : error;
 }
 
-struct garbage {
-    uint64_t place;
-    struct record record; /* with `channel` from below, and nothing else */
-    uint8_t channel[UINT8_MAX];
-};
+static int pack_part(struct log_edit *edit, void *context)
+{
+    const struct packed_part *p = context;
+
+    return log_edit_pack(edit, p->from, p->next);
+}
+
+int log_latest_pack(struct log *log,
+                    uint64_t from,
+                    uint64_t until,
+                    struct why *why)
+{
+    int rc = 0;
+
+    check(until <= log->base_end);
+    while (rc == 0 && from < until) {
+        struct packed_part p = {.from = from, .next = from, .until = until};
+        int error = log_read_events(log, measure_part, &p);
+        const struct log_edit_pass pass = {
+            .choose = pack_part, .context = &p, .pages = 2 * p.pages};
+
+        if (error != 0) {
+            rc = log_error_end(log, error, "cannot read the log", why);
+        } else if (p.pages >= PAGES_MIN &&
+                   100 * p.bytes <
+                       FILL_PERCENT_MIN * p.pages * log->page_bytes) {
+            rc = log_edit(log, &pass, why);
+        }
+        from = p.next;
+    }
+    return rc;
+}
 
 struct sweep {
     struct record_walk walk;
     uint64_t budget;
     size_t count;
-    struct garbage *list;
+    uint64_t *places;
 };
 
 static bool collect(uint64_t place, const struct record *record, void *context)
 {
     struct sweep *s = context;
-    struct log *log = s->walk.log;
-    enum log_latest_need need;
 
     s->walk.next = place + 1;
     if (place >= s->walk.until) {
         return false;
     }
     s->budget -= smaller(s->budget, 1 + record->whole.len / SWEEP_RECORD_BYTES);
-    need = log_latest_need(log, place, record);
-    if (need == LOG_LATEST_FORGET) {
-        log_latest_forget(log, place, record);
-    }
-    if (need <= LOG_LATEST_FORGET) {
-        struct garbage *g;
-
-        index_leave(
-            log->index, record->channel, record->origin, record->sequence);
-        s->list = s->list != NULL ? s->list
-                                  : alloc_raw(SWEEP_DELETED_MAX * sizeof(*g));
-        g = &s->list[s->count++];
-        memcpy(g->channel, record->channel.data, record->channel.len);
-        g->place = place;
-        g->record = (struct record){
-            .origin = record->origin,
-            .sequence = record->sequence,
-            .channel = bytes_of(g->channel, record->channel.len),
-            .key_digest = record_key_digest(record)};
-        g->record.removed_bytes =
-            (uint32_t)(record_weight(record) - record_weight(&g->record));
+    if (log_latest_review(s->walk.log, place, record) == LOG_LATEST_NONE) {
+        s->places[s->count++] = place;
     }
     return s->budget > 0 && s->count < SWEEP_DELETED_MAX;
-}
-
-static int delete_records(struct log *log, const struct sweep *s)
-{
-    MDB_cursor *cursor = NULL;
-    MDB_txn *txn;
-    int error = log_flush_begin(log, &txn);
-
-    if (error != 0) {
-        return error;
-    }
-    error = mdb_cursor_open(txn, log->events, &cursor);
-    for (size_t n = 0; error == 0 && n < s->count; n++) {
-        check(s->list[n].place < log->base_end);
-        error = log_txn_delete(cursor, s->list[n].place);
-    }
-    return log_txn_end(txn, error != 0 ? error : log_meta_save(log, txn));
-}
-
-static int delete_garbage(struct log *log, struct sweep *s, struct why *why)
-{
-    int error;
-
-    (void)log_grow_prepare(log, log->journaling.pages + 2 * s->count);
-    error = delete_records(log, s);
-    if (error == MDB_MAP_FULL) {
-        (void)log_grow_use_reserve(log);
-        s->count = smaller(s->count, SWEEP_DELETED_IN_RESERVE);
-        error = delete_records(log, s);
-    }
-    if (error != 0) {
-        return log_error_end(log, error, "cannot trim the log", why);
-    }
-    log_residue_note(log);
-    for (size_t n = 0; n < s->count; n++) {
-        const struct garbage *g = &s->list[n];
-
-        log_table_remove(log, g->place, &g->record);
-        log_origin_base(log, g->record.origin, g->record.sequence, 0);
-    }
-    return (int)s->count;
 }
 
 int log_latest_sweep(struct log *log, struct why *why)
 {
     struct log_sweep *state = &log->sweep;
-    struct sweep s = {.walk = {log, state->next, log->base_end}};
+    uint64_t places[SWEEP_DELETED_MAX];
+    struct sweep s = {.walk = {log, state->next, log->base_end},
+                      .places = places};
     uint64_t first = state->next;
     int rc = 0;
 
@@ -259,57 +244,16 @@ int log_latest_sweep(struct log *log, struct why *why)
     }
     state->next = s.walk.next < s.walk.until ? s.walk.next : 0;
     state->changes += s.count == SWEEP_DELETED_MAX ? SWEEP_DELETED_MAX : 0;
-    if (rc == 0 && s.count > 0) {
-        rc = delete_garbage(log, &s, why);
+    if (rc == 0) {
+        rc = log_edit_places(log, LOG_EDIT_SWEEP, places, s.count, why);
     }
-    free(s.list);
     if (rc >= 0) {
-        int failed =
-            log_pack(log, first, smaller(s.walk.next, s.walk.until), why);
+        int failed = log_latest_pack(
+            log, first, smaller(s.walk.next, s.walk.until), why);
 
         rc = failed == RC_IO ? failed : rc;
     }
     return rc;
-}
-
-void log_latest_keep(struct log_latest_kept *kept,
-                     uint64_t place,
-                     const struct record *record)
-{
-    const uint64_t words[] = {record->origin, record->sequence, place};
-
-    if (record->origin != 0) {
-        buffer_append(&kept->names, bytes_of(words, sizeof(words)));
-    }
-    kept->count++;
-    kept->base_end = place + 1;
-}
-
-void log_latest_extend(struct log *log, const struct log_latest_kept *kept)
-{
-    struct bytes rest = buffer_view(&kept->names);
-    struct bytes one;
-    uint64_t words[3];
-
-    check(kept->base_end >= log->base_end && !kept->names.overflowed);
-    while (bytes_take(&rest, sizeof(words), &one)) {
-        memcpy(words, one.data, sizeof(words));
-        log_origin_base(log, words[0], words[1], words[2]);
-        log_origin_forget(log, words[0], words[2]);
-    }
-    log->base_end = kept->base_end;
-    log->sweep.changes += kept->count;
-    log->sweep.kept_count += kept->count;
-}
-
-enum log_latest_need log_latest_need_damaged(struct log *log, uint64_t place)
-{
-    log_corrupt_note(log, place);
-    return index_latest_has(log->index, place) ||
-                   (log->spaces.latest &&
-                    log_corrupt_next(log, place, true) == place)
-               ? LOG_LATEST_KEEP
-               : LOG_LATEST_NONE;
 }
 
 static bool is_overdue(struct log *log,
@@ -325,57 +269,22 @@ static bool is_overdue(struct log *log,
     return now_ms - c->found_ms >= keep_ms;
 }
 
-static void leave_base(struct log *log, uint64_t place)
-{
-    HOLD(&log->known_lock);
-
-    for (size_t n = 0; n < log->origin_count; n++) {
-        struct log_base *b = &log->origins[n].base;
-        struct log_base_entry around[2];
-
-        log_base_around(b, place, around);
-        if (around[0].place == place) {
-            log_base_remove(b, around[0].sequence);
-        }
-    }
-}
-
 /* MDB_NOTFOUND: a reader with an old snapshot has reported a record that was
  * repaired or deleted since. */
-static int measure(struct log *log, MDB_cursor *cursor, void *context)
+static int find_damaged(struct log *log, MDB_cursor *cursor, void *context)
 {
-    struct garbage *g = context;
+    uint64_t *place = context;
     struct record record;
     MDB_val value;
-    int error = log_txn_get(cursor, MDB_SET_KEY, &g->place, &value);
+    int error = log_txn_get(cursor, MDB_SET_KEY, place, &value);
 
     if (error == 0 && log_read_record(value, &record) == 0) {
         error = MDB_NOTFOUND;
     }
     if (error == MDB_NOTFOUND) {
-        log_corrupt_forget(log, g->place);
-    } else if (error == 0 && value.mv_size <= LOG_RECORD_BYTES_MAX) {
-        g->record.removed_bytes = (uint32_t)value.mv_size;
+        log_corrupt_forget(log, *place);
     }
     return error;
-}
-
-/* The index lists a record that was intact when the log opened. */
-static void forget_damaged(struct log *log, struct garbage *g)
-{
-    size_t len = log_corrupt_next(log, g->place, true) == g->place
-                     ? 0
-                     : index_latest_channel(log->index, g->place, g->channel);
-
-    if (len > 0) {
-        index_remove(log->index,
-                     bytes_of(g->channel, len),
-                     g->place,
-                     g->record.removed_bytes);
-    }
-    leave_base(log, g->place);
-    log_corrupt_left(log, g->place);
-    log_corrupt_forget(log, g->place);
 }
 
 int log_latest_give_up(struct log *log,
@@ -383,44 +292,27 @@ int log_latest_give_up(struct log *log,
                        uint64_t keep_ms,
                        struct why *why)
 {
-    struct garbage list[GIVEN_UP_MAX];
-    struct sweep s = {.list = list};
+    uint64_t places[GIVEN_UP_MAX];
+    size_t count = 0;
     uint64_t place = 0;
     bool searches = false;
-    bool loses = false;
-    int error;
 
-    while (!log->failed && s.count < GIVEN_UP_MAX &&
+    while (!log->failed && count < GIVEN_UP_MAX &&
            (place = log_corrupt_next(log, place + 1, false)) < log->base_end) {
         bool named = log_corrupt_next(log, place, true) != place;
-        bool needed = log_latest_need_damaged(log, place) != LOG_LATEST_NONE;
+        bool needed = log_corrupt_may_be_value(log, place);
 
         /* Finding a record's channel visits all of them, so one is enough. */
         if ((is_overdue(log, place, now_ms, keep_ms) || !needed) &&
             !(named && searches)) {
-            list[s.count] = (struct garbage){.place = place};
-            if (log_read_events(log, measure, &list[s.count]) == 0) {
-                s.count++;
-                loses |= needed;
-            }
+            places[count] = place;
+            count += log_read_events(log, find_damaged, &place) == 0;
             searches |= named;
         }
     }
-    if (s.count == 0) {
-        return 0;
-    }
-    if (loses) {
-        log_removed_lose(log);
-    }
-    error = delete_records(log, &s);
-    if (error != 0) {
-        return log_error_end(log, error, "cannot trim the log", why);
-    }
-    log_residue_note(log);
-    for (size_t n = 0; n < s.count; n++) {
-        forget_damaged(log, &list[n]);
-    }
-    return (int)s.count;
+    return count > 0
+               ? log_edit_places(log, LOG_EDIT_GIVE_UP, places, count, why)
+               : 0;
 }
 
 uint64_t log_latest_take_kept(struct log *log)

@@ -20,7 +20,6 @@
 #ifndef STORAGE_UPKEEP_LOG_LATEST_H
 #define STORAGE_UPKEEP_LOG_LATEST_H
 
-#include "base/buffer.h"
 #include "storage/log/log.h"
 
 /* For the log thread. */
@@ -40,7 +39,10 @@ int log_latest_sweep(struct log *log, struct why *why);
 
 /* Rewrite the records in [from, until) where their pages are mostly empty, for
  * the sweep. Errors as log_trim(). */
-int log_pack(struct log *log, uint64_t from, uint64_t until, struct why *why);
+int log_latest_pack(struct log *log,
+                    uint64_t from,
+                    uint64_t until,
+                    struct why *why);
 
 /* How many of the records that log_trim() has counted have joined the base
  * instead of leaving, since the last call. */
@@ -48,21 +50,15 @@ uint64_t log_latest_take_kept(struct log *log);
 
 enum log_latest_need {
     LOG_LATEST_NONE,    /* the record may be deleted */
-    LOG_LATEST_FORGET,  /* the same, after log_latest_forget() */
     LOG_LATEST_PENDING, /* it is not visible yet, and may become a value */
     LOG_LATEST_KEEP,
 };
 
-/* The idempotency key of a value that may be deleted is kept from here on
- * (storage/log/log_retries.h). */
-enum log_latest_need log_latest_need(struct log *log,
-                                     uint64_t place,
-                                     const struct record *record);
-
-/* The same for a damaged record. It stays if it is a winner, or if it was never
- * read and may be one, until it is repaired or log_latest_give_up() deletes it.
- */
-enum log_latest_need log_latest_need_damaged(struct log *log, uint64_t place);
+/* Decide whether a record may be deleted. A removal or an expired value that
+ * must stay is charged to the quota as a removal. */
+enum log_latest_need log_latest_review(struct log *log,
+                                       uint64_t place,
+                                       const struct record *record);
 
 /* Delete damaged records of the base that are superseded, or that an earlier
  * call found at least `keep_ms` before `now_ms` (monotonic, above 0). Returns
@@ -71,26 +67,6 @@ int log_latest_give_up(struct log *log,
                        uint64_t now_ms,
                        uint64_t keep_ms,
                        struct why *why);
-
-/* Tell readers that a removal is about to be deleted. */
-void log_latest_forget(struct log *log,
-                       uint64_t place,
-                       const struct record *record);
-
-/* The records that one step of a trim adds to the base. */
-struct log_latest_kept {
-    uint64_t base_end; /* as it will be after the commit */
-    size_t count;
-    struct buffer names; /* origin, sequence and place of each */
-};
-
-/* Add the log's head to them. `record` is zeroed if it is damaged. */
-void log_latest_keep(struct log_latest_kept *kept,
-                     uint64_t place,
-                     const struct record *record);
-
-/* The step was committed. Call it before the origins' marks are forgotten. */
-void log_latest_extend(struct log *log, const struct log_latest_kept *kept);
 
 /* For any thread. */
 

@@ -140,7 +140,6 @@ int log_move(struct log *log,
     if (any_damaged) { /* a record that cannot be read stays behind */
         (void)log_read_events(log, find_carried, &f);
     }
-    log_residue_note(log);
     rc = log_append_moved(log, &f, why);
     if (rc == 0) {
         leave_places(log, events, count);

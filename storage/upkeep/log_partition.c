@@ -8,7 +8,7 @@
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
-#include "storage/log/log_txn.h"
+#include "storage/upkeep/log_edit.h"
 
 #include <stdlib.h>
 
@@ -110,7 +110,7 @@ struct early_step {
     const struct vector *retired;
     uint64_t next_place;
     size_t count;
-    struct event *events[STEP_RECORDS];
+    uint64_t places[STEP_RECORDS];
 };
 
 static bool collect(uint64_t place, const struct record *record, void *context)
@@ -119,8 +119,7 @@ static bool collect(uint64_t place, const struct record *record, void *context)
 
     s->next_place = place + 1;
     if (vector_knows(s->retired, record->origin)) {
-        s->events[s->count] = record_event_new(record);
-        s->events[s->count++]->place = place;
+        s->places[s->count++] = place;
     }
     return s->count < STEP_RECORDS;
 }
@@ -142,50 +141,6 @@ static int read_step(struct log *log, struct early_step *s, struct why *why)
     return 0;
 }
 
-static int delete_records(struct log *log, const struct early_step *s)
-{
-    MDB_txn *txn;
-    MDB_cursor *cursor;
-    int error = log_flush_begin(log, &txn);
-
-    log_residue_note(log);
-    if (error != 0) {
-        return error;
-    }
-    error = mdb_cursor_open(txn, log->events, &cursor);
-    for (size_t n = 0; error == 0 && n < s->count; n++) {
-        error = log_txn_delete(cursor, s->events[n]->place);
-    }
-    return log_txn_end(txn, error == 0 ? log_meta_save(log, txn) : error);
-}
-
-/* Readers learn of the loss before the commit, as with a trim. */
-static int delete_step(struct log *log,
-                       const struct early_step *s,
-                       struct why *why)
-{
-    int error;
-
-    for (size_t n = 0; n < s->count; n++) {
-        check(!log_partition_is_configured(log, s->events[n]->origin));
-        log_origin_lose(log, s->events[n]->origin, s->events[n]->sequence);
-    }
-    error = delete_records(log, s);
-    if (error == MDB_MAP_FULL && log_grow_use_reserve(log)) {
-        error = delete_records(log, s);
-    }
-    if (error != 0) {
-        return log_append_failed(log, error, 0, why);
-    }
-    for (size_t n = 0; n < s->count; n++) {
-        const struct record record = record_of(s->events[n]);
-
-        log_table_remove(log, s->events[n]->place, &record);
-        log_origin_base(log, record.origin, record.sequence, 0);
-    }
-    return 0;
-}
-
 static int delete_early(struct log *log,
                         const struct vector *retired,
                         struct log_retired *ret,
@@ -195,17 +150,15 @@ static int delete_early(struct log *log,
                            .next_place = larger(log->retire_place, 1)};
     int rc = read_step(log, &s, why);
 
-    if (rc == 0 && s.count > 0) {
-        rc = delete_step(log, &s, why);
-    }
     if (rc == 0) {
-        log->retire_place = s.next_place;
-        ret->deleted = s.count;
+        rc = log_edit_places(log, LOG_EDIT_RETIRE, s.places, s.count, why);
     }
-    for (size_t n = 0; n < s.count; n++) {
-        event_unref(s.events[n]);
+    if (rc < 0) {
+        return rc;
     }
-    return rc;
+    ret->deleted = (size_t)rc;
+    log->retire_place = ret->deleted < s.count ? s.places[rc] : s.next_place;
+    return 0;
 }
 
 /* Those whose last record was before `place`. Only the walk passes the base. */

@@ -5,38 +5,30 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "storage/index/index_erased.h"
 #include "storage/index/index_latest.h"
-#include "storage/index/index_window.h"
 #include "storage/log/log_origin.h"
 #include "storage/log/log_seek.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
+#include "storage/upkeep/log_edit.h"
 
 #include <stdlib.h>
 
 /* For each of the trees that a repair writes to. */
 #define TREE_PAGES 64
 
-struct mended {
-    uint64_t place;
-    struct record record;
-};
-
 struct repairing {
     struct log *log;
     const struct hole *hole;
-    MDB_txn *txn;
-    MDB_dbi damaged;
-    MDB_cursor *cursor; /* over the events */
-    struct mended *mended;
+    const struct bytes *records;
     size_t count;
-    bool has_room; /* at the end of the file */
+    struct log_edit *edit;
+    MDB_dbi damaged;
 };
 
 static bool get(const struct repairing *r, uint64_t place, MDB_val *ret)
 {
-    return log_txn_get(r->cursor, MDB_SET_KEY, &place, ret) == 0;
+    return log_txn_get(r->edit->cursor, MDB_SET_KEY, &place, ret) == 0;
 }
 
 /* Whether the log still is as it was when the hole was found. */
@@ -147,21 +139,21 @@ static int set_aside(const struct repairing *r, uint64_t place)
 
     check(get(r, place, &value));
     check(log_read_record(value, &intact) != 0);
-    if (!r->has_room && value.mv_size > LOG_SPLIT_BYTES) {
+    if (!r->edit->has_room && value.mv_size > LOG_SPLIT_BYTES) {
         value.mv_size = LOG_SPLIT_BYTES; /* more would need adjacent pages */
     }
     copy = alloc_raw(value.mv_size);
     memcpy(copy, value.mv_data, value.mv_size);
     value.mv_data = copy;
-    error = mdb_put(r->txn, r->damaged, &key, &value, 0);
+    error = mdb_put(r->edit->txn, r->damaged, &key, &value, 0);
     free(copy);
     if (error == 0) {
-        error = mdb_cursor_open(r->txn, r->damaged, &cursor);
+        error = mdb_cursor_open(r->edit->txn, r->damaged, &cursor);
     }
     if (error != 0) {
         return error;
     }
-    while (error == 0 && mdb_stat(r->txn, r->damaged, &stat) == 0 &&
+    while (error == 0 && mdb_stat(r->edit->txn, r->damaged, &stat) == 0 &&
            stat.ms_entries > 1 &&
            (stat.ms_leaf_pages + stat.ms_overflow_pages) * r->log->page_bytes >
                LOG_REPAIR_KEPT_BYTES_MAX) {
@@ -172,39 +164,14 @@ static int set_aside(const struct repairing *r, uint64_t place)
     return error;
 }
 
-/* A trim has kept the record only because it might have been a value. The index
- * cannot hold an ordinary event before trimmed ones of its channel. */
-static bool is_trimmed(struct log *log,
-                       uint64_t place,
-                       const struct record *record)
-{
-    return place < log->base_end &&
-           !index_window_is_latest(log->index, record->channel);
-}
-
-static int mend(struct repairing *r,
+static int mend(const struct repairing *r,
+                enum log_edit_action action,
                 uint64_t place,
-                const struct record *record)
+                const struct record *copy)
 {
-    MDB_val value = {.mv_size = record->whole.len,
-                     .mv_data = (void *)(uintptr_t)record->whole.data};
-    unsigned format = log_format_for(
-        record->sequence, record->time_ms, record->end, record->blank);
-    int error = set_aside(r, place);
+    int error = set_aside(r, place); /* this moves the cursor there */
 
-    if (error == 0 && format > 0) {
-        error = log_meta_allow(r->log, r->txn, format);
-    }
-    if (error == 0) {
-        error = is_trimmed(r->log, place, record)
-                    ? log_txn_delete(r->cursor, place)
-                    : log_txn_put(r->cursor, place, &value, 0);
-    }
-    if (error == 0) {
-        r->mended[r->count++] =
-            (struct mended){.place = place, .record = *record};
-    }
-    return error;
+    return error != 0 ? error : log_edit_record(r->edit, action, place, copy);
 }
 
 /* Whether it is one that the hole misses, after that of `sequence`. */
@@ -260,7 +227,7 @@ static int mend_all(struct repairing *r,
             log_origin_fits(r->log, record.origin, record.sequence, at) &&
             !is_anothers(r, at, &record, records + n + 1, count - n - 1)) {
             check(at > place && at < r->hole->until_place);
-            error = mend(r, at, &record);
+            error = mend(r, LOG_EDIT_REPAIR, at, &record);
             place = at;
             sequence = record.sequence;
         }
@@ -275,7 +242,6 @@ static int clear(struct repairing *r)
     AUTO_FREE uint8_t *copy = NULL;
     struct record record;
     MDB_val value;
-    int error;
 
     check(get(r, r->hole->whole_place, &value));
     /* find_place() reads other records. */
@@ -285,81 +251,22 @@ static int clear(struct repairing *r)
     if (find_place(r, place - 1, &record) != place) {
         return 0;
     }
-    error = set_aside(r, place);
-    if (error == 0) {
-        error = log_txn_delete(r->cursor, place);
-    }
-    r->mended[r->count++] = (struct mended){.place = place};
-    return error;
+    return mend(r, LOG_EDIT_CLEAR, place, &record);
 }
 
-static int repair(struct repairing *r,
-                  const struct bytes *records,
-                  size_t count)
+static int repair(struct log_edit *edit, void *context)
 {
+    struct repairing *r = context;
     unsigned flags = MDB_CREATE | MDB_INTEGERKEY;
-    int error = log_flush_begin(r->log, &r->txn);
+    int error =
+        mdb_dbi_open(edit->txn, LOG_REPAIR_DATABASE, flags, &r->damaged);
 
-    if (error != 0) {
+    r->edit = edit;
+    if (error != 0 || !is_there(r)) {
         return error;
     }
-    error = mdb_dbi_open(r->txn, LOG_REPAIR_DATABASE, flags, &r->damaged);
-    if (error == 0) {
-        error = mdb_cursor_open(r->txn, r->log->events, &r->cursor);
-    }
-    if (error == 0 && is_there(r)) {
-        error =
-            r->hole->whole_place != 0 ? clear(r) : mend_all(r, records, count);
-    }
-    if (error != 0 || r->count == 0) {
-        mdb_txn_abort(r->txn);
-        return error;
-    }
-    return mdb_txn_commit(r->txn);
-}
-
-/* A record that was damaged when the log opened is in no table; one that was
- * whole then, in all of them. */
-static void settle(struct log *log, const struct mended *m)
-{
-    const struct record *record = &m->record;
-    const struct log_mark event = {.sequence = record->sequence,
-                                   .predecessor = record->predecessor,
-                                   .place = m->place};
-
-    index_erased_forget(log->index, record->channel, m->place);
-    if (!index_has(log->index, record->channel, m->place)) {
-        index_add(log->index, record->channel, m->place, record_weight(record));
-        log_table_candidate(log, m->place, record);
-        log_table_show(log, &log->visible);
-    }
-    log_find_forget(log, record_key_digest(record), m->place);
-    log_find_add(log, record_key_digest(record), m->place);
-    log_find_link(log);
-    index_window_mark(log->index, INDEX_TO_SCRUB, m->place);
-    index_window_mark(log->index, INDEX_TO_ERASE, m->place);
-    index_window_mark(log->index, INDEX_TO_SKIP, m->place);
-    if (is_trimmed(log, m->place, record)) {
-        index_leave(
-            log->index, record->channel, record->origin, record->sequence);
-        log_table_remove(log, m->place, record);
-        log_origin_base(log, record->origin, record->sequence, 0);
-    } else if (m->place < log->base_end) {
-        log_origin_base(log, record->origin, record->sequence, m->place);
-    } else {
-        log_origin_insert(log, record->origin, &event);
-    }
-}
-
-static bool remove_cleared(uint64_t whole_place,
-                           const struct record *record,
-                           void *context)
-{
-    const struct repairing *r = context;
-
-    (void)whole_place;
-    log_table_remove(r->log, r->hole->after_place + 1, record);
-    return true;
+    return r->hole->whole_place != 0 ? clear(r)
+                                     : mend_all(r, r->records, r->count);
 }
 
 int log_repair(struct log *log,
@@ -368,35 +275,22 @@ int log_repair(struct log *log,
                size_t count,
                struct why *why)
 {
-    struct repairing r = {.log = log, .hole = hole};
-    uint64_t pages = 2 * TREE_PAGES;
-    int error;
+    struct repairing r = {
+        .log = log, .hole = hole, .records = records, .count = count};
+    struct log_edit_pass pass = {.choose = repair,
+                                 .context = &r,
+                                 .pages = 2 * TREE_PAGES,
+                                 .grows = true};
+    int repaired;
+    int error = 0;
 
-    check(!log->read_only);
-    if (log->failed) {
-        return log_error_before(log, why);
-    }
     for (size_t n = 0; n < count; n++) {
-        pages += 2 * (records[n].len / log->page_bytes + 2);
+        pass.pages += 2 * (records[n].len / log->page_bytes + 2);
     }
-    r.has_room = log_grow_prepare(log, log->journaling.pages + pages);
-    r.mended = alloc_zero((count + 1) * sizeof(r.mended[0]));
-    log_residue_note(log);
-    error = repair(&r, records, count);
-    for (size_t n = 0; error == 0 && n < r.count; n++) {
-        if (hole->whole_place != 0) {
-            (void)log_read_places(
-                log, &hole->whole_place, 1, remove_cleared, &r, NULL);
-        } else {
-            settle(log, &r.mended[n]);
-        }
-        log_corrupt_forget(log, r.mended[n].place);
-    }
-    free(r.mended);
-    if (error == 0 && r.count > 0) {
+    repaired = log_edit(log, &pass, why);
+    if (repaired > 0) {
         log_origin_settle(log);
         error = log_read_events(log, log_lost_mended, NULL);
     }
-    return error == 0 ? (int)r.count
-                      : log_append_failed(log, error, pages, why);
+    return error == 0 ? repaired : log_append_failed(log, error, 0, why);
 }

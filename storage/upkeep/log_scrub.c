@@ -3,12 +3,10 @@
  * in memory changes but the marks. */
 #include "storage/upkeep/log_scrub.h"
 
-#include "base/check.h"
-#include "base/larger.h"
-#include "storage/index/index_latest.h"
 #include "storage/log/log_erased.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
+#include "storage/upkeep/log_edit.h"
 
 #define BLOCKS_MAX 256
 #define BYTES_MAX ((size_t)4 << 20)
@@ -24,7 +22,6 @@ struct scrub_step {
     struct log_scrub *pass;
     struct log_visible visible;
     uint64_t end; /* all marks before it were visited */
-    uint64_t count;
     size_t bytes;
     size_t left_count;
     uint64_t left[BLOCKS_MAX]; /* blocks with events for a later pass */
@@ -47,7 +44,6 @@ static enum event_blank choose(const struct scrub_step *s,
         return EVENT_NOT_BLANK;
     }
     if (erased) {
-        index_window_mark(s->log->index, INDEX_TO_SKIP, place);
         return EVENT_BLANK_ERASED;
     }
     state = index_state(s->log->index, record->channel, place, 0);
@@ -67,50 +63,29 @@ static enum event_blank choose(const struct scrub_step *s,
     return EVENT_NOT_BLANK;
 }
 
-/* A blank record keeps its origin, sequence and predecessor. Only an erasure
- * takes the content of a value. */
-static MDB_val make_blank(struct log *log,
-                          uint64_t place,
-                          const struct record *record,
-                          enum event_blank blank,
-                          uint8_t bytes[RECORD_BLANK_BYTES_MAX])
+static int scrub_block(struct scrub_step *s,
+                       struct log_edit *edit,
+                       uint64_t first)
 {
-    size_t len = record_encode_blank(record, blank, bytes).len;
-
-    check(len <= RECORD_BLANK_BYTES_MAX &&
-          memcmp(bytes + RECORD_NAME_OFFSET,
-                 record->whole.data + RECORD_NAME_OFFSET,
-                 RECORD_HEAD_BYTES - RECORD_NAME_OFFSET) == 0);
-    check(!log->spaces.latest || blank == EVENT_BLANK_ERASED ||
-          index_latest_role(log->index, record->channel, place) != INDEX_VALUE);
-    return (MDB_val){.mv_size = len, .mv_data = bytes};
-}
-
-static int scrub_block(struct scrub_step *s, MDB_cursor *cursor, uint64_t first)
-{
+    MDB_cursor *cursor = edit->cursor;
     uint64_t place = first;
     bool later = false;
     MDB_val value;
     int error = log_txn_get(cursor, MDB_SET_RANGE, &place, &value);
 
     while (error == 0 && place < first + BLOCK_SET_PLACES) {
-        uint8_t bytes[RECORD_BLANK_BYTES_MAX];
         struct record record;
         enum event_blank blank = log_read_record(value, &record) == 0
                                      ? choose(s, place, &record, &later)
                                      : EVENT_NOT_BLANK;
 
         s->bytes += value.mv_size;
-        if (blank != EVENT_NOT_BLANK) {
-            value = make_blank(s->log, place, &record, blank, bytes);
-            if (s->log->spaces.latest) {
-                index_latest_release(
-                    s->log->index, record.channel, place, record.sequence, 0);
-            }
-            error = log_txn_put(cursor, place, &value, MDB_CURRENT);
-            if (s->count++ == 0) {
-                log_residue_note(s->log);
-            }
+        if (blank == EVENT_BLANK_ERASED) {
+            error =
+                log_edit_record(edit, LOG_EDIT_BLANK_ERASED, place, &record);
+        } else if (blank == EVENT_BLANK_EXPIRED) {
+            error =
+                log_edit_record(edit, LOG_EDIT_BLANK_EXPIRED, place, &record);
         }
         error = error ? error : log_txn_get(cursor, MDB_NEXT, &place, &value);
     }
@@ -127,36 +102,32 @@ static uint64_t next_block(const struct scrub_step *s)
     return block < s->pass->until ? block : UINT64_MAX;
 }
 
-static int scrub(struct scrub_step *s, size_t blocks_max)
+static int scrub(struct log_edit *edit, void *context)
 {
-    MDB_cursor *cursor = NULL;
+    struct scrub_step *s = context;
+    size_t blocks_max =
+        edit->attempt < LOG_EDIT_IN_RESERVE ? BLOCKS_MAX : BLOCKS_IN_RESERVE;
     uint64_t block;
-    MDB_txn *txn;
-    int error = log_flush_begin(s->log, &txn);
+    int error = 0;
 
-    if (error != 0) {
-        return error;
-    }
     s->end = s->pass->from;
-    s->count = s->bytes = s->left_count = 0;
-    error = mdb_cursor_open(txn, s->log->events, &cursor);
+    s->bytes = s->left_count = 0;
     while (error == 0 && blocks_max-- > 0 && s->bytes < BYTES_MAX &&
            (block = next_block(s)) != UINT64_MAX) {
-        error = scrub_block(s, cursor, block);
+        error = scrub_block(s, edit, block);
         s->end = block + BLOCK_SET_PLACES;
     }
-    if (error == 0 && s->count == 0) {
-        mdb_txn_abort(txn);
-        return 0;
-    }
-    return log_txn_end(
-        txn, error ? error : log_meta_allow(s->log, txn, LOG_FORMAT_BLANK));
+    return error;
 }
 
 int log_scrub_step(struct log *log, struct log_scrub *pass, struct why *why)
 {
     struct scrub_step s = {.log = log, .pass = pass, .end = pass->from};
-    int error;
+    const struct log_edit_pass edit = {.choose = scrub,
+                                       .context = &s,
+                                       .pages = PAGES_MAX,
+                                       .last_attempt = LOG_EDIT_IN_RESERVE};
+    int count;
 
     if (log->failed) {
         return log_error_before(log, why);
@@ -166,21 +137,16 @@ int log_scrub_step(struct log *log, struct log_scrub *pass, struct why *why)
         return 0;
     }
     log_visible_now(log, &s.visible);
-    (void)log_grow_prepare(log, log->journaling.pages + PAGES_MAX);
-    error = scrub(&s, BLOCKS_MAX);
-    if (error == MDB_MAP_FULL) {
-        (void)log_grow_use_reserve(log);
-        error = scrub(&s, BLOCKS_IN_RESERVE);
-    }
-    if (error != 0) {
-        return log_error_end(log, error, "cannot scrub the log", why);
+    count = log_edit(log, &edit, why);
+    if (count < 0) {
+        return count;
     }
     index_window_unmark(log->index, pass->task, pass->from, s.end);
     for (size_t n = 0; n < s.left_count; n++) {
         index_window_mark(log->index, pass->task, s.left[n]);
     }
     pass->from = s.end;
-    pass->count += s.count;
+    pass->count += (uint64_t)count;
     return log_erased_index(log, log->last_place, why);
 }
 

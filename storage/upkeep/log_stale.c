@@ -3,16 +3,12 @@
  * later write on a node that gets it. */
 #include "storage/upkeep/log_stale.h"
 
-#include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_stale.h"
 #include "storage/log/log_removed.h"
 #include "storage/log/log_state.h"
-#include "storage/log/log_txn.h"
-
-/* A step that fits into the reserve of a full disk. */
-#define DROPPED_IN_RESERVE 64
+#include "storage/upkeep/log_edit.h"
 
 void log_stale_describe(struct index *index,
                         uint64_t place,
@@ -100,43 +96,19 @@ void log_stale_judge(struct log *log,
     }
 }
 
-/* The places of the records that it has changed move to the front. */
-static int make_blank(struct log *log, uint64_t *places, size_t *count)
+struct stale_values {
+    struct index *index;
+    uint64_t *places;
+    size_t count;
+};
+
+static bool add_value(uint64_t place, const struct record *r, void *context)
 {
-    MDB_cursor *cursor = NULL;
-    size_t changed = 0;
-    MDB_txn *txn;
-    int error = log_flush_begin(log, &txn);
+    struct stale_values *v = context;
 
-    if (error != 0) {
-        return error;
+    if (index_latest_role(v->index, r->channel, place) == INDEX_VALUE) {
+        v->places[v->count++] = place;
     }
-    error = mdb_cursor_open(txn, log->events, &cursor);
-    for (size_t n = 0; error == 0 && n < *count; n++) {
-        uint8_t bytes[RECORD_BLANK_BYTES_MAX];
-        uint64_t place = places[n];
-        struct record r;
-        MDB_val value;
-
-        if (log_txn_get(cursor, MDB_SET_KEY, &place, &value) == 0 &&
-            log_read_record(value, &r) == 0 &&
-            index_latest_role(log->index, r.channel, place) == INDEX_VALUE) {
-            value.mv_size =
-                record_encode_blank(&r, EVENT_BLANK_EXPIRED, bytes).len;
-            value.mv_data = bytes;
-            error = log_txn_put(cursor, place, &value, MDB_CURRENT);
-            log_residue_note(log);
-            places[n] = places[changed];
-            places[changed++] = place;
-        }
-    }
-    *count = changed;
-    return log_txn_end(txn, error);
-}
-
-static bool release(uint64_t place, const struct record *record, void *context)
-{
-    index_latest_release(context, record->channel, place, record->sequence, 0);
     return true;
 }
 
@@ -145,22 +117,10 @@ int log_stale_drop(struct log *log,
                    size_t count,
                    struct why *why)
 {
-    int error;
-    int rc;
+    struct stale_values v = {.index = log->index, .places = places};
+    int rc = log_read_places(log, places, count, add_value, &v, why);
 
-    if (log->failed) {
-        return log_error_before(log, why);
-    }
-    (void)log_grow_prepare(log, log->journaling.pages + 2 * count);
-    error = make_blank(log, places, &count);
-    if (error == MDB_MAP_FULL) {
-        (void)log_grow_use_reserve(log);
-        count = smaller(count, DROPPED_IN_RESERVE);
-        error = make_blank(log, places, &count);
-    }
-    if (error != 0) {
-        return log_error_end(log, error, "cannot drop values of the log", why);
-    }
-    rc = log_read_places(log, places, count, release, log->index, why);
-    return rc != 0 ? rc : (int)count;
+    return rc != 0 ? rc
+                   : log_edit_places(
+                         log, LOG_EDIT_BLANK_VALUE, places, v.count, why);
 }

@@ -24,7 +24,7 @@ void log_stale_judge(struct log *log,
 
 /* End the values at these places by making their records blank, in one
  * transaction. Other records stay. Returns how many, or an error as
- * log_append(). It reorders `places`. Only the log thread. */
+ * log_append(). It overwrites `places`. Only the log thread. */
 int log_stale_drop(struct log *log,
                    uint64_t *places,
                    size_t count,

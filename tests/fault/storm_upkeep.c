@@ -3,6 +3,7 @@
 #include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
+#include "storage/upkeep/log_edit.h"
 #include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_partition.h"
 #include "storage/upkeep/log_repair.h"
@@ -155,6 +156,7 @@ void storm_read(struct storm *p, enum storm_mechanism mechanism)
 
     p->running = mechanism;
     disk_refresh(&p->disk, on_change, p);
+    log_edit_check(p->log);
     for (size_t n = 0; n < p->event_count; n++) {
         p->events[n].stored = false;
     }
@@ -239,7 +241,7 @@ void storm_pack(struct storm *p)
     }
     p->packed_count = p->disk.base.count;
     before = fixture_stat(p->log).window_bytes;
-    tap_equal(log_pack(p->log, 0, log_latest_base_end(p->log), NULL), 0);
+    tap_equal(log_latest_pack(p->log, 0, log_latest_base_end(p->log), NULL), 0);
     if (fixture_stat(p->log).window_bytes != before) {
         storm_ran(p, STORM_PACK);
     }

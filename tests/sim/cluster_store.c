@@ -9,6 +9,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "storage/upkeep/log_edit.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_world.h"
 
@@ -135,6 +136,7 @@ static void on_change(void *context,
     struct world_node *n = context;
     const struct world_watcher *w = &n->world->watcher;
 
+    n->store->edited = true;
     if (before->damaged || before->gone) {
         n->world->mended += before->damaged && now != NULL;
     } else if (now != NULL && !now->gone) {
@@ -429,6 +431,10 @@ static void run_turn(struct log_thread *t)
         n->store->trims = true;
         trim(d);
         disk_refresh(d, on_change, n);
+    }
+    if (n->store->edited) {
+        n->store->edited = false;
+        log_edit_check(d->log);
     }
     w->trimmed(w->context, n->index);
 }

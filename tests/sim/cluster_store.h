@@ -24,7 +24,8 @@ struct store {
     bool was_full;
 
     /* Of a turn. */
-    bool trims;                 /* the simulator has asked for it */
+    bool edited; /* a record has changed or left since the last check */
+    bool trims;  /* the simulator has asked for it */
     const struct batch *posted; /* the last one */
     bool watched;               /* the watcher has seen the commit */
     bool wakes_hub;
