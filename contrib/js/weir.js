@@ -53,6 +53,7 @@ const HOPS_MAX = 6; // then a reader that has not begun gives up
 
 const CLOSE_TOO_SLOW = 1008;
 const HANDLER_FAILED = 'Unable to process request'; // neither yes nor no
+const HANDLER_DOWN = /^The onSubscribe handler is unavailable/;
 const EXPIRED = /^(Token|The API key) has expired/;
 const UNAUTHORIZED = 'UnauthorizedException';
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
@@ -819,6 +820,7 @@ class Flow {
     active = false; // the server has confirmed `id`
     renewed = false; // `id` has been sent again, with another key
     key = null; // that was last sent for `id`
+    firstKey = null; // with which `id` was opened
     retries = 0; // after an authorization error, and not confirmed since
     paused = false;
     ended = false;
@@ -2567,12 +2569,12 @@ export class Weir {
 
     // connection_init renews subscriptions only where the server can read their
     // permissions from the key. An authorizer must be asked about each channel.
-    #renewFlow(flow) {
+    #renewFlow(flow, again = false) {
         const {key, authorization} = this.#connection;
 
         // A server without cursors, such as AWS's, has no renewal either.
-        if (flow.active && flow.key !== key && authorization.authorization &&
-            flow.origin !== null) {
+        if (flow.active && (again || flow.key !== key) &&
+            authorization.authorization && flow.origin !== null) {
             flow.key = key;
             flow.renewed = true;
             this.#connection.send({type: 'subscribe', id: flow.id,
@@ -2915,6 +2917,7 @@ export class Weir {
             this.#sendSubscribe(flow);
         }
         if (flow && message.type === 'subscribe_success') {
+            flow.failures = 0;
             flow.infoPending = false;
             this.#sendInfo(flow);
         }
@@ -2989,7 +2992,7 @@ export class Weir {
 
             flow.id = id;
             flow.sentInfo = flow.info;
-            flow.key = this.#connection.key;
+            flow.key = flow.firstKey = this.#connection.key;
             flow.active = flow.renewed = flow.live = false;
             flow.replaying =
                 this.#connection.windowBytes > 0 && 'replay' in flow.start();
@@ -3117,7 +3120,7 @@ export class Weir {
         } else {
             flow.route.hops = 0;
         }
-        flow.refusals = flow.failures = 0;
+        flow.refusals = 0;
         flow.began = flow.active = true;
         flow.retries = 0;
         flow.warned = false;
@@ -3135,6 +3138,15 @@ export class Weir {
             this.#byId.delete(flow.id);
         } else if (error.errorType === 'DuplicatedOperationError') {
             return; // the server needed no renewal
+        } else if (HANDLER_DOWN.test(error.message) &&
+            readToken(flow.firstKey).user === this.#connection.user) {
+            this.#retryLater(flow, error, () => {
+                flow.sentInfo = null;
+                flow.infoPending = false;
+                this.#sendInfo(flow);
+                this.#renewFlow(flow, !flow.infoPending);
+            });
+            return;
         }
         this.#forget(flow);
         if (isReferral(error, this.#options)) {
@@ -3172,8 +3184,17 @@ export class Weir {
             return;
         }
         flow.retries = 0; // the fresh key may expire during the outage
-        flow.retryTimer = setTimeout(() => this.#sendSubscribe(flow),
-            this.#random() * RETRY_MS * 4);
+        this.#retryLater(flow, error, () => this.#sendSubscribe(flow));
+    }
+
+    /**
+     * @param {Flow} flow
+     * @param {WeirError} error
+     * @param {() => void} retry
+     */
+    #retryLater(flow, error, retry) {
+        clearTimeout(flow.retryTimer);
+        flow.retryTimer = setTimeout(retry, this.#random() * RETRY_MS * 4);
         this.#reporter.retry(error, {operation: 'subscribe',
             channel: flow.channel, attempt: ++flow.failures});
     }

@@ -23,8 +23,8 @@ except ModuleNotFoundError as missing:
 from weir import (_CONNECTIONS_MAX, _GATHER_S, _PROBE_S, _SILENCE_S, _TICK_S,
                   _TIMEOUT_S, Event, Gap, Presence, Refused, Update, _Call,
                   _Calls, _checked, _Group, _hang_up, _is_silence, _Item,
-                  _Nodes, _parse, _Publishes, _Reopen, _Request, _Subscription,
-                  _timeout, _Tries, _Values, _Watch, _wrap)
+                  _Nodes, _parse, _Publishes, _Reopen, _Replace, _Request,
+                  _Subscription, _timeout, _Tries, _Values, _Watch, _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -129,36 +129,45 @@ class AsyncClient:
         Presence, the info can change."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch)
+
+        async def connect() -> aiohttp.ClientResponse:
+            request = subscription.open(subscription.next_key or
+                                        await self._current_key(subscription))
+            response = await session.stream(request, subscription)
+            stream.close()  # the previous one
+            stream.enter_context(session.reading(response))
+            return response
+
         with contextlib.ExitStack() as stream:
+            response = None
             while True:
                 session = self._open()
                 try:
-                    with stream.pop_all():  # closes the previous one
-                        request = subscription.open(
-                            subscription.next_key or
-                            await self._current_key(subscription))
-                        response = await session.stream(request, subscription)
-                        stream.enter_context(session.reading(response))
-                    renewal = stream.enter_context(
-                        _task(self._renew(subscription)))
-                    while not subscription.finished:
-                        if not session.is_own():
-                            raise _Reopen
-                        with _standard_errors():
-                            chunk = await _read(response, renewal)
-                        for item in subscription.feed(chunk):
-                            session.check_open()
-                            yield item
+                    if response is None:
+                        response = await connect()
+                    else:
+                        with subscription.replacing():
+                            response = await connect()
+                    with _task(self._renew(subscription)) as renewal:
+                        while not subscription.finished:
+                            if not session.is_own():
+                                raise _Reopen
+                            with _standard_errors():
+                                chunk = await _read(response, renewal)
+                            for item in subscription.feed(chunk):
+                                session.check_open()
+                                yield item
                     return
                 except Exception as error:
                     session.check_open()
                     pause_s = subscription.failed(error)
-                if not subscription.next_key:
-                    stream.close()
+                    if not isinstance(error, _Replace):
+                        stream.close()
+                        response = None
                 await self._open().sleep(pause_s)
 
     async def _renew(self, subscription: _Subscription) -> None:
-        """Runs beside a stream, until it raises _Reopen. It polls a member's
+        """Runs beside a stream, until it raises _Replace. It polls a member's
         info, which another thread may set."""
         tick_s = _TICK_S if subscription.member else math.inf
         while (pause_s := min(subscription.renew_at - time.monotonic(),

@@ -58,6 +58,7 @@ _PROBE_S = 5  # for the response to a probe
 _STALE_S = 9  # of silence on a read's connection to a node that is alive
 _RENEW_S = 30  # before a token expires
 _INFO_S = 1  # between the streams that report a member's new info
+_INFO_RETRY_S = 4  # after a node has refused such a stream
 _WARN_S = 10  # between equal warnings about a node
 _ALONE_MAX = 8  # concurrent publishes; further ones share requests
 _GATHER_S = 0.007  # for which a shared request collects publishes
@@ -576,6 +577,7 @@ class _Tries:
         self._nodes, self._node, self._wait_s = nodes, nodes.first, wait_s
         self._limit = _TRIES if limit is None else limit
         self._failures = self._silences = 0
+        self._patient = False  # silence is taken for a slow handler
         self._author: Optional[str] = None  # the key when the call was made
         self._earlier_key = nodes.last_key
         self._key = ""  # of the last request
@@ -601,7 +603,7 @@ class _Tries:
         try left. A second call of onPublish could repeat its side effects."""
         rounds = min(self._silences // len(self._nodes.urls), 2)
         suspects = (request.method == "GET" and not self._silences and
-                    self._failures + 1 < self._limit)
+                    not self._patient and self._failures + 1 < self._limit)
         return _Watch(self._nodes.health[self._url().netloc],
                       _PROBE_AFTER_S * 4.0 ** rounds,
                       _STALE_S + self._wait_s if suspects else math.inf)
@@ -843,6 +845,10 @@ class _Reopen(Exception):
     """A subscription needs a new stream, although nothing has failed."""
 
 
+class _Replace(_Reopen):
+    """The stream still works, and stays open until its successor is."""
+
+
 class _Subscription(_Tries):
     """Parses a subscription's streams. Each resumes where the last ended."""
 
@@ -887,7 +893,7 @@ class _Subscription(_Tries):
                 time.monotonic() >= self._info_at and
                 "after" in self._begin and not self._unparsed):
             self.next_key = self._key
-            raise _Reopen
+            raise _Replace
 
     def _plan_renewal(self) -> None:
         """A function that caches its token is asked ever more often."""
@@ -904,9 +910,28 @@ class _Subscription(_Tries):
         with self.despite_key_error():
             yield
         if self.next_key and _expiry(self.next_key) > _expiry(self._key):
-            raise _Reopen
+            raise _Replace
         self.next_key = None
         self._plan_renewal()
+
+    @contextlib.contextmanager
+    def replacing(self) -> Iterator[None]:
+        """The block opens the successor of a stream that works. If the node
+        refuses that for now, as in an outage of onSubscribe, the old stream
+        continues, and the client tries again later."""
+        kept = self._key, self._presence, self._unparsed
+        self._patient = True
+        try:
+            yield
+        except Refused as error:
+            if not _is_temporary(error) or _user(self._key) != _user(kept[0]):
+                raise
+            self._warn(error)
+            self._key, self._presence, self._unparsed = kept
+            self._info_at = time.monotonic() + _INFO_RETRY_S
+            self._plan_renewal()
+        finally:
+            self._patient = False
 
     def failed(self, error: Exception) -> float:
         return 0 if isinstance(error, _Reopen) else super().failed(error)
@@ -916,7 +941,8 @@ class _Subscription(_Tries):
         Raises if the server ends the response before that."""
         if not chunk:
             raise ConnectionError("the server has closed the stream")
-        self._info_at = min(self._info_at, time.monotonic() + _INFO_S)
+        if self._info_at == math.inf:
+            self._info_at = time.monotonic() + _INFO_S
         *messages, self._unparsed = (self._unparsed + chunk).split(b"\n\n")
         for message in messages:
             fields = dict(line.partition(": ")[::2]
@@ -1092,37 +1118,48 @@ class Client:
         Presence, the info can change."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch)
+        opened: list[tuple[contextlib.ExitStack, http.client.HTTPResponse]] = []
+
+        def connect() -> None:
+            request = subscription.open(subscription.next_key or
+                                        self._current_key(subscription))
+            with contextlib.ExitStack() as stream:
+                connection = self._connect(request)
+                stream.callback(connection.close)
+                response, wire = self._send(connection, request, subscription,
+                                            _SILENCE_S)
+                stream.callback(_end, response, os.getpid())
+                wire.tick = lambda _: renew()
+                opened.append((stream.pop_all(), response))
 
         def renew() -> None:
-            if time.monotonic() >= subscription.renew_at:
-                with subscription.renewing():
-                    subscription.next_key = self._current_key(subscription)
-            subscription.check_info()
+            """An interrupted read cannot continue, so this raises _Replace only
+            when the next stream is open."""
+            try:
+                if time.monotonic() >= subscription.renew_at:
+                    with subscription.renewing():
+                        subscription.next_key = self._current_key(subscription)
+                subscription.check_info()
+            except _Replace:
+                with subscription.replacing():
+                    connect()
+                    raise
 
-        with contextlib.ExitStack() as stream:
-            while True:
-                try:
-                    with stream.pop_all():  # closes the previous one
-                        request = subscription.open(
-                            subscription.next_key or
-                            self._current_key(subscription))
-                        connection = self._connect(request)
-                        stream.callback(connection.close)
-                        response, wire = self._send(connection, request,
-                                                    subscription, _SILENCE_S)
-                        stream.callback(_end, response, os.getpid())
-                    wire.tick, owner = lambda _: renew(), os.getpid()
+        while True:
+            try:
+                if not opened:
+                    connect()
+                (stream, response), owner = opened.pop(), os.getpid()
+                with stream:
                     while not subscription.finished:
                         if os.getpid() != owner:  # the parent's stream
                             raise _Reopen
                         renew()
                         yield from subscription.feed(response.read1(65536))
-                    return
-                except Exception as error:
-                    pause_s = subscription.failed(error)
-                if not subscription.next_key:
-                    stream.close()
-                time.sleep(pause_s)
+                return
+            except Exception as error:
+                pause_s = subscription.failed(error)
+            time.sleep(pause_s)
 
     def latest(self, *channels: str) -> Generator[Update, None, None]:
         """Follows the values of a namespace with keep = latest. Yields an
