@@ -95,6 +95,8 @@ libnode_a_SOURCES = \
 	%D%/client/limit.h \
 	%D%/client/pace.c \
 	%D%/client/pace.h \
+	%D%/client/pending.c \
+	%D%/client/pending.h \
 	%D%/client/protocol.h \
 	%D%/client/publish_refusal.c \
 	%D%/client/publish_refusal.h \
@@ -238,6 +240,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/subscription.h \
 	%D%/access/access.c \
 	%D%/access/access.h \
+	%D%/access/access_call.c \
+	%D%/access/access_call.h \
 	%D%/access/access_context.c \
 	%D%/access/access_context.h \
 	%D%/access/access_log.c \
@@ -245,8 +249,6 @@ libnode_a_SOURCES = \
 	%D%/access/access_question.c \
 	%D%/access/access_question.h \
 	%D%/access/access_state.h \
-	%D%/handler/handler_gate.c \
-	%D%/handler/handler_gate.h \
 	%D%/handler/handler_outcome.c \
 	%D%/handler/handler_outcome.h \
 	%D%/handler/handler_publish.c \

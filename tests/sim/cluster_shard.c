@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "src/io/log/log_view.h"
+#include "src/node/access/access.h"
 #include "tests/lib/resume_disk.h"
 #include "tests/sim/cluster_source.h"
 #include "tests/sim/cluster_store.h"
@@ -322,6 +323,7 @@ void world_shard_turn(struct world *w, struct world_node *n, size_t shard)
     close_all(w, core);
     survey_take_calls(n, core);
     list_init(&publishes);
+    access_check(core);
     shard_take_publishes(core, &publishes);
     if (!list_empty(&publishes)) {
         w->watcher.taken(w->watcher.context, &publishes);

@@ -92,7 +92,8 @@ SCENARIO(a_readmitted_user_resumes_only_after_its_ban,
            world_rules_of(r->pattern)) {
         channel++;
     }
-    AWAIT(r->subscribed);
+    /* A tab that leaves in its first subscribe makes both another user. */
+    AWAIT(r->subscribed && sim->resume.list[3].subscribed);
     scenario_drop(&sim->resume.list[3].client); /* it may be another tab */
     r->client.held = true;
     ban = ban_from(sim, &r->client, channel);

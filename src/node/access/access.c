@@ -4,12 +4,12 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "src/node/access/access_call.h"
 #include "src/node/access/access_context.h"
 #include "src/node/access/access_question.h"
 #include "src/node/auth/recheck_log.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/handler/handler_gate.h"
 #include "src/node/mode/lambda_void.h"
 #include "src/node/resume/resume_denial.h"
 
@@ -21,6 +21,7 @@ struct access_table *access_table_new(uint64_t seed)
 
     map_init(&t->accesses, seed);
     map_init(&t->contexts, seed);
+    list_init(&t->requests);
     list_init(&t->lanes);
     list_init(&t->asking);
     return t;
@@ -32,6 +33,9 @@ void access_table_free(struct access_table *t)
     access_question_done(t);
     map_done(&t->accesses);
     map_done(&t->contexts);
+    for (size_t i = 0; i < ACCESS_RECENT_MAX; i++) {
+        free(t->recent[i]);
+    }
     free(t->rows);
     free(t);
 }
@@ -71,8 +75,7 @@ void access_admit(struct subscription *s,
                   const struct client_msg *msg,
                   const struct lease_further *further)
 {
-    /* A client is passing only if it has waited for a handler. */
-    bool handled = s->client->gate == CLIENT_GATE_PASSING;
+    bool handled = pending_is_decided(s->client);
     const struct grant *grant = grants[s->link_count - 1];
     struct access *a;
 
@@ -87,9 +90,8 @@ void access_admit(struct subscription *s,
         access_context_keep(a, grant, msg, false);
     }
     for (size_t i = 0; i < s->link_count; i++) {
-        if (handler_gate_is_void(s->client) ||
-            lambda_void_includes(grants[i])) {
-            access_question_add(a, 1U << i, true);
+        if (access_call_is_void(s->client) || lambda_void_includes(grants[i])) {
+            access_question_add(a, 1U << i, ACCESS_RECHECK_USER);
         }
     }
 }
@@ -109,12 +111,33 @@ void access_renew(struct subscription *s,
     }
 }
 
+static bool has_handler(const struct subscription *s, size_t part)
+{
+    return access_handler(apis_namespace(
+               s->client->shard->options.config,
+               event_namespace(s->links[part].topic->node.key))) != NULL;
+}
+
+void access_ask_again(struct subscription *s,
+                      const struct grant *grant,
+                      const struct client_msg *msg)
+{
+    struct access *a = access_of(s);
+
+    check(s->link_count == 1);
+    if (a != NULL && has_handler(s, 0)) {
+        set_user(a, grant);
+        access_context_keep(a, grant, msg, false);
+        if (a->context != NULL) {
+            access_question_add(a, 1, ACCESS_RENEWAL);
+        }
+    }
+}
+
 void access_review(struct subscription *s)
 {
     for (size_t i = 0; !s->decided && i < s->link_count; i++) {
-        if (access_handler(apis_namespace(
-                s->client->shard->options.config,
-                event_namespace(s->links[i].topic->node.key))) != NULL) {
+        if (has_handler(s, i)) {
             set_user(add(s), NULL);
         }
     }
@@ -157,7 +180,10 @@ static void void_parts(struct access *a, const struct access_scope *scope)
         parts |= (uint32_t)access_scope_overlaps(scope, &patterns[i]) << i;
     }
     if (parts != 0 && (scope->every_api || scope->api == s->client->api)) {
-        access_question_add(a, parts, scope->user != 0);
+        access_question_add(a,
+                            parts,
+                            scope->user != 0 ? ACCESS_RECHECK_USER
+                                             : ACCESS_RECHECK_ALL);
     }
 }
 
@@ -196,19 +222,42 @@ void access_recheck(struct shard *shard, const struct recheck *recheck)
         scope.pattern = channel_name_view(channel_name_unscoped(&name, &room));
     }
     lambda_void_scope(&shard->modes, &scope);
-    handler_gate_void(shard, &scope);
-    shard->rechecked.any_ms = shard->now.wall_ms;
-    if (!recheck->implied) {
-        access_scope_note(&shard->rechecked, &scope, shard->now.wall_ms);
-    }
+    access_call_recheck(shard, &scope, recheck->implied);
+    shard->rechecked_ms = shard->now.wall_ms;
     if (scope.user == 0 && !name.wildcard) {
         void_channel(shard, recheck->pattern, &scope);
         return;
     }
     for (size_t i = 0; i < t->accesses.count; i++) {
-        if (scope.user == 0 || scope.user == t->rows[i].users[0] ||
-            scope.user == t->rows[i].users[1]) {
+        if (access_scope_has_user(
+                &scope, t->rows[i].users[0], t->rows[i].users[1])) {
             void_parts(t->rows[i].access, &scope);
         }
+    }
+}
+
+void access_check(const struct shard *shard)
+{
+    const struct access_table *t = shard->accesses;
+
+    for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
+        if (shard->clients.slots[i] != NULL &&
+            shard->clients.slots[i]->rare != NULL) {
+            pending_check(shard->clients.slots[i]);
+        }
+    }
+    list_each(node, &t->requests)
+    {
+        const struct pending_request *p =
+            list_entry(node, struct pending_request, node);
+
+        check(p->waits && p->call.awaited > 0);
+        check(p->calls == 1 || p->calls == 2);
+    }
+    for (size_t i = 0; i < t->accesses.count; i++) {
+        const struct access *a = t->rows[i].access;
+
+        check(a->row == i && access_of(a->subscription) == a);
+        access_question_check(a);
     }
 }

@@ -8,7 +8,9 @@
  * and the question is repeated.
  *
  * A recheck during a question does not discard the answer, which still allows
- * the events from before that recheck. So frequent rechecks starve nobody. */
+ * the events from before that recheck. So frequent rechecks starve nobody.
+ *
+ * A renewal queues the same question, but does not suspend its reader. */
 #ifndef NODE_ACCESS_ACCESS_H
 #define NODE_ACCESS_ACCESS_H
 
@@ -22,10 +24,10 @@ struct shard;
 struct access_table *access_table_new(uint64_t seed);
 void access_table_free(struct access_table *t); /* after the handlers' runs */
 
-/* A subscription has passed handler_gate() with a grant for each pattern. Call
- * this before it is sent anything, and while its client has its request. `msg`
- * is NULL over HTTP. `further`, unless NULL, has the leases of all patterns but
- * the last, and outlives the subscription. */
+/* A subscription has passed access_call_ask() with a grant for each pattern.
+ * Call this before it is sent anything, and while its client has its request.
+ * `msg` is NULL over HTTP. `further`, unless NULL, has the leases of all
+ * patterns but the last, and outlives the subscription. */
 void access_admit(struct subscription *s,
                   const struct grant *const *grants,
                   const struct client_msg *msg,
@@ -35,6 +37,11 @@ void access_admit(struct subscription *s,
 void access_renew(struct subscription *s,
                   const struct grant *grant,
                   const struct client_msg *msg);
+
+/* Its user has renewed it with a subscribe: ask onSubscribe about that. */
+void access_ask_again(struct subscription *s,
+                      const struct grant *grant,
+                      const struct client_msg *msg);
 
 /* The configuration has changed, and may have given it a handler. */
 void access_review(struct subscription *s);
@@ -48,5 +55,8 @@ void access_drop(struct subscription *s);
  * cached ones. It writes to no client. No page of the log may be in progress.
  */
 void access_recheck(struct shard *shard, const struct recheck *recheck);
+
+/* Between two steps: abort unless requests and questions are consistent. */
+void access_check(const struct shard *shard);
 
 #endif

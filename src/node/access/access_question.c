@@ -3,7 +3,9 @@
 #include "src/node/access/access_question.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/larger.h"
+#include "src/node/access/access_call.h"
 #include "src/node/access/access_context.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
@@ -20,7 +22,7 @@
 #define RETRY_MS_MIN 250
 #define RETRY_MS_MAX 4000
 
-/* An urgent question overtakes those that have waited less than this. */
+/* A question overtakes less urgent ones that have waited less than this. */
 #define URGENT_MS 30000
 
 /* See defer_denial(). */
@@ -43,6 +45,7 @@ struct access_question {
     struct access_lane *lane;
     struct access *access; /* NULL: it has ended while this was asking */
     uint32_t voided;       /* the parts for the next attempt */
+    bool rechecked;        /* otherwise only renewed */
     uint32_t retry_ms;
     uint64_t end_ms; /* unless 0: it is denied, and ends by then */
 
@@ -53,6 +56,7 @@ struct access_question {
     uint32_t since;       /* see mode_lambda_ask_again() */
     uint64_t place;       /* of the shard, when `voided` got its first part */
     enum problem problem; /* PROBLEM_PENDING while a handler runs */
+    struct pending_call call;
     bool lacks_context;
 };
 
@@ -109,7 +113,27 @@ static void free_lane(struct access_lane *lane)
     free(lane);
 }
 
-void access_question_add(struct access *a, uint32_t parts, bool urgent)
+/* Handlers throw to deny, but only a recheck makes that final. */
+static void on_decided(struct pending_call *call)
+{
+    struct access_question *q = list_entry(call, struct access_question, call);
+
+    check(q->problem == PROBLEM_PENDING);
+    q->table->answered = true;
+    q->unsure |= (uint32_t)call->unsure << q->part;
+    q->problem = call->problem;
+    if (q->problem != PROBLEM_NONE && call->outage) {
+        q->problem = PROBLEM_HANDLER_OUTAGE;
+    } else if (q->problem != PROBLEM_NONE &&
+               (q->rechecked || q->problem != PROBLEM_HANDLER_FAILED)) {
+        q->problem = PROBLEM_HANDLER_DENIED;
+    }
+    access_call_reset(call, on_decided);
+}
+
+void access_question_add(struct access *a,
+                         uint32_t parts,
+                         enum access_cause cause)
 {
     struct shard *shard = a->subscription->client->shard;
     struct access_question *q = a->question;
@@ -120,11 +144,12 @@ void access_question_add(struct access *a, uint32_t parts, bool urgent)
         q->table = shard->accesses;
         q->lane = lane_of(a->subscription, (size_t)__builtin_ctz(parts));
         q->access = a;
+        access_call_reset(&q->call, on_decided);
         list_init(&q->node);
         heap_node_init(&q->due);
         q->due.due = MOMENT_NEVER;
     }
-    due_ms -= urgent ? smaller(due_ms, URGENT_MS) : 0;
+    due_ms -= smaller(due_ms, (uint64_t)cause * URGENT_MS);
     if (list_empty(&q->node) && due_ms < q->due.due) {
         heap_remove(&q->lane->waiting, &q->due);
         heap_insert(&q->lane->waiting, &q->due, due_ms);
@@ -133,7 +158,10 @@ void access_question_add(struct access *a, uint32_t parts, bool urgent)
         q->place = shard->fanout->place;
     }
     q->voided |= parts;
-    subscriber_suspend(a->subscription, true);
+    if (cause != ACCESS_RENEWAL) {
+        q->rechecked = true;
+        subscriber_suspend(a->subscription, true);
+    }
 }
 
 void access_question_cancel(struct access *a)
@@ -149,23 +177,6 @@ void access_question_cancel(struct access *a)
         free(q);
     } else if (q != NULL) {
         q->access = NULL;
-    }
-}
-
-static void on_verdict(void *owner, const struct handler_verdict *verdict)
-{
-    struct access_question *q = owner;
-
-    if (verdict == NULL) {
-        return;
-    }
-    free(verdict->words);
-    q->table->answered = true;
-    q->problem = verdict->problem == PROBLEM_NONE ? PROBLEM_NONE
-                 : !verdict->outage               ? PROBLEM_HANDLER_DENIED
-                                                  : PROBLEM_HANDLER_OUTAGE;
-    if (verdict->entries == NULL) {
-        q->unsure |= 1U << q->part;
     }
 }
 
@@ -188,9 +199,11 @@ static bool ask(struct access_question *q)
             : &s->lease;
     struct channel_name pattern;
     struct handler *handler = handler_of(s, part, &pattern);
-    const struct grant *fresh = NULL;
+    const struct grant *fresh = /* a renewal has just been authorized */
+        q->rechecked ? NULL
+                     : mode_lambda_grant(&s->client->shard->modes, holder);
     enum problem problem =
-        lease_question(holder).len > 0
+        fresh == NULL && lease_question(holder).len > 0
             ? mode_lambda_ask_again(&s->client->shard->modes,
                                     holder,
                                     q->since,
@@ -213,7 +226,7 @@ static bool ask(struct access_question *q)
 
         q->problem = handler_run_admit(run, 0) ? PROBLEM_PENDING : PROBLEM_BUSY;
         if (q->problem == PROBLEM_PENDING) {
-            handler_run_start(run, on_verdict, q);
+            access_call_add(&q->call, run);
         }
     }
     q->part = part;
@@ -243,7 +256,7 @@ static bool defer_denial(struct access_question *q)
     struct subscription *s = q->access->subscription;
     uint64_t now_ms = s->client->shard->now.mono_ms;
 
-    if (problem_is_transient(q->problem) || !ends_others(s) ||
+    if (!q->rechecked || problem_is_transient(q->problem) || !ends_others(s) ||
         (q->end_ms != 0 && q->end_ms <= now_ms) || !awaits_others(s)) {
         return false;
     }
@@ -278,7 +291,7 @@ static void conclude(struct access_question *q, access_question_end *end)
         q->unsure |= q->left | 1U << q->part;
     } else if (q->voided == 0) {
         subscriber_suspend(s, false);
-    } else if (s->replay != NULL) {
+    } else if (s->replay != NULL && s->suspended) {
         replay_queue_allow(s->replay, q->place);
     }
     q->voided |= q->unsure;
@@ -377,6 +390,21 @@ uint64_t access_question_due_ms(const struct shard *shard)
                    shard->now.mono_ms));
     }
     return due_ms;
+}
+
+void access_question_check(const struct access *a)
+{
+    const struct access_question *q = a->question;
+    const struct subscription *s = a->subscription;
+
+    check(!s->suspended || !client_subscribes(s->client) ||
+          (q != NULL && q->rechecked));
+    if (q != NULL) {
+        check(q->access == a && q->lane->asking <= q->lane->asking_max);
+        check(q->call.awaited == (q->problem == PROBLEM_PENDING));
+        check(!list_empty(&q->node) ||
+              (q->call.awaited == 0 && (q->voided != 0 || q->end_ms != 0)));
+    }
 }
 
 void access_question_done(struct access_table *t)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The queue of readers whose decisions are void. A *question* asks about one
+/* The queue of renewed and rechecked readers. A *question* asks about one
  * reader's parts in turn: the authorizer first, and then the handler.
  *
  * Each namespace with a handler has a *lane*, and the authorizers share one, so
@@ -15,9 +15,14 @@ struct shard;
  * backend's concurrency_max, which leaves room for new subscribes. */
 #define ACCESS_QUESTION_CONCURRENCY 32
 
-/* Suspend the reader until those parts are allowed again. An `urgent` question
- * overtakes those of a whole room. */
-void access_question_add(struct access *a, uint32_t parts, bool urgent);
+/* In the order of rising priority. */
+enum access_cause { ACCESS_RENEWAL, ACCESS_RECHECK_ALL, ACCESS_RECHECK_USER };
+
+/* Ask about those parts. A recheck suspends the reader until they are allowed.
+ */
+void access_question_add(struct access *a,
+                         uint32_t parts,
+                         enum access_cause cause);
 
 void access_question_cancel(struct access *a); /* it may have none */
 
@@ -26,6 +31,7 @@ typedef void access_question_end(struct subscription *s, enum problem problem);
 void access_question_tick(struct shard *shard, access_question_end *end);
 uint64_t access_question_due_ms(const struct shard *shard);
 
+void access_question_check(const struct access *a);
 void access_question_done(struct access_table *t);
 
 #endif

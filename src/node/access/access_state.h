@@ -3,6 +3,7 @@
 #ifndef NODE_ACCESS_ACCESS_STATE_H
 #define NODE_ACCESS_ACCESS_STATE_H
 
+#include "src/node/auth/access_scope.h"
 #include "src/node/auth/lease.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/handler.h"
@@ -37,12 +38,25 @@ struct access_row {
     struct access *access;
 };
 
+#define ACCESS_RECENT_MAX 1024
+
+struct access_recent {
+    struct access_scope scope; /* its pattern is in the same allocation */
+    uint64_t api;              /* the mark, which outlasts a reload */
+    uint64_t until_ms;
+};
+
 struct access_table {
     struct map accesses;
     struct map contexts;
     size_t context_bytes;
     struct access_row *rows; /* one for each access */
     size_t row_capacity;
+    struct list requests; /* that wait for onSubscribe (pending.h) */
+
+    struct access_recent *recent[ACCESS_RECENT_MAX]; /* a ring of rechecks */
+    size_t recent_count;
+    uint64_t overflow_until_ms; /* of the last one that has left the ring */
 
     /* access_question.c */
     struct list lanes;

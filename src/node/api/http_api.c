@@ -13,6 +13,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/pace.h"
+#include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
@@ -177,14 +178,12 @@ static void judge(struct client *c, struct moment now)
 }
 
 /* A node that has begun to stop meanwhile has sent its readers away. */
-static void judged(struct client *c,
-                   struct bytes message,
-                   enum problem problem,
-                   const struct problem_words *words)
+static void judged(struct client *c, struct bytes message)
 {
     bool post = http_request_method(c->request) == HTTP_REQUEST_POST;
     const struct http_route *found = http_route_find(c);
     struct moment now = c->shard->now;
+    enum problem problem;
 
     (void)message;
     if (c->route != NULL && c->refusal == PROBLEM_PENDING) {
@@ -197,13 +196,12 @@ static void judged(struct client *c,
             return;
         }
     }
-    if (problem == PROBLEM_NONE) {
-        problem = c->shard->draining ? PROBLEM_BUSY : act(c, now, found);
-    }
+    problem = c->shard->draining ? PROBLEM_BUSY : act(c, now, found);
     if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING &&
         !retries(c, found, problem)) {
         shard_count(c->shard, publishes_refused, post);
-        http_answer_finish(c, now, problem, words, bytes_of(NULL, 0));
+        http_answer_finish(
+            c, now, problem, pending_words(c, problem), bytes_of(NULL, 0));
     } else if ((c->state == CLIENT_STREAM || c->websocket) && c->peer_done) {
         client_abort(c);
     }

@@ -4,10 +4,10 @@
 
 #include "cluster/shared/roster.h"
 #include "proto/appsync/channel_name.h"
+#include "src/node/access/access_call.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/handler/handler_gate.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
 #include "src/node/mode/lambda_void.h"
@@ -30,11 +30,14 @@ enum problem presence_api(struct client *client, struct moment now)
     if (problem == PROBLEM_NONE && !auth.rules->presence) {
         problem = PROBLEM_PRESENCE_OFF;
     }
-    if (problem != PROBLEM_NONE ||
-        !handler_gate(client, &name, &auth.grant, 1, NULL, &problem)) {
+    if (problem == PROBLEM_NONE) {
+        problem = access_call_ask(
+            client, (struct access_request){&name, &auth.grant, .count = 1});
+    }
+    if (problem != PROBLEM_NONE) {
         return problem;
     }
-    if (handler_gate_is_void(client) || lambda_void_includes(auth.grant)) {
+    if (access_call_is_void(client) || lambda_void_includes(auth.grant)) {
         return PROBLEM_BUSY; /* there is no subscription to suspend */
     }
     (void)presence_text_look(

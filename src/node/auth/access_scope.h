@@ -5,7 +5,6 @@
 #define NODE_AUTH_ACCESS_SCOPE_H
 
 #include "base/hash.h"
-#include "base/larger.h"
 #include "proto/appsync/channel_name.h"
 
 struct access_scope {
@@ -21,6 +20,14 @@ static inline uint32_t access_scope_user(struct bytes user)
     return user.len > 0 ? (uint32_t)hash_name(user) | 1 : 0;
 }
 
+/* A reader has two users: that of its credential, and its connection's. */
+static inline bool access_scope_has_user(const struct access_scope *scope,
+                                         uint32_t user,
+                                         uint32_t other)
+{
+    return scope->user == 0 || scope->user == user || scope->user == other;
+}
+
 /* Whether the scope shares a channel with `name`, a channel or a pattern. */
 static inline bool access_scope_overlaps(const struct access_scope *scope,
                                          const struct channel_name *name)
@@ -31,39 +38,6 @@ static inline bool access_scope_overlaps(const struct access_scope *scope,
     return scope->pattern.len == 0 ||
            channel_name_covers(scope->pattern, text) ||
            channel_name_covers(text, scope->pattern);
-}
-
-#define ACCESS_SCOPE_SLOTS 4096
-
-/* The wall times of a shard's last rechecks; 0: none. Only `any_ms` includes
- * the implied ones, so that a close or a revocation changes no later error. */
-struct access_scope_times {
-    uint64_t any_ms;
-    uint32_t all_users_s;
-    uint32_t user_s[ACCESS_SCOPE_SLOTS]; /* by the user's hash */
-};
-
-static inline void access_scope_note(struct access_scope_times *t,
-                                     const struct access_scope *scope,
-                                     uint64_t wall_ms)
-{
-    uint32_t *slot = scope->user != 0
-                         ? &t->user_s[scope->user / 2 % ACCESS_SCOPE_SLOTS]
-                         : &t->all_users_s;
-
-    *slot = (uint32_t)(wall_ms / 1000);
-}
-
-/* Whether a recheck of the last week may have covered that user. */
-static inline bool access_scope_is_recent(const struct access_scope_times *t,
-                                          uint32_t user,
-                                          uint64_t wall_ms)
-{
-    const uint64_t week_s = UINT64_C(7) * 24 * 3600;
-    uint64_t last_s =
-        larger(t->all_users_s, t->user_s[user / 2 % ACCESS_SCOPE_SLOTS]);
-
-    return last_s != 0 && wall_ms / 1000 < last_s + week_s;
 }
 
 #endif

@@ -2,7 +2,6 @@
 /* One way for every mode, operation and protocol. */
 #include "src/node/client/authorize.h"
 
-#include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/container/list.h"
@@ -17,10 +16,8 @@
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
-#include "src/node/client/client_table.h"
+#include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/client/unfinished.h"
-#include "src/node/common/intake.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/namespace.h"
 #include "src/node/mode/mode_key.h"
@@ -34,12 +31,6 @@
 
 /* One who publishes on and on has a line in so much time. */
 #define AUDITED_MS 60000
-
-struct authorize_waiter {
-    struct list node;
-    uint64_t client_id;
-    struct bytes message; /* behind this */
-};
 
 struct credentials authorize_shown(const struct http_request *request)
 {
@@ -238,17 +229,11 @@ static void count_pause(struct client *c, const struct mode_answer *a)
     }
 }
 
-/* What waits is a stranger's: if it is long, it has a stranger's part of the
- * room. */
 static enum problem pause(struct client *c,
                           const struct mode_ask *ask,
                           const struct mode_answer *a)
 {
-    struct intake *budget = c->shard->options.unfinished;
-    struct bytes message =
-        ask->msg != NULL ? ask->msg->text : bytes_of(NULL, 0);
-    struct authorize_waiter *w;
-    uint8_t *behind;
+    struct pending_request *p;
 
     if (c->pauses == PAUSES_MAX) {
         return PROBLEM_BUSY;
@@ -257,36 +242,20 @@ static enum problem pause(struct client *c,
     if (ask->streamed && !ask->early) {
         return PROBLEM_PENDING;
     }
-    if (!intake_charge_within(
-            budget,
-            sizeof(*w) + message.len,
-            budget->bytes_max /
-                (message.len > UNFINISHED_SMALL_BYTES ? 4 : 1))) {
+    p = pending_wait(c, ask->msg, a->waiters);
+    if (p == NULL) {
         return PROBLEM_BUSY;
     }
-    w = alloc_raw(sizeof(*w) + message.len);
-    behind = (uint8_t *)(w + 1);
-    w->client_id = c->id;
-    w->message = bytes_keep(&behind, message);
-    list_push_back(a->waiters, &w->node);
-    client_pause(c);
+    p->calls = 0; /* onSubscribe must see the new identity */
     return PROBLEM_PENDING;
 }
 
-void authorize_wake(struct shard *shard, bool shard_ends)
+void authorize_wake(struct shard *shard)
 {
     struct list *node;
 
     while ((node = list_pop_front(&shard->modes.woken)) != NULL) {
-        struct authorize_waiter *w =
-            list_entry(node, struct authorize_waiter, node);
-        struct client *c = client_table_find(&shard->clients, w->client_id);
-
-        intake_release(shard->options.unfinished, sizeof(*w) + w->message.len);
-        if (c != NULL && !shard_ends) {
-            client_go_on(c, CLIENT_GATE_NONE, w->message, PROBLEM_NONE, NULL);
-        }
-        free(w);
+        pending_continue(list_entry(node, struct pending_request, node));
     }
 }
 
@@ -414,7 +383,7 @@ enum problem authorize_ask(struct client *client,
                         ret)) {
         ret->grant = answer.grant;
         if (shard->options.audit.write != NULL && !ask->early &&
-            client->gate != CLIENT_GATE_PASSING) {
+            !pending_is_decided(client)) {
             tell_granted(client, ask, answer.grant);
         }
         return PROBLEM_NONE;

@@ -5,9 +5,8 @@
  * cost is the client's: its answers are held back when there were many
  * (refusals.h).
  *
- * PROBLEM_PENDING is no answer: somebody is being asked. The client is not read
- * meanwhile; then its protocol is told (`judged`), and does what was asked for
- * once more, from the beginning. */
+ * PROBLEM_PENDING is no answer: somebody is being asked. The request then
+ * runs again (pending.h). */
 #ifndef NODE_CLIENT_AUTHORIZE_H
 #define NODE_CLIENT_AUTHORIZE_H
 
@@ -72,6 +71,6 @@ bool authorize_publishes(const struct client *client,
                          const struct grant *grant);
 
 /* Let those go on whose answers have come, if they are still there. */
-void authorize_wake(struct shard *shard, bool shard_ends);
+void authorize_wake(struct shard *shard);
 
 #endif

@@ -78,6 +78,7 @@ struct client_rare *client_rare(struct client *c)
         list_init(&c->rare->close_node);
         list_init(&c->rare->read_node);
         list_init(&c->rare->delayed);
+        list_init(&c->rare->pending);
         heap_node_init(&c->rare->delay_node);
     }
     return c->rare;
@@ -457,8 +458,8 @@ bool client_wants_read(const struct client *c)
         return true; /* to notice the peer's end; the bytes are dropped */
     case CLIENT_WS_OPEN:
         return !c->held && c->in.len == 0 &&
-               c->out.len <= limits->send_buffer_max &&
-               c->gate != CLIENT_GATE_WAITING && !c->ws.postponed &&
+               c->out.len <= limits->send_buffer_max && !client_is_paused(c) &&
+               !c->ws.postponed &&
                (c->windowed ? client_delayed_bytes(c) <= CLIENT_WINDOW_BYTES ||
                                   c->rare->delayed.next == c->rare->delayed.prev
                             : c->publishes_in_flight < shard_in_flight_max(c));
@@ -470,27 +471,19 @@ bool client_wants_read(const struct client *c)
 
 void client_pause(struct client *c)
 {
-    c->gate = CLIENT_GATE_WAITING;
+    c->waiting = true;
     if (!c->websocket) {
         c->state = CLIENT_HTTP_WAITING;
         client_wait_stop(c);
     }
 }
 
-void client_go_on(struct client *c,
-                  enum client_gate gate,
-                  struct bytes message,
-                  enum problem problem,
-                  const struct problem_words *words)
+void client_go_on(struct client *c, struct bytes message)
 {
     if (c->state == CLIENT_CLOSING) {
         return;
     }
-    c->gate = (uint8_t)gate;
-    c->protocol->judged(c, message, problem, words);
-    if (c->gate == CLIENT_GATE_PASSING) {
-        c->gate = CLIENT_GATE_NONE;
-    }
+    c->protocol->judged(c, message);
     if (!c->aborted) {
         client_send(c); /* after which the world asks whether to read */
         client_resume(c);

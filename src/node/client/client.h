@@ -31,6 +31,7 @@ struct connection_note;
 struct delivery_pauses;
 struct history;
 struct http_route;
+struct pending_request;
 struct resume_session;
 struct shard;
 
@@ -57,13 +58,9 @@ enum __attribute__((packed)) client_wait {
     CLIENT_WAIT_COUNT,
 };
 
-/* Whether it waits for a verdict (authorize.h, handler_gate.h), or has just had
- * that of its handlers. */
-enum client_gate {
-    CLIENT_GATE_NONE,
-    CLIENT_GATE_WAITING,
-    CLIENT_GATE_PASSING,
-};
+/* A WebSocket is not read while its pending requests reach either limit. */
+#define CLIENT_PENDING_MAX 64
+#define CLIENT_PENDING_BYTES ((size_t)1 << 20)
 
 /* For CLIENT_WAIT_REFUSED; the other waits are settings (shard_limits). */
 #define CLIENT_REFUSED_TIMEOUT_MS 500
@@ -102,6 +99,11 @@ struct client_rare {
     uint64_t paced_ms;
     struct chain_table *chains; /* may be NULL */
 
+    /* For pending.h. */
+    struct list pending;
+    struct pending_request *running;
+    size_t pending_bytes;
+
     uint64_t backlog_ms;   /* since when `out` has not drained; 0: it has */
     uint64_t unblocked_ms; /* when its full socket last took bytes */
     struct client_record *record; /* once it ends: connection_record.h */
@@ -135,7 +137,7 @@ struct client {
     enum problem refusal; /* the request's, or the WebSocket's: to be told */
     enum client_state state;
     enum client_wait wait;
-    uint8_t gate;        /* enum client_gate */
+    bool waiting;        /* see client_pause() */
     uint8_t pauses;      /* of this request, to be authorized */
     bool blocked : 1;    /* the socket took less than it was given */
     bool held : 1;       /* is sent nothing, and not read, for a moment */
@@ -243,6 +245,16 @@ struct client_rare *client_rare(struct client *c);
 static inline size_t client_delayed_bytes(const struct client *c)
 {
     return c->rare != NULL ? c->rare->delayed_bytes : 0;
+}
+
+static inline size_t client_pending_bytes(const struct client *c)
+{
+    return c->rare != NULL ? c->rare->pending_bytes : 0;
+}
+
+static inline bool client_is_paused(const struct client *c)
+{
+    return c->waiting || client_pending_bytes(c) >= CLIENT_PENDING_BYTES;
 }
 
 /* The path of its request, without what says the API. */
@@ -371,13 +383,10 @@ void client_read_past(struct client *c, struct bytes in);
  * us a drained buffer or waits for an answer. */
 bool client_wants_read(const struct client *c);
 
-/* Read no more until somebody has been asked; then tell its protocol
- * (`judged`), unless it closes. It may be paused again by that. */
+/* Read no more, until the caller clears `waiting`. */
 void client_pause(struct client *c);
-void client_go_on(struct client *c,
-                  enum client_gate gate,
-                  struct bytes message,
-                  enum problem problem,
-                  const struct problem_words *words);
+
+/* Have its protocol run a request that has waited, unless the client closes. */
+void client_go_on(struct client *c, struct bytes message);
 
 #endif

@@ -67,7 +67,8 @@ static void start_first(struct client *c)
     c->rare->delayed_bytes -= (uint32_t)d->message.len;
     c->ws.defers_close = c->rare->delayed_bytes > 0;
     c->pauses = 0;
-    client_go_on(c, CLIENT_GATE_NONE, d->message, PROBLEM_NONE, NULL);
+    c->waiting = false;
+    client_go_on(c, d->message);
     free(d);
 }
 
@@ -86,7 +87,7 @@ void pace_retry(struct client *client)
 static bool may_start(const struct client *c)
 {
     return c->state == CLIENT_WS_OPEN && !c->resting && !c->held &&
-           !c->leaving && !c->ws.postponed && c->gate != CLIENT_GATE_WAITING &&
+           !c->leaving && !c->ws.postponed && !c->waiting &&
            c->publishes_in_flight < shard_in_flight_max(c);
 }
 

@@ -63,12 +63,9 @@ struct protocol {
     /* The node stops: it is to go as soon as it has the answers that it waits
      * for. Called again when its output is out, until it closes. */
     void (*leave)(struct client *client, struct moment now);
-    /* Those who were asked have said whether it may do what it asked for, on a
-     * WebSocket with `message`. NULL: it asks for nothing. */
-    void (*judged)(struct client *client,
-                   struct bytes message,
-                   enum problem problem,
-                   const struct problem_words *words);
+    /* Run a request that has waited (pending.h, pace.h): on a WebSocket, that
+     * is `message`. NULL: it makes none. */
+    void (*judged)(struct client *client, struct bytes message);
     /* A WebSocket pong has come while it closes. May be NULL. */
     void (*pong)(struct client *client, struct bytes payload);
 

@@ -7,7 +7,6 @@
 
 #include "proto/appsync/channel_name.h"
 #include "proto/http/http_date.h"
-#include "src/node/auth/access_scope.h"
 #include "src/node/auth/recheck_log.h"
 #include "src/node/auth/refusals.h"
 #include "src/node/client/authorize.h"
@@ -64,7 +63,7 @@ struct shard {
     struct resume_table *resumes;       /* resume_state.h */
     uint64_t resume_due_ms;             /* for resume_table_tick() */
 
-    struct access_scope_times rechecked;
+    uint64_t rechecked_ms; /* wall time of the last recheck; 0: none */
 };
 
 /* Count in this shard's metrics; `n` may be negative, for a gauge. */

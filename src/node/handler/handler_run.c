@@ -47,7 +47,6 @@ struct handlers *handler_run_table_new(uint64_t seed)
     struct handlers *all = alloc_zero(sizeof(*all));
 
     list_init(&all->runs);
-    list_init(&all->gates);
     map_init(&all->lanes, seed);
     all->random = hash_seeded(bytes_text("ids"), seed);
     return all;

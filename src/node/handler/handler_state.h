@@ -17,9 +17,7 @@ struct shard;
 
 struct handlers {
     struct list runs;
-    struct list gates;                  /* handler_gate.c, as the next */
-    const struct handler_gate *passing; /* may be NULL */
-    struct map lanes;                   /* handler_publish.c */
+    struct map lanes; /* handler_publish.c */
     uint64_t random;
     struct handler_outcome_ring stored;
     struct handler_outcome_ring unstored;

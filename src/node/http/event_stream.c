@@ -8,6 +8,7 @@
 #include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
 #include "src/node/access/access.h"
+#include "src/node/access/access_call.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/lease.h"
 #include "src/node/auth/token.h"
@@ -22,7 +23,6 @@
 #include "src/node/fanout/replay_find.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
-#include "src/node/handler/handler_gate.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
 #include "src/node/http/stream_request.h"
@@ -401,13 +401,14 @@ enum problem event_stream_open(struct client *client, struct moment now)
                               request.pattern_count)) {
         return PROBLEM_NONE;
     }
-    if (!handler_gate(client,
-                      request.patterns,
-                      request.grants,
-                      request.pattern_count,
-                      &(struct handler_reader){NULL, is_returning(client)},
-                      &problem)) {
-        return refuse(&request, problem);
+    problem = access_call_ask(
+        client,
+        (struct access_request){request.patterns,
+                                request.grants,
+                                request.pattern_count,
+                                .retries = is_returning(client)});
+    if (problem != PROBLEM_NONE) {
+        return problem;
     }
     problem = stream_start_find(shard,
                                 request.patterns,

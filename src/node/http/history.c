@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/access/access.h"
+#include "src/node/access/access_call.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/referral.h"
@@ -16,7 +17,6 @@
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_gap.h"
 #include "src/node/fanout/subscriber.h"
-#include "src/node/handler/handler_gate.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
 #include "src/node/stream/stream_end.h"
@@ -478,11 +478,14 @@ enum problem history_open(struct client *client, struct moment now)
         problem = authorize(client, RIGHT_HISTORY, &request.pattern, &auth);
     }
     if (problem == PROBLEM_NONE &&
-        (http_query_wrong_cell(
-             client, RIGHT_HISTORY, auth.grant, &request.pattern, 1) ||
-         !handler_gate(
-             client, &request.pattern, &auth.grant, 1, NULL, &problem))) {
+        http_query_wrong_cell(
+            client, RIGHT_HISTORY, auth.grant, &request.pattern, 1)) {
         return problem;
+    }
+    if (problem == PROBLEM_NONE) {
+        problem = access_call_ask(
+            client,
+            (struct access_request){&request.pattern, &auth.grant, .count = 1});
     }
     if (problem == PROBLEM_NONE && request.backward &&
         auth.rules->window.channel.latest) {

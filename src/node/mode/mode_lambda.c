@@ -394,7 +394,7 @@ const struct grant *mode_lambda_grant(struct modes *m,
 {
     const struct lambda_verdict *v = verdict_of(m, holder);
 
-    return v != NULL ? &v->cached.grant : NULL;
+    return v != NULL && v->problem == PROBLEM_NONE ? &v->cached.grant : NULL;
 }
 
 enum problem mode_lambda_ask_again(struct modes *m,

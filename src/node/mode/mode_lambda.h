@@ -22,7 +22,7 @@ enum problem mode_lambda_ask_again(struct modes *m,
                                    bool keeps_lease,
                                    const struct grant **ret);
 
-/* The cached grant of an authorizer behind the holder's lease, or NULL. */
+/* The cached grant of an authorizer that allows the holder's lease, or NULL. */
 const struct grant *mode_lambda_grant(struct modes *m,
                                       const struct lease_holder *holder);
 

@@ -126,10 +126,10 @@ bool resume_claim_init(struct resume_claim *ret,
     ret->stamp = resume_entry_next_claim(shard, 0);
     ret->keys[0] =
         key_of(c, auth->grant, value.len > 0 ? value : msg->id, pattern);
-    ret->follows_recheck = shard->rechecked.any_ms != 0 &&
-                           shard->now.wall_ms < shard->rechecked.any_ms +
-                                                    rules->resume_ms +
-                                                    DENIAL_MS_MAX;
+    ret->follows_recheck =
+        shard->rechecked_ms != 0 && shard->now.wall_ms < shard->rechecked_ms +
+                                                             rules->resume_ms +
+                                                             DENIAL_MS_MAX;
     if (ret->follows_recheck && resume_claim_names_user(auth->grant)) {
         ret->barrier = resume_claim_barrier(ret->keys[0].principal, pattern);
     }

@@ -16,6 +16,7 @@
 #include "src/node/client/client_record.h"
 #include "src/node/client/client_table.h"
 #include "src/node/client/limit.h"
+#include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish_accept.h"
@@ -93,6 +94,7 @@ struct shard *shard_new(const struct shard_options *options)
 /* Nothing hangs on it any more; it can be freed. */
 static void empty(struct client *c)
 {
+    pending_cancel(c);
     subscriber_drop_all(c);
     if (c->protocol->close != NULL) {
         c->protocol->close(c);
@@ -119,7 +121,7 @@ void shard_free(struct shard *shard)
     handler_run_table_free(shard->handlers);
     access_table_free(shard->accesses);
     modes_done(&shard->modes);
-    authorize_wake(shard, true);
+    authorize_wake(shard);
     call_table_done(&shard->calls);
     client_table_done(&shard->clients);
     client_record_done(shard);
@@ -249,7 +251,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
     case SHARD_INPUT_CALL:
         call_end(in->call);
         walk_answer(shard, now, &shard->publishes->engine.ended);
-        authorize_wake(shard, false);
+        authorize_wake(shard);
         break;
     case SHARD_INPUT_SINKS:
         presence_event_begin(shard);

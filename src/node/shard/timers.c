@@ -41,7 +41,7 @@ static uint64_t due_modes(const struct shard *shard)
 static void tick_modes(struct shard *shard)
 {
     modes_tick(&shard->modes);
-    authorize_wake(shard, false);
+    authorize_wake(shard);
 }
 
 static void tick_deadlines(struct shard *shard)

@@ -14,8 +14,8 @@ static uint64_t interval_ms(const struct client *c)
 {
     uint64_t ms = c->shard->options.rules.limits->keepalive_ms;
     bool busy = c->windowed &&
-                (c->gate == CLIENT_GATE_WAITING ||
-                 client_delayed_bytes(c) > 0 || ws_stream_unfinished(&c->ws));
+                (client_pending_bytes(c) > 0 || client_delayed_bytes(c) > 0 ||
+                 ws_stream_unfinished(&c->ws));
 
     return busy ? smaller(ms, WS_KEEPALIVE_BUSY_MS) : ms;
 }

@@ -27,6 +27,17 @@ static bool is_own(const struct lease_holder *h, const struct grant *g)
     return lease_terms(h)->principal == g->terms.principal;
 }
 
+/* Each token of an authorizer is a party of its own. */
+bool ws_renew_is_same_user(const struct subscription *s, const struct grant *g)
+{
+    char room[GRANT_USER_BYTES_MAX + 1];
+    uint8_t mode;
+    struct bytes user = lease_user(&s->lease, &mode);
+
+    return mode == g->terms.mode && bytes_equal(user, grant_user(g, room)) &&
+           (mode == AUTH_AWS_LAMBDA || is_own(&s->lease, g));
+}
+
 static bool outlasts(const struct grant *g, const struct lease_holder *h)
 {
     return g->terms.end_ms > lease_terms(h)->end_ms;
@@ -127,7 +138,7 @@ bool ws_renew_subscription(struct subscription *s, const struct grant *g)
     struct client *c = s->client;
 
     if (memcmp(lease_terms(&s->lease), &g->terms, sizeof(g->terms)) == 0) {
-        return s->renewed;
+        return false;
     }
     if (c->lease.lease == s->lease.lease &&
         lease_terms(&c->lease)->mode == g->terms.mode) {

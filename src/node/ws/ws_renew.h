@@ -26,4 +26,6 @@ void ws_renew_own(struct client *client,
  * connection if both held the same. False: the credential is not another. */
 bool ws_renew_subscription(struct subscription *s, const struct grant *g);
 
+bool ws_renew_is_same_user(const struct subscription *s, const struct grant *g);
+
 #endif

@@ -12,6 +12,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/pace.h"
+#include "src/node/client/pending.h"
 #include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
@@ -19,7 +20,6 @@
 #include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/progress.h"
-#include "src/node/handler/handler_gate.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
@@ -31,6 +31,8 @@
 #include "src/node/ws/ws_output.h"
 #include "src/node/ws/ws_renew.h"
 #include "src/node/ws/ws_subscribe.h"
+
+#include <string.h>
 
 /* More than a pong and a close, with their headers. */
 #define CONTROL_BYTES_MAX 512
@@ -81,6 +83,9 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     if (msg->idempotency.count > 0 || msg->end) {
         c->extended = true;
     }
+    if (client_pending_bytes(c) > 0) {
+        pending_overtake(c);
+    }
     problem = c->windowed && follows_refusal(c, msg)
                   ? PROBLEM_CHAIN_BROKEN
                   : limit_publish(c, &auth, &name, msg, LIMITER_TRY);
@@ -116,6 +121,7 @@ static enum problem connection_init(struct client *c,
                                     const struct client_msg *msg)
 {
     struct shard *shard = c->shard;
+    const struct pending_request *p = pending_running(c);
 
     if (msg->authorization.api_key.len > 0 ||
         msg->authorization.authorization.len > 0) {
@@ -123,11 +129,25 @@ static enum problem connection_init(struct client *c,
         enum problem problem = authorize_ask(
             c, &(struct mode_ask){.right = RIGHT_CONNECT, .msg = msg}, &auth);
 
+        if (p != NULL && !p->blocks) { /* a copy, which may be outdated */
+            if (problem == PROBLEM_NONE &&
+                memcmp(lease_terms(&c->lease),
+                       &auth.grant->terms,
+                       sizeof(struct grant_terms)) == 0) {
+                ws_renew_connection(c, auth.grant, msg);
+            }
+            return PROBLEM_NONE; /* the original has had the response */
+        }
         if (problem != PROBLEM_NONE) {
             return problem;
         }
         ws_renew_connection(c, auth.grant, msg);
         c->extended = true;
+        /* A copy renews the subscriptions that have yet to open. */
+        if (pending_follow(c, bytes_of(NULL, 0), msg->text) &&
+            c->state == CLIENT_CLOSING) {
+            return PROBLEM_NONE;
+        }
     }
     c->paced |= msg->pace;
     c->windowed |= msg->pace && msg->window;
@@ -198,8 +218,7 @@ static enum problem parse(struct client *c,
 
 static void tell(struct client *c,
                  const struct client_msg *msg,
-                 enum problem problem,
-                 const struct problem_words *words)
+                 enum problem problem)
 {
     if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING &&
         !ws_end_defer_refusal(c, msg, problem)) {
@@ -207,30 +226,38 @@ static void tell(struct client *c,
             shard_count(c->shard, publishes_refused, 1);
             chain_refused(pace_chain(c, msg->chain), CHAIN_ADMISSION, problem);
         }
-        ws_output_error(c, error_type(msg->type), msg->id, problem, words);
+        ws_output_error(c,
+                        error_type(msg->type),
+                        msg->id,
+                        problem,
+                        pending_words(c, problem));
     }
 }
 
-static void judged(struct client *c,
-                   struct bytes message,
-                   enum problem problem,
-                   const struct problem_words *words)
+static void judged(struct client *c, struct bytes message)
 {
     struct client_msg msg;
 
     /* The rules may be others than when it was read first. */
-    enum problem unread = parse(c, message, &msg);
+    enum problem problem = parse(c, message, &msg);
 
     if (c->refusal != PROBLEM_NONE) {
         return; /* the connection expired while the message waited */
     }
-    problem = unread != PROBLEM_NONE ? unread : problem;
     if (problem == PROBLEM_NONE) {
         problem = act(c, c->shard->now, &msg);
-    } else if (unread == PROBLEM_NONE) {
-        ws_subscribe_denied(c, handler_gate_denied(c), &msg);
     }
-    tell(c, &msg, problem, words);
+    tell(c, &msg, problem);
+}
+
+static bool enqueue(struct client *c, const struct client_msg *msg)
+{
+    if (msg->type == CLIENT_MSG_SUBSCRIBE ||
+        msg->type == CLIENT_MSG_UNSUBSCRIBE) {
+        return msg->id.len > 0 && pending_follow(c, msg->id, msg->text);
+    }
+    return c->windowed && msg->type == CLIENT_MSG_PUBLISH &&
+           pace_enqueue(c, msg->text);
 }
 
 static bool on_message(void *context,
@@ -263,20 +290,18 @@ static bool on_message(void *context,
     } else {
         problem = parse(c, message, &msg);
         if (problem == PROBLEM_NONE) {
-            bool queued = c->windowed && msg.type == CLIENT_MSG_PUBLISH &&
-                          pace_enqueue(c, message);
-
-            problem = queued ? PROBLEM_PENDING : act(c, now, &msg);
+            problem = enqueue(c, &msg) ? PROBLEM_PENDING : act(c, now, &msg);
         } else if (msg.type == CLIENT_MSG_SUBSCRIBE) {
             (void)client_record_refusal(
                 c,
                 &(struct client_refusal){.right = RIGHT_SUBSCRIBE,
                                          .problem = problem});
+            problem = enqueue(c, &msg) ? PROBLEM_PENDING : problem;
         } else if (msg.type == CLIENT_MSG_PUBLISH) {
             (void)publish_refusal_malformed(c, problem);
         }
     }
-    tell(c, &msg, problem, NULL);
+    tell(c, &msg, problem);
     return client_wants_read(c);
 }
 
@@ -360,8 +385,7 @@ static size_t read_stream(struct client *client,
  * log, or a message is postponed. */
 static size_t receive(struct client *client, struct moment now, struct bytes in)
 {
-    if (client->held || client->gate == CLIENT_GATE_WAITING ||
-        client->ws.postponed) {
+    if (client->held || client_is_paused(client) || client->ws.postponed) {
         return 0;
     }
     return read_stream(client, now, in);
@@ -386,7 +410,7 @@ static void timeout(struct client *client, struct moment now)
         refuse(client, now);
     } else if (client->ws.postponed) {
         read_postponed(client, now);
-    } else if (client->windowed && client->gate == CLIENT_GATE_WAITING) {
+    } else if (client->windowed && client->waiting) {
         /* A queued publish awaits its authorizer, so the rest was not read. */
         client_wait_stop(client);
         client_wait_start(client, CLIENT_WAIT_MESSAGE, now);

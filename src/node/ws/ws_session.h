@@ -5,7 +5,8 @@
  * authorization; the one of the handshake only lets the client in.
  *
  * Messages are used one at a time and in their order, and wait while too many
- * publishes, or too much output, are under way. */
+ * publishes, or too much output, are under way. A subscribe that waits for the
+ * application lets others pass (pending.h). */
 #ifndef NODE_WS_WS_SESSION_H
 #define NODE_WS_WS_SESSION_H
 

@@ -3,11 +3,13 @@
 #include "src/node/ws/ws_subscribe.h"
 
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
 #include "proto/json/json_value.h"
 #include "src/node/access/access.h"
+#include "src/node/access/access_call.h"
 #include "src/node/auth/grant.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
@@ -23,7 +25,6 @@
 #include "src/node/fanout/replay_find.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
-#include "src/node/handler/handler_gate.h"
 #include "src/node/mode/mode.h"
 #include "src/node/mode/mode_lambda.h"
 #include "src/node/presence/connection_event.h"
@@ -87,6 +88,28 @@ static const struct format *format_of(const struct client_msg *msg)
     return msg->stream.batch ? &ws_format_batches : &ws_format_cursors;
 }
 
+/* Begin before the client's publishes that have overtaken this subscribe. A
+ * cursor, and a snapshot of values, include them anyway. True: it has moved. */
+static bool rewind_start(const struct client *c,
+                         const struct namespace_rules *rules,
+                         struct replay_start *start)
+{
+    const struct pending_request *p = pending_running(c);
+    struct replay_position *position = &start->position;
+
+    if (p == NULL || p->overtaken_at == NULL || rules->window.channel.latest) {
+        return false;
+    }
+    position->since_place = smaller(position->since_place, p->overtaken_place);
+    if (start->ended != NULL || position->mode != REPLAY_MODE_FORWARD ||
+        position->place <= p->overtaken_place + 1) {
+        return false;
+    }
+    position->place = p->overtaken_place + 1;
+    vector_limit(&start->at, p->overtaken_at);
+    return true;
+}
+
 /* Make it, say that it is there, and give it its first events. */
 static enum problem begin(struct client *c,
                           const struct authorization *auth,
@@ -115,6 +138,7 @@ static enum problem begin(struct client *c,
     if (problem != PROBLEM_NONE) {
         return problem;
     }
+    replays = rewind_start(c, auth->rules, &start);
     s = subscriber_add(
         c,
         auth->grant,
@@ -139,8 +163,8 @@ static enum problem begin(struct client *c,
     if (msg->stream.until_end) {
         stream_end_begin(s);
     }
-    replays = request->kind != REPLAY_NONE || start.tells_live ||
-              s->until_end || s->latest;
+    replays |= request->kind != REPLAY_NONE || start.tells_live ||
+               s->until_end || s->latest;
     if (plain && resume_claim_init(&claim, c, auth, msg, pattern)) {
         claim.replays = replays;
         resume_begin(s, &claim, &start);
@@ -181,19 +205,23 @@ static enum problem renew(struct subscription *s,
                           const struct client_msg *msg)
 {
     bool updates = updates_info(s, msg);
+    bool renews;
     enum problem problem =
         updates ? presence_update(s, grant, msg->presence) : PROBLEM_NONE;
 
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    if (!ws_renew_subscription(s, grant) && !updates &&
-        !ws_end_is_amplify_subscribe(msg)) {
+    renews = ws_renew_subscription(s, grant) || (s->renewed && !updates);
+    if (!renews && !updates && !ws_end_is_amplify_subscribe(msg)) {
         return PROBLEM_SUBSCRIPTION_EXISTS;
     }
     s->more_rights = renewal_rights(s, msg) & CHANNEL_RIGHTS;
     s->client->extended |= !ws_end_is_amplify_subscribe(msg);
     access_admit(s, &grant, msg, NULL);
+    if (renews && !pending_is_decided(s->client)) {
+        access_ask_again(s, grant, msg);
+    }
     ws_renew_own(s->client, grant, msg);
     answer_success(
         ws_output_begin(s->client), "subscribe_success", subscription_id(s));
@@ -201,18 +229,14 @@ static enum problem renew(struct subscription *s,
     return PROBLEM_NONE;
 }
 
-/* For an authorized subscribe; `s` has its id already, or is NULL. */
+/* What can refuse an authorized subscribe before onSubscribe is asked; `s` has
+ * its id already, or is NULL. */
 static enum problem admit(struct client *c,
-                          const struct authorization *auth,
                           const struct client_msg *msg,
                           const struct channel_name *pattern,
-                          struct subscription *s)
+                          const struct subscription *s)
 {
     CLEANUP(referral_done) struct referral referral = {0};
-    struct handler_reader reader = {msg,
-                                    auth->rules->handler != NULL &&
-                                        ws_end_is_returning(c, msg, s != NULL)};
-    enum problem problem;
 
     if (msg->stream.until_end && pattern->wildcard) {
         return PROBLEM_UNTIL_WILDCARD;
@@ -228,37 +252,47 @@ static enum problem admit(struct client *c,
         shard_count_api(c, api_limited, 1);
         return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
     }
-    if (!handler_gate(c, pattern, &auth->grant, 1, &reader, &problem)) {
-        return problem;
-    }
-    return s != NULL ? renew(s, auth->grant, msg)
-                     : begin(c, auth, msg, pattern);
+    return PROBLEM_NONE;
 }
 
-void ws_subscribe_denied(struct client *c,
-                         const struct grant *grant,
-                         const struct client_msg *msg)
+/* An open subscription needs a decision first only for another user. */
+static enum problem ask_handler(struct client *c,
+                                const struct authorization *auth,
+                                const struct client_msg *msg,
+                                const struct channel_name *pattern,
+                                const struct subscription *s)
 {
-    struct channel_name pattern;
+    const struct pending_request *p = pending_running(c);
+    struct access_request request = {pattern, &auth->grant, 1, .msg = msg};
+    enum problem problem;
 
-    if (grant != NULL && find_subscription(c, msg->id) == NULL &&
-        client_channel(c, msg->channel, true, &pattern) == PROBLEM_NONE) {
-        resume_denial_refuse(c, grant, msg, &pattern);
+    if (!pending_is_decided(c) &&
+        (auth->rules->handler == NULL ||
+         (s != NULL && ws_renew_is_same_user(s, auth->grant)))) {
+        return PROBLEM_NONE;
     }
+    request.retries = c->windowed || ws_end_is_returning(c, msg, s != NULL);
+    problem = access_call_ask(c, request);
+    if ((problem == PROBLEM_HANDLER_DENIED ||
+         problem == PROBLEM_HANDLER_REFUSED) &&
+        s == NULL && p != NULL && !p->call.outage &&
+        access_call_was_rechecked(c, p->user, pattern, true)) {
+        resume_denial_refuse(c, auth->grant, msg, pattern);
+    }
+    return problem;
 }
 
 /* An authorizer's denial names no user, but the connection has one. */
-static void note_unauthorized(struct client *c, const struct client_msg *msg)
+static void note_unauthorized(struct client *c,
+                              const struct client_msg *msg,
+                              const struct channel_name *pattern)
 {
-    struct shard *shard = c->shard;
-    uint8_t mode;
-    uint32_t user = access_scope_user(lease_user(&c->lease, &mode));
+    struct modes *modes = &c->shard->modes;
+    const struct grant *grant = mode_lambda_grant(modes, &c->lease);
 
-    if (access_scope_is_recent(&shard->rechecked, user, shard->now.wall_ms) &&
-        !mode_lambda_has_expired(&shard->modes,
-                                 msg->authorization.authorization)) {
-        ws_subscribe_denied(
-            c, mode_lambda_grant(&shard->modes, &c->lease), msg);
+    if (grant != NULL && access_call_was_rechecked(c, 0, pattern, true) &&
+        !mode_lambda_has_expired(modes, msg->authorization.authorization)) {
+        resume_denial_refuse(c, grant, msg, pattern);
     }
 }
 
@@ -282,13 +316,21 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
                               ? renewal_rights(s, msg)
                               : authorize_more(&msg->replay, msg->presence);
         problem = authorize_ask(c, &ask, &auth);
-        if (problem == PROBLEM_UNAUTHORIZED) {
-            note_unauthorized(c, msg);
+        if (problem == PROBLEM_UNAUTHORIZED && s == NULL) {
+            note_unauthorized(c, msg, &pattern);
         }
         if (problem != PROBLEM_NONE) {
             return problem; /* which has recorded it */
         }
-        problem = admit(c, &auth, msg, &pattern, s);
+        problem = admit(c, msg, &pattern, s);
+    }
+    if (problem == PROBLEM_NONE) {
+        problem = ask_handler(c, &auth, msg, &pattern, s);
+        if (problem != PROBLEM_NONE) {
+            return problem; /* likewise */
+        }
+        problem = s != NULL ? renew(s, auth.grant, msg)
+                            : begin(c, &auth, msg, &pattern);
     }
     if (problem != PROBLEM_NONE) {
         (void)client_record_refusal(

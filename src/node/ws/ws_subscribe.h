@@ -8,17 +8,11 @@
 #include "proto/appsync/problem.h"
 
 struct client;
-struct grant;
 
 /* PROBLEM_NONE: it is answered, or will be; else nothing was said. */
 enum problem ws_subscribe(struct client *c, const struct client_msg *msg);
 
 /* Answers, either way. */
 void ws_subscribe_end(struct client *c, const struct client_msg *msg);
-
-/* The application has denied that user's subscribe. `grant` may be NULL. */
-void ws_subscribe_denied(struct client *c,
-                         const struct grant *grant,
-                         const struct client_msg *msg);
 
 #endif
