@@ -82,6 +82,7 @@ libcluster_a_SOURCES = \
 	%D%/resume/resume_store.c \
 	%D%/resume/resume_store.h \
 	%D%/resume/resume_stream.c \
+	%D%/resume/resume_types.h \
 	%D%/resume/resume_view.c \
 	%D%/shared/registry.c \
 	%D%/shared/registry.h \

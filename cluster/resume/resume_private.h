@@ -7,8 +7,9 @@
 #include "base/buffer.h"
 #include "base/container/heap.h"
 #include "base/container/map.h"
-#include "cluster/resume/resume_record.h"
-#include "cluster/resume/resume_store.h"
+#include "base/guard.h"
+#include "base/moment.h"
+#include "cluster/resume/resume_types.h"
 
 #include <stdatomic.h>
 

@@ -17,8 +17,7 @@
 
 #include "base/guard.h"
 #include "base/moment.h"
-
-struct resume_store;
+#include "cluster/resume/resume_types.h"
 
 /* `seed` is random, and differs at each start. */
 struct resume_store *resume_store_new(uint64_t node,
@@ -32,16 +31,6 @@ void resume_store_set_limit(struct resume_store *s, size_t bytes_max);
  * while the store has records or peers. True: more work is due at once. */
 bool resume_store_tick(struct resume_store *s, struct moment now);
 
-struct resume_store_stat {
-    size_t records; /* without the removed ones */
-    size_t bytes;
-    size_t open_bytes; /* of open subscriptions, which are never evicted */
-    uint64_t evicted;  /* records that had not expired */
-
-    /* It rises when an open record of this node is replaced or asked about. */
-    uint64_t notices;
-};
-
 struct resume_store_stat resume_store_stat(struct resume_store *s);
 
 /* How many clients, since the last call, have turned out to have subscribed
@@ -54,12 +43,6 @@ uint64_t resume_store_hurry(struct resume_store *s);
 /* The edition up to which this node's records are on its disk, and have been
  * sent to a home if one is linked. */
 uint64_t resume_store_safe(struct resume_store *s);
-
-enum resume_store_unsaved {
-    RESUME_STORE_SAVED,
-    RESUME_STORE_CHANGED,
-    RESUME_STORE_AWAITED, /* a subscribe waits for the save */
-};
 
 enum resume_store_unsaved resume_store_unsaved(const struct resume_store *s);
 

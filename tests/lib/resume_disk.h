@@ -7,6 +7,8 @@
 #include "base/cleanup.h"
 #include "cluster/resume/resume_format.h"
 #include "cluster/resume/resume_private.h"
+#include "cluster/resume/resume_record.h"
+#include "cluster/resume/resume_store.h"
 
 static inline void resume_disk_load(struct resume_store *s,
                                     const struct buffer *file)
