@@ -53,16 +53,12 @@ libcluster_a_SOURCES = \
 	%D%/membership/suspicion.h \
 	%D%/replication/replication.c \
 	%D%/replication/replication.h \
-	%D%/replication/replication_distance.c \
 	%D%/replication/replication_lease.c \
-	%D%/replication/replication_promise.c \
 	%D%/replication/replication_prune.c \
 	%D%/replication/replication_repair.c \
-	%D%/replication/replication_round.c \
 	%D%/replication/replication_safe.c \
 	%D%/replication/replication_source.c \
 	%D%/replication/replication_stale.c \
-	%D%/replication/replication_stale.h \
 	%D%/replication/replication_state.h \
 	%D%/replication/replication_stream.c \
 	%D%/replication/replication_want.c \
@@ -81,7 +77,6 @@ libcluster_a_SOURCES = \
 	%D%/resume/resume_room.c \
 	%D%/resume/resume_store.c \
 	%D%/resume/resume_store.h \
-	%D%/resume/resume_stream.c \
 	%D%/resume/resume_types.h \
 	%D%/resume/resume_view.c \
 	%D%/shared/registry.c \

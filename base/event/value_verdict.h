@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a log knows about a value that another node has
- * (cluster/replication/replication_stale.h). The numbers are on the wire, and
+ * (cluster/replication/replication_stale.c). The numbers are on the wire, and
  * among the verdicts of several logs the highest counts. */
 #ifndef BASE_EVENT_VALUE_VERDICT_H
 #define BASE_EVENT_VALUE_VERDICT_H

@@ -302,7 +302,7 @@ void hub_step(struct hub *h, struct moment now, struct hub_input *in)
 {
     const struct membership_input leave = {.kind = MEMBERSHIP_INPUT_LEAVE};
 
-    if (now.mono_ms >= replication_promise_deadline_ms(h->replication)) {
+    if (now.mono_ms >= replication_lease_deadline_ms(h->replication)) {
         replication_expire(h->replication, now.mono_ms);
         h->dirty = true;
     }
@@ -353,7 +353,7 @@ uint64_t hub_deadline_ms(const struct hub *h)
 
     due = due < h->replication_due_ms ? due : h->replication_due_ms;
     due = due < h->connect_due_ms ? due : h->connect_due_ms;
-    due = smaller(due, replication_promise_deadline_ms(h->replication));
+    due = smaller(due, replication_lease_deadline_ms(h->replication));
     due =
         smaller(due, larger(h->now_ms, resume_link_due_ms(h->options.resumes)));
     due = smaller(due, hub_copies_deadline_ms(h));
@@ -413,7 +413,7 @@ bool hub_next_state(struct hub *h, struct hub_state *ret)
 
 bool hub_next_order(struct hub *h, struct order_state *ret)
 {
-    replication_round_state(
+    replication_lease_state(
         h->replication, membership_size(h->membership), ret);
     if (h->order_told && ret->lease_until_ms == h->order.lease_until_ms &&
         ret->round == h->order.round && ret->distant == h->order.distant &&

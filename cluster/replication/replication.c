@@ -363,7 +363,6 @@ void replication_tick(struct replication *r, uint64_t now_ms)
     /* What others have may have made something safe, or room on a link, while
      * our own log stood still. */
     r->now_ms = now_ms;
-    replication_distance_tick(r);
     replication_lease_tick(r);
     r->stale.due = true;
     list_each(node, &r->peers)
@@ -393,8 +392,8 @@ void replication_releasable(const struct replication *r, struct vector *ret)
         struct vector_entry *e = &ret->entries[i];
 
         if (event_origin_node(e->origin) == r->options.identity) {
-            e->sequence = smaller(e->sequence,
-                                  replication_promise_announced(r, e->origin));
+            e->sequence =
+                smaller(e->sequence, replication_lease_announced(r, e->origin));
         }
     }
 }

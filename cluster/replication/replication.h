@@ -158,7 +158,7 @@ struct replication_options {
     /* A link has opened to a node that has this, and its floor. */
     void (*opened)(void *context, uint64_t node, const struct vector *have);
 
-    /* The next four are for replication_stale.h, and may all be NULL. This one
+    /* The next four are for replication_stale.c, and may all be NULL. This one
      * is as log_removed_forgotten(). */
     void (*forgotten)(void *context,
                       const struct vector *heard,
@@ -243,11 +243,11 @@ void replication_tick(struct replication *r, uint64_t now_ms);
 /* Let promises to peers expire. Due at the deadline, which
  * may be MOMENT_NEVER. */
 void replication_expire(struct replication *r, uint64_t now_ms);
-uint64_t replication_promise_deadline_ms(const struct replication *r);
+uint64_t replication_lease_deadline_ms(const struct replication *r);
 
 /* What the committer must store before it names an event. `members` counts this
  * node and those without a link. */
-void replication_round_state(const struct replication *r,
+void replication_lease_state(const struct replication *r,
                              size_t members,
                              struct order_state *ret);
 

@@ -7,7 +7,7 @@
  * asking node has confirmed that it knows of them (NOTED). Only nodes that take
  * publishes ask, so the others cost nothing and delay nobody. Renewals travel
  * with HAVE frames, so a lease lapses when the cluster has few events. Distant
- * nodes have longer leases (replication_distance.c).
+ * nodes have longer leases.
  *
  * An acknowledged event is on two nodes, so a round can end without one peer
  * that has the same links as this node, if all others respond. ASK and GRANT
@@ -47,8 +47,9 @@ static bool was_paused(const struct replication *r,
     return r->now_ms >= l->counted_ms + PAUSE_MS;
 }
 
-bool replication_lease_is_silent(const struct replication *r,
-                                 const struct replication_lease *l)
+/* Whether the peer counts as cut off. */
+static bool is_silent(const struct replication *r,
+                      const struct replication_lease *l)
 {
     return l->waited_ms >= SILENT_MS && !was_paused(r, l);
 }
@@ -77,6 +78,107 @@ static bool holds_long(const struct replication_lease *l)
     return l->lease_ms > ORDER_LEASE_MS;
 }
 
+/* The length of leases. A lease counts from its request, so ORDER_LEASE_MS is
+ * over before a distant peer's GRANT arrives, and each publish needs a round.
+ * A *long* lease lasts for several round trips instead.
+ *
+ * Without leases, an acknowledgement takes two round trips to the nearest peer:
+ * the round and the copy. With them it takes one to the farthest holder. A node
+ * therefore asks for and grants long leases only while its farthest peer is at
+ * most twice as far as its nearest. Otherwise its rounds overlap, and it makes
+ * no promise to a peer that is too far away to use a short lease. */
+
+/* A link with a shorter round trip is served well by short leases. */
+#define DISTANT_MS 20
+
+/* A lease must cover its own round trip and that of its renewal. The third is
+ * for delays. */
+#define LEASE_ROUND_TRIPS 3
+
+/* A lease that has expired when it arrives; 0 would mean ORDER_LEASE_MS. */
+#define NO_LEASE_MS 1
+
+/* A link has opened: go back to short leases. The new peer may have restarted,
+ * and forgotten a long promise. Its holder cannot use that lease without a long
+ * one from us. */
+static void reset_length(struct replication *r)
+{
+    r->lease_ms = r->options.fixed_leases ? 0 : ORDER_LEASE_MS;
+    r->long_from_ms = r->now_ms + ORDER_PROMISE_MS_MAX;
+}
+
+/* Choose the length to ask for from the links' round trips. */
+static void choose_length(struct replication *r)
+{
+    uint64_t nearest_ms = UINT64_MAX;
+    uint64_t farthest_ms = 0;
+    uint64_t lag_ms = 0;
+
+    if (r->options.fixed_leases) {
+        return;
+    }
+    list_each(entry, &r->peers)
+    {
+        const struct link *link = replication_peer_of(entry)->link;
+
+        nearest_ms = smaller(nearest_ms, link_distance_ms(link));
+        farthest_ms = larger(farthest_ms, link_distance_ms(link));
+        lag_ms = larger(lag_ms, link_lag_ms(link));
+    }
+    /* The committer may release a retry early until it hears of `distant`. A
+     * `have` from a later step lists the retried event before the GRANT. */
+    if (!r->has_distant) {
+        r->long_from_ms = larger(r->long_from_ms, r->now_ms + 1);
+    }
+    r->has_distant = farthest_ms >= DISTANT_MS;
+    r->lease_ms = ORDER_LEASE_MS;
+    if (r->has_distant && farthest_ms <= 2 * nearest_ms) {
+        r->lease_ms = (uint32_t)smaller(
+            ORDER_LEASE_MS + LEASE_ROUND_TRIPS * lag_ms, ORDER_LEASE_MS_MAX);
+    }
+}
+
+/* The `lease_ms` of an ASK to the peer. Long leases count only if all peers
+ * grant them. While one refuses, the others are not asked, as their promises
+ * would delay them for nothing. */
+static uint32_t length_to_ask(const struct replication *r,
+                              const struct replication_peer *peer)
+{
+    list_each(entry, &r->peers)
+    {
+        if (!peer->lease.refused && replication_peer_of(entry)->lease.refused) {
+            return (uint32_t)smaller(r->lease_ms, ORDER_LEASE_MS);
+        }
+    }
+    return r->lease_ms;
+}
+
+/* The `lease_ms` of a GRANT for the peer's last ASK. */
+static uint32_t length_to_grant(const struct replication *r,
+                                const struct replication_peer *peer)
+{
+    uint32_t wanted_ms = peer->lease.wanted.lease_ms;
+
+    if (wanted_ms == 0 || r->options.fixed_leases) {
+        return 0;
+    }
+    if (wanted_ms > ORDER_LEASE_MS && r->lease_ms > ORDER_LEASE_MS &&
+        r->have_ms >= r->long_from_ms) {
+        return (uint32_t)smaller(wanted_ms, ORDER_LEASE_MS_MAX);
+    }
+    return link_distance_ms(peer->link) < ORDER_LEASE_MS ? ORDER_LEASE_MS
+                                                         : NO_LEASE_MS;
+}
+
+/* Whether the peer may be asked again before it has responded. An earlier
+ * release makes a promise with each GRANT, so frequent requests would make all
+ * its acknowledgements wait for us. */
+static bool may_overlap(const struct replication_peer *peer)
+{
+    return peer->lease.lease_ms != 0 &&
+           link_distance_ms(peer->link) >= DISTANT_MS;
+}
+
 /* A lease that was granted before this link existed does not cover the new
  * peer's events, so they get no copy here until it has expired. */
 void replication_lease_open(struct replication *r,
@@ -86,7 +188,7 @@ void replication_lease_open(struct replication *r,
     peer->lease.supported = (hello->features & PEER_FEATURE_LEASES) != 0;
     peer->lease.quiet_until_ms = r->promised_until_ms;
     peer->lease.opened_epoch = ++r->epoch;
-    replication_distance_reset(r);
+    reset_length(r);
 }
 
 /* A peer knows of the link once it has responded to a later ASK. Only peers
@@ -107,7 +209,7 @@ void replication_lease_introduce(const struct replication *r,
         const struct replication_lease *l = &replication_peer_of(entry)->lease;
 
         if (l->granted_epoch != 0 && l->granted_epoch < opened &&
-            l->epoch < opened && !replication_lease_is_silent(r, l)) {
+            l->epoch < opened && !is_silent(r, l)) {
             return;
         }
     }
@@ -245,10 +347,9 @@ void replication_lease_grant(struct replication *r,
     }
     frame.kind = PEER_GRANT;
     frame.message = NULL;
-    frame.lease =
-        (struct peer_lease){.number = l->wanted.number,
-                            .links = links_digest(r),
-                            .lease_ms = replication_distance_grant(r, peer)};
+    frame.lease = (struct peer_lease){.number = l->wanted.number,
+                                      .links = links_digest(r),
+                                      .lease_ms = length_to_grant(r, peer)};
     if (link_send(peer->link, &frame) != 0) {
         return;
     }
@@ -306,7 +407,7 @@ static bool overlaps(const struct replication *r,
            l->number + 1 - l->awaited < REPLICATION_ASKS_MAX &&
            r->now_ms - l->asks[l->awaited % REPLICATION_ASKS_MAX].ms <
                ORDER_LEASE_MS_MAX / 2 &&
-           replication_distance_overlaps(peer);
+           may_overlap(peer);
 }
 
 void replication_lease_ask(struct replication *r,
@@ -334,11 +435,10 @@ void replication_lease_ask(struct replication *r,
     }
     frame.kind = PEER_ASK;
     frame.message = NULL;
-    frame.lease =
-        (struct peer_lease){.number = l->number + 1,
-                            .urgent = urgent,
-                            .links = links_digest(r),
-                            .lease_ms = replication_distance_ask(r, peer)};
+    frame.lease = (struct peer_lease){.number = l->number + 1,
+                                      .urgent = urgent,
+                                      .links = links_digest(r),
+                                      .lease_ms = length_to_ask(r, peer)};
     if (link_send(peer->link, &frame) != 0) {
         return;
     }
@@ -373,6 +473,7 @@ static void keep_waiting(const struct replication *r,
 /* During a pause, a peer may have opened a link without waiting for us. */
 void replication_lease_tick(struct replication *r)
 {
+    choose_length(r);
     list_each(entry, &r->peers)
     {
         struct replication_lease *l = &replication_peer_of(entry)->lease;
@@ -391,11 +492,11 @@ void replication_lease_tick(struct replication *r)
     r->ticked_ms = r->now_ms;
 }
 
-/* A peer with other links may store events of a node that has promised us
- * nothing. One that granted no long lease waits only for short ones to end
- * before it acknowledges a retry of another's event, so then all count as
- * short. */
-uint64_t replication_lease_until_ms(const struct replication *r)
+/* The end of the lease that all peers have granted; 0: there is none. A peer
+ * with other links may store events of a node that has promised us nothing. One
+ * that granted no long lease waits only for short ones to end before it
+ * acknowledges a retry of another's event, so then all count as short. */
+static uint64_t leased_until_ms(const struct replication *r)
 {
     uint64_t until_ms = list_empty(&r->peers) ? 0 : MOMENT_NEVER;
     uint64_t short_until_ms = MOMENT_NEVER;
@@ -418,9 +519,161 @@ uint64_t replication_lease_until_ms(const struct replication *r)
     return all_long ? until_ms : smaller(until_ms, short_until_ms);
 }
 
-bool replication_lease_shares_links(const struct replication *r,
-                                    const struct replication_lease *l)
+/* Whether the peer is certain to exchange events only with our own peers. */
+static bool shares_links(const struct replication *r,
+                         const struct replication_lease *l)
 {
     return l->reports_links && l->links_check == 0 && !missed_tick(r) &&
            l->links == links_digest(r);
+}
+
+/* An acknowledged event is on two nodes, so a round is complete without one
+ * peer if all nodes to which it has links have responded. A count of members
+ * cannot tell that, as nodes have links before they join and after they leave.
+ * That peer must have nothing from before the links last changed that we lack,
+ * as the other copy may have gone with a former member. A round cannot wait for
+ * those that are cut off, so they do not count among `peers`. A peer without
+ * leases cannot be asked, and counts as if it had responded.
+ *
+ * The one peer may have linked with other members since we last heard it. If
+ * there are any, those that responded must be enough for the copies. */
+static void find_rounds(const struct replication *r,
+                        size_t members,
+                        struct order_state *ret)
+{
+    uint64_t lowest = list_empty(&r->peers) ? 0 : r->round;
+    uint64_t second = r->round;
+    const struct replication_lease *slowest = NULL;
+    size_t heard = 0;
+    size_t linked = 0;
+
+    ret->peers = 0;
+    list_each(entry, &r->peers)
+    {
+        const struct replication_lease *l = &replication_peer_of(entry)->lease;
+
+        linked++;
+        if (is_silent(r, l)) {
+            continue;
+        }
+        ret->peers++;
+        if (l->supported) {
+            heard++;
+            second = smaller(second, larger(lowest, l->round));
+            slowest = l->round < lowest ? l : slowest;
+            lowest = smaller(lowest, l->round);
+        }
+    }
+    ret->round = ret->round_of_all = lowest;
+    if (heard > 1 && heard == linked && slowest != NULL &&
+        shares_links(r, slowest) && slowest->epoch == r->epoch &&
+        vector_covers_nodes(&r->have, &slowest->had)) {
+        ret->round = second;
+        ret->round_of_all = members <= linked + 1 ? second : lowest;
+    }
+}
+
+/* Add the peer's events that we lack, if its response counts for their number
+ * of copies. */
+static void add_needed(const struct replication *r,
+                       const struct replication_peer *peer,
+                       bool leased,
+                       struct order_state *state)
+{
+    for (size_t i = 0; i < peer->have.count; i++) {
+        const struct vector_entry *e = &peer->have.entries[i];
+        unsigned copies = event_origin_copies(e->origin);
+
+        if (copies > 1 &&
+            (leased || peer->lease.round >= order_round(state, copies)) &&
+            e->sequence > vector_get(&r->have, e->origin) &&
+            replication_takes(&r->have, e->origin)) {
+            (void)vector_raise(&state->needed, e->origin, e->sequence);
+        }
+    }
+}
+
+void replication_lease_state(const struct replication *r,
+                             size_t members,
+                             struct order_state *ret)
+{
+    bool leased;
+
+    ret->lease_until_ms = leased_until_ms(r);
+    leased = r->now_ms < ret->lease_until_ms;
+    if (!leased) {
+        ret->lease_until_ms = 0;
+    }
+    find_rounds(r, members, ret);
+    ret->distant = r->has_distant || r->now_ms < r->long_until_ms;
+    ret->needed.count = 0;
+    list_each(entry, &r->peers)
+    {
+        const struct replication_peer *peer = replication_peer_of(entry);
+
+        if (peer->lease.supported && (leased || !is_silent(r, &peer->lease))) {
+            add_needed(r, peer, leased, ret);
+        }
+    }
+}
+
+/* A promise is the other side of a lease: until it ends, own events are
+ * acknowledged only when the lease holder knows of them. */
+static uint64_t known_to(const struct replication_peer *peer, uint64_t origin)
+{
+    return larger(peer->lease.noted[event_origin_copies(origin) - 1],
+                  vector_get(&peer->have, origin));
+}
+
+uint64_t replication_lease_announced(const struct replication *r,
+                                     uint64_t origin)
+{
+    uint64_t sequence = r->now_ms < r->frozen_until_ms ? 0 : UINT64_MAX;
+
+    list_each(entry, &r->peers)
+    {
+        const struct replication_peer *peer = replication_peer_of(entry);
+
+        if (r->now_ms < peer->lease.promised_until_ms) {
+            sequence = smaller(sequence, known_to(peer, origin));
+        }
+    }
+    return sequence;
+}
+
+/* Whether the promise to the peer is all that an acknowledgement waits for. */
+static bool holds_back(const struct replication *r,
+                       const struct replication_peer *peer)
+{
+    for (size_t i = 0; i < r->safe.count; i++) {
+        const struct vector_entry *e = &r->safe.entries[i];
+
+        if (replication_is_own(r, e->origin) &&
+            e->sequence > known_to(peer, e->origin)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint64_t ahead(const struct replication *r, uint64_t ms)
+{
+    return ms > r->now_ms ? ms : MOMENT_NEVER;
+}
+
+uint64_t replication_lease_deadline_ms(const struct replication *r)
+{
+    uint64_t due_ms = ahead(r, r->frozen_until_ms);
+
+    list_each(entry, &r->peers)
+    {
+        const struct replication_peer *peer = replication_peer_of(entry);
+        const struct replication_lease *l = &peer->lease;
+
+        if (l->promised_until_ms > r->now_ms && holds_back(r, peer)) {
+            due_ms = smaller(due_ms, l->promised_until_ms);
+        }
+        due_ms = smaller(due_ms, ahead(r, l->quiet_until_ms));
+    }
+    return due_ms;
 }

@@ -5,8 +5,6 @@
 
 #include "base/check.h"
 
-#define SEARCH_BYTES ((size_t)64 << 10) /* of one read */
-
 /* Keep the highest `count` of all that are noted, in descending order. */
 static void note(uint64_t *most, size_t count, uint64_t sequence)
 {
@@ -56,44 +54,6 @@ static uint64_t find(const struct replication *r, uint64_t origin)
     return most[others - 1];
 }
 
-struct safe_search {
-    struct vector_entry name;
-    uint64_t next_place;
-    bool found;
-    bool ended;
-};
-
-static bool compare(void *context, const struct replication_record *record)
-{
-    struct safe_search *s = context;
-
-    s->next_place = record->place + 1;
-    s->ended = record->origin == s->name.origin &&
-               record->sequence >= s->name.sequence;
-    s->found = s->ended && record->sequence == s->name.sequence;
-    return !s->ended;
-}
-
-/* Whether the log has an undamaged record of that name. */
-static bool is_readable(const struct replication_options *o,
-                        struct vector_entry name)
-{
-    struct safe_search s = {.name = name};
-    struct vector after;
-    uint64_t place = 0;
-
-    o->have(o->context, &after);
-    (void)vector_set(&after, name.origin, name.sequence - 1);
-    s.next_place = o->seek(o->context, &after);
-    while (!s.ended && s.next_place > place) {
-        place = s.next_place;
-        if (o->read(o->context, place, SEARCH_BYTES, compare, &s) != 0) {
-            return false;
-        }
-    }
-    return s.found;
-}
-
 /* A visible event was safe once, and stays so even if the cluster now has fewer
  * nodes than its origin asks for: after it has shrunk, or after a migration
  * (storage/log/log_meta.c). A peer that counted copies would wait for ever.
@@ -112,7 +72,7 @@ void replication_safe_start(struct replication *r)
 
         if (event_origin_copies(e->origin) > 2 &&
             e->sequence > vector_get(&low, e->origin) &&
-            is_readable(&r->options, *e)) {
+            replication_stream_find(r, e->origin, e->sequence) == 0) {
             (void)vector_raise(&r->safe, e->origin, e->sequence);
         }
     }

@@ -1,5 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Links are ordered, so a peer's response also shows that it has heard of the
+/* A node is *stale* if it lacks a removal that a peer has forgotten: it was
+ * restored, was forgotten itself, or is new. It then *checks* its values.
+ *
+ * Each node announces the last forgotten removal of each origin (FORGOTTEN),
+ * before any stand-in or gap that could hide one. A stale node neither takes
+ * nor sends events. So its vector still shows that it is stale after a crash,
+ * and it spreads no removed value.
+ *
+ * It names its values to all peers, a page at a time (CHECK), and gets a
+ * verdict on each (CHECKED). It drops those that have ended and asks about the
+ * same page again, until none is left there. A page needs a *witness*: a peer
+ * that has one of those removals and has caught up. Only a peer that has all of
+ * them can keep a value alive, as another may be from the same backup.
+ *
+ * Links are ordered, so a peer's response also shows that it has heard of the
  * removals, and that no event from before that is on its way. Even a node
  * without values therefore asks once. */
 #include "base/alloc.h"

@@ -7,7 +7,6 @@
 
 #include "base/container/list.h"
 #include "cluster/replication/replication.h"
-#include "cluster/replication/replication_stale.h"
 
 /* Of a peer, of all origins. One too many is heard of again when the peer is
  * asked again. */
@@ -97,6 +96,34 @@ struct replication_lease {
     bool introduced;
 };
 
+/* These two belong to replication_stale.c. */
+struct replication_stale_peer {
+    bool supported;          /* it has PEER_FEATURE_CHECKS */
+    bool awaited;            /* it has not responded to the open CHECK */
+    uint64_t stale_until_ms; /* it has sent a CHECK itself */
+    struct vector forgotten; /* as it has announced */
+    struct vector lacked;    /* those of them that started the current check */
+    struct vector told;      /* what we have announced */
+};
+
+struct replication_stale {
+    bool active;
+    bool due;       /* a page may be asked about */
+    bool open;      /* responses are awaited */
+    bool witnessed; /* a witness has responded */
+    bool last;      /* the page ends the log */
+    uint64_t since_ms;
+    uint64_t sent_ms;
+    uint64_t stored_until_ms; /* events that we took may be on their way */
+    uint64_t number;          /* of the CHECK */
+    uint64_t from;            /* the page's first place */
+    uint64_t next;            /* and that of the next page */
+    uint64_t until; /* a page that is repeated does not grow beyond this */
+    struct buffer question;
+    struct replication_stale_value *values;
+    size_t count;
+};
+
 struct replication_peer {
     struct list entry;
     struct link *link;
@@ -160,7 +187,7 @@ struct replication {
     uint64_t promised_until_ms; /* the latest promise to any peer */
     uint64_t frozen_until_ms;   /* the latest to a peer whose link has ended */
 
-    /* See replication_distance.c. */
+    /* The length of leases. */
     uint32_t lease_ms;        /* the length that we ask for */
     bool has_distant;         /* at least one link is distant */
     uint64_t have_ms;         /* when `have` was read */
@@ -251,41 +278,9 @@ void replication_lease_ask(struct replication *r,
 void replication_lease_committed(struct replication *r);
 void replication_lease_tick(struct replication *r);
 
-/* Whether the peer counts as cut off. */
-bool replication_lease_is_silent(const struct replication *r,
-                                 const struct replication_lease *l);
-
-/* Whether the peer is certain to exchange events only with our own peers. */
-bool replication_lease_shares_links(const struct replication *r,
-                                    const struct replication_lease *l);
-
-/* The end of the lease that all peers have granted; 0: there is none. */
-uint64_t replication_lease_until_ms(const struct replication *r);
-
-/* replication_promise.c: what the leases of peers hold back. */
-
 /* Of an own origin, up to where all who hold a lease know of its events. */
-uint64_t replication_promise_announced(const struct replication *r,
-                                       uint64_t origin);
-
-/* replication_distance.c: the length of leases. */
-
-/* A link has opened: go back to short leases. */
-void replication_distance_reset(struct replication *r);
-
-/* Choose the length to ask for from the links' round trips. */
-void replication_distance_tick(struct replication *r);
-
-/* The `lease_ms` of an ASK to the peer. */
-uint32_t replication_distance_ask(const struct replication *r,
-                                  const struct replication_peer *peer);
-
-/* The `lease_ms` of a GRANT for the peer's last ASK. */
-uint32_t replication_distance_grant(const struct replication *r,
-                                    const struct replication_peer *peer);
-
-/* Whether the peer may be asked again before it has responded. */
-bool replication_distance_overlaps(const struct replication_peer *peer);
+uint64_t replication_lease_announced(const struct replication *r,
+                                     uint64_t origin);
 
 /* replication_prune.c: list no origin that the log has pruned. */
 void replication_prune(struct replication *r);
@@ -426,6 +421,11 @@ bool replication_source_awaited(const struct replication *r);
 
 /* replication_stream.c: what a peer wants of us. */
 
+/* 0 if our log has an intact record of that event. RC_NOT_FOUND, RC_IO. */
+int replication_stream_find(const struct replication *r,
+                            uint64_t origin,
+                            uint64_t sequence);
+
 /* The peer has so much, from wherever. */
 void replication_stream_had(struct replication_peer *peer,
                             const struct vector *have);
@@ -441,6 +441,25 @@ void replication_stream_stop(struct replication_peer *peer,
 
 /* Send what the link has room for. */
 void replication_stream(struct replication *r, struct replication_peer *peer);
+
+/* replication_stale.c: the check of values. */
+
+/* Announce the forgotten removals to the peer, if they have changed. False:
+ * the link has no room. */
+bool replication_stale_tell(struct replication *r,
+                            struct replication_peer *peer);
+
+/* FORGOTTEN, CHECK or CHECKED has come. */
+void replication_stale_frame(struct replication *r,
+                             struct replication_peer *peer,
+                             const struct peer_frame *frame);
+
+/* For replication_check_values(). True: the check has ended. */
+bool replication_stale_step(struct replication *r,
+                            uint64_t now_ms,
+                            bool awaits);
+
+void replication_stale_done(struct replication_stale *s);
 
 /* replication_repair.c: what is damaged here, and at the peers. */
 

@@ -190,9 +190,9 @@ static bool look(void *context, const struct replication_record *record)
 
 /* Between where it may stand and an event behind it, as there is one, may be
  * much of other origins. */
-static bool is_here(const struct replication *r,
-                    uint64_t origin,
-                    uint64_t sequence)
+int replication_stream_find(const struct replication *r,
+                            uint64_t origin,
+                            uint64_t sequence)
 {
     const struct replication_options *o = &r->options;
     struct event_search s = {.origin = origin, .sequence = sequence};
@@ -204,10 +204,10 @@ static bool is_here(const struct replication *r,
     do {
         place = s.next_place;
         if (o->read(o->context, place, REPLICATION_PAGE_BYTES, look, &s) != 0) {
-            return true; /* for all we know */
+            return RC_IO;
         }
     } while (!s.done && s.next_place > place);
-    return s.done && s.sequence == sequence;
+    return s.done && s.sequence == sequence ? 0 : RC_NOT_FOUND;
 }
 
 /* The peer has an event that the record's origin would name as the one before,
@@ -223,7 +223,8 @@ static void look_for_fork(const struct stream_walk *w,
     if (!record->gone && record->predecessor < sent && !w->partitions &&
         vector_knows(&w->peer->have, record->origin) &&
         vector_get(&w->peer->have, record->origin) == sent &&
-        !is_here(w->replication, record->origin, sent)) {
+        replication_stream_find(w->replication, record->origin, sent) ==
+            RC_NOT_FOUND) {
         o->forked(o->context, record->origin, record->predecessor, sent);
     }
 }

@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Queries and responses go ahead of the stream, so a subscribe does not wait
+/* A node's *stream* to a peer has the changes that the peer is a home for. The
+ * marks follow only when the stream has caught up, so no peer has a mark
+ * without the records that were written before it.
+ *
+ * Queries and responses go ahead of the stream, so a subscribe does not wait
  * for records that are moving. */
 #include "cluster/resume/resume_link.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/larger.h"
 #include "base/rc.h"
 #include "cluster/resume/resume_private.h"
@@ -14,6 +19,198 @@
 #define BURST_MS 100
 
 #define FIELDS_MAX 12
+
+/* A frame holds blobs, each of which is u8 kind and these u64 fields. A node
+ * skips kinds that it does not know. */
+enum resume_item {
+    RESUME_ITEM_OPEN = 1, /* stream, edition: what the sender has of yours */
+    RESUME_ITEM_RESET,    /* the sender's stream starts over */
+    RESUME_ITEM_POSITION, /* origin, sequence, ...: of the next items */
+    RESUME_ITEM_RECORD,   /* the fields of send_record() */
+    RESUME_ITEM_MARK,     /* owner, time */
+    RESUME_ITEM_SYNCED,   /* stream, edition, view: you have all up to there */
+    RESUME_ITEM_COMPLETE, /* resume_homes_complete() */
+    RESUME_ITEM_QUERY,    /* principal, subscription */
+    RESUME_ITEM_QUERY_SIBLINGS,
+    RESUME_ITEM_RESPONDED, /* how many queries the preceding records settle */
+};
+
+/* Added to a record's state: it follows the sender's mark. */
+#define RESUME_ITEM_ATTACHED 4
+
+#define resume_item(peer, kind, ...)           \
+    send_item(peer,                            \
+              kind,                            \
+              (const uint64_t[]){__VA_ARGS__}, \
+              sizeof((uint64_t[]){__VA_ARGS__}) / sizeof(uint64_t))
+
+static void send_item(struct resume_peer *p,
+                      enum resume_item kind,
+                      const uint64_t *fields,
+                      size_t count)
+{
+    buffer_u32(&p->out, (uint32_t)(1 + count * sizeof(*fields)));
+    buffer_u8(&p->out, (uint8_t)kind);
+    for (size_t i = 0; i < count; i++) {
+        buffer_u64(&p->out, fields[i]);
+    }
+}
+
+/* Records that were written together mostly have the same position. */
+static void send_position(struct resume_peer *p, const struct vector *at)
+{
+    struct bytes raw = bytes_of(at->entries, at->count * sizeof(*at->entries));
+
+    if (!bytes_equal(raw, buffer_view(&p->sent_at))) {
+        buffer_clear(&p->sent_at);
+        buffer_append(&p->sent_at, raw);
+        buffer_u32(&p->out, (uint32_t)(1 + raw.len));
+        buffer_u8(&p->out, RESUME_ITEM_POSITION);
+        resume_copy_print_position(&p->out, at);
+    }
+}
+
+static void send_record(struct resume_store *s,
+                        struct resume_peer *p,
+                        const struct resume_copy *c,
+                        bool attached)
+{
+    CLEANUP(buffer_done) struct buffer entry = {.cap = RESUME_PIECE_BYTES};
+    struct vector at;
+    struct resume_version v = resume_copy_read(c, &at);
+
+    if (!p->member) {
+        /* There, the copy that still follows its mark must win. */
+        v.stamp -= v.node != s->self->id && resume_record_is_open(&v.record);
+        resume_format_record(&entry, v, &at, attached);
+        buffer_blob(&p->out, buffer_view(&entry));
+        return;
+    }
+    send_position(p, &at);
+    resume_item(p,
+                RESUME_ITEM_RECORD,
+                v.record.key.principal,
+                v.record.key.subscription,
+                v.record.claim,
+                v.record.owner,
+                v.record.written_ms,
+                v.record.window_ms,
+                (uint64_t)v.record.state +
+                    (attached ? RESUME_ITEM_ATTACHED : 0),
+                v.stamp,
+                v.node,
+                v.first_claim,
+                v.asked,
+                v.answered);
+}
+
+static void send_mark(struct resume_peer *p, const struct resume_mark *mark)
+{
+    CLEANUP(buffer_done) struct buffer entry = {.cap = RESUME_PIECE_BYTES};
+
+    if (p->member) {
+        send_position(p, mark->at);
+        resume_item(p, RESUME_ITEM_MARK, mark->owner, mark->written_ms);
+    } else {
+        resume_format_mark(&entry, mark);
+        buffer_blob(&p->out, buffer_view(&entry));
+    }
+}
+
+/* Begin behind what the peer has, or start over if that is not enough. */
+static void begin_stream(struct resume_store *s,
+                         struct resume_peer *p,
+                         uint64_t stream,
+                         uint64_t edition)
+{
+    if (stream != s->stream) {
+        /* This run reuses the editions that the last one did not save. */
+        edition = stream != 0 && stream == s->self->stream
+                      ? smaller(edition, s->self->edition)
+                      : 0;
+    }
+    p->synced = edition >= s->forgotten ? edition : 0;
+    p->began = p->synced == 0 ? s->edition : 0;
+    p->restarts = p->caught_up = false;
+    p->owes_synced = true;
+    resume_copy_rewind(s, &p->place);
+    if (p->synced == 0 && p->member) {
+        send_item(p, RESUME_ITEM_RESET, NULL, 0);
+    }
+}
+
+static bool is_due(const struct resume_store *s,
+                   const struct resume_peer *p,
+                   const struct resume_copy *c)
+{
+    const struct resume_version *v = &c->version;
+
+    if (c->push_edition <= p->synced) {
+        /* A stream that starts over has all that no linked writer sends. */
+        return p->synced == 0 &&
+               (c->mark == NULL || !c->mark->source->linked) &&
+               (!p->member || resume_homes_include(s, v, p->id));
+    }
+    if (!p->member || c->notify == p->id || c->notify == RESUME_NOTIFY_ALL) {
+        return true;
+    }
+    /* Another node's version goes to the homes of any that it has replaced. */
+    return v->node == s->self->id
+               ? resume_homes_include(s, v, p->id)
+               : resume_homes_ranks(
+                     s, v->record.key, p->id, 0, RESUME_HOMES + 1);
+}
+
+static void catch_up(struct resume_store *s, struct resume_peer *p)
+{
+    list_each(node, &s->self->marks)
+    {
+        const struct resume_mark *m =
+            list_entry(node, struct resume_mark, node);
+
+        if (m->edition > (p->caught_up ? p->synced : 0)) {
+            send_mark(p, m);
+            p->owes_synced = true;
+        }
+    }
+    if (p->owes_synced && p->member) {
+        resume_item(p, RESUME_ITEM_SYNCED, s->stream, s->edition, s->view);
+    }
+    p->synced = s->edition;
+    p->caught_up = true;
+    p->owes_synced = false;
+}
+
+/* Add the next changes to `p->out`. Returns whether more are left. */
+static bool fill_stream(struct resume_store *s, struct resume_peer *p)
+{
+    size_t full = p->out.len + RESUME_PIECE_BYTES;
+
+    if (list_empty(&p->place.node)) {
+        return false;
+    }
+    if (p->restarts) {
+        begin_stream(s, p, 0, 0);
+    }
+    for (size_t i = 0; i < RESUME_PIECE_CHANGES && p->out.len < full; i++) {
+        const struct resume_copy *c = resume_copy_pass(s, &p->place);
+
+        if (c == NULL) {
+            catch_up(s, p);
+            return false;
+        }
+        if (is_due(s, p, c)) {
+            send_record(s,
+                        p,
+                        c,
+                        c->mark != NULL && c->mark->source == s->self &&
+                            (!p->member ||
+                             resume_homes_include(s, &c->version, p->id)));
+            p->owes_synced = true;
+        }
+    }
+    return true;
+}
 
 struct resume_peer *resume_link_open(struct resume_store *s,
                                      uint64_t node,
@@ -30,7 +227,7 @@ struct resume_peer *resume_link_open(struct resume_store *s,
         resume_item(p, RESUME_ITEM_OPEN, p->stream, p->edition);
     } else {
         resume_copy_detach(s, p, true);
-        resume_stream_begin(s, p, 0, 0);
+        begin_stream(s, p, 0, 0);
     }
     resume_view_update(s);
     resume_wake_links(s);
@@ -119,7 +316,7 @@ static bool take_item(struct resume_store *s,
     }
     switch (kind) {
     case RESUME_ITEM_OPEN:
-        resume_stream_begin(s, p, f[0], f[1]);
+        begin_stream(s, p, f[0], f[1]);
         p->due = true;
         return true;
     case RESUME_ITEM_RESET:
@@ -213,7 +410,7 @@ static void respond(struct resume_store *s, struct resume_peer *p)
             if ((kind == RESUME_ITEM_QUERY_SIBLINGS &&
                  p->out.len < p->out.cap / 2) ||
                 c->version.record.key.subscription == key.subscription) {
-                resume_stream_record(s, p, c, false);
+                send_record(s, p, c, false);
             }
         }
     }
@@ -244,8 +441,7 @@ static bool fill(struct resume_store *s, struct resume_peer *p)
                     q->key.subscription);
     }
     respond(s, p);
-    return resume_stream_fill(s, p) || p->queries_sent < count ||
-           p->requests.len > 0;
+    return fill_stream(s, p) || p->queries_sent < count || p->requests.len > 0;
 }
 
 bool resume_link_next(struct resume_store *s,

@@ -322,46 +322,4 @@ int resume_format_merge(struct resume_store *s,
                         struct resume_peer *from,
                         struct bytes piece);
 
-/* resume_stream.c: the output of a link. A frame holds blobs, each of which is
- * u8 kind and these u64 fields. A node skips kinds that it does not know. */
-enum resume_item {
-    RESUME_ITEM_OPEN = 1, /* stream, edition: what the sender has of yours */
-    RESUME_ITEM_RESET,    /* the sender's stream starts over */
-    RESUME_ITEM_POSITION, /* origin, sequence, ...: of the next items */
-    RESUME_ITEM_RECORD,   /* the fields of resume_stream_record() */
-    RESUME_ITEM_MARK,     /* owner, time */
-    RESUME_ITEM_SYNCED,   /* stream, edition, view: you have all up to there */
-    RESUME_ITEM_COMPLETE, /* resume_homes_complete() */
-    RESUME_ITEM_QUERY,    /* principal, subscription */
-    RESUME_ITEM_QUERY_SIBLINGS,
-    RESUME_ITEM_RESPONDED, /* how many queries the preceding records settle */
-};
-
-/* Added to a record's state: it follows the sender's mark. */
-#define RESUME_ITEM_ATTACHED 4
-
-#define resume_item(peer, kind, ...)                    \
-    resume_stream_item(peer,                            \
-                       kind,                            \
-                       (const uint64_t[]){__VA_ARGS__}, \
-                       sizeof((uint64_t[]){__VA_ARGS__}) / sizeof(uint64_t))
-
-void resume_stream_item(struct resume_peer *p,
-                        enum resume_item kind,
-                        const uint64_t *fields,
-                        size_t count);
-void resume_stream_record(struct resume_store *s,
-                          struct resume_peer *p,
-                          const struct resume_copy *c,
-                          bool attached);
-
-/* Begin behind what the peer has, or start over if that is not enough. */
-void resume_stream_begin(struct resume_store *s,
-                         struct resume_peer *p,
-                         uint64_t stream,
-                         uint64_t edition);
-
-/* Add the next changes to `p->out`. Returns whether more are left. */
-bool resume_stream_fill(struct resume_store *s, struct resume_peer *p);
-
 #endif

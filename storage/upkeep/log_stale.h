@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The log's part in checking the values of a stale node
- * (cluster/replication/replication_stale.h). A question is a list of blobs,
+ * (cluster/replication/replication_stale.c). A question is a list of blobs,
  * each the blank form of a value's record. */
 #ifndef STORAGE_UPKEEP_LOG_STALE_H
 #define STORAGE_UPKEEP_LOG_STALE_H

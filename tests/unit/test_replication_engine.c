@@ -142,7 +142,7 @@ TAP_CASE(an_older_peer_gets_all_but_partitions_and_grants_leases)
     tap_equal(has(1, origin_of(0)), 10);
     tap_equal(w.nodes[1].received, 1);
     tap_equal(w.nodes[0].outdated_peers, 1);
-    replication_round_state(w.nodes[1].replication, w.count, &order);
+    replication_lease_state(w.nodes[1].replication, w.count, &order);
     tap_equal(order.round, 1);
     end(&w);
 }

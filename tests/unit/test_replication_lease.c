@@ -13,7 +13,7 @@ static struct order_state order_of(const struct world *w, size_t node)
 {
     struct order_state order;
 
-    replication_round_state(w->nodes[node].replication, w->count, &order);
+    replication_lease_state(w->nodes[node].replication, w->count, &order);
     return order;
 }
 
@@ -121,7 +121,7 @@ TAP_CASE(an_acknowledgement_waits_for_a_lease_holder_until_the_promise_ends)
     publish(&w, 0, 10);
     exchange(&w, 0, 1); /* node 2 has stalled */
     tap_equal(releasable(&w, 0), 0);
-    tap_equal(replication_promise_deadline_ms(w.nodes[0].replication),
+    tap_equal(replication_lease_deadline_ms(w.nodes[0].replication),
               w.now_ms + ORDER_PROMISE_MS);
     later(&w, ORDER_PROMISE_MS);
     tap_equal(releasable(&w, 0), 10);
