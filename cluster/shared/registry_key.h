@@ -19,6 +19,16 @@ static inline char *registry_key(char *ret, const char *prefix, uint64_t id)
     return ret;
 }
 
+/* Remove the key. One that has no value leaves no removal behind. */
+static inline void registry_key_remove(struct registry *r,
+                                       uint64_t wall_ms,
+                                       const char *key)
+{
+    if (registry_get(r, key, NULL) != 0) {
+        registry_put(r, wall_ms, key, bytes_of(NULL, 0));
+    }
+}
+
 /* Move `id` to the next one that has a key with this prefix, if any has. */
 static inline bool registry_key_next(struct registry *r,
                                      const char *prefix,

@@ -438,8 +438,6 @@ libnode_a_SOURCES = \
 	%D%/scope/scope.h \
 	%D%/scope/scope_check.c \
 	%D%/scope/scope_check.h \
-	%D%/scope/scope_history.c \
-	%D%/scope/scope_history.h \
 	%D%/shard/deadline.c \
 	%D%/shard/deadline.h \
 	%D%/shard/drain.c \
@@ -504,8 +502,6 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_work.h \
 	%D%/sink/sink_yield.c \
 	%D%/sink/sink_yield.h \
-	%D%/source/source_begin.c \
-	%D%/source/source_begin.h \
 	%D%/source/source_digest.c \
 	%D%/source/source_digest.h \
 	%D%/source/source_due.c \

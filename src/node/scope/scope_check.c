@@ -8,7 +8,6 @@
 #include "base/larger.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/config/shard_options.h"
-#include "src/node/scope/scope_history.h"
 #include "src/node/source/source_digest.h"
 
 #define CHECK_MASK CURSOR_CHECK_MASK
@@ -30,6 +29,92 @@ struct scope_check_cache {
         uint32_t checks[CACHE_WAYS];
     } rows[CACHE_PARTITIONS];
 };
+
+/* What the log has at a position. An epoch begins with a stand-in for the last
+ * record that it shares with the one before (src/node/source/source_epoch.h).
+ */
+struct found_record {
+    uint64_t time_ms; /* of the event there; 0: there is none */
+    uint64_t before;  /* in a hole, the event before it; otherwise 0 */
+    uint64_t start;   /* of its epoch, unless the position is later; or 0 */
+    bool trimmed;     /* what was there has left the log, */
+    uint64_t next_ms; /* and this is the time of what is left; 0: not known */
+};
+
+/* A lookup gives the first record at or after a position. */
+static struct found_record look(const struct shard_options *options,
+                                uint64_t origin,
+                                uint64_t sequence)
+{
+    const struct shard_lookup *lookup = &options->lookup;
+    struct vector_entry name = {origin, sequence};
+    struct event *e = lookup->record(lookup->context, name);
+    struct found_record found = {0};
+
+    if (e != NULL && e->sequence == sequence) {
+        found.time_ms = e->gone ? 0 : e->time_ms;
+    } else if (e != NULL && e->predecessor < sequence) {
+        found.before = e->gone ? 0 : e->predecessor;
+    }
+    if (e != NULL && event_epoch(e->predecessor) < event_epoch(sequence)) {
+        found.start = e->sequence;
+    }
+    found.trimmed =
+        e == NULL || e->predecessor >= sequence ||
+        (e->gone && event_epoch(e->predecessor) == event_epoch(e->sequence));
+    found.next_ms = e != NULL && !e->gone ? e->time_ms : 0;
+    event_unref(e);
+    return found;
+}
+
+/* The position of a record's number, in `epoch` or the one that it continues.
+ */
+static uint64_t position_of(const struct shard_options *options,
+                            uint64_t origin,
+                            uint64_t epoch,
+                            uint64_t number)
+{
+    uint64_t at = event_engine_sequence(epoch, number);
+
+    while (epoch > 0 && look(options, origin, at).start > at) {
+        at = event_engine_sequence(--epoch, number);
+    }
+    return at;
+}
+
+/* The time of the record at a position; 0: not known. The start of an epoch
+ * stands for the record from which it continues. */
+static uint64_t time_at(const struct shard_options *options,
+                        struct vector_entry e)
+{
+    struct found_record found = look(options, e.origin, e.sequence);
+
+    while (found.time_ms == 0 && found.start == e.sequence) {
+        e.sequence = position_of(options,
+                                 e.origin,
+                                 event_epoch(e.sequence) - 1,
+                                 event_number(e.sequence));
+        found = look(options, e.origin, e.sequence);
+    }
+    return found.time_ms;
+}
+
+/* The last position up to `e` that its epoch shares with the later `epoch`. Its
+ * number is 0 if the log cannot tell. */
+static uint64_t last_common(const struct shard_options *options,
+                            struct vector_entry e,
+                            uint64_t epoch)
+{
+    uint64_t number = event_number(e.sequence);
+
+    for (; number > 0 && epoch > event_epoch(e.sequence); epoch--) {
+        uint64_t first = event_engine_sequence(epoch, 0);
+        uint64_t start = look(options, e.origin, first).start;
+
+        number = smaller(number, event_number(start));
+    }
+    return event_engine_sequence(event_epoch(e.sequence), number);
+}
 
 static size_t index_in(const struct scope *scope, uint64_t origin)
 {
@@ -103,7 +188,7 @@ static uint64_t check_of(struct scope_check_cache **cache,
             return row->checks[i];
         }
     }
-    time_ms = scope_history_time(options, name);
+    time_ms = time_at(options, name);
     if (time_ms == 0) {
         (void)lookup->vector(lookup->context, &have);
         if (vector_get(&have, name.origin) < name.sequence) {
@@ -163,8 +248,7 @@ static bool has_record(const struct shard_options *options,
 {
     uint64_t sequence = event_engine_sequence(epoch, event_number(e->sequence));
 
-    if ((scope_history_look(options, e->origin, sequence).time_ms &
-         CHECK_MASK) != check) {
+    if ((look(options, e->origin, sequence).time_ms & CHECK_MASK) != check) {
         return false;
     }
     e->sequence = sequence;
@@ -188,18 +272,18 @@ static enum verdict place(const struct shard_options *options,
     uint64_t epoch = event_epoch(e->sequence);
     uint64_t own = smaller(epoch, last);
     uint64_t number = event_number(e->sequence);
-    struct scope_history_record found;
+    struct found_record found;
     uint64_t before_ms;
 
     if (check == UNCHECKED && epoch > last && number > 0) {
         return VERDICT_OTHER;
     }
     if (check == 0 || check == UNCHECKED) {
-        e->sequence = scope_history_position(options, e->origin, own, number);
+        e->sequence = position_of(options, e->origin, own, number);
         return VERDICT_VALID;
     }
     e->sequence = event_engine_sequence(own, number);
-    if ((scope_history_time(options, *e) & CHECK_MASK) == check) {
+    if ((time_at(options, *e) & CHECK_MASK) == check) {
         return VERDICT_VALID;
     }
     for (uint64_t back = 0; back <= smaller(last, EPOCHS_MAX); back++) {
@@ -209,7 +293,7 @@ static enum verdict place(const struct shard_options *options,
     }
     if (own < last) {
         /* Unless it is too new for that, it may be this cluster's own. */
-        found = scope_history_look(options, e->origin, e->sequence);
+        found = look(options, e->origin, e->sequence);
         if (found.trimmed && (found.next_ms == 0 ||
                               time_of(check, found.next_ms) <= found.next_ms)) {
             return VERDICT_VALID;
@@ -219,21 +303,17 @@ static enum verdict place(const struct shard_options *options,
         e->sequence = event_engine_sequence(larger(epoch, last), number);
         return VERDICT_AHEAD;
     }
-    found = scope_history_look(
-        options,
-        e->origin,
-        scope_history_position(options, e->origin, last, number));
+    found =
+        look(options, e->origin, position_of(options, e->origin, last, number));
     before_ms =
-        found.before != 0
-            ? scope_history_look(options, e->origin, found.before).time_ms
-            : 0;
+        found.before != 0 ? look(options, e->origin, found.before).time_ms : 0;
     if (found.time_ms != 0 || before_ms > time_of(check, before_ms) ||
         (found.before != 0 && last > 0) ||
         (epoch > last && (saved_time(options, *e) & CHECK_MASK) != check)) {
         e->sequence = event_engine_sequence(last + 1, number);
         return VERDICT_OTHER;
     }
-    e->sequence = scope_history_position(options, e->origin, own, number);
+    e->sequence = position_of(options, e->origin, own, number);
     return VERDICT_VALID;
 }
 
@@ -340,9 +420,8 @@ static uint64_t rewind_to(const struct shard_options *options,
     const struct shard_lookup *lookup = &options->lookup;
     struct vector at;
 
-    limit.sequence =
-        larger(limit.sequence,
-               scope_history_look(options, limit.origin, limit.sequence).start);
+    limit.sequence = larger(limit.sequence,
+                            look(options, limit.origin, limit.sequence).start);
     at.count = 1;
     at.entries[0] = limit;
     if (lookup->since(lookup->context, time_ms + 1, &at) != 0) {
@@ -358,8 +437,7 @@ static bool leave_lost(const struct scope_check_reader *reader,
                        uint64_t check,
                        struct vector_entry *e)
 {
-    uint64_t last_ms =
-        scope_history_look(reader->options, e->origin, last).time_ms;
+    uint64_t last_ms = look(reader->options, e->origin, last).time_ms;
     uint64_t time_ms =
         time_of(check, last_ms != 0 ? last_ms : reader->now.wall_ms);
 
@@ -412,7 +490,7 @@ bool scope_check_decide(const struct scope_check_reader *reader,
             (void)vector_set(
                 ret_from,
                 origin,
-                scope_history_common(options, was, event_epoch(e.sequence)));
+                last_common(options, was, event_epoch(e.sequence)));
             cursor_set_pending(ret_from, i, 0);
             lost = true;
         }

@@ -7,25 +7,16 @@
 
 #include "base/cleanup.h"
 #include "base/larger.h"
-#include "cluster/shared/registry.h"
+#include "cluster/shared/registry_key.h"
 #include "src/node/source/source_record.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #define SAVE_MS 10000
 #define VALUE_WORDS 5
 #define VALUE_BYTES (VALUE_WORDS * sizeof(uint64_t))
-#define LAST_KEY "source-digest"
-#define START_KEY "source-start"
-
-static void make_key(const char *kind,
-                     uint64_t origin,
-                     char ret[REGISTRY_KEY_BYTES_MAX])
-{
-    (void)snprintf(ret, REGISTRY_KEY_BYTES_MAX, "%s/%016" PRIx64, kind, origin);
-}
+#define LAST_KEY "source-digest/"
+#define START_KEY "source-start/"
 
 static bool is_same(const struct event *a, const struct event *b)
 {
@@ -128,10 +119,9 @@ static void get(struct registry *registry,
                 uint64_t ret[VALUE_WORDS])
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = VALUE_BYTES};
-    char key[REGISTRY_KEY_BYTES_MAX];
+    const char *key = REGISTRY_KEY(kind, origin);
     struct bytes rest;
 
-    make_key(kind, origin, key);
     (void)registry_get(registry, key, &value);
     rest = buffer_view(&value);
     for (size_t i = 0; i < VALUE_WORDS; i++) {
@@ -196,9 +186,8 @@ static void put(const struct source_reader *r,
                 size_t count)
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = VALUE_BYTES};
-    char key[REGISTRY_KEY_BYTES_MAX];
+    const char *key = REGISTRY_KEY(kind, origin);
 
-    make_key(kind, origin, key);
     for (size_t i = 0; i < count; i++) {
         buffer_u64(&value, words[i]);
     }
@@ -269,14 +258,12 @@ void source_digest_tick(struct source_reader *r,
 
 void source_digest_retire(const struct source_reader *r, uint64_t wall_ms)
 {
-    for (size_t i = 0; i < 2 * r->source->count; i++) {
-        char key[REGISTRY_KEY_BYTES_MAX];
+    struct registry *registry = r->options.registry;
 
-        make_key(i % 2 == 0 ? LAST_KEY : START_KEY,
-                 r->source->partitions[i / 2].origin,
-                 key);
-        if (registry_get(r->options.registry, key, NULL) != 0) {
-            registry_put(r->options.registry, wall_ms, key, bytes_of(NULL, 0));
-        }
+    for (size_t i = 0; i < r->source->count; i++) {
+        uint64_t origin = r->source->partitions[i].origin;
+
+        registry_key_remove(registry, wall_ms, REGISTRY_KEY(LAST_KEY, origin));
+        registry_key_remove(registry, wall_ms, REGISTRY_KEY(START_KEY, origin));
     }
 }

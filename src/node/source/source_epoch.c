@@ -4,13 +4,10 @@
 
 #include "base/cleanup.h"
 #include "base/larger.h"
-#include "cluster/shared/registry.h"
+#include "cluster/shared/registry_key.h"
 #include "src/node/source/source_digest.h"
 #include "src/node/source/source_read.h"
 #include "src/node/source/source_record.h"
-
-#include <inttypes.h>
-#include <stdio.h>
 
 #define STORE_MS 2000 /* after which a dropped stand-in is made again */
 #define SPAN_FACTOR 16
@@ -61,11 +58,10 @@ void source_epoch_enter(struct source_reader *r,
 void source_epoch_follow(struct source_reader *r, struct source_part *p)
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(uint64_t)};
-    char key[REGISTRY_KEY_BYTES_MAX];
+    const char *key = REGISTRY_KEY("source-loss/", p->origin);
     struct bytes rest;
     uint64_t epoch = 0;
 
-    (void)snprintf(key, sizeof(key), "source-loss/%016" PRIx64, p->origin);
     (void)registry_get(r->options.registry, key, &value);
     rest = buffer_view(&value);
     (void)bytes_take_u64(&rest, &epoch);

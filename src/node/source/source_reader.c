@@ -6,7 +6,7 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/larger.h"
-#include "src/node/source/source_begin.h"
+#include "cluster/shared/registry_key.h"
 #include "src/node/source/source_digest.h"
 #include "src/node/source/source_due.h"
 #include "src/node/source/source_epoch.h"
@@ -23,6 +23,33 @@
 
 /* A pause of the process counts against nobody. */
 #define TICK_MS_MAX 500
+
+/* An empty partition leaves no trace in the log. So the registry records that
+ * `begin = now` was applied; from then on such a partition is read whole. */
+#define BEGUN_KEY(r) \
+    REGISTRY_KEY("source-begun/", (r)->source->partitions[0].origin)
+
+/* Sets `begun` from the registry, or in it once every partition has begun. */
+static void follow_begun(struct source_reader *r)
+{
+    const char *key;
+
+    if (r->begun || r->source->options.begin != SOURCE_BEGIN_NOW) {
+        return;
+    }
+    key = BEGUN_KEY(r);
+    r->begun = registry_get(r->options.registry, key, NULL) != 0;
+    if (r->begun || r->count == 0) {
+        return;
+    }
+    for (size_t i = 0; i < r->count; i++) {
+        if (r->parts[i].stored == 0 && r->parts[i].begin != 1) {
+            return;
+        }
+    }
+    registry_put(r->options.registry, r->now.wall_ms, key, bytes_text("1"));
+    r->begun = true;
+}
 
 /* Copying from peers counts as progress even while the engine is silent. */
 static void follow_peers(struct source_reader *r)
@@ -65,7 +92,7 @@ struct source_reader *source_reader_new(
         }
     }
     source_history_put(options->registry, now.wall_ms, r->source);
-    source_begin_follow(r);
+    follow_begun(r);
     return r;
 }
 
@@ -110,7 +137,7 @@ bool source_reader_follow(struct source_reader *r,
 void source_reader_retire(struct source_reader *r, struct moment now)
 {
     r->retired = true;
-    source_begin_retire(r, now.wall_ms);
+    registry_key_remove(r->options.registry, now.wall_ms, BEGUN_KEY(r));
     source_digest_retire(r, now.wall_ms);
 }
 
@@ -427,7 +454,7 @@ void source_reader_tick(struct source_reader *r, struct moment now, bool held)
                  bytes_text("the engine has more records but sends none"));
         }
     }
-    source_begin_follow(r);
+    follow_begun(r);
     follow_peers(r);
     if (r->linked) {
         keep_asking(r);
