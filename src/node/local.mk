@@ -508,8 +508,6 @@ libnode_a_SOURCES = \
 	%D%/source/source_due.h \
 	%D%/source/source_epoch.c \
 	%D%/source/source_epoch.h \
-	%D%/source/source_part.c \
-	%D%/source/source_part.h \
 	%D%/source/source_rank.c \
 	%D%/source/source_rank.h \
 	%D%/source/source_read.c \

@@ -42,21 +42,17 @@ enum source_digest_match source_digest_compare(const struct source_reader *r,
                                                const struct event *event,
                                                uint64_t number)
 {
-    const struct source_host *host = &r->options.host;
     enum source_digest_match match = SOURCE_DIGEST_UNKNOWN;
 
     for (uint64_t back = 0; back <= smaller(p->epoch, SOURCE_DIGEST_EPOCHS_MAX);
          back++) {
-        struct vector_entry name = {
-            p->origin, event_engine_sequence(p->epoch - back, number)};
-        struct event *had = host->record(host->context, name);
-        bool found =
-            had != NULL && had->sequence == name.sequence && !had->gone;
+        uint64_t sequence = event_engine_sequence(p->epoch - back, number);
+        struct event *had = source_state_record(r, p, sequence);
+        bool found = had != NULL && had->sequence == sequence && !had->gone;
         bool same = found && event != NULL && is_same(had, event);
 
         if (had != NULL && !found && !had->gone &&
-            had->predecessor < name.sequence &&
-            match == SOURCE_DIGEST_UNKNOWN) {
+            had->predecessor < sequence && match == SOURCE_DIGEST_UNKNOWN) {
             match = SOURCE_DIGEST_NONE;
         }
         event_unref(had);

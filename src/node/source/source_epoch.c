@@ -21,11 +21,10 @@
 static void save_start(const struct source_reader *r,
                        const struct source_part *p)
 {
-    const struct source_host *host = &r->options.host;
     const struct source_search *s = &p->search;
     struct vector_entry start = {p->origin, s->start};
     struct event *had =
-        s->start != 0 ? host->record(host->context, start) : NULL;
+        s->start != 0 ? source_state_record(r, p, s->start) : NULL;
 
     if (had != NULL && had->sequence == s->start) {
         source_digest_start(r, start, s->digest, s->digest_ms);
@@ -139,16 +138,13 @@ static void read_copies(struct source_reader *r,
                         struct source_part *p,
                         uint64_t from)
 {
-    const struct source_host *host = &r->options.host;
     struct source_search *s = &p->search;
     uint64_t end = smaller(p->stored, p->last);
     struct event *next;
 
     from = larger(from, end - smaller(end, COPIES_MAX / r->count));
     from = larger(from, p->first);
-    next = host->record(
-        host->context,
-        (struct vector_entry){p->origin, source_state_sequence(p, from)});
+    next = source_state_record(r, p, source_state_sequence(p, from));
     if (next == NULL) {
         from = end + 1;
     } else { /* the engine can have much that has left the log */
@@ -237,17 +233,16 @@ static void read_back(struct source_reader *r, struct source_part *p)
 static bool has_start(const struct source_reader *r,
                       const struct source_part *p)
 {
-    const struct source_host *host = &r->options.host;
-    struct vector_entry name = {p->origin, 0};
+    uint64_t sequence;
     struct event *had;
     bool has;
 
     if (p->start == 0) {
         return false;
     }
-    name.sequence = event_engine_sequence(p->epoch - 1, p->start);
-    had = host->record(host->context, name);
-    has = had != NULL && had->sequence == name.sequence && !had->gone;
+    sequence = event_engine_sequence(p->epoch - 1, p->start);
+    had = source_state_record(r, p, sequence);
+    has = had != NULL && had->sequence == sequence && !had->gone;
     event_unref(had);
     return has;
 }
@@ -257,9 +252,8 @@ static bool has_start(const struct source_reader *r,
  * time. If that event is unreadable, the next one gives an upper bound. */
 static void recover_start(const struct source_reader *r, struct source_part *p)
 {
-    const struct source_host *host = &r->options.host;
-    struct vector_entry name = {p->origin, source_state_sequence(p, 0)};
-    struct event *e = host->record(host->context, name);
+    uint64_t sequence = source_state_sequence(p, 0);
+    struct event *e = source_state_record(r, p, sequence);
     uint64_t number = 0;
 
     if (e != NULL && e->gone && event_epoch(e->sequence) == p->epoch &&
@@ -270,8 +264,8 @@ static void recover_start(const struct source_reader *r, struct source_part *p)
     for (uint64_t back = 1; number != 0 && p->start == 0 &&
                             back <= smaller(p->epoch, SOURCE_DIGEST_EPOCHS_MAX);
          back++) {
-        name.sequence = event_engine_sequence(p->epoch - back, number);
-        e = host->record(host->context, name);
+        sequence = event_engine_sequence(p->epoch - back, number);
+        e = source_state_record(r, p, sequence);
         if (e != NULL && !e->gone) {
             p->start = number;
             p->start_ms = e->time_ms;
@@ -349,12 +343,10 @@ static bool hole_shows_loss(const struct source_reader *r,
                             uint64_t hole,
                             const struct event *event)
 {
-    const struct source_host *host = &r->options.host;
     struct source_search *s = &p->search;
     uint64_t number = s->copies != 0 ? hole : s->top;
-    struct event *top = host->record(
-        host->context,
-        (struct vector_entry){p->origin, source_state_sequence(p, number)});
+    struct event *top =
+        source_state_record(r, p, source_state_sequence(p, number));
     bool has_time = top != NULL && !top->gone;
     bool newer = event->time_ms > (has_time ? top->time_ms : p->digest_ms) &&
                  !source_record_misplaced(r->source, event, p->index);

@@ -234,7 +234,6 @@ static bool is_restored(const struct source_reader *r,
                         const struct event *event,
                         uint64_t number)
 {
-    const struct source_host *host = &r->options.host;
     struct event *start;
     bool restored = false;
 
@@ -242,14 +241,10 @@ static bool is_restored(const struct source_reader *r,
         event->time_ms >= source_state_window_ms(r)) {
         return false;
     }
-    start = host->record(
-        host->context,
-        (struct vector_entry){p->origin, source_state_sequence(p, 0)});
+    start = source_state_record(r, p, source_state_sequence(p, 0));
     if (start != NULL && number <= event_number(start->predecessor)) {
         /* This node's clock can be wrong, so it does not decide alone. */
-        struct event *last =
-            host->record(host->context,
-                         (struct vector_entry){p->origin, start->predecessor});
+        struct event *last = source_state_record(r, p, start->predecessor);
 
         restored =
             last != NULL && !last->gone && event->time_ms <= last->time_ms;

@@ -203,4 +203,13 @@ static inline uint32_t source_state_serial(struct source_reader *r)
     return r->serial;
 }
 
+/* The log's first record from `sequence` on, or NULL. Unreference it. */
+static inline struct event *source_state_record(const struct source_reader *r,
+                                                const struct source_part *p,
+                                                uint64_t sequence)
+{
+    return r->options.host.record(r->options.host.context,
+                                  (struct vector_entry){p->origin, sequence});
+}
+
 #endif
