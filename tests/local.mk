@@ -18,6 +18,8 @@ libtap_a_SOURCES = \
 	%D%/lib/membership_check.h \
 	%D%/lib/replication_check.c \
 	%D%/lib/replication_check.h \
+	%D%/lib/resume_check.c \
+	%D%/lib/resume_check.h \
 	%D%/lib/source_rig.h \
 	%D%/lib/tap.c \
 	%D%/lib/tap.h \

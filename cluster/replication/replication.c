@@ -254,6 +254,7 @@ static void take_events(struct replication *r,
 {
     struct vector expected;
 
+    check(!r->stale.active);
     if (!replication_want_came(r, peer, events.origin)) {
         return;
     }

@@ -242,6 +242,8 @@ static void take_grant(struct replication *r,
         l->number == 0) {
         return;
     }
+    check(l->number - grant->number < REPLICATION_ASKS_MAX);
+    check(ask->epoch <= r->epoch);
     l->awaited = grant->number + 1;
     l->asking = grant->number != l->number;
     l->waited_ms = 0;
@@ -341,6 +343,7 @@ void replication_lease_grant(struct replication *r,
     struct peer_frame frame;
     uint64_t until_ms;
 
+    check(l->introduced && r->now_ms >= l->quiet_until_ms);
     if (r->now_ms >= l->wanted_until_ms || !(l->wanted.urgent || with_have) ||
         !vector_covers_nodes(&peer->told, &r->have)) {
         return;
@@ -403,6 +406,7 @@ static bool overlaps(const struct replication *r,
 {
     const struct replication_lease *l = &peer->lease;
 
+    check(l->asking && l->awaited <= l->number);
     return l->asks[l->number % REPLICATION_ASKS_MAX].round < r->round &&
            l->number + 1 - l->awaited < REPLICATION_ASKS_MAX &&
            r->now_ms - l->asks[l->awaited % REPLICATION_ASKS_MAX].ms <

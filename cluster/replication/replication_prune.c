@@ -78,6 +78,7 @@ void replication_prune_withdraw(struct replication *r,
 
 static void drop_want(struct replication *r, size_t at)
 {
+    check(at < r->want_count);
     replication_want_stop(&r->wants[at]);
     r->want_count--;
     memmove(&r->wants[at],

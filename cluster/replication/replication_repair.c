@@ -31,6 +31,7 @@ static uint64_t begin_round(struct replication *r)
     uint64_t after = r->fetch_after;
     const struct replication_peer *first = replication_peer_of(r->peers.next);
 
+    check(!list_empty(&r->peers));
     list_each(node, &r->peers)
     {
         if (turn_of(replication_peer_of(node), after) < turn_of(first, after)) {
@@ -120,6 +121,7 @@ void replication_repair(struct replication *r, uint64_t now_ms)
         uint64_t after;
 
         r->fetch_count = o->holes(o->context, holes, REPLICATION_HOLES_MAX);
+        check(r->fetch_count <= REPLICATION_HOLES_MAX);
         after = r->fetch_count > 0 ? begin_round(r) : 0;
         for (size_t i = 0; i < r->fetch_count; i++) {
             r->fetches[i] =

@@ -51,6 +51,7 @@ void replication_source_note(const struct replication *r,
     struct replication_gap new = {told->origin, told->from, told->to, now_ms};
     size_t kept = 0;
 
+    check(told->from < told->to);
     for (size_t i = 0; i < peer->gap_count; i++) {
         const struct replication_gap gap = peer->gaps[i];
 

@@ -262,6 +262,7 @@ static bool add_value(void *context, const struct replication_record *record)
     bool pending = record->sequence > vector_get(&w->visible, record->origin);
     size_t len = s->question.len;
 
+    check(s->count < VALUES_MAX);
     w->failed = !o->describe(o->context, record, pending, &s->question);
     if (s->question.len > len) {
         s->values[s->count++] = (struct replication_stale_value){
@@ -279,6 +280,7 @@ static bool read_page(struct replication *r)
     struct replication_stale *s = &r->stale;
     struct page_walk w = {.replication = r};
 
+    check(s->active && !s->open);
     buffer_clear(&s->question);
     s->count = 0;
     s->next = s->from;
@@ -304,6 +306,7 @@ static void send_check(struct replication *r)
         .kind = PEER_CHECK,
         .survey = {.number = s->number, .json = buffer_view(&s->question)}};
 
+    check(s->active);
     list_each(node, &r->peers)
     {
         struct replication_peer *peer = replication_peer_of(node);
@@ -325,6 +328,7 @@ static bool drop_ended(struct replication *r)
     AUTO_FREE uint64_t *places = alloc_raw(VALUES_MAX * sizeof(*places));
     size_t count = 0;
 
+    check(s->active && (s->witnessed || s->count == 0));
     for (size_t i = 0; i < s->count; i++) {
         const struct replication_stale_value *v = &s->values[i];
 

@@ -5,6 +5,7 @@
 #ifndef CLUSTER_REPLICATION_REPLICATION_STATE_H
 #define CLUSTER_REPLICATION_REPLICATION_STATE_H
 
+#include "base/check.h"
 #include "base/container/list.h"
 #include "cluster/replication/replication.h"
 

@@ -64,6 +64,8 @@ static bool send_gap(const struct stream_walk *w, uint64_t origin, uint64_t to)
                                        .from = vector_get(&peer->sent, origin),
                                        .to = to}};
 
+    check(!w->writing);
+    check(frame.gap.from < to);
     o->find_damaged(o->context, &frame.gap);
     if (!may_stream(w) || !replication_stale_tell(w->replication, peer) ||
         link_send(peer->link, &frame) != 0) {
@@ -102,6 +104,7 @@ static bool pass(struct stream_walk *w, const struct replication_record *record)
 
 static bool add(struct stream_walk *w, const struct replication_record *record)
 {
+    check(!w->writing || w->origin == record->origin);
     if (record->gone && !replication_stale_tell(w->replication, w->peer)) {
         return false;
     }
@@ -199,6 +202,7 @@ int replication_stream_find(const struct replication *r,
     struct vector after = r->have;
     uint64_t place;
 
+    check(sequence > 0);
     (void)vector_set(&after, origin, sequence - 1);
     s.next_place = o->seek(o->context, &after);
     do {
@@ -321,6 +325,8 @@ static void walk(struct replication *r,
                                                      : &peer->next_place};
     struct vector have;
 
+    check(peer->lease.introduced && !r->stale.active);
+    check(!partitions || peer->engines);
     if (r->has_partitions) {
         *w.next_place = larger(*w.next_place, first_place(r, peer, partitions));
     }

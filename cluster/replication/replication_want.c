@@ -36,6 +36,8 @@ static struct replication_want *add(struct replication *r, uint64_t origin)
 {
     size_t at = place_of(r, origin);
 
+    check(r->want_count < VECTOR_ORIGINS_MAX);
+    check(at == r->want_count || r->wants[at].origin > origin);
     memmove(&r->wants[at + 1],
             &r->wants[at],
             (r->want_count - at) * sizeof(r->wants[0]));
@@ -60,6 +62,7 @@ static struct replication_want *assign(struct replication *r,
 {
     struct replication_want *want = find(r, origin);
 
+    check(peer != NULL);
     if (want == NULL) {
         if (r->want_count == VECTOR_ORIGINS_MAX) {
             return NULL;
@@ -356,6 +359,7 @@ static uint64_t lost_to(const struct replication *r,
                         uint64_t from,
                         uint64_t to)
 {
+    check(from < to);
     list_each(node, &r->peers)
     {
         const struct replication_gap *gap =
@@ -400,6 +404,7 @@ void replication_want_gap(struct replication *r,
     uint64_t to = told->to < has ? told->to : has;
     struct replication_peer *other;
 
+    check(!r->stale.active);
     if (to <= from) {
         return;
     }

@@ -110,6 +110,7 @@ static void count(struct resume_store *s, struct resume_copy *c, size_t sign)
 
 static void clear(struct resume_store *s, struct resume_copy *c)
 {
+    check(c->mark == NULL || c->mark->attached > 0);
     count(s, c, SIZE_MAX);
     list_remove(&c->queue);
     heap_remove(&s->reviews, &c->review);
@@ -132,6 +133,7 @@ static void touch(struct resume_store *s, struct resume_copy *c)
 
 void resume_copy_defer(struct resume_store *s, struct resume_copy *c)
 {
+    check(c->mark == NULL);
     heap_remove(&s->reviews, &c->review);
     heap_insert(&s->reviews,
                 &c->review,
@@ -145,6 +147,8 @@ struct resume_copy *resume_copy_set(struct resume_store *s,
                                     const struct vector *at,
                                     struct resume_mark *mark)
 {
+    check(mark == NULL || resume_record_is_open(&v->record));
+    check(c == NULL || c->at != at);
     if (c == NULL) {
         c = add(s, v->record.key);
     } else {
@@ -186,6 +190,7 @@ void resume_copy_delete(struct resume_store *s, struct resume_copy *c)
 {
     struct resume_copy **link = slot_of(s, c->version.record.key);
 
+    check(s->copy_count > 0);
     s->file.outdated |= c->change.edition > s->file.passed;
     s->forgotten = larger(s->forgotten, c->push_edition);
     list_each(node, &s->peers)
@@ -201,6 +206,7 @@ void resume_copy_delete(struct resume_store *s, struct resume_copy *c)
     s->copy_count--;
     clear(s, c);
     if (c->principal->bytes == 0) {
+        check(c->principal->records == 0 && list_empty(&c->principal->ended));
         s->largest = s->largest == c->principal ? NULL : s->largest;
         s->stat.bytes -= PRINCIPAL_BYTES;
         map_remove(&s->principals, &c->principal->node);
@@ -260,6 +266,7 @@ uint64_t resume_copy_expiry_ms(const struct resume_record *record)
 
 void resume_copy_rewind(struct resume_store *s, struct resume_change *place)
 {
+    check(place->edition == 0);
     list_remove(&place->node);
     list_push_back(s->changes.next, &place->node);
 }
@@ -267,6 +274,7 @@ void resume_copy_rewind(struct resume_store *s, struct resume_change *place)
 struct resume_copy *resume_copy_pass(struct resume_store *s,
                                      struct resume_change *place)
 {
+    check(place->edition == 0 && !list_empty(&place->node));
     for (struct list *n = place->node.next; n != &s->changes; n = n->next) {
         if (list_entry(n, struct resume_change, node)->edition != 0) {
             list_remove(&place->node);
@@ -305,6 +313,7 @@ void resume_copy_set_mark(struct resume_store *s,
                           uint64_t written_ms,
                           const struct vector *at)
 {
+    check(mark->at != at);
     free(mark->at);
     mark->at = vector_compact(at);
     mark->written_ms = written_ms;
@@ -327,6 +336,7 @@ void resume_copy_detach(struct resume_store *s,
         left += mark->stale ? mark->attached : 0;
     }
     for (size_t i = 0; left > 0; i++) {
+        check(i < s->slot_count);
         for (struct resume_copy *c = s->slots[i]; c != NULL; c = c->next) {
             if (c->mark != NULL && c->mark->source == source &&
                 c->mark->stale) {
@@ -342,6 +352,7 @@ void resume_copy_detach(struct resume_store *s,
         struct resume_mark *mark = list_entry(node, struct resume_mark, node);
 
         if (mark->stale) {
+            check(mark->attached == 0);
             list_remove(node);
             free(mark->at);
             free(mark);

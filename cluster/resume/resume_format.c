@@ -42,6 +42,7 @@ static void print_key(struct buffer *out,
 {
     char key[2 + 4 * HEX_LEN] = {'=', kind};
 
+    check(2 + count * HEX_LEN <= sizeof(key));
     for (size_t i = 0; i < count; i++) {
         for (size_t k = 0; k < HEX_LEN; k++) {
             key[2 + i * HEX_LEN + k] =
@@ -78,6 +79,7 @@ void resume_format_record(struct buffer *out,
 
 void resume_format_mark(struct buffer *out, const struct resume_mark *mark)
 {
+    check(mark->at != NULL);
     buffer_u64(out,
                event_sequence_next(0, smaller(mark->written_ms, STAMP_MS_MAX)));
     buffer_u64(out, mark->source->id);
@@ -319,6 +321,7 @@ static void save_peer(struct resume_store *s,
 
 static void save_end(struct resume_store *s, struct buffer *out)
 {
+    check(s->file.saving);
     if (s->file.synced == 0) {
         _Static_assert(RESUME_FORMAT == 1, "the key names the version");
         print_entry(out,
@@ -361,6 +364,7 @@ bool resume_format_next(struct resume_store *s, struct buffer *out)
 void resume_format_saved(struct resume_store *s)
 {
     resume_lock(s);
+    check(s->file.saving);
     s->file.saved = s->file.synced;
     s->file.saving = false;
     resume_unlock(s);

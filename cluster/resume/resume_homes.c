@@ -25,6 +25,7 @@ bool resume_homes_ranks(const struct resume_store *s,
     uint64_t hash = resume_homes_hash(key);
     uint64_t weight = mix(hash ^ node);
 
+    check(count > 0);
     list_each(entry, &s->peers)
     {
         const struct resume_peer *p = resume_peer_at(entry);

@@ -49,6 +49,7 @@ static void send_item(struct resume_peer *p,
                       const uint64_t *fields,
                       size_t count)
 {
+    check(p->member && count <= FIELDS_MAX);
     buffer_u32(&p->out, (uint32_t)(1 + count * sizeof(*fields)));
     buffer_u8(&p->out, (uint8_t)kind);
     for (size_t i = 0; i < count; i++) {
@@ -61,6 +62,7 @@ static void send_position(struct resume_peer *p, const struct vector *at)
 {
     struct bytes raw = bytes_of(at->entries, at->count * sizeof(*at->entries));
 
+    check(p->member);
     if (!bytes_equal(raw, buffer_view(&p->sent_at))) {
         buffer_clear(&p->sent_at);
         buffer_append(&p->sent_at, raw);
@@ -108,6 +110,7 @@ static void send_mark(struct resume_peer *p, const struct resume_mark *mark)
 {
     CLEANUP(buffer_done) struct buffer entry = {.cap = RESUME_PIECE_BYTES};
 
+    check(mark->at != NULL);
     if (p->member) {
         send_position(p, mark->at);
         resume_item(p, RESUME_ITEM_MARK, mark->owner, mark->written_ms);
@@ -163,6 +166,7 @@ static bool is_due(const struct resume_store *s,
 
 static void catch_up(struct resume_store *s, struct resume_peer *p)
 {
+    check(!p->restarts);
     list_each(node, &s->self->marks)
     {
         const struct resume_mark *m =
@@ -427,6 +431,7 @@ static bool fill(struct resume_store *s, struct resume_peer *p)
     size_t count = p->queries.len / sizeof(*queries);
     uint64_t complete = resume_homes_complete(s);
 
+    check(p->queries_sent <= count);
     if (p->member && complete != p->complete_sent) {
         p->complete_sent = complete;
         resume_item(p, RESUME_ITEM_COMPLETE, complete);

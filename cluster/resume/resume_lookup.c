@@ -71,6 +71,7 @@ bool resume_lookup_is_done(struct resume_store *s,
     bool done;
 
     resume_lock(s);
+    check(ticket <= s->ticket);
     list_each(node, &s->peers)
     {
         const struct resume_query *q = oldest_query(resume_peer_at(node));

@@ -31,6 +31,7 @@ static void merge_question(struct resume_store *s,
 {
     struct resume_version *old = &c->version;
 
+    check(v->record.claim == old->record.claim);
     s->stat.notices += is_own(s, c) && v->asked > old->asked;
     old->asked = v->asked = larger(old->asked, v->asked);
     old->answered = v->answered = larger(old->answered, v->answered);
@@ -64,6 +65,7 @@ static void merge_equal(struct resume_store *s,
     struct resume_version old = resume_copy_read(c, &both);
     bool direct = mark != NULL && mark->source->id == v->node;
 
+    check(compare(v, &old) == 0);
     if (c->mark != NULL && !direct) {
         mark = c->mark;
     } else if (mark != NULL) {

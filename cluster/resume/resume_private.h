@@ -5,6 +5,7 @@
 #define CLUSTER_RESUME_RESUME_PRIVATE_H
 
 #include "base/buffer.h"
+#include "base/check.h"
 #include "base/container/heap.h"
 #include "base/container/map.h"
 #include "base/guard.h"

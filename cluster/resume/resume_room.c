@@ -45,6 +45,7 @@ static void review(struct resume_store *s, struct resume_copy *c)
     uint64_t due_ms = resume_copy_expiry_ms(r);
     bool surplus = is_surplus(s, &c->version);
 
+    check(c->mark == NULL);
     if (s->wall_ms > due_ms) {
         due_ms += larger(r->window_ms, RESUME_RECORD_GRACE_MS);
         list_remove(&c->queue);
@@ -93,6 +94,7 @@ static bool evict(struct resume_store *s)
     if (c == NULL || c->change.edition > s->aged) {
         return false;
     }
+    check(c->mark == NULL);
     s->stat.evicted += list_empty(&s->expired) &&
                        c->version.record.state != RESUME_RECORD_REMOVED;
     resume_copy_delete(s, c);

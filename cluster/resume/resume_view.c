@@ -61,6 +61,7 @@ void resume_view_remove(struct resume_store *s, struct resume_peer *p)
 {
     resume_view_unlink(s, p);
     resume_copy_detach(s, p, true);
+    check(list_empty(&p->marks));
     list_remove(&p->node);
     free(p);
 }

@@ -5,8 +5,8 @@
 
 #include "cluster/replication/replication.h"
 
-/* Ends the process unless nobody is asked who is not linked, no origin is asked
- * of two, and no peer was told that we have what we have not. */
+/* Ends the process unless the requests, gaps, leases and the check of values
+ * agree with the linked peers and with what the log has. */
 void replication_check(const struct replication *r);
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The file of a resume store in a buffer, which may be zeroed at first. */
+/* The file of a resume store in a buffer, which may be zeroed at first. Each
+ * load and each save checks the store's invariants. */
 #ifndef TESTS_LIB_RESUME_DISK_H
 #define TESTS_LIB_RESUME_DISK_H
 
@@ -9,12 +10,14 @@
 #include "cluster/resume/resume_private.h"
 #include "cluster/resume/resume_record.h"
 #include "cluster/resume/resume_store.h"
+#include "tests/lib/resume_check.h"
 
 static inline void resume_disk_load(struct resume_store *s,
                                     const struct buffer *file)
 {
     check(resume_format_load(s, buffer_view(file)) == 0);
     (void)resume_format_loaded(s);
+    resume_check(s);
 }
 
 static inline void resume_disk_save(struct resume_store *s, struct buffer *file)
@@ -33,6 +36,7 @@ static inline void resume_disk_save(struct resume_store *s, struct buffer *file)
         buffer_append(file, buffer_view(&piece));
     }
     resume_format_saved(s);
+    resume_check(s);
 }
 
 /* For a store with one record. */
