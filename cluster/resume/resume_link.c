@@ -320,6 +320,9 @@ static bool take_item(struct resume_store *s,
     }
     switch (kind) {
     case RESUME_ITEM_OPEN:
+        if (!list_empty(&p->place.node)) {
+            return false; /* repeats could overflow `out` */
+        }
         begin_stream(s, p, f[0], f[1]);
         p->due = true;
         return true;

@@ -123,6 +123,17 @@ HOMES_CASE(a_malformed_frame_is_refused_and_an_unknown_item_skipped, 2)
     }
 }
 
+/* Each would queue a response, until the link's buffer overflows. */
+HOMES_CASE(a_peer_opens_its_stream_only_once, 2)
+{
+    static const struct bytes open = BYTES_LITERAL("\1\0\0\0\1");
+
+    homes_step(h, 100);
+    tap_equal(
+        resume_link_receive(h->nodes[0].store, h->nodes[0].peers[1], open),
+        RC_MALFORMED);
+}
+
 HOMES_CASE(an_open_record_lasts_while_its_shard_writes_the_mark, 2)
 {
     homes_put(h, 0, 1, RESUME_RECORD_LAGS, 5);
