@@ -99,8 +99,6 @@ libprogram_a_SOURCES = \
 	%D%/cli/command/sub_output.c \
 	%D%/cli/command/sub_output.h \
 	%D%/cli/erase/erase.c \
-	%D%/cli/erase/erase_job.c \
-	%D%/cli/erase/erase_job.h \
 	%D%/cli/inspect/channels.c \
 	%D%/cli/inspect/connections.c \
 	%D%/cli/inspect/connections_print.c \

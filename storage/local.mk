@@ -2,8 +2,6 @@ noinst_LIBRARIES += libstorage.a
 libstorage_a_SOURCES = \
 	%D%/archive/archive_file.c \
 	%D%/archive/archive_file.h \
-	%D%/archive/archive_read.c \
-	%D%/archive/archive_read.h \
 	%D%/hold.h \
 	%D%/index/gone_table.c \
 	%D%/index/gone_table.h \
@@ -17,14 +15,11 @@ libstorage_a_SOURCES = \
 	%D%/index/index_erased.h \
 	%D%/index/index_latest.c \
 	%D%/index/index_latest.h \
-	%D%/index/index_latest_find.c \
 	%D%/index/index_prefix.c \
 	%D%/index/index_prefix.h \
 	%D%/index/index_removed.c \
 	%D%/index/index_removed.h \
 	%D%/index/index_share.c \
-	%D%/index/index_stale.c \
-	%D%/index/index_stale.h \
 	%D%/index/index_usage.c \
 	%D%/index/index_usage.h \
 	%D%/index/index_window.c \
@@ -48,7 +43,6 @@ libstorage_a_SOURCES = \
 	%D%/journal/journal.c \
 	%D%/journal/journal.h \
 	%D%/journal/journal_layout.h \
-	%D%/journal/journal_load.c \
 	%D%/log/log.c \
 	%D%/log/log.h \
 	%D%/log/log_append.c \
@@ -147,8 +141,6 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_prune.h \
 	%D%/upkeep/log_repair.c \
 	%D%/upkeep/log_repair.h \
-	%D%/upkeep/log_snapshot.c \
-	%D%/upkeep/log_snapshot.h \
 	%D%/upkeep/log_stale.c \
 	%D%/upkeep/log_stale.h \
 	%D%/upkeep/log_trim.c

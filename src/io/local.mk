@@ -89,14 +89,8 @@ libio_a_SOURCES = \
 	%D%/log/log_mend.h \
 	%D%/log/log_ready.c \
 	%D%/log/log_ready.h \
-	%D%/log/log_report.c \
-	%D%/log/log_report.h \
 	%D%/log/log_scrubber.c \
 	%D%/log/log_scrubber.h \
-	%D%/log/log_targets.c \
-	%D%/log/log_targets.h \
-	%D%/log/log_sinks.c \
-	%D%/log/log_sinks.h \
 	%D%/log/log_sources.c \
 	%D%/log/log_sources.h \
 	%D%/log/log_thread.c \

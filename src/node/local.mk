@@ -8,10 +8,6 @@ libnode_a_SOURCES = \
 	%D%/api/control_api.h \
 	%D%/api/erasure_api.c \
 	%D%/api/erasure_api.h \
-	%D%/api/erasure_repeat.c \
-	%D%/api/erasure_repeat.h \
-	%D%/api/erasure_store.c \
-	%D%/api/erasure_store.h \
 	%D%/api/http_admin.c \
 	%D%/api/http_admin.h \
 	%D%/api/http_api.c \
@@ -394,7 +390,6 @@ libnode_a_SOURCES = \
 	%D%/erasure/erasure_retire.h \
 	%D%/erasure/erasure_table.c \
 	%D%/erasure/erasure_table.h \
-	%D%/erasure/erasure_table_covers.c \
 	%D%/erasure/erasure_text.c \
 	%D%/erasure/erasure_text.h \
 	%D%/erasure/floor.c \

@@ -35,12 +35,12 @@ int archive_file_open(const struct archive_file_options *options,
 void archive_file_close(struct archive *a); /* accepts NULL */
 
 /* Append a page of items from `*at` on, and advance that. RC_IO. */
-int archive_read_export(struct archive *a,
+int archive_file_export(struct archive *a,
                         struct archive_position *at,
                         struct buffer *items,
                         struct why *why);
 
 /* Read every page, and compare the index and the sums with the items. RC_IO. */
-int archive_read_verify(struct archive *a, struct why *why);
+int archive_file_verify(struct archive *a, struct why *why);
 
 #endif

@@ -22,6 +22,7 @@
 #define STORAGE_INDEX_INDEX_LATEST_H
 
 #include "base/event/usage.h"
+#include "base/event/value_verdict.h"
 #include "base/event/vector.h"
 #include "storage/index/index.h"
 
@@ -158,5 +159,11 @@ void index_latest_marks(struct index *i,
 struct usage_values index_latest_usage(struct index *i,
                                        struct bytes channel,
                                        uint64_t *ret_own);
+
+/* Judge a value that another node has, on any thread. VALUE_ABSENT only says
+ * that the channel has no value. The caller must know whether the log ever had
+ * the event. */
+enum value_verdict index_latest_judge(struct index *i,
+                                      const struct event *value);
 
 #endif

@@ -107,7 +107,7 @@ uint8_t *journal_add(struct journal *j, size_t len);
  * EIO the entry may be on disk; with a full disk it is not. */
 int journal_write(struct journal *j);
 
-/* Recovery (journal_load.c). */
+/* Recovery. */
 
 /* Read the file into memory. The journal has no records yet. */
 int journal_load(struct journal *j, const char *path);

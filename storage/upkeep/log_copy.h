@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Copies of a running node's log, and their preparation for a new node.
  *
- * A copy has the version vector and the values of one moment (log_snapshot.h).
+ * A copy has the version vector and the values of one moment.
  * It reads the other records of that moment afterwards, and holds no
  * transaction while it writes. So the destination may be arbitrarily slow. An
  * event that the node deletes before it is read becomes a gap in the copy: a

@@ -5,7 +5,6 @@
 
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
-#include "storage/index/index_stale.h"
 #include "storage/log/log_removed.h"
 #include "storage/log/log_state.h"
 #include "storage/upkeep/log_edit.h"
@@ -67,10 +66,10 @@ static enum value_verdict judge(const struct log_stale_view *view,
     if (record_decode(description, &r) != 0) {
         return VALUE_UNKNOWN;
     }
-    verdict = index_stale_judge(view->index,
-                                &(struct event){.sequence = r.sequence,
-                                                .time_ms = r.time_ms,
-                                                .channel = r.channel});
+    verdict = index_latest_judge(view->index,
+                                 &(struct event){.sequence = r.sequence,
+                                                 .time_ms = r.time_ms,
+                                                 .channel = r.channel});
     if (verdict != VALUE_ABSENT) {
         return verdict;
     }

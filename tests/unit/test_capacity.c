@@ -8,7 +8,7 @@
 #include "src/config/catalog/change.h"
 #include "src/config/compile/compile_quotas.h"
 #include "src/io/log/log_crowd.h"
-#include "src/node/api/erasure_store.h"
+#include "src/node/api/erasure_api.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/intake.h"
 #include "src/node/config/source_rules.h"
@@ -195,7 +195,7 @@ static bool erase(void *context, unsigned n)
 {
     static const uint8_t nodes[16000];
     const struct shard_peer *peer = context;
-    enum problem problem = erasure_store_put(
+    enum problem problem = erasure_api_put(
         peer->client,
         &(struct grant){.terms.principal = 1},
         &(struct erasure){n,

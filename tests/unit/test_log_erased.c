@@ -7,7 +7,6 @@
 #include "base/splitmix.h"
 #include "proto/appsync/cursor.h"
 #include "src/io/log/log_scrubber.h"
-#include "src/io/log/log_targets.h"
 #include "src/io/log/log_view.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/subscription.h"
@@ -576,7 +575,7 @@ static size_t blocks_for(struct erasure_table *t,
 
     put_erasure(r, place);
     erasure_table_follow(t, r);
-    log_targets_mark(world.log, t, edition);
+    log_scrubber_target(world.log, t, edition);
     for (uint64_t at = 0;
          (at = index_window_marked(index, INDEX_TO_ERASE, at)) != UINT64_MAX;
          at += BLOCK_SET_PLACES) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* weir erase. It lists erasures, or stores those of its operands or a file. */
 #include "base/alloc.h"
+#include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
 #include "base/larger.h"
@@ -9,18 +10,256 @@
 #include "proto/appsync/query.h"
 #include "proto/json/json_value.h"
 #include "src/cli/args/option_number.h"
+#include "src/cli/args/options.h"
 #include "src/cli/args/say.h"
+#include "src/cli/client/endpoint.h"
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/client/endpoint_series.h"
-#include "src/cli/erase/erase_job.h"
 #include "src/cli/inspect/fetch.h"
+#include "src/io/os/clock.h"
 #include "src/io/os/file.h"
 #include "src/node/erasure/erasure_text.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+/* The erasures that one `weir erase` stores, the nodes that have not confirmed
+ * them, and the wait until all have.
+ *
+ * The wait polls in rounds, and drops each erasure once it is complete. */
+
+/* One erasure. */
+struct erase_item {
+    struct bytes text; /* its line of the file */
+    size_t line;
+    char *status_path; /* NULL: it is not stored, or it is complete */
+};
+
+struct erase_job {
+    const struct options *options;
+    struct endpoint endpoint;
+    struct buffer file;
+    struct erase_item *items;
+    size_t count;
+    size_t stored;
+    size_t not_found;      /* identifiers */
+    uint64_t round_end_ms; /* from then on, an incomplete erasure ends it */
+    struct buffer pending; /* a line of JSON for each node */
+    struct buffer outage;  /* why the last poll had no result */
+    char *warning;         /* the first */
+    char *cell;            /* NULL: the cluster has no control topic */
+    bool failed;           /* a line or a request */
+    bool stopped;          /* by an error that other requests would have too */
+};
+
+#define POLL_MS 200
+#define POLL_REQUEST_MS 10000
+#define POLL_CONNECTIONS 4
+
+static void job_done(struct erase_job *e)
+{
+    for (size_t n = 0; n < e->count; n++) {
+        free(e->items[n].status_path);
+    }
+    free(e->items);
+    free(e->warning);
+    free(e->cell);
+    buffer_done(&e->file);
+    buffer_done(&e->pending);
+    buffer_done(&e->outage);
+    endpoint_done(&e->endpoint);
+}
+
+/* Print the error, unless the job has stopped already. Returns false, which
+ * ends a series (endpoint_series.h). */
+static bool job_stop(struct erase_job *e, struct bytes sentence)
+{
+    if (!e->stopped) {
+        say_line(e->options->command->name,
+                 "%.*s",
+                 (int)sentence.len,
+                 (const char *)sentence.data);
+    }
+    e->failed = e->stopped = true;
+    return false;
+}
+
+static void note_pending(struct erase_job *e, struct bytes response)
+{
+    struct bytes item;
+    struct json j;
+
+    json_value_items(&j, json_value_find(response, "pending"));
+    while (json_value_item(&j, &item)) {
+        AUTO_FREE char *node = json_value_string(json_value_find(item, "node"));
+
+        if (node == NULL ||
+            !bytes_contain_text(buffer_view(&e->pending), node)) {
+            json_value_line(item, &e->pending);
+            buffer_u8(&e->pending, '\n');
+        }
+    }
+}
+
+/* Print a line that begins with `prefix` for each pending node. */
+static void job_print_pending(const struct erase_job *e, const char *prefix)
+{
+    struct bytes rest = buffer_view(&e->pending);
+    struct bytes item;
+
+    while (bytes_split(&rest, '\n', &item)) {
+        AUTO_FREE char *node = json_value_string(json_value_find(item, "node"));
+        AUTO_FREE char *message =
+            json_value_string(json_value_find(item, "message"));
+
+        say_line(e->options->command->name,
+                 "%snode %s %s: %s",
+                 prefix,
+                 node != NULL ? node : "?",
+                 json_value_is(json_value_find(item, "reason"), "unsupported")
+                     ? "cannot erase and still serves the events"
+                     : "has not confirmed",
+                 message != NULL ? message : "it did not respond");
+    }
+}
+
+/* Take the response that has stored item `index`. False: the job stops. */
+static bool job_stored(struct erase_job *e, size_t index, struct bytes response)
+{
+    CLEANUP(buffer_done)
+    struct buffer path = {.cap = ENDPOINT_SERIES_PATH_BYTES};
+    struct bytes id = json_value_inside(json_value_find(response, "id"));
+
+    buffer_text(&path, "/event/erasure?channel=");
+    (void)query_encode(
+        json_value_inside(json_value_find(response, "channel")), true, &path);
+    buffer_text(&path, "&id=");
+    (void)query_encode(id, false, &path);
+    buffer_u8(&path, '\0');
+    if (!json_valid(response) || id.len == 0 || path.overflowed) {
+        return job_stop(e,
+                        bytes_text("the server's response is not an erasure"));
+    }
+    e->items[index].status_path = alloc_text((const char *)path.data);
+    e->stored++;
+    note_pending(e, response);
+    if (e->warning == NULL) {
+        e->warning = json_value_string(json_value_find(response, "warning"));
+    }
+    return true;
+}
+
+static struct bytes prepare_status(void *context,
+                                   size_t index,
+                                   struct buffer *path)
+{
+    buffer_text(path, ((struct erase_job *)context)->items[index].status_path);
+    return bytes_of(NULL, 0);
+}
+
+/* A round polls several incomplete erasures, so that they can share a scrub. A
+ * node that restarts or is overloaded is asked again in the next round. */
+static bool finish_status(void *context,
+                          size_t index,
+                          int status,
+                          struct bytes text)
+{
+    struct erase_job *e = context;
+
+    if (status == 0 || status == 429 || status >= 500) {
+        buffer_clear(&e->outage);
+        buffer_append(&e->outage, text);
+        return false;
+    }
+    if (status != 200) {
+        return job_stop(e, text);
+    }
+    if (!json_value_true(json_value_find(text, "complete"))) {
+        note_pending(e, text);
+        return clock_now().mono_ms < e->round_end_ms;
+    }
+    if (e->cell == NULL) {
+        e->cell = json_value_string(json_value_find(text, "cell"));
+    }
+    free(e->items[index].status_path);
+    e->items[index].status_path = NULL;
+    return true;
+}
+
+/* Keep the items that are still to be polled, and return how many. */
+static size_t keep_incomplete(struct erase_job *e)
+{
+    size_t kept = 0;
+
+    for (size_t n = 0; n < e->count; n++) {
+        if (e->items[n].status_path != NULL) {
+            e->items[kept++] = e->items[n];
+        }
+    }
+    e->count = kept;
+    return kept;
+}
+
+static void print_complete(const struct erase_job *e)
+{
+    printf("Every node");
+    if (e->cell != NULL) {
+        printf(" of cell ");
+        say_text(stdout, bytes_text(e->cell));
+    }
+    if (e->not_found > 0) {
+        printf(" has applied the erasure, but %zu identifier%s not found.\n",
+               e->not_found,
+               e->not_found == 1 ? " was" : "s were");
+    } else {
+        printf(" has removed the events from its disk.\n");
+    }
+    if (e->cell != NULL) {
+        printf("The other cells get the erasure through the control topic, and "
+               "were not checked.\n");
+    }
+}
+
+/* Wait until every stored erasure is complete, or fail and print why. */
+static void job_wait(struct erase_job *e, uint64_t timeout_s)
+{
+    uint64_t deadline_ms = clock_now().mono_ms + timeout_s * 1000;
+
+    for (bool first = true; !e->stopped && keep_incomplete(e) > 0;
+         first = false) {
+        if (!first && clock_now().mono_ms >= deadline_ms) {
+            say_line(e->options->command->name,
+                     "the erasure is not complete after %" PRIu64
+                     " s; it stays in force",
+                     timeout_s);
+            job_print_pending(e, "");
+            e->failed = true;
+            if (e->outage.len > 0) {
+                (void)job_stop(e, buffer_view(&e->outage));
+            }
+            return;
+        }
+        uv_sleep(first ? 0 : POLL_MS);
+        e->round_end_ms = clock_now().mono_ms + POLL_MS;
+        buffer_clear(&e->pending);
+        buffer_clear(&e->outage);
+        endpoint_series_run(
+            &e->endpoint,
+            &(struct endpoint_series){.method = "GET",
+                                      .count = e->count,
+                                      .connections_max = POLL_CONNECTIONS,
+                                      .prepare = prepare_status,
+                                      .finish = finish_status,
+                                      .timeout_ms = POLL_REQUEST_MS,
+                                      .context = e});
+    }
+    if (!e->failed && e->stored > 0) {
+        print_complete(e);
+    }
+}
 
 #define WAIT_S_DEFAULT 70
 #define WAIT_S_MAX 86400
@@ -107,14 +346,14 @@ static bool finish_erase(void *context,
                           "runs an older release: ask an upgraded node");
     }
     if (status != 200) {
-        (void)erase_job_stop(e, text);
+        (void)job_stop(e, text);
         if (status == 401 || status == 403) {
             (void)endpoint_ask_explain(
                 &e->endpoint, RIGHT_ERASE, e->options->operands[1]);
         }
         return false;
     }
-    if (!erase_job_stored(e, index, text)) {
+    if (!job_stored(e, index, text)) {
         return false;
     }
     printf("Erasure ");
@@ -205,8 +444,7 @@ static bool finish_apply(void *context,
         refuse_line(e, e->items[index].line, text);
         return true;
     }
-    return status == 200 ? erase_job_stored(e, index, text)
-                         : erase_job_stop(e, text);
+    return status == 200 ? job_stored(e, index, text) : job_stop(e, text);
 }
 
 /* Returns how many lines are not blank. The valid ones become items. */
@@ -318,7 +556,7 @@ static void apply_file(struct erase_job *e, const char *name)
     size_t total;
 
     if (read_list(name, &e->file, &why) != 0) {
-        (void)erase_job_stop(e, bytes_text(why.text));
+        (void)job_stop(e, bytes_text(why.text));
         return;
     }
     total = split_lines(e);
@@ -381,7 +619,7 @@ static int check_usage(const struct options *o)
 
 static int run(const struct options *o)
 {
-    CLEANUP(erase_job_done)
+    CLEANUP(job_done)
     struct erase_job e = {.options = o,
                           .pending.cap = HTTP_CLIENT_ANSWER_BYTES_MAX,
                           .outage.cap = HTTP_CLIENT_ANSWER_BYTES_MAX};
@@ -408,9 +646,9 @@ static int run(const struct options *o)
     if (e.warning != NULL) {
         say_line(o->command->name, "warning: %s", e.warning);
     }
-    erase_job_print_pending(&e, "warning: ");
+    job_print_pending(&e, "warning: ");
     if (options_has(o, "wait")) {
-        erase_job_wait(&e, timeout_s);
+        job_wait(&e, timeout_s);
     }
     return e.failed ? 1 : 0;
 }

@@ -39,7 +39,7 @@ int backup_erasures_verify(const char *dir, struct why *why)
     struct archive *a = NULL;
     int rc = open_archive(dir, true, &a, why);
 
-    rc = rc != 0 ? rc : archive_read_verify(a, why);
+    rc = rc != 0 ? rc : archive_file_verify(a, why);
     archive_file_close(a);
     return rc;
 }
@@ -61,7 +61,7 @@ int backup_erasures_read(const char *dir,
         CLEANUP(buffer_done) struct buffer items = {.cap = SIZE_MAX / 4};
         CLEANUP(buffer_done) struct buffer piece = {.cap = SIZE_MAX / 4};
 
-        rc = archive_read_export(a, &at, &items, why);
+        rc = archive_file_export(a, &at, &items, why);
         registry_file_frame(&piece, buffer_view(&items));
         rc = rc != 0 ? rc : each(context, buffer_view(&piece), why);
     }

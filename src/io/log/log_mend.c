@@ -22,24 +22,6 @@ struct log_mend *log_mend_new(const struct hole *hole,
     return m;
 }
 
-/* An erasure can move to the archive before the next pass, which would then
- * leave the record as it is. Its sender is about to make it blank, and the
- * repair is then tried again. */
-static bool is_erased(const struct erasure_table *erasures, struct bytes bytes)
-{
-    struct record r;
-
-    return erasures->any && record_decode(bytes, &r) == 0 && !r.gone &&
-           r.blank == EVENT_NOT_BLANK &&
-           erasure_table_covers_ever(
-               erasures,
-               &(struct erasure_event){r.channel,
-                                       r.origin,
-                                       r.sequence,
-                                       record_key_digest(&r),
-                                       r.time_ms});
-}
-
 int log_mend_run(struct log *log,
                  const struct log_mend *m,
                  const struct log_scrubber *scrubber,
@@ -53,8 +35,14 @@ int log_mend_run(struct log *log,
     int repaired;
 
     while (peer_events_next(&rest, &records[count])) {
-        erased |= is_erased(erasures, records[count++]);
+        struct record r;
+
+        erased |= record_decode(records[count++], &r) == 0 &&
+                  log_scrubber_is_erased(erasures, &r);
     }
+    /* An erasure can move to the archive before the next pass, which would then
+     * leave an erased record as it is. Its sender is about to make it blank,
+     * and the repair is then tried again. */
     repaired = erased ? 0 : log_repair(log, &m->hole, records, count, why);
     free(records);
     if (repaired < 0) {

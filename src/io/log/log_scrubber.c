@@ -5,19 +5,22 @@
 #include "src/io/log/log_scrubber.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
-#include "src/io/log/log_sinks.h"
-#include "src/io/log/log_targets.h"
+#include "src/io/log/log_locate.h"
 #include "src/io/log/log_view.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/config/apis.h"
 #include "src/node/erasure/erasure_copies.h"
 #include "src/node/erasure/floor.h"
+#include "src/node/sink/sink_record.h"
 #include "storage/index/index_usage.h"
+#include "storage/index/index_window.h"
 #include "storage/log/log_erased.h"
 #include "storage/log/log_readers.h"
+#include "storage/log/record.h"
 #include "storage/upkeep/log_floor.h"
 #include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_scrub.h"
@@ -41,6 +44,105 @@
 /* Wipes ahead of an erasure pause for so many times as long as they took. */
 #define AHEAD_REST 10
 
+/* What sinks still need of namespaces without history. A sink reads such events
+ * from the log for as long as they are there, and any node may have to run it.
+ * So every node keeps their content until the sink's cursor has passed them.
+ *
+ * An old cursor only keeps more. */
+
+/* Zeroed, there are no sinks. */
+struct log_sinks {
+    struct config_snapshot *config;
+    struct log_sink *items; /* one for each pattern without history */
+    size_t count;
+    uint64_t edition; /* of the registry */
+};
+
+struct log_sink {
+    const struct config_sink *sink;
+    struct channel_name pattern;
+    struct vector *cursor; /* compact; NULL: it has not begun */
+};
+
+static void sinks_done(struct log_sinks *s)
+{
+    for (size_t n = 0; n < s->count; n++) {
+        free(s->items[n].cursor);
+    }
+    free(s->items);
+    config_snapshot_unref(s->config);
+    memset(s, 0, sizeof(*s));
+}
+
+static void add_patterns(struct log_sinks *s, const struct config_sink *sink)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+
+    sink_options_patterns(&sink->options, patterns);
+    for (size_t n = 0; n < sink->options.channels.count; n++) {
+        if (!apis_has_history(s->config,
+                              channel_name_namespace(&patterns[n]))) {
+            s->items =
+                alloc_resize(s->items, (s->count + 1) * sizeof(*s->items));
+            s->items[s->count++] = (struct log_sink){sink, patterns[n], NULL};
+        }
+    }
+}
+
+/* Read the cursors again. */
+static void follow_sinks(struct log_sinks *s, struct registry *registry)
+{
+    if (s->count == 0 || s->edition == registry_edition(registry)) {
+        return;
+    }
+    s->edition = registry_edition(registry);
+    for (size_t n = 0; n < s->count; n++) {
+        struct log_sink *item = &s->items[n];
+        struct sink_record record = {.registry = registry};
+        struct sink_cursor cursor;
+
+        memcpy(record.name, item->sink->options.name, sizeof(record.name));
+        free(item->cursor);
+        item->cursor = sink_record_cursor(&record, &cursor)
+                           ? vector_compact(&cursor.at)
+                           : NULL;
+    }
+}
+
+/* It takes a reference to `config`. */
+static void configure_sinks(struct log_sinks *s,
+                            struct config_snapshot *config,
+                            struct registry *registry)
+{
+    (void)config_snapshot_ref(config);
+    sinks_done(s);
+    s->config = config;
+    for (size_t n = 0; n < config->sink_count; n++) {
+        if (config->sinks[n]->error == NULL) {
+            add_patterns(s, config->sinks[n]);
+        }
+    }
+    follow_sinks(s, registry);
+}
+
+/* For struct log_owed; `context` is a struct log_sinks. */
+static bool is_owed_to_sink(void *context, const struct record *record)
+{
+    const struct log_sinks *s = context;
+
+    for (size_t n = 0; n < s->count; n++) {
+        const struct log_sink *item = &s->items[n];
+
+        if (item->cursor != NULL &&
+            vector_get(item->cursor, record->origin) < record->sequence &&
+            channel_name_covers(channel_name_view(&item->pattern),
+                                record->channel)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum stage { STAGE_IDLE, STAGE_SCRUB, STAGE_WIPE };
 
 struct log_scrubber {
@@ -59,8 +161,9 @@ struct log_scrubber {
     struct log_scrub erasing;
     struct log_scrub expiring; /* it pauses for erasures */
     struct log_wipe wipe;
-    bool urgent;  /* the pass is for an erasure */
-    bool failing; /* and that was logged */
+    bool urgent;          /* the pass is for an erasure */
+    bool failing;         /* and that was logged */
+    bool applies_archive; /* otherwise its events are blank already */
     bool repaired;
     bool erased_copies;
     uint64_t step_ms;  /* no step begins earlier */
@@ -76,18 +179,23 @@ struct log_scrubber {
     uint64_t wiped;
 };
 
-static bool is_erased(void *context, const struct record *record)
+static struct erasure_event event_of(const struct record *r)
 {
-    const struct erasure_table *t = context;
+    return (struct erasure_event){
+        r->channel, r->origin, r->sequence, record_key_digest(r), r->time_ms};
+}
 
-    return erasure_table_may_cover(t, record->sequence) &&
-           erasure_table_covers(
-               t,
-               &(struct erasure_event){record->channel,
-                                       record->origin,
-                                       record->sequence,
-                                       record_key_digest(record),
-                                       record->time_ms});
+bool log_scrubber_is_erased(const struct erasure_table *t,
+                            const struct record *r)
+{
+    struct erasure_event event;
+
+    if (r->gone || r->blank != EVENT_NOT_BLANK ||
+        !erasure_table_may_cover(t, r->sequence)) {
+        return false;
+    }
+    event = event_of(r);
+    return erasure_table_covers_ever(t, &event);
 }
 
 static bool visit_record(void *context, const struct record *record)
@@ -95,18 +203,17 @@ static bool visit_record(void *context, const struct record *record)
     struct log_scrubber *s = context;
     struct erasure_table begun = erasure_table_until(s->erasures, s->begun);
 
-    if (s->urgent &&
-        erasure_copies_concern(
-            &s->copies,
-            &(struct erasure_event){.channel = record->channel,
-                                    .origin = record->origin,
-                                    .sequence = record->sequence,
-                                    .key_digest = record_key_digest(record)})) {
-        erasure_add_pair(
-            &s->copied,
-            (struct vector_entry){record->origin, record->sequence});
+    if (s->urgent) {
+        const struct erasure_event event = event_of(record);
+
+        if (erasure_copies_concern(&s->copies, &event)) {
+            erasure_add_pair(
+                &s->copied,
+                (struct vector_entry){record->origin, record->sequence});
+        }
     }
-    return is_erased(&begun, record);
+    begun.archive = s->applies_archive ? begun.archive : NULL;
+    return log_scrubber_is_erased(&begun, record);
 }
 
 static uint64_t next_pass_ms(const struct log_scrubber *s)
@@ -127,8 +234,12 @@ struct log_scrubber *log_scrubber_new(const struct log_scrubber_options *o)
                                         .log = log_view_lookup(o->log)};
     buffer_init(&s->copied, SIZE_MAX / 4);
     s->owed =
-        (struct log_owed){.to_sink = log_sinks_owed, .context = &s->sinks};
+        (struct log_owed){.to_sink = is_owed_to_sink, .context = &s->sinks};
     s->pass_ms = next_pass_ms(s);
+    s->erasing = (struct log_scrub){.task = INDEX_TO_ERASE,
+                                    .is_erased = visit_record,
+                                    .context = s,
+                                    .until = UINT64_MAX};
     s->expiring.from = UINT64_MAX;
     return s;
 }
@@ -140,7 +251,7 @@ void log_scrubber_free(struct log_scrubber *s)
         erasure_table_free(s->erasures);
         buffer_done(&s->copied);
         floor_list_done(&s->floors);
-        log_sinks_done(&s->sinks);
+        sinks_done(&s->sinks);
         free(s);
     }
 }
@@ -243,7 +354,7 @@ static int change_windows(struct log_scrubber *s,
         config_snapshot_windows(config, &count);
     int rc;
 
-    log_sinks_configure(&s->sinks, config, s->options.registry);
+    configure_sinks(&s->sinks, config, s->options.registry);
     owe(s);
     rc = log_window_change(
         s->options.log, windows, count, clock_now().wall_ms, why);
@@ -282,11 +393,13 @@ enum event_blank log_scrubber_judge(void *context,
                                     const struct record *record)
 {
     const struct log_scrubber *s = context;
+    const struct erasure_table entries =
+        erasure_table_newer(s->erasures, UINT64_MAX);
 
     if (record->gone || record->blank != EVENT_NOT_BLANK) {
         return EVENT_NOT_BLANK;
     }
-    if (is_erased(s->erasures, record)) {
+    if (log_scrubber_is_erased(&entries, record)) {
         return EVENT_BLANK_ERASED;
     }
     return !keeps_format(s) && log_scrub_is_dead(s->options.log, place, record)
@@ -307,7 +420,7 @@ int log_scrubber_review(struct log_scrubber *s,
                         uint64_t removals_from,
                         struct why *why)
 {
-    log_sinks_follow(&s->sinks, s->options.registry);
+    follow_sinks(&s->sinks, s->options.registry);
     s->owed.linked_from = linked_from;
     s->owed.any_from = any_from;
     s->owed.removals_from = removals_from;
@@ -348,18 +461,137 @@ uint64_t log_scrubber_due_ms(const struct log_scrubber *s)
                : larger(s->step_ms, smaller(s->pass_ms, erase_ms));
 }
 
+/* Finds the records that new erasures may cover, so that a scrub reads only
+ * their blocks. An erasure by identifier leads to the named events and to the
+ * events with their keys. Where the log cannot locate those with certainty, and
+ * for any other erasure, all events of the pattern count.
+ *
+ * Many erasures can have one pattern, which is marked only once. */
+
+/* Each search reads up to LOG_SEEK_SLACK records while commits wait. A longer
+ * backlog goes by its patterns, which the scrub reads in steps. */
+#define SEARCHES_MAX 4096
+
+struct targets {
+    struct log *log;
+    const struct erasure_table *table;
+    struct log_stat stat;
+    struct map patterns;
+    size_t search_count;
+    uint64_t next_place;
+};
+
+/* False: the name may cover a record that it has not marked. */
+static bool target_name(struct targets *t,
+                        const struct erasure *e,
+                        struct vector_entry name)
+{
+    struct event_location l;
+
+    if (name.origin == ERASURE_NAME_KEY) {
+        return log_find_mark(t->log, name.sequence);
+    }
+    /* The record may be stored under another epoch or origin. */
+    if (event_is_engine(name.sequence) &&
+        (e->foreign || t->table->histories.count > 0)) {
+        return false;
+    }
+    if (t->search_count++ >= SEARCHES_MAX) {
+        return false;
+    }
+    log_locate(t->log, name, &l);
+    if (l.place > 0) {
+        index_window_mark(log_index(t->log), INDEX_TO_ERASE, l.place);
+        return !l.keyed || log_find_mark(t->log, l.key_digest);
+    }
+    /* An event that has left the log may still have a copy there. */
+    return l.state == EVENT_LOCATION_AHEAD ||
+           (l.state != EVENT_LOCATION_DAMAGED &&
+            l.state != EVENT_LOCATION_UNREADABLE &&
+            t->stat.corrupt_count == 0 && !log_find_any_duplicate(t->log));
+}
+
+static void target_erasure(void *context, const struct erasure *e)
+{
+    struct targets *t = context;
+    struct bytes prefix = e->pattern;
+    struct bytes rest = e->names;
+    struct vector_entry name;
+    bool found = rest.len > 0;
+
+    prefix.len -= prefix.data[prefix.len - 1] == '*';
+    if (map_find(&t->patterns, prefix) != NULL) {
+        return;
+    }
+    while (found && erasure_take_pair(&rest, &name)) {
+        found = target_name(t, e, name);
+    }
+    if (!found) {
+        (void)map_add(&t->patterns, sizeof(struct map_node), prefix);
+        index_window_mark_pattern(
+            log_index(t->log), INDEX_TO_ERASE, prefix, t->stat.first_place);
+    }
+}
+
+static void free_pattern(struct map_node *node, void *context)
+{
+    (void)context;
+    free(node);
+}
+
+void log_scrubber_target(struct log *log,
+                         const struct erasure_table *table,
+                         uint64_t edition)
+{
+    struct targets t = {.log = log, .table = table};
+
+    log_stat(log, &t.stat);
+    map_init(&t.patterns, table->entries.seed);
+    erasure_table_since(table, edition, target_erasure, &t);
+    map_each(&t.patterns, free_pattern, NULL);
+    map_done(&t.patterns);
+}
+
 static void begin_erasing(struct log_scrubber *s, uint64_t edition)
 {
-    log_targets_mark(s->options.log, s->erasures, s->begun);
+    log_scrubber_target(s->options.log, s->erasures, s->begun);
     s->begun = larger(s->begun, edition);
     s->blanked = s->repaired ? 0 : s->blanked;
     s->repaired = s->erased_copies = false;
-    s->erasing = (struct log_scrub){.task = INDEX_TO_ERASE,
-                                    .is_erased = visit_record,
-                                    .context = s,
-                                    .until = UINT64_MAX};
+    s->erasing.from = 0;
     s->urgent = true;
     s->stage = STAGE_SCRUB;
+}
+
+static bool target_erased(uint64_t place, const struct record *r, void *context)
+{
+    struct targets *t = context;
+
+    if (log_scrubber_is_erased(t->table, r)) {
+        index_window_mark(log_index(t->log), INDEX_TO_ERASE, place);
+    }
+    t->next_place = place + 1;
+    return true;
+}
+
+int log_scrubber_erase_archived(struct log_scrubber *s, struct why *why)
+{
+    struct targets t = {
+        .log = s->options.log, .table = s->erasures, .next_place = 1};
+    uint64_t from = 0;
+    int rc = 0;
+
+    check(s->stage == STAGE_IDLE && s->erasing.from == 0);
+    while (rc == 0 && t.table->archive != NULL && from < t.next_place) {
+        from = t.next_place;
+        rc = log_read(t.log, from, LOG_PAGE_BYTES_MAX, target_erased, &t, why);
+    }
+    s->applies_archive = true;
+    while (rc == 0 && s->erasing.from != UINT64_MAX) {
+        rc = log_scrub_step(t.log, &s->erasing, why);
+    }
+    s->applies_archive = false;
+    return rc;
 }
 
 static void begin_expiring(struct log_scrubber *s)
@@ -380,6 +612,23 @@ static void begin_expiring(struct log_scrubber *s)
     s->pass_ms = next_pass_ms(s);
 }
 
+/* The log may have had the copies before it got the erasure. */
+static void erase_copies(struct log_scrubber *s)
+{
+    struct erasure_copies *c = &s->copies;
+    struct bytes rest = buffer_view(&s->copied);
+    struct vector_entry name;
+
+    while (erasure_take_pair(&rest, &name)) {
+        struct event *event = c->log.record(c->log.context, name);
+
+        s->erased_copies |= event != NULL &&
+                            erasure_copies_erase(c, event, clock_now().wall_ms);
+        event_unref(event);
+    }
+    buffer_clear(&s->copied);
+}
+
 static int scrub(struct log_scrubber *s, struct why *why)
 {
     struct log_scrub *pass = s->urgent ? &s->erasing : &s->expiring;
@@ -387,7 +636,7 @@ static int scrub(struct log_scrubber *s, struct why *why)
 
     metrics_add(s->options.metrics, log_scrubbed, pass->count);
     pass->count = 0;
-    s->erased_copies |= log_targets_erase_copies(&s->copies, &s->copied);
+    erase_copies(s);
     if (rc == 0 && pass->from == UINT64_MAX && s->erased_copies) {
         /* The erasure is not complete without them. */
         begin_erasing(s, s->erasures->edition);

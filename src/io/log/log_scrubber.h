@@ -2,15 +2,15 @@
 /* Takes erased and expired events off the disk, and keeps the log's floors. A
  * pass scrubs the log (storage/upkeep/log_scrub.h) and then wipes its files
  * (log_wipe.h), in steps between commits. An erasure starts a pass at once,
- * which reads only its own events (log_targets.h). A pass for expired events
+ * which reads only its own events. A pass for expired events
  * runs three times in each `log.scrub_after`, and pauses for those. While an
  * upgrade from 0.9.0 is not final, only erasures make records blank.
  *
  * A node that has erasures also wipes when many pages have changed, so that the
  * next erasure need not wait for them.
  *
- * It belongs to the log thread once that runs. Functions that return an error
- * return only RC_IO, after which the process must end.
+ * It belongs to the log thread once that runs. Unless a function names other
+ * errors, it returns only RC_IO, after which the process must end.
  *
  * An event that arrives after the erasure that covers it is stored blank, so
  * replays consult the table of erasures only until the pass has ended. */
@@ -55,6 +55,16 @@ int log_scrubber_configure(struct log_scrubber *s,
                            struct config_snapshot *config,
                            struct why *why);
 
+/* Blank what archived erasures cover, in a log that may be older than the
+ * archive and has no readers yet. It reads every record. Errors as
+ * log_append(). */
+int log_scrubber_erase_archived(struct log_scrubber *s, struct why *why);
+
+/* Whether the record has content that an erasure covers, also an archived one
+ * unless `t` is a view without them. */
+bool log_scrubber_is_erased(const struct erasure_table *t,
+                            const struct record *r);
+
 /* What a copy of the log must do with a record: EVENT_NOT_BLANK keeps it.
  * `context` is the scrubber. */
 enum event_blank log_scrubber_judge(void *context,
@@ -77,5 +87,11 @@ uint64_t log_scrubber_due_ms(const struct log_scrubber *s);
 
 /* While the log is `busy`, steps leave it at least half of the time. */
 int log_scrubber_step(struct log_scrubber *s, bool busy, struct why *why);
+
+/* Add to INDEX_TO_ERASE the records that the entries after `edition` may cover.
+ */
+void log_scrubber_target(struct log *log,
+                         const struct erasure_table *table,
+                         uint64_t edition);
 
 #endif

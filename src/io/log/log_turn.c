@@ -3,13 +3,15 @@
 #include "src/io/log/log_turn.h"
 
 #include "base/larger.h"
-#include "src/io/log/log_report.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
+#include "storage/index/index_latest.h"
+#include "storage/index/index_usage.h"
 #include "storage/log/log_budget.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 /* Trimming once in so many commits costs less than in each (LIMITS.md, 1d). */
@@ -213,6 +215,7 @@ static void commit(struct log_thread *t, bool appends)
     struct moment now = clock_now();
     struct why why = {{0}};
     size_t appended;
+    size_t lost;
     int rc;
 
     log_window_now(t->options.log, now);
@@ -223,7 +226,13 @@ static void commit(struct log_thread *t, bool appends)
     } else if (rc == RC_IO) {
         end_process(&why);
     }
-    log_report_lost_events(commit_take_lost(t->commit));
+    lost = commit_take_lost(t->commit);
+    if (lost >
+        0) { /* they were acknowledged, so a warning is all that is left */
+        logger_line(LOGGER_LOG_LOST,
+                    "events=%zu reason=\"durability is memory\"",
+                    lost);
+    }
     follow_registry(t, false); /* a floor may cover the new events */
     deliver(t);
     if (t->work.shown != NULL) {
@@ -245,9 +254,40 @@ static void commit(struct log_thread *t, bool appends)
     }
 }
 
+static void warn_no_journal(bool *told, int error)
+{
+    if (error != 0 && !*told) {
+        logger_line(LOGGER_LOG_JOURNAL,
+                    "reason=\"cannot create the file 'journal' in data_dir: "
+                    "%s\" action=\"each commit takes two syncs; no event is at "
+                    "risk\"",
+                    strerror(error));
+    }
+    *told = error != 0;
+}
+
 static void count_log(struct log_thread *t)
 {
-    log_report_state(t->options.log, t->options.metrics, &t->journal_told);
+    struct metrics *metrics = t->options.metrics;
+    struct log *log = t->options.log;
+    struct usage_values values =
+        index_latest_usage(log_index(log), bytes_of(NULL, 0), NULL);
+    struct log_stat stat;
+
+    log_stat(log, &stat);
+    metrics_set(metrics, log_corrupt_records, stat.corrupt_count);
+    metrics_set(metrics, log_record_bytes, stat.record_bytes);
+    metrics_set(metrics, log_window_bytes, stat.window_bytes);
+    metrics_set(metrics, log_window_bytes_max, stat.bytes_max);
+    metrics_set(metrics, log_window_bytes_fit, stat.bytes_fit);
+    metrics_set(metrics, log_events, stat.event_count);
+    metrics_set(metrics, log_evicted, index_usage_evicted(log_index(log)));
+    metrics_set(metrics, log_index_bytes, stat.index_bytes);
+    metrics_set(metrics, log_index_bytes_max, stat.index_bytes_max);
+    metrics_set(metrics, log_values, values.count);
+    metrics_set(metrics, log_value_bytes, values.bytes);
+    metrics_set(metrics, log_value_index_bytes, values.memory);
+    warn_no_journal(&t->journal_told, stat.journal_error);
 }
 
 /* What clients have seen stays seen, whatever ends the node: on disk with each
@@ -358,7 +398,10 @@ void log_turn_finish(struct log_thread *t)
         end_process(&why);
     }
     if (rc != 0) {
-        log_report_kept_journal(&why);
+        logger_line(LOGGER_LOG_JOURNAL,
+                    "reason=\"%s\" action=\"the newest events stay in the file "
+                    "'journal' until the next start; keep that file\"",
+                    why.text);
     }
 }
 

@@ -10,7 +10,6 @@
 #include "src/io/cluster/cluster_table.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_sources.h"
-#include "src/io/log/log_targets.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
@@ -306,8 +305,7 @@ static int open_catalog(struct server_common *c, struct why *why)
     config_snapshot_unref(previous);
     rc = rc != 0 ? rc : log_scrubber_configure(c->scrubber, c->config, why);
     if (rc == 0 && !c->shared.dir.archive_is_applied) {
-        rc = log_targets_erase_archived(
-            c->log, log_scrubber_erasures(c->scrubber), why);
+        rc = log_scrubber_erase_archived(c->scrubber, why);
     }
     return rc != 0 ? rc : log_window_expire(c->log, now.wall_ms, why);
 }

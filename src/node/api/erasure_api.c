@@ -9,13 +9,18 @@
 #include "base/text.h"
 #include "base/texts.h"
 #include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
 #include "src/node/api/control_api.h"
-#include "src/node/api/erasure_repeat.h"
-#include "src/node/api/erasure_store.h"
+#include "src/node/client/audit.h"
 #include "src/node/client/authorize.h"
+#include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
+#include "src/node/config/shard_options.h"
 #include "src/node/config/source_rules.h"
+#include "src/node/erasure/erasure.h"
+#include "src/node/erasure/erasure_archive.h"
+#include "src/node/erasure/erasure_table.h"
 #include "src/node/erasure/erasure_text.h"
 #include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
@@ -27,6 +32,253 @@
 #include <stdio.h>
 
 #define PAGE_BYTES ((size_t)512 << 10)
+
+/* Puts the erasures of requests into the registry, within the limits of the
+ * list, and into the audit log.
+ *
+ * Once the table or the archive is at its limit, half as much again is divided
+ * into shares. A user's share refills in the time for which erasures are kept,
+ * on each node. Admins have room beyond all shares.
+ *
+ * The table fills only while erasures cannot move to the archive. */
+
+#define SHARES 64
+#define REFILL_MS_MAX \
+    UINT64_C(17280000000) /* 200 days; the limiter has no more */
+#define AUDIT_BYTES_MAX ((size_t)512 << 10)
+
+/* As erasure_table_get(), with the shard's table brought up to date. */
+static struct erasure find_erasure(const struct shard *shard,
+                                   uint64_t id,
+                                   struct buffer *room)
+{
+    erasure_table_follow(shard->options.erasures, shard->options.registry);
+    return erasure_table_get(shard->options.erasures, id, room);
+}
+
+static void keep_lower(char *lowest, const char *name)
+{
+    if (lowest[0] == '\0' || strcmp(name, lowest) < 0) {
+        memcpy(lowest, name, strlen(name) + 1);
+    }
+}
+
+/* The archive is read last, because erasures move there meanwhile.
+ * Advance `name`, which begins empty, to the next ID in hex. RC_NOT_FOUND at
+ * the end, and RC_IO. */
+static int next_erasure(const struct shard *shard,
+                        char name[REGISTRY_KEY_BYTES_MAX])
+{
+    struct registry *r = shard->options.registry;
+    const struct registry_archive *a = registry_archive_of(r);
+    char lowest[REGISTRY_KEY_BYTES_MAX] = "";
+    char next[REGISTRY_KEY_BYTES_MAX];
+    int rc = RC_NOT_FOUND;
+    uint64_t id = 0;
+
+    for (int i = 0; i < 2; i++) {
+        memcpy(next, name, sizeof(next));
+        if (registry_next(
+                r, i == 0 ? ERASURE_PREFIX : ERASURE_FETCHED_PREFIX, next)) {
+            keep_lower(lowest, next);
+        }
+    }
+    if (a != NULL && (name[0] == '\0' ||
+                      (text_hex_u64(bytes_text(name), &id) && ++id != 0))) {
+        rc = a->items->next_id(a->items, &id);
+    }
+    if (rc == 0) {
+        (void)snprintf(next, sizeof(next), "%016" PRIx64, id);
+        keep_lower(lowest, next);
+    }
+    memcpy(name, lowest, sizeof(lowest));
+    return rc == RC_NOT_FOUND && name[0] != '\0' ? 0 : rc;
+}
+
+/* Spend the user's share of the room beyond `limit`. The limiter counts it in
+ * milliseconds of the time that a share takes to refill. */
+static bool spend_share(const struct shard *shard,
+                        const struct grant *grant,
+                        uint64_t limit,
+                        uint64_t bytes)
+{
+    const struct shard_options *o = &shard->options;
+    uint64_t refill_ms =
+        smaller(erasure_kept_ms(o->log_age_max_ms, false), REFILL_MS_MAX);
+    const struct limiter_cost cost = {
+        .whose = hash_seeded(bytes_text(ERASURE_PREFIX),
+                             grant->terms.principal +
+                                 (limit == ERASURE_TABLE_BYTES_MAX)),
+        .amount = 1 + bytes * refill_ms / (limit / 2 / SHARES),
+        .per_s = 1000,
+        .burst = refill_ms};
+
+    return limiter_spend(o->limiter, shard->now, &cost, 1, LIMITER_TRY) == 1;
+}
+
+static enum problem admit(const struct shard *shard,
+                          const struct grant *grant,
+                          const struct erasure *e)
+{
+    const struct erasure_table *t = shard->options.erasures;
+    size_t bytes =
+        ERASURE_ENTRY_BYTES + e->pattern.len + e->names.len + e->bounds.len;
+    struct erasure_archive_usage file =
+        erasure_archive_usage(shard->options.registry);
+
+    if (grant->admin) {
+        return t->bytes < ERASURE_TABLE_ADMINS_BYTES_MAX
+                   ? PROBLEM_NONE
+                   : PROBLEM_ERASURES_TOO_MANY;
+    }
+    if (t->bytes >= ERASURE_TABLE_USERS_BYTES_MAX ||
+        file.used / 3 >= file.limit / 2 ||
+        (t->bytes >= ERASURE_TABLE_BYTES_MAX &&
+         !spend_share(shard, grant, ERASURE_TABLE_BYTES_MAX, bytes)) ||
+        (file.used >= file.limit &&
+         !spend_share(shard, grant, file.limit, 2 * bytes))) {
+        return PROBLEM_ERASURES_SHARE;
+    }
+    return PROBLEM_NONE;
+}
+
+/* For a request that repeats a stored erasure. */
+static void audit_erasure(const struct client *client,
+                          const struct grant *grant,
+                          const struct erasure *e)
+{
+    CLEANUP(buffer_done) struct buffer what = {.cap = AUDIT_BYTES_MAX};
+    struct bytes names = e->names;
+    struct channel_name channel;
+    struct vector_entry name;
+
+    channel_name_of(e->pattern, &channel);
+    buffer_printf(&what, "%016" PRIx64, e->id);
+    while (erasure_take_pair(&names, &name)) {
+        char text[TEXT_UUID_LEN];
+        uint8_t id[16];
+
+        if (name.origin != ERASURE_NAME_KEY) {
+            event_uuid(name.origin, name.sequence, id);
+            text_uuid(id, text);
+            buffer_printf(&what, " %.*s", TEXT_UUID_LEN, text);
+        }
+    }
+    buffer_u8(&what, '\0');
+    audit(client,
+          &(struct audit_entry){.kind = AUDIT_ADMINISTERED,
+                                .operation = rights_name(RIGHT_ERASE),
+                                .grant = grant,
+                                .channel = &channel,
+                                .target = (const char *)what.data});
+}
+
+enum problem erasure_api_put(const struct client *client,
+                             const struct grant *grant,
+                             const struct erasure *e)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = ARCHIVE_ITEM_BYTES_MAX};
+    const struct shard *shard = client->shard;
+    const struct erasure old = find_erasure(shard, e->id, &room);
+    bool is_new = old.pattern.len == 0;
+    enum problem problem = is_new ? admit(shard, grant, e) : PROBLEM_NONE;
+
+    if (problem != PROBLEM_NONE) {
+        return problem;
+    }
+    if (erasure_replaces(e, &old)) {
+        erasure_put(shard->options.registry, shard->now.wall_ms, e);
+    }
+    if (is_new) {
+        audit_erasure(client, grant, e);
+    }
+    return PROBLEM_NONE;
+}
+
+/* A request *repeats* a stored erasure if both have the same channel and
+ * identifiers, and the stored one covers every event that the request would.
+ * It then stores nothing, and gets the stored erasure as its response.
+ *
+ * An erasure of a whole channel is no repeat if a new event cannot be ruled
+ * out: a node does not respond, the cell has a control topic, or the source has
+ * several generations. For a wildcard, that also holds once the log has deleted
+ * later events of other channels.
+ *
+ * A request counts as a repeat only if it certainly covers nothing new. */
+
+/* Only the newest erasures of a name are compared. */
+#define CANDIDATES_MAX 8
+
+struct repeat_search {
+    struct erasure *request;
+    size_t count;
+    bool found;
+};
+
+static bool has_name(struct bytes names, struct vector_entry wanted)
+{
+    struct vector_entry name;
+
+    while (erasure_take_pair(&names, &name)) {
+        if (name.origin == wanted.origin && name.sequence == wanted.sequence) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The request lacks the keys of events that have left the log since. */
+static bool repeats_names(const struct erasure *e, const struct erasure *old)
+{
+    struct vector_entry name;
+    bool same = true;
+
+    for (struct bytes rest = old->names; erasure_take_pair(&rest, &name);) {
+        same &= name.origin == ERASURE_NAME_KEY || has_name(e->names, name);
+    }
+    for (struct bytes rest = e->names; erasure_take_pair(&rest, &name);) {
+        same &= has_name(old->names, name) &&
+                (name.origin == ERASURE_NAME_KEY ||
+                 erasure_existed(old, name.origin, name.sequence) ||
+                 !(erasure_existed(e, name.origin, name.sequence) ||
+                   event_is_engine(name.sequence)));
+    }
+    return same;
+}
+
+static bool compare(void *context, const struct erasure *old)
+{
+    struct repeat_search *s = context;
+    struct erasure *e = s->request;
+
+    s->found = !old->foreign && !erasure_replaces(e, old) &&
+               bytes_equal(e->pattern, old->pattern) && repeats_names(e, old);
+    e->id = s->found ? old->id : e->id;
+    return s->found || ++s->count == CANDIDATES_MAX;
+}
+
+/* Give `e` the ID of the erasure that it repeats, if there is one.
+ * `scope` is the result of the survey that made `e`, or empty. */
+static bool find_repeated(const struct shard_options *o,
+                          struct erasure *e,
+                          struct bytes scope)
+{
+    struct repeat_search s = {.request = e};
+    struct bytes names = e->names;
+    struct bytes row;
+
+    if (!bytes_take(&names, sizeof(struct vector_entry), &row)) {
+        return bytes_equal_text(json_value_find(scope, "missing"), "[]") &&
+               text_hex_u64(
+                   json_value_inside(json_value_find(scope, "repeats")),
+                   &e->id);
+    }
+    erasure_table_follow(o->erasures, o->registry);
+    if (erasure_table_find(o->erasures, e->id) == NULL) {
+        erasure_table_search(o->erasures, row, compare, &s);
+    }
+    return s.found;
+}
 
 struct erasure_query {
     const struct client *client;
@@ -132,7 +384,7 @@ static bool begin_response(const struct shard *shard,
     uint64_t id;
 
     if (text_hex_u64(json_value_inside(json_value_find(question, "id")), &id)) {
-        e = erasure_store_find(shard, id, &room);
+        e = find_erasure(shard, id, &room);
     }
     if (e.pattern.len > 0) {
         buffer_u8(out, '{');
@@ -230,7 +482,7 @@ static enum problem store(struct client *client,
         survey_is_object(text) ? erasure_text_read(text, &room, &e) : "id";
 
     if (member == NULL && e.time_ms > latest_ms &&
-        e.time_ms != erasure_store_find(shard, e.id, &old).time_ms) {
+        e.time_ms != find_erasure(shard, e.id, &old).time_ms) {
         member = "time";
     }
     if (member != NULL) {
@@ -260,11 +512,10 @@ static enum problem store(struct client *client,
                             !n->source->options.publish,
                         &bounds);
     }
-    if (latest_ms == UINT64_MAX &&
-        erasure_repeat_find(&shard->options, &e, scope)) {
-        erasure_store_audit(client, grant, &e);
+    if (latest_ms == UINT64_MAX && find_repeated(&shard->options, &e, scope)) {
+        audit_erasure(client, grant, &e);
     } else {
-        problem = erasure_store_put(client, grant, &e);
+        problem = erasure_api_put(client, grant, &e);
     }
     if (problem != PROBLEM_NONE) {
         return problem;
@@ -303,8 +554,8 @@ static void store_early(const struct client *client,
     join(question, buffer_view(&scope), &text);
     if (!control_api_is_full(client) &&
         erasure_text_read(buffer_view(&text), &room, &e) == NULL &&
-        !erasure_repeat_find(&client->shard->options, &e, bytes_of(NULL, 0))) {
-        (void)erasure_store_put(client, grant, &e);
+        !find_repeated(&client->shard->options, &e, bytes_of(NULL, 0))) {
+        (void)erasure_api_put(client, grant, &e);
     }
 }
 
@@ -403,7 +654,7 @@ enum problem erasure_api_status(struct client *client, struct moment now)
         return problem;
     }
     /* An admin applies the erasures of all APIs, also of deleted ones. */
-    e = erasure_store_find(client->shard, q.id, &room);
+    e = find_erasure(client->shard, q.id, &room);
     return e.pattern.len > 0 &&
                    (auth.grant->admin ||
                     bytes_equal(e.pattern, channel_name_view(&q.channel)))
@@ -458,13 +709,12 @@ enum problem erasure_api_list(struct client *client, struct moment now)
         return PROBLEM_QUERY_MALFORMED;
     }
     buffer_text(&out, "{\"erasures\":[");
-    while (out.len < PAGE_BYTES &&
-           (rc = erasure_store_next(shard, name)) == 0) {
+    while (out.len < PAGE_BYTES && (rc = next_erasure(shard, name)) == 0) {
         struct erasure e = {0};
         uint64_t id;
 
         if (text_hex_u64(bytes_text(name), &id)) {
-            e = erasure_store_find(shard, id, &room);
+            e = find_erasure(shard, id, &room);
         }
         if (e.pattern.len > 0) {
             json_edit_next(&out);

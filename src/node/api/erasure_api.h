@@ -17,6 +17,7 @@
 #include "proto/appsync/problem.h"
 
 struct client;
+struct erasure;
 struct grant;
 
 /* DELETE /event */
@@ -32,5 +33,11 @@ enum problem erasure_api_list(struct client *client, struct moment now);
 enum problem erasure_api_apply(struct client *client,
                                struct moment now,
                                const struct grant *grant);
+
+/* Store an erasure within the limits of the list. It replaces only its own form
+ * from before the survey. */
+enum problem erasure_api_put(const struct client *client,
+                             const struct grant *grant,
+                             const struct erasure *e);
 
 #endif

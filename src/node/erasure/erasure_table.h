@@ -105,12 +105,6 @@ static inline struct erasure_table erasure_table_until(
     return view;
 }
 
-/* Whether an entry of a prefix or a name passes the test. */
-bool erasure_table_row_covers(const struct erasure_table *t,
-                              struct bytes key,
-                              erasure_test *reaches,
-                              const struct erasure_event *event);
-
 /* For a record of this node's log, so without the archive. */
 bool erasure_table_covers(const struct erasure_table *t,
                           const struct erasure_event *event);
