@@ -5,6 +5,8 @@
  * everywhere. */
 #include "storage/log/log.h"
 
+#include "storage/upkeep/log_edit.h"
+#include "storage/upkeep/log_partition.h"
 #include "tests/lib/log_child.h"
 #include "tests/lib/log_fixture.h"
 
@@ -108,6 +110,50 @@ static void limited(const char *dir)
 TAP_CASE(log_lives_through_a_limit_on_the_size_of_files)
 {
     log_child(limited, fixture_dir());
+}
+
+/* One transaction for all its records would copy more than the reserve. */
+static void retire_scattered(const char *dir)
+{
+    enum { COUNT = 1000, PARTITION = 0x100000 };
+    struct log_retired retired = {.more = true};
+    struct event *events[3 * COUNT];
+    uint64_t origin = PARTITION;
+    size_t deleted = 0;
+    struct log *log;
+    uint64_t next = 1;
+
+    limit_files(12 << 20);
+    log = fixture_open(dir);
+    while (log_partition_admit(log, origin)) {
+        origin += EVENT_COPIES_MAX;
+    }
+    for (size_t n = 0; n < 3 * COUNT; n++) {
+        events[n] =
+            n % 3 > 0 ? fixture_event(next++, 1800)
+                      : fixture_event(event_engine_sequence(0, 1 + n / 3), 50);
+        events[n]->origin = n % 3 > 0 ? FIXTURE_ORIGIN : PARTITION;
+    }
+    require(log_append(log, events, 3 * COUNT, NULL) == 0);
+    for (size_t n = 0; n < 3 * COUNT; n++) {
+        event_unref(events[n]);
+    }
+    next = fill(log, next);
+    log_partition_set(log, NULL, 0);
+    while (retired.more) {
+        require(log_partition_retire(log, &retired, NULL) == 0);
+        require(retired.deleted < COUNT);
+        deleted += retired.deleted;
+        log_edit_check(log);
+    }
+    require(deleted == COUNT);
+    require_whole(log, 1, next - 1);
+    fixture_close(log);
+}
+
+TAP_CASE(a_full_disk_retires_a_partition_in_small_steps)
+{
+    log_child(retire_scattered, fixture_dir());
 }
 
 static void mounted(const char *dir)

@@ -2,6 +2,8 @@
 /* The format of a log with values, and values that cannot be repaired. */
 #include "storage/index/index_latest.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_txn.h"
+#include "storage/upkeep/log_edit.h"
 #include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_repair.h"
 #include "tests/lib/damage.h"
@@ -119,6 +121,35 @@ TAP_CASE(a_damaged_value_is_deleted_when_it_is_superseded)
     tap_equal(log_latest_give_up(log, 1, UINT64_MAX, NULL), 1);
     tap_equal(fixture_stat(log).event_count, 3);
     tap_equal(value_count(log), 3);
+    log_close(log);
+}
+
+static int blank_and_fail(struct log_edit *edit, void *failures)
+{
+    uint64_t place = 3;
+    struct record record;
+    MDB_val value;
+
+    tap_equal(log_txn_get(edit->cursor, MDB_SET_KEY, &place, &value), 0);
+    tap_equal(log_read_record(value, &record), 0);
+    tap_check(bytes_equal_text(record.content, "\"second\""));
+    tap_equal(log_edit_record(edit, LOG_EDIT_BLANK_VALUE, place, &record), 0);
+    return (*(int *)failures)-- > 0 ? MDB_MAP_FULL : 0;
+}
+
+TAP_CASE(only_the_attempt_that_commits_changes_the_index)
+{
+    struct log *log = with_base(fixture_dir());
+    int failures = 3;
+    const struct log_edit_pass pass = {.choose = blank_and_fail,
+                                       .context = &failures,
+                                       .last_attempt = LOG_EDIT_IN_RESERVE};
+
+    tap_equal(log_edit(log, &pass, NULL), RC_NO_SPACE);
+    tap_equal(value_count(log), 3);
+    tap_equal(log_edit(log, &pass, NULL), 1);
+    tap_equal(value_count(log), 2);
+    log_edit_check(log);
     log_close(log);
 }
 
