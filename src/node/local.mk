@@ -8,6 +8,8 @@ libnode_a_SOURCES = \
 	%D%/api/control_api.h \
 	%D%/api/erasure_api.c \
 	%D%/api/erasure_api.h \
+	%D%/api/erasure_topic.c \
+	%D%/api/erasure_topic.h \
 	%D%/api/http_admin.c \
 	%D%/api/http_admin.h \
 	%D%/api/http_api.c \
@@ -355,8 +357,6 @@ libnode_a_SOURCES = \
 	%D%/monitor/inspect/connection_row.h \
 	%D%/monitor/inspect/connection_walk.c \
 	%D%/monitor/inspect/connection_walk.h \
-	%D%/monitor/inspect/erasure_topic.c \
-	%D%/monitor/inspect/erasure_topic.h \
 	%D%/monitor/inspect/sink_fate.c \
 	%D%/monitor/inspect/sink_fate.h \
 	%D%/monitor/inspect/sink_fate_merge.c \
@@ -376,8 +376,6 @@ libnode_a_SOURCES = \
 	%D%/monitor/survey/survey_query.h \
 	%D%/monitor/survey/survey_tally.c \
 	%D%/monitor/survey/survey_tally.h \
-	%D%/outcome/sink_event.c \
-	%D%/outcome/sink_event.h \
 	%D%/erasure/eligibility.c \
 	%D%/erasure/eligibility.h \
 	%D%/erasure/erasure.c \
@@ -465,6 +463,8 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_copies.h \
 	%D%/sink/sink_decisions.c \
 	%D%/sink/sink_decisions.h \
+	%D%/sink/sink_event.c \
+	%D%/sink/sink_event.h \
 	%D%/sink/sink_hold.c \
 	%D%/sink/sink_hold.h \
 	%D%/sink/sink_ledger.c \

@@ -2,7 +2,7 @@
 /* What a sink says about an event, against what its receiver really got. */
 #include "src/node/monitor/inspect/sink_fate.h"
 #include "src/node/monitor/inspect/sink_fate_merge.h"
-#include "src/node/outcome/sink_event.h"
+#include "src/node/sink/sink_event.h"
 #include "src/node/sink/sink_redact.h"
 #include "src/node/sink/sink_status.h"
 #include "src/node/sink/sink_table.h"

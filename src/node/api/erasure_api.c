@@ -11,6 +11,7 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/api/control_api.h"
+#include "src/node/api/erasure_topic.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
@@ -25,7 +26,6 @@
 #include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
-#include "src/node/monitor/inspect/erasure_topic.h"
 #include "src/node/monitor/survey/survey_ask.h"
 
 #include <inttypes.h>

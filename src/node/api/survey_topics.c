@@ -2,6 +2,7 @@
 /* A row for each. */
 #include "src/node/api/survey_topics.h"
 
+#include "src/node/api/erasure_topic.h"
 #include "src/node/api/recheck_api.h"
 #include "src/node/monitor/explain/explain_topic.h"
 #include "src/node/monitor/health/stats.h"
@@ -9,7 +10,6 @@
 #include "src/node/monitor/inspect/channel_rate.h"
 #include "src/node/monitor/inspect/connection_close.h"
 #include "src/node/monitor/inspect/connection_list.h"
-#include "src/node/monitor/inspect/erasure_topic.h"
 #include "src/node/monitor/inspect/sink_history.h"
 #include "src/node/monitor/survey/survey_confirm.h"
 

@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/larger.h"
 #include "base/moment.h"
-#include "src/node/outcome/sink_event.h"
+#include "src/node/sink/sink_event.h"
 
 #include <stdlib.h>
 #include <string.h>

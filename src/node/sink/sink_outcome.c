@@ -4,7 +4,7 @@
 
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/outcome/sink_event.h"
+#include "src/node/sink/sink_event.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 
 #include "base/cleanup.h"
 #include "base/larger.h"
-#include "src/node/outcome/sink_event.h"
+#include "src/node/sink/sink_event.h"
 
 #include <string.h>
 

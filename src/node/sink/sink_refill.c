@@ -9,7 +9,7 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscriber.h"
-#include "src/node/outcome/sink_event.h"
+#include "src/node/sink/sink_event.h"
 #include "src/node/sink/sink_outcome.h"
 
 /* Of parked events that are tried again, in the queue at once. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The two surveys of an erasure (src/node/erasure/erasure.h). */
-#ifndef NODE_MONITOR_INSPECT_ERASURE_TOPIC_H
-#define NODE_MONITOR_INSPECT_ERASURE_TOPIC_H
+#ifndef NODE_API_ERASURE_TOPIC_H
+#define NODE_API_ERASURE_TOPIC_H
 
 #include "src/node/monitor/survey/survey.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* u64 origin, u64 sequence, blob channel, blob content, and for an engine's
  * event u64 time_ms. */
-#include "src/node/outcome/sink_event.h"
+#include "src/node/sink/sink_event.h"
 
 #include "base/check.h"
 #include "base/cleanup.h"

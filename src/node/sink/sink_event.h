@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Events as sinks hold them. A gap is one too, without a channel (webhook.h),
  * so that it is sent, tried again and parked like any other. */
-#ifndef NODE_OUTCOME_SINK_EVENT_H
-#define NODE_OUTCOME_SINK_EVENT_H
+#ifndef NODE_SINK_SINK_EVENT_H
+#define NODE_SINK_SINK_EVENT_H
 
 #include "base/buffer.h"
 #include "base/event/event.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Every shard gives its scope, as each knows what it has written to engines. */
-#include "src/node/monitor/inspect/erasure_topic.h"
+#include "src/node/api/erasure_topic.h"
 
 #include "base/archive.h"
 #include "base/cleanup.h"
