@@ -95,6 +95,8 @@ libnode_a_SOURCES = \
 	%D%/client/pace.h \
 	%D%/client/pending.c \
 	%D%/client/pending.h \
+	%D%/client/ping.c \
+	%D%/client/ping.h \
 	%D%/client/protocol.h \
 	%D%/client/publish_refusal.c \
 	%D%/client/publish_refusal.h \
@@ -218,8 +220,6 @@ libnode_a_SOURCES = \
 	%D%/fanout/replay_gap.h \
 	%D%/fanout/replay_give.c \
 	%D%/fanout/replay_give.h \
-	%D%/fanout/replay_hold.c \
-	%D%/fanout/replay_hold.h \
 	%D%/fanout/replay_latest.c \
 	%D%/fanout/replay_latest.h \
 	%D%/fanout/replay_page.c \
@@ -366,8 +366,6 @@ libnode_a_SOURCES = \
 	%D%/monitor/survey/survey.h \
 	%D%/monitor/survey/survey_ask.c \
 	%D%/monitor/survey/survey_ask.h \
-	%D%/monitor/survey/survey_confirm.c \
-	%D%/monitor/survey/survey_confirm.h \
 	%D%/monitor/survey/survey_keys.c \
 	%D%/monitor/survey/survey_keys.h \
 	%D%/monitor/survey/survey_list.c \
@@ -459,6 +457,8 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_call.h \
 	%D%/sink/sink_check.c \
 	%D%/sink/sink_check.h \
+	%D%/sink/sink_confirm.c \
+	%D%/sink/sink_confirm.h \
 	%D%/sink/sink_copies.c \
 	%D%/sink/sink_copies.h \
 	%D%/sink/sink_decisions.c \

@@ -477,6 +477,16 @@ static void search_channel(void *context, struct index_channel *c)
             (void)offer(s, place);
         }
         if (end != 0 || place < s->query->from) {
+            break;
+        }
+    }
+    for (uint32_t rank =
+             index_channel_rank(c, larger(horizon + 1, s->query->from) - 1);
+         rank < c->count;
+         rank++) {
+        uint64_t place = index_channel_place(c, rank);
+
+        if (index_winner_end(s->values, place) != 0 && !offer(s, place)) {
             return;
         }
     }

@@ -125,7 +125,7 @@ size_t index_latest_channel(struct index *i,
 
 struct index_latest_query {
     uint64_t from;
-    uint64_t until; /* the last place to return */
+    uint64_t until; /* the last place; behind the horizon, all winners count */
     uint64_t horizon;
 
     /* Earlier winners that are no values may be left out. */

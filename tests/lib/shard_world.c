@@ -573,7 +573,8 @@ static bool is_lost(struct shard_world *w,
     enum event_state state = state_of(
         w, event->channel, event->place, request->position.since_place);
 
-    if (event->place > request->until) {
+    if (event->place > request->until ||
+        replay_wait_covers(request->position.wait, event->place)) {
         return false;
     }
     return state == EVENT_UNRETAINED

@@ -98,28 +98,29 @@ static uint64_t count_later(const struct disk *d,
     return count;
 }
 
+/* A reader that the node has made wait gets the window as it was then. */
 static void check_retained(struct check *c,
                            const struct world_node *n,
+                           struct replay_wait wait,
                            const struct disk_record *r)
 {
     const struct disk *d = &n->disk;
     bool followed = n->scrub.floors_edition == registry_edition(n->registry);
-    bool expired =
-        count_later(d, r, d->count, UINT64_MAX) >= n->scrub.window_max;
+    size_t end = wait.from != 0 ? disk_find_place(d, wait.place + 1) : d->count;
+    bool expired = count_later(d, r, end, UINT64_MAX) >= n->scrub.window_max;
 
     for (size_t i = 0; followed && i < c->gone->change_count; i++) {
         const struct gone_window *k = &c->gone->changes[i];
 
-        expired |=
-            k->change.before < k->change.after &&
-            gone_known_ms(c, &k->known, n->index) != 0 &&
-            count_later(d, r, d->count, k->wall_ms) >= k->change.before &&
-            !excuse_harm(
-                AFTER_OUTAGE,
-                count_later(d, r, floor_end(d, k->wall_ms), k->wall_ms) <
-                    k->change.before,
-                "a node was away while a window changed") &&
-            !k->contested;
+        expired |= k->change.before < k->change.after &&
+                   gone_known_ms(c, &k->known, n->index) != 0 &&
+                   count_later(d, r, end, k->wall_ms) >= k->change.before &&
+                   !excuse_harm(
+                       AFTER_OUTAGE,
+                       count_later(d, r, floor_end(d, k->wall_ms), k->wall_ms) <
+                           k->change.before,
+                       "a node was away while a window changed") &&
+                   !k->contested;
     }
     if (expired) {
         check_wrong(c,
@@ -134,6 +135,7 @@ static void check_retained(struct check *c,
 /* The page's oldest event is the first to expire. */
 void gone_check_window(struct check *c,
                        size_t node,
+                       const struct log_page_request *request,
                        const struct log_page *page)
 {
     const struct world_node *n = &c->world->nodes[node];
@@ -149,7 +151,7 @@ void gone_check_window(struct check *c,
         }
     }
     if (oldest != NULL) {
-        check_retained(c, n, oldest);
+        check_retained(c, n, request->position.wait, oldest);
     }
 }
 

@@ -363,7 +363,10 @@ void gone_delivered(struct check *c,
     tell_returned(c, node, number);
 }
 
-void gone_page(struct check *c, size_t node, const struct log_page *page)
+void gone_page(struct check *c,
+               size_t node,
+               const struct log_page_request *request,
+               const struct log_page *page)
 {
     const struct world_node *n = &c->world->nodes[node];
     bool values = false;
@@ -391,7 +394,7 @@ void gone_page(struct check *c, size_t node, const struct log_page *page)
         }
     }
     if (c->gone != NULL && !values) {
-        gone_check_window(c, node, page);
+        gone_check_window(c, node, request, page);
     }
 }
 

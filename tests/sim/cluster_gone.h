@@ -115,7 +115,10 @@ void gone_delivered(struct check *c,
                     uint64_t asked_ms);
 
 /* A node has read this page; has the event blank; has scrubbed this record. */
-void gone_page(struct check *c, size_t node, const struct log_page *page);
+void gone_page(struct check *c,
+               size_t node,
+               const struct log_page_request *request,
+               const struct log_page *page);
 void gone_blank(struct check *c,
                 size_t node,
                 const struct check_event *e,
@@ -128,6 +131,7 @@ void gone_erased(struct check *c, size_t node, const struct check_event *e);
 /* cluster_expiry.c, for gone_page(). */
 void gone_check_window(struct check *c,
                        size_t node,
+                       const struct log_page_request *request,
                        const struct log_page *page);
 
 /* The shortest window, in events, that the node's process may have had for a

@@ -124,9 +124,12 @@ static void on_skipped(
     check_skipped(&sim->check, node, origin, from, to);
 }
 
-static void on_page(void *context, size_t node, const struct log_page *page)
+static void on_page(void *context,
+                    size_t node,
+                    const struct log_page_request *request,
+                    const struct log_page *page)
 {
-    gone_page(&((struct sim *)context)->check, node, page);
+    gone_page(&((struct sim *)context)->check, node, request, page);
 }
 
 static void on_scrubbed(void *context, size_t node, const struct disk_record *r)

@@ -9,6 +9,9 @@
 #include "base/splitmix.h"
 #include "src/io/log/log_view.h"
 #include "src/node/access/access.h"
+#include "src/node/client/ping.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/subscriber.h"
 #include "tests/lib/resume_disk.h"
 #include "tests/sim/cluster_source.h"
 #include "tests/sim/cluster_store.h"
@@ -280,7 +283,7 @@ static bool read_pages(struct world *w,
 
     while (count < PAGES_PER_TURN && shard_next_page(shard, &request)) {
         log_view_read_within(n->disk.log, page_limits, &request, &w->page);
-        w->watcher.page(w->watcher.context, n->index, &w->page);
+        w->watcher.page(w->watcher.context, n->index, &request, &w->page);
         (void)shard_page_read(shard, world_moment(w, n->index), &w->page);
         count++;
     }
@@ -306,6 +309,16 @@ static void close_all(struct world *w, struct shard *shard)
     }
 }
 
+static void check_clients(const struct client_table *t)
+{
+    for (uint32_t i = 0; i < t->slot_count; i++) {
+        if (t->slots[i] != NULL) {
+            ping_check(t->slots[i]);
+            subscriber_check(t->slots[i]);
+        }
+    }
+}
+
 void world_shard_turn(struct world *w, struct world_node *n, size_t shard)
 {
     struct shard *core = n->shards[shard].shard;
@@ -321,6 +334,7 @@ void world_shard_turn(struct world *w, struct world_node *n, size_t shard)
     }
     send_owed(w, n, core);
     close_all(w, core);
+    check_clients(&core->clients);
     survey_take_calls(n, core);
     list_init(&publishes);
     access_check(core);

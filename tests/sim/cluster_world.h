@@ -174,7 +174,10 @@ struct world_watcher {
                     uint64_t origin,
                     uint64_t from,
                     uint64_t to);
-    void (*page)(void *context, size_t node, const struct log_page *page);
+    void (*page)(void *context,
+                 size_t node,
+                 const struct log_page_request *request,
+                 const struct log_page *page);
     void (*scrubbed)(void *context, size_t node, const struct disk_record *r);
     void (*forgot)(void *context, size_t node, const struct disk_record *r);
     void (*surveyed)(void *context, size_t node, const struct survey_tally *t);

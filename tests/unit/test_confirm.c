@@ -9,7 +9,7 @@
 #include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/replay_trace.h"
 #include "src/node/fanout/subscription.h"
-#include "src/node/monitor/survey/survey_confirm.h"
+#include "src/node/sink/sink_confirm.h"
 #include "src/node/ws/ws_output.h"
 #include "tests/lib/confirm_talk.h"
 #include "tests/lib/replay_world.h"
@@ -27,7 +27,7 @@ static struct shard_world *with_sink(struct shard_world *w)
 #define reads(p, lines) tap_equal_text(bytes_text(confirm_read(p)), (lines))
 
 struct payload {
-    uint8_t bytes[12];
+    uint8_t bytes[8];
 };
 
 /* Publish an event, and read its ping without a response. */
@@ -130,7 +130,7 @@ CONFIRM_CASE(a_stale_or_unsolicited_pong_confirms_no_later_event)
     other.bytes[0]++;
     pong(p, other);
     other = third;
-    other.bytes[8]++;
+    other.bytes[5]++;
     pong(p, other);
     tap_check(!confirmed(w, 2));
     pong(p, third);
@@ -197,7 +197,7 @@ CONFIRM_CASE(the_ping_waits_with_paused_events)
     tap_check(confirmed(w, 0));
 }
 
-CONFIRM_CASE(events_that_cut_a_pause_short_are_not_confirmed)
+CONFIRM_CASE(a_full_send_buffer_does_not_cut_a_pause_short)
 {
     struct shard_peer *p;
 
@@ -205,11 +205,13 @@ CONFIRM_CASE(events_that_cut_a_pause_short_are_not_confirmed)
     w->options.limits.send_buffer_max = 4096;
     p = subscriber(w);
     confirm_publish(w, 200);
-    tap_check(strstr(confirm_read(p), "ping\n") != NULL);
-    tap_check(!confirmed(w, 0));
+    reads(p, "");
+    shard_world_wait(w, PAUSE_MS);
+    (void)confirm_read(p);
+    tap_check(confirmed(w, 0) && confirmed(w, 199));
 }
 
-CONFIRM_CASE(events_that_may_arrive_with_subscribe_success_are_not_confirmed)
+CONFIRM_CASE(a_late_pong_confirms_the_events_of_a_pause)
 {
     struct shard_peer *p = shard_world_websocket(w);
 
@@ -223,7 +225,22 @@ CONFIRM_CASE(events_that_may_arrive_with_subscribe_success_are_not_confirmed)
     tap_check(strstr(confirm_read(p), "data") != NULL);
     confirm_publish(w, 1);
     (void)confirm_read(p);
-    tap_check(!confirmed(w, 0) && confirmed(w, 1));
+    tap_check(confirmed(w, 0) && confirmed(w, 1));
+}
+
+CONFIRM_CASE(a_pong_to_any_later_ping_confirms_even_when_numbers_wrap)
+{
+    struct shard_peer *p = subscriber(w);
+
+    p->client->last_ping = UINT32_MAX - 1;
+    (void)next_ping(p);
+    w->options.limits.subscribe_pause_ms = PAUSE_MS;
+    p->client->remote = true;
+    shard_peer_subscribe(
+        p, "0f8fad5b-d9cb-469f-a165-70867728950e", "/default/b");
+    tap_check(!confirmed(w, 0));
+    (void)confirm_read(p);
+    tap_check(confirmed(w, 0));
 }
 
 TAP_CASE(a_replay_confirms_exactly_the_events_that_it_delivered)
@@ -335,7 +352,7 @@ CONFIRM_CASE(silent_clients_are_bounded_and_do_not_exclude_others)
 CONFIRM_CASE(a_survey_joins_the_parts_and_ignores_malformed_ones)
 {
     struct shard_peer *p = subscriber(w);
-    struct survey_part part = {.topic = &survey_confirm_topic, .out.cap = 1024};
+    struct survey_part part = {.topic = &sink_confirm_topic, .out.cap = 1024};
     struct bytes parts[] = {bytes_text(""),
                             bytes_text("{\"confirmed\":\"001\"}"),
                             bytes_text("{\"confirmed\":\"1111\"}"),
@@ -350,16 +367,16 @@ CONFIRM_CASE(a_survey_joins_the_parts_and_ignores_malformed_ones)
     for (size_t n = 0; n < 3; n++) {
         events[n] = confirm_event(w, n);
     }
-    call = survey_confirm_ask(w->shard, events, 3, NULL, NULL);
+    call = sink_confirm_ask(w->shard, events, 3, NULL, NULL);
     part.question = buffer_view(&call->body);
     tap_check(shard_survey(w->shard, w->now, &part));
     parts[0] = buffer_view(&part.out);
     part.topic->merge(part.question, parts, 5, &call->answer);
     call->status = 200;
-    survey_confirm_read(call, 3, result);
+    sink_confirm_read(call, 3, result);
     tap_check(result[0] && !result[1] && result[2]);
     call->status = 429;
-    survey_confirm_read(call, 3, result);
+    sink_confirm_read(call, 3, result);
     tap_check(!result[0] && !result[2]);
     buffer_done(&part.out);
 }
@@ -368,14 +385,13 @@ CONFIRM_CASE(a_cancelled_survey_counts_toward_the_bound_until_it_ends)
 {
     struct vector_entry event = {1, 1};
 
-    for (size_t i = 0; i < SURVEY_CONFIRM_CALLS_MAX; i++) {
-        survey_confirm_cancel(
-            survey_confirm_ask(w->shard, &event, 1, NULL, NULL));
+    for (size_t i = 0; i < SINK_CONFIRM_CALLS_MAX; i++) {
+        sink_confirm_cancel(sink_confirm_ask(w->shard, &event, 1, NULL, NULL));
     }
-    tap_check(survey_confirm_ask(w->shard, &event, 1, NULL, NULL) == NULL);
+    tap_check(sink_confirm_ask(w->shard, &event, 1, NULL, NULL) == NULL);
     call_end(
         list_entry(list_pop_front(&w->shard->calls.fresh), struct call, node));
-    tap_check(survey_confirm_ask(w->shard, &event, 1, NULL, NULL) != NULL);
+    tap_check(sink_confirm_ask(w->shard, &event, 1, NULL, NULL) != NULL);
 }
 
 TAP_MAIN()

@@ -5,6 +5,7 @@
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
+#include "src/node/fanout/subscriber.h"
 #include "src/node/ws/ws_output.h"
 #include "tests/lib/resume_talk.h"
 
@@ -24,14 +25,6 @@ static struct shard_world *new_world(void)
             .history = true,
             .resume_ms = WINDOW_MS,
             .window = {.channel = {.events_max = 1000000, .bytes_max = 1 << 30},
-                       .age_max_ms = WINDOW_MS}});
-    shard_world_namespace(
-        w,
-        &w->namespaces,
-        "short",
-        &(struct namespace_rules){
-            .history = true,
-            .window = {.channel = {.events_max = 3, .bytes_max = 1 << 30},
                        .age_max_ms = WINDOW_MS}});
     return w;
 }
@@ -97,11 +90,11 @@ PAUSE_CASE(pauses_overlap_and_later_subscribes_do_not_prolong_them)
     subscribes(p, "b", "/kept/b");
     shard_world_publish(w, "/kept/b", "2");
     publish(w, "3");
-    receives_after(p, PAUSE_MS - 30, DATA("a", "1"));
-    receives_after(p, 30, DATA("b", "2") DATA("a", "3"));
+    receives_after(p, PAUSE_MS - 30, DATA("a", "1") DATA("a", "3"));
+    receives_after(p, 30, DATA("b", "2"));
 }
 
-PAUSE_CASE(a_quiet_subscription_delays_nothing)
+PAUSE_CASE(a_quiet_subscription_delays_nothing_and_reads_no_page)
 {
     struct shard_peer *p = shard_world_websocket(w);
 
@@ -110,6 +103,9 @@ PAUSE_CASE(a_quiet_subscription_delays_nothing)
     subscribes(p, "b", "/kept/b");
     publish(w, "1");
     heard(p, DATA("a", "1"));
+    receives_after(p, PAUSE_MS, "");
+    tap_equal(w->pages, 0);
+    tap_check(!p->client->has_waiters);
 }
 
 PAUSE_CASE(a_client_with_extensions_is_not_paused)
@@ -130,23 +126,15 @@ PAUSE_CASE(the_responses_for_one_id_stay_in_order)
     subscribes(p, "a", CHANNEL);
     subscribes(p, "b", "/kept/b");
     publish(w, "1");
+    shard_world_publish(w, "/kept/b", "2");
+    shard_world_settle(w);
     shard_peer_unsubscribe(p, "b");
     shard_peer_subscribe(p, "b", "/kept/c");
-    receives_after(
-        p, PAUSE_MS, DATA("a", "1") UNSUBSCRIBED("b") SUBSCRIBED("b"));
+    receives(p, UNSUBSCRIBED("b") SUBSCRIBED("b"));
+    receives_after(p, PAUSE_MS, DATA("a", "1"));
 }
 
-PAUSE_CASE(a_close_follows_the_held_events_at_once)
-{
-    struct shard_peer *p = shard_world_websocket(w);
-
-    subscribes(p, "a", CHANNEL);
-    publish(w, "1");
-    shard_peer_frame(p, WS_FRAME_CLOSE, bytes_text("\x03\xe8"));
-    answered_with(p, DATA("a", "1") "close 1000");
-}
-
-PAUSE_CASE(events_that_a_close_sends_with_the_response_come_again)
+PAUSE_CASE(a_close_in_the_pause_leaves_the_events_to_the_next_connection)
 {
     struct shard_peer *p;
 
@@ -154,7 +142,7 @@ PAUSE_CASE(events_that_a_close_sends_with_the_response_come_again)
     publish(w, "1");
     p = join(w, ID);
     ws_output_close(p->client, p->client->shard->now, 1001, "");
-    answered_with(p, SUBSCRIBED(ID) "ping\n" DATA(ID, "1"));
+    answered_with(p, SUBSCRIBED(ID) "ping\nclose 1001");
     shard_world_settle(w);
     p = join(w, ID);
     receives(p, SUBSCRIBED(ID) "ping\n");
@@ -172,70 +160,44 @@ PAUSE_CASE(events_beyond_the_send_buffer_wait_in_the_log)
     }
     heard(p, "");
     tap_equal(w->pages, 0);
-    tap_check(delivery_pause_bytes(p->client) < 1100);
+    tap_equal(p->client->out.len, 0);
     shard_world_wait(w, PAUSE_MS);
     shard_world_settle(w);
     tap_equal(times_heard(p, DATA("a", "1")), 200);
 }
 
-PAUSE_CASE(events_that_could_expire_in_the_log_do_not_wait_there)
+PAUSE_CASE(the_wait_for_a_pong_does_not_run_while_the_node_does_not_read)
+{
+    struct shard_peer *p = join(w, ID);
+
+    p->ignores_pings = true;
+    publish(w, "1");
+    receives(p, SUBSCRIBED(ID) "ping\n");
+    client_pause(p->client);
+    shard_world_wait(w, 5 * DELIVERY_PAUSE_PONG_MS_MAX);
+    receives(p, "");
+    p->client->waiting = false;
+    receives_after(p, DELIVERY_PAUSE_PONG_MS_MAX, DATA(ID, "1"));
+}
+
+PAUSE_CASE(a_subscription_waits_until_its_last_reason_has_ended)
 {
     struct shard_peer *p = shard_world_websocket(w);
+    struct subscription *s;
 
-    w->options.limits.send_buffer_max = 1000;
-    subscribes(p, "a", "/short/a");
-    for (int i = 0; i < 200; i++) {
-        shard_world_publish(w, "/short/a", "1");
-        shard_world_settle(w);
-        tap_check(delivery_pause_bytes(p->client) < 1100);
-    }
-    shard_world_wait(w, PAUSE_MS);
-    shard_world_settle(w);
-    tap_equal(times_heard(p, DATA("a", "1")), 200);
-    tap_equal(w->pages, 0);
-}
-
-PAUSE_CASE(a_few_held_events_do_not_stop_another_replay)
-{
-    struct shard_peer *p;
-    size_t pages;
-
-    cut(join(w, ID));
+    subscribes(p, "a", CHANNEL);
+    s = list_entry(
+        p->client->subscriptions.next, struct subscription, client_node);
     publish(w, "1");
-    p = shard_world_websocket(w);
-    subscribes(p, "a", "/short/a");
-    shard_world_publish(w, "/short/a", "2");
+    subscriber_suspend(s, SUSPEND_RECHECK);
+    subscriber_continue(s, SUSPEND_RECHECK);
     receives(p, "");
-    pages = w->pages;
-    shard_peer_subscribe(p, ID, CHANNEL);
-    receives(joined(p), SUBSCRIBED(ID) "ping\n");
-    tap_equal(w->pages, pages + 1);
-    shard_world_settle(w);
-    shard_world_wait(w, PAUSE_MS);
-    heard(p, DATA("a", "2") DATA(ID, "1"));
-}
-
-PAUSE_CASE(a_held_page_leaves_room_for_live_events)
-{
-    struct shard_peer *p;
-
-    w->options.limits.send_buffer_max = 1000;
-    cut(join(w, ID));
-    for (int i = 0; i < 50; i++) {
-        publish(w, "1");
-    }
-    p = join(w, ID);
-    receives(p, SUBSCRIBED(ID) "ping\n");
-    tap_equal(w->pages, 1);
-    subscribes(p, "a", "/short/a");
-    for (int i = 0; i < 15; i++) {
-        shard_world_publish(w, "/short/a", "2");
-        receives(p, "");
-    }
-    shard_world_wait(w, PAUSE_MS);
-    shard_world_settle(w);
-    tap_equal(times_heard(p, "\"data\""), 50 + 15);
-    tap_equal(p->client->delivery_bytes, 0);
+    tap_equal(w->metrics.subscriptions_suspended, 0);
+    subscriber_suspend(s, SUSPEND_RECHECK);
+    receives_after(p, PAUSE_MS, "");
+    subscriber_check(p->client);
+    subscriber_continue(s, SUSPEND_RECHECK);
+    receives(p, DATA("a", "1"));
 }
 
 PAUSE_CASE(a_flood_of_requests_is_not_held_without_bound)
@@ -251,25 +213,6 @@ PAUSE_CASE(a_flood_of_requests_is_not_held_without_bound)
     }
     shard_world_settle(w);
     tap_check(!client_wants_read(p->client));
-}
-
-PAUSE_CASE(held_output_is_not_searched_for_any_number_of_subscribes)
-{
-    static const uint8_t payload[125];
-    struct shard_peer *p = shard_world_websocket(w);
-
-    subscribes(p, "a", CHANNEL);
-    publish(w, "1");
-    for (int i = 0; i < 25000; i++) {
-        shard_peer_frame(p, WS_FRAME_PING, bytes_of(payload, sizeof(payload)));
-    }
-    shard_world_settle(w);
-    for (char id[] = "A"; id[0] <= 'Z'; id[0]++) {
-        shard_peer_subscribe(p, id, "/kept/b");
-        shard_peer_unsubscribe(p, id);
-    }
-    shard_world_settle(w);
-    tap_equal(times_heard(p, "\"subscribe_success"), 21); /* 64 MB by 3 MB */
 }
 
 TAP_MAIN()

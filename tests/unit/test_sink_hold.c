@@ -2,7 +2,7 @@
 /* A whole sink with unconfirmed_after, in simulated time. The test responds to
  * its questions in place of the cluster. */
 #include "src/node/monitor/inspect/sink_fate.h"
-#include "src/node/monitor/survey/survey_confirm.h"
+#include "src/node/sink/sink_confirm.h"
 #include "src/node/sink/sink_table.h"
 #include "tests/lib/sink_model.h"
 
@@ -177,7 +177,7 @@ HOLD_CASE(an_event_with_a_wrong_time_counts_from_its_arrival)
 HOLD_CASE(an_event_is_sent_if_its_question_gets_no_response)
 {
     stuck = true;
-    for (size_t i = 0; i < SURVEY_CONFIRM_CALLS_MAX + 2; i++) {
+    for (size_t i = 0; i < SINK_CONFIRM_CALLS_MAX + 2; i++) {
         (void)publish_confirmed(m, 0, 0);
         expect_after(m, DELAY, 0);
         model_run(m, 2 * SECOND);

@@ -306,9 +306,12 @@ static int find_places(void *context,
 {
     const struct source *source = context;
     struct log *log = source->log;
-    const struct index_range range = {.after = request->position.place - 1,
-                                      .since = request->position.since_place,
-                                      .until = request->until};
+    const struct replay_wait wait = request->position.wait;
+    const struct index_range range = {
+        .after = request->position.place - 1,
+        .since = request->position.since_place,
+        .until = replay_wait_covers(wait, request->until) ? wait.from - 1
+                                                          : request->until};
     const struct log_reader reader = {.channel = channel,
                                       .from = request->position.place,
                                       .after = request->at};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The part of log_view.h for namespaces with `keep = latest`. */
+#include "base/larger.h"
 #include "src/io/log/log_view.h"
 #include "src/node/fanout/subscription.h"
 #include "storage/index/index_ended.h"
@@ -14,11 +15,13 @@ void log_view_latest_places(struct index *index,
                             size_t count_max,
                             struct log_page_places *ret)
 {
+    const struct replay_position *p = &request->position;
     const struct index_latest_query query = {
-        .from = request->position.place,
+        .from = p->place,
         .until = request->until,
-        .horizon = request->position.horizon,
-        .removals_from = request->position.latest.removals_from};
+        .horizon =
+            p->wait.from != 0 ? smaller(p->wait.place, p->horizon) : p->horizon,
+        .removals_from = p->latest.removals_from};
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     size_t count = subscription_patterns(request->subscription, patterns);
 

@@ -160,7 +160,7 @@ void access_question_add(struct access *a,
     q->voided |= parts;
     if (cause != ACCESS_RENEWAL) {
         q->rechecked = true;
-        subscriber_suspend(a->subscription, true);
+        subscriber_suspend(a->subscription, SUSPEND_RECHECK);
     }
 }
 
@@ -262,7 +262,7 @@ static bool defer_denial(struct access_question *q)
     }
     if (q->end_ms == 0) {
         q->end_ms = now_ms + DEFER_MS_MAX;
-        subscriber_suspend(s, true);
+        subscriber_suspend(s, SUSPEND_RECHECK);
         resume_denial_end(s, q->access->principal);
         q->access->principal = 0; /* its barrier is written */
     }
@@ -290,8 +290,8 @@ static void conclude(struct access_question *q, access_question_end *end)
         }
         q->unsure |= q->left | 1U << q->part;
     } else if (q->voided == 0) {
-        subscriber_suspend(s, false);
-    } else if (s->replay != NULL && s->suspended) {
+        subscriber_continue(s, SUSPEND_RECHECK);
+    } else if (s->replay != NULL && (s->suspended & SUSPEND_RECHECK)) {
         replay_queue_allow(s->replay, q->place);
     }
     q->voided |= q->unsure;
@@ -397,7 +397,7 @@ void access_question_check(const struct access *a)
     const struct access_question *q = a->question;
     const struct subscription *s = a->subscription;
 
-    check(!s->suspended || !client_subscribes(s->client) ||
+    check(!(s->suspended & SUSPEND_RECHECK) || !client_subscribes(s->client) ||
           (q != NULL && q->rechecked));
     if (q != NULL) {
         check(q->access == a && q->lane->asking <= q->lane->asking_max);

@@ -11,10 +11,10 @@
 #include "src/node/monitor/inspect/connection_close.h"
 #include "src/node/monitor/inspect/connection_list.h"
 #include "src/node/monitor/inspect/sink_history.h"
-#include "src/node/monitor/survey/survey_confirm.h"
+#include "src/node/sink/sink_confirm.h"
 
 static const struct survey_topic *const topics[] = {
-    &survey_confirm_topic,
+    &sink_confirm_topic,
     &stats_topic,
     &channel_list_topic,
     &sink_history_topic,

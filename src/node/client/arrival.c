@@ -41,8 +41,10 @@ void arrival_open(struct client *client, const struct ip *address)
     limit_leave(client);
     client->address = *address;
     client->proxied = auth_rules_trust(shard->options.rules.auth, address);
-    client->refusal =
-        client->proxied ? PROBLEM_NONE : record(client, limit_enter(client));
+    client->refusal = PROBLEM_NONE;
+    if (!client->proxied) {
+        client->refusal = record(client, limit_enter(client));
+    }
     client->unwelcome = client->refusal != PROBLEM_NONE;
     if (!client->unwelcome) {
         client_wait_start(client, CLIENT_WAIT_REQUEST, shard->now);

@@ -143,6 +143,7 @@ void client_free(struct client *c)
     struct shard *shard = c->shard;
 
     check(list_empty(&c->subscriptions) && c->charged == 0);
+    check(!c->has_waiters);
     if (c->websocket) {
         shard_count(shard, websockets_open, -1);
         shard_count_api(c, api_websockets_open, -1);

@@ -28,10 +28,10 @@
 
 struct client_record;
 struct connection_note;
-struct delivery_pauses;
 struct history;
 struct http_route;
 struct pending_request;
+struct ping_waiters;
 struct resume_session;
 struct shard;
 
@@ -134,7 +134,7 @@ struct client {
     uint32_t last_delivery;
     uint32_t delivery_bytes;
 
-    enum problem refusal; /* the request's, or the WebSocket's: to be told */
+    enum problem refusal : 8; /* of the request or WebSocket: to be told */
     enum client_state state;
     enum client_wait wait;
     bool waiting;        /* see client_pause() */
@@ -158,21 +158,22 @@ struct client {
     bool forwarded : 1;   /* which has said what `address` is */
     bool counted : 1;     /* as a connection of its address */
     bool unwelcome : 1;   /* one too many of those: `refusal` */
-    bool sated : 1;       /* takes no page now: a sink's, or `pausing` */
+    bool sated : 1;       /* a sink's: it takes no page now */
     bool aborted : 1;     /* to be closed without waiting for the peer */
     bool half_closed : 1; /* our half of the connection is shut */
     bool peer_done : 1;   /* the peer sends nothing more */
     bool leaving : 1;     /* sent away, once it has its answers */
     bool ignores_close : 1; /* never answers a close frame (upgrade.c) */
     bool remote : 1;        /* a network may be in between (upgrade.c) */
-    bool pausing : 1;       /* it has `paused`: delivery_pause.h */
+    bool has_waiters : 1;   /* see ping.h */
     bool extended : 1;      /* has used one of weir's extensions: ws_end.h */
     bool duplex : 1;        /* see protocol_duplex */
     bool listed : 1; /* an accepted WebSocket or stream, with `opened_ms` */
     uint8_t delays;  /* of its current publish (pace.h) */
     uint16_t publishes_in_flight;
     uint16_t subscription_count;
-    uint16_t api; /* of its request, or its WebSocket: see apis.h */
+    uint16_t api;       /* of its request, or its WebSocket: see apis.h */
+    uint32_t last_ping; /* its number: ping.h */
     uint32_t unfinished_bytes; /* of its input, when that was last settled */
     uint32_t charged;      /* of that, to the node's budget (unfinished.h) */
     struct list send_node; /* has output this turn */
@@ -196,7 +197,7 @@ struct client {
     struct http_request *request; /* NULL while idle or a WebSocket */
     union {
         const struct http_route *route; /* of a request judged by its head */
-        struct delivery_pauses *paused; /* of a WebSocket that is `pausing` */
+        struct ping_waiters *waiters;   /* of a WebSocket that `has_waiters` */
     };
     struct list subscriptions;
     struct lease_holder lease; /* a WebSocket's: of the key it was opened by */

@@ -3,8 +3,9 @@
 #include "src/node/fanout/confirm.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/larger.h"
-#include "proto/ws/ws_frame.h"
+#include "src/node/client/ping.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/config_sink.h"
 #include "src/node/fanout/fanout_state.h"
@@ -15,29 +16,19 @@
 /* Entries expire together, so that they wake the shard once a second. */
 #define EXPIRY_STEP_MS 1000
 
-/* It tells these pongs from those for other pings, and from unsolicited ones.
- */
-#define PREFIX "rcpt"
-#define PREFIX_LEN (sizeof(PREFIX) - 1)
-
 struct pattern {
     struct map_node node; /* by channel_name_prefix() */
     uint32_t delay_ms;
 };
 
-struct ping {
-    struct list node;
-    uint64_t serial;
+/* Events that await a pong. */
+struct receipt {
+    struct list node; /* in struct ping_waiters */
+    uint32_t ping;
     struct subscription *subscription; /* NULL: it has ended */
     uint32_t delay_ms;
     uint32_t count;
     struct vector_entry events[];
-};
-
-struct confirm_reader {
-    struct map_node node; /* by the client's ID */
-    struct list pings;    /* never empty, oldest first */
-    size_t event_count;
 };
 
 struct confirmation {
@@ -47,9 +38,7 @@ struct confirmation {
 
 struct confirm_table {
     struct map patterns;
-    struct map readers;
-    size_t event_count; /* of all readers */
-    uint64_t serial;    /* of the last ping */
+    size_t event_count; /* of all receipts */
 
     struct map confirmations; /* each is in one of the heaps */
     struct heap needed;
@@ -72,7 +61,6 @@ static struct confirm_table *table_new(uint64_t seed)
     struct confirm_table *t = alloc_zero(sizeof(*t));
 
     map_init(&t->patterns, seed);
-    map_init(&t->readers, seed);
     map_init(&t->confirmations, seed);
     heap_init(&t->needed);
     heap_init(&t->spare);
@@ -89,7 +77,7 @@ void confirm_free(struct confirm_table *t)
     map_each(&t->patterns, free_entry, &t->patterns);
     map_each(&t->confirmations, free_entry, &t->confirmations);
     map_done(&t->patterns);
-    map_done(&t->readers);
+    check(t->event_count == 0);
     map_done(&t->confirmations);
     free(t);
 }
@@ -143,29 +131,19 @@ uint32_t confirm_delay_ms(const struct confirm_table *t, struct bytes channel)
     return ms;
 }
 
-static struct confirm_reader *reader_of(const struct client *c)
+static struct receipt *receipt_at(struct list *node)
 {
-    const struct confirm_table *t = table_of(c->shard);
-
-    return t != NULL
-               ? (void *)map_find(&t->readers, bytes_of(&c->id, sizeof(c->id)))
-               : NULL;
-}
-
-static struct ping *ping_at(struct list *node)
-{
-    return list_entry(node, struct ping, node);
+    return list_entry(node, struct receipt, node);
 }
 
 /* How many more events may await the client's pongs. */
 static size_t room_of(const struct client *c)
 {
-    const struct confirm_reader *r = reader_of(c);
     size_t max = table_of(c->shard)->event_count < CONFIRM_SHARD_MAX
                      ? CONFIRM_CLIENT_MAX
                      : CONFIRM_CLIENT_MIN;
 
-    return max - smaller(max, r != NULL ? r->event_count : 0);
+    return max - smaller(max, c->has_waiters ? c->waiters->event_count : 0);
 }
 
 /* Replays of old events must not fill the table. A producer can set the time of
@@ -177,25 +155,12 @@ static bool is_wanted(struct vector_entry e, uint64_t delay_ms, uint64_t now_ms)
                                           CONFIRM_SPARE_MS);
 }
 
-static void send_ping(struct ping *p, struct buffer *out)
+static void count_awaited(const struct client *c, int64_t change)
 {
-    const struct client *c = p->subscription->client;
-    struct confirm_table *t = table_of(c->shard);
-    struct confirm_reader *r = reader_of(c);
-    uint8_t payload[PREFIX_LEN + sizeof(p->serial)] = PREFIX;
-
-    if (r == NULL) {
-        r = map_add(&t->readers, sizeof(*r), bytes_of(&c->id, sizeof(c->id)));
-        list_init(&r->pings);
-    }
-    list_push_back(&r->pings, &p->node);
-    r->event_count += p->count;
-    t->event_count += p->count;
-    shard_count(c->shard, confirmations_awaited, p->count);
-    p->serial = ++t->serial;
-    memcpy(payload + PREFIX_LEN, &p->serial, sizeof(p->serial));
-    ws_frame_append(
-        out, WS_FRAME_PING, bytes_of(payload, sizeof(payload)), NULL);
+    c->waiters->event_count += (size_t)change;
+    check(c->waiters->event_count <= CONFIRM_CLIENT_MAX);
+    table_of(c->shard)->event_count += (size_t)change;
+    shard_count(c->shard, confirmations_awaited, change);
 }
 
 void confirm_sent(const struct delivery *note, struct buffer *out)
@@ -207,7 +172,7 @@ void confirm_sent(const struct delivery *note, struct buffer *out)
     uint32_t wanted = 0;
     uint32_t delay_ms;
     size_t count;
-    struct ping *p;
+    struct receipt *p;
 
     /* The null for a value that has ended has the identifier of that value. */
     if (note->count == 0 || all[note->last].event.origin == 0 || s->latest ||
@@ -232,25 +197,16 @@ void confirm_sent(const struct delivery *note, struct buffer *out)
             p->events[p->count++] = all[i].event;
         }
     }
-    send_ping(p, out);
+    p->ping = ping_send(s->client, out);
+    list_push_back(&ping_waiters(s->client)->receipts, &p->node);
+    count_awaited(s->client, p->count);
 }
 
-static void free_ping(struct shard *shard,
-                      struct confirm_reader *r,
-                      struct ping *p)
+static void free_receipt(const struct client *c, struct receipt *p)
 {
-    r->event_count -= p->count;
-    table_of(shard)->event_count -= p->count;
-    shard_count(shard, confirmations_awaited, -(int64_t)p->count);
+    count_awaited(c, -(int64_t)p->count);
     list_remove(&p->node);
     free(p);
-}
-
-static void free_if_idle(const struct shard *shard, struct confirm_reader *r)
-{
-    if (list_empty(&r->pings)) {
-        free_entry(&r->node, &table_of(shard)->readers);
-    }
 }
 
 static void evict_spare(struct confirm_table *t)
@@ -288,27 +244,18 @@ static void store(struct shard *shard,
     shard_count(shard, confirmations_held, 1);
 }
 
-/* A client may respond only to the last of several pings. The messages of a
- * closing client are not read, and one may have been an unsubscribe. */
-void confirm_pong(struct client *c, struct bytes payload)
+/* The messages of a closing client are not read, and one may have been an
+ * unsubscribe. */
+void confirm_pong(struct client *c, uint32_t pong)
 {
-    struct confirm_reader *r = reader_of(c);
-    uint64_t serial;
-
-    if (r == NULL || !client_subscribes(c) ||
-        payload.len != PREFIX_LEN + sizeof(serial) ||
-        !bytes_starts_with(payload, bytes_text(PREFIX))) {
+    if (!c->has_waiters || !client_subscribes(c)) {
         return;
     }
-    memcpy(&serial, payload.data + PREFIX_LEN, sizeof(serial));
-    if (serial > ping_at(r->pings.prev)->serial) {
-        return;
-    }
-    list_each_safe(node, &r->pings)
+    list_each_safe(node, &c->waiters->receipts)
     {
-        struct ping *p = ping_at(node);
+        struct receipt *p = receipt_at(node);
 
-        if (p->serial > serial) {
+        if (!ping_covers(pong, p->ping)) {
             break;
         }
         for (uint32_t i = 0; i < p->count; i++) {
@@ -317,38 +264,34 @@ void confirm_pong(struct client *c, struct bytes payload)
         if (p->subscription != NULL) {
             replay_trace_receive(p->subscription, p->events, p->count);
         }
-        free_ping(c->shard, r, p);
+        free_receipt(c, p);
     }
-    free_if_idle(c->shard, r);
+    ping_release(c);
 }
 
-void confirm_cancel(const struct client *c, const struct subscription *s)
+void confirm_cancel(struct client *c, const struct subscription *s)
 {
-    struct confirm_reader *r = reader_of(c);
-
-    if (r == NULL) {
+    if (!c->has_waiters) {
         return;
     }
-    list_each_safe(node, &r->pings)
+    list_each_safe(node, &c->waiters->receipts)
     {
-        if (ping_at(node)->subscription == s) {
-            free_ping(c->shard, r, ping_at(node));
+        if (receipt_at(node)->subscription == s) {
+            free_receipt(c, receipt_at(node));
         }
     }
-    free_if_idle(c->shard, r);
+    ping_release(c);
 }
 
 void confirm_drop(const struct subscription *s)
 {
-    struct confirm_reader *r = reader_of(s->client);
-
-    if (r == NULL) {
+    if (!s->client->has_waiters) {
         return;
     }
-    list_each(node, &r->pings)
+    list_each(node, &s->client->waiters->receipts)
     {
-        if (ping_at(node)->subscription == s) {
-            ping_at(node)->subscription = NULL;
+        if (receipt_at(node)->subscription == s) {
+            receipt_at(node)->subscription = NULL;
         }
     }
 }

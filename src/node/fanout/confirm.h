@@ -39,11 +39,11 @@ uint32_t confirm_delay_ms(const struct confirm_table *t, struct bytes channel);
 /* The note's events have just been appended to `out`. Requires the table. */
 void confirm_sent(const struct delivery *note, struct buffer *out);
 
-void confirm_pong(struct client *c, struct bytes payload);
+void confirm_pong(struct client *c, uint32_t pong);
 
 /* The client may discard the events of `s` that await a pong, so none must
  * confirm them. NULL stands for its subscriptions that have ended. */
-void confirm_cancel(const struct client *c, const struct subscription *s);
+void confirm_cancel(struct client *c, const struct subscription *s);
 
 /* The subscription ends. A later pong still counts, as at a stream's end. */
 void confirm_drop(const struct subscription *s);

@@ -306,7 +306,6 @@ static void count_deliveries(const struct client *c, uint64_t count)
     shard_count_api(c, api_deliveries, count);
 }
 
-/* `out` is NULL for a pausing client. */
 static inline __attribute__((always_inline)) void render_notes(
     struct client *c, struct buffer *out)
 {
@@ -318,19 +317,17 @@ static inline __attribute__((always_inline)) void render_notes(
 
     for (uint32_t i = first; i != 0; i = a->list[i - 1].next) {
         struct delivery d = a->list[i - 1];
-        struct buffer *to =
-            out != NULL ? out : delivery_pause_output(c, d.subscription);
 
-        render_note(a, d, to);
+        render_note(a, d, out);
         if (a->confirms != NULL) {
-            confirm_sent(&a->list[i - 1], to);
+            confirm_sent(&a->list[i - 1], out);
         }
         count += d.count;
     }
     a->queued -= first != 0;
     c->first_delivery = 0;
     c->last_delivery = 0;
-    c->delivery_bytes = out != NULL ? 0 : delivery_pause_bytes(c);
+    c->delivery_bytes = 0;
     count_deliveries(c, count);
 }
 
@@ -339,7 +336,7 @@ void delivery_render(struct client *client)
     if (client->first_delivery == 0) {
         return;
     }
-    render_notes(client, client->pausing ? NULL : &client->out);
+    render_notes(client, &client->out);
     if (!list_empty(&client->send_node)) {
         list_remove(&client->send_node);
         client_send(client);
@@ -350,16 +347,16 @@ struct buffer *delivery_output(struct client *client)
 {
     delivery_render(client);
     client_send(client);
-    return client->pausing ? delivery_pause_output(client, NULL) : &client->out;
+    return &client->out;
 }
 
 struct buffer *delivery_rendered(struct client *client)
 {
     struct buffer *out = &client->shard->fanout->deliveries.rendered;
 
-    if (client->out.len > 0 || client->first_delivery == 0 || client->pausing) {
+    if (client->out.len > 0 || client->first_delivery == 0) {
         delivery_render(client);
-        if (client->pausing) {
+        if (client->has_waiters) {
             delivery_pause_write(client);
         }
         return &client->out;
@@ -430,7 +427,6 @@ void delivery_page_give(struct subscription *subscription,
     } else if (page.count > 0) {
         struct buffer *out = delivery_output(c);
 
-        out = c->pausing ? delivery_pause_page(subscription, bytes) : out;
         /* Growing by steps would copy the page and need twice its memory. */
         (void)buffer_reserve(out, bytes + PAGE_TRAILER_BYTES);
         render_note(a, page, out);

@@ -7,7 +7,6 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace_metrics.h"
 #include "src/node/erasure/eligibility.h"
-#include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
@@ -179,7 +178,7 @@ static bool is_live(const struct subscription *s, size_t send_buffer_max)
 {
     const struct client *c = s->client;
 
-    return s->format->live && c->out.len + c->delivery_bytes <= send_buffer_max;
+    return s->takes_live && c->out.len + c->delivery_bytes <= send_buffer_max;
 }
 
 /* It replays from the event on, for which it has no room, or waited. */
@@ -192,18 +191,18 @@ static void fall_behind(struct shard *shard,
                                  .at = shard->fanout->vector};
 
     (void)vector_set(&start.at, event->origin, walked->sequence_before);
-    if (s->format->live && s->format->cursors &&
+    if (s->takes_live && !s->client->saving && s->format->cursors &&
         !is_live(s, shard->options.rules.limits->send_buffer_max) &&
         !replay_find_retained(&shard->options, s)) {
         start.position.since_place = REPLAY_SLOW;
     }
-    shard_count(shard, catchup_begun, s->format->live && !s->suspended);
+    shard_count(shard, catchup_begun, s->takes_live);
     replay_begin(s, &start);
 }
 
 /* A reader of values skips updates when it falls behind. So a burst that fills
  * its send buffer ends the chunk instead, and its socket decides. The same
- * holds for a send buffer that a write delay or a pause has partly filled. */
+ * holds for a send buffer that a write delay has partly filled. */
 static __attribute__((noinline, cold)) bool note_burst(struct shard *shard,
                                                        struct subscription *s,
                                                        struct walked *walked)
@@ -214,8 +213,7 @@ static __attribute__((noinline, cold)) bool note_burst(struct shard *shard,
     bool bursts = s->latest || client_delays_writes(c);
     uint32_t suffix;
 
-    if (c->blocked ||
-        !(c->pausing && !c->saving ? delivery_pause_yield(s) : bursts) ||
+    if (c->blocked || !bursts ||
         !is_live(s, send_buffer_max + BURST_BYTES_MAX) ||
         c->out.len > send_buffer_max || !suffix_of(f, walked, s, &suffix)) {
         return false;
@@ -226,8 +224,7 @@ static __attribute__((noinline, cold)) bool note_burst(struct shard *shard,
 }
 
 /* A send buffer holds many seconds of a slow reader's updates, which newer ones
- * have superseded by the time that it gets them. A suspended reader also leaves
- * the live ones here, so that walk_topic() need not look. */
+ * have superseded by the time that it gets them. */
 static __attribute__((noinline)) void shed(struct shard *shard,
                                            const struct topic *topic,
                                            const struct walked *walked)
@@ -236,9 +233,8 @@ static __attribute__((noinline)) void shed(struct shard *shard,
         struct subscription *s = topic->links[i - 1]->subscription;
         const struct client *c = s->client;
 
-        if ((s->suspended ||
-             (c->blocked && s->latest &&
-              shard->now.mono_ms >= c->rare->backlog_ms + BACKLOG_MS_MAX)) &&
+        if (c->blocked && s->latest &&
+            shard->now.mono_ms >= c->rare->backlog_ms + BACKLOG_MS_MAX &&
             walked->event->place > s->after_place && client_subscribes(c)) {
             fall_behind(shard, s, walked);
         }
@@ -420,8 +416,7 @@ void fanout_walk(struct shard *shard, const struct event *event)
     for (size_t i = 0; i < count; i++) {
         uint16_t slot = topics[i]->metrics_slot;
 
-        if (f->suspended_count > 0 ||
-            (topics[i]->latest && !list_empty(&shard->queues.blocked))) {
+        if (topics[i]->latest && !list_empty(&shard->queues.blocked)) {
             shed(shard, topics[i], &walked);
         }
         uint32_t noted = topics[i]->live_count;

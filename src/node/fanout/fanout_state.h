@@ -18,9 +18,8 @@ struct fanout {
     struct replay_queue queue; /* of those that are not live */
     struct replay_page page;   /* for one group of them */
 
-    bool tick_waits;          /* until the notes of this chunk are sent */
-    bool delays;              /* a topic has had a write delay */
-    uint32_t suspended_count; /* of subscriptions */
+    bool tick_waits; /* until the notes of this chunk are sent */
+    bool delays;     /* a topic has had a write delay */
 
     uint64_t place;       /* of the last event walked */
     struct vector vector; /* what the events up to there come to */
@@ -41,9 +40,7 @@ struct fanout {
     struct list ended_subscriptions; /* by client_node */
     struct list ended_replays;       /* by node */
 
-    /* See delivery_pause.h. */
-    struct heap pauses;
-    uint64_t pause_pings;
+    struct heap pauses; /* delivery_pause.h */
 };
 
 #endif

@@ -72,6 +72,7 @@ static enum event_state state_of(const struct log_page_reading *r,
                                  const struct log_page_record *record)
 {
     const struct log_page_request *q = r->request;
+    const struct replay_wait wait = q->position.wait;
     enum event_state state = EVENT_RETAINED;
 
     if (record->state == EVENT_OTHER ||
@@ -98,6 +99,13 @@ static enum event_state state_of(const struct log_page_reading *r,
                                  record->channel,
                                  record->place,
                                  q->position.since_place);
+    }
+    if (state == EVENT_EXPIRED && !r->back &&
+        replay_wait_covers(wait, record->place) &&
+        r->source->state(
+            r->source->context, record->channel, record->place, wait.place) ==
+            EVENT_EXPIRED) {
+        state = EVENT_RETAINED;
     }
     return eligibility_state(q->erasures,
                              &(struct erasure_event){record->channel,

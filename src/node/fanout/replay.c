@@ -3,6 +3,7 @@
 #include "src/node/fanout/replay.h"
 
 #include "base/alloc.h"
+#include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
@@ -62,6 +63,74 @@ static struct replay_position first_position(const struct subscription *s,
     return p;
 }
 
+/* Patterns can have different age limits, so the strictest counts. */
+struct replay_wait replay_wait_now(const struct subscription *s,
+                                   uint64_t stored_place)
+{
+    const struct shard *shard = s->client->shard;
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct replay_wait wait = {1, larger(shard->fanout->place, stored_place)};
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+
+    for (size_t i = s->latest ? 0 : subscription_patterns(s, patterns);
+         i-- > 0;) {
+        wait.from = larger(
+            wait.from, lookup->retained_from(lookup->context, &patterns[i], 1));
+    }
+    wait.from = smaller(wait.from, wait.place + 1);
+    return wait;
+}
+
+/* A cursor from another node may cover a value, but not an older one that was
+ * superseded here. Its reader gets only the newest values. So does one after a
+ * recheck, which can take long. */
+void replay_note_wait(struct replay *replay)
+{
+    const struct subscription *s = replay->subscription;
+    struct replay_position *p = &replay->position;
+
+    if (s->latest &&
+        (p->latest.from_cursor || (s->suspended & SUSPEND_RECHECK))) {
+        p->wait = (struct replay_wait){0};
+    } else if (p->wait.from == 0) {
+        p->wait = replay_wait_now(s, replay->stored_place);
+    }
+    replay->continued_at = s->client->shard->fanout->place;
+    replay->continued_from = p->place;
+}
+
+void replay_count_slow(const struct client *client)
+{
+    list_each(node, &client->replays)
+    {
+        struct replay *r = list_entry(node, struct replay, node);
+
+        if (r->uncounted && r->position.place > r->stored_place) {
+            r->uncounted = false;
+            shard_count(client->shard, catchup_begun, 1);
+        }
+    }
+}
+
+bool replay_was_blocked(const struct replay *replay)
+{
+    const struct client_rare *rare = replay->subscription->client->rare;
+
+    return rare != NULL && rare->unblocked_ms >= replay->began_ms;
+}
+
+/* Whether its own socket keeps it behind, rather than its wait: it has had the
+ * events of that wait, and the log has since grown by more than it has read. */
+static bool is_slow(const struct replay *r)
+{
+    const struct subscription *s = r->subscription;
+
+    return replay_was_blocked(r) &&
+           (s->latest || (r->position.place > r->continued_at &&
+                          s->client->shard->fanout->place + r->continued_from >
+                              r->position.place + r->continued_at));
+}
+
 void replay_begin(struct subscription *subscription,
                   const struct replay_start *start)
 {
@@ -78,6 +147,7 @@ void replay_begin(struct subscription *subscription,
     }
     replay_position_check(&replay->position);
     replay->resumed = start->resumed;
+    replay->uncounted = subscription->suspended && subscription->format->live;
     replay->before =
         start->before != NULL ? vector_compact(start->before) : NULL;
     vector_copy(&at, &start->at);
@@ -89,7 +159,20 @@ void replay_begin(struct subscription *subscription,
     if (start->first && subscription->format->live) {
         replay_trace_start(subscription, start);
     }
-    subscription_replay(subscription, replay);
+    if (subscription->suspended || subscription->client->saving) {
+        uint64_t place = start->position.place;
+
+        if (!start->first) { /* it was live, and is due every later event */
+            replay->position.wait = (struct replay_wait){place, place - 1};
+        }
+        replay_note_wait(replay);
+    }
+    if (subscription->replay != NULL) {
+        replay_end(subscription->replay);
+        subscription->replay = replay;
+    } else {
+        subscription_replay(subscription, replay);
+    }
     shard_count(subscription->client->shard, replays_begun, 1);
     replay_queue_add(replay);
 }
@@ -100,6 +183,9 @@ void replay_advance(struct replay *replay,
 {
     replay_position_check(position);
     replay->position = *position;
+    if (is_slow(replay)) {
+        replay->position.wait = (struct replay_wait){0};
+    }
     free(replay->at);
     replay->at = vector_compact(at);
 }

@@ -17,6 +17,8 @@
 #include "base/container/list.h"
 #include "src/node/fanout/replay_find.h"
 
+struct client;
+
 struct replay {
     struct list node;      /* in its client's list, the next to read first */
     struct list wait_node; /* with those that want the same page, or that wait
@@ -29,18 +31,38 @@ struct replay {
     uint64_t stored_place; /* as in struct replay_start, like the next two */
     bool resumed;
     bool tells_live;
+    bool uncounted; /* it began suspended, so catchup_begun lacks it */
     bool ahead; /* its client's cursor named events that had yet to arrive */
 
     /* While its subscription is suspended. */
     bool parked;            /* it is in no list */
     uint64_t allowed_place; /* it may still read up to here; 0: nothing */
+
+    /* The shard's place and its own at the end of its last wait. */
+    uint64_t continued_at;
+    uint64_t continued_from;
 };
 
-/* Have a live subscription read the log: from that place on, what the cursor
- * does not cover. `start` is copied. Its first page is asked for when all is
- * out that its client was to be sent (replay_queue.h). */
+/* Have a subscription read the log, in place of any replay that it has: from
+ * that place on, what the cursor does not cover. `start` is copied. Its first
+ * page is asked for when all is out that its client was to be sent
+ * (replay_queue.h). */
 void replay_begin(struct subscription *subscription,
                   const struct replay_start *start);
+
+/* The wait of a subscription that starts to wait now. */
+struct replay_wait replay_wait_now(const struct subscription *s,
+                                   uint64_t stored_place);
+
+/* Its reader starts or stops to wait for the node. */
+void replay_note_wait(struct replay *replay);
+
+/* The client's socket is full: count the readers that a suspension left behind
+ * as slow ones. */
+void replay_count_slow(const struct client *client);
+
+/* Whether its client's socket has been full since it began. */
+bool replay_was_blocked(const struct replay *replay);
 
 /* It has had a page: it reads on from `position`, and has what `at` covers. */
 void replay_advance(struct replay *replay,

@@ -75,6 +75,7 @@ static void reset(struct shard *shard, struct replay_page *page)
     page->next.latest.removals_from =
         lookup->seek(lookup->context, &page->known);
     page->next.horizon = f->place;
+    page->next.wait = (struct replay_wait){0};
     page->next.place = 1;
     scope_narrow(s->scope, &f->vector, &page->known, &page->at);
     cursor_make_second(&page->at);

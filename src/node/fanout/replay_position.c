@@ -5,7 +5,8 @@
 #include "base/check.h"
 
 _Static_assert(sizeof(struct replay_position) ==
-                   4 * sizeof(uint64_t) + sizeof(struct replay_back) +
+                   4 * sizeof(uint64_t) + sizeof(struct replay_wait) +
+                       sizeof(struct replay_back) +
                        sizeof(struct replay_latest),
                "padding would enter the key of a group");
 
@@ -38,6 +39,7 @@ void replay_position_check(const struct replay_position *position)
     check(p->back.probes > 0 ? back : p->mode != REPLAY_MODE_PROBE);
     if (p->mode == REPLAY_MODE_VALUES) {
         check(p->until_place == 0);
+        check(p->wait.from == 0 || !l->from_cursor);
     } else {
         check((l->removals_from | l->forgotten | l->from_cursor) == 0);
         check((l->ended | l->told_ms | l->incomplete) == 0);

@@ -3,7 +3,7 @@
  *
  * The start, the replay, its page and the page's request each hold one, and
  * copy it whole. Its bytes are also part of the key of a group, so that replays
- * share a page only if they agree in every member. It has no padding, and a
+ * share a page only if they would read the same. It has no padding, and a
  * member that the mode does not use is 0.
  *
  * Modes follow each other as LAST, PROBE, FORWARD, and a replay may begin with
@@ -48,6 +48,18 @@ struct replay_latest {
     uint64_t incomplete; /* the damage that may hide a value from it, or 0 */
 };
 
+/* A reader that the node has made wait also gets the events that have expired
+ * or were superseded since the wait began, while the log has their content. */
+struct replay_wait {
+    uint64_t from;  /* lower places had expired by then; 0: it has not waited */
+    uint64_t place; /* the last of the log then */
+};
+
+static inline bool replay_wait_covers(struct replay_wait wait, uint64_t place)
+{
+    return wait.from != 0 && place >= wait.from;
+}
+
 struct replay_position {
     uint32_t mode;          /* enum replay_mode */
     uint32_t only_retained; /* what had expired at since_place is not missed */
@@ -58,6 +70,7 @@ struct replay_position {
         uint64_t horizon; /* of values: the last place of the round */
     };
     uint64_t until_place; /* with `before`: that covers no later event */
+    struct replay_wait wait;
     struct replay_back back;
     struct replay_latest latest;
 };

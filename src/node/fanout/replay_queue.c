@@ -89,6 +89,12 @@ static struct bytes key_of(struct replay_queue *queue,
         .allowed_place = replay->allowed_place,
     };
 
+    /* Readers of one channel share a page although their waits differ. */
+    if (key.position.mode == REPLAY_MODE_FORWARD &&
+        replay_wait_covers(key.position.wait, key.position.place) &&
+        subscription_channel(replay->subscription).len > 0) {
+        key.position.wait = (struct replay_wait){.from = 1};
+    }
     replay_queue_room(replay, &key.bytes_max, &key.count_max);
     buffer_clear(&queue->key);
     buffer_append(&queue->key, bytes_of(&key, sizeof(key)));
@@ -210,7 +216,8 @@ void replay_queue_turn(struct replay *replay)
 
 void replay_queue_allow(struct replay *replay, uint64_t place)
 {
-    replay->allowed_place = place;
+    replay->allowed_place =
+        replay->subscription->suspended == SUSPEND_RECHECK ? place : 0;
     if (replay->parked || !list_empty(&replay->node)) {
         list_remove(&replay->node);
         list_remove(&replay->wait_node);

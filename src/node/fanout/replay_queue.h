@@ -45,7 +45,8 @@ void replay_queue_turn(struct replay *replay);
 /* The same, once the shard has walked to where it may begin. */
 void replay_queue_add(struct replay *replay);
 
-/* Set its allowed_place, after its subscription's `suspended` has been set. */
+/* Set its allowed_place, after its subscription's `suspended` has been set.
+ * It counts only if a recheck is the only reason. */
 void replay_queue_allow(struct replay *replay, uint64_t place);
 
 /* Whether either vector of its cursor covers events that its shard lacks. */

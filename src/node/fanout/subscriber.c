@@ -2,8 +2,10 @@
 /* Subscriptions with their clients, leases and replays. */
 #include "src/node/fanout/subscriber.h"
 
+#include "base/check.h"
 #include "base/larger.h"
 #include "src/node/auth/lease.h"
+#include "src/node/client/ping.h"
 #include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
@@ -95,6 +97,7 @@ struct subscription *subscriber_add(struct client *client,
                                               params.after_place);
 
     s->format = params.format;
+    s->takes_live = s->format->live;
     s->latest = apis_count_latest(shard->options.config,
                                   params.patterns,
                                   params.pattern_count) == params.pattern_count;
@@ -190,17 +193,57 @@ const struct problem_words *subscriber_referral(
     return &room->words;
 }
 
-void subscriber_suspend(struct subscription *s, bool suspended)
+static void set_suspended(struct subscription *s, unsigned reasons)
 {
-    struct shard *shard = s->client->shard;
-    int change = suspended - s->suspended;
-
-    s->suspended = suspended;
-    shard->fanout->suspended_count += (uint32_t)change;
-    shard_count(shard, subscriptions_suspended, change);
-    if (change != 0 && s->replay != NULL) {
+    if (reasons == s->suspended) {
+        return;
+    }
+    check(s->format->take == NULL); /* which the fan-out would still call */
+    shard_count(s->client->shard,
+                subscriptions_suspended,
+                !(s->suspended & SUSPEND_RECHECK) -
+                    !(reasons & SUSPEND_RECHECK));
+    s->suspended = (uint8_t)reasons;
+    s->takes_live = s->format->live && reasons == 0;
+    if (s->replay != NULL) {
+        replay_note_wait(s->replay);
         replay_queue_allow(s->replay, 0);
     }
+}
+
+void subscriber_suspend(struct subscription *s, enum suspend_reason reason)
+{
+    set_suspended(s, s->suspended | (unsigned)reason);
+}
+
+void subscriber_continue(struct subscription *s, enum suspend_reason reason)
+{
+    set_suspended(s, s->suspended & ~(unsigned)reason);
+}
+
+void subscriber_check(const struct client *client)
+{
+    bool paused = false;
+
+    list_each(node, &client->subscriptions)
+    {
+        const struct subscription *s =
+            list_entry(node, struct subscription, client_node);
+        const struct replay *r = s->replay;
+
+        paused |= (s->suspended & SUSPEND_PAUSE) != 0;
+        check(s->takes_live == (s->format->live && !s->suspended));
+        check(!(s->suspended & SUSPEND_LOOKUP) || client->resume != NULL);
+        if (r != NULL) {
+            check(r->allowed_place == 0 || s->suspended == SUSPEND_RECHECK);
+            check(!s->suspended || r->allowed_place != 0 ||
+                  list_empty(&r->node));
+            check(!r->parked || (s->suspended && list_empty(&r->wait_node)));
+            replay_position_check(&r->position);
+        }
+    }
+    check(paused ==
+          (client->has_waiters && !list_empty(&client->waiters->pauses)));
 }
 
 void subscriber_drop(struct subscription *subscription)
@@ -215,9 +258,7 @@ void subscriber_drop(struct subscription *subscription)
     if (subscription->replay != NULL) {
         replay_end(subscription->replay);
     }
-    if (subscription->suspended) {
-        subscriber_suspend(subscription, false);
-    }
+    set_suspended(subscription, 0);
     shard->fanout->ended.reader_count -= subscription->latest;
     lease_release(&shard->leases, &subscription->lease);
     scope_unref(subscription->scope);

@@ -47,9 +47,14 @@ const struct problem_words *subscriber_referral(
     enum problem problem,
     struct referral *room);
 
-/* A suspended subscription gets no events and no presence. Its events wait in
- * the log, and it replays them when the suspension ends. */
-void subscriber_suspend(struct subscription *s, bool suspended);
+/* Add and remove a reason to wait; both accept a repeat. A subscription gets no
+ * events while it has any. At its first event it becomes a replay, which gets
+ * no page until then, and loses nothing to a window (struct replay_wait). */
+void subscriber_suspend(struct subscription *s, enum suspend_reason reason);
+void subscriber_continue(struct subscription *s, enum suspend_reason reason);
+
+/* Abort unless the invariants of suspension are true for the client. */
+void subscriber_check(const struct client *client);
 
 /* It is given nothing any more; its memory is there until the step ends. What
  * was noted for the client is rendered before (delivery.h), unless that goes as

@@ -14,11 +14,13 @@
  * bytes last until the year 10889. */
 #define TIME_BYTES 6
 
+#define WORD_BYTES sizeof(void *)
+
 _Static_assert(PROBLEM_COUNT <= UINT8_MAX, "ended_by holds a problem");
 _Static_assert(sizeof(struct subscription) <= 104 && sizeof(struct topic) <= 64,
                "every idle subscriber pays for these");
 _Static_assert(SUBSCRIPTION_PATTERNS_MAX * sizeof(struct topic_link) <=
-                   UINT16_MAX,
+                   UINT8_MAX * WORD_BYTES,
                "begin_at reaches past the links");
 
 void subscription_table_init(struct subscription_table *t, uint64_t seed)
@@ -158,7 +160,7 @@ struct subscription *subscription_new(struct subscription_table *t,
     check(!begin.overflowed);
     s = alloc_zero(sizeof(*s) + links_bytes + begin.len + TIME_BYTES);
     s->client = client;
-    s->begin_at = (uint16_t)links_bytes;
+    s->begin_at = (uint8_t)(links_bytes / WORD_BYTES);
     s->link_count = pattern_count & 63;
     s->id_len = (uint8_t)id.len;
     s->begin_len = (uint8_t)begin.len;
@@ -213,12 +215,13 @@ struct bytes subscription_id(const struct subscription *s)
 
 struct bytes subscription_begin(const struct subscription *s)
 {
-    return bytes_of((const char *)s->links + s->begin_at, s->begin_len);
+    return bytes_of((const char *)s->links + s->begin_at * WORD_BYTES,
+                    s->begin_len);
 }
 
 void subscription_set_time(struct subscription *s, uint64_t wall_ms)
 {
-    uint8_t *at = (uint8_t *)s->links + s->begin_at + s->begin_len;
+    uint8_t *at = (uint8_t *)s->links + s->begin_at * WORD_BYTES + s->begin_len;
 
     for (size_t i = 0; i < TIME_BYTES; i++) {
         at[i] = (uint8_t)(wall_ms >> 8 * i);
@@ -227,7 +230,8 @@ void subscription_set_time(struct subscription *s, uint64_t wall_ms)
 
 uint64_t subscription_time_ms(const struct subscription *s)
 {
-    const uint8_t *at = (const uint8_t *)s->links + s->begin_at + s->begin_len;
+    const uint8_t *at =
+        (const uint8_t *)s->links + s->begin_at * WORD_BYTES + s->begin_len;
     uint64_t wall_ms = 0;
 
     for (size_t i = 0; i < TIME_BYTES; i++) {

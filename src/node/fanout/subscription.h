@@ -41,6 +41,13 @@ struct topic_link {
     uint32_t slot; /* where the topic lists it */
 };
 
+/* Why the node makes a subscription wait: see subscriber_suspend(). */
+enum suspend_reason {
+    SUSPEND_PAUSE = 1,   /* after subscribe_success (delivery_pause.h) */
+    SUSPEND_LOOKUP = 2,  /* for its resume record (resume.h) */
+    SUSPEND_RECHECK = 4, /* for the application's decision (access.h) */
+};
+
 struct subscription {
     struct list client_node; /* in its client's list */
     struct client *client;
@@ -51,10 +58,11 @@ struct subscription {
     struct scope *scope;       /* see scope.h; NULL is a scope too */
     uint64_t after_place;      /* has seen, or need not see, all up to here */
     uint64_t trace;            /* replay_trace.h */
-    uint16_t begin_at;         /* offset from `links` of subscription_begin() */
+    uint8_t begin_at;          /* words from `links` to subscription_begin() */
+    uint8_t suspended;         /* a set of enum suspend_reason */
     uint8_t link_count : 6;
-    bool decided : 1;   /* the application has allowed it (access.h) */
-    bool suspended : 1; /* see subscriber_suspend() */
+    bool decided : 1;    /* the application has allowed it (access.h) */
+    bool takes_live : 1; /* its format is `live`, and it is not suspended */
     uint8_t id_len;
     uint8_t begin_len;
     uint8_t more_rights : 7; /* that it needs besides, a bit each */

@@ -135,7 +135,7 @@ static bool can_receive(const struct subscription *s)
 {
     const struct client *c = s->client;
 
-    return client_subscribes(c) && !s->suspended &&
+    return client_subscribes(c) && !(s->suspended & SUSPEND_RECHECK) &&
            c->out.len <= c->shard->options.rules.limits->send_buffer_max;
 }
 
@@ -330,7 +330,7 @@ struct bytes presence_greeting(struct subscription *s)
 {
     struct presence *p = s->presence;
 
-    if (p == NULL || p->watch == NULL || s->suspended) {
+    if (p == NULL || p->watch == NULL || (s->suspended & SUSPEND_RECHECK)) {
         return bytes_of(NULL, 0);
     }
     return catch_up(s->client->shard->presences, p);

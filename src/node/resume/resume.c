@@ -4,6 +4,7 @@
 #include "src/node/resume/resume.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/larger.h"
 #include "cluster/resume/resume_lookup.h"
 #include "cluster/resume/resume_store.h"
@@ -11,7 +12,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
-#include "src/node/fanout/replay_hold.h"
+#include "src/node/fanout/subscriber.h"
 #include "src/node/resume/resume_round.h"
 #include "src/node/resume/resume_session.h"
 #include "src/node/resume/resume_user.h"
@@ -55,6 +56,7 @@ static bool start_resumed(const struct subscription *s,
 {
     struct shard *shard = s->client->shard;
     bool tells_live = start->tells_live;
+    struct replay_wait wait = start->position.wait;
     struct channel_name pattern;
     bool complete;
 
@@ -79,6 +81,9 @@ static bool start_resumed(const struct subscription *s,
         replay_find_snapshot(start);
     }
     start->tells_live = tells_live;
+    if (!s->latest) {
+        start->position.wait = wait;
+    }
     return complete;
 }
 
@@ -170,14 +175,17 @@ static void proceed(struct subscription *s,
     s->after_place = start->position.place - 1;
     if (claim->replays || start->resumed) {
         replay_begin(s, start);
-    } else if (s->after_place < s->client->shard->fanout->place) {
+    } else if (s->replay != NULL) {
         /* It reads what came during its lookup. A close after a gap would only
          * bring it back to that gap. */
-        start->first = false;
-        start->resumed = true;
-        replay_begin(s, start);
+        s->replay->resumed = true;
     }
     track(s, claim, &start->at);
+}
+
+static size_t bytes_of_start(const struct replay_start *start)
+{
+    return offsetof(struct replay_start, at) + vector_bytes(&start->at);
 }
 
 void resume_begin(struct subscription *s,
@@ -194,10 +202,12 @@ void resume_begin(struct subscription *s,
         proceed(s, claim, start);
         return;
     }
-    kept = alloc_raw(sizeof(*kept));
+    start->position.wait = replay_wait_now(s, start->stored_place);
+    kept = alloc_raw(sizeof(*kept) + bytes_of_start(start));
     *kept = *claim;
     kept->subscription = s;
-    replay_hold(s, start);
+    kept->start = memcpy(kept + 1, start, bytes_of_start(start));
+    subscriber_suspend(s, SUSPEND_LOOKUP);
     list_push_back(&hold(c, RESUME_LOOKUP_MS + RESUME_SAVING_MS_MAX)->claims,
                    &kept->node);
 }
@@ -216,8 +226,10 @@ static void finish_lookups(struct resume_session *session)
             return;
         }
         list_remove(node);
-        replay_hold_end(claim->subscription, &start);
+        check(claim->subscription->suspended & SUSPEND_LOOKUP);
+        memcpy(&start, claim->start, bytes_of_start(claim->start));
         proceed(claim->subscription, claim, &start);
+        subscriber_continue(claim->subscription, SUSPEND_LOOKUP);
         free(claim);
     }
 }

@@ -7,6 +7,7 @@
 #include "base/event/event.h"
 #include "base/larger.h"
 #include "proto/appsync/cursor.h"
+#include "src/node/client/ping.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
@@ -168,7 +169,7 @@ void resume_entry_pong(struct resume_entry *e, uint32_t ping)
 {
     uint8_t count = 0;
 
-    while (count < e->probe_count && e->pings[count] <= ping) {
+    while (count < e->probe_count && ping_covers(ping, e->pings[count])) {
         count++;
     }
     if (count == 0) {

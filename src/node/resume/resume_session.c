@@ -4,21 +4,16 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
-#include "proto/ws/ws_frame.h"
+#include "src/node/client/ping.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
-#include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
 #include "src/node/resume/resume_state.h"
 #include "src/node/resume/resume_user.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-/* A client may send pongs of its own, which confirm nothing. */
-static const struct bytes ping_prefix = BYTES_LITERAL("weir");
 
 struct resume_session *resume_session_of(struct client *c)
 {
@@ -48,50 +43,32 @@ struct resume_position *resume_session_walked(struct shard *shard)
     return t->walked;
 }
 
-static void send_ping(struct client *c, uint32_t ping)
-{
-    uint8_t payload[8];
-
-    memcpy(payload, ping_prefix.data, ping_prefix.len);
-    for (size_t i = 0; i < sizeof(ping); i++) {
-        payload[ping_prefix.len + i] = (uint8_t)(ping >> (8 * i));
-    }
-    ws_frame_append(delivery_output(c),
-                    WS_FRAME_PING,
-                    bytes_of(payload, sizeof(payload)),
-                    NULL);
-}
-
 /* The fan-out skips a client that closes, so its subscriptions look idle while
- * they miss events: they are not probed. Neither is one whose events a close
- * could deliver together with subscribe_success, when the client drops them. */
+ * they miss events: they are not probed. */
 static void probe(struct client *c, struct resume_position *walked, bool final)
 {
-    struct resume_session *session = c->resume;
     bool asks = false;
 
-    if (!client_subscribes(c) || c->ws.close_sent) {
+    if (c->resume == NULL || !client_subscribes(c) || c->ws.close_sent) {
         return;
     }
-    list_each(node, &session->entries)
+    delivery_render(c); /* which can send pings of its own */
+    list_each(node, &c->resume->entries)
     {
         struct resume_entry *e = list_entry(node, struct resume_entry, node);
 
-        if (e->subscription != NULL &&
-            !delivery_pause_awaits_pong(e->subscription)) {
-            asks |= resume_entry_probe(e, walked, session->ping + 1, final);
+        if (e->subscription != NULL) {
+            asks |= resume_entry_probe(e, walked, c->last_ping + 1, final);
         }
     }
     if (asks) {
-        send_ping(c, ++session->ping);
+        (void)ping_send(c, delivery_output(c));
     }
 }
 
 void resume_session_probe(struct client *c, struct resume_position *walked)
 {
-    if (c->resume != NULL) {
-        probe(c, walked, false);
-    }
+    probe(c, walked, false);
 }
 
 void resume_session_flush(struct client *c)
@@ -111,21 +88,16 @@ void resume_session_finish(struct resume_entry *e)
 
 /* The last position is written at once: the client may be about to reconnect,
  * and the socket may take seconds to close. */
-void resume_session_pong(struct client *c, struct bytes payload)
+void resume_session_pong(struct client *c, uint32_t pong)
 {
-    struct bytes prefix;
-    uint32_t ping;
-
-    if (c->resume == NULL || !bytes_take(&payload, ping_prefix.len, &prefix) ||
-        !bytes_equal(prefix, ping_prefix) || !bytes_take_u32(&payload, &ping) ||
-        payload.len > 0 || ping > c->resume->ping) {
+    if (c->resume == NULL) {
         return;
     }
     list_each_safe(node, &c->resume->entries)
     {
         struct resume_entry *e = list_entry(node, struct resume_entry, node);
 
-        resume_entry_pong(e, ping);
+        resume_entry_pong(e, pong);
         if (e->probe_count == 0 &&
             (e->subscription == NULL || !client_subscribes(c))) {
             resume_session_finish(e);
@@ -192,7 +164,7 @@ static void provide(struct resume_claim *claim)
 
     if (!claim->provided && record_of(claim, &record)) {
         resume_record_put(
-            s->client->shard->options.resumes, &record, s->replay->at);
+            s->client->shard->options.resumes, &record, &claim->start->at);
     }
     claim->provided = true;
 }

@@ -28,7 +28,7 @@ void resume_session_probe(struct client *c, struct resume_position *walked);
  * it before the error or close frame, after which a client may not answer. */
 void resume_session_flush(struct client *c);
 
-void resume_session_pong(struct client *c, struct bytes payload);
+void resume_session_pong(struct client *c, uint32_t pong);
 
 /* The subscription ends without an unsubscribe, and can be resumed. */
 void resume_session_drop(struct subscription *s);

@@ -5,6 +5,7 @@
 
 #include "base/event/event.h"
 #include "base/moment.h"
+#include "src/node/fanout/replay_find.h"
 #include "src/node/resume/resume_entry.h"
 
 /* A subscribe on its way to an entry (resume_claim.h). */
@@ -29,6 +30,7 @@ struct resume_claim {
     /* During its lookup. */
     struct list node; /* in its session */
     struct subscription *subscription;
+    const struct replay_start *start; /* follows it, with a compact vector */
     uint64_t ticket;
     bool provided; /* see resume_session_provide() */
 
@@ -62,7 +64,6 @@ struct resume_session {
     struct list node; /* in the table */
     struct client *client;
     struct list entries;
-    uint32_t ping; /* the number of the last one sent */
 
     /* While it has lookups, or its output is held back. */
     struct list waiting_node;

@@ -23,6 +23,7 @@
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_give.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/handler/handler_run.h"
@@ -408,6 +409,7 @@ void shard_sent(struct shard *shard,
         drained(client, now, taken);
     } else {
         client_block(client, now);
+        replay_count_slow(client);
     }
     end_step(shard, now);
 }

@@ -8,7 +8,7 @@
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/monitor/survey/survey_confirm.h"
+#include "src/node/sink/sink_confirm.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +25,7 @@ struct hold_question {
     struct call *call; /* NULL: it has yet to be asked */
     uint64_t give_up_ms;
     size_t count; /* 0: it is free */
-    struct vector_entry events[SURVEY_CONFIRM_EVENTS_MAX];
+    struct vector_entry events[SINK_CONFIRM_EVENTS_MAX];
 };
 
 struct sink_hold {
@@ -87,7 +87,7 @@ struct sink_hold *sink_hold_new(struct sink_sender *sender)
 static void cancel(const struct hold_question *q)
 {
     if (q->call != NULL) {
-        survey_confirm_cancel(q->call);
+        sink_confirm_cancel(q->call);
     }
 }
 
@@ -168,11 +168,11 @@ static void skip(const struct sink_hold *h, struct sink_item *item)
 /* Without a `response`, no event counts as confirmed. */
 static void decide(struct hold_question *q, const struct call *response)
 {
-    bool confirmed[SURVEY_CONFIRM_EVENTS_MAX] = {0};
+    bool confirmed[SINK_CONFIRM_EVENTS_MAX] = {0};
     struct sink_hold *h = q->hold;
 
     if (response != NULL) {
-        survey_confirm_read(response, q->count, confirmed);
+        sink_confirm_read(response, q->count, confirmed);
     }
     list_each_safe(node, &h->sender->queue.open)
     {
@@ -215,7 +215,7 @@ static void fill_questions(struct sink_hold *h)
         }
         q->hold = h;
         q->give_up_ms = h->shard->now.mono_ms + GIVE_UP_MS;
-        for (; node != open && q->count < SURVEY_CONFIRM_EVENTS_MAX;
+        for (; node != open && q->count < SINK_CONFIRM_EVENTS_MAX;
              node = node->next) {
             struct sink_item *item = item_at(node);
 
@@ -256,8 +256,8 @@ void sink_hold_pump(struct sink_hold *h)
             decide(q, NULL);
             due_ms = now_ms + 1; /* for the sender */
         } else if (q->count > 0 && q->call == NULL) {
-            q->call = survey_confirm_ask(
-                h->shard, q->events, q->count, on_response, q);
+            q->call =
+                sink_confirm_ask(h->shard, q->events, q->count, on_response, q);
             due_ms = smaller(due_ms, now_ms + SOON_MS);
         }
     }

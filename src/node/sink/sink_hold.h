@@ -12,9 +12,8 @@
  *
  * An event that has arrived stays unconfirmed if the client unsubscribes before
  * its pong, because a library then discards events, or if the node has begun to
- * close the connection. So does one that was sent during the pause of
- * delivery_pause.h or after a pause without its pong, and one of which the
- * client got another copy (sink_copies.h). */
+ * close the connection. So does one of which the client got another copy
+ * (sink_copies.h). */
 #ifndef NODE_SINK_SINK_HOLD_H
 #define NODE_SINK_SINK_HOLD_H
 

@@ -45,41 +45,32 @@ void ws_format_subscribed(struct subscription *s, const struct vector *at)
     if (present.len > 0) {
         answer_add_presence(text, present);
     }
+    ws_output_send(c);
     if (c->extended ||
         c->shard->options.rules.limits->subscribe_pause_ms == 0) {
-        ws_output_send(c);
         return;
     }
     /* A client with a random id must expect pings anyway, for resume. */
     delivery_pause_begin(s,
-                         buffer_view(text),
                          c->remote &&
                              resume_id_is_random(subscription_id(s),
                                                  subscription_channel(s),
                                                  c->shard->now.wall_ms));
 }
 
-/* Whether its socket has been full since it stopped being live. */
-static bool was_slow(const struct subscription *s, const struct answer_gap *gap)
-{
-    const struct client_rare *rare = s->client->rare;
-
-    return rare != NULL && rare->unblocked_ms >= s->replay->began_ms &&
-           strcmp(gap->reason, "corrupt") != 0;
-}
-
 static bool gap_plain(struct subscription *s,
                       struct moment now,
                       const struct answer_gap *gap)
 {
+    bool damaged = strcmp(gap->reason, "corrupt") == 0;
+
     if (strcmp(gap->reason, "reset") == 0) {
         resume_session_rewind(s);
     }
     if (s->replay->resumed || s->latest) {
         /* After a close it would resume into the same gap again. */
         resume_lost(s,
-                    strcmp(gap->reason, "corrupt") == 0
-                        ? "a stored event is damaged"
+                    damaged     ? "a stored event is damaged"
                     : s->latest ? "removals may have left the log"
                                 : "events have left the retention window");
         return true;
@@ -87,8 +78,9 @@ static bool gap_plain(struct subscription *s,
     shard_count(s->client->shard, gaps, 1);
     shard_count(s->client->shard, catchup_lost, 1);
     connection_record_end(s->client,
-                          was_slow(s, gap) ? CONNECTION_END_SLOW
-                                           : CONNECTION_END_MISSED,
+                          replay_was_blocked(s->replay) && !damaged
+                              ? CONNECTION_END_SLOW
+                              : CONNECTION_END_MISSED,
                           1013);
     ws_output_close(s->client, now, 1013, "events were missed");
     return false;

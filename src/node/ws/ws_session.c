@@ -13,6 +13,7 @@
 #include "src/node/client/limit.h"
 #include "src/node/client/pace.h"
 #include "src/node/client/pending.h"
+#include "src/node/client/ping.h"
 #include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
@@ -260,6 +261,17 @@ static bool enqueue(struct client *c, const struct client_msg *msg)
            pace_enqueue(c, msg->text);
 }
 
+static void on_pong(struct client *c, struct bytes payload)
+{
+    uint32_t pong;
+
+    if (ping_parse(c, payload, &pong)) {
+        delivery_pause_pong(c, pong);
+        resume_session_pong(c, pong);
+        confirm_pong(c, pong);
+    }
+}
+
 static bool on_message(void *context,
                        enum ws_stream_kind kind,
                        struct bytes message)
@@ -270,9 +282,7 @@ static bool on_message(void *context,
     enum problem problem;
 
     if (kind == WS_STREAM_PONG) {
-        delivery_pause_pong(c, message);
-        resume_session_pong(c, message);
-        confirm_pong(c, message);
+        on_pong(c, message);
         return true;
     }
     if (c->state == CLIENT_CLOSING) {
@@ -466,7 +476,7 @@ static const struct protocol protocol = {
     .refuse = refuse_more,
     .leave = leave,
     .judged = judged,
-    .pong = resume_session_pong,
+    .pong = on_pong,
     .close = closed,
 };
 

@@ -5,6 +5,7 @@ import hashlib
 import json
 import os
 import struct
+import time
 import zlib
 
 from lib import tap
@@ -13,6 +14,7 @@ from lib.http import Http
 CONTINUATION, TEXT, BINARY, CLOSE, PING, PONG = 0, 1, 2, 8, 9, 10
 PROTOCOL = "aws-appsync-event-ws"
 GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
+PAUSE_S = 0.04  # longer than the pause after a local subscribe_success
 
 
 def credentials(pairs, padded=False):
@@ -55,6 +57,8 @@ def masked(payload, mask):
 class WebSocket(Http):
     """A connection to /event/realtime. `key` is the API key, sent in the
     subprotocol; None sends no credentials there."""
+
+    paused_until = 0
 
     def __init__(self, node, key=None, protocols=None, fields=(),
                  path="/event/realtime", **options):
@@ -144,7 +148,10 @@ class WebSocket(Http):
         self.send_text(json.dumps(members))
 
     def message(self):
-        return json.loads(self.text())
+        message = json.loads(self.text())
+        if message.get("type") == "subscribe_success":
+            self.paused_until = time.monotonic() + PAUSE_S
+        return message
 
     def reply(self):
         """The next message that is not a keepalive."""
@@ -211,7 +218,9 @@ class WebSocket(Http):
             self.expect(type="data", id=name, event=event)
 
     def nothing(self):
-        """No message is on its way, but keepalives: a ping overtakes none."""
+        """No message is on its way, but keepalives: a ping overtakes none,
+        except the events of a subscription in its pause."""
+        time.sleep(max(0, self.paused_until - time.monotonic()))
         token = os.urandom(8)
         self.send_frame(PING, token)
         answer = self.frame()

@@ -6,6 +6,7 @@
 #include "base/event/event.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/presence/connection_record.h"
@@ -163,23 +164,23 @@ static void judge_ahead(const struct judging *q)
         (void)find(q, "erased", EXPLAIN_WEIGHT_MISSED, ERASED_MESSAGE);
         return;
     }
-    if (open->replay == NULL) {
-        message = "The node is about to send it.";
-    } else if (state == EVENT_LOCATION_OUT_OF_WINDOW ||
-               state == EVENT_LOCATION_TOO_OLD) {
-        (void)find(
-            q,
-            "gap",
-            EXPLAIN_WEIGHT_MISSED,
-            open->suspended
-                ? "It expired while the subscription was waiting for a recheck."
-                : "The client is behind, and the event expired "
-                  "before it could be sent.");
+    if (open->replay != NULL &&
+        (state == EVENT_LOCATION_OUT_OF_WINDOW ||
+         state == EVENT_LOCATION_TOO_OLD) &&
+        !replay_wait_covers(open->replay->position.wait,
+                            q->subject->location->place)) {
+        (void)find(q,
+                   "gap",
+                   EXPLAIN_WEIGHT_MISSED,
+                   "The client is behind, and the event expired "
+                   "before it could be sent.");
         return;
     }
-    if (open->suspended) {
+    if (open->suspended & SUSPEND_RECHECK) {
         message = "The subscription is suspended until onSubscribe or the "
                   "authorizer responds to a recheck.";
+    } else if (open->suspended || open->replay == NULL) {
+        message = "The node is about to send it.";
     }
     (void)find(q, "queued", EXPLAIN_WEIGHT_PENDING, message);
 }

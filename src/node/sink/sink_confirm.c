@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A question is small enough for one step of a shard. */
-#include "src/node/monitor/survey/survey_confirm.h"
+#include "src/node/sink/sink_confirm.h"
 
 #include "base/check.h"
 #include "base/larger.h"
@@ -12,7 +12,7 @@
 
 #define DIGITS ((size_t)16)
 
-_Static_assert(2 * DIGITS * SURVEY_CONFIRM_EVENTS_MAX + 64 <=
+_Static_assert(2 * DIGITS * SINK_CONFIRM_EVENTS_MAX + 64 <=
                    SURVEY_QUESTION_BYTES_MAX,
                "the events fit one question");
 
@@ -20,7 +20,7 @@ static struct bytes events_of(struct bytes question, size_t *ret_count)
 {
     struct bytes text = json_value_inside(json_value_find(question, "events"));
 
-    *ret_count = smaller(text.len / (2 * DIGITS), SURVEY_CONFIRM_EVENTS_MAX);
+    *ret_count = smaller(text.len / (2 * DIGITS), SINK_CONFIRM_EVENTS_MAX);
     return text;
 }
 
@@ -44,7 +44,7 @@ static void add_part(struct bytes part, size_t count, bool *confirmed)
 
 static bool step(struct shard *shard, struct survey_part *part)
 {
-    bool confirmed[SURVEY_CONFIRM_EVENTS_MAX] = {0};
+    bool confirmed[SINK_CONFIRM_EVENTS_MAX] = {0};
     size_t count;
     struct bytes text = events_of(part->question, &count);
 
@@ -66,7 +66,7 @@ static void merge(struct bytes question,
                   size_t part_count,
                   struct buffer *out)
 {
-    bool confirmed[SURVEY_CONFIRM_EVENTS_MAX] = {0};
+    bool confirmed[SINK_CONFIRM_EVENTS_MAX] = {0};
     size_t count;
 
     (void)events_of(question, &count);
@@ -76,33 +76,33 @@ static void merge(struct bytes question,
     write_part(confirmed, count, out);
 }
 
-const struct survey_topic survey_confirm_topic = {
+const struct survey_topic sink_confirm_topic = {
     .name = "confirmed",
-    .timeout_ms = SURVEY_CONFIRM_TIMEOUT_MS,
+    .timeout_ms = SINK_CONFIRM_TIMEOUT_MS,
     .step = step,
     .merge = merge,
 };
 
-struct call *survey_confirm_ask(struct shard *shard,
-                                const struct vector_entry *events,
-                                size_t count,
-                                call_done *done,
-                                void *owner)
+struct call *sink_confirm_ask(struct shard *shard,
+                              const struct vector_entry *events,
+                              size_t count,
+                              call_done *done,
+                              void *owner)
 {
     size_t running = 0;
     struct call *call;
 
-    check(count <= SURVEY_CONFIRM_EVENTS_MAX);
+    check(count <= SINK_CONFIRM_EVENTS_MAX);
     list_each(node, &shard->calls.all)
     {
         running += list_entry(node, struct call, in_shard)->survey ==
-                   &survey_confirm_topic;
+                   &sink_confirm_topic;
     }
-    if (running >= SURVEY_CONFIRM_CALLS_MAX) {
+    if (running >= SINK_CONFIRM_CALLS_MAX) {
         return NULL;
     }
     call = call_new(&shard->calls, NULL, done, owner);
-    call->survey = &survey_confirm_topic;
+    call->survey = &sink_confirm_topic;
     buffer_text(&call->body, "{\"events\":\"");
     for (size_t i = 0; i < count; i++) {
         buffer_printf(&call->body,
@@ -114,7 +114,7 @@ struct call *survey_confirm_ask(struct shard *shard,
     return call;
 }
 
-void survey_confirm_read(const struct call *call, size_t count, bool *ret)
+void sink_confirm_read(const struct call *call, size_t count, bool *ret)
 {
     memset(ret, 0, count * sizeof(*ret));
     if (call->status == 200) {
@@ -128,7 +128,7 @@ static void ignore(void *owner, const struct call *call)
     (void)call;
 }
 
-void survey_confirm_cancel(struct call *call)
+void sink_confirm_cancel(struct call *call)
 {
     call->done = ignore;
 }

@@ -7,33 +7,33 @@
  *
  * A node that is missing, late or too old confirms nothing, and the responses
  * of the others still count. */
-#ifndef NODE_MONITOR_SURVEY_SURVEY_CONFIRM_H
-#define NODE_MONITOR_SURVEY_SURVEY_CONFIRM_H
+#ifndef NODE_SINK_SINK_CONFIRM_H
+#define NODE_SINK_SINK_CONFIRM_H
 
 #include "base/event/vector.h"
 #include "src/node/common/call.h"
 #include "src/node/monitor/survey/survey.h"
 
-#define SURVEY_CONFIRM_EVENTS_MAX 500
-#define SURVEY_CONFIRM_TIMEOUT_MS 1500
+#define SINK_CONFIRM_EVENTS_MAX 500
+#define SINK_CONFIRM_TIMEOUT_MS 1500
 
 /* Of one shard. The main thread runs more than this of each topic. */
-#define SURVEY_CONFIRM_CALLS_MAX 24
+#define SINK_CONFIRM_CALLS_MAX 24
 
-extern const struct survey_topic survey_confirm_topic;
+extern const struct survey_topic sink_confirm_topic;
 
 /* `done` is called within the timeout, unless this node's main thread is stuck.
  * NULL: too many are running; ask again later. */
-struct call *survey_confirm_ask(struct shard *shard,
-                                const struct vector_entry *events,
-                                size_t count,
-                                call_done *done,
-                                void *owner);
+struct call *sink_confirm_ask(struct shard *shard,
+                              const struct vector_entry *events,
+                              size_t count,
+                              call_done *done,
+                              void *owner);
 
 /* In `done`: which events are confirmed. After a failure, none is. */
-void survey_confirm_read(const struct call *call, size_t count, bool *ret);
+void sink_confirm_read(const struct call *call, size_t count, bool *ret);
 
 /* Its `done` will not be called. */
-void survey_confirm_cancel(struct call *call);
+void sink_confirm_cancel(struct call *call);
 
 #endif
