@@ -363,17 +363,6 @@ libnode_a_SOURCES = \
 	%D%/monitor/inspect/sink_fate_merge.h \
 	%D%/monitor/inspect/sink_history.c \
 	%D%/monitor/inspect/sink_history.h \
-	%D%/monitor/survey/survey.h \
-	%D%/monitor/survey/survey_ask.c \
-	%D%/monitor/survey/survey_ask.h \
-	%D%/monitor/survey/survey_keys.c \
-	%D%/monitor/survey/survey_keys.h \
-	%D%/monitor/survey/survey_list.c \
-	%D%/monitor/survey/survey_list.h \
-	%D%/monitor/survey/survey_query.c \
-	%D%/monitor/survey/survey_query.h \
-	%D%/monitor/survey/survey_tally.c \
-	%D%/monitor/survey/survey_tally.h \
 	%D%/erasure/eligibility.c \
 	%D%/erasure/eligibility.h \
 	%D%/erasure/erasure.c \
@@ -516,6 +505,17 @@ libnode_a_SOURCES = \
 	%D%/stream/stream_end.h \
 	%D%/stream/stream_start.c \
 	%D%/stream/stream_start.h \
+	%D%/survey/survey.h \
+	%D%/survey/survey_ask.c \
+	%D%/survey/survey_ask.h \
+	%D%/survey/survey_keys.c \
+	%D%/survey/survey_keys.h \
+	%D%/survey/survey_list.c \
+	%D%/survey/survey_list.h \
+	%D%/survey/survey_query.c \
+	%D%/survey/survey_query.h \
+	%D%/survey/survey_tally.c \
+	%D%/survey/survey_tally.h \
 	%D%/ws/ws_budget.c \
 	%D%/ws/ws_budget.h \
 	%D%/ws/ws_end.c \

@@ -14,7 +14,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/config/config_sink.h"
 #include "src/node/monitor/explain/explain_range.h"
-#include "src/node/monitor/survey/survey_tally.h"
+#include "src/node/survey/survey_tally.h"
 #include "tests/lib/shard_world.h"
 
 #define STEPS_MAX 1000

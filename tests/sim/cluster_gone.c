@@ -8,7 +8,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "proto/json/json_value.h"
-#include "src/node/monitor/survey/survey_tally.h"
+#include "src/node/survey/survey_tally.h"
 #include "tests/sim/cluster_excuse.h"
 
 #include <inttypes.h>

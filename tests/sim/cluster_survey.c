@@ -7,7 +7,7 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "src/node/api/survey_topics.h"
-#include "src/node/monitor/survey/survey_tally.h"
+#include "src/node/survey/survey_tally.h"
 
 #include <stdlib.h>
 

@@ -6,7 +6,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/monitor/health/health.h"
 #include "src/node/monitor/health/stats.h"
-#include "src/node/monitor/survey/survey_tally.h"
+#include "src/node/survey/survey_tally.h"
 #include "tests/lib/tap.h"
 
 #define ROOM ((size_t)2 << 20)

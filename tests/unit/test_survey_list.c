@@ -4,7 +4,7 @@
 #include "base/splitmix.h"
 #include "base/text.h"
 #include "proto/json/json_edit.h"
-#include "src/node/monitor/survey/survey_list.h"
+#include "src/node/survey/survey_list.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>

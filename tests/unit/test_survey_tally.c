@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The result of a survey names every node that it does not cover. */
 #include "base/cleanup.h"
-#include "src/node/monitor/survey/survey_tally.h"
+#include "src/node/survey/survey_tally.h"
 #include "tests/lib/tap.h"
 
 static void count_parts(struct bytes question,

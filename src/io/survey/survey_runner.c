@@ -8,7 +8,7 @@
 #include "base/larger.h"
 #include "src/node/api/survey_topics.h"
 #include "src/node/common/call.h"
-#include "src/node/monitor/survey/survey_tally.h"
+#include "src/node/survey/survey_tally.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Runs surveys (src/node/monitor/survey/survey.h) in the main thread: those of
+/* Runs surveys (src/node/survey/survey.h) in the main thread: those of
  * this node's clients, and this node's part of those of its peers. */
 #ifndef IO_SURVEY_SURVEY_RUNNER_H
 #define IO_SURVEY_SURVEY_RUNNER_H

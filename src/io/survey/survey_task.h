@@ -7,7 +7,7 @@
 #include "base/container/list.h"
 #include "base/moment.h"
 #include "src/io/os/mailbox.h"
-#include "src/node/monitor/survey/survey.h"
+#include "src/node/survey/survey.h"
 
 struct survey_job;
 

@@ -17,7 +17,7 @@
 #include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_parser.h"
-#include "src/node/monitor/survey/survey_query.h"
+#include "src/node/survey/survey_query.h"
 
 /* Of a shard, at once. Other calls must not keep a revocation out. */
 #define CALLS_MAX 64

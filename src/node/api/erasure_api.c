@@ -26,7 +26,7 @@
 #include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
-#include "src/node/monitor/survey/survey_ask.h"
+#include "src/node/survey/survey_ask.h"
 
 #include <inttypes.h>
 #include <stdio.h>

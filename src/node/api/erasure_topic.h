@@ -3,7 +3,7 @@
 #ifndef NODE_API_ERASURE_TOPIC_H
 #define NODE_API_ERASURE_TOPIC_H
 
-#include "src/node/monitor/survey/survey.h"
+#include "src/node/survey/survey.h"
 
 /* Before it is made: which events exist. The question has "identifiers". The
  * result has "cursor", which covers every event that the nodes have stored or

@@ -6,7 +6,7 @@
 #define NODE_API_RECHECK_API_H
 
 #include "base/moment.h"
-#include "src/node/monitor/survey/survey_ask.h"
+#include "src/node/survey/survey_ask.h"
 
 extern const struct survey_topic recheck_api_topic;
 

@@ -30,8 +30,6 @@
 #include "src/node/http/http_parser.h"
 #include "src/node/http/line_request.h"
 #include "src/node/mode/modes.h"
-#include "src/node/monitor/survey/survey.h"
-#include "src/node/monitor/survey/survey_keys.h"
 #include "src/node/presence/presence.h"
 #include "src/node/presence/presence_event.h"
 #include "src/node/presence/presence_text.h"
@@ -44,6 +42,8 @@
 #include "src/node/shard/walk.h"
 #include "src/node/sink/sink_table.h"
 #include "src/node/stream/stream_end.h"
+#include "src/node/survey/survey.h"
+#include "src/node/survey/survey_keys.h"
 
 #include <stdlib.h>
 

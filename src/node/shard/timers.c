@@ -12,7 +12,6 @@
 #include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/replay_wake.h"
 #include "src/node/mode/modes.h"
-#include "src/node/monitor/survey/survey_keys.h"
 #include "src/node/presence/presence.h"
 #include "src/node/presence/presence_event.h"
 #include "src/node/resume/resume_table.h"
@@ -22,6 +21,7 @@
 #include "src/node/shard/rules.h"
 #include "src/node/sink/sink_table.h"
 #include "src/node/stream/stream_end.h"
+#include "src/node/survey/survey_keys.h"
 
 static void tick_drain(struct shard *shard)
 {

@@ -12,7 +12,7 @@
 
 #include "base/event/vector.h"
 #include "src/node/common/call.h"
-#include "src/node/monitor/survey/survey.h"
+#include "src/node/survey/survey.h"
 
 #define SINK_CONFIRM_EVENTS_MAX 500
 #define SINK_CONFIRM_TIMEOUT_MS 1500

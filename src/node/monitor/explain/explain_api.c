@@ -12,8 +12,8 @@
 #include "src/node/monitor/explain/explain_report.h"
 #include "src/node/monitor/explain/explain_search.h"
 #include "src/node/monitor/explain/explain_topic.h"
-#include "src/node/monitor/survey/survey_ask.h"
-#include "src/node/monitor/survey/survey_query.h"
+#include "src/node/survey/survey_ask.h"
+#include "src/node/survey/survey_query.h"
 
 static enum problem on_result(struct client *client,
                               struct bytes question,

@@ -15,8 +15,8 @@
 #include "src/node/monitor/explain/explain_report.h"
 #include "src/node/monitor/explain/explain_search.h"
 #include "src/node/monitor/explain/explain_topic.h"
-#include "src/node/monitor/survey/survey_ask.h"
-#include "src/node/monitor/survey/survey_query.h"
+#include "src/node/survey/survey_ask.h"
+#include "src/node/survey/survey_query.h"
 
 #define RANGE_DEFAULT_MS UINT64_C(3600000)
 

@@ -17,7 +17,7 @@
 #ifndef NODE_MONITOR_EXPLAIN_EXPLAIN_SEARCH_H
 #define NODE_MONITOR_EXPLAIN_EXPLAIN_SEARCH_H
 
-#include "src/node/monitor/survey/survey_list.h"
+#include "src/node/survey/survey_list.h"
 
 /* Hexadecimal digits: 12 of the time, and 32 of the event's name. */
 #define EXPLAIN_SEARCH_ORDER_LEN 44

@@ -14,7 +14,7 @@
 #ifndef NODE_MONITOR_EXPLAIN_EXPLAIN_TOPIC_H
 #define NODE_MONITOR_EXPLAIN_EXPLAIN_TOPIC_H
 
-#include "src/node/monitor/survey/survey.h"
+#include "src/node/survey/survey.h"
 
 extern const struct survey_topic explain_topic;
 

@@ -9,8 +9,8 @@
 #include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/monitor/explain/explain_doubt.h"
-#include "src/node/monitor/survey/survey.h"
 #include "src/node/presence/connection_record.h"
+#include "src/node/survey/survey.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -10,8 +10,8 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/common/disk_stall.h"
 #include "src/node/monitor/health/health.h"
-#include "src/node/monitor/survey/survey_query.h"
 #include "src/node/sink/sink_status.h"
+#include "src/node/survey/survey_query.h"
 
 #include <inttypes.h>
 

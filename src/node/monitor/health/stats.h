@@ -6,7 +6,7 @@
 #define NODE_MONITOR_HEALTH_STATS_H
 
 #include "base/moment.h"
-#include "src/node/monitor/survey/survey_ask.h"
+#include "src/node/survey/survey_ask.h"
 
 #define STATS_BEHIND_MS_DEFAULT 30000
 #define STATS_BEHIND_MS_MAX UINT64_C(86400000000)

@@ -17,7 +17,7 @@
 #include "src/node/config/usage_lookup.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/monitor/inspect/channel_row.h"
-#include "src/node/monitor/survey/survey_keys.h"
+#include "src/node/survey/survey_keys.h"
 
 #define TOPIC_STEP_SLOTS 256
 

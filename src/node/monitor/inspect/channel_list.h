@@ -7,7 +7,7 @@
 #ifndef NODE_MONITOR_INSPECT_CHANNEL_LIST_H
 #define NODE_MONITOR_INSPECT_CHANNEL_LIST_H
 
-#include "src/node/monitor/survey/survey_ask.h"
+#include "src/node/survey/survey_ask.h"
 
 extern const struct survey_topic channel_list_topic;
 

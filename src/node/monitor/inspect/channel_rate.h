@@ -7,7 +7,7 @@
 #ifndef NODE_MONITOR_INSPECT_CHANNEL_RATE_H
 #define NODE_MONITOR_INSPECT_CHANNEL_RATE_H
 
-#include "src/node/monitor/survey/survey_ask.h"
+#include "src/node/survey/survey_ask.h"
 
 #define CHANNEL_RATE_WINDOW_MS 10000
 #define CHANNEL_RATE_SAMPLES_MAX 4096

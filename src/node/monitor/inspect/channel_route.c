@@ -6,7 +6,7 @@
 #include "src/node/monitor/inspect/channel_list.h"
 #include "src/node/monitor/inspect/channel_rate.h"
 #include "src/node/monitor/inspect/channel_row.h"
-#include "src/node/monitor/survey/survey_query.h"
+#include "src/node/survey/survey_query.h"
 
 static bool is_order(struct bytes value)
 {

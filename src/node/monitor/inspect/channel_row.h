@@ -6,7 +6,7 @@
 
 #include "base/event/usage.h"
 #include "proto/appsync/channel_name.h"
-#include "src/node/monitor/survey/survey_list.h"
+#include "src/node/survey/survey_list.h"
 
 /* A step ends after about this much of the work that channel_row_find() and
  * channel_row_read_cost() report. */

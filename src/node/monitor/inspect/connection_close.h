@@ -5,7 +5,7 @@
 #define NODE_MONITOR_INSPECT_CONNECTION_CLOSE_H
 
 #include "base/moment.h"
-#include "src/node/monitor/survey/survey_ask.h"
+#include "src/node/survey/survey_ask.h"
 
 struct grant;
 

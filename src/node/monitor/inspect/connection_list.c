@@ -10,7 +10,7 @@
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/monitor/inspect/connection_row.h"
-#include "src/node/monitor/survey/survey_keys.h"
+#include "src/node/survey/survey_keys.h"
 
 #include <inttypes.h>
 

@@ -4,7 +4,7 @@
 #ifndef NODE_MONITOR_INSPECT_CONNECTION_LIST_H
 #define NODE_MONITOR_INSPECT_CONNECTION_LIST_H
 
-#include "src/node/monitor/survey/survey_ask.h"
+#include "src/node/survey/survey_ask.h"
 
 /* The subscriptions that an item shows, unless its ID was asked for. */
 #define CONNECTION_LIST_SUBSCRIPTIONS_MAX 20

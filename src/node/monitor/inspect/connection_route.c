@@ -6,7 +6,7 @@
 #include "base/cleanup.h"
 #include "src/node/monitor/inspect/connection_list.h"
 #include "src/node/monitor/inspect/connection_row.h"
-#include "src/node/monitor/survey/survey_query.h"
+#include "src/node/survey/survey_query.h"
 
 static bool is_state(struct bytes value)
 {

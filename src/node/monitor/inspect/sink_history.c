@@ -7,10 +7,10 @@
 #include "proto/json/json_value.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/monitor/survey/survey_ask.h"
-#include "src/node/monitor/survey/survey_query.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_table.h"
+#include "src/node/survey/survey_ask.h"
+#include "src/node/survey/survey_query.h"
 
 #include <string.h>
 

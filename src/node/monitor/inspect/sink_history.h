@@ -6,7 +6,7 @@
 
 #include "base/moment.h"
 #include "proto/appsync/problem.h"
-#include "src/node/monitor/survey/survey.h"
+#include "src/node/survey/survey.h"
 
 struct client;
 struct grant;

@@ -6,11 +6,11 @@
  *     "missing":   [{"node": "...", "reason": "dead", "message": "..."}, ...]
  *
  * doc/operate/monitoring.md lists the reasons. */
-#ifndef NODE_MONITOR_SURVEY_SURVEY_ASK_H
-#define NODE_MONITOR_SURVEY_SURVEY_ASK_H
+#ifndef NODE_SURVEY_SURVEY_ASK_H
+#define NODE_SURVEY_SURVEY_ASK_H
 
 #include "proto/appsync/problem.h"
-#include "src/node/monitor/survey/survey.h"
+#include "src/node/survey/survey.h"
 
 struct client;
 

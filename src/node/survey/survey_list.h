@@ -9,11 +9,11 @@
  * "next" is the last item's key, and is present only if more items follow. A
  * merge adds up all other members of the parts that are whole numbers, such as
  * "total". */
-#ifndef NODE_MONITOR_SURVEY_SURVEY_LIST_H
-#define NODE_MONITOR_SURVEY_SURVEY_LIST_H
+#ifndef NODE_SURVEY_SURVEY_LIST_H
+#define NODE_SURVEY_SURVEY_LIST_H
 
 #include "proto/appsync/problem.h"
-#include "src/node/monitor/survey/survey.h"
+#include "src/node/survey/survey.h"
 
 #define SURVEY_LIST_LIMIT_DEFAULT 100
 #define SURVEY_LIST_LIMIT_MAX 1000

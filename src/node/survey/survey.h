@@ -15,8 +15,8 @@
  *
  * A shard works on surveys for at most a millisecond per turn, and for about a
  * third of its time while it is busy. */
-#ifndef NODE_MONITOR_SURVEY_SURVEY_H
-#define NODE_MONITOR_SURVEY_SURVEY_H
+#ifndef NODE_SURVEY_SURVEY_H
+#define NODE_SURVEY_SURVEY_H
 
 #include "base/buffer.h"
 #include "proto/json/json_value.h"

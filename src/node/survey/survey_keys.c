@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The shard's list of these begins with the one that was used longest ago. */
-#include "src/node/monitor/survey/survey_keys.h"
+#include "src/node/survey/survey_keys.h"
 
 #include "base/alloc.h"
 #include "proto/json/json_edit.h"

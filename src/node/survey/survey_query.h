@@ -2,12 +2,12 @@
 /* The query of a monitoring route becomes a question (survey.h): a JSON object
  * with a member for each parameter that was given. A parameter that is unknown,
  * repeated, invalid or missing gets a 400 that names it. */
-#ifndef NODE_MONITOR_SURVEY_SURVEY_QUERY_H
-#define NODE_MONITOR_SURVEY_SURVEY_QUERY_H
+#ifndef NODE_SURVEY_SURVEY_QUERY_H
+#define NODE_SURVEY_SURVEY_QUERY_H
 
 #include "base/buffer.h"
 #include "proto/appsync/problem.h"
-#include "src/node/monitor/survey/survey_list.h"
+#include "src/node/survey/survey_list.h"
 
 struct client;
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Every value is bounded before it is written, so a question always fits. */
-#include "src/node/monitor/survey/survey_query.h"
+#include "src/node/survey/survey_query.h"
 
 #include "base/cleanup.h"
 #include "base/text.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What each node has responded to one survey, and the result of that. */
-#ifndef NODE_MONITOR_SURVEY_SURVEY_TALLY_H
-#define NODE_MONITOR_SURVEY_SURVEY_TALLY_H
+#ifndef NODE_SURVEY_SURVEY_TALLY_H
+#define NODE_SURVEY_SURVEY_TALLY_H
 
 #include "proto/peer/peer.h"
-#include "src/node/monitor/survey/survey.h"
+#include "src/node/survey/survey.h"
 
 struct survey_tally_node {
     uint64_t node;

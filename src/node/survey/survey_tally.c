@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Nodes are kept in order, so every node gives the same result. */
-#include "src/node/monitor/survey/survey_tally.h"
+#include "src/node/survey/survey_tally.h"
 
 #include "base/alloc.h"
 #include "base/cleanup.h"

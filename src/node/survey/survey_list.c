@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Items collect unsorted. When there are two pages of them, they are sorted and
  * cut back to one, whose last key then excludes most later arrivals. */
-#include "src/node/monitor/survey/survey_list.h"
+#include "src/node/survey/survey_list.h"
 
 #include "base/alloc.h"
 #include "base/cleanup.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The survey is a call to the main thread, which bounds how many run. */
-#include "src/node/monitor/survey/survey_ask.h"
+#include "src/node/survey/survey_ask.h"
 
 #include "base/cleanup.h"
 #include "src/node/client/client.h"

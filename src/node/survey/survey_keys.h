@@ -9,11 +9,11 @@
  * The keys are newer than the list's first page, so they include every item
  * that exists throughout the list. A page that is asked for again scans again.
  * A shard follows a few lists, each until it has been idle for some seconds. */
-#ifndef NODE_MONITOR_SURVEY_SURVEY_KEYS_H
-#define NODE_MONITOR_SURVEY_SURVEY_KEYS_H
+#ifndef NODE_SURVEY_SURVEY_KEYS_H
+#define NODE_SURVEY_SURVEY_KEYS_H
 
 #include "base/container/list.h"
-#include "src/node/monitor/survey/survey_list.h"
+#include "src/node/survey/survey_list.h"
 
 #define SURVEY_KEYS_LISTS_MAX 4
 #define SURVEY_KEYS_IDLE_MS 10000
