@@ -28,6 +28,7 @@ libbase_a_SOURCES = \
 	%D%/event/event_location.h \
 	%D%/event/gone_spaces.h \
 	%D%/event/hole.h \
+	%D%/event/loss_report.h \
 	%D%/event/order.h \
 	%D%/event/rank.h \
 	%D%/event/vector.c \

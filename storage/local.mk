@@ -3,8 +3,6 @@ libstorage_a_SOURCES = \
 	%D%/archive/archive_file.c \
 	%D%/archive/archive_file.h \
 	%D%/hold.h \
-	%D%/index/gone_table.c \
-	%D%/index/gone_table.h \
 	%D%/index/index.c \
 	%D%/index/index.h \
 	%D%/index/index_channel.c \
@@ -17,8 +15,6 @@ libstorage_a_SOURCES = \
 	%D%/index/index_latest.h \
 	%D%/index/index_prefix.c \
 	%D%/index/index_prefix.h \
-	%D%/index/index_removed.c \
-	%D%/index/index_removed.h \
 	%D%/index/index_share.c \
 	%D%/index/index_usage.c \
 	%D%/index/index_usage.h \
@@ -36,6 +32,8 @@ libstorage_a_SOURCES = \
 	%D%/index/log_pruned.h \
 	%D%/index/log_taken.c \
 	%D%/index/log_taken.h \
+	%D%/index/loss_table.c \
+	%D%/index/loss_table.h \
 	%D%/index/page_set.c \
 	%D%/index/page_set.h \
 	%D%/index/span_list.c \
@@ -56,14 +54,15 @@ libstorage_a_SOURCES = \
 	%D%/log/log_erased.h \
 	%D%/log/log_error.c \
 	%D%/log/log_find.c \
-	%D%/log/log_gone.c \
-	%D%/log/log_gone.h \
-	%D%/log/log_gone_peer.c \
 	%D%/log/log_grow.c \
 	%D%/log/log_flush.c \
 	%D%/log/log_journal.c \
 	%D%/log/log_lag.c \
 	%D%/log/log_lag.h \
+	%D%/log/log_loss.c \
+	%D%/log/log_loss.h \
+	%D%/log/log_loss_peer.c \
+	%D%/log/log_loss_store.c \
 	%D%/log/log_manifest.c \
 	%D%/log/log_meta.c \
 	%D%/log/log_newest.c \
@@ -76,8 +75,6 @@ libstorage_a_SOURCES = \
 	%D%/log/log_read.c \
 	%D%/log/log_readers.c \
 	%D%/log/log_readers.h \
-	%D%/log/log_removed.c \
-	%D%/log/log_removed.h \
 	%D%/log/log_residue.c \
 	%D%/log/log_residue.h \
 	%D%/log/log_retries.c \
@@ -91,10 +88,7 @@ libstorage_a_SOURCES = \
 	%D%/log/log_start.c \
 	%D%/log/log_start.h \
 	%D%/log/log_state.h \
-	%D%/log/log_summary.c \
 	%D%/log/log_table.c \
-	%D%/log/log_thin.c \
-	%D%/log/log_thin.h \
 	%D%/log/log_trap.c \
 	%D%/log/log_trap.h \
 	%D%/log/log_txn.h \

@@ -150,7 +150,7 @@ UNIT_STORAGE = \
 	%D%/unit/test_log_lag \
 	%D%/unit/test_log_find \
 	%D%/unit/test_log_seek \
-	%D%/unit/test_log_gone \
+	%D%/unit/test_log_loss \
 	%D%/unit/test_log_share \
 	%D%/unit/test_log_start \
 	%D%/unit/test_log_taken \

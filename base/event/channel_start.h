@@ -14,7 +14,7 @@ struct channel_start {
 
     /* Up to this time, events that may have been the channel's are missing, and
      * the log never learned their channels. 0: none are. */
-    uint64_t unseen_ms;
+    uint64_t unread_ms;
 };
 
 #endif

@@ -135,7 +135,7 @@ struct replication_options {
 
     /* Fill in the damaged values and the namespaces of a gap that is about to
      * be sent; and note those of a peer's gap (storage/log/log_placeholder.h,
-     * log_gone.h). */
+     * log_loss.h). */
     void (*find_damaged)(void *context, struct peer_gap *gap);
     void (*note_damaged)(void *context, const struct peer_gap *gap);
 
@@ -159,7 +159,7 @@ struct replication_options {
     void (*opened)(void *context, uint64_t node, const struct vector *have);
 
     /* The next four are for replication_stale.c, and may all be NULL. This one
-     * is as log_removed_forgotten(). */
+     * is as log_loss_forgotten(). */
     void (*forgotten)(void *context,
                       const struct vector *heard,
                       struct vector *ret);

@@ -6,7 +6,6 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/larger.h"
 #include "storage/index/index_winner.h"
 
@@ -36,7 +35,6 @@ struct index *index_new(uint64_t seed)
     map_init(&i->erased.patterns, seed);
     i->block_space = new_space(i, bytes_of(NULL, 0));
     i->seed = seed;
-    i->removed.seed = hash_seeded(bytes_text("removed"), seed);
     list_init(&i->latest.spaces);
     pthread_mutex_init(&i->lock, NULL);
     return i;
@@ -76,9 +74,7 @@ void index_free(struct index *i)
     map_each(&i->spaces, free_space, NULL);
     map_done(&i->spaces);
     pthread_mutex_destroy(&i->lock);
-    free(i->engine_gone_sequences);
     free(i->floors);
-    index_removed_done(&i->removed);
     index_erased_done(i);
     for (size_t n = 0; n < INDEX_TASKS; n++) {
         block_set_done(&i->marks[n]);
@@ -115,26 +111,6 @@ static struct index_channel *find_channel(struct index *i, struct bytes name)
     return c;
 }
 
-/* What a channel that is not there is known by. */
-static size_t gone_slot(const struct index *i, struct bytes channel)
-{
-    return hash_seeded(channel, i->seed) % GONE_SLOTS;
-}
-
-static uint64_t gone_sequence(const struct index *i, struct bytes channel)
-{
-    size_t slot = gone_slot(i, channel);
-    struct map_node *node =
-        i->engine_gone_sequences == NULL
-            ? NULL
-            : map_find(&i->spaces, event_namespace(channel));
-
-    return node != NULL &&
-                   map_entry(node, struct index_space, node)->engine_gone
-               ? larger(i->gone_sequences[slot], i->engine_gone_sequences[slot])
-               : i->gone_sequences[slot];
-}
-
 static struct index_channel *add_channel(struct index *i,
                                          struct bytes name,
                                          uint64_t place)
@@ -144,13 +120,12 @@ static struct index_channel *add_channel(struct index *i,
     check(name.len > 0);
     c = index_channel_new(
         index_channel_space(i, event_namespace(name)), name, place);
-    if (i->any_gone) {
-        c->gone.sequence = gone_sequence(i, name);
-    }
     map_insert(&i->channels, &c->node, bytes_of(c->name, name.len));
     index_share_channel(i, c, true);
     index_prefix_join(i, c);
-    index_removed_pin(&i->removed, c);
+    if (i->losses != NULL) {
+        loss_table_pin(i->losses, name, true);
+    }
     return c;
 }
 
@@ -170,22 +145,12 @@ void index_add(struct index *i,
 
 static void drop_empty(struct index *i, struct index_channel *c)
 {
-    uint64_t *slot = i->gone_sequences;
-
     if (c->count > 0 || c->winner != NULL) {
         return;
     }
-    if (event_is_engine(c->gone.sequence)) {
-        if (i->engine_gone_sequences == NULL) {
-            i->engine_gone_sequences = alloc_zero(sizeof(i->gone_sequences));
-        }
-        slot = i->engine_gone_sequences;
-        c->space->engine_gone = true;
+    if (i->losses != NULL) {
+        loss_table_pin(i->losses, c->node.key, false);
     }
-    slot += gone_slot(i, c->node.key);
-    *slot = larger(*slot, c->gone.sequence);
-    i->any_gone = true;
-    index_removed_unpin(&i->removed, c);
     index_share_channel(i, c, false);
     index_prefix_leave(i, c);
     i->last_channel = NULL;
@@ -222,23 +187,10 @@ void index_drop_first(struct index *i,
     take_out(i, channel, place, record_bytes, false);
 }
 
-void index_leave(struct index *i,
-                 struct bytes channel,
-                 uint64_t origin,
-                 uint64_t sequence)
+void index_pin_losses(struct index *i, struct loss_table *losses)
 {
-    INDEX_HOLD(i);
-    struct index_channel *c = find_channel(i, channel);
-
-    if (c == NULL) {
-        return;
-    }
-    if (c->gone.sequence == 0) {
-        c->gone.origin = origin;
-    } else if (c->gone.origin != origin) {
-        c->gone.origin = 0;
-    }
-    c->gone.sequence = larger(c->gone.sequence, sequence);
+    check(i->count == 0);
+    i->losses = losses;
 }
 
 void index_remove(struct index *i,
@@ -248,16 +200,6 @@ void index_remove(struct index *i,
 {
     index_erased_uncount(i, channel, place);
     take_out(i, channel, place, record_bytes, true);
-}
-
-struct index_gone index_gone(struct index *i, struct bytes channel)
-{
-    INDEX_HOLD(i);
-    const struct index_channel *c = find_channel(i, channel);
-
-    return c != NULL
-               ? c->gone
-               : (struct index_gone){.sequence = gone_sequence(i, channel)};
 }
 
 static size_t copy_places(struct index_channel *c,

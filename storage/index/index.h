@@ -79,12 +79,9 @@ void index_remove(struct index *i,
                   uint64_t place,
                   uint64_t record_bytes);
 
-/* The event of that sequence is about to leave the disk, which is said before
- * it has, so that whoever misses it knows. */
-void index_leave(struct index *i,
-                 struct bytes channel,
-                 uint64_t origin,
-                 uint64_t sequence);
+/* Pin the rows of its channels there, before it has any. */
+struct loss_table;
+void index_pin_losses(struct index *i, struct loss_table *losses);
 
 /* What a reader asks. Places are copied out, oldest first; each function
  * returns how many there were, up to `max`. */
@@ -160,15 +157,6 @@ uint64_t index_prefix_nearest(struct index *i,
                               struct bytes pattern,
                               uint64_t from,
                               bool back);
-
-struct index_gone {
-    uint64_t sequence; /* 0: nothing has */
-    uint64_t origin;   /* all of them are its; 0: it is not known whose */
-};
-
-/* What of `channel` left the disk: no event has a higher sequence. Of channels
- * that have nothing there it may be another's, which is higher. */
-struct index_gone index_gone(struct index *i, struct bytes channel);
 
 /* The whole. What has expired takes room until the log is trimmed, and counts
  * here. */

@@ -11,9 +11,9 @@
 #include "storage/index/index.h"
 #include "storage/index/index_ended.h"
 #include "storage/index/index_erased.h"
-#include "storage/index/index_removed.h"
 #include "storage/index/index_window.h"
 #include "storage/index/key_table.h"
+#include "storage/index/loss_table.h"
 
 #include <pthread.h>
 
@@ -44,8 +44,7 @@ struct index_space {
     uint64_t last_evicted;   /* the last of those that was retained */
     uint64_t evicted_ms;     /* see struct usage_namespace */
     struct index_values *values; /* index_winner.h; NULL: it keeps none */
-    bool engine_gone; /* a channel with an engine's events was dropped */
-    bool keeps_sizes; /* its channels have a width of 2 */
+    bool keeps_sizes;            /* its channels have a width of 2 */
     char name[];
 };
 
@@ -64,7 +63,6 @@ struct index_channel {
     uint64_t base;               /* what the distances are counted from */
     uint64_t bytes;              /* of records */
     uint64_t expired_bytes; /* of `bytes`; counted where bytes are limited */
-    struct index_gone gone; /* from the disk */
     union {
         uint32_t own[INDEX_CHANNEL_OWN_WORDS];
         uint32_t *ring;
@@ -73,16 +71,10 @@ struct index_channel {
     uint32_t count;
     uint32_t expired; /* of `count`, the oldest */
     uint32_t capacity;
-    uint32_t total;   /* bytes of all records ever added, modulo 2^32 */
-    uint16_t width;   /* words a place takes: 2 where bytes are limited */
-    uint16_t removed; /* enum index_removed_state */
+    uint32_t total; /* bytes of all records ever added, modulo 2^32 */
+    uint16_t width; /* words a place takes: 2 where bytes are limited */
     char name[];
 };
-
-/* Of channels that are no longer there only this is known, and a slot is shared
- * by those whose names hash alike. An engine's sequences have their own slots:
- * they exceed every time, and would cause gaps in other namespaces for ever. */
-#define GONE_SLOTS 65536
 
 /* For index_latest.h. The log thread reads it without the lock. */
 struct index_latest {
@@ -124,11 +116,8 @@ struct index {
     struct block_set marks[INDEX_TASKS];
     struct index_erased erased;
     struct index_latest latest;
-    struct index_removed removed;
+    struct loss_table *losses; /* may be NULL */
     bool keeps_sizes;
-    bool any_gone;
-    uint64_t gone_sequences[GONE_SLOTS];
-    uint64_t *engine_gone_sequences; /* as many; NULL until one is needed */
 };
 
 /* A mutex is not fair: a scan that takes it again and again could keep it from

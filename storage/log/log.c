@@ -54,7 +54,6 @@ void log_close(struct log *log)
     pthread_mutex_destroy(&log->keys.lock);
     pthread_mutex_destroy(&log->known_lock);
     log_window_done(log);
-    log_thin_done(log);
     log_residue_done(&log->residue);
     free(log->damage.records);
     for (size_t n = 0; n < log->origin_count; n++) {
@@ -114,7 +113,7 @@ static void stat_known(struct log *log, struct log_stat *stat)
     stat->last_place = log->last_place;
     stat->reserved = log->reservation.stored;
     stat->corrupt_count = log->damage.count;
-    stat->evicted_count = log->thinning.evicted_count;
+    stat->evicted_count = log->evictions.count;
     stat->journal_error = log->journaling.error;
     stat->journal_lost = log->journaling.lost;
 }

@@ -288,10 +288,14 @@ int log_append(struct log *log,
     return 0;
 }
 
-static void show_skipped(struct log *log, uint64_t origin, uint64_t sequence)
+static void settle_skip(struct log *log, uint64_t origin, uint64_t sequence)
 {
     HOLD(&log->known_lock);
+    struct log_origin *o = log_origin_get(log, origin);
 
+    o->loss.noted = larger(o->loss.noted, sequence);
+    log_origin_miss(log, o, sequence);
+    o->sequence = larger(o->sequence, sequence);
     if (log->visible.all) {
         (void)vector_raise(&log->visible.vector, origin, sequence);
     }
@@ -309,16 +313,13 @@ int log_append_skip(struct log *log,
     if (log->failed) {
         return log_error_before(log, why);
     }
-    log_summary_skip(log, origin, sequence);
-    log_gone_peer_skip(log, origin, sequence);
+    log_loss_peer_skip(log, origin, sequence);
     log_table_missed(log, sequence); /* first, so that it is saved too */
     error = log_placeholder_store(log, &skip);
     if (error != 0) {
         return log_append_failed(log, error, 0, why);
     }
-    log_seek_skip(log, origin, sequence);
-    log_origin_raise(log, origin, sequence);
-    show_skipped(log, origin, sequence);
+    settle_skip(log, origin, sequence);
     return 0;
 }
 

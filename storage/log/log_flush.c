@@ -136,7 +136,7 @@ static int put_state(struct log *log,
         error = log_meta_save_taken(log, txn);
     }
     if (error == 0 && log->spaces.latest) {
-        error = log_removed_save(log, txn);
+        error = log_loss_store_forgotten(log, txn);
     }
     return error;
 }

@@ -89,7 +89,7 @@ static bool load_vector(struct log *log, MDB_txn *txn)
     while (take_entry(&value, &e)) {
         log_origin_raise(log, e.origin, e.sequence);
     }
-    log_summary_load(log, txn);
+    log_loss_store_load(log, txn);
     return true;
 }
 
@@ -277,7 +277,6 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
                        "'%s/data.mdb' has no identity record; " LOG_TRAP_REMEDY,
                        log->dir);
     }
-    log_removed_load(log, txn);
     /* Absent where nothing was ever answered before it was on disk. */
     (void)get_u64(log, txn, KEY_RESERVED, &log->reservation.stored);
     if (get_u64(log, txn, KEY_BASE_END, &number)) {
@@ -402,11 +401,8 @@ static int save(struct log *log, MDB_txn *txn, const struct vector_entry *skip)
         error =
             put_u64(log, txn, KEY_VERSION, index_latest_version(log->index, 0));
     }
-    if (error == 0 && !log->start.postponed) {
-        error = log_summary_save(log, txn, skip);
-    }
     free(entries);
-    return error != 0 ? error : log_removed_save(log, txn);
+    return error != 0 ? error : log_loss_store_save(log, txn, skip);
 }
 
 int log_meta_save_base(struct log *log, MDB_txn *txn, uint64_t end)

@@ -3,8 +3,8 @@
 #include "storage/log/log_newest.h"
 
 #include "base/larger.h"
+#include "storage/hold.h"
 #include "storage/index/index_latest.h"
-#include "storage/index/index_removed.h"
 #include "storage/log/log_state.h"
 
 struct newest {
@@ -48,9 +48,10 @@ int log_newest_before(struct log *log,
         *place = index_before(log->index, channel, *place);
         rc = log_read_places(log, place, *place > 0, inspect, &n, why);
     } while (rc == 0 && n.hidden);
+    HOLD(&log->known_lock);
     *ret_end = *place > 0 ? n.end
-                          : index_removed_find(log->index, channel) ==
-                                INDEX_REMOVED_ENDED;
+                          : loss_table_stream(&log->losses.table, channel) ==
+                                LOSS_STREAM_ENDED;
     return rc;
 }
 

@@ -14,27 +14,12 @@
 /* A mark for every so many places, where the origin has events. */
 #define MARK_PLACES (LOG_SEEK_SLACK / 2)
 
-/* Where the origin's entry is, or would be. */
-static size_t place_of(const struct log *log, uint64_t origin)
-{
-    return RANK_OF(log->origins, log->origin_count, origin, origin);
-}
-
-struct log_origin *log_origin_find(const struct log *log, uint64_t origin)
-{
-    size_t at = place_of(log, origin);
-
-    return at < log->origin_count && log->origins[at].origin == origin
-               ? &log->origins[at]
-               : NULL;
-}
-
 struct log_origin *log_origin_get(struct log *log, uint64_t origin)
 {
     struct log_origin *o = log_origin_find(log, origin);
 
     if (o == NULL) {
-        size_t at = place_of(log, origin);
+        size_t at = RANK_OF(log->origins, log->origin_count, origin, origin);
 
         log->origins =
             alloc_resize(log->origins, (log->origin_count + 1) * sizeof(*o));
@@ -47,6 +32,10 @@ struct log_origin *log_origin_get(struct log *log, uint64_t origin)
 
 void log_origin_free(struct log_origin *o)
 {
+    for (struct log_loss_holes *h; (h = o->loss.holes) != NULL; free(h)) {
+        o->loss.holes = h->next;
+        free(h->entries);
+    }
     free(o->marks);
     log_base_done(&o->base);
 }
@@ -55,6 +44,7 @@ void log_origin_remove(struct log *log, struct log_origin *o)
 {
     struct log_origin *end = log->origins + --log->origin_count;
 
+    loss_table_forget(&log->losses.table, o->origin);
     log_origin_free(o);
     memmove(o, o + 1, (size_t)(end - o) * sizeof(*o));
 }
@@ -160,29 +150,13 @@ static void mark(struct log_origin *o, struct log_mark event)
     }
 }
 
-void log_origin_unseen(const struct log *log,
-                       struct log_origin *o,
-                       uint64_t sequence)
+void log_origin_miss(struct log *log, struct log_origin *o, uint64_t sequence)
 {
-    struct log_unseen *u = &o->unseen;
-
-    /* A partition's first record follows EVENT_ENGINE_BIT, which is none. */
-    if (sequence > u->sequence && sequence != EVENT_ENGINE_BIT) {
-        u->sequence = sequence;
-        u->earlier_ms = u->ms;
-        u->ms = larger(log->taken.clock_ms, log_taken_last_ms(&log->taken));
-    }
-}
-
-void log_origin_miss(const struct log *log,
-                     struct log_origin *o,
-                     uint64_t sequence)
-{
-    if (sequence > larger(o->low, o->unseen.saved_low)) {
-        log_origin_unseen(log, o, sequence);
+    if (sequence > o->loss.noted) {
+        log_loss_unread(log, o, sequence > o->low ? sequence : 0);
+        log_loss_unknown(log, 0, (struct vector_entry){o->origin, sequence});
     }
     o->low = larger(o->low, sequence);
-    o->nameless = larger(o->nameless, sequence);
     o->low_known = true;
 }
 
@@ -194,7 +168,7 @@ void log_origin_raise(struct log *log, uint64_t origin, uint64_t sequence)
     o->sequence = larger(o->sequence, sequence);
 }
 
-static void settle_break(const struct log *log,
+static void settle_break(struct log *log,
                          struct log_origin *o,
                          const struct log_mark *before,
                          const struct log_mark *behind)
@@ -207,7 +181,7 @@ static void settle_break(const struct log *log,
     /* A damaged record does not explain events that were already gone. */
     if (o->low_known &&
         log_corrupt_between(log, before->place, behind->place)) {
-        gone = smaller(gone, o->unseen.saved_low);
+        gone = smaller(gone, o->loss.noted);
     }
     if (!o->low_known || gone > before->sequence) {
         log_origin_miss(log, o, gone);
@@ -222,8 +196,8 @@ void log_origin_add(struct log *log,
     struct log_origin *o = log_origin_get(log, origin);
 
     settle_break(log, o, &o->last, event);
-    if (event->latest_ms > 0 && event->predecessor == o->unseen.sequence) {
-        o->unseen.ms = smaller(o->unseen.ms, event->latest_ms);
+    if (event->latest_ms > 0 && event->predecessor == o->loss.unread) {
+        o->loss.unread_ms = smaller(o->loss.unread_ms, event->latest_ms);
     }
     o->set_back |= event->predecessor < o->last.sequence;
     mark(o, *event);
@@ -316,9 +290,6 @@ void log_origin_insert(struct log *log,
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, origin);
 
-    if (o->nameless == event->sequence) {
-        o->nameless = event->predecessor;
-    }
     if (o->low == event->sequence) {
         o->low = event->predecessor;
     }
@@ -368,12 +339,16 @@ void log_origin_join(struct log *log,
 }
 
 /* What of them had gone is there again. */
-static void rewind_low(struct log_origin *o, const struct event *first)
+static void rewind_low(struct log *log,
+                       struct log_origin *o,
+                       const struct event *first)
 {
     if (o->low >= first->sequence && o->low <= o->last.sequence) {
         o->low = first->predecessor;
+        o->loss.noted = smaller(o->loss.noted, o->low);
+        loss_table_rewind(&log->losses.table,
+                          (struct vector_entry){o->origin, first->sequence});
     }
-    o->nameless = smaller(o->nameless, o->low);
 }
 
 /* What the first came after stood somewhere before it. */
@@ -389,7 +364,7 @@ void log_origin_rewind(struct log *log, const struct event *first)
 
         behind_break = gone->adjacent && gone->sequence == first->sequence;
     }
-    rewind_low(o, first);
+    rewind_low(log, o, first);
     log_base_rewind(&o->base, first->sequence);
     o->last = (struct log_mark){.sequence = first->predecessor,
                                 .predecessor = first->predecessor,
@@ -399,7 +374,7 @@ void log_origin_rewind(struct log *log, const struct event *first)
     }
 }
 
-static void lose(const struct log *log, struct log_origin *o, uint64_t sequence)
+static void lose(struct log *log, struct log_origin *o, uint64_t sequence)
 {
     if (!o->low_known || o->low < sequence) {
         log_origin_miss(log, o, sequence);

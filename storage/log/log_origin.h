@@ -18,6 +18,7 @@
 #include "base/event/event.h"
 #include "base/event/vector.h"
 #include "storage/log/log_base.h"
+#include "storage/log/log_loss.h"
 
 struct log;
 
@@ -30,23 +31,10 @@ struct log_mark {
     bool adjacent : 1; /* no event is known between the mark before and this */
 };
 
-/* The newest events that are missing and of unknown channels (log_start.h). */
-struct log_unseen {
-    uint64_t sequence;
-    uint64_t ms;         /* of a partition: none of them is later */
-    uint64_t earlier_ms; /* the same for the loss before that */
-    uint64_t saved_low;  /* `low` as the last run stored it */
-};
-
 struct log_origin {
     uint64_t origin;
     uint64_t sequence;  /* the highest that the log ever held */
     uint64_t low;       /* up to here its events may have gone */
-    uint64_t nameless;  /* up to here it is not known whose they were */
-    uint64_t forgotten; /* this and the next: see log_removed.h */
-    uint64_t lost;
-    uint64_t named_low; /* this and the next: see log_gone.c */
-    uint64_t unnamed;
     uint64_t latest_ms; /* of an engine's times; never goes back */
     uint64_t dated_ms;  /* the same, with those that are dated ahead */
     bool admitted;      /* by log_partition_admit() */
@@ -58,11 +46,8 @@ struct log_origin {
     size_t mark_end;
     size_t mark_capacity;
     struct log_base base;
-    struct log_unseen unseen;
+    struct log_loss_origin loss;
 };
-
-/* The origin's entry; NULL: it is not known. */
-struct log_origin *log_origin_find(const struct log *log, uint64_t origin);
 
 /* The origin's entry, made when absent; others move then. */
 struct log_origin *log_origin_get(struct log *log, uint64_t origin);
@@ -90,16 +75,9 @@ const struct log_mark *log_origin_mark(const struct log_origin *o,
                                        uint64_t limit,
                                        bool by_place);
 
-/* The origin's events up to `sequence` are unseen (log_start.h). */
-void log_origin_unseen(const struct log *log,
-                       struct log_origin *o,
-                       uint64_t sequence);
-
 /* Events up to `sequence` may be missing, and it is not known of which channels
  * they were. */
-void log_origin_miss(const struct log *log,
-                     struct log_origin *o,
-                     uint64_t sequence);
+void log_origin_miss(struct log *log, struct log_origin *o, uint64_t sequence);
 
 /* The log held events up to `sequence`. */
 void log_origin_raise(struct log *log, uint64_t origin, uint64_t sequence);

@@ -7,17 +7,15 @@
 #include "base/buffer.h"
 #include "base/container/map.h"
 #include "storage/index/duplicates.h"
-#include "storage/index/gone_table.h"
 #include "storage/index/key_table.h"
 #include "storage/index/log_pruned.h"
 #include "storage/index/log_taken.h"
 #include "storage/journal/journal.h"
 #include "storage/log/log.h"
-#include "storage/log/log_gone.h"
+#include "storage/log/log_loss.h"
 #include "storage/log/log_origin.h"
 #include "storage/log/log_placeholder.h"
 #include "storage/log/log_residue.h"
-#include "storage/log/log_thin.h"
 
 #include <lmdb.h>
 #include <pthread.h>
@@ -152,22 +150,29 @@ struct log_damage {
     struct log_placeholder_names awaited;
 };
 
-/* What has left the middle of the log, under known_lock (log_thin.c). */
-struct log_thinning {
-    struct log_thin *entries;
-    size_t count;
-    uint64_t evicted_count;
+/* Evictions (log_evict.c). */
+struct log_evictions {
+    uint64_t count; /* of events; under known_lock */
 
     /* An eviction has left a damaged record behind, so the events that it takes
      * need not be their channels' oldest. The log thread's. */
     bool passed_damaged;
 };
 
-/* How much of the deleted events' summary is stored (log_summary.c). */
-struct log_starts {
-    uint64_t saved_place; /* it has the stand-ins that were up to here */
-    bool postponed;       /* the disk is too full to store it with this trim */
-    bool gone_loaded;     /* log_gone.h knows those stand-ins too */
+/* The record of lost events (log_loss.c). Each origin has a part of it. */
+struct log_losses {
+    struct loss_table table;    /* this and `told` are under known_lock */
+    struct log_loss_told *told; /* at most one for each origin */
+    size_t told_count;
+    uint64_t saved_place; /* the last run noted the stand-ins up to here */
+    bool loaded;          /* and the table has their events */
+    bool postponed;       /* the disk is too full to store it with this edit */
+    struct log_loss_key {
+        uint64_t key;
+        uint64_t origin;
+        size_t len;
+        uint8_t name[UINT8_MAX];
+    } last_key;
 };
 
 /* Read transactions to reuse, under known_lock (log_read.c). */
@@ -213,7 +218,6 @@ struct log {
     struct log_sweep sweep;
     struct log_residue residue;
     struct log_readers readers;
-    struct log_starts start;
 
     /* Changing LMDB's map size excludes every transaction. */
     pthread_rwlock_t map_lock;
@@ -231,10 +235,8 @@ struct log {
     struct log_pruned pruned;
     struct vector forked;   /* of origins that forked, up to where they did */
     struct log_taken taken; /* the log thread's to write */
-    struct log_thinning thinning;
-    struct gone_table gone;     /* see log_gone.h */
-    struct log_gone_told *told; /* at most one for each origin */
-    size_t told_count;
+    struct log_evictions evictions;
+    struct log_losses losses;
     struct log_damage damage;
     struct log_idle idle;
 };

@@ -227,6 +227,7 @@ void log_seek_skip(struct log *log, uint64_t origin, uint64_t sequence)
     HOLD(&log->known_lock);
 
     log_origin_miss(log, log_origin_get(log, origin), sequence);
+    log_loss_unknown(log, 0, (struct vector_entry){origin, sequence});
 }
 
 void log_seek_alone(struct log *log)
@@ -250,8 +251,9 @@ void log_seek_low_water(struct log *log,
     ret->count = 0;
     for (size_t i = 0; i < log->origin_count; i++) {
         const struct log_origin *o = &log->origins[i];
-        uint64_t low =
-            larger(o->low, log_thin_of(log, channel, o->origin).sequence);
+        uint64_t low = larger(
+            o->low,
+            o->loss.reach > o->low ? log_loss_of(log, o, channel).evicted : 0);
 
         if (low > 0) {
             (void)vector_raise(ret, o->origin, low);

@@ -71,7 +71,7 @@ int log_seek_last_event(struct log *log,
                         struct why *why);
 
 /* Of each origin, up to where its events may have left the log: all of them, or
- * those of the namespace of `channel`, unless that has len 0. Ask after a read
+ * those of `channel` or of a prefix, unless that has len 0. Ask after a read
  * what may be missing from it: what leaves is told here before it goes. */
 void log_seek_low_water(struct log *log,
                         struct bytes channel,

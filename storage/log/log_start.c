@@ -4,7 +4,6 @@
 
 #include "base/larger.h"
 #include "storage/hold.h"
-#include "storage/index/index_removed.h"
 #include "storage/log/log_newest.h"
 #include "storage/log/log_state.h"
 
@@ -18,25 +17,21 @@ static bool copy_name(uint64_t place, const struct record *record, void *ret)
 }
 
 /* A channel's events can be of any node, but are of one partition. */
-static uint64_t unseen_ms(const struct log *log,
+static uint64_t unread_ms(const struct log *log,
                           const struct log_origin *o,
                           struct bytes channel,
                           const struct record *first)
 {
-    const struct log_unseen *u = &o->unseen;
-    struct log_thin t;
+    const struct log_loss_origin *l = &o->loss;
 
-    if (!event_is_engine(u->sequence)) {
-        /* Stand-ins for other namespaces do not count. */
-        t = log_thin_of(log, channel, o->origin);
-        return event_sequence_ms(smaller(
-            u->sequence,
-            larger(o->nameless, larger(t.nameless, t.dropped_nameless))));
+    if (!event_is_engine(l->unread)) {
+        return event_sequence_ms(
+            smaller(l->unread, log_loss_of(log, o, channel).unknown));
     }
     if (first->origin == o->origin) {
-        return first->sequence < u->sequence ? u->earlier_ms : u->ms;
+        return first->sequence < l->unread ? l->earlier_ms : l->unread_ms;
     }
-    return event_is_engine(first->sequence) ? 0 : u->ms;
+    return event_is_engine(first->sequence) ? 0 : l->unread_ms;
 }
 
 static void find_times(struct log *log,
@@ -46,8 +41,6 @@ static void find_times(struct log *log,
                        struct record first,
                        struct channel_start *ret)
 {
-    HOLD(&log->known_lock);
-
     if (first.sequence > 0) {
         uint64_t ms = event_time_ms(first.sequence, first.time_ms);
 
@@ -59,17 +52,17 @@ static void find_times(struct log *log,
     }
     for (size_t n = 0; n < log->origin_count; n++) {
         if (vector_knows(origins, log->origins[n].origin)) {
-            ret->unseen_ms =
-                larger(ret->unseen_ms,
-                       unseen_ms(log, &log->origins[n], channel, &first));
+            ret->unread_ms =
+                larger(ret->unread_ms,
+                       unread_ms(log, &log->origins[n], channel, &first));
         }
     }
     for (size_t n = 0; n < log->damage.count; n++) {
         const struct log_corrupt *c = &log->damage.records[n];
 
         if (c->nameless && (place == 0 || c->place < place)) {
-            ret->unseen_ms =
-                larger(ret->unseen_ms, log_taken_ms(&log->taken, c->place));
+            ret->unread_ms =
+                larger(ret->unread_ms, log_taken_ms(&log->taken, c->place));
         }
     }
 }
@@ -94,13 +87,13 @@ int log_start_find(struct log *log,
     if (rc != 0) {
         return rc;
     }
-    /* A trim raises the low-water mark before the index loses the events. */
+    /* A trim raises the low water before the index loses the events. */
     leaving =
         first_place > 0 && first.sequence <= log_origin_low(log, first.origin);
-    *ret = (struct channel_start){.earlier =
-                                      leaving || place > 0 ||
-                                      index_removed_find(log->index, channel) !=
-                                          INDEX_REMOVED_NONE};
+    HOLD(&log->known_lock);
+    *ret = (struct channel_start){.earlier = leaving || place > 0};
+    ret->earlier |=
+        loss_table_stream(&log->losses.table, channel) != LOSS_STREAM_NONE;
     ret->open = leaving || (ret->earlier && !end);
     find_times(log, channel, origins, first_place, first, ret);
     return 0;

@@ -1,15 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether a channel's retained events are its first, or begin a stream.
  *
- * Records have no start mark, so the answer comes from the event before them.
- * That is an expired record, or else a slot of storage/index/index_removed.h.
- *
- * Neither exists for *unseen* events: those that peers or an engine had deleted
- * before this node got them, that were damaged, or that an older release
- * trimmed. The log knows only up to which time such events are missing.
- *
- * Each transaction that deletes events stores all this in `meta`. Older
- * releases ignore those keys, and what they delete counts as unseen. */
+ * Records have no start flag, so the answer comes from the event before them.
+ * That is an expired record, or else the last lost event (log_loss.h).
+ * Of unread events, the log knows only up to which time they are missing. */
 #ifndef STORAGE_LOG_LOG_START_H
 #define STORAGE_LOG_LOG_START_H
 

@@ -4,7 +4,19 @@
 #ifndef STORAGE_LOG_LOG_STATE_H
 #define STORAGE_LOG_LOG_STATE_H
 
+#include "base/event/rank.h"
 #include "storage/log/log_parts.h"
+
+/* The origin's entry; NULL: it is not known. Under known_lock. */
+static inline struct log_origin *log_origin_find(const struct log *log,
+                                                 uint64_t origin)
+{
+    size_t at = RANK_OF(log->origins, log->origin_count, origin, origin);
+
+    return at < log->origin_count && log->origins[at].origin == origin
+               ? &log->origins[at]
+               : NULL;
+}
 
 /* The next transaction that saves the format writes at least this one. */
 static inline void log_raise_format(struct log *log, unsigned format)
@@ -211,34 +223,8 @@ int log_meta_save_visible(struct log *log,
                           struct event *const *events,
                           size_t count);
 
-/* Write and read the marks of log_removed.h. */
-int log_removed_save(struct log *log, MDB_txn *txn);
-void log_removed_load(struct log *log, MDB_txn *txn);
-
 /* Write when this node took what is in the log. */
 int log_meta_save_taken(struct log *log, MDB_txn *txn);
-
-/* The summary of deleted events (log_summary.c). */
-
-/* Read it after `place` and `vector`. Without it, all are unseen. */
-void log_summary_load(struct log *log, MDB_txn *txn);
-
-/* The stored low-water marks include `skip`, which may be NULL. */
-int log_summary_save(struct log *log,
-                     MDB_txn *txn,
-                     const struct vector_entry *skip);
-
-/* For a copy: events have left that the stored summary does not list. */
-int log_summary_outdate(struct log *log, MDB_txn *txn);
-
-/* Commit a trim, whose log_meta_save() has written it. */
-int log_summary_commit(struct log *log, MDB_txn *txn);
-
-/* Tell the index that an event is about to leave the disk. */
-void log_summary_leave(struct log *log, const struct record *record);
-
-/* Events of an origin up to `sequence` are unseen. It takes known_lock. */
-void log_summary_skip(struct log *log, uint64_t origin, uint64_t sequence);
 
 /* After the scan (log_migrate.c): bring a log of an older format to the current
  * one, in memory only if it is read-only. RC_NO_SPACE, RC_IO, with a sentence.

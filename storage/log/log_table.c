@@ -71,13 +71,9 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
     }
     if (record->gone) {
         log_table_missed(log, record->sequence);
-        if (place > log->start.saved_place) { /* this log did not make it */
-            log_summary_skip(log, record->origin, record->sequence);
-        }
-        log_thin_note(log, place, record);
-        if (place > log->start.saved_place || !log->start.gone_loaded) {
-            log_gone_note(log, record);
-        }
+        log_origin_raise(log, record->origin, 0);
+        log_loss_note(log,
+                      &(struct log_loss){LOG_LOSS_STAND_IN, record, place, 0});
     } else {
         index_add(log->index, record->channel, place, record_weight(record));
     }

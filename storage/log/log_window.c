@@ -47,7 +47,7 @@ void log_window_init(struct log *log, const struct log_options *options)
     log->budget.index_bytes_max = options->index_bytes_max;
     map_init(&log->spaces.by_name, options->index_seed);
     list_init(&log->spaces.order);
-    log_gone_init(log, options);
+    log_loss_init(log, options);
     /* At time 0 nothing is too old, so nothing is read. */
     (void)log_window_change(
         log, options->windows, options->window_count, 0, NULL);
@@ -58,42 +58,7 @@ void log_window_done(struct log *log)
 {
     free_spaces(log, &log->spaces.order);
     map_done(&log->spaces.by_name);
-    log_gone_done(log);
-}
-
-/* Up to where an origin's events of a channel may have gone. */
-static uint64_t gone_up_to(const struct log_origin *o,
-                           const struct log_thin *thin,
-                           struct index_gone gone)
-{
-    uint64_t low = larger(o->low, thin->sequence);
-    uint64_t known = smaller(low, gone.sequence);
-
-    if (gone.origin != 0 && gone.origin != o->origin) {
-        known = 0;
-    }
-    return larger(known, larger(o->nameless, thin->nameless));
-}
-
-bool log_window_gone(struct log *log,
-                     struct bytes channel,
-                     const struct vector *after)
-{
-    const struct index_gone gone =
-        channel.len > 0 ? index_gone(log->index, channel)
-                        : (struct index_gone){.sequence = UINT64_MAX};
-    HOLD(&log->known_lock);
-    bool any = log_pruned_gone(&log->pruned, after);
-
-    for (size_t n = 0; n < log->origin_count; n++) {
-        const struct log_origin *o = &log->origins[n];
-        const struct log_thin thin = log_thin_of(log, channel, o->origin);
-        uint64_t had = vector_get(after, o->origin);
-
-        any |= had < gone_up_to(o, &thin, gone) &&
-               log_gone_concerns(log, o, channel, had);
-    }
-    return any;
+    log_loss_done(log);
 }
 
 struct look {

@@ -78,17 +78,6 @@ struct log_owed {
 
 void log_window_owe(struct log *log, const struct log_owed *owed);
 
-/* Whether events of `channel` that `after` does not cover may have left the
- * disk; with `channel` of len 0, of any channel, but for those that a record in
- * the log stands for (`gone` in base/event/event.h): a reader meets it.
- *
- * It says yes for another channel's event only if neither the index nor
- * log_gone.h can tell. The index knows any number of channels that still have
- * events, but only what left while the log was open. Any thread. */
-bool log_window_gone(struct log *log,
-                     struct bytes channel,
-                     const struct vector *after);
-
 /* Who reads `channel` from the place `from` on, and has what `after` covers. */
 struct log_reader {
     struct bytes channel;

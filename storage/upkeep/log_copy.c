@@ -648,7 +648,7 @@ static int update_meta(MDB_txn *txn, void *context)
     }
     if (error == 0 &&
         (c->stand_in_sum != s->stand_in_sum || c->copy->missed_count > 0)) {
-        error = log_summary_outdate(s->state, txn);
+        error = log_loss_store_outdate(s->state, txn);
     }
     buffer_clear(&s->meta);
     return error != 0 ? error : snapshot_meta(txn, c->build.meta, &s->meta);

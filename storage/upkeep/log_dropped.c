@@ -1,57 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A channel loses its oldest events first, so all that it has lost lies before
- * its first retained event. That does not hold for what a peer has dropped. */
+ * its first retained event. That is not so for what a peer has dropped. */
 #include "storage/upkeep/log_dropped.h"
 
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
 
-uint64_t log_dropped_until(struct log *log,
-                           struct bytes channel,
-                           uint64_t *ret_since)
-{
-    HOLD(&log->known_lock);
-    uint64_t place = 0;
-
-    *ret_since = 0;
-    for (size_t n = 0; log->thinning.count > 0 && n < log->origin_count; n++) {
-        struct log_thin t = log_thin_of(log, channel, log->origins[n].origin);
-
-        place = larger(place, t.dropped_place);
-        *ret_since = larger(*ret_since, t.dropped_since);
-    }
-    return place;
-}
-
-uint64_t log_dropped_damaged_until(struct log *log)
-{
-    HOLD(&log->known_lock);
-
-    return log->damage.left_place;
-}
-
 /* The origins of which the reader may lack some, each with how far. */
 static void find_lacking(struct log *log,
                          const struct log_reader *reader,
                          struct vector *ret)
 {
-    const struct index_gone gone = index_gone(log->index, reader->channel);
     HOLD(&log->known_lock);
 
     ret->count = 0;
     for (size_t n = 0; n < log->origin_count; n++) {
-        uint64_t origin = log->origins[n].origin;
-        struct log_thin t = log_thin_of(log, reader->channel, origin);
-        uint64_t own = gone.origin == 0 || gone.origin == origin
-                           ? smaller(t.dropped, gone.sequence)
-                           : 0;
-        uint64_t last = larger(own, t.dropped_nameless);
-        uint64_t had = vector_get(reader->after, origin);
+        const struct log_origin *o = &log->origins[n];
+        uint64_t last = log_loss_of(log, o, reader->channel).dropped;
 
-        if (had < last &&
-            log_gone_concerns(log, &log->origins[n], reader->channel, had)) {
-            (void)vector_set(ret, origin, last);
+        if (vector_get(reader->after, o->origin) < last) {
+            (void)vector_set(ret, o->origin, last);
         }
     }
 }
@@ -76,7 +45,7 @@ static bool extend(uint64_t place, const struct record *record, void *context)
 }
 
 /* A stand-in has the place of its last event, so one that lies further on can
- * hold events from before `at`. Move `at` past it. */
+ * cover events from before `at`. Move `at` past it. */
 static int pass_stand_in(struct log *log,
                          struct vector_entry *at,
                          struct why *why)
@@ -129,22 +98,27 @@ int log_dropped_missed(struct log *log,
     return rc != 0 ? rc : missed;
 }
 
-/* How many of the stand-ins lie before `place`. */
-static size_t count_unread(const struct log_thin *t, uint64_t place)
+static struct log_dropped_unread find_around(const struct log *log,
+                                             const struct log_origin *o,
+                                             const struct log_loss_holes *h,
+                                             uint64_t from,
+                                             uint64_t place)
 {
-    size_t low = 0;
-    size_t high = t->unread_count;
+    struct log_dropped_unread u = {.origin = o->origin,
+                                   .engine = event_is_engine(o->loss.reach)};
+    size_t n = RANK_OF(h->entries, h->count, place, larger(place, from));
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (t->unread[middle].place < place) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
+    u.next_place = n < h->count ? h->entries[n].place : UINT64_MAX;
+    while (!u.engine && !log->visible.all && n > 0 &&
+           h->entries[n - 1].sequence >
+               vector_get(&log->visible.vector, o->origin)) {
+        n--;
     }
-    return low;
+    if (n > 0 && h->entries[n - 1].place >= from) {
+        u.sequence = h->entries[n - 1].sequence;
+        u.place = h->entries[n - 1].place;
+    }
+    return u;
 }
 
 void log_dropped_unread(struct log *log,
@@ -156,38 +130,24 @@ void log_dropped_unread(struct log *log,
 {
     HOLD(&log->known_lock);
 
-    for (size_t n = 0; n < log->thinning.count; n++) {
-        const struct log_thin *t = &log->thinning.entries[n];
-        struct log_dropped_unread u = {.origin = t->origin,
-                                       .next_place = UINT64_MAX};
-        size_t next = count_unread(t, larger(place, reader->from));
-        size_t last = next; /* that is visible, plus 1 */
+    for (size_t n = 0; n < log->origin_count; n++) {
+        const struct log_origin *o = &log->origins[n];
+        const struct log_loss_holes *h = o->loss.holes;
+        uint64_t key;
 
-        if (t->unread_count == 0 ||
-            (t->name_space.len > 0 &&
-             !bytes_equal(t->name_space, event_namespace(reader->channel)))) {
+        if (h == NULL || (reader->after != NULL &&
+                          vector_get(reader->after, o->origin) >=
+                              log_loss_of(log, o, reader->channel).last)) {
             continue;
         }
-        u.engine = event_is_engine(t->dropped);
-        if (!u.engine && reader->after != NULL &&
-            !log_gone_concerns(log,
-                               log_origin_find(log, t->origin),
-                               reader->channel,
-                               vector_get(reader->after, t->origin))) {
-            continue;
+        key = loss_table_key(event_namespace(reader->channel), o->origin);
+        for (; h != NULL; h = h->next) {
+            if (h->key == 0 || h->key == key) {
+                const struct log_dropped_unread u =
+                    find_around(log, o, h, reader->from, place);
+
+                visit(context, &u);
+            }
         }
-        while (!u.engine && !log->visible.all && last > 0 &&
-               t->unread[last - 1].sequence >
-                   vector_get(&log->visible.vector, t->origin)) {
-            last--;
-        }
-        if (last > 0 && t->unread[last - 1].place >= reader->from) {
-            u.sequence = t->unread[last - 1].sequence;
-            u.place = t->unread[last - 1].place;
-        }
-        if (next < t->unread_count) {
-            u.next_place = t->unread[next].place;
-        }
-        visit(context, &u);
     }
 }

@@ -7,17 +7,6 @@
 
 #include "storage/log/log.h"
 
-/* For the namespace of `channel`: a place up to which events were dropped, or
- * 0; and in `ret_since` a place at which the log ended when all of them had
- * expired by count or bytes. It is raised before the events leave. */
-uint64_t log_dropped_until(struct log *log,
-                           struct bytes channel,
-                           uint64_t *ret_since);
-
-/* Up to this place, trimming has deleted damaged records. Their channels could
- * not be read, so the index may still list them. */
-uint64_t log_dropped_damaged_until(struct log *log);
-
 /* Whether the reader may lack dropped events of its channel, which has nothing
  * to deliver up to `place`. Returns 1 if so, and raises `to` to cover them; 0;
  * or RC_IO. */

@@ -11,7 +11,6 @@
 #include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_readers.h"
-#include "storage/log/log_removed.h"
 #include "storage/log/log_retries.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
@@ -47,12 +46,9 @@ static void note_superseded(struct log *log, const struct record_change *c)
         log_retries_keep(log, c->place, record);
     }
     if (role == INDEX_LAST_REMOVAL) {
-        log_thin_removed(log, record);
+        log_loss_note(
+            log, &(struct log_loss){LOG_LOSS_REMOVAL, record, c->place, 0});
         index_latest_forget(log->index, record->channel, c->place);
-        HOLD(&log->known_lock);
-        struct log_origin *o = log_origin_get(log, record->origin);
-
-        o->forgotten = larger(o->forgotten, record->sequence);
     }
 }
 
@@ -75,22 +71,22 @@ static void note_loss(struct log_edit *edit, const struct record_change *c)
     struct log *log = edit->log;
 
     if (c->action == LOG_EDIT_KEEP) {
-        log_gone_note(log, r);
+        log_loss_note(log, &(struct log_loss){LOG_LOSS_BASE, r, c->place, 0});
     } else if (c->action == LOG_EDIT_RETIRE) {
         check(!log_origin_is_configured(log, r->origin));
         log_origin_lose(log, r->origin, r->sequence);
     } else if (c->action == LOG_EDIT_GIVE_UP) {
         check(c->place < log->base_end);
         if (log_corrupt_may_be_value(log, c->place)) {
-            log_removed_lose(log);
+            log_loss_note(log, &(struct log_loss){.kind = LOG_LOSS_VALUES});
         }
     } else if (r->channel.len > 0 && !r->gone) {
         note_superseded(log, c);
         if (c->action == LOG_EDIT_SWEEP) { /* LOG_EDIT_KEEP noted the rest */
             check(c->place < log->base_end);
-            index_leave(log->index, r->channel, r->origin, r->sequence);
         } else {
-            log_summary_leave(log, r);
+            log_loss_note(log,
+                          &(struct log_loss){LOG_LOSS_DELETED, r, c->place, 0});
         }
     }
     if (c->action <= LOG_EDIT_TRIM) {
@@ -265,8 +261,9 @@ static void settle_given_up(struct log *log, uint64_t place, size_t bytes)
 static void settle_deleted(struct log *log, const struct record_change *c)
 {
     const struct record *r = &c->record;
-    bool oldest = c->action == LOG_EDIT_TRIM || (c->action == LOG_EDIT_EVICT &&
-                                                 !log->thinning.passed_damaged);
+    bool oldest =
+        c->action == LOG_EDIT_TRIM ||
+        (c->action == LOG_EDIT_EVICT && !log->evictions.passed_damaged);
 
     if (r->channel.len == 0) {
         log_corrupt_left(log, c->place);
@@ -304,7 +301,6 @@ static void settle_repaired(struct log *log, const struct record_change *c)
     index_window_mark(log->index, INDEX_TO_ERASE, c->place);
     index_window_mark(log->index, INDEX_TO_SKIP, c->place);
     if (is_trimmed(log, c)) {
-        index_leave(log->index, r->channel, r->origin, r->sequence);
         settle_deleted(log, c);
     } else if (c->place < log->base_end) {
         log_origin_base(log, r->origin, r->sequence, c->place);
@@ -366,13 +362,14 @@ static int commit(struct log_edit *edit)
         error = log_lost_left(log, edit->cursor, edit->base_end);
     }
     error = error != 0 ? error : log_meta_save(log, txn);
-    if (error == 0 && log->start.postponed && edit->rewrites) {
-        error = log_summary_outdate(log, txn);
+    if (error == 0 && log->losses.postponed && edit->rewrites) {
+        error = log_loss_store_outdate(log, txn);
     }
     if (error == 0 && edit->base_end > log->base_end) {
         error = log_meta_save_base(log, txn, edit->base_end);
     }
-    return error != 0 ? log_txn_end(txn, error) : log_summary_commit(log, txn);
+    return error != 0 ? log_txn_end(txn, error)
+                      : log_loss_store_commit(log, txn);
 }
 
 static int attempt(struct log_edit *edit, const struct log_edit_pass *pass)
@@ -393,9 +390,9 @@ static int attempt(struct log_edit *edit, const struct log_edit_pass *pass)
         return error;
     }
     check(!edit->changes.overflowed);
-    log->start.postponed = edit->attempt >= LOG_EDIT_NO_SUMMARY;
+    log->losses.postponed = edit->attempt >= LOG_EDIT_NO_SUMMARY;
     error = commit(edit);
-    log->start.postponed = false;
+    log->losses.postponed = false;
     rest = buffer_view(&edit->changes);
     while (error == 0 && bytes_take(&rest, sizeof(c), &one)) {
         memcpy(&c, one.data, sizeof(c));

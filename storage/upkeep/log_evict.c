@@ -168,7 +168,7 @@ static bool joins(const struct log_evict *e, const struct record *gone)
                                        e->heavy.name_space);
 }
 
-/* Whether the event goes as an expired one; `ret_since` as log_thin_drop(). */
+/* Whether the event goes as an expired one; `ret_since` as in log_loss.h. */
 static bool has_expired(struct log *log,
                         uint64_t place,
                         const struct record *record,
@@ -214,9 +214,7 @@ static bool pass(struct log_edit *edit,
         close_run(e, open_run(e, record->origin));
         return note_kept(e, record->whole.len);
     }
-    if ((evicted &&
-         !vector_raise(&e->last, record->origin, record->sequence)) ||
-        !join(e, place, record)) {
+    if (!join(e, place, record)) {
         return false;
     }
     if (evicted) {
@@ -229,7 +227,9 @@ static bool pass(struct log_edit *edit,
         check(log_edit_record(edit, action, place, record) == 0);
     }
     if (evicted && drops) {
-        log_thin_drop(log, record, e->expired_until, since);
+        log_loss_note(log,
+                      &(struct log_loss){
+                          LOG_LOSS_DROPPED, record, e->expired_until, since});
     }
     return true;
 }
@@ -252,7 +252,7 @@ static int walk(struct log_edit *edit, struct log_evict *e)
         struct record record;
 
         if (log_read_record(value, &record) != 0) {
-            log->thinning.passed_damaged = true;
+            log->evictions.passed_damaged = true;
         } else if (!pass(edit, e, &visible, place, &record)) {
             e->end = e->expired_until != 0 ? place : e->end;
             return 0;
@@ -328,7 +328,6 @@ static void begin(struct log_evict *e)
     e->kept_count = 0;
     e->run_count = 0;
     e->open_count = 0;
-    e->last = (struct vector){0};
     buffer_clear(&e->places);
 }
 
@@ -348,6 +347,26 @@ static void end(struct log_evict *e)
     check(e->count <= e->count_max && (e->count == 0 || e->run_count > 0));
 }
 
+/* The last comes first, so that a reader gets one gap for all. */
+static void note_runs(struct log *log, const struct log_evict *e)
+{
+    for (size_t n = e->run_count; n-- > 0;) {
+        const struct log_evict_run *run = &e->runs[n];
+        const struct record r = {
+            .origin = run->origin,
+            .sequence = run->sequence,
+            .channel = bytes_of(run->names, run->names_len),
+            .blank =
+                e->expired_until != 0 ? EVENT_BLANK_EXPIRED : EVENT_NOT_BLANK,
+            .gone = true};
+
+        if (run->changed) {
+            log_loss_note(
+                log, &(struct log_loss){LOG_LOSS_REPLACED, &r, run->place, 0});
+        }
+    }
+}
+
 int log_evict(struct log_edit *edit, struct log_evict *e)
 {
     struct log *log = edit->log;
@@ -359,15 +378,7 @@ int log_evict(struct log_edit *edit, struct log_evict *e)
     if (error != 0 || e->count == 0) {
         return error;
     }
-    if (e->expired_until == 0) {
-        log_thin_evicted(log, e->heavy.name_space, &e->last);
-    }
-    for (size_t n = 0; e->expired_until != 0 && n < e->run_count; n++) {
-        const struct log_evict_run *r = &e->runs[n];
-
-        log_thin_join(
-            log, r->origin, bytes_of(r->names, r->names_len), r->place);
-    }
+    note_runs(log, e);
     error = write_runs(e, edit);
     if (error != 0) {
         return error;
@@ -382,7 +393,7 @@ static void count_evicted(struct log *log, size_t count)
 {
     HOLD(&log->known_lock);
 
-    log->thinning.evicted_count += count;
+    log->evictions.count += count;
 }
 
 void log_evict_settle(struct log *log, const struct log_evict *e)

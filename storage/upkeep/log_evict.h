@@ -48,7 +48,6 @@ struct log_evict {
     bool more;    /* the walk was cut short */
 
     /* Of the walk. */
-    struct vector last; /* that goes, of each origin */
     uint64_t bytes;
     size_t kept_count; /* records in a row */
     uint64_t end;      /* of the walk */

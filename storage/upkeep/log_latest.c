@@ -340,27 +340,6 @@ bool log_latest_overfull(struct log *log)
                 USAGE_VALUES_MEMORY_MAX(log->budget.index_bytes_max) / 6 * 7);
 }
 
-bool log_latest_forgot(struct log *log,
-                       struct bytes channel,
-                       const struct vector *after)
-{
-    HOLD(&log->known_lock);
-    bool any = log_pruned_gone(&log->pruned, after);
-    struct bytes prefix = bytes_of(
-        channel.data, smaller(channel.len, event_namespace(channel).len + 2));
-
-    for (size_t n = 0; n < log->origin_count; n++) {
-        const struct log_origin *o = &log->origins[n];
-        const struct log_thin t = log_thin_of(log, channel, o->origin);
-        uint64_t had = vector_get(after, o->origin);
-
-        any |=
-            had < larger(t.removed, larger(t.nameless, t.dropped_nameless)) ||
-            (had < o->nameless && log_gone_concerns(log, o, prefix, had));
-    }
-    return any;
-}
-
 bool log_latest_outlived(struct log *log, const struct vector *have)
 {
     HOLD(&log->known_lock);
@@ -372,7 +351,7 @@ bool log_latest_outlived(struct log *log, const struct vector *have)
         uint64_t sequence = vector_get(have, o->origin);
 
         shares |= sequence > 0 && o->sequence > 0;
-        lacks |= sequence < o->forgotten;
+        lacks |= sequence < o->loss.forgotten;
     }
     return shares && lacks;
 }

@@ -77,13 +77,6 @@ uint64_t log_latest_base_end(struct log *log);
  * be refused, must pause. */
 bool log_latest_overfull(struct log *log);
 
-/* Whether the namespace of `channel` may have had a removal that `after` does
- * not cover and that the log lacks. A log cannot tell what it deleted before it
- * was opened, or what its peers had deleted before it came. */
-bool log_latest_forgot(struct log *log,
-                       struct bytes channel,
-                       const struct vector *after);
-
 /* Whether a copy that has `have` shares events with the log, and lacks a
  * removal that the log has forgotten. */
 bool log_latest_outlived(struct log *log, const struct vector *have);

@@ -102,7 +102,6 @@ static void leave_places(struct log *log,
         check(record.sequence > vector_get(&rewound, record.origin));
         check(events[n]->place <= log->last_place);
         (void)vector_set(&rewound, record.origin, record.sequence);
-        log_gone_restore(log, &record);
         log_table_remove(log, events[n]->place, &record);
         log_corrupt_forget(log, events[n]->place);
     }

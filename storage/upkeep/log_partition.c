@@ -176,7 +176,6 @@ static size_t forget(struct log *log,
             (o->base.count == 0 || log->retire_place >= log->base_end)) {
             /* A configured partition's sequence is its read position. */
             check(!log_origin_is_configured(log, o->origin));
-            log_thin_forget(log, o->origin);
             log_origin_remove(log, o);
             count++;
         }

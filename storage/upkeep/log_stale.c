@@ -5,7 +5,7 @@
 
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
-#include "storage/log/log_removed.h"
+#include "storage/log/log_loss.h"
 #include "storage/log/log_state.h"
 #include "storage/upkeep/log_edit.h"
 
@@ -38,7 +38,7 @@ void log_stale_describe(struct index *index,
 struct log_stale_view {
     struct index *index;
     struct vector visible; /* read before the index; its floor does not count */
-    struct vector lost;    /* see log_removed_lose() */
+    struct vector lost;    /* see log_loss_values() */
     bool damaged;          /* a damaged record has an unknown channel */
 };
 
@@ -46,7 +46,7 @@ static void take_view(struct log *log, struct log_stale_view *ret)
 {
     ret->index = log->index;
     ret->damaged = log_corrupt_next(log, 1, true) != UINT64_MAX;
-    log_removed_lost(log, &ret->lost);
+    log_loss_values(log, &ret->lost);
     HOLD(&log->known_lock);
 
     vector_copy(&ret->visible, &log->visible.vector);

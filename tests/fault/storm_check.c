@@ -5,7 +5,7 @@
 #include "src/io/log/log_view.h"
 #include "src/node/fanout/subscription.h"
 #include "storage/index/index_window.h"
-#include "storage/log/log_gone.h"
+#include "storage/log/log_loss.h"
 #include "storage/log/log_state.h"
 #include "storage/upkeep/log_repair.h"
 #include "tests/fault/storm.h"
@@ -257,8 +257,8 @@ static bool is_told_gone(struct storm *p, const struct reader *reader)
     struct bytes name = channel_name_prefix(&reader->pattern);
 
     return reader->pattern.wildcard
-               ? log_gone_at_head(p->log, name, &reader->at)
-               : log_window_gone(p->log, name, &reader->at);
+               ? log_loss_report(p->log, name, &reader->at).trimmed
+               : log_check_lacks(p->log, name, &reader->at);
 }
 
 static void check_pages(struct storm *p, const struct reader *reader)
@@ -292,9 +292,10 @@ static void check_pages(struct storm *p, const struct reader *reader)
     }
     storm_expect(p,
                  reader->values || !overtaken ||
-                     log_gone_at_head(p->log,
-                                      channel_name_prefix(&reader->pattern),
-                                      &reader->at),
+                     log_loss_report(p->log,
+                                     channel_name_prefix(&reader->pattern),
+                                     &reader->at)
+                         .trimmed,
                  "a reader passes its own events without a gap");
     storm_expect(p,
                  reader->values || overtaken || !gone || p->evicted ||
@@ -309,7 +310,7 @@ static void check_forgotten(struct storm *p, const struct reader *reader)
 
     storm_expect(p,
                  pattern.data[1] != 'v' ||
-                     log_view_latest_forgot(p->log, pattern, &reader->at) ||
+                     log_loss_report(p->log, pattern, &reader->at).removal ||
                      vector_covers(&reader->at, &p->forgotten) ||
                      log_corrupt_next(p->log, reader->from, true) !=
                          UINT64_MAX ||

@@ -104,8 +104,8 @@ static void check_gap(struct log *log, uint64_t trimmed)
     const struct vector at = {.count = 1,
                               .entries = {{FIXTURE_ORIGIN, trimmed - 1}}};
 
-    tap_check(log_window_gone(log, fixture_channel(trimmed), &at));
-    tap_check(!log_window_gone(log, fixture_channel(trimmed + 1), &at));
+    tap_check(log_check_lacks(log, fixture_channel(trimmed), &at));
+    tap_check(!log_check_lacks(log, fixture_channel(trimmed + 1), &at));
 }
 
 /* A finished wipe is durable, and the next start completes any other. */

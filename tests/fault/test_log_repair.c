@@ -679,7 +679,7 @@ TAP_CASE(what_was_skipped_is_gone_again_when_damage_beside_it_is_repaired)
     tap_equal(repair_with(log, &holes.all[0], 1002, 1, 100), 1);
     (void)vector_raise(&has, FIXTURE_ORIGIN, 1003);
     (void)vector_raise(&has, OTHER_ORIGIN, 1);
-    tap_check(log_window_gone(log, fixture_channel(2), &has));
+    tap_check(log_check_lacks(log, fixture_channel(2), &has));
     fixture_close(log);
 }
 
@@ -701,9 +701,9 @@ TAP_CASE(a_skip_beside_a_damaged_record_is_a_gap_after_a_restart)
         log = fixture_open(dir);
         (void)vector_raise(&has, FIXTURE_ORIGIN, 1001);
         (void)vector_raise(&has, OTHER_ORIGIN, 4);
-        tap_check(log_window_gone(log, fixture_channel(2), &has));
+        tap_check(log_check_lacks(log, fixture_channel(2), &has));
         (void)vector_raise(&has, OTHER_ORIGIN, 5);
-        tap_check(!log_window_gone(log, fixture_channel(2), &has));
+        tap_check(!log_check_lacks(log, fixture_channel(2), &has));
         fixture_close(log);
     }
 }
@@ -740,7 +740,7 @@ TAP_CASE(a_damaged_event_is_gone_only_if_an_earlier_one_moves_past_it)
         log = fixture_open(dir);
         tap_equal(log_move(log, moved + 2 - count, count, NULL), 0);
         (void)vector_raise(&has, FIXTURE_ORIGIN, 1008);
-        tap_equal(log_window_gone(log, fixture_channel(0), &has), count == 2);
+        tap_equal(log_check_lacks(log, fixture_channel(0), &has), count == 2);
         tap_check(count == 2 || log_seek(log, &has) <= 9);
         event_unref(moved[0]);
         event_unref(moved[1]);

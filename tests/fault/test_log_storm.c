@@ -254,7 +254,7 @@ static void expect_no_silent_gap(struct run *s, struct run_origin *o)
         (void)vector_set(has, o->origin, n - 1);
         from = log_seek(s->log, has);
         tap_check(from <= o->places[n - o->base] ||
-                  log_window_gone(s->log, fixture_channel(n), has) ||
+                  log_check_lacks(s->log, fixture_channel(n), has) ||
                   (o->places[n - o->base] == 0 &&
                    log_corrupt_next(s->log, from, false) != UINT64_MAX));
     }

@@ -113,7 +113,6 @@ static void check_marks(const struct log_origin *o)
         check(o->marks[o->mark_end - 1].place <= o->last.place);
     }
     check(o->last.sequence <= o->sequence);
-    check(o->nameless <= o->low);
 }
 
 /* Ends the process unless each is listed once and none is above the floor. */
@@ -141,10 +140,6 @@ static void check_known(const struct checking *c)
         check_marks(o);
         check(place == 0 || place == o->last.place ||
               log_corrupt_between(log, place, o->last.place + 1));
-    }
-    for (size_t n = 0; n < log->thinning.count; n++) {
-        check(log->thinning.entries[n].nameless <=
-              log->thinning.entries[n].sequence);
     }
     check_pruned(&log->pruned);
     check(log->visible.place <= log->last_place);
@@ -184,6 +179,15 @@ static int count_records(struct log *log, MDB_cursor *cursor, void *context)
     return error;
 }
 
+bool log_check_lacks(struct log *log,
+                     struct bytes name,
+                     const struct vector *after)
+{
+    struct loss_report lost = log_loss_report(log, name, after);
+
+    return lost.trimmed || lost.evicted;
+}
+
 void log_check(struct log *log)
 {
     AUTO_FREE struct log_mark *last =
@@ -205,5 +209,6 @@ void log_check(struct log *log)
     check(log_read_events(log, count_records, &records) == 0);
     check(records == c.passed + log->damage.count);
     check_counts(&c);
+    log_loss_check(log);
     check_known(&c);
 }

@@ -192,13 +192,6 @@ static inline void no_log_ended(void *context, struct ended_query *query)
 {
 }
 
-static inline bool no_log_gone_at_head(void *context,
-                                       struct bytes name,
-                                       const struct vector *at)
-{
-    return true;
-}
-
 static inline void no_log_locate(void *context,
                                  struct vector_entry name,
                                  struct event_location *ret)
@@ -229,17 +222,11 @@ static inline size_t no_log_copies(void *context,
     return 0;
 }
 
-static inline struct log_page_dropped no_log_dropped(void *context,
-                                                     struct bytes pattern)
+static inline struct loss_report no_log_lost(void *context,
+                                             struct bytes name,
+                                             const struct vector *after)
 {
-    return (struct log_page_dropped){0};
-}
-
-static inline bool no_log_gone_after(void *context,
-                                     struct bytes name,
-                                     struct vector_entry at)
-{
-    return true;
+    return (struct loss_report){.any = true};
 }
 
 #pragma GCC diagnostic pop

@@ -93,15 +93,6 @@ static void lookup_low_water(void *context,
 }
 
 /* The first event that the vector does not cover. */
-/* The log keeps no values, so it has no removal to forget. */
-static bool lookup_forgot(void *context,
-                          struct bytes channel,
-                          const struct vector *after)
-{
-    (void)context, (void)channel, (void)after;
-    return false;
-}
-
 static uint64_t lookup_seek(void *context, const struct vector *after)
 {
     struct shard_world *w = context;
@@ -150,14 +141,15 @@ static uint64_t lookup_retained_from(void *context,
     return 1;
 }
 
-static bool lookup_gone(void *context,
-                        struct bytes channel,
-                        const struct vector *after)
+static struct loss_report lookup_lost(void *context,
+                                      struct bytes channel,
+                                      const struct vector *after)
 {
     const struct shard_world *w = context;
+    bool any = !vector_covers(after, &w->low);
 
     (void)channel;
-    return !vector_covers(after, &w->low);
+    return (struct loss_report){.any = any, .trimmed = any};
 }
 
 static void show_cluster(void *context,
@@ -222,12 +214,11 @@ static struct shard_lookup lookup(struct shard_world *w)
                                  .low_water = lookup_low_water,
                                  .seek = lookup_seek,
                                  .passed = lookup_vector_at,
-                                 .forgot = lookup_forgot,
                                  .taken_before = lookup_taken_before,
                                  .last = lookup_last,
                                  .vector_at = lookup_vector_at,
                                  .retained_from = lookup_retained_from,
-                                 .gone = lookup_gone,
+                                 .lost = lookup_lost,
                                  .covered = lookup_covered,
                                  .stored = lookup_stored,
                                  .usage = &usage,
@@ -235,7 +226,6 @@ static struct shard_lookup lookup(struct shard_world *w)
                                  .start = no_log_start,
                                  .since = no_log_since,
                                  .ended = no_log_ended,
-                                 .gone_at_head = no_log_gone_at_head,
                                  .locate = no_log_locate,
                                  .record = no_log_record,
                                  .find_key = no_log_find_key,
@@ -648,8 +638,7 @@ void shard_world_read(struct shard_world *w,
                                            .marks = marks_of,
                                            .state = state_of,
                                            .next_corrupt = next_corrupt,
-                                           .dropped = no_log_dropped,
-                                           .gone_after = no_log_gone_after};
+                                           .lost = no_log_lost};
 
     log_page_read(&source, request, &w->page);
     w->pages++;

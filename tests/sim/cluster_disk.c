@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/event/rank.h"
 #include "base/larger.h"
-#include "storage/log/log_removed.h"
+#include "storage/log/log_loss.h"
 #include "storage/log/log_state.h"
 
 #include <stdlib.h>
@@ -86,8 +86,8 @@ void disk_open(struct disk *d, uint64_t seed)
     volume_mount(&d->volume, &d->fault);
     check(d->log == NULL && log_open(&d->log, &options, NULL) == 0);
     if (names_overflow(d->identity)) {
-        d->log->gone.names.count_max =
-            larger(d->log->gone.names.count, FEW_ROWS);
+        d->log->losses.table.names.count_max =
+            larger(d->log->losses.table.names.count, FEW_ROWS);
     }
 }
 
@@ -255,14 +255,16 @@ void disk_refresh(struct disk *d, disk_change *changed, void *context)
         log_seek_vector(d->log, &d->have);
     }
     log_seek_low_water(d->log, bytes_of(NULL, 0), &d->low);
-    log_removed_forgotten(d->log, &none, &d->base.removed);
+    log_loss_forgotten(d->log, &none, &d->base.removed);
     log_visible_now(d->log, &d->visible);
     /* An eviction counts from before its commit, which a full disk delays. */
-    for (size_t i = 0; d->fault == DISK_FULL && i < d->log->thinning.count;
+    for (size_t i = 0;
+         d->fault == DISK_FULL && i < d->log->losses.table.spaces.count;
          i++) {
-        const struct log_thin *t = &d->log->thinning.entries[i];
+        const struct loss_bounds *t =
+            loss_table_row(&d->log->losses.table.spaces, i);
 
-        check(vector_raise(&d->base.evicted, t->origin, t->sequence));
+        check(vector_raise(&d->base.evicted, t->origin, t->evicted));
     }
     report(&f, changed, context);
 }

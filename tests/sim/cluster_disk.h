@@ -39,7 +39,7 @@ struct disk_record {
 struct disk_base {
     struct disk_record *records; /* the disk's other records follow them */
     size_t count;
-    struct vector removed; /* log_removed_forgotten() */
+    struct vector removed; /* log_loss_forgotten() */
     struct vector evicted; /* the last stand-ins for retained events */
     struct vector members; /* that the node knew when it last settled */
 };
@@ -106,7 +106,7 @@ const struct disk_record *disk_flip(struct disk *d, uint64_t random);
 void disk_reveal(struct disk *d);
 
 /* Whether the log of that node has too few rows to name the channels of all
- * deleted events (storage/log/log_gone.h). */
+ * deleted events (storage/log/log_loss.h). */
 bool names_overflow(uint64_t identity);
 
 /* Visit the intact records from place `from` on, also those of the base. */

@@ -133,9 +133,16 @@ static bool may_be_reset(const struct sim_map *r)
 
     parse_cursor(r, &at);
     cursor_flatten(&at, true);
-    return r->ahead || !vector_covers(&at, &c->left_ever) || d->any_gone ||
-           c->forgotten > 0 || c->gone != NULL || c->world->ages ||
-           excuse_caution();
+    for (size_t i = 0; i < c->event_count; i++) {
+        const struct check_event *e = &c->events[i];
+
+        if (((e->skipped | e->skipping) >> r->client.node & 1) != 0 &&
+            e->sequence > vector_get(&at, e->origin)) {
+            return true;
+        }
+    }
+    return r->ahead || d->any_gone || c->forgotten > 0 || c->gone != NULL ||
+           c->world->ages || excuse_caution();
 }
 
 static void take_gap(struct sim_map *r, const struct message *m)

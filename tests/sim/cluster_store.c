@@ -9,6 +9,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "storage/log/log_loss.h"
 #include "storage/upkeep/log_edit.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_world.h"
@@ -436,6 +437,7 @@ static void run_turn(struct log_thread *t)
         n->store->edited = false;
         log_edit_check(d->log);
     }
+    log_loss_check(d->log);
     w->trimmed(w->context, n->index);
 }
 

@@ -466,32 +466,6 @@ TAP_CASE(index_state_knows_the_same_of_a_window_in_bytes)
     }
 }
 
-TAP_CASE(index_knows_up_to_where_a_channel_has_left_the_disk)
-{
-    struct index *i = index_new(SEED);
-
-    add_run(i, 1, 3);
-    add(i, 2, 4, 1);
-    tap_equal(index_gone(i, channel(1)).sequence, 0);
-    index_leave(i, channel(1), 5, 71);
-    tap_equal(index_gone(i, channel(1)).sequence, 71);
-    tap_equal(index_gone(i, channel(1)).origin, 5);
-    index_leave(i, channel(1), 6, 70);
-    tap_equal(index_gone(i, channel(1)).sequence, 71);
-    tap_equal(index_gone(i, channel(1)).origin, 0);
-    drop(i, 1, 2, 10);
-    index_leave(i, channel(1), 5, 73);
-    index_leave(i, channel(1), 5, 72);
-    drop(i, 1, 3, 10);
-    tap_equal(index_gone(i, channel(1)).sequence, 73);
-    tap_equal(index_gone(i, channel(2)).sequence, 0);
-    index_leave(i, channel(3), 5, 99);
-    tap_equal(index_gone(i, channel(3)).sequence, 0);
-    add(i, 1, 5, 1);
-    tap_equal(index_gone(i, channel(1)).sequence, 73);
-    done(i);
-}
-
 TAP_CASE(index_on_disk_gives_what_left_the_window_too)
 {
     struct index *i = index_new(SEED);
@@ -785,16 +759,10 @@ TAP_CASE(index_holds_a_million_channels_of_one_event)
     tap_equal(sum.count, MILLION / 4 * 3);
     for (uint64_t n = 0; n < MILLION; n++) {
         (void)snprintf(name, sizeof(name), "/default/%07u", (unsigned)n);
-        index_leave(i, bytes_text(name), 5, n + 1);
         index_drop_first(i, bytes_text(name), n + 1, 100);
     }
     tap_equal(index_count(i), 0);
     tap_equal(index_bytes(i), 0);
-    /* Each slot is shared by some; it says no less than is true. */
-    for (uint64_t n = 0; n < MILLION; n += 997) {
-        (void)snprintf(name, sizeof(name), "/default/%07u", (unsigned)n);
-        tap_check(index_gone(i, bytes_text(name)).sequence >= n + 1);
-    }
     done(i);
 }
 

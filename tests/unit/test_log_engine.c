@@ -303,22 +303,30 @@ TAP_CASE(a_key_that_an_engine_repeats_is_hidden_however_often)
 
 TAP_CASE(trimmed_engine_channels_cause_no_gap_in_other_namespaces)
 {
-    enum { CHANNELS = 4000 };
-    struct index *index = index_new(1);
+    const struct vector none = {.count = 1,
+                                .entries = {{PARTITION, NUMBER(0)}}};
+    struct log *log = fixture_open_small(fixture_dir());
+    struct event *events[600]; /* more than the log has rows for */
+    const size_t count = sizeof(events) / sizeof(events[0]);
     char name[32];
 
-    for (uint64_t n = 1; n <= CHANNELS; n++) {
-        snprintf(name, sizeof(name), "/orders/%u", (unsigned)n);
-        index_add(index, bytes_text(name), n, 50);
-        index_leave(index, bytes_text(name), PARTITION, NUMBER(n));
-        index_drop_first(index, bytes_text(name), n, 50);
-        tap_check(index_gone(index, bytes_text(name)).sequence == NUMBER(n));
+    for (size_t n = 0; n < count; n++) {
+        snprintf(name, sizeof(name), "/orders/%zu", n);
+        events[n] = event_new(bytes_text(name), bytes_text("1"));
+        events[n]->origin = PARTITION;
+        events[n]->predecessor = NUMBER(n);
+        events[n]->sequence = NUMBER(n + 1);
     }
-    for (unsigned n = 0; n < CHANNELS; n++) {
-        snprintf(name, sizeof(name), "/default/%u", n);
-        tap_equal(index_gone(index, bytes_text(name)).sequence, 0);
+    log_window_now(log, (struct moment){.wall_ms = 1000, .mono_ms = 1});
+    tap_equal(log_append(log, events, count, NULL), 0);
+    tap_equal(fixture_trim_all(log, UINT64_MAX), count);
+    for (size_t n = 0; n < count; n++) {
+        snprintf(name, sizeof(name), "/default/%zu", n);
+        tap_check(log_check_lacks(log, events[n]->channel, &none));
+        tap_check(!log_check_lacks(log, bytes_text(name), &none));
+        event_unref(events[n]);
     }
-    index_free(index);
+    fixture_close(log);
 }
 
 TAP_CASE(many_partitions_over_the_budget_evict_no_other_namespace)

@@ -9,9 +9,9 @@
 #include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/span_list.h"
+#include "storage/log/log_loss.h"
 #include "storage/log/log_newest.h"
 #include "storage/log/log_parts.h"
-#include "storage/log/log_removed.h"
 #include "storage/log/log_retries.h"
 #include "storage/upkeep/log_stale.h"
 #include "tests/lib/log_fixture.h"
@@ -193,7 +193,7 @@ static void check_disk(struct model *m)
                                    bytes_text(m->names[n]),
                                    m->winners[n]),
                       0);
-            tap_check(log_latest_forgot(m->log, bytes_text("/v"), &none));
+            tap_check(log_loss_report(m->log, bytes_text("/v"), &none).removal);
             m->winners[n] = 0;
         }
         count += m->winners[n] != 0 && !e->removal;
@@ -612,11 +612,11 @@ TAP_CASE(a_log_tells_a_removed_value_from_one_that_it_lacks_or_has_lost)
     stale->last = peer->last + 1;
     put(stale, "/v/later", "1", "");
     reopen(peer);
-    log_removed_forgotten(peer->log, &none, &forgotten);
+    log_loss_forgotten(peer->log, &none, &forgotten);
     tap_equal(vector_get(&forgotten, ORIGIN(0)), 5);
     check_verdicts(stale, peer, "AKKRU");
 
-    log_removed_lose(peer->log);
+    log_loss_note(peer->log, &(struct log_loss){.kind = LOG_LOSS_VALUES});
     put(peer, "/plain/a", "1", "");
     reopen(peer);
     check_verdicts(stale, peer, "KKKRU");

@@ -206,8 +206,7 @@ static void check_page(const struct reader *reader, struct log_page *page)
         .find_places = find_places,
         .state = state,
         .next_corrupt = next_corrupt,
-        .dropped = no_log_dropped,
-        .gone_after = no_log_gone_after};
+        .lost = no_log_lost};
     struct log_page_request request = reader->request;
     struct subscription_table subscriptions;
     struct subscription *subscription;

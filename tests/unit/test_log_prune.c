@@ -51,7 +51,7 @@ static struct vector have(struct log *log)
 
 static bool misses(struct log *log, const struct vector *after)
 {
-    return log_window_gone(log, bytes_of(NULL, 0), after);
+    return log_check_lacks(log, bytes_of(NULL, 0), after);
 }
 
 TAP_CASE(few_origins_are_all_kept)

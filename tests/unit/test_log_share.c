@@ -145,7 +145,7 @@ static struct met story_read(const struct story *s)
 
 static bool is_gone(struct log *log, unsigned name, const struct vector *after)
 {
-    return log_window_gone(log, bytes_text(names[name]), after);
+    return log_check_lacks(log, bytes_text(names[name]), after);
 }
 
 TAP_CASE(who_floods_pushes_out_nothing_of_another_namespace)
@@ -348,7 +348,7 @@ TAP_CASE(memory_for_channels_is_bounded_by_its_budget)
             log_index(s.log), bytes_text(names[QUIET]), &(uint64_t){0}, 1),
         1);
     tap_check(!is_gone(s.log, QUIET, &none));
-    tap_check(log_window_gone(s.log, bytes_text("/loud/c0"), &none));
+    tap_check(log_check_lacks(s.log, bytes_text("/loud/c0"), &none));
     tap_check(fixture_stat(s.log).event_count > CHANNELS / 10);
     story_done(&s);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the log knows of the time before a channel's first retained event. */
-#include "storage/index/index_removed.h"
+#include "storage/log/log_parts.h"
 #include "storage/log/log_start.h"
 #include "tests/lib/log_meta.h"
 #include "tests/lib/log_scrubbing.h"
@@ -96,7 +96,7 @@ static void expect(struct log *log,
 
     tap_equal(start.earlier, earlier);
     tap_equal(start.open, open);
-    tap_equal(start.unseen_ms, 0);
+    tap_equal(start.unread_ms, 0);
 }
 
 /* With another seed, as after a real restart. */
@@ -181,7 +181,7 @@ TAP_CASE(only_channels_without_events_are_forgotten)
 
     put(log, "/a/cut", false);
     put(log, "/a/old", false);
-    flood(log, INDEX_REMOVED_SPARE + 2 * STEP, 1);
+    flood(log, LOSS_TABLE_UNPINNED_MAX + 2 * STEP, 1);
     put(log, "/a/paused", false);
     flood(log, 1000, 1);
     rest = put(log, "/a/cut", true);
@@ -193,12 +193,12 @@ TAP_CASE(only_channels_without_events_are_forgotten)
     expect(log, "/a/cut", true, true);
     expect(log, "/a/paused", true, true);
     expect(log, "/a/old", false, false);
-    tap_check(index_removed_table(log_index(log))->count <=
-              INDEX_REMOVED_SPARE + STEP + 1);
+    tap_check(log->losses.table.streams.count <=
+              LOSS_TABLE_UNPINNED_MAX + STEP + 1);
     fixture_close(log);
 }
 
-TAP_CASE(what_an_older_release_has_trimmed_is_unseen)
+TAP_CASE(what_an_older_release_has_trimmed_is_unread)
 {
     struct log_options options = fixture_options(fixture_dir());
     struct log *log = fixture_open_with(&options);
@@ -211,16 +211,16 @@ TAP_CASE(what_an_older_release_has_trimmed_is_unseen)
     log_close(log);
     set_meta(options.dir, "removed", NULL, 0);
     log = fixture_open_with(&options);
-    tap_equal(start_of(log, "/a/cut").unseen_ms, rest - 1);
+    tap_equal(start_of(log, "/a/cut").unread_ms, rest - 1);
 
     /* Its own trims add nothing to that. */
     trim_before(log, rest + 1);
     log = reopen(log, &options);
-    tap_equal(start_of(log, "/a/whole").unseen_ms, rest - 1);
+    tap_equal(start_of(log, "/a/whole").unread_ms, rest - 1);
     fixture_close(log);
 }
 
-TAP_CASE(what_peers_had_deleted_is_unseen_in_its_namespaces)
+TAP_CASE(what_peers_had_deleted_is_unread_in_its_namespaces)
 {
     struct log_options options = fixture_options(fixture_dir());
     struct log *log = fixture_open_with(&options);
@@ -233,8 +233,8 @@ TAP_CASE(what_peers_had_deleted_is_unseen_in_its_namespaces)
     stand_in->sequence = 70 << 16;
     fixture_put(log, stand_in);
     for (size_t run = 0; run < 2; run++) {
-        tap_equal(start_of(log, "/a/x").unseen_ms, 50);
-        tap_equal(start_of(log, "/b/x").unseen_ms, 70);
+        tap_equal(start_of(log, "/a/x").unread_ms, 50);
+        tap_equal(start_of(log, "/b/x").unread_ms, 70);
         log = reopen(log, &options);
     }
     fixture_close(log);
@@ -256,7 +256,7 @@ static void put_record(struct log *log,
     fixture_put(log, event);
 }
 
-TAP_CASE(unseen_records_of_an_engine_are_no_later_than_the_next_one)
+TAP_CASE(unread_records_of_an_engine_are_no_later_than_the_next_one)
 {
     struct log_options options = fixture_options(fixture_dir());
     struct log *log = fixture_open_with(&options);
@@ -266,15 +266,15 @@ TAP_CASE(unseen_records_of_an_engine_are_no_later_than_the_next_one)
         log_append_skip(log, PARTITION, event_engine_sequence(0, 9), NULL), 0);
     log = reopen(log, &options);
     log_window_now(log, (struct moment){.wall_ms = 900000, .mono_ms = 1});
-    tap_check(start_of(log, "/a/x").unseen_ms >= 900000);
+    tap_check(start_of(log, "/a/x").unread_ms >= 900000);
     put_record(log, "/a/x", 10, 1000);
-    tap_equal(start_of(log, "/a/x").unseen_ms, 1000);
+    tap_equal(start_of(log, "/a/x").unread_ms, 1000);
 
     /* A later loss is not the beginning of an earlier stream. */
     put_record(log, EVENT_GONE_EPOCH, 11, 0);
     put_record(log, "/a/y", 12, 5000);
-    tap_equal(start_of(log, "/a/x").unseen_ms, 1000);
-    tap_equal(start_of(log, "/a/y").unseen_ms, 5000);
+    tap_equal(start_of(log, "/a/x").unread_ms, 1000);
+    tap_equal(start_of(log, "/a/y").unread_ms, 5000);
     fixture_close(log);
 }
 

@@ -253,7 +253,7 @@ TAP_CASE(a_reader_passes_a_trimmed_damaged_event_before_dropped_ones)
     log_view_read(log, &q, &page);
     tap_equal(page.covered_place, 4); /* the next page begins with a gap */
     tap_equal(page.count, 1);
-    tap_check(log_window_gone(log, fixture_channel(1001), &at));
+    tap_check(log_check_lacks(log, fixture_channel(1001), &at));
     log_page_done(&page);
     subscription_end(&table, s);
     subscription_free(s);

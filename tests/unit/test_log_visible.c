@@ -219,11 +219,11 @@ TAP_CASE(log_moves_what_was_trimmed_and_it_is_no_longer_gone)
 
     tap_check(vector_raise(&has, OTHER, 7));
     tap_equal(log_trim(log, 1, 4, &why), 4);
-    tap_check(log_window_gone(log, bytes_of(NULL, 0), &has));
+    tap_check(log_check_lacks(log, bytes_of(NULL, 0), &has));
     tap_equal(log_move(log, events + 1, 2, &why), 0);
-    tap_check(log_window_gone(log, bytes_of(NULL, 0), &has));
+    tap_check(log_check_lacks(log, bytes_of(NULL, 0), &has));
     tap_check(vector_raise(&has, FIXTURE_ORIGIN, 1));
-    tap_check(!log_window_gone(log, bytes_of(NULL, 0), &has));
+    tap_check(!log_check_lacks(log, bytes_of(NULL, 0), &has));
     for (int n = 0; n < 3; n++) {
         event_unref(events[n]);
     }
@@ -255,9 +255,9 @@ TAP_CASE(log_move_past_a_damaged_last_event_counts_that_as_gone)
     tap_check(vector_raise(&has, FIXTURE_ORIGIN, 1));
     tap_check(vector_raise(&has, OTHER, 1));
     tap_check(log_seek(log, &has) <= last->place);
-    tap_check(!log_window_gone(log, last->channel, &has));
+    tap_check(!log_check_lacks(log, last->channel, &has));
     tap_equal(log_move(log, &pending, 1, NULL), 0);
-    tap_check(log_window_gone(log, last->channel, &has));
+    tap_check(log_check_lacks(log, last->channel, &has));
     event_unref(pending);
     event_unref(last);
     fixture_close(log);
@@ -350,7 +350,7 @@ static bool misses(struct log *log, uint64_t sequence)
     bool gone;
 
     (void)vector_raise(&after, OTHER, sequence);
-    gone = log_window_gone(log, first->channel, &after);
+    gone = log_check_lacks(log, first->channel, &after);
     event_unref(first);
     return gone;
 }

@@ -3,8 +3,9 @@
  * left them, and who misses it. */
 #include "base/larger.h"
 #include "base/splitmix.h"
-#include "storage/log/log_state.h"
+#include "storage/log/log_loss.h"
 #include "storage/upkeep/log_dropped.h"
+#include "storage/log/log_state.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/index_check.h"
 #include "tests/lib/log_check.h"
@@ -399,23 +400,23 @@ TAP_CASE(a_trim_is_no_loss_for_a_channel_that_had_nothing_there)
     first = fixture_vector_at(log, 3);
     after = fixture_vector_at(log, 9);
     append_run(log, 1000, 20);
-    tap_check(!log_window_gone(log, other, &first));
+    tap_check(!log_check_lacks(log, other, &first));
     tap_equal(fixture_trim_all(log, 1005), 14);
 
-    tap_check(log_window_gone(log, bytes_of(NULL, 0), &after));
-    tap_check(log_window_gone(log, A, &after));
-    tap_check(!log_window_gone(log, other, &after));
-    tap_check(log_window_gone(log, other, &first));
-    tap_check(!log_window_gone(log, bytes_text("/other/never"), &after));
+    tap_check(log_check_lacks(log, bytes_of(NULL, 0), &after));
+    tap_check(log_check_lacks(log, A, &after));
+    tap_check(!log_check_lacks(log, other, &after));
+    tap_check(log_check_lacks(log, other, &first));
+    tap_check(!log_check_lacks(log, bytes_text("/other/never"), &after));
     after = fixture_vector_at(log, 14);
-    tap_check(!log_window_gone(log, A, &after));
+    tap_check(!log_check_lacks(log, A, &after));
     fixture_close(log);
 
     log = fixture_open(dir);
-    tap_check(!log_window_gone(log, A, &after));
+    tap_check(!log_check_lacks(log, A, &after));
     after = first;
-    tap_check(log_window_gone(log, other, &after));
-    tap_check(!log_window_gone(log, bytes_text("/other/never"), &after));
+    tap_check(log_check_lacks(log, other, &after));
+    tap_check(!log_check_lacks(log, bytes_text("/other/never"), &after));
     fixture_close(log);
 }
 
@@ -486,9 +487,9 @@ TAP_CASE(a_damaged_record_that_is_trimmed_is_gone_for_those_who_lack_it)
         log = fixture_open(dir);
         tap_equal(log_trim(log, 1, left - 1, &why), (int)left - 1);
         tap_check(vector_raise(&has, FIXTURE_ORIGIN, 2));
-        tap_check(log_window_gone(log, A, &has));
+        tap_check(log_check_lacks(log, A, &has));
         tap_check(vector_raise(&has, FIXTURE_ORIGIN, 3));
-        tap_check(!log_window_gone(log, A, &has));
+        tap_check(!log_check_lacks(log, A, &has));
         fixture_close(log);
     }
 }
@@ -516,9 +517,9 @@ TAP_CASE(the_last_event_of_an_origin_is_gone_when_it_was_damaged_and_is_trimmed)
         tap_equal(log_trim(log, 1000, 3, &why), 3);
         tap_check(vector_raise(&has, FIXTURE_ORIGIN, 2));
         tap_check(vector_raise(&has, OTHER, at_ms(1) + 3));
-        tap_check(log_window_gone(log, A, &has));
+        tap_check(log_check_lacks(log, A, &has));
         tap_check(vector_raise(&has, FIXTURE_ORIGIN, 3));
-        tap_check(!log_window_gone(log, A, &has));
+        tap_check(!log_check_lacks(log, A, &has));
         fixture_close(log);
     }
 }
@@ -563,7 +564,7 @@ TAP_CASE(dropped_events_are_found_where_their_stand_in_has_moved)
         {bytes_text("y"), one, INDEX_UNLIMITED}};
     struct log_options options = fixture_options(fixture_dir());
     struct log *log;
-    uint64_t since;
+    const struct vector none = {0};
 
     options.windows = windows;
     options.window_count = 2;
@@ -584,7 +585,17 @@ TAP_CASE(dropped_events_are_found_where_their_stand_in_has_moved)
         log->budget.bytes_max = 1;
         tap_equal(log_trim(log, 0, 1, NULL), 1);
     }
-    tap_equal(log_dropped_until(log, bytes_text("/x/a"), &since), 3);
+    tap_equal(log_loss_report(log, bytes_text("/x/a"), &none).dropped_place, 3);
+    for (int round = 0; round < 2; round++) {
+        struct log_reader reader = {bytes_text("/x/a"), 1, &none};
+        struct vector to = {0};
+
+        tap_equal(log_dropped_missed(log, &reader, 3, &to, NULL), 1);
+        reader.channel = bytes_text("/x/quiet");
+        tap_equal(log_dropped_missed(log, &reader, 3, &to, NULL), 0);
+        fixture_close(log);
+        log = fixture_open_with(&options);
+    }
     fixture_close(log);
 }
 

@@ -6,11 +6,9 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
-#include "storage/index/gone_table.h"
 #include "storage/index/index_latest.h"
-#include "storage/log/log_gone.h"
+#include "storage/log/log_loss.h"
 #include "storage/log/log_placeholder.h"
-#include "storage/log/log_removed.h"
 #include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_partition.h"
 #include "storage/upkeep/log_stale.h"
@@ -54,7 +52,7 @@ static void find_damaged(void *context, struct peer_gap *gap)
         .origin = gap->origin, .after = gap->from, .until = gap->to};
 
     log_placeholder_find(l->log, &range, &gap->damaged);
-    log_gone_peer_describe(l->log, &range, &gap->spaces);
+    log_loss_peer_describe(l->log, &range, &gap->spaces);
 }
 
 static void note_damaged(void *context, const struct peer_gap *gap)
@@ -64,7 +62,7 @@ static void note_damaged(void *context, const struct peer_gap *gap)
         .origin = gap->origin, .after = gap->from, .until = gap->to};
 
     log_placeholder_note(l->log, gap->origin, &gap->damaged);
-    log_gone_peer_expect(l->log, &range, &gap->spaces);
+    log_loss_peer_expect(l->log, &range, &gap->spaces);
 }
 
 static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)
@@ -150,7 +148,7 @@ static void forgotten(void *context,
 {
     const struct cluster_log *l = context;
 
-    log_removed_forgotten(l->log, heard, ret);
+    log_loss_forgotten(l->log, heard, ret);
 }
 
 static bool describe(void *context,
@@ -201,9 +199,9 @@ static struct bytes stand_in(void *context,
                              uint8_t room[REPLICATION_STAND_IN_BYTES_MAX])
 {
     const struct cluster_log *l = context;
-    struct gone_table_run run = {.range = {.origin = hole->origin,
-                                           .after = hole->predecessor,
-                                           .until = hole->sequence}};
+    struct log_loss_run run = {.range = {.origin = hole->origin,
+                                         .after = hole->predecessor,
+                                         .until = hole->sequence}};
     struct event event = {
         .origin = hole->origin, .predecessor = hole->predecessor, .gone = true};
 
@@ -211,7 +209,7 @@ static struct bytes stand_in(void *context,
             l->log, hole->origin, hole->predecessor, hole->place)) {
         return bytes_of(NULL, 0);
     }
-    log_gone_peer_name(l->log, &run);
+    log_loss_peer_name(l->log, &run);
     event.sequence = hole->sequence = run.range.until;
     event.channel = bytes_of(run.channel, run.len);
     record_encode(&event, room);
@@ -325,9 +323,9 @@ static bool give_parts(uint64_t place,
         return give(place, record, context);
     }
     for (uint64_t at = record->predecessor; more && at < record->sequence;) {
-        struct gone_table_run run = {.range = {.origin = record->origin,
-                                               .after = at,
-                                               .until = record->sequence}};
+        struct log_loss_run run = {.range = {.origin = record->origin,
+                                             .after = at,
+                                             .until = record->sequence}};
         struct event event = {.origin = record->origin,
                               .predecessor = at,
                               .blank = record->blank,
@@ -335,7 +333,7 @@ static bool give_parts(uint64_t place,
         uint8_t room[RECORD_BLANK_BYTES_MAX];
         struct record part;
 
-        log_gone_peer_narrow(r->log, record->channel, &run);
+        log_loss_peer_narrow(r->log, record->channel, &run);
         event.sequence = at = run.range.until;
         event.channel = bytes_of(run.channel, run.len);
         record_encode(&event, room);

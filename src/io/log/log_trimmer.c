@@ -11,7 +11,7 @@
 #include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
 #include "storage/log/log_budget.h"
-#include "storage/log/log_removed.h"
+#include "storage/log/log_loss.h"
 #include "storage/log/log_retries.h"
 #include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_stale.h"
@@ -206,7 +206,7 @@ int log_trimmer_run(struct log_trimmer *t,
         return 0;
     }
     if (log_inbox_is_behind(t->inbox)) {
-        log_removed_lose(t->log);
+        log_loss_note(t->log, &(struct log_loss){.kind = LOG_LOSS_VALUES});
     }
     if (count_trimmed(t, log_latest_sweep(t->log, why)) == RC_IO ||
         give_up(t, why) == RC_IO) {

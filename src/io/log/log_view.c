@@ -7,7 +7,7 @@
 #include "src/io/log/log_usage.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index.h"
-#include "storage/log/log_gone.h"
+#include "storage/log/log_loss.h"
 #include "storage/log/log_newest.h"
 #include "storage/log/log_start.h"
 #include "storage/upkeep/log_latest.h"
@@ -124,14 +124,11 @@ static uint64_t retained_from(void *log,
     return first > 0 ? first : 1;
 }
 
-static bool gone(void *log, struct bytes channel, const struct vector *after)
+static struct loss_report lost(void *log,
+                               struct bytes name,
+                               const struct vector *after)
 {
-    return log_window_gone(log, channel, after);
-}
-
-static bool gone_at_head(void *log, struct bytes name, const struct vector *at)
-{
-    return log_gone_at_head(log, name, at);
+    return log_loss_report(log, name, after);
 }
 
 static uint64_t holds(void *context,
@@ -180,11 +177,9 @@ struct shard_lookup log_view_lookup(struct log *log)
         .last = log_view_channel_last,
         .vector_at = vector_at,
         .passed = passed,
-        .forgot = log_view_latest_forgot,
         .ended = log_view_latest_ended,
         .retained_from = retained_from,
-        .gone = gone,
-        .gone_at_head = gone_at_head,
+        .lost = lost,
         .holds = holds,
         .find_key = find_key,
         .copies = copies,
@@ -279,11 +274,6 @@ static int read_places(void *context,
     rc = log_read_places(
         source->log, places->list, places->count, visit, source, &why);
     return read_failed(rc, &why);
-}
-
-static struct log_page_dropped dropped(void *context, struct bytes pattern)
-{
-    return log_view_channel_dropped(((struct source *)context)->log, pattern);
 }
 
 static int erased(void *context,
@@ -403,22 +393,11 @@ static uint64_t first_corrupt(void *context, const struct vector *at)
                : log_corrupt_next(log, log_seek(log, at), false);
 }
 
-/* What left the head of the log is reported apart from the page. */
-static bool evicted(void *source, struct bytes pattern, const struct vector *at)
+static struct loss_report page_lost(void *source,
+                                    struct bytes name,
+                                    const struct vector *after)
 {
-    struct log *log = ((struct source *)source)->log;
-    struct vector of_all;
-    struct vector own;
-
-    log_seek_low_water(log, pattern, &own);
-    log_seek_low_water(log, bytes_of(NULL, 0), &of_all);
-    vector_merge(&of_all, at);
-    return !vector_covers(&of_all, &own);
-}
-
-static bool gone_after(void *source, struct bytes name, struct vector_entry at)
-{
-    return log_gone_after(((struct source *)source)->log, name, at);
+    return log_loss_report(((struct source *)source)->log, name, after);
 }
 
 static int page_vector_at(void *context, uint64_t place, struct vector *ret)
@@ -459,12 +438,10 @@ void log_view_read_within(struct log *log,
                                   .marks = marks,
                                   .state = state,
                                   .next_corrupt = next_corrupt,
-                                  .dropped = dropped,
-                                  .gone_after = gone_after,
+                                  .lost = page_lost,
                                   .jump_min = limits.jump_min,
                                   .nearest = nearest,
                                   .first_corrupt = first_corrupt,
-                                  .evicted = evicted,
                                   .erased = erased,
                                   .vector_at = page_vector_at},
         request,

@@ -42,10 +42,6 @@ int log_view_channel_lacks(struct log *log,
                            struct log_page_missed *missed,
                            struct why *why);
 
-/* log_page_source.dropped(). */
-struct log_page_dropped log_view_channel_dropped(struct log *log,
-                                                 struct bytes pattern);
-
 /* For log_page_source.find_places(): if nothing is missed and `places` begin
  * with a long run of erased events, put that into `missed`. RC_IO. */
 int log_view_erased_skip(struct log *log,
@@ -76,11 +72,6 @@ void log_view_latest_places(struct index *index,
 void log_view_latest_marks(struct index *index,
                            const struct subscription *subscription,
                            struct latest_marks *marks);
-
-/* shard_lookup.forgot(). */
-bool log_view_latest_forgot(void *log,
-                            struct bytes channel,
-                            const struct vector *after);
 
 /* As shard_lookup.ended. */
 void log_view_latest_ended(void *log, struct ended_query *query);

@@ -6,6 +6,7 @@
 #include "src/node/fanout/subscription.h"
 #include "src/node/scope/scope.h"
 #include "storage/index/index.h"
+#include "storage/log/log_loss.h"
 #include "storage/upkeep/log_dropped.h"
 
 /* How many events of the channel after `place` readers do not get. */
@@ -52,21 +53,6 @@ uint64_t log_view_channel_last(void *log, struct bytes channel, uint64_t count)
     return place <= visible.place ? place : 0;
 }
 
-struct log_page_dropped log_view_channel_dropped(struct log *log,
-                                                 struct bytes pattern)
-{
-    struct log_page_dropped d = {0};
-
-    d.place = log_dropped_until(log, pattern, &d.since);
-    if (d.place > 0) {
-        d.trimmed = log_dropped_damaged_until(log);
-        d.aged_before =
-            index_expired_before(log_index(log), event_namespace(pattern));
-        d.aged_before = d.aged_before == INDEX_UNLIMITED ? 0 : d.aged_before;
-    }
-    return d;
-}
-
 /* Add what a full log has dropped of the channel before its first event that
  * is retained, or without history, that the reader gets. */
 static int add_dropped(struct log *log,
@@ -75,8 +61,8 @@ static int add_dropped(struct log *log,
                        struct log_page_missed *missed,
                        struct why *why)
 {
-    uint64_t since;
-    uint64_t place = log_dropped_until(log, reader->channel, &since);
+    uint64_t place =
+        log_loss_report(log, reader->channel, reader->after).dropped_place;
     uint64_t first;
     int rc;
 

@@ -5,7 +5,6 @@
 #include "src/node/fanout/subscription.h"
 #include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
-#include "storage/upkeep/log_latest.h"
 
 /* With so many damaged records, one is taken to hide a value. */
 #define DAMAGED_CHECKED_MAX 64
@@ -47,14 +46,6 @@ void log_view_latest_marks(struct index *index,
     for (size_t i = 0; i < count; i++) {
         index_latest_marks(index, channel_name_view(&patterns[i]), marks);
     }
-}
-
-bool log_view_latest_forgot(void *log,
-                            struct bytes channel,
-                            const struct vector *after)
-{
-    return !index_latest_has_winner(log_index(log), channel) &&
-           log_latest_forgot(log, channel, after);
 }
 
 void log_view_latest_ended(void *log, struct ended_query *query)

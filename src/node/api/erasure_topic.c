@@ -144,21 +144,6 @@ void erasure_topic_own_scope(const struct shard *shard,
     buffer_u8(out, '}');
 }
 
-/* For a wildcard, any event of its namespace counts. */
-static bool may_have_lost(const struct shard_lookup *lookup,
-                          const struct erasure *e,
-                          const struct vector *after)
-{
-    struct bytes prefix = erasure_prefix(e);
-    struct vector low;
-
-    if (prefix.len == e->pattern.len) {
-        return lookup->gone(lookup->context, prefix, after);
-    }
-    lookup->low_water(lookup->context, prefix, &low);
-    return !vector_covers(after, &low);
-}
-
 /* Whether the log has had no event of the pattern that `e` does not cover. One
  * that has left the log counts, because a sink may still hold it. */
 static bool covers_log(const struct shard_lookup *lookup,
@@ -184,7 +169,8 @@ static bool covers_log(const struct shard_lookup *lookup,
     for (size_t n = 0; n < REPEAT_READS_MAX; n++, place++) {
         place = lookup->usage->next(lookup->context, &pattern, place);
         if (place == UINT64_MAX) {
-            return !may_have_lost(lookup, e, &covered);
+            return !lookup->lost(lookup->context, erasure_prefix(e), &covered)
+                        .any;
         }
         if (!lookup->usage->event(lookup->context, place, &event) ||
             (channel_name_covers(e->pattern,

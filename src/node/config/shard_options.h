@@ -10,6 +10,7 @@
 
 #include "base/buffer.h"
 #include "base/event/event_location.h"
+#include "base/event/loss_report.h"
 #include "base/event/vector.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
@@ -44,7 +45,7 @@ struct shard_lookup {
     bool (*knows)(void *context, uint64_t origin);
 
     /* Up to where events of each origin may have left the disk: all, or those
-     * of the namespace of `channel`. */
+     * of `channel`, which may be a wildcard's prefix. */
     void (*low_water)(void *context, struct bytes channel, struct vector *ret);
 
     /* The place from which on to read for whoever has had `after`. */
@@ -82,11 +83,8 @@ struct shard_lookup {
     int (*vector_at)(void *context, uint64_t place, struct vector *ret);
 
     /* For namespaces that keep values: log_seek_passed(), with errors as above,
-     * log_view_latest_forgot(), and index_ended_find(). */
+     * and index_ended_find(). */
     int (*passed)(void *context, uint64_t place, struct vector *ret);
-    bool (*forgot)(void *context,
-                   struct bytes channel,
-                   const struct vector *after);
     void (*ended)(void *context, struct ended_query *query);
 
     /* Where what the windows hold of the patterns begins; when they hold none
@@ -95,16 +93,10 @@ struct shard_lookup {
                               const struct channel_name *patterns,
                               size_t pattern_count);
 
-    /* Whether events of `channel` that `after` does not cover may have left the
-     * disk: its reader is to be told of a gap. */
-    bool (*gone)(void *context,
-                 struct bytes channel,
-                 const struct vector *after);
-
-    /* As log_gone_at_head() (storage/log/log_gone.h). */
-    bool (*gone_at_head)(void *context,
-                         struct bytes name,
-                         const struct vector *after);
+    /* As log_loss_report() (storage/log/log_loss.h). */
+    struct loss_report (*lost)(void *context,
+                               struct bytes name,
+                               const struct vector *after);
 
     /* The bytes that the namespace of `channel` has on disk; and how many
      * channels it would have there with this one, 0 if that is one of them. */

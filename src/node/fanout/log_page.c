@@ -82,14 +82,7 @@ static enum event_state state_of(const struct log_page_reading *r,
         return EVENT_OTHER;
     }
     if (record->state == EVENT_GONE) {
-        if (!log_page_state_concerns(r->source, q, record)) {
-            return EVENT_OTHER;
-        }
-        return record->blank != EVENT_NOT_BLANK &&
-                       !log_page_state_dropped(
-                           r->source, q, record->place, record->place)
-                   ? EVENT_GONE_BEFORE
-                   : EVENT_GONE;
+        return log_page_state_stand_in(r->source, q, record);
     }
     if (r->channel.len == 0) {
         if (!subscription_matches(q->subscription, record->channel)) {
@@ -124,13 +117,13 @@ static bool lost_place(const struct log_page_reading *r, uint64_t place)
 {
     const struct log_page_source *source = r->source;
     uint64_t next = r->next < r->places.count ? r->places.list[r->next] : place;
-    struct log_page_dropped dropped;
+    struct loss_report lost;
 
     if (next >= place || r->values) {
         return false;
     }
-    dropped = source->dropped(source->context, r->channel);
-    return next > dropped.trimmed && next <= dropped.place &&
+    lost = source->lost(source->context, r->channel, r->request->at);
+    return next > lost.damaged_place && next <= lost.dropped_place &&
            source->next_corrupt(source->context, next, false) != next;
 }
 

@@ -15,6 +15,7 @@
 
 #include "base/buffer.h"
 #include "base/event/event.h"
+#include "base/event/loss_report.h"
 #include "base/event/vector.h"
 #include "base/event/window.h"
 #include "src/node/fanout/replay_position.h"
@@ -112,14 +113,6 @@ struct log_page_places {
     bool more; /* there may be others behind them */
 };
 
-/* Of the expired events of a namespace that a full log has dropped. */
-struct log_page_dropped {
-    uint64_t place; /* their stand-ins lie no further; 0: there are none */
-    uint64_t since; /* a reader that began there asked for none of them, */
-    uint64_t aged_before; /* unless it is still before this place */
-    uint64_t trimmed;     /* up to there, the index may list deleted records */
-};
-
 /* The log for one page. What can fail returns 0 or an RC_, and is logged there.
  */
 struct log_page_reading;
@@ -162,13 +155,10 @@ struct log_page_source {
      * `nameless`: and of a channel that is not known. */
     uint64_t (*next_corrupt)(void *context, uint64_t from, bool nameless);
 
-    /* For the namespace of `pattern`. */
-    struct log_page_dropped (*dropped)(void *context, struct bytes pattern);
-
-    /* As log_gone_after() (storage/log/log_gone.h). */
-    bool (*gone_after)(void *context,
-                       struct bytes name,
-                       struct vector_entry after);
+    /* As log_loss_report() (storage/log/log_loss.h). */
+    struct loss_report (*lost)(void *context,
+                               struct bytes name,
+                               const struct vector *after);
 
     /* A scan jumps over no fewer places; 0: it never does, and the functions
      * below are not needed. */
@@ -185,12 +175,6 @@ struct log_page_source {
      * does not cover; UINT64_MAX: none. */
     uint64_t (*first_corrupt)(void *context, const struct vector *at);
 
-    /* Whether the pattern's namespace has lost events from the middle of the
-     * log that `at` does not cover. */
-    bool (*evicted)(void *context,
-                    struct bytes pattern,
-                    const struct vector *at);
-
     /* If a scan begins with a long run of erased events, put that into the
      * page's `missed`. Lower its `run_place`. */
     int (*erased)(void *context,
@@ -206,19 +190,15 @@ struct log_page_source {
 bool log_page_take(struct log_page_reading *reading,
                    const struct log_page_record *record);
 
-/* Whether a stand-in may hold events that the reader lacks. */
-bool log_page_state_concerns(const struct log_page_source *source,
-                             const struct log_page_request *request,
-                             const struct log_page_record *stand_in);
+/* The state of a stand-in: EVENT_OTHER if the reader lacks none of its events.
+ */
+enum event_state log_page_state_stand_in(
+    const struct log_page_source *source,
+    const struct log_page_request *request,
+    const struct log_page_record *stand_in);
 
-/* Whether the reader may miss dropped events whose stand-ins lie between the
- * two places. */
-bool log_page_state_dropped(const struct log_page_source *source,
-                            const struct log_page_request *request,
-                            uint64_t from,
-                            uint64_t to);
-
-/* The same, or evicted events anywhere. */
+/* Whether the reader may lack evicted events, or dropped ones whose stand-ins
+ * lie between the two places. */
 bool log_page_state_lost(const struct log_page_source *source,
                          const struct log_page_request *request,
                          uint64_t from,

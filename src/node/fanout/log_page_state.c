@@ -5,51 +5,51 @@
 #include "src/node/fanout/log_page.h"
 #include "src/node/fanout/subscription.h"
 
-bool log_page_state_concerns(const struct log_page_source *source,
-                             const struct log_page_request *request,
-                             const struct log_page_record *stand_in)
+/* A stand-in does not say when its events expired. A reader that asked only for
+ * what was retained misses none of them if all had expired when it began. */
+static bool misses_dropped(const struct replay_position *position,
+                           const struct loss_report *lost,
+                           uint64_t from,
+                           uint64_t to)
+{
+    return from <= lost->dropped_place &&
+           (!position->only_retained || from < lost->aged_before ||
+            larger(lost->dropped_since, smaller(to, lost->dropped_place)) >
+                position->since_place);
+}
+
+enum event_state log_page_state_stand_in(const struct log_page_source *source,
+                                         const struct log_page_request *request,
+                                         const struct log_page_record *stand_in)
 {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
-    const struct vector_entry after = {
-        stand_in->origin,
-        larger(stand_in->predecessor,
-               vector_get(request->at, stand_in->origin))};
-    bool any = false;
+    enum event_state state = EVENT_OTHER;
+    uint64_t had = vector_get(request->at, stand_in->origin);
+    uint64_t place = stand_in->place;
+    struct vector after;
     size_t count;
 
     if (!subscription_in(request->subscription, stand_in->channel)) {
-        return false;
+        return EVENT_OTHER;
     }
+    after.count = 0;
+    (void)vector_set(&after, VECTOR_FLOOR, UINT64_MAX);
+    (void)vector_set(
+        &after, stand_in->origin, larger(had, stand_in->predecessor));
     count = subscription_patterns(request->subscription, patterns);
-    for (size_t i = 0; !any && i < count; i++) {
-        any = source->gone_after(
-            source->context, channel_name_prefix(&patterns[i]), after);
-    }
-    return any;
-}
+    for (size_t i = 0; state != EVENT_GONE && i < count; i++) {
+        const struct loss_report lost = source->lost(
+            source->context, channel_name_prefix(&patterns[i]), &after);
 
-/* A stand-in does not say when its events expired. A reader that asked only for
- * what was retained misses none of them if all had expired when it began. */
-bool log_page_state_dropped(const struct log_page_source *source,
-                            const struct log_page_request *request,
-                            uint64_t from,
-                            uint64_t to)
-{
-    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
-    size_t count = subscription_patterns(request->subscription, patterns);
-
-    for (size_t i = 0; i < count; i++) {
-        struct log_page_dropped d =
-            source->dropped(source->context, channel_name_prefix(&patterns[i]));
-
-        if (from <= d.place &&
-            (!request->position.only_retained || from < d.aged_before ||
-             larger(d.since, smaller(to, d.place)) >
-                 request->position.since_place)) {
-            return true;
+        if (lost.any) {
+            state =
+                stand_in->blank == EVENT_NOT_BLANK ||
+                        misses_dropped(&request->position, &lost, place, place)
+                    ? EVENT_GONE
+                    : EVENT_GONE_BEFORE;
         }
     }
-    return false;
+    return state;
 }
 
 bool log_page_state_lost(const struct log_page_source *source,
@@ -59,13 +59,16 @@ bool log_page_state_lost(const struct log_page_source *source,
 {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     size_t count = subscription_patterns(request->subscription, patterns);
-    bool lost = log_page_state_dropped(source, request, from, to);
+    bool any = false;
 
-    for (size_t i = 0; i < count; i++) {
-        lost |= source->evicted(
+    for (size_t i = 0; !any && i < count; i++) {
+        const struct loss_report lost = source->lost(
             source->context, channel_name_prefix(&patterns[i]), request->at);
+
+        any =
+            lost.evicted || misses_dropped(&request->position, &lost, from, to);
     }
-    return lost;
+    return any;
 }
 
 bool log_page_state_passed(const struct log_page_request *request,

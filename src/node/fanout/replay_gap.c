@@ -195,12 +195,12 @@ void replay_gap_beyond(const struct shard *shard, struct replay_page *page)
     }
 }
 
-/* What has gone of origins outside the scope is no gap. The log can have
+/* What is lost of origins outside the scope is no gap. The log can have
  * partitions that the shard has yet to walk to, and gain more between two
  * questions. */
-static bool gone(const struct shard *shard,
-                 const struct replay_page *page,
-                 const struct vector *after)
+static bool lacks(const struct shard *shard,
+                  const struct replay_page *page,
+                  const struct vector *after)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
     const struct subscription *s = page->representative->subscription;
@@ -219,9 +219,13 @@ static bool gone(const struct shard *shard,
     low.count = 0;
     scope_widen(
         s->scope, s->format->unscoped ? &low : &shard->fanout->vector, &wide);
-    while (lookup->gone(lookup->context, channel, &wide)) {
+    for (;;) {
+        struct loss_report lost = lookup->lost(lookup->context, channel, &wide);
         struct vector asked;
 
+        if (!lost.trimmed && !lost.evicted) {
+            return false;
+        }
         vector_copy(&asked, &wide);
         lookup->low_water(lookup->context, channel, &low);
         if (s->format->unscoped) { /* a retired source may have been its own */
@@ -232,13 +236,11 @@ static bool gone(const struct shard *shard,
             return true;
         }
     }
-    return false;
 }
 
 /* A scan takes a break in an origin's events for damage. So if only other
  * channels have lost events since `after`, its cursor moves past those. The
- * marks are read first, because the log notes a channel before it raises them.
- */
+ * low water is read first, as the log notes a channel before it raises that. */
 static bool pass_others(const struct shard *shard,
                         struct replay_page *page,
                         const struct vector *after)
@@ -260,8 +262,9 @@ static bool pass_others(const struct shard *shard,
         scope_widen(s->scope, &low, &wide);
     }
     for (size_t i = 0; i < count; i++) {
-        if (lookup->gone_at_head(
-                lookup->context, channel_name_prefix(&patterns[i]), &wide)) {
+        struct bytes name = channel_name_prefix(&patterns[i]);
+
+        if (lookup->lost(lookup->context, name, &wide).trimmed) {
             return false;
         }
     }
@@ -288,7 +291,7 @@ void replay_gap_shed(const struct shard *shard, struct vector *at)
     }
 }
 
-static void add_gone(const struct shard *shard, struct replay_page *page)
+static void add_lost(const struct shard *shard, struct replay_page *page)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
     const struct subscription *s = page->representative->subscription;
@@ -305,23 +308,22 @@ void replay_gap_begin(const struct shard *shard, struct replay_page *page)
     bool rewound = page->gapped; /* by replay_gap_check() */
     struct cursor from;
 
-    if (!gone(shard, page, &page->at) || pass_others(shard, page, &page->at)) {
+    if (!lacks(shard, page, &page->at) || pass_others(shard, page, &page->at)) {
         return;
     }
     if (rewound) {
         from = page->gap.from;
     }
-    add_gone(shard, page);
+    add_lost(shard, page);
     if (rewound) {
         page->gap.from = from;
     }
 }
 
-/* The log is asked for its low-water marks once more when it was read. What has
- * gone while it was may be missing from the page. */
+/* Events that were lost during the read may be missing from the page. */
 bool replay_gap_trimmed(struct shard *shard, struct replay_page *page)
 {
-    if (!gone(shard, page, &page->begin) ||
+    if (!lacks(shard, page, &page->begin) ||
         pass_others(shard, page, &page->begin)) {
         return false;
     }
@@ -332,6 +334,6 @@ bool replay_gap_trimmed(struct shard *shard, struct replay_page *page)
     page->ended = true;
     page->finished = false;
     vector_copy(&page->at, page->representative->at);
-    add_gone(shard, page);
+    add_lost(shard, page);
     return true;
 }

@@ -4,7 +4,7 @@
  * doc/reference/replay.md.
  *
  * A gap goes to all namespaces if the log cannot tell whose events it lacks
- * (storage/log/log_gone.h): they are damaged, an engine deleted them, or their
+ * (storage/log/log_loss.h): they are damaged, an engine deleted them, or their
  * origin is forgotten. A node that catches up also cannot tell for a source's
  * events, for more than 256 namespaces, or if the names for a stand-in exceed
  * 255 bytes or include a deleted namespace. It may also give up an event that a

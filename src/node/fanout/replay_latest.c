@@ -32,8 +32,9 @@ static bool lacks_removal(const struct shard *shard,
     bool lacks = false;
 
     for (size_t i = 0; i < count; i++) {
-        lacks |= lookup->forgot(
-            lookup->context, channel_name_view(&patterns[i]), known);
+        struct bytes name = channel_name_prefix(&patterns[i]);
+
+        lacks |= lookup->lost(lookup->context, name, known).removal;
     }
     return lacks;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Unseen events (storage/log/log_start.h) may have been the channel's unless a
+/* Unread events (storage/log/log_loss.h) may have been the channel's unless a
  * long pause lies between them and its first retained event. */
 #include "src/node/stream/stream_start.h"
 
@@ -49,8 +49,8 @@ static bool lacks_beginning(const struct shard *shard,
         return false;
     }
     return (empty || request->complete ? start->earlier : start->open) ||
-           (start->unseen_ms > 0 && (first_ms <= start->unseen_ms ||
-                                     first_ms - start->unseen_ms <= pause_ms));
+           (start->unread_ms > 0 && (first_ms <= start->unread_ms ||
+                                     first_ms - start->unread_ms <= pause_ms));
 }
 
 static int ask_log(struct shard *shard,

@@ -134,7 +134,7 @@ static bool begin_pattern(struct explain_search *s)
     const struct channel_name *pattern = &s->patterns[s->current];
     struct vector gone;
 
-    o->lookup.low_water(o->lookup.context, channel_name_view(pattern), &gone);
+    o->lookup.low_water(o->lookup.context, channel_name_prefix(pattern), &gone);
     vector_remove_partitions(&gone);
     for (size_t i = 0; i < gone.count; i++) {
         if (event_sequence_ms(gone.entries[i].sequence) > s->since_ms) {

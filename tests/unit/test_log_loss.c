@@ -1,21 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whom the log reports deleted events to: always their own readers, and no
  * others while it can tell. */
+#include "base/cleanup.h"
+#include "base/hash.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
+#include "storage/upkeep/log_latest.h"
 #include "tests/lib/log_fixture.h"
 
 #define A FIXTURE_ORIGIN
 #define B (FIXTURE_ORIGIN + 8)
 
-static void put(struct log *log, uint64_t origin, const char *channel)
+static void put_text(struct log *log,
+                     uint64_t origin,
+                     const char *channel,
+                     const char *text)
 {
-    struct event *event = event_new(bytes_text(channel), bytes_text("1"));
+    struct event *event = event_new(bytes_text(channel), bytes_text(text));
 
     event->origin = origin;
     event->predecessor = log_seek_last(log, origin);
     event->sequence = event->predecessor + 1;
     fixture_put(log, event);
+}
+
+static void put(struct log *log, uint64_t origin, const char *channel)
+{
+    put_text(log, origin, channel, "1");
 }
 
 static bool lacks(struct log *log, const char *text, uint64_t a, uint64_t b)
@@ -24,8 +35,8 @@ static bool lacks(struct log *log, const char *text, uint64_t a, uint64_t b)
     struct vector at = {.count = 2, .entries = {{A, a}, {B, b}}};
 
     return bytes_ends_with(name, bytes_text("/"))
-               ? log_gone_at_head(log, name, &at)
-               : log_window_gone(log, name, &at);
+               ? log_loss_report(log, name, &at).trimmed
+               : log_check_lacks(log, name, &at);
 }
 
 static struct log *reopen(struct log *log, const char *dir)
@@ -86,7 +97,7 @@ static void shorten(struct log *log, const char *key)
 TAP_CASE(an_outdated_or_damaged_table_counts_for_every_channel)
 {
     static const char *const keys[] = {
-        "vector", "gone", "gone/s/0", "gone/c/0"};
+        "vector", "gone", "gone/s/0", "gone/c/0", "removed/0"};
 
     for (size_t n = 0; n < sizeof(keys) / sizeof(keys[0]); n++) {
         const char *dir = fixture_dir();
@@ -129,8 +140,8 @@ static void skip(struct log *log, struct log *peer, uint64_t from, uint64_t to)
     struct gone_spaces spaces;
     struct why why;
 
-    log_gone_peer_describe(peer, &range, &spaces);
-    log_gone_peer_expect(log, &range, &spaces);
+    log_loss_peer_describe(peer, &range, &spaces);
+    log_loss_peer_expect(log, &range, &spaces);
     tap_equal(log_append_skip(log, B, to, &why), 0);
 }
 
@@ -184,7 +195,7 @@ TAP_CASE(stored_events_before_a_skip_count_only_for_their_namespaces)
     const struct hole range = {.origin = B, .after = 4, .until = 9};
     const struct gone_spaces spaces = {
         .count = 1,
-        .keys = {gone_table_space_key(bytes_text("busy"), B)},
+        .keys = {loss_table_key(bytes_text("busy"), B)},
         .lasts = {9}};
     const char *dir = fixture_dir();
     struct log *log = fixture_open(dir);
@@ -199,7 +210,7 @@ TAP_CASE(stored_events_before_a_skip_count_only_for_their_namespaces)
     put(log, B, "/recent/a");
     put(log, A, "/later/a");
     index_expire_before(log->index, bytes_text("expired"), 2);
-    log_gone_peer_expect(log, &range, &spaces);
+    log_loss_peer_expect(log, &range, &spaces);
     tap_equal(log_append_skip(log, B, 9, &why), 0);
     for (int n = 0; n < 2; n++) {
         tap_check(lacks(log, "/expired/", 0, 0));
@@ -223,10 +234,10 @@ static bool is_named(struct log *log,
                      const char *one,
                      const char *other)
 {
-    struct gone_table_run run = {
+    struct log_loss_run run = {
         .range = {.origin = A, .after = after, .until = 3}};
 
-    log_gone_peer_name(log, &run);
+    log_loss_peer_name(log, &run);
     return run.range.after == after && run.range.until == until &&
            (bytes_equal_text(bytes_of(run.channel, run.len), one) ||
             bytes_equal_text(bytes_of(run.channel, run.len), other));
@@ -269,10 +280,10 @@ TAP_CASE(a_stand_in_is_for_all_namespaces_while_their_names_do_not_fit)
     }
     fixture_trim_all(log, UINT64_MAX);
     for (unsigned n = 0; n < COUNT; n++) {
-        struct gone_table_run run = {
+        struct log_loss_run run = {
             .range = {.origin = A, .after = n, .until = COUNT}};
 
-        log_gone_peer_name(log, &run);
+        log_loss_peer_name(log, &run);
         tap_equal(run.len, COUNT - n > FIT ? 1 : 4 * (COUNT - n));
         tap_check(
             event_gone_of(bytes_of(run.channel, run.len), name_of(10 + n, 0)));
@@ -312,41 +323,74 @@ TAP_CASE(a_full_table_loses_no_gap_across_restarts)
             log = fixture_open_small(dir);
         }
     }
-    tap_equal(log->gone.names.count, log->gone.names.count_max);
-    tap_equal(log->gone.spaces.count, log->gone.spaces.count_max);
+    tap_equal(log->losses.table.names.count, log->losses.table.names.count_max);
+    tap_equal(log->losses.table.spaces.count,
+              log->losses.table.spaces.count_max);
     for (int dropped = 0; dropped < 2; dropped++) {
         for (unsigned n = 0; n < COUNT; n++) {
-            tap_check(
-                log_gone_after(log,
-                               name_of(spaces[n], n * n % CHANNELS + n / 8),
-                               (struct vector_entry){A, n}));
+            tap_check(lacks(
+                log,
+                (const char *)name_of(spaces[n], n * n % CHANNELS + n / 8).data,
+                n,
+                0));
         }
         tap_check(!lacks(log, "/never/a", 400, 0));
         tap_equal(lacks(log, "/s0/never", COUNT - 200, 0), dropped);
-        log_gone_committed(log, false);
+        loss_table_shrink(&log->losses.table);
     }
     fixture_close(log);
 }
 
-TAP_CASE(a_quiet_channel_is_known_beside_200000_deleted_ones)
+static uint64_t last_of(struct log *log, struct bytes name)
+{
+    return log_loss_of(log, log_origin_get(log, A), name).last;
+}
+
+TAP_CASE(busy_channels_displace_no_quiet_one)
+{
+    struct log *log = fixture_open_small(fixture_dir());
+    unsigned rows = (unsigned)log->losses.table.names.count_max;
+
+    for (unsigned n = 1; n <= 10 * rows; n++) {
+        const struct record r = {
+            .origin = A,
+            .sequence = n,
+            .channel = name_of(0, n <= 10 ? n : 11 + n % (rows / 3))};
+
+        log_loss_note(log, &(struct log_loss){LOG_LOSS_BASE, &r, n, 0});
+        tap_equal(last_of(log, r.channel), n);
+    }
+    tap_equal(log->losses.table.names.count, rows);
+    for (unsigned n = 0; n <= 10; n++) {
+        tap_equal(last_of(log, name_of(0, n)), n);
+    }
+    fixture_close(log);
+}
+
+TAP_CASE(a_million_lost_channels_take_a_bounded_number_of_rows)
 {
     struct log_options options = fixture_options(fixture_dir());
     struct log *log;
 
     options.bytes_max = UINT64_C(1) << 30;
     log = fixture_open_with(&options);
-    for (unsigned n = 0; n < 300000; n++) {
-        (void)gone_table_note(&log->gone,
-                              name_of(0, n),
-                              (struct vector_entry){A, n + 1},
-                              UINT64_MAX);
+    for (unsigned n = 1; n <= 1000000; n++) {
+        const struct record r = {
+            .origin = A, .sequence = n, .channel = name_of(0, n)};
+
+        index_add(log->index, r.channel, n, 1);
+        log_loss_note(log, &(struct log_loss){LOG_LOSS_DELETED, &r, n, 0});
+        index_drop_first(log->index, r.channel, n, 1);
         if (n == 200000) {
-            tap_equal(gone_table_last(&log->gone, name_of(0, 0), A), 1);
+            tap_equal(last_of(log, name_of(0, 1)), 1);
         }
     }
-    tap_equal(log->gone.names.count, 250000);
-    tap_equal(gone_table_last(&log->gone, name_of(0, 0), A), 50000);
-    tap_equal(gone_table_last(&log->gone, name_of(1, 0), A), 0);
+    tap_equal(log->losses.table.names.count, 250000);
+    tap_equal(log->losses.table.streams.count, LOSS_TABLE_UNPINNED_MAX);
+    for (unsigned n = 1; n <= 1000000; n += 997) {
+        tap_equal(last_of(log, name_of(0, n)), n > 750000 ? n : 750000);
+    }
+    tap_equal(last_of(log, name_of(1, 1)), 0);
     fixture_close(log);
 }
 
@@ -375,21 +419,153 @@ TAP_CASE(a_pending_event_that_returns_causes_no_gap)
         log_visible_set(log, &visible);
         for (int round = 0; round < 2; round++) {
             fixture_trim_all(log, UINT64_MAX);
-            tap_check(log_window_gone(log, bytes_text("/q/b"), &at));
+            tap_check(log_check_lacks(log, bytes_text("/q/b"), &at));
             tap_equal(log_move(log, events + first - 1, 8 - first, NULL), 0);
-            tap_check(!log_window_gone(log, bytes_text("/q/b"), &at));
-            tap_check(log_window_gone(log, bytes_text("/r/a"), &at));
-            tap_equal(log_window_gone(log, bytes_text("/q/a/x"), &at),
+            tap_check(!log_check_lacks(log, bytes_text("/q/b"), &at));
+            tap_check(log_check_lacks(log, bytes_text("/r/a"), &at));
+            tap_equal(log_check_lacks(log, bytes_text("/q/a/x"), &at),
                       first > 4);
-            tap_equal(log_gone_at_head(log, bytes_text("/q/a/"), &at),
+            tap_equal(log_loss_report(log, bytes_text("/q/a/"), &at).trimmed,
                       first > 4);
-            tap_equal(log_gone_at_head(log, bytes_text("/q/"), &at), first > 4);
+            tap_equal(log_loss_report(log, bytes_text("/q/"), &at).trimmed,
+                      first > 4);
         }
         for (size_t n = 0; n < 7; n++) {
             event_unref(events[n]);
         }
         fixture_close(log);
     }
+}
+
+static bool resets(struct log *log, const char *name, uint64_t a)
+{
+    const struct vector at = {.count = 1, .entries = {{A, a}}};
+
+    return log_loss_report(log, bytes_text(name), &at).removal;
+}
+
+static struct log *open_values(const char *dir)
+{
+    const struct index_window values = {.events_max = INDEX_UNLIMITED,
+                                        .bytes_max = INDEX_UNLIMITED,
+                                        .latest = true};
+    const struct log_window windows[] = {{.name_space = bytes_text("v"),
+                                          .age_max_ms = UINT64_MAX,
+                                          .channel = values},
+                                         {.name_space = bytes_text("w"),
+                                          .age_max_ms = UINT64_MAX,
+                                          .channel = values}};
+    struct log_options options = fixture_options(dir);
+    struct log *log;
+
+    options.windows = windows;
+    options.window_count = 2;
+    log = fixture_open_with(&options);
+    tap_equal(log_latest_elect(log, NULL), 0);
+    return log;
+}
+
+/* Event 3 is a removal in /w, which the log forgets. */
+static struct log *open_forgotten(const char *dir)
+{
+    struct log *log = open_values(dir);
+
+    put(log, A, "/v/a");
+    put(log, A, "/v/a");
+    put_text(log, A, "/w/a", "null");
+    put(log, A, "/w/b");
+    put(log, A, "/v/b");
+    fixture_trim_all(log, UINT64_MAX);
+    return log;
+}
+
+TAP_CASE(a_restart_resets_only_the_readers_that_lack_a_removal)
+{
+    const char *dir = fixture_dir();
+    struct log *log = open_forgotten(dir);
+
+    tap_check(lacks(log, "/v/", 4, 0)); /* a scan does not read the base */
+    for (int n = 0; n < 3; n++) {
+        tap_check(!resets(log, "/v/", 0));
+        tap_check(resets(log, "/w/", 2) && resets(log, "/w/a", 2));
+        tap_check(!resets(log, "/w/", 3) && !resets(log, "/w/b", 0));
+        loss_table_shrink(&log->losses.table); /* as in a very large map */
+        put(log, A, "/v/a");
+        fixture_trim_all(log, UINT64_MAX);
+        fixture_close(log);
+        log = open_values(dir);
+    }
+    log_loss_note(log, &(struct log_loss){.kind = LOG_LOSS_VALUES});
+    tap_check(resets(log, "/v/", 0));
+    fixture_close(log);
+}
+
+/* 0.18.0 writes `gone` without its last word, and leaves `gone/r` as it is. */
+static void save_as_older_release(struct log *log)
+{
+    CLEANUP(buffer_done) struct buffer b = {.cap = 4096};
+    struct bytes value = {0};
+    MDB_txn *txn;
+
+    tap_equal(log_flush_begin(log, &txn), 0);
+    tap_check(log_txn_get_key(txn, log->meta, "gone", &value));
+    buffer_append(&b, bytes_of(value.data, value.len - 16));
+    buffer_u64(&b, hash_checksum(buffer_view(&b)));
+    tap_equal(log_txn_put_key(txn, log->meta, "gone", b.data, b.len), 0);
+    tap_equal(mdb_txn_commit(txn), 0);
+}
+
+TAP_CASE(without_current_removals_each_earlier_loss_may_be_one)
+{
+    for (int damaged = 0; damaged < 2; damaged++) {
+        const char *dir = fixture_dir();
+        struct log *log = open_forgotten(dir);
+
+        if (damaged) {
+            shorten(log, "gone/r/0");
+        } else {
+            save_as_older_release(log);
+        }
+        for (int n = 0; n < 2; n++) {
+            fixture_close(log);
+            log = open_values(dir);
+            tap_check(resets(log, "/v/", 4) && !resets(log, "/v/", 5));
+            tap_check(!lacks(log, "/v/never", 0, 0));
+            put(log, A, "/v/a");
+            fixture_trim_all(log, UINT64_MAX);
+        }
+        fixture_close(log);
+    }
+}
+
+TAP_CASE(an_eviction_is_a_gap_only_in_its_channel_and_up_to_its_event)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct vector low;
+
+    put(log, A, "/quiet/a");
+    put(log, A, "/rooms/early");
+    for (int n = 0; n < 6; n++) {
+        put(log, A, "/rooms/busy/x");
+    }
+    put(log, A, "/rooms/calm/x");
+    log->budget.bytes_max = 1;
+    tap_equal(log_trim(log, 0, 4, NULL), 4);
+    for (int n = 0; n < 2; n++) {
+        const struct vector none = {0};
+
+        tap_check(lacks(log, "/rooms/busy/x", 4, 0));
+        tap_check(!lacks(log, "/rooms/early", 2, 0));
+        tap_check(!lacks(log, "/rooms/calm/x", 0, 0));
+        tap_check(log_loss_report(log, bytes_text("/rooms/"), &none).evicted);
+        tap_check(!log_loss_report(log, bytes_text("/rooms/calm/"), &none).any);
+        tap_check(!resets(log, "/rooms/", 0));
+        log_seek_low_water(log, bytes_text("/rooms/early"), &low);
+        tap_equal(vector_get(&low, A), 2);
+        log = reopen(log, dir);
+    }
+    fixture_close(log);
 }
 
 TAP_MAIN()

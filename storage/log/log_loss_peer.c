@@ -1,50 +1,123 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What nodes tell each other about deleted events (log_gone.h). The index is
+/* What nodes tell each other about lost events (log_loss.h). The index is
  * never called under known_lock. */
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_window.h"
-#include "storage/log/log_gone.h"
+#include "storage/log/log_loss.h"
 #include "storage/log/log_state.h"
 
 #include <stdlib.h>
 
-struct log_gone_told {
+struct log_loss_told {
     uint64_t origin;
     uint64_t until; /* a peer has described the events up to here */
     struct gone_spaces spaces;
-    struct gone_table_run run; /* the last that was named for a peer */
+    struct log_loss_run run; /* the last that was named for a peer */
 };
 
 /* Nodes can have different records under a partition's numbers. */
-void log_gone_peer_describe(struct log *log,
+void log_loss_peer_describe(struct log *log,
                             const struct hole *range,
                             struct gone_spaces *ret)
 {
     HOLD(&log->known_lock);
     const struct log_origin *o = log_origin_find(log, range->origin);
+    const struct loss_rows *rows = &log->losses.table.spaces;
 
     ret->count = 0;
     ret->others = 0;
-    if (o != NULL && range->until <= o->low && !log_origin_is_partition(o)) {
-        ret->others = log_gone_unnamed(log, o);
-        gone_table_list(&log->gone, range, ret);
+    if (o == NULL || range->until > o->low || log_origin_is_partition(o)) {
+        return;
+    }
+    ret->others = o->loss.all.last;
+
+    /* The first pass is for the namespaces that may have events in the range.
+     */
+    for (size_t n = 0; n < 2 * rows->count; n++) {
+        const struct loss_bounds *space = loss_table_row(rows, n % rows->count);
+
+        if (space->origin != range->origin || space->last == 0 ||
+            (space->last > range->after) != (n < rows->count)) {
+            continue;
+        }
+        if (ret->count == GONE_SPACES_MAX) {
+            ret->others = larger(ret->others, space->last);
+        } else {
+            ret->keys[ret->count] = space->key;
+            ret->lasts[ret->count++] = space->last;
+        }
     }
 }
 
-static struct log_gone_told *told_of(struct log *log, uint64_t origin)
+static struct log_loss_told *told_of(struct log *log, uint64_t origin)
 {
-    for (size_t n = 0; n < log->told_count; n++) {
-        if (log->told[n].origin == origin) {
-            return &log->told[n];
+    struct log_losses *l = &log->losses;
+
+    for (size_t n = 0; n < l->told_count; n++) {
+        if (l->told[n].origin == origin) {
+            return &l->told[n];
         }
     }
-    log->told_count %= VECTOR_ORIGINS_MAX; /* a full list starts again */
-    log->told = alloc_resize(log->told, ++log->told_count * sizeof(*log->told));
-    log->told[log->told_count - 1] = (struct log_gone_told){.origin = origin};
-    return &log->told[log->told_count - 1];
+    l->told_count %= VECTOR_ORIGINS_MAX; /* a full list starts again */
+    l->told = alloc_resize(l->told, ++l->told_count * sizeof(*l->told));
+    l->told[l->told_count - 1] = (struct log_loss_told){.origin = origin};
+    return &l->told[l->told_count - 1];
+}
+
+/* Whether events up to `last` reach into the run, which then ends no later. */
+static bool reaches(struct log_loss_run *run, uint64_t last)
+{
+    if (last > run->range.after) {
+        run->range.until = smaller(run->range.until, last);
+    }
+    return last > run->range.after;
+}
+
+/* False: the namespace has no event in the run, or does not fit. */
+static bool add_name(struct log *log,
+                     struct bytes name,
+                     struct log_loss_run *run)
+{
+    const struct loss_bounds space = loss_table_find(
+        &log->losses.table, name, bytes_of(NULL, 0), run->range.origin);
+
+    if (name.len == 0 || !reaches(run, space.last) ||
+        run->len + 1 + name.len > sizeof(run->channel)) {
+        return false;
+    }
+    run->channel[run->len++] = '/';
+    memcpy(run->channel + run->len, name.data, name.len);
+    run->len += name.len;
+    return true;
+}
+
+/* The table has only hashes. If `names` lacks one of the run's namespaces, the
+ * run is for all. */
+static void find_names(struct log *log,
+                       const struct log_origin *o,
+                       const struct bytes *names,
+                       size_t count,
+                       struct log_loss_run *run)
+{
+    const struct loss_rows *rows = &log->losses.table.spaces;
+    size_t missing = reaches(run, o->loss.all.last);
+
+    for (size_t n = 0; n < rows->count; n++) {
+        const struct loss_bounds *space = loss_table_row(rows, n);
+
+        missing += space->origin == o->origin && reaches(run, space->last);
+    }
+    run->len = 0;
+    for (size_t n = 0; n < count; n++) {
+        missing -= add_name(log, names[n], run);
+    }
+    if (missing > 0 || run->len == 0) {
+        *run = (struct log_loss_run){run->range, 1, EVENT_GONE_ANY};
+    }
 }
 
 /* Use the origin's last run, or with `names` a new one. False: it does not
@@ -52,22 +125,21 @@ static struct log_gone_told *told_of(struct log *log, uint64_t origin)
 static bool name_run(struct log *log,
                      const struct bytes *names,
                      size_t count,
-                     struct gone_table_run *run)
+                     struct log_loss_run *run)
 {
     HOLD(&log->known_lock);
     const struct hole range = run->range;
     const struct log_origin *o = log_origin_find(log, range.origin);
-    struct gone_table_run *last = &told_of(log, range.origin)->run;
+    struct log_loss_run *last = &told_of(log, range.origin)->run;
 
     if (o == NULL || range.until > o->low || log_origin_is_partition(o)) {
-        *run = (struct gone_table_run){range, 1, EVENT_GONE_ANY};
+        *run = (struct log_loss_run){range, 1, EVENT_GONE_ANY};
         return true;
     }
     if (names != NULL) {
         last->range = range;
         last->range.until = o->low;
-        gone_table_name(
-            &log->gone, names, count, log_gone_unnamed(log, o), last);
+        find_names(log, o, names, count, last);
     } else if (range.after < last->range.after ||
                range.after >= last->range.until) {
         return false;
@@ -78,7 +150,7 @@ static bool name_run(struct log *log,
     return true;
 }
 
-void log_gone_peer_name(struct log *log, struct gone_table_run *run)
+void log_loss_peer_name(struct log *log, struct log_loss_run *run)
 {
     if (!name_run(log, NULL, 0, run)) {
         size_t count;
@@ -89,26 +161,33 @@ void log_gone_peer_name(struct log *log, struct gone_table_run *run)
     }
 }
 
-void log_gone_peer_narrow(struct log *log,
+void log_loss_peer_narrow(struct log *log,
                           struct bytes names,
-                          struct gone_table_run *run)
+                          struct log_loss_run *run)
 {
     HOLD(&log->known_lock);
     const struct log_origin *o = log_origin_find(log, run->range.origin);
+    struct bytes rest = bytes_from(names, 1);
+    struct bytes name;
 
-    if (o == NULL || log_gone_unnamed(log, o) > run->range.after ||
-        !gone_table_narrow(&log->gone, names, run)) {
+    check(names.len <= sizeof(run->channel));
+    run->len = 0;
+    while (o != NULL && o->loss.all.last <= run->range.after &&
+           bytes_split(&rest, '/', &name)) {
+        (void)add_name(log, name, run);
+    }
+    if (run->len == 0) {
         memcpy(run->channel, names.data, names.len);
         run->len = names.len;
     }
 }
 
-void log_gone_peer_expect(struct log *log,
+void log_loss_peer_expect(struct log *log,
                           const struct hole *range,
                           const struct gone_spaces *spaces)
 {
     HOLD(&log->known_lock);
-    struct log_gone_told *told = told_of(log, range->origin);
+    struct log_loss_told *told = told_of(log, range->origin);
 
     if (spaces->count > 0 && range->until >= told->until) {
         told->until = range->until;
@@ -122,31 +201,28 @@ static uint64_t note_told(struct log *log, uint64_t origin, uint64_t sequence)
 {
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, origin);
-    const struct log_gone_told *told = told_of(log, origin);
+    const struct log_loss_told *told = told_of(log, origin);
+    struct vector_entry last = {origin, sequence};
 
+    log_loss_unread(log, o, sequence);
     if (sequence > told->until) {
+        log_loss_unknown(log, 0, last);
         return 0;
     }
-    o->unnamed = log_gone_unnamed(log, o);
-    o->named_low = larger(o->named_low, sequence);
-    if (told->spaces.others > o->sequence) {
-        o->unnamed = larger(o->unnamed, smaller(told->spaces.others, sequence));
-    }
-    for (size_t n = 0; n < told->spaces.count; n++) {
-        const struct vector_entry last = {
-            origin, smaller(told->spaces.lasts[n], sequence)};
+    for (size_t n = 0; n <= told->spaces.count; n++) {
+        bool others = n == told->spaces.count;
 
+        last.sequence = smaller(
+            others ? told->spaces.others : told->spaces.lasts[n], sequence);
         if (last.sequence > o->sequence) {
-            log_gone_raise_unnamed(
-                log,
-                gone_table_note_space(&log->gone, told->spaces.keys[n], last));
+            log_loss_unknown(log, others ? 0 : told->spaces.keys[n], last);
         }
     }
     if (o->low < o->sequence && (o->last.sequence < o->sequence ||
                                  log_corrupt_between(log, 0, UINT64_MAX))) {
-        o->unnamed = larger(o->unnamed, o->sequence);
+        log_loss_unknown(log, 0, (struct vector_entry){origin, o->sequence});
     }
-    return larger(o->low, o->unnamed) < o->sequence ? o->last.place : 0;
+    return larger(o->low, o->loss.all.last) < o->sequence ? o->last.place : 0;
 }
 
 /* The last place up to `end` that may have an event of the namespace, or 0. A
@@ -187,11 +263,9 @@ static void note_stored(struct log *log,
                                       known && log->damage.count == 0
                                           ? vector_get(&at, origin)
                                           : o->sequence};
-    uint64_t key = gone_table_space_key(name, origin);
 
     if (last.sequence > o->low) {
-        log_gone_raise_unnamed(log,
-                               gone_table_note_space(&log->gone, key, last));
+        log_loss_unknown(log, loss_table_key(name, origin), last);
     }
 }
 
@@ -210,12 +284,9 @@ static bool note_recent(uint64_t place, const struct record *r, void *context)
     recent->oldest = place;
     if (r->origin == recent->origin && !r->gone &&
         r->sequence > log_origin_find(log, r->origin)->low) {
-        log_gone_raise_unnamed(
-            log,
-            gone_table_note_space(
-                &log->gone,
-                gone_table_space_key(event_namespace(r->channel), r->origin),
-                (struct vector_entry){r->origin, r->sequence}));
+        log_loss_unknown(log,
+                         loss_table_key(event_namespace(r->channel), r->origin),
+                         (struct vector_entry){r->origin, r->sequence});
     }
     return true;
 }
@@ -239,11 +310,11 @@ static uint64_t note_page(struct log *log, uint64_t origin, uint64_t end)
                : end;
 }
 
-/* The low-water mark also passes the origin's stored events. After a fork the
+/* The low water also passes the origin's stored events. After a fork the
  * peer does not know those, and reading them all would take too long. So the
  * log reads the newest, which live readers may still lack, and the index tells
  * how far each namespace reaches before them. */
-void log_gone_peer_skip(struct log *log, uint64_t origin, uint64_t sequence)
+void log_loss_peer_skip(struct log *log, uint64_t origin, uint64_t sequence)
 {
     uint64_t end = note_page(log, origin, note_told(log, origin, sequence));
     size_t count = 0;
