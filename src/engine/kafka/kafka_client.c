@@ -25,6 +25,7 @@
 #define POLICY_MS 10000
 #define POLICY_DENIED_MS 600000      /* a broker logs each denial */
 #define SCRAM_VERSION_MIN 0x02060100 /* of librdkafka, for Kafka 4 */
+#define NO_TOPIC_ID " AAAAAAAAAAAAAAAAAAAAAA"
 
 struct property {
     const char *name;
@@ -299,6 +300,23 @@ static void set_connection(rd_kafka_conf_t *conf,
                                 : SOCKET_TIMEOUT_MS_MIN);
 }
 
+/* The library's metadata API has neither epochs nor topic IDs. */
+void kafka_client_on_log(const rd_kafka_t *handle,
+                         int level,
+                         const char *facility,
+                         const char *line)
+{
+    struct kafka_client *client = rd_kafka_opaque(handle);
+    const char *ids = strstr(line, " changed id from ");
+
+    (void)level, (void)facility;
+    if ((ids != NULL && strstr(ids, NO_TOPIC_ID) == NULL) ||
+        strstr(line, ": ignoring outdated metadata update ") != NULL) {
+        client->stale = true;
+        kafka_loop_wake();
+    }
+}
+
 rd_kafka_conf_t *kafka_client_conf(const struct engine_settings *settings,
                                    rd_kafka_type_t type,
                                    struct why *why)
@@ -310,7 +328,8 @@ rd_kafka_conf_t *kafka_client_conf(const struct engine_settings *settings,
         return NULL;
     }
     conf = rd_kafka_conf_new();
-    rd_kafka_conf_set_log_cb(conf, NULL);
+    set(conf, "debug", "topic");
+    rd_kafka_conf_set_log_cb(conf, kafka_client_on_log);
     rd_kafka_conf_set_events(
         conf, RD_KAFKA_EVENT_ERROR | (producer ? RD_KAFKA_EVENT_DR : 0));
     set_all(conf, common_defaults);
@@ -377,6 +396,7 @@ bool kafka_client_start(struct kafka_client *client,
     if (conf == NULL) {
         return false;
     }
+    rd_kafka_conf_set_opaque(conf, client);
     client->handle = rd_kafka_new(type, conf, error, sizeof(error));
     if (client->handle == NULL) {
         rd_kafka_conf_destroy(conf);
@@ -388,6 +408,17 @@ bool kafka_client_start(struct kafka_client *client,
     rd_kafka_queue_cb_event_enable(client->events, on_event, NULL);
     kafka_loop_wake(); /* for an event that came before the callback */
     return true;
+}
+
+void kafka_client_stop(struct kafka_client *client, rd_kafka_topic_t *topic)
+{
+    if (topic != NULL) {
+        rd_kafka_topic_destroy(topic);
+    }
+    rd_kafka_queue_destroy(client->events);
+    rd_kafka_destroy(client->handle);
+    client->handle = NULL;
+    client->stale = false;
 }
 
 /* Older versions repeat their nonce in the last message of SCRAM. Kafka 4

@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A librdkafka client from an engine's settings, and its errors as sentences.
  * The library's log is discarded; its error events become TROUBLE, unless
- * they only say that a broker is unreachable. */
+ * they only say that a broker is unreachable.
+ *
+ * From 2.1 on, the library ignores metadata with a lower leader epoch than it
+ * has seen. After a topic is recreated or restored, it can therefore use the
+ * old leader and epoch for good. Such a client is *stale*, and its owner
+ * replaces it. A broker whose metadata lags causes a needless replacement. */
 #ifndef ENGINE_KAFKA_KAFKA_CLIENT_H
 #define ENGINE_KAFKA_KAFKA_CLIENT_H
 
@@ -9,6 +14,7 @@
 #include "proto/engine/engine_settings.h"
 
 #include <librdkafka/rdkafka.h>
+#include <stdatomic.h>
 
 struct kafka_client {
     const struct engine_settings *settings;
@@ -16,6 +22,7 @@ struct kafka_client {
     rd_kafka_queue_t *events; /* wakes kafka_loop_wait() */
     struct why last_error;    /* explains why no broker responds */
     struct why token_error;   /* empty unless token_file is unusable */
+    atomic_bool stale;
 
     /* See kafka_client_check_policy(). */
     enum {
@@ -41,11 +48,23 @@ void kafka_client_set_number(rd_kafka_conf_t *conf,
                              const char *name,
                              uint64_t value);
 
-/* Takes `conf`, and returns false if that is NULL. */
+/* The default log callback, which marks a client as stale. Any other must call
+ * it, and keep the debug context "topic". */
+void kafka_client_on_log(const rd_kafka_t *handle,
+                         int level,
+                         const char *facility,
+                         const char *line);
+
+/* Takes `conf`, and returns false if that is NULL. The client becomes the
+ * handle's opaque pointer. */
 bool kafka_client_start(struct kafka_client *client,
                         rd_kafka_conf_t *conf,
                         rd_kafka_type_t type,
                         struct why *why);
+
+/* Also destroys `topic`, unless that is NULL. It joins the library's threads,
+ * which may be resolving a name. The client can then be started again. */
+void kafka_client_stop(struct kafka_client *client, rd_kafka_topic_t *topic);
 
 /* Asks a broker for the cleanup policy of the client's one topic, if that is
  * due. Nothing waits for the response, which kafka_client_poll() takes. */

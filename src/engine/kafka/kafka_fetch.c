@@ -116,6 +116,20 @@ static void end(uint32_t partition, const char *reason)
     }
 }
 
+void kafka_fetch_reset(void)
+{
+    if (client.handle == NULL) {
+        return;
+    }
+    for (uint32_t p = 0; p < read_count; p++) {
+        end(p, "the topic was replaced, or a broker's metadata is outdated");
+    }
+    kafka_gate_destroy_queue(queue);
+    kafka_client_stop(&client, topic);
+    queue = NULL;
+    topic = NULL;
+}
+
 static bool may_read(const struct engine_frame *frame, struct why *why)
 {
     if (frame->partition >= PARTITIONS_MAX || frame->number == 0 ||
@@ -394,6 +408,9 @@ static void take(const rd_kafka_message_t *message)
 
 bool kafka_fetch_serve(void)
 {
+    if (client.stale) {
+        kafka_fetch_reset();
+    }
     if (queue == NULL) {
         return false;
     }

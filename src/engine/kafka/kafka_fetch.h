@@ -14,6 +14,9 @@ void kafka_fetch_read(const struct engine_frame *frame);
 void kafka_fetch_stop(uint32_t partition);
 bool kafka_fetch_is_reading(void);
 
+/* Ends all READs and drops the client. The next READ starts a new one. */
+void kafka_fetch_reset(void);
+
 /* Whether any READ has passed offsets that no transaction accounts for. */
 bool kafka_fetch_met_compaction(void);
 

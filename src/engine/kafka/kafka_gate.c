@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "src/engine/common/engine_program.h"
+#include "src/engine/kafka/kafka_client.h"
 #include "src/engine/kafka/kafka_loop.h"
 
 #include <pthread.h>
@@ -148,7 +149,7 @@ static void on_log(const rd_kafka_t *handle,
     const char *words = strstr(line, ": Received FetchResponse");
     const char *slash;
 
-    (void)handle, (void)level;
+    kafka_client_on_log(handle, level, facility, line);
     if (words != NULL && strcmp(facility, "RECV") == 0 &&
         (slash = memrchr(line, '/', (size_t)(words - line))) != NULL) {
         pass((int32_t)strtol(slash + 1, NULL, 10));
@@ -169,7 +170,7 @@ static int on_close(int socket, void *context)
 
 void kafka_gate_install(rd_kafka_conf_t *conf)
 {
-    check(rd_kafka_conf_set(conf, "debug", "protocol,msg", NULL, 0) == 0);
+    check(rd_kafka_conf_set(conf, "debug", "protocol,msg,topic", NULL, 0) == 0);
     rd_kafka_conf_set_log_cb(conf, on_log);
     rd_kafka_conf_set_closesocket_cb(conf, on_close);
 }
@@ -189,16 +190,28 @@ rd_kafka_queue_t *kafka_gate_queue(rd_kafka_t *handle)
     return queue;
 }
 
+static void release(uint64_t seen)
+{
+    pthread_mutex_lock(&lock);
+    emptied = seen;
+    pthread_cond_broadcast(&progress);
+    pthread_mutex_unlock(&lock);
+}
+
+void kafka_gate_destroy_queue(rd_kafka_queue_t *queue)
+{
+    rd_kafka_queue_cb_event_enable(queue, NULL, NULL);
+    rd_kafka_queue_destroy(queue);
+    release(fills);
+}
+
 rd_kafka_message_t *kafka_gate_next(rd_kafka_queue_t *queue)
 {
     uint64_t seen = fills;
     rd_kafka_message_t *message = rd_kafka_consume_queue(queue, 0);
 
     if (message == NULL) {
-        pthread_mutex_lock(&lock);
-        emptied = seen;
-        pthread_cond_broadcast(&progress);
-        pthread_mutex_unlock(&lock);
+        release(seen);
     }
     return message;
 }

@@ -20,6 +20,9 @@ void kafka_gate_install(rd_kafka_conf_t *conf);
 /* Makes the queue for all partitions. It wakes kafka_loop_wait(). */
 rd_kafka_queue_t *kafka_gate_queue(rd_kafka_t *handle);
 
+/* The brokers proceed, so that their threads can end. */
+void kafka_gate_destroy_queue(rd_kafka_queue_t *queue);
+
 /* The queue's next message. NULL: it is empty, and the brokers proceed. */
 rd_kafka_message_t *kafka_gate_next(rd_kafka_queue_t *queue);
 

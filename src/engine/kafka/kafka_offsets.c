@@ -300,3 +300,8 @@ void kafka_offsets_serve(void)
     }
     changed = false;
 }
+
+bool kafka_offsets_is_idle(void)
+{
+    return list_empty(&jobs);
+}

@@ -19,4 +19,7 @@ void kafka_offsets_find(const struct engine_frame *frame);
 
 void kafka_offsets_serve(void);
 
+/* After kafka_offsets_serve(): whether no request needs the lookup's client. */
+bool kafka_offsets_is_idle(void);
+
 #endif

@@ -76,10 +76,25 @@ static void use_lookup(void)
     }
 }
 
+static void swap_asks(void)
+{
+    struct kafka_ask spare = current_ask;
+
+    current_ask = next_ask;
+    next_ask = spare;
+}
+
 static void on_lookup(void *context)
 {
     (void)context;
     looking = false;
+    if (client.stale) { /* the next client serves the requests */
+        free(lookup.leaders);
+        if (!next_ask.present) {
+            swap_asks();
+        }
+        return;
+    }
     topic_known = lookup.count > 0;
     kafka_fetch_check(&lookup, looked_ms);
     if (topic_known) {
@@ -115,13 +130,22 @@ static bool start_client(struct why *why)
     return topic != NULL;
 }
 
+/* The fetching client has the same old metadata, but may not know that yet. */
+static void drop_clients(void)
+{
+    topic_known = false;
+    if (!looking && kafka_offsets_is_idle()) {
+        kafka_fetch_reset();
+        kafka_client_stop(&client, topic);
+        topic = NULL;
+    }
+}
+
 static void look_up(void)
 {
-    struct kafka_ask spare = current_ask;
     struct why why;
 
-    current_ask = next_ask;
-    next_ask = spare;
+    swap_asks();
     next_ask.present = false;
     looked_ms = engine_program_now_ms();
     if (!start_client(&why)) {
@@ -161,7 +185,7 @@ static void take(const struct engine_frame *frame)
 
 static uint64_t next_lookup_ms(void)
 {
-    if (looking) {
+    if (looking || client.stale) {
         return UINT64_MAX;
     }
     if (next_ask.present || early_finds.len > 0 || looked_ms == 0) {
@@ -191,6 +215,9 @@ void kafka_reader_run(const struct engine_open *open)
         }
         (void)kafka_client_poll(&client);
         kafka_offsets_serve();
+        if (client.stale) {
+            drop_clients();
+        }
         kafka_loop_wait(kafka_fetch_serve() ? 0 : next_lookup_ms());
     }
 }

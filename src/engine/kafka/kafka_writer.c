@@ -31,7 +31,7 @@
 #define BATCH_DIVISOR 16
 
 struct producer {
-    struct kafka_client client;
+    struct kafka_client client; /* first, as the handle's opaque pointer */
     rd_kafka_topic_t *topic;
     bool has_sent; /* a record, according to its reports */
     atomic_bool
@@ -71,16 +71,11 @@ static void refuse(struct kafka_write *write, const struct why *why)
         ENGINE_FRAME_TROUBLE, ENGINE_FRAME_NO_PARTITION, 0, "%s", why->text);
 }
 
-/* Joins the library's threads, which may be resolving a name. */
 static void destroy_producer(void *context)
 {
     struct producer *producer = context;
 
-    if (producer->topic != NULL) {
-        rd_kafka_topic_destroy(producer->topic);
-    }
-    rd_kafka_queue_destroy(producer->client.events);
-    rd_kafka_destroy(producer->client.handle);
+    kafka_client_stop(&producer->client, producer->topic);
 }
 
 static size_t configured_batch_bytes(const rd_kafka_conf_t *conf)
@@ -107,7 +102,7 @@ static void on_log(const rd_kafka_t *handle,
         RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART};
     struct producer *producer = rd_kafka_opaque(handle);
 
-    (void)level, (void)facility;
+    kafka_client_on_log(handle, level, facility, line);
     line = strstr(line, "ProduceRequest failed: ");
     if (line != NULL && strstr(line, "in-sync replicas") != NULL) {
         producer->short_ms = engine_program_now_ms();
@@ -134,9 +129,8 @@ static bool start_producer(struct lane *lane, struct why *why)
     kafka_client_set_number(conf, "batch.size", lane->batch_bytes);
     producer = alloc_zero(sizeof(*producer));
     producer->client.settings = settings;
-    check(rd_kafka_conf_set(conf, "debug", "broker", NULL, 0) == 0);
+    check(rd_kafka_conf_set(conf, "debug", "broker,topic", NULL, 0) == 0);
     rd_kafka_conf_set_log_cb(conf, on_log);
-    rd_kafka_conf_set_opaque(conf, producer);
     if (!kafka_client_start(&producer->client, conf, RD_KAFKA_PRODUCER, why)) {
         free(producer);
         return false;
@@ -272,6 +266,12 @@ static rd_kafka_event_t *next_report(struct lane *lane)
     return report;
 }
 
+static bool has_failed(const struct lane *lane)
+{
+    return lane->batch_too_large ||
+           rd_kafka_fatal_error(lane->producer->client.handle, NULL, 0) != 0;
+}
+
 static void take_reports(struct lane *lane)
 {
     struct kafka_client *client = &lane->producer->client;
@@ -284,8 +284,7 @@ static void take_reports(struct lane *lane)
             kafka_write_delivered(report, timeout_cause(lane));
         rd_kafka_event_destroy(report);
     }
-    lane->retiring = lane->batch_too_large ||
-                     rd_kafka_fatal_error(client->handle, NULL, 0) != 0;
+    lane->retiring = has_failed(lane) || client->stale;
 }
 
 /* False: the producer has had no fatal error. */
@@ -331,10 +330,13 @@ static void retire_if_drained(struct lane *lane)
     list_each(link, &lane->writes)
     {
         if (list_entry(link, struct kafka_write, link)->sent > 0) {
-            /* Records that were in flight return to the queue, silently. */
-            (void)rd_kafka_purge(lane->producer->client.handle,
-                                 RD_KAFKA_PURGE_F_QUEUE |
-                                     RD_KAFKA_PURGE_F_NON_BLOCKING);
+            /* Records that were in flight return to the queue, silently.
+             * A producer that is only stale may still deliver them. */
+            if (has_failed(lane)) {
+                (void)rd_kafka_purge(lane->producer->client.handle,
+                                     RD_KAFKA_PURGE_F_QUEUE |
+                                         RD_KAFKA_PURGE_F_NON_BLOCKING);
+            }
             return;
         }
     }
