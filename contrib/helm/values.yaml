@@ -73,7 +73,8 @@ service:
   externalTrafficPolicy: "" # Local keeps the clients' addresses
   annotations: {}
 # An Ingress for that Service. With tls.secretName, add the annotation that
-# makes your controller use HTTPS to the pods.
+# makes your controller use HTTPS to the pods. Also check its limits for a
+# request body (weir accepts 8 MB) and for the duration of a connection.
 ingress:
   enabled: false
   className: "" # the cluster's default if empty

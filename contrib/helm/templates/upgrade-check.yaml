@@ -34,13 +34,15 @@ spec:
   ttlSecondsAfterFinished: 3600
   template:
     metadata:
-      {{- /* No Service selects it, as it lacks the label `app`. A service
-      mesh's proxy would keep it from ending. */}}
+      {{- /* No Service selects it, as it lacks the label `app`. A sidecar
+      would keep it from ending, so it gets no service mesh's proxy, and Vault's
+      agent only writes its secrets and exits. */}}
       labels:
         {{- merge (dict "sidecar.istio.io/inject" "false") $labels
           (default dict .Values.podLabels) | toYaml | nindent 8 }}
       annotations:
-        {{- merge (dict "linkerd.io/inject" "disabled")
+        {{- merge (dict "linkerd.io/inject" "disabled"
+          "vault.hashicorp.com/agent-pre-populate-only" "true")
           (default dict .Values.podAnnotations) | toYaml | nindent 8 }}
     spec:
       restartPolicy: Never
@@ -50,7 +52,8 @@ spec:
       affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
-        - name: check
+        {{- /* `env` and annotations may name the nodes' container. */}}
+        - name: weir
           {{- include "weir.container" . | nindent 10 }}
           command: [weir, serve, --config, /etc/weir/weir.conf, --check]
           resources:
