@@ -16,11 +16,13 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #define SOCKET_TIMEOUT_MS_MIN 2000
+#define NEW_CONNECTION_MS 2000
 #define MASKED_BYTES_MIN 3
 #define POLICY_MS 10000
 #define POLICY_DENIED_MS 600000      /* a broker logs each denial */
@@ -300,6 +302,17 @@ static void set_connection(rd_kafka_conf_t *conf,
                                 : SOCKET_TIMEOUT_MS_MIN);
 }
 
+/* The line has "Disconnected... (after Nms in state UP". */
+static bool was_closed_at_once(const char *line)
+{
+    static const char after[] = " (after ";
+    const char *age = strstr(line, after);
+
+    return age != NULL && strstr(line, ": Disconnected") != NULL &&
+           strstr(age, "ms in state UP") != NULL &&
+           strtoul(age + strlen(after), NULL, 10) < NEW_CONNECTION_MS;
+}
+
 /* The library's metadata API has neither epochs nor topic IDs. */
 void kafka_client_on_log(const rd_kafka_t *handle,
                          int level,
@@ -313,6 +326,9 @@ void kafka_client_on_log(const rd_kafka_t *handle,
     if ((ids != NULL && strstr(ids, NO_TOPIC_ID) == NULL) ||
         strstr(line, ": ignoring outdated metadata update ") != NULL) {
         client->stale = true;
+        kafka_loop_wake();
+    } else if (was_closed_at_once(line) && !uses_sasl(client->settings)) {
+        client->may_need_login = true;
         kafka_loop_wake();
     }
 }
@@ -564,6 +580,14 @@ rd_kafka_event_t *kafka_client_poll(struct kafka_client *client)
 {
     rd_kafka_event_t *event;
 
+    /* Newer versions of the library give no error event for this. */
+    if (atomic_exchange(&client->may_need_login, false) &&
+        client->last_error.text[0] == '\0') {
+        (void)why_set(&client->last_error,
+                      RC_IO,
+                      "a broker closed a new connection, and might require "
+                      "SASL authentication");
+    }
     while (client->handle != NULL &&
            (event = rd_kafka_queue_poll(client->events, 0)) != NULL) {
         if (rd_kafka_event_type(event) == RD_KAFKA_EVENT_DR) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A librdkafka client from an engine's settings, and its errors as sentences.
- * The library's log is discarded; its error events become TROUBLE, unless
+ * The library's log is not shown; its error events become TROUBLE, unless
  * they only say that a broker is unreachable.
  *
  * From 2.1 on, the library ignores metadata with a lower leader epoch than it
@@ -23,6 +23,7 @@ struct kafka_client {
     struct why last_error;    /* explains why no broker responds */
     struct why token_error;   /* empty unless token_file is unusable */
     atomic_bool stale;
+    atomic_bool may_need_login; /* from the log, for last_error */
 
     /* See kafka_client_check_policy(). */
     enum {
