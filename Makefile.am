@@ -130,21 +130,50 @@ bundle: $(bin_PROGRAMS)
 	  -cJf bundle/$(BUNDLE).tar.xz $(BUNDLE)
 	rm -rf bundle/$(BUNDLE)
 
-# All that a release is made of, in release/: the source, the Debian packages, the
-# bundle, the client for JavaScript, and their sums. One after the other: `dist`
+# The container image with all optional programs, in image/. It needs root and
+# a git checkout. IMAGE_OPTIONS are those of contrib/docker/build.
+IMAGE_OPTIONS =
+.PHONY: image
+image:
+	rm -rf image && $(MKDIR_P) image
+	$(srcdir)/contrib/docker/build $(IMAGE_OPTIONS) $(VERSION) \
+	  image/$(distdir)-image-$$(uname -m).tar JS=yes ENGINES=yes
+
+# The two clients and the chart, in packages/. setuptools gets a copy, because
+# it writes beside its source. PyPI requires the underscore, which Debian 12's
+# setuptools does not put into the name of a source archive.
+.PHONY: packages
+packages:
+	rm -rf packages && $(MKDIR_P) packages/python
+	npm pack --silent --pack-destination packages $(abs_srcdir)/contrib/js
+	cd $(srcdir)/contrib/python && \
+	  cp LICENSE README.md *.py *.toml $(abs_builddir)/packages/python
+	cd packages/python && /usr/bin/python3 -m build --no-isolation >log && \
+	  mv dist/*.whl .. && \
+	  tar -xf dist/*.tar.gz --one-top-level=weir_client-$(VERSION) \
+	    --strip-components=1 && \
+	  tar --owner=0 --group=0 -czf ../weir_client-$(VERSION).tar.gz \
+	    weir_client-$(VERSION)
+	rm -rf packages/python
+	PATH=$(abs_srcdir)/b/tools:$$PATH \
+	  helm package --destination packages $(srcdir)/contrib/helm
+
+# All files of a release and their sums, in release/. One after the other: `dist`
 # is a make of its own, which would make the same files at the same time.
 .PHONY: release
 release:
-	$(MAKE) $(AM_MAKEFLAGS) bundle
-	$(MAKE) $(AM_MAKEFLAGS) deb
 	@grep -q '^$(VERSION) 20' $(srcdir)/ChangeLog || \
 	  { echo 'ChangeLog does not begin with $(VERSION) and its date'; false; }
+	$(MAKE) $(AM_MAKEFLAGS) packages
+	$(MAKE) $(AM_MAKEFLAGS) bundle
+	$(MAKE) $(AM_MAKEFLAGS) deb
+	$(MAKE) $(AM_MAKEFLAGS) image
 	rm -rf release && $(MKDIR_P) release
-	cp $(distdir).tar.xz deb/weir_*.deb bundle/*.tar.xz release
+	cp $(distdir).tar.xz deb/weir_*.deb bundle/*.tar.xz image/*.tar \
+	  packages/* release
 	for program in js kafka nats postgres; do \
 	  cp deb/weir-$${program}_*.deb release || exit; \
 	done
-	npm pack --silent --pack-destination release $(abs_srcdir)/contrib/js
 	cd release && sha256sum * >SHA256SUMS && cat SHA256SUMS
 
 # The script `check` has the name of a target, so EXTRA_DIST cannot hold it.

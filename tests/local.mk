@@ -515,7 +515,7 @@ PROGRAMS_FOR_TESTS = $(filter-out %.test,$(TESTS)) $(if $(shell cd $(srcdir) && 
 EXTRA_DIST += $(LINT_TESTS) %D%/lint/lib.sh %D%/README %D%/e2e \
 	%D%/fuzz/corpus %D%/fuzz/sessions %D%/fuzz/walk %D%/report %D%/deb \
 	%D%/docker %D%/timed %D%/upgrade %D%/compat %D%/http-conformance.md \
-	%D%/signed %D%/arm64 %D%/TIERS %D%/plan
+	%D%/signed %D%/arm64 %D%/TIERS %D%/plan %D%/release
 
 TEST_EXTENSIONS = .test
 TAP_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) \
