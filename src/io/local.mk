@@ -22,8 +22,6 @@ libio_a_SOURCES = \
 	%D%/backend/backend_reach.h \
 	%D%/backend/backend_share.c \
 	%D%/backend/backend_share.h \
-	%D%/backend/backend_sigv4.c \
-	%D%/backend/backend_sigv4.h \
 	%D%/backend/worker.c \
 	%D%/backend/worker.h \
 	%D%/backend/worker_pool.c \
@@ -147,7 +145,6 @@ libio_a_SOURCES = \
 	%D%/os/logger_events.h \
 	%D%/os/logger_flood.c \
 	%D%/os/logger_flood.h \
-	%D%/os/logger_sources.h \
 	%D%/os/machine.c \
 	%D%/os/machine.h \
 	%D%/os/mailbox.c \

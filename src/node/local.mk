@@ -214,8 +214,6 @@ libnode_a_SOURCES = \
 	%D%/fanout/replay_ended.h \
 	%D%/fanout/replay_find.c \
 	%D%/fanout/replay_find.h \
-	%D%/fanout/replay_fold.c \
-	%D%/fanout/replay_fold.h \
 	%D%/fanout/replay_gap.c \
 	%D%/fanout/replay_gap.h \
 	%D%/fanout/replay_give.c \
@@ -335,8 +333,6 @@ libnode_a_SOURCES = \
 	%D%/monitor/health/capacity_table.h \
 	%D%/monitor/health/health.c \
 	%D%/monitor/health/health.h \
-	%D%/monitor/health/health_list.c \
-	%D%/monitor/health/health_list.h \
 	%D%/monitor/health/stats.c \
 	%D%/monitor/health/stats.h \
 	%D%/monitor/inspect/channel_list.c \

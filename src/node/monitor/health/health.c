@@ -6,14 +6,15 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/common/metrics.h"
 #include "src/node/config/source_rules.h"
 #include "src/node/monitor/health/capacity.h"
 #include "src/node/monitor/health/capacity_table.h"
-#include "src/node/monitor/health/health_list.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 
 #define NODES_MAX 64
@@ -57,6 +58,109 @@ struct health_node {
     uint64_t links;     /* a bit for each node to which it has a link */
     uint64_t behind_ms; /* the most that a linked node reports */
 };
+
+/* The list of a cluster's problems, and the verdict that follows from it.
+ * Each severity has its own room, so warnings never crowd out an error. */
+
+/* Problems of one severity beyond this number are only counted. */
+#define HEALTH_LIST_MAX 100
+
+enum health_severity { HEALTH_ERROR, HEALTH_WARNING, HEALTH_SEVERITIES };
+
+struct health_list {
+    struct buffer problems[HEALTH_SEVERITIES];
+    size_t counts[HEALTH_SEVERITIES];
+};
+
+/* What a problem is about: JSON strings, where they apply. */
+struct health_about {
+    struct bytes node;
+    struct bytes peer;
+    struct bytes source;
+    struct bytes sink;
+
+    /* Of a capacity entry, as plain text; or NULL. */
+    const char *resource;
+    const char *name;
+};
+
+/* A JSON string without its quotes, as the arguments of "%.*s". */
+#define HEALTH_NAME(value)             \
+    (int)json_value_inside(value).len, \
+        (const char *)json_value_inside(value).data
+
+#define MESSAGE_BYTES 640
+#define PROBLEMS_BYTES_MAX ((size_t)1 << 20)
+
+static void health_list_init(struct health_list *list)
+{
+    for (size_t i = 0; i < HEALTH_SEVERITIES; i++) {
+        buffer_init(&list->problems[i], PROBLEMS_BYTES_MAX);
+        list->counts[i] = 0;
+    }
+}
+
+/* A `code` is a public name, and never changes. */
+static void health_list_add(struct health_list *list,
+                            enum health_severity severity,
+                            const char *code,
+                            struct health_about about,
+                            const char *format,
+                            ...)
+{
+    struct buffer *out = &list->problems[severity];
+    char message[MESSAGE_BYTES];
+    va_list arguments;
+
+    if (list->counts[severity]++ >= HEALTH_LIST_MAX) {
+        return;
+    }
+    va_start(arguments, format);
+    (void)vsnprintf(message, sizeof(message), format, arguments);
+    va_end(arguments);
+    buffer_text(out, out->len > 0 ? ",{" : "{");
+    json_edit_text(out, "code", code);
+    json_edit_text(
+        out, "severity", severity == HEALTH_ERROR ? "error" : "warning");
+    json_edit_value(out, "node", about.node);
+    json_edit_value(out, "peer", about.peer);
+    json_edit_value(out, "source", about.source);
+    json_edit_value(out, "sink", about.sink);
+    if (about.resource != NULL) {
+        json_edit_text(out, "resource", about.resource);
+    }
+    if (about.name != NULL && about.name[0] != '\0') {
+        json_edit_text(out, "name", about.name);
+    }
+    json_edit_text(out, "message", message);
+    buffer_u8(out, '}');
+}
+
+/* Append the verdict, and free the list. */
+static void health_list_end(struct health_list *list, struct buffer *out)
+{
+    const char *status =
+        list->counts[HEALTH_WARNING] > 0 ? "degraded" : "healthy";
+    size_t omitted = 0;
+
+    buffer_u8(out, '{');
+    json_edit_text(
+        out, "status", list->counts[HEALTH_ERROR] > 0 ? "unhealthy" : status);
+    buffer_text(out, ",\"problems\":[");
+    for (size_t i = 0; i < HEALTH_SEVERITIES; i++) {
+        if (list->counts[i] > 0) {
+            json_edit_next(out);
+            buffer_append(out, buffer_view(&list->problems[i]));
+        }
+        omitted += list->counts[i] - smaller(list->counts[i], HEALTH_LIST_MAX);
+        buffer_done(&list->problems[i]);
+    }
+    buffer_u8(out, ']');
+    if (omitted > 0) {
+        json_edit_number(out, "problems_omitted", omitted);
+    }
+    buffer_u8(out, '}');
+}
 
 struct health {
     uint64_t behind_ms_max;
