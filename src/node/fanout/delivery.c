@@ -9,7 +9,6 @@
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/confirm.h"
-#include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 
@@ -356,9 +355,6 @@ struct buffer *delivery_rendered(struct client *client)
 
     if (client->out.len > 0 || client->first_delivery == 0) {
         delivery_render(client);
-        if (client->has_waiters) {
-            delivery_pause_write(client);
-        }
         return &client->out;
     }
     buffer_clear(out);

@@ -20,7 +20,7 @@ struct shard;
 /* The response has just been appended to the client's output. */
 void delivery_pause_begin(struct subscription *s, bool pings);
 
-/* The output of a client that `has_waiters` is about to be written. */
+/* The output of a client that `has_waiters` was given to its socket. */
 void delivery_pause_write(struct client *c);
 
 void delivery_pause_pong(struct client *c, uint32_t pong);

@@ -21,6 +21,7 @@
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish_accept.h"
 #include "src/node/erasure/erasure_table.h"
+#include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
@@ -402,6 +403,9 @@ void shard_sent(struct shard *shard,
     check(taken <= offered->len);
     if (offered == &client->out) {
         buffer_consume(offered, taken);
+        if (client->has_waiters) {
+            delivery_pause_write(client);
+        }
     } else {
         buffer_append(&client->out, bytes_from(buffer_view(offered), taken));
     }
