@@ -65,8 +65,6 @@ libstorage_a_SOURCES = \
 	%D%/log/log_loss_store.c \
 	%D%/log/log_manifest.c \
 	%D%/log/log_meta.c \
-	%D%/log/log_newest.c \
-	%D%/log/log_newest.h \
 	%D%/log/log_origin.c \
 	%D%/log/log_origin.h \
 	%D%/log/log_parts.h \

@@ -101,9 +101,7 @@ libio_a_SOURCES = \
 	%D%/log/log_usage.h \
 	%D%/log/log_view.c \
 	%D%/log/log_view.h \
-	%D%/log/log_view_channel.c \
 	%D%/log/log_view_erased.c \
-	%D%/log/log_view_latest.c \
 	%D%/log/peer_batch.c \
 	%D%/log/peer_batch.h \
 	%D%/net/acceptor.c \

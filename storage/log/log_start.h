@@ -25,4 +25,13 @@ int log_start_find(struct log *log,
                    struct channel_start *ret,
                    struct why *why);
 
+/* The place of the channel's last visible event that is no hidden duplicate,
+ * retained or not, and whether it has the end mark. The place is 0 if there is
+ * none; the mark is then that of its last deleted event. Any thread. RC_IO. */
+int log_start_newest(struct log *log,
+                     struct bytes channel,
+                     uint64_t *ret_place,
+                     bool *ret_end,
+                     struct why *why);
+
 #endif

@@ -10,9 +10,9 @@
 #include "storage/index/index_latest.h"
 #include "storage/index/span_list.h"
 #include "storage/log/log_loss.h"
-#include "storage/log/log_newest.h"
 #include "storage/log/log_parts.h"
 #include "storage/log/log_retries.h"
+#include "storage/log/log_start.h"
 #include "storage/upkeep/log_stale.h"
 #include "tests/lib/log_fixture.h"
 
@@ -476,7 +476,8 @@ TAP_CASE(an_event_that_has_lost_does_not_reopen_a_stream)
 
     events[0]->end = true;
     tap_equal(log_append(m->log, events, 2, &why), 0);
-    tap_equal(log_newest(m->log, events[0]->channel, &place, &end, &why), 0);
+    tap_equal(log_start_newest(m->log, events[0]->channel, &place, &end, &why),
+              0);
     tap_check(place == 1 && end);
     event_unref(events[0]);
     event_unref(events[1]);

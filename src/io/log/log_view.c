@@ -6,11 +6,210 @@
 #include "src/io/log/log_locate.h"
 #include "src/io/log/log_usage.h"
 #include "src/io/os/logger_flood.h"
+#include "src/node/fanout/subscription.h"
+#include "src/node/scope/scope.h"
 #include "storage/index/index.h"
+#include "storage/index/index_ended.h"
+#include "storage/index/index_latest.h"
 #include "storage/log/log_loss.h"
-#include "storage/log/log_newest.h"
 #include "storage/log/log_start.h"
+#include "storage/upkeep/log_dropped.h"
 #include "storage/upkeep/log_latest.h"
+
+/* The index has neither stand-ins nor visibility, so its answers about one
+ * channel are corrected here. */
+
+/* How many events of the channel after `place` readers do not get. */
+static uint64_t count_hidden(struct log *log,
+                             struct bytes channel,
+                             uint64_t visible_place,
+                             uint64_t place)
+{
+    uint64_t places[LOG_PAGE_PLACES_MAX];
+    uint64_t hidden = 0;
+    size_t count;
+
+    do {
+        count = index_after(
+            log_index(log), channel, place, places, LOG_PAGE_PLACES_MAX);
+        for (size_t i = 0; i < count; i++) {
+            place = places[i];
+            hidden += place > visible_place ||
+                      log_find_is_duplicate(log, place, NULL);
+        }
+    } while (count == LOG_PAGE_PLACES_MAX);
+    return hidden;
+}
+
+/* For shard_lookup.last: search further back by the number of hidden events. */
+static uint64_t channel_last(void *log, struct bytes channel, uint64_t count)
+{
+    struct log_visible visible;
+    uint64_t hidden;
+    uint64_t place;
+
+    log_visible_now(log, &visible);
+    hidden = count_hidden(log, channel, visible.place, visible.place);
+    place = index_nth_last(log_index(log), channel, count + hidden);
+    while (place > 0 && log_find_any_duplicate(log)) {
+        uint64_t more = count_hidden(log, channel, visible.place, place - 1);
+
+        if (more <= hidden) {
+            break;
+        }
+        hidden = more;
+        place = index_nth_last(log_index(log), channel, count + hidden);
+    }
+    return place <= visible.place ? place : 0;
+}
+
+/* Add what a full log has dropped of the channel before its first event that
+ * is retained, or without history, that the reader gets. */
+static int add_dropped(struct log *log,
+                       const struct log_reader *reader,
+                       uint64_t before,
+                       struct log_page_missed *missed,
+                       struct why *why)
+{
+    uint64_t place =
+        log_loss_report(log, reader->channel, reader->after).dropped_place;
+    uint64_t first;
+    int rc;
+
+    if (place == 0) {
+        return 0;
+    }
+    first = index_nth_last(log_index(log), reader->channel, UINT64_MAX);
+    place = smaller(place, (first > 0 ? smaller(first, before) : before) - 1);
+    if (missed->count == 0) {
+        vector_copy(&missed->to, reader->after);
+        missed->place = 0;
+    }
+    rc = log_dropped_missed(log, reader, place, &missed->to, why);
+    if (rc > 0) {
+        missed->earlier = missed->count++ == 0 && place < reader->from;
+        missed->exact = false;
+        missed->place = larger(missed->place, place);
+    }
+    return rc > 0 ? 0 : rc;
+}
+
+struct unread_reading {
+    const struct log_page_request *request;
+    struct log_page_places *places;
+    struct log_page_missed *missed;
+};
+
+static void add_unread(void *context, const struct log_dropped_unread *u)
+{
+    struct unread_reading *r = context;
+    struct log_page_missed *missed = r->missed;
+
+    if (!scope_meets(r->request->subscription->scope,
+                     u->origin,
+                     u->engine ? EVENT_ENGINE_BIT : 0)) {
+        return;
+    }
+    while (r->places->count > 1 &&
+           r->places->list[r->places->count - 1] > u->next_place) {
+        r->places->count--;
+        r->places->more = true;
+    }
+    /* The next page begins with that gap, even if no event follows it. */
+    r->places->more |=
+        r->places->count > 0 && u->next_place <= r->request->until;
+    if (u->sequence > vector_get(r->request->at, u->origin)) {
+        if (missed->count++ == 0) {
+            vector_copy(&missed->to, r->request->at);
+            missed->place = 0;
+        }
+        (void)vector_raise(&missed->to, u->origin, u->sequence);
+        missed->place = larger(missed->place, u->place);
+        missed->exact = missed->earlier = false;
+    }
+}
+
+/* For log_page_source.find_places(): add to `missed` what the stand-ins before
+ * the first of `places` mean for the channel, and end `places` where the next
+ * page must tell of another. RC_IO. */
+static int channel_lacks(struct log *log,
+                         const struct log_page_request *request,
+                         struct log_page_places *places,
+                         struct log_page_missed *missed,
+                         struct why *why)
+{
+    struct log_reader reader = {.channel =
+                                    subscription_channel(request->subscription),
+                                .from = request->position.place,
+                                .after = request->at};
+    uint64_t before = smaller(places->count > 0 ? places->list[0] : UINT64_MAX,
+                              request->until + 1);
+    int rc = add_dropped(log, &reader, before, missed, why);
+
+    /* A seek can pass the place of a stand-in that has joined a later one. */
+    reader.from = request->position.only_retained
+                      ? larger(reader.from, request->position.since_place + 1)
+                      : 0;
+    log_dropped_unread(log,
+                       &reader,
+                       before,
+                       add_unread,
+                       &(struct unread_reading){request, places, missed});
+    return rc;
+}
+
+/* Namespaces with `keep = latest`. */
+
+/* With so many damaged records, one is taken to hide a value. */
+#define DAMAGED_CHECKED_MAX 64
+
+/* log_page_source.find_places() for a page of values. */
+static void latest_places(struct index *index,
+                          const struct log_page_request *request,
+                          size_t count_max,
+                          struct log_page_places *ret)
+{
+    const struct replay_position *p = &request->position;
+    const struct index_latest_query query = {
+        .from = p->place,
+        .until = request->until,
+        .horizon =
+            p->wait.from != 0 ? smaller(p->wait.place, p->horizon) : p->horizon,
+        .removals_from = p->latest.removals_from};
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = subscription_patterns(request->subscription, patterns);
+
+    ret->count = 0;
+    for (size_t i = 0; i < count; i++) {
+        ret->count = index_latest_find(index,
+                                       channel_name_prefix(&patterns[i]),
+                                       &query,
+                                       ret->list,
+                                       ret->count,
+                                       count_max);
+    }
+    ret->more = ret->count == count_max;
+}
+
+/* As shard_lookup.ended. */
+static void latest_ended(void *log, struct ended_query *query)
+{
+    uint64_t place = 0;
+    struct log_stat stat;
+
+    index_ended_find(log_index(log), query);
+    for (size_t n = 1;
+         (place = log_corrupt_next(log, place + 1, false)) != UINT64_MAX;
+         n++) {
+        if (n == DAMAGED_CHECKED_MAX ||
+            log_corrupt_next(log, place, true) == place ||
+            index_latest_has(log_index(log), place)) {
+            log_stat(log, &stat);
+            query->state.damage = place + stat.corrupt_count * 257;
+            return;
+        }
+    }
+}
 
 static uint64_t vector(void *context, struct vector *ret)
 {
@@ -60,7 +259,7 @@ static int newest(void *log, struct bytes channel, uint64_t *place, bool *end)
 {
     struct why why;
 
-    return read_failed(log_newest(log, channel, place, end, &why), &why);
+    return read_failed(log_start_newest(log, channel, place, end, &why), &why);
 }
 
 static int start(void *log,
@@ -174,10 +373,10 @@ struct shard_lookup log_view_lookup(struct log *log)
         .start = start,
         .taken_before = taken_before,
         .since = seek_since,
-        .last = log_view_channel_last,
+        .last = channel_last,
         .vector_at = vector_at,
         .passed = passed,
-        .ended = log_view_latest_ended,
+        .ended = latest_ended,
         .retained_from = retained_from,
         .lost = lost,
         .holds = holds,
@@ -311,8 +510,7 @@ static int find_places(void *context,
     int rc;
 
     if (request->position.mode == REPLAY_MODE_VALUES) {
-        log_view_latest_places(
-            log_index(log), request, source->limits.places_max, ret);
+        latest_places(log_index(log), request, source->limits.places_max, ret);
         return 0;
     }
     ret->count = index_read(log_index(log),
@@ -331,7 +529,7 @@ static int find_places(void *context,
                                                .to = missed.to};
     }
     if (rc == 0) {
-        rc = log_view_channel_lacks(log, request, ret, ret_missed, &why);
+        rc = channel_lacks(log, request, ret, ret_missed, &why);
     }
     if (rc == 0 && source->limits.jump_min > 0) {
         rc = log_view_erased_skip(
@@ -341,10 +539,16 @@ static int find_places(void *context,
 }
 
 static void marks(void *context,
-                  const struct subscription *s,
+                  const struct subscription *subscription,
                   struct latest_marks *ret)
 {
-    log_view_latest_marks(log_index(((struct source *)context)->log), s, ret);
+    struct index *index = log_index(((struct source *)context)->log);
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = subscription_patterns(subscription, patterns);
+
+    for (size_t i = 0; i < count; i++) {
+        index_latest_marks(index, channel_name_view(&patterns[i]), ret);
+    }
 }
 
 static enum event_state state(void *context,

@@ -30,18 +30,6 @@ void log_view_read_within(struct log *log,
                           const struct log_page_request *request,
                           struct log_page *page);
 
-/* As shard_lookup.last. */
-uint64_t log_view_channel_last(void *log, struct bytes channel, uint64_t count);
-
-/* For log_page_source.find_places(): add to `missed` what the stand-ins before
- * the first of `places` mean for the channel, and end `places` where the next
- * page must tell of another. RC_IO. */
-int log_view_channel_lacks(struct log *log,
-                           const struct log_page_request *request,
-                           struct log_page_places *places,
-                           struct log_page_missed *missed,
-                           struct why *why);
-
 /* For log_page_source.find_places(): if nothing is missed and `places` begin
  * with a long run of erased events, put that into `missed`. RC_IO. */
 int log_view_erased_skip(struct log *log,
@@ -63,17 +51,5 @@ uint64_t log_view_erased_nearest(struct index *index,
                                  struct bytes pattern,
                                  uint64_t from,
                                  bool back);
-
-/* log_page_source.find_places() and .marks() for a page of values. */
-void log_view_latest_places(struct index *index,
-                            const struct log_page_request *request,
-                            size_t count_max,
-                            struct log_page_places *ret);
-void log_view_latest_marks(struct index *index,
-                           const struct subscription *subscription,
-                           struct latest_marks *marks);
-
-/* As shard_lookup.ended. */
-void log_view_latest_ended(void *log, struct ended_query *query);
 
 #endif
