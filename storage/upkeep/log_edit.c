@@ -59,7 +59,7 @@ static void note_head(struct log_edit *edit, const struct record *record)
                                   .predecessor = record->predecessor};
 
     if (record->origin != 0) {
-        log_origin_leave(edit->log, bytes_of(&left, sizeof(left)));
+        buffer_append(&edit->heads, bytes_of(&left, sizeof(left)));
     } else {
         edit->damaged_head = true;
     }
@@ -191,12 +191,23 @@ int log_edit_record(struct log_edit *edit,
 
 int log_edit_replace(struct log_edit *edit,
                      uint64_t place,
-                     struct bytes stand_in)
+                     const struct record *stand_in)
 {
+    uint8_t bytes[RECORD_BLANK_BYTES_MAX];
+    struct event *event;
+
     check(edit->loses);
     edit->rewrites = true;
-    return stand_in.len > 0 ? put(edit, place, stand_in)
-                            : log_txn_delete(edit->cursor, place);
+    if (stand_in == NULL) {
+        return log_txn_delete(edit->cursor, place);
+    }
+    check(stand_in->gone && record_len_decoded(stand_in) <= sizeof(bytes));
+    log_loss_note(edit->log,
+                  &(struct log_loss){LOG_LOSS_REPLACED, stand_in, place, 0});
+    event = record_event_new(stand_in);
+    record_encode(event, bytes);
+    event_unref(event);
+    return put(edit, place, bytes_of(bytes, record_len_decoded(stand_in)));
 }
 
 /* LMDB halves a page that overflows, so ascending inserts fill pages by half.
@@ -385,11 +396,12 @@ static int attempt(struct log_edit *edit, const struct log_edit_pass *pass)
     }
     error = mdb_cursor_open(edit->txn, log->events, &edit->cursor);
     error = error != 0 ? error : pass->choose(edit, pass->context);
+    log_origin_leave(log, buffer_view(&edit->heads));
     if (error != 0 || (edit->count == 0 && !edit->rewrites)) {
         mdb_txn_abort(edit->txn);
         return error;
     }
-    check(!edit->changes.overflowed);
+    check(!edit->changes.overflowed && !edit->heads.overflowed);
     log->losses.postponed = edit->attempt >= LOG_EDIT_NO_SUMMARY;
     error = commit(edit);
     log->losses.postponed = false;
@@ -421,7 +433,8 @@ int log_edit(struct log *log, const struct log_edit_pass *pass, struct why *why)
                                 .attempt = (enum log_edit_attempt)n,
                                 .has_room = has_room,
                                 .base_end = log->base_end,
-                                .changes = {.cap = SIZE_MAX / 4}};
+                                .changes = {.cap = SIZE_MAX / 4},
+                                .heads = {.cap = SIZE_MAX / 4}};
 
         if (n == LOG_EDIT_DETACHED && !log_readers_make_room(log)) {
             continue;
@@ -431,6 +444,7 @@ int log_edit(struct log *log, const struct log_edit_pass *pass, struct why *why)
         }
         error = attempt(&edit, pass);
         buffer_done(&edit.changes);
+        buffer_done(&edit.heads);
         if (error == 0) {
             return (int)edit.count;
         }

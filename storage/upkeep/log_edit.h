@@ -69,6 +69,7 @@ struct log_edit {
     size_t count;      /* of calls to log_edit_record() */
 
     struct buffer changes; /* to make in memory after the commit */
+    struct buffer heads;   /* for log_origin_leave() */
     unsigned format;       /* that the new records need; 0: any */
     bool loses;
     bool rewrites;
@@ -100,10 +101,10 @@ int log_edit_record(struct log_edit *edit,
                     const struct record *record);
 
 /* Evicted records stay until this writes a stand-in over them, or deletes them
- * if `stand_in` is empty. */
+ * if `stand_in` is NULL. */
 int log_edit_replace(struct log_edit *edit,
                      uint64_t place,
-                     struct bytes stand_in);
+                     const struct record *stand_in);
 
 /* Write the records in [from, until) again, on fewer pages. LMDB itself joins
  * two pages only when they are a quarter full. */

@@ -264,29 +264,6 @@ static int walk(struct log_edit *edit, struct log_evict *e)
     return error == MDB_NOTFOUND ? 0 : error;
 }
 
-static int put_run(const struct log_evict *e,
-                   struct log_edit *edit,
-                   const struct log_evict_run *run)
-{
-    struct event *event =
-        event_new(bytes_of(run->names, run->names_len), bytes_of(NULL, 0));
-    uint8_t bytes[RECORD_OVERHEAD_BYTES + sizeof(run->names)];
-    int error;
-
-    check(run->predecessor < run->sequence && run->names_len > 0);
-    event->gone = true;
-    event->blank =
-        e->expired_until != 0 ? EVENT_BLANK_EXPIRED : EVENT_NOT_BLANK;
-    event->origin = run->origin;
-    event->sequence = run->sequence;
-    event->predecessor = run->predecessor;
-    record_encode(event, bytes);
-    error =
-        log_edit_replace(edit, run->place, bytes_of(bytes, record_len(event)));
-    event_unref(event);
-    return error;
-}
-
 static int write_runs(struct log_evict *e, struct log_edit *edit)
 {
     struct bytes places = buffer_view(&e->places);
@@ -294,11 +271,23 @@ static int write_runs(struct log_evict *e, struct log_edit *edit)
     int error = 0;
 
     while (error == 0 && bytes_take_u64(&places, &place)) {
-        error = log_edit_replace(edit, place, bytes_of(NULL, 0));
+        error = log_edit_replace(edit, place, NULL);
     }
-    for (size_t n = 0; error == 0 && n < e->run_count; n++) {
-        if (e->runs[n].changed) {
-            error = put_run(e, edit, &e->runs[n]);
+    /* The last comes first, so that a reader gets one gap for all. */
+    for (size_t n = e->run_count; error == 0 && n-- > 0;) {
+        const struct log_evict_run *run = &e->runs[n];
+        const struct record r = {
+            .origin = run->origin,
+            .sequence = run->sequence,
+            .predecessor = run->predecessor,
+            .channel = bytes_of(run->names, run->names_len),
+            .blank =
+                e->expired_until != 0 ? EVENT_BLANK_EXPIRED : EVENT_NOT_BLANK,
+            .gone = true};
+
+        if (run->changed) {
+            check(r.predecessor < r.sequence && r.channel.len > 0);
+            error = log_edit_replace(edit, run->place, &r);
         }
     }
     return error;
@@ -347,26 +336,6 @@ static void end(struct log_evict *e)
     check(e->count <= e->count_max && (e->count == 0 || e->run_count > 0));
 }
 
-/* The last comes first, so that a reader gets one gap for all. */
-static void note_runs(struct log *log, const struct log_evict *e)
-{
-    for (size_t n = e->run_count; n-- > 0;) {
-        const struct log_evict_run *run = &e->runs[n];
-        const struct record r = {
-            .origin = run->origin,
-            .sequence = run->sequence,
-            .channel = bytes_of(run->names, run->names_len),
-            .blank =
-                e->expired_until != 0 ? EVENT_BLANK_EXPIRED : EVENT_NOT_BLANK,
-            .gone = true};
-
-        if (run->changed) {
-            log_loss_note(
-                log, &(struct log_loss){LOG_LOSS_REPLACED, &r, run->place, 0});
-        }
-    }
-}
-
 int log_evict(struct log_edit *edit, struct log_evict *e)
 {
     struct log *log = edit->log;
@@ -378,7 +347,6 @@ int log_evict(struct log_edit *edit, struct log_evict *e)
     if (error != 0 || e->count == 0) {
         return error;
     }
-    note_runs(log, e);
     error = write_runs(e, edit);
     if (error != 0) {
         return error;

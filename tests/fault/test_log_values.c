@@ -153,6 +153,32 @@ TAP_CASE(only_the_attempt_that_commits_changes_the_index)
     log_close(log);
 }
 
+static int trim_two(struct log_edit *edit, void *context)
+{
+    (void)context;
+    for (uint64_t place = 1; place <= 2; place++) {
+        struct record record;
+        MDB_val value;
+
+        tap_equal(log_txn_get(edit->cursor, MDB_SET_KEY, &place, &value), 0);
+        tap_equal(log_read_record(value, &record), 0);
+        tap_equal(log_edit_record(edit, LOG_EDIT_TRIM, place, &record), 0);
+        tap_equal(log_origin_low(edit->log, FIXTURE_ORIGIN), 1000);
+    }
+    return 0;
+}
+
+/* Otherwise a reader at the head would get one gap for each record. */
+TAP_CASE(an_edit_raises_the_low_water_once)
+{
+    struct log *log = fixture_open(fixture_of_ten());
+    const struct log_edit_pass pass = {.choose = trim_two};
+
+    tap_equal(log_edit(log, &pass, NULL), 2);
+    tap_equal(log_origin_low(log, FIXTURE_ORIGIN), 1002);
+    fixture_close(log);
+}
+
 TAP_CASE(a_late_report_of_damage_deletes_no_intact_value)
 {
     struct log *log = with_base(fixture_dir());

@@ -54,8 +54,7 @@ struct shard_lookup {
     /* A place after which no event is covered by `before`. */
     uint64_t (*covered)(void *context, const struct vector *before);
 
-    /* As log_start_newest() (storage/log/log_start.h). Errors as vector_at().
-     */
+    /* As log_start_newest() (log_start.h). Errors as vector_at(). */
     int (*newest)(void *context,
                   struct bytes channel,
                   uint64_t *ret_place,
