@@ -254,11 +254,6 @@ void log_table_show(struct log *log, const struct log_visible *visible);
  * on another node, so this node's values must get higher versions. */
 void log_table_missed(struct log *log, uint64_t sequence);
 
-/* It no longer stands there, but at another place. */
-void log_table_remove(struct log *log,
-                      uint64_t place,
-                      const struct record *record);
-
 /* The table of idempotency keys (log_find.c), by record_key_digest(); with 0
  * they do nothing. Only the log thread. */
 void log_find_add(struct log *log, uint64_t digest, uint64_t place);

@@ -87,11 +87,3 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
     }
     log_find_add(log, record_key_digest(record), place);
 }
-
-void log_table_remove(struct log *log,
-                      uint64_t place,
-                      const struct record *record)
-{
-    index_remove(log->index, record->channel, place, record_weight(record));
-    log_find_forget(log, record_key_digest(record), place);
-}

@@ -102,7 +102,11 @@ static void leave_places(struct log *log,
         check(record.sequence > vector_get(&rewound, record.origin));
         check(events[n]->place <= log->last_place);
         (void)vector_set(&rewound, record.origin, record.sequence);
-        log_table_remove(log, events[n]->place, &record);
+        index_remove(log->index,
+                     record.channel,
+                     events[n]->place,
+                     record_weight(&record));
+        log_find_forget(log, record_key_digest(&record), events[n]->place);
         log_corrupt_forget(log, events[n]->place);
     }
 }
