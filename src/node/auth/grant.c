@@ -50,6 +50,7 @@ void grant_init(struct grant *g,
                                   .end_ms = MOMENT_NEVER,
                                   .source = source,
                                   .principal = source ^ name}};
+    g->user = mode == AUTH_API_KEY ? 0 : g->terms.principal;
     if (is_plain(id)) {
         memcpy(g->id, id.data, id.len);
     } else {
@@ -236,6 +237,7 @@ void grant_of_token(struct grant *g,
 
         g->terms.issuer = hash_name(bytes_text(iss));
         g->terms.principal = hash_seeded(bytes_text(iss), g->terms.principal);
+        g->user = g->terms.principal;
     }
     take_times(g, provider, token);
     permissions_of_token(provider, token->claims, &g->rights);

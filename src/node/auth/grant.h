@@ -39,6 +39,11 @@ struct grant_terms {
 
 struct grant {
     struct grant_terms terms;
+
+    /* The same for all credentials of one subject or IAM identity, and 0 for an
+     * API key. If an authorizer names no user, each token is one. */
+    uint64_t user;
+
     uint64_t begin_ms;
     uint64_t issued_ms;     /* of the credential; 0: unknown */
     const char *end_reason; /* a constant, if not its own expiry ends it */

@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 #include "base/container/list.h"
 #include "base/container/map.h"
+#include "base/hash.h"
 #include "base/larger.h"
 #include "base/moment.h"
 #include "base/splitmix.h"
@@ -25,6 +26,7 @@
 #include "proto/proxy/ip.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_cache.h"
+#include "src/node/auth/grant_user.h"
 #include "src/node/auth/lease.h"
 #include "src/node/auth/revocation.h"
 #include "src/node/common/call.h"
@@ -118,6 +120,7 @@ static enum problem read_verdict(struct modes *m,
         "the response is not a JSON object, exceeds 64K, reports an error, or "
         "has an invalid context";
     struct authorizer_verdict verdict;
+    AUTO_FREE char *user = NULL;
 
     if (call_denied(call)) {
         return PROBLEM_UNAUTHORIZED;
@@ -136,6 +139,10 @@ static enum problem read_verdict(struct modes *m,
     if (verdict.resolver) {
         buffer_text(identity, ",\"resolverContext\":");
         buffer_append(identity, verdict.context);
+    }
+    user = grant_user_named(g);
+    if (user != NULL) {
+        g->user = g->terms.source ^ hash_name(bytes_text(user));
     }
     claim_pattern_list(verdict.erase, RIGHT_ERASE, &g->rights);
     claim_pattern_list(verdict.recheck, RIGHT_RECHECK, &g->rights);
