@@ -14,20 +14,26 @@
 /* A mark for every so many places, where the origin has events. */
 #define MARK_PLACES (LOG_SEEK_SLACK / 2)
 
+/* Inlined, this would slow down every event. */
+__attribute__((noinline)) static struct log_origin *add(struct log *log,
+                                                        uint64_t origin)
+{
+    size_t at = RANK_OF(log->origins, log->origin_count, origin, origin);
+    struct log_origin *o;
+
+    log->origins =
+        alloc_resize(log->origins, (log->origin_count + 1) * sizeof(*o));
+    o = &log->origins[at];
+    memmove(o + 1, o, (log->origin_count++ - at) * sizeof(*o));
+    *o = (struct log_origin){.origin = origin};
+    return o;
+}
+
 struct log_origin *log_origin_get(struct log *log, uint64_t origin)
 {
     struct log_origin *o = log_origin_find(log, origin);
 
-    if (o == NULL) {
-        size_t at = RANK_OF(log->origins, log->origin_count, origin, origin);
-
-        log->origins =
-            alloc_resize(log->origins, (log->origin_count + 1) * sizeof(*o));
-        o = &log->origins[at];
-        memmove(o + 1, o, (log->origin_count++ - at) * sizeof(*o));
-        *o = (struct log_origin){.origin = origin};
-    }
-    return o;
+    return o != NULL ? o : add(log, origin);
 }
 
 void log_origin_free(struct log_origin *o)
