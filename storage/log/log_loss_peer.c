@@ -283,7 +283,7 @@ static bool note_recent(uint64_t place, const struct record *r, void *context)
 
     recent->oldest = place;
     if (r->origin == recent->origin && !r->gone &&
-        r->sequence > log_origin_find(log, r->origin)->low) {
+        r->sequence > log_origin_get(log, r->origin)->low) {
         log_loss_unknown(log,
                          loss_table_key(event_namespace(r->channel), r->origin),
                          (struct vector_entry){r->origin, r->sequence});
