@@ -401,16 +401,19 @@ static bool read_records(struct journal *j,
     return all;
 }
 
-/* Whether a sector of the entry still has what it had before the write. */
+/* Whether a sector of the entry still has what it had before the write. A
+ * repeated byte has a sum near 0, so that sum alone proves no empty sector. */
 static bool is_torn(const struct journal *j, const struct journal_entry *e)
 {
+    static const uint8_t empty[JOURNAL_SECTOR_BYTES];
     struct bytes sums = e->sums;
     size_t at = e->begin;
     uint32_t sum;
 
     for (; bytes_take_u32(&sums, &sum) && at + JOURNAL_SECTOR_BYTES <= j->bytes;
          at += JOURNAL_SECTOR_BYTES) {
-        if (sum == journal_layout_sum(j->image + at)) {
+        if (sum == 0 ? memcmp(j->image + at, empty, sizeof(empty)) == 0
+                     : sum == journal_layout_sum(j->image + at)) {
             return true;
         }
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Events that are only in the journal: readers and copies see them, and they
  * survive a crash with the state of their appends. Damage is never hidden. */
+#include "storage/journal/journal_layout.h"
 #include "storage/log/log_state.h"
 #include "storage/upkeep/log_copy.h"
 #include "tests/lib/fault_io.h"
@@ -318,6 +319,35 @@ TAP_CASE(a_torn_last_entry_is_left_out_as_a_whole)
         close(fd);
         expect_recovered(dir, 4 * BATCH, 0);
     }
+}
+
+static void append_spaces(struct log *log)
+{
+    char spaces[2000];
+    struct event *event;
+
+    append_batches(log, 1);
+    memset(spaces, ' ', sizeof(spaces));
+    event = event_new(bytes_text("/a/b"), bytes_of(spaces, sizeof(spaces)));
+    event->origin = FIXTURE_ORIGIN;
+    event->sequence = BATCH + 1;
+    event->predecessor = BATCH;
+    tap_equal(log_append(log, &event, 1, NULL), 0);
+    event_unref(event);
+}
+
+TAP_CASE(a_damaged_sector_with_the_sum_of_an_unwritten_one_is_counted)
+{
+    const char *dir = crashed(append_spaces);
+    int fd = open(path_in(dir, "journal"), O_RDWR);
+    uint8_t sector[JOURNAL_SECTOR_BYTES];
+
+    tap_equal(pread(fd, sector, sizeof(sector), 512), 512);
+    sector[0] ^= 0x08;
+    tap_equal(journal_layout_sum(sector), 0);
+    tap_equal(pwrite(fd, sector, sizeof(sector), 512), 512);
+    close(fd);
+    expect_recovered(dir, BATCH, 1);
 }
 
 TAP_CASE(a_missing_journal_is_reported_and_an_unreadable_one_refused)
