@@ -10,6 +10,8 @@
 /* X(name, the setting that its refusal names) */
 #define PROBLEM_LIMIT_MAP(X)                                                  \
     X(CONNECTION_PUBLISHES, "limits.connection_publishes_per_second")         \
+    X(USER_EVENTS, "the namespace's user_limit.events")                       \
+    X(USER_BYTES, "the namespace's user_limit.bytes")                         \
     X(KEY_EVENTS, "limits.key_events_per_second, or the key's own limit")     \
     X(KEY_BYTES, "limits.key_bytes_per_second, or the key's own limit")       \
     X(ADDRESS_EVENTS, "limits.address_events_per_second")                     \
@@ -20,6 +22,7 @@
     X(NAMESPACE_CHANNELS, "the namespace's channels_max")                     \
     X(VALUE_BYTES, "the value quota, a quarter of log.bytes_max")             \
     X(VALUE_MEMORY, "the value quota, three quarters of log.index_bytes_max") \
+    X(USER_CONNECTIONS, "limits.user_connections_max")                        \
     X(ADDRESS_CONNECTIONS, "limits.address_connections_max")                  \
     X(ADDRESS_CONNECTS, "limits.address_connections_per_second")              \
     X(WEBSOCKETS, "limits.websockets_per_second")
@@ -158,8 +161,10 @@ int problem_status(enum problem problem);
 /* Whether a reader's same request can succeed later. */
 static inline bool problem_is_transient(enum problem problem)
 {
-    return problem == PROBLEM_BUSY || (problem != PROBLEM_HANDLER_FAILED &&
-                                       problem_status(problem) >= 500);
+    return problem == PROBLEM_BUSY ||
+           problem == PROBLEM_LIMIT_USER_CONNECTIONS ||
+           (problem != PROBLEM_HANDLER_FAILED &&
+            problem_status(problem) >= 500);
 }
 
 #endif

@@ -55,4 +55,20 @@ TAP_CASE(a_crowd_does_not_have_one_forgiven_who_owes_more)
     limiter_free(l);
 }
 
+TAP_CASE(the_connections_of_100000_users_are_counted_exactly_and_freed)
+{
+    struct limiter *l = limiter_new(1, (struct guard){0});
+
+    for (size_t round = 1; round <= 3; round++) {
+        for (uint64_t user = 1; user <= 100000; user++) {
+            tap_equal(limiter_enter(l, user, 2), round % 3);
+        }
+    }
+    for (uint64_t user = 1; user <= 100000; user++) {
+        limiter_leave(l, user);
+        limiter_leave(l, user);
+    }
+    limiter_free(l); /* checks that no entry is left */
+}
+
 TAP_MAIN()

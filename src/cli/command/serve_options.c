@@ -377,6 +377,7 @@ static int read_config(const struct options *o, struct settings *s)
         return options_fail(o, &why);
     }
     settings_doubts_tell(s, false, say_doubt);
+    settings_doubts_unlimited(s, say_doubt);
     plane_check((struct plane_source){s, &said}, &warnings);
     for (size_t i = 0; i < warnings.count; i++) {
         say_line("weir serve", "warning: %s", warnings.items[i]);

@@ -119,9 +119,12 @@ static int make_config(const char *dir, struct why *why)
                   "keys {\n"
                   "    issuer_files = [\"%s/issuer.pub\"]\n"
                   "}\n\n"
+                  "# The limits for each user do not apply to API keys.\n"
+                  "limits.user_connections_max = 20\n\n"
                   "# The first segment of a channel, such as /default/room, is "
                   "its namespace.\n"
                   "namespace \"default\" {\n"
+                  "    user_limit { events = 100; bytes = 1M; period = 10s }\n"
                   "}\n",
                   value,
                   dir,

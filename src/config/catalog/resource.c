@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is kept, with texts as blobs that end in a NUL:
- *     u8 kind, api, name, stack, u64 created_s, u64 modified_s, spec, made */
+ *     u8 kind, api, name, stack, u64 created_s, u64 modified_s, spec, made
+ * Releases up to 0.18.0 do not serve a namespace with an unknown setting. The
+ * stored `spec` therefore omits user_limit, and in that case the complete spec
+ * follows `made`, where those releases ignore it. */
 #include "src/config/catalog/resource.h"
 
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "proto/json/json.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_walk.h"
 
 #include <stdio.h>
 
@@ -78,14 +83,43 @@ bool resource_take_identity(struct bytes *rest, struct resource *ret)
            resource_take_text(rest, &ret->name);
 }
 
+static void print_without_user_limit(struct bytes object, struct buffer *out)
+{
+    buffer_u8(out, '{');
+    for (JSON_WALK(m, object); json_walk_next(&m);) {
+        struct bytes name = bytes_text(m.name);
+
+        if (bytes_starts_with(name, bytes_text("user_limit")) ||
+            bytes_starts_with(name, bytes_text("weir:user_limit"))) {
+            continue;
+        }
+        json_edit_name(out, name);
+        if (json_value_type(m.value) == JSON_OBJECT_BEGIN) {
+            print_without_user_limit(m.value, out);
+        } else {
+            buffer_append(out, m.value);
+        }
+    }
+    buffer_u8(out, '}');
+}
+
 void resource_put(const struct resource *r, struct buffer *out)
 {
+    CLEANUP(buffer_wipe) struct buffer older = {.cap = 2 * SHAPE_BYTES_MAX};
+
+    if (r->kind == RESOURCE_NAMESPACE &&
+        bytes_contain_text(r->spec, "user_limit")) {
+        print_without_user_limit(r->spec, &older);
+    }
     resource_put_identity(r, out);
     resource_put_text(r->stack, out);
     buffer_u64(out, r->created_s);
     buffer_u64(out, r->modified_s);
-    buffer_blob(out, r->spec);
+    buffer_blob(out, older.len > 0 ? buffer_view(&older) : r->spec);
     buffer_blob(out, r->made);
+    if (older.len > 0) {
+        buffer_blob(out, r->spec);
+    }
 }
 
 bool resource_take(struct bytes kept, struct resource *ret)
@@ -95,7 +129,9 @@ bool resource_take(struct bytes kept, struct resource *ret)
            bytes_take_u64(&kept, &ret->created_s) &&
            bytes_take_u64(&kept, &ret->modified_s) &&
            bytes_take_blob(&kept, &ret->spec) &&
-           bytes_take_blob(&kept, &ret->made) && json_valid(ret->spec);
+           bytes_take_blob(&kept, &ret->made) &&
+           (kept.len == 0 || bytes_take_blob(&kept, &ret->spec)) &&
+           json_valid(ret->spec);
 }
 
 void resource_describe(const struct resource *r, struct buffer *out)

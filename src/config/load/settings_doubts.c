@@ -14,6 +14,7 @@
 #include "src/config/settings/settings_table.h"
 #include "src/io/os/file.h"
 #include "src/io/os/machine.h"
+#include "src/node/auth/permissions.h"
 #include "src/node/config/auth_rules.h"
 
 #include <stdio.h>
@@ -231,9 +232,10 @@ static const char *publish_setting(const struct settings_namespace *n)
            : n->hooks[HANDLER_PUBLISH].backend.url != NULL ? "on_publish.url"
            : r->rates.events_per_s > 0                     ? "events_per_second"
            : r->rates.bytes_per_s > 0                      ? "bytes_per_second"
-           : r->log_bytes_max > 0                          ? "log_bytes_max"
-           : r->channels_max > 0                           ? "channels_max"
-                                                           : NULL;
+           : r->user_limit.events + r->user_limit.bytes > 0 ? "user_limit"
+           : r->log_bytes_max > 0                           ? "log_bytes_max"
+           : r->channels_max > 0                            ? "channels_max"
+                                                            : NULL;
 }
 
 /* A node without an engine's program still serves what it has. */
@@ -307,6 +309,50 @@ static void doubt_replaced(const struct texts *names, doubt_teller *tell)
                  ? "ignored, because --dev uses its own issuer; to trust "
                    "others too, put their public keys in keys.issuers"
                  : "ignored, because --dev uses the files in its directory");
+    }
+}
+
+/* IAM is left out, because most of its callers are backends. */
+static bool users_publish(const struct settings *s,
+                          const struct settings_namespace *n)
+{
+    struct bytes name = n->rules.window.name_space;
+    unsigned modes = n->rules.publish_modes != 0 ? n->rules.publish_modes
+                                                 : s->api.auth.publish_modes;
+    bool may = (modes & AUTH_BIT(AUTH_AWS_LAMBDA)) != 0;
+
+    for (size_t i = 0; i < s->api.rules->provider_count; i++) {
+        const struct auth_provider *p = &s->api.rules->providers[i];
+
+        may |= (modes & AUTH_BIT(p->mode)) != 0 &&
+               permissions_may_publish(p, name);
+    }
+    return may && !bytes_equal_text(name, NAMESPACE_SYSTEM) &&
+           (n->source.engine == NULL || n->source.publish);
+}
+
+void settings_doubts_unlimited(const struct settings *s, doubt_teller *tell)
+{
+    const struct shard_limits *l = &s->api.limits;
+    char reason[REASON_BYTES_MAX];
+
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        const struct namespace_rules *r = &s->namespaces[i].rules;
+        uint64_t any = r->user_limit.events | r->user_limit.bytes |
+                       r->rates.events_per_s | r->rates.bytes_per_s |
+                       l->key.events_per_s | l->key.bytes_per_s |
+                       l->address.events_per_s | l->address.bytes_per_s;
+
+        if (any == 0 && users_publish(s, &s->namespaces[i])) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "users may publish to namespace \"%.*s\" without a "
+                           "limit; add, for example, user_limit { events = "
+                           "100; bytes = 1M; period = 10s }",
+                           (int)r->window.name_space.len,
+                           (const char *)r->window.name_space.data);
+            tell("user_limit", reason);
+        }
     }
 }
 

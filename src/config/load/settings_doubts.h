@@ -14,4 +14,10 @@ void settings_doubts_tell(const struct settings *s,
                           void (*tell)(const char *setting,
                                        const char *reason));
 
+/* The same for each namespace to which users may publish at any rate. Only
+ * --check reports these, because a private service needs no limit. */
+void settings_doubts_unlimited(const struct settings *s,
+                               void (*tell)(const char *setting,
+                                            const char *reason));
+
 #endif

@@ -266,6 +266,10 @@ static const struct settings_entry node_entries[] = {
          "0", 0, 8 * G,
          "Bytes per second from one IPv4 address or IPv6 /64; 0 means no "
          "limit.", EITHER),
+    NUMBER("limits.user_connections_max", api.limits.user_connections_max, "0",
+           0, 1000000000,
+           "WebSockets and event streams that one user may have open to an API "
+           "on this node; 0 means no limit. API keys are exempt.", AGAIN),
     NUMBER("limits.address_connections_max",
            api.limits.address_connections_max, "0", 0, 1000000000,
            "Open connections per client address; 0 means no limit.", AGAIN),

@@ -637,6 +637,11 @@
       INFO,                                                                    \
       "upgrade.pending",                                                       \
       "The nodes keep to the formats of an older release until all members "   \
-      "run this one and none has upgrade.hold.")
+      "run this one and none has upgrade.hold.")                               \
+    X(USER_NEAR_LIMIT,                                                         \
+      WARN,                                                                    \
+      "user.near_limit",                                                       \
+      "A user is above 80 % of the named limit. At most one line a minute is " \
+      "written. Raise the limit if ordinary users reach it.")
 
 #endif

@@ -38,6 +38,7 @@ static const enum logger_event events[LOGGER_FLOOD_COUNT] = {
     [LOGGER_FLOOD_STALE] = LOGGER_CLUSTER_STALE,
     [LOGGER_FLOOD_RETRIES] = LOGGER_LOG_RETRIES,
     [LOGGER_FLOOD_PACED] = LOGGER_PUBLISH_PACED,
+    [LOGGER_FLOOD_USERS] = LOGGER_USER_NEAR_LIMIT,
 };
 
 static struct logger_flood_state states[LOGGER_FLOOD_COUNT];

@@ -65,6 +65,10 @@ static void tell_news(enum shard_news news,
         logger_flood(
             LOGGER_FLOOD_PACED, 1, "address=%s limit=\"%s\"", name, reason);
         break;
+    case SHARD_USER_NEAR_LIMIT:
+        logger_flood(
+            LOGGER_FLOOD_USERS, 1, "user=\"%s\" limit=\"%s\"", name, reason);
+        break;
     case SHARD_RESUME_LOST:
         logger_flood(LOGGER_FLOOD_RESUME_LOST, 1, NEWS);
         break;

@@ -95,6 +95,33 @@ bool permissions_has_role(const struct auth_provider *provider,
     return false;
 }
 
+static bool reaches(const struct texts *patterns, struct bytes name_space)
+{
+    for (size_t i = 0; i < patterns->count; i++) {
+        const char *text = patterns->items[i] + (patterns->items[i][0] == '/');
+        struct bytes fixed = bytes_of(text, strcspn(text, "/*$"));
+
+        if (bytes_starts_with(name_space, fixed) &&
+            (fixed.len == name_space.len || fixed.len < strcspn(text, "/"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool permissions_may_publish(const struct auth_provider *provider,
+                             struct bytes name_space)
+{
+    bool may = is_unrestricted(provider) ||
+               provider->claims[RIGHT_PUBLISH] != NULL ||
+               reaches(&provider->patterns[RIGHT_PUBLISH], name_space);
+
+    for (size_t i = 0; i < provider->role_count; i++) {
+        may |= reaches(&provider->roles[i].patterns[RIGHT_PUBLISH], name_space);
+    }
+    return may && reaches(&provider->within, name_space);
+}
+
 /* The claims with the issuer's tenant as a last member "tenant", which hides
  * any claim of that name. `room` is a zeroed buffer. */
 static struct bytes with_tenant(const struct auth_provider *p,

@@ -18,6 +18,10 @@ void permissions_of_token(const struct auth_provider *provider,
                           struct bytes claims,
                           struct buffer *rights);
 
+/* Whether some token of the provider could publish to the namespace. */
+bool permissions_may_publish(const struct auth_provider *provider,
+                             struct bytes name_space);
+
 /* Whether the token has one of the provider's roles. */
 bool permissions_has_role(const struct auth_provider *provider,
                           struct bytes claims);

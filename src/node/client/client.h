@@ -99,6 +99,8 @@ struct client_rare {
     uint64_t paced_ms;
     struct chain_table *chains; /* may be NULL */
 
+    uint64_t counted_user; /* see limit_enter_user(); 0: none */
+
     /* For pending.h. */
     struct list pending;
     struct pending_request *running;

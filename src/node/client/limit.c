@@ -2,11 +2,17 @@
 /* A limit that is not set costs a comparison. */
 #include "src/node/client/limit.h"
 
+#include "base/hash.h"
+#include "src/node/auth/grant_user.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
 #include "src/node/config/shard_options.h"
+
+#define US UINT64_C(1000000)             /* in a second */
+#define USER_COST_US_MAX (US * 5 * 3600) /* more would overflow the limiter */
+#define WARNING_LEVEL(max) (4 * (max) / 5)
 
 struct limit_bill {
     size_t count;
@@ -19,6 +25,9 @@ void limit_count_refusal(const struct client *c, enum problem problem)
 #define COUNT(limit, metric) \
     shard_count(c->shard, limited_##metric, problem == PROBLEM_LIMIT_##limit)
     COUNT(CONNECTION_PUBLISHES, connection_publishes);
+    COUNT(USER_EVENTS, user_events);
+    COUNT(USER_BYTES, user_bytes);
+    COUNT(USER_CONNECTIONS, user_connections);
     COUNT(KEY_EVENTS, key_events);
     COUNT(KEY_BYTES, key_bytes);
     COUNT(ADDRESS_EVENTS, address_events);
@@ -54,6 +63,17 @@ bool limit_is_rate(enum problem problem)
            problem <= PROBLEM_LIMIT_NAMESPACE_BYTES;
 }
 
+const char *limit_name(enum problem problem)
+{
+    static const char *const limits[PROBLEM_COUNT] = {
+#define X(name, setting) [PROBLEM_LIMIT_##name] = (setting),
+        PROBLEM_LIMIT_MAP(X)
+#undef X
+    };
+
+    return limits[problem];
+}
+
 static void add(struct limit_bill *bill,
                 enum problem problem,
                 uint64_t whose,
@@ -79,6 +99,48 @@ static enum problem pay(const struct client *c,
                                                    use);
 
     return paid == bill->count ? PROBLEM_NONE : refuse(c, bill->problems[paid]);
+}
+
+/* API keys and client certificates belong to backends. */
+static bool is_user(const struct grant *grant)
+{
+    return grant->user != 0 && grant->terms.mode != AUTH_CLIENT_CERTIFICATE;
+}
+
+static void warn(struct shard *shard, const struct grant *g, enum problem limit)
+{
+    char room[GRANT_USER_BYTES_MAX + 1];
+    const char *user = (const char *)grant_user(g, room).data;
+
+    shard_count(shard, user_near_limit, 1);
+    shard_tell(shard, SHARD_USER_NEAR_LIMIT, user, limit_name(limit));
+}
+
+/* The cost is in microseconds of the period. The limit is part of the hash, so
+ * that a debt does not outlast the limit that caused it. */
+static void add_user(struct shard *shard,
+                     const struct authorization *auth,
+                     struct limit_bill *bill,
+                     enum problem problem,
+                     uint64_t amount)
+{
+    const struct namespace_user_limit *l = &auth->rules->user_limit;
+    uint64_t max = problem == PROBLEM_LIMIT_USER_EVENTS ? l->events : l->bytes;
+    uint64_t period_us = l->period_ms * 1000;
+    uint64_t key[] = {auth->grant->user, auth->rules->name, max, period_us};
+    struct limiter *limiter = shard->options.limiter;
+    struct limiter_cost *cost = &bill->costs[bill->count];
+
+    if (max == 0) {
+        return;
+    }
+    amount = smaller(amount * period_us / max, USER_COST_US_MAX);
+    add(bill, problem, hash_checksum(bytes_of(key, sizeof(key))), amount, US);
+    cost->burst = WARNING_LEVEL(period_us);
+    if (limiter_spend(limiter, shard->now, cost, 1, LIMITER_LOOK) == 0) {
+        warn(shard, auth->grant, problem);
+    }
+    cost->burst = period_us;
 }
 
 static enum problem pay_rates(const struct client *c,
@@ -133,6 +195,11 @@ static enum problem pay_rates(const struct client *c,
         events,
         rates->events_per_s);
     add(&bill, PROBLEM_LIMIT_NAMESPACE_BYTES, whose, bytes, rates->bytes_per_s);
+    if ((auth->rules->user_limit.events | auth->rules->user_limit.bytes) != 0 &&
+        is_user(auth->grant)) {
+        add_user(c->shard, auth, &bill, PROBLEM_LIMIT_USER_EVENTS, events);
+        add_user(c->shard, auth, &bill, PROBLEM_LIMIT_USER_BYTES, bytes);
+    }
     return pay(c, &bill, use);
 }
 
@@ -201,17 +268,56 @@ enum problem limit_enter(struct client *client)
     if (problem != PROBLEM_NONE || limits->address_connections_max == 0) {
         return problem;
     }
-    client->counted = limiter_enter(
-        options->limiter, &client->address, limits->address_connections_max);
+    client->counted =
+        limiter_enter(options->limiter,
+                      limiter_whose(options->limiter, &client->address),
+                      limits->address_connections_max) > 0;
     return client->counted ? PROBLEM_NONE
                            : refuse(client, PROBLEM_LIMIT_ADDRESS_CONNECTIONS);
 }
 
 void limit_leave(struct client *client)
 {
+    struct limiter *limiter = client->shard->options.limiter;
+
     if (client->counted) {
-        limiter_leave(client->shard->options.limiter, &client->address);
+        limiter_leave(limiter, limiter_whose(limiter, &client->address));
         client->counted = false;
+    }
+}
+
+enum problem limit_enter_user(struct client *client, const struct grant *grant)
+{
+    const struct shard_options *options = &client->shard->options;
+    size_t max = options->rules.limits->user_connections_max;
+    uint64_t whose = grant->user + shard_api_of(client)->api.mark;
+    size_t count;
+
+    if (max == 0 || !is_user(grant)) {
+        limit_leave_user(client);
+        return PROBLEM_NONE;
+    }
+    if (client_rare(client)->counted_user == whose) {
+        return PROBLEM_NONE;
+    }
+    count = limiter_enter(options->limiter, whose, max);
+    if (count == 0) {
+        return refuse(client, PROBLEM_LIMIT_USER_CONNECTIONS);
+    }
+    limit_leave_user(client);
+    client->rare->counted_user = whose;
+    if (count > WARNING_LEVEL(max)) {
+        warn(client->shard, grant, PROBLEM_LIMIT_USER_CONNECTIONS);
+    }
+    return PROBLEM_NONE;
+}
+
+void limit_leave_user(struct client *client)
+{
+    if (client->rare != NULL && client->rare->counted_user != 0) {
+        limiter_leave(client->shard->options.limiter,
+                      client->rare->counted_user);
+        client->rare->counted_user = 0;
     }
 }
 

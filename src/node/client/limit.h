@@ -11,6 +11,7 @@
 
 struct authorization;
 struct client;
+struct grant;
 
 /* Check an authorized publish against the limits, and charge it to them. */
 enum problem limit_publish(struct client *client,
@@ -22,6 +23,9 @@ enum problem limit_publish(struct client *client,
 /* Whether the same goes through when it has waited a moment. */
 bool limit_is_rate(enum problem problem);
 
+/* The setting that a PROBLEM_LIMIT_* stands for. */
+const char *limit_name(enum problem problem);
+
 /* Count a refusal in the metrics. The other functions do that themselves,
  * except for a rate that a paced client exceeds. */
 void limit_count_refusal(const struct client *c, enum problem problem);
@@ -29,6 +33,11 @@ void limit_count_refusal(const struct client *c, enum problem problem);
 /* Count it as a connection of its address, until limit_leave(). */
 enum problem limit_enter(struct client *client);
 void limit_leave(struct client *client);
+
+/* Count a WebSocket or stream for the user of `grant`, instead of any earlier
+ * user, until limit_leave_user(). A refusal changes nothing. */
+enum problem limit_enter_user(struct client *client, const struct grant *grant);
+void limit_leave_user(struct client *client);
 
 /* May it, which was just authorized, become a WebSocket? */
 enum problem limit_websocket(struct client *client);

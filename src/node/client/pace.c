@@ -126,16 +126,12 @@ void pace_report(struct client *client,
                  const struct channel_name *channel,
                  enum problem problem)
 {
-    static const char *const limits[PROBLEM_COUNT] = {
-#define X(name, setting) [PROBLEM_LIMIT_##name] = (setting),
-        PROBLEM_LIMIT_MAP(X)
-#undef X
-    };
     struct client_rare *rare = client_rare(client);
     struct bytes prefix = channel_name_view(channel);
     char address[IP_TEXT_BYTES_MAX];
 
-    rare->paced_by = problem == PROBLEM_BUSY ? "a full queue" : limits[problem];
+    rare->paced_by =
+        problem == PROBLEM_BUSY ? "a full queue" : limit_name(problem);
     rare->paced_ms = client->shard->now.mono_ms;
     /* "/NAMESPACE/", so that a backend with many channels has one record. */
     prefix.len = smaller(prefix.len, channel_name_namespace(channel).len + 2);

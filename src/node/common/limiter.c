@@ -132,30 +132,29 @@ uint64_t limiter_whose(const struct limiter *l, const struct ip *address)
     return hash_seeded(bytes_of(&site, sizeof(site)), l->seed);
 }
 
-bool limiter_enter(struct limiter *l, const struct ip *address, size_t max)
+size_t limiter_enter(struct limiter *l, uint64_t whose, size_t max)
 {
-    struct ip ip = ip_site(address);
+    struct bytes key = bytes_of(&whose, sizeof(whose));
     struct limiter_site *site;
-    bool room;
+    size_t count;
 
     guard_lock(&l->guard);
-    site = (void *)map_find(&l->sites, bytes_of(&ip, sizeof(ip)));
+    site = (void *)map_find(&l->sites, key);
     if (site == NULL) {
-        site = map_add(&l->sites, sizeof(*site), bytes_of(&ip, sizeof(ip)));
+        site = map_add(&l->sites, sizeof(*site), key);
     }
-    room = site->connections < max;
-    site->connections += room;
+    count = site->connections < max ? ++site->connections : 0;
     guard_unlock(&l->guard, false);
-    return room;
+    return count;
 }
 
-void limiter_leave(struct limiter *l, const struct ip *address)
+void limiter_leave(struct limiter *l, uint64_t whose)
 {
-    struct ip ip = ip_site(address);
+    struct bytes key = bytes_of(&whose, sizeof(whose));
     struct limiter_site *site;
 
     guard_lock(&l->guard);
-    site = (void *)map_find(&l->sites, bytes_of(&ip, sizeof(ip)));
+    site = (void *)map_find(&l->sites, key);
     check(site != NULL);
     if (--site->connections == 0) {
         map_remove(&l->sites, &site->node);

@@ -15,7 +15,7 @@
 #include "proto/proxy/ip.h"
 
 #define LIMITER_SLOTS 131072
-#define LIMITER_COSTS_MAX 6
+#define LIMITER_COSTS_MAX 8
 
 /* Of publishes; 0: no limit. */
 struct limiter_rates {
@@ -63,8 +63,9 @@ size_t limiter_spend(struct limiter *l,
 /* What an address is counted as: see ip_site(). */
 uint64_t limiter_whose(const struct limiter *l, const struct ip *address);
 
-/* One more connection of an address, unless it has `max`; and one less. */
-bool limiter_enter(struct limiter *l, const struct ip *address, size_t max);
-void limiter_leave(struct limiter *l, const struct ip *address);
+/* Count a connection of an address or user until limiter_leave(). Returns the
+ * new count, or 0 if there are `max` already. `max` is not 0. */
+size_t limiter_enter(struct limiter *l, uint64_t whose, size_t max);
+void limiter_leave(struct limiter *l, uint64_t whose);
 
 #endif

@@ -142,6 +142,12 @@
     X(limited_connection_publishes,                                            \
       "counter",                                                               \
       "Refusals by limits.connection_publishes_per_second")                    \
+    X(limited_user_events, "counter", "Refusals by user_limit.events")         \
+    X(limited_user_bytes, "counter", "Refusals by user_limit.bytes")           \
+    X(limited_user_connections,                                                \
+      "counter",                                                               \
+      "Refusals by limits.user_connections_max")                               \
+    X(user_near_limit, "counter", "Attempts above 80 % of a user's limit")     \
     X(limited_key_events, "counter", "Refusals by a key's event rate limit")   \
     X(limited_key_bytes, "counter", "Refusals by a key's byte rate limit")     \
     X(limited_address_events,                                                  \

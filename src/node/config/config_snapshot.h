@@ -46,6 +46,7 @@ struct shard_limits {
     uint64_t connection_publishes_per_s; /* or CONFIG_SNAPSHOT_UNSET */
     struct limiter_rates key;
     struct limiter_rates address;
+    size_t user_connections_max;
     size_t address_connections_max;
     uint64_t address_connections_per_s;
     uint64_t address_failures_per_min;

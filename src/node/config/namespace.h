@@ -47,6 +47,13 @@ enum namespace_keep {
     NAMESPACE_KEEP_LATEST,
 };
 
+/* What one user may publish in a period; 0: no limit. */
+struct namespace_user_limit {
+    uint64_t events;
+    uint64_t bytes;
+    uint64_t period_ms;
+};
+
 struct namespace_rules {
     enum namespace_durability durability;
     unsigned copies;          /* of a quorum, to EVENT_COPIES_MAX; 0 is 1 */
@@ -74,6 +81,7 @@ struct namespace_rules {
     enum namespace_wildcard wildcard;
     struct texts origins; /* not given: the API's */
     struct limiter_rates rates;
+    struct namespace_user_limit user_limit;
     uint64_t log_bytes_max; /* 0: no limit, as with the next */
     uint64_t channels_max;
     uint16_t metrics_slot;    /* see namespace_metrics.h */

@@ -200,6 +200,7 @@ enum shard_news {
     SHARD_SINK_REPEATED,
     SHARD_SINK_GAP,
     SHARD_SINK_YIELDED,
+    SHARD_USER_NEAR_LIMIT,
 };
 
 /* Who can bring a line about: where there is no room for all, the later stay.

@@ -15,6 +15,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/errand.h"
+#include "src/node/client/limit.h"
 #include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
@@ -316,15 +317,18 @@ static enum problem answer(struct client *c,
                            const struct replay_start *start)
 {
     struct presence *seats = NULL;
-    enum problem problem = c->head_only ? PROBLEM_NONE
-                                        : presence_enter(c,
-                                                         request->grant,
-                                                         request->patterns,
-                                                         request->pattern_count,
-                                                         request->presence,
-                                                         &seats);
+    enum problem problem = limit_enter_user(c, request->grant);
 
+    if (problem == PROBLEM_NONE && !c->head_only) {
+        problem = presence_enter(c,
+                                 request->grant,
+                                 request->patterns,
+                                 request->pattern_count,
+                                 request->presence,
+                                 &seats);
+    }
     if (problem != PROBLEM_NONE) {
+        limit_leave_user(c);
         return problem;
     }
     shard_count(c->shard, http_requests, 1);

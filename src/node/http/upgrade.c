@@ -120,7 +120,13 @@ enum problem upgrade_accept(struct client *c, struct moment now)
     if (problem == PROBLEM_PENDING) {
         return problem;
     }
+    /* This comes first, so that one user cannot use up the API's rate. It is
+     * reported on the WebSocket, because a page cannot read an HTTP status. */
+    if (problem == PROBLEM_NONE) {
+        problem = refuse(c, limit_enter_user(c, auth.grant), auth.grant);
+    }
     if (problem == PROBLEM_NONE && limit_websocket(c) != PROBLEM_NONE) {
+        limit_leave_user(c);
         return refuse(c, PROBLEM_LIMIT_WEBSOCKETS, auth.grant);
     }
     ws_accept_reply(key, accept);

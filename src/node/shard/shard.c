@@ -103,6 +103,7 @@ static void empty(struct client *c)
     }
     unfinished_release(c);
     limit_leave(c);
+    limit_leave_user(c);
 }
 
 void shard_free(struct shard *shard)

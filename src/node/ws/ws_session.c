@@ -139,6 +139,13 @@ static enum problem connection_init(struct client *c,
             }
             return PROBLEM_NONE; /* the original has had the response */
         }
+        if (problem == PROBLEM_NONE) {
+            struct client_refusal r = {.right = RIGHT_CONNECT,
+                                       .grant = auth.grant};
+
+            r.problem = limit_enter_user(c, auth.grant);
+            problem = client_record_refusal(c, &r);
+        }
         if (problem != PROBLEM_NONE) {
             return problem;
         }
