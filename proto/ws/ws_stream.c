@@ -221,6 +221,7 @@ static void on_message_end(struct ws_stream_busy *b, bool deflated)
     struct bytes message =
         b->whole.len > 0 ? b->whole : buffer_view(&b->message);
 
+    b->stream->skipped |= b->stream->dropped;
     if (deflated && !b->stream->dropped) {
         deliver_deflated(b, message);
     } else if (!b->stream->dropped) {
@@ -470,6 +471,7 @@ size_t ws_stream_held(const struct ws_stream *s)
 void ws_stream_drop(struct ws_stream *s)
 {
     s->dropped = true;
+    s->skipped |= s->postponed;
     if (s->busy != NULL) {
         buffer_done(&s->busy->message);
         s->busy->in_message &= !s->postponed;

@@ -27,6 +27,7 @@ struct ws_stream {
     bool closed;      /* a close frame came, or a fault was answered by one */
     bool close_sent;  /* nothing may be sent any more */
     bool dropped : 1; /* no message is kept or told any more */
+    bool skipped : 1; /* a message was dropped, here or by the owner */
     bool faulted : 1; /* `closed` by the peer's fault, not by its close */
     bool defers_close : 1; /* set by the owner: stop before a close frame */
     bool renewed;   /* what is unfinished began within the last receive */

@@ -94,6 +94,54 @@ SCENARIO(a_sink_posts_only_what_a_frozen_reader_has_not_received,
     reader->stalled = false;
 }
 
+static void restart_each(struct sim *sim, const char *how)
+{
+    for (size_t i = 0; i < sim->world.count; i++) {
+        scenario_fault(sim, how, i);
+        AWAIT(!world_runs(&sim->world, i));
+        scenario_fault(sim, "start", i);
+        scenario_idle(sim, OUTAGE_MS);
+    }
+}
+
+/* The sink must post the first of these events, and not the second. */
+static void publish_and_confirm(struct sim *sim)
+{
+    struct sim_client *publisher = scenario_client(sim, 0, 0);
+    struct sim_client *reader;
+    const struct check_event *e;
+
+    (void)scenario_commit(sim, publisher, ON_DISK);
+    reader = exact_reader(sim, 0);
+    e = scenario_commit(sim, publisher, ON_DISK);
+    AWAIT(scenario_got(reader, e));
+    scenario_idle(sim, PONG_MS);
+    scenario_drop(reader);
+    scenario_drop(publisher);
+}
+
+SCENARIO(a_rolling_restart_loses_no_confirmation,
+         .nodes = 3,
+         .with = FAULTS_BIT(UNCONFIRMED))
+{
+    publish_and_confirm(sim);
+    restart_each(sim, "leave");
+    EXPECT(sim->bridge.delivered == 1);
+}
+
+SCENARIO(a_takeover_skips_what_was_confirmed_behind_a_failing_event,
+         .nodes = 3,
+         .with = FAULTS_BIT(UNCONFIRMED))
+{
+    sim->bridge.refuses = true;
+    publish_and_confirm(sim);
+    scenario_idle(sim, BRIDGE_POSTED_MS);
+    restart_each(sim, "crash");
+    sim->bridge.refuses = false;
+    scenario_idle(sim, 2 * OUTAGE_MS);
+    EXPECT(sim->bridge.delivered == 1);
+}
+
 static size_t members(const struct sim *sim, size_t node)
 {
     struct roster_view view = {0};

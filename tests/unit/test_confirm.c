@@ -161,6 +161,21 @@ CONFIRM_CASE(a_closing_connection_confirms_nothing)
     tap_check(!confirmed(w, 0));
 }
 
+CONFIRM_CASE(at_a_stop_a_pong_counts_unless_an_unread_message_precedes_it)
+{
+    struct shard_peer *p = subscriber(w);
+    struct payload first = next_ping(p);
+    struct payload second = next_ping(p);
+
+    shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_DRAIN});
+    shard_world_settle(w);
+    tap_equal(p->client->state, CLIENT_CLOSING);
+    pong(p, first);
+    shard_peer_unsubscribe(p, "s");
+    pong(p, second);
+    tap_check(confirmed(w, 0) && !confirmed(w, 1));
+}
+
 CONFIRM_CASE(the_end_of_a_stream_is_confirmed_unless_the_client_had_left)
 {
     for (size_t left = 0; left < 2; left++) {

@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A whole sink with unconfirmed_after, in simulated time. The test responds to
  * its questions in place of the cluster. */
+#include "base/hash.h"
+#include "src/node/client/shard_state.h"
 #include "src/node/monitor/inspect/sink_fate.h"
 #include "src/node/sink/sink_confirm.h"
 #include "src/node/sink/sink_table.h"
 #include "tests/lib/sink_model.h"
+
+#include <inttypes.h>
 
 #define SECOND UINT64_C(1000)
 #define DELAY (15 * SECOND)
 #define LARGE 100000
 
 static bool confirmed[MODEL_EVENTS_MAX];
-static bool stuck; /* questions get no response */
+static const char *missing; /* the reason of a node that does not respond */
+static bool stuck;          /* questions get no response */
 
 static void respond(struct model *m, struct call *call)
 {
@@ -33,7 +38,8 @@ static void respond(struct model *m, struct call *call)
         }
         buffer_u8(&call->answer, confirmed[n] ? '1' : '0');
     }
-    buffer_text(&call->answer, "\"}");
+    buffer_printf(
+        &call->answer, "\",\"missing\":[{\"reason\":\"%s\"}]}", missing);
     call->status = 200;
     shard_world_step(
         m->w, &(struct shard_input){.kind = SHARD_INPUT_CALL, .call = call});
@@ -55,6 +61,7 @@ static void restart(struct model *m, uint64_t delay_ms)
         struct model *m = model_new(8, 0);       \
                                                  \
         memset(confirmed, 0, sizeof(confirmed)); \
+        missing = "timeout";                     \
         stuck = false;                           \
         m->survey = respond;                     \
         restart(m, DELAY);                       \
@@ -270,6 +277,161 @@ HOLD_CASE(the_first_event_of_a_log_survives_a_long_downtime)
     restart(m, DELAY);
     model_run(m, 2 * DELAY);
     tap_equal(m->events[1].taken, 1);
+}
+
+/* Event 1 fails, 2 waits behind it, and 3 and 4 are passed as confirmed. Then
+ * all confirmations are lost. */
+static void pass_a_failing_event(struct model *m)
+{
+    (void)model_publish(m, 0, 503, 0);
+    (void)model_publish(m, 0, MODEL_WELL, 0);
+    model_run(m, 5 * SECOND);
+    (void)publish_confirmed(m, 0, 0);
+    (void)publish_confirmed(m, 1, 0);
+    model_run(m, 2 * DELAY);
+    memset(confirmed, 0, sizeof(confirmed));
+}
+
+static void restart_and_recover(struct model *m)
+{
+    m->events[1].fault = MODEL_WELL;
+    restart(m, DELAY);
+    model_run(m, 2 * DELAY);
+}
+
+HOLD_CASE(restarts_behind_a_failing_event_send_exactly_the_unfinished_ones)
+{
+    pass_a_failing_event(m);
+    for (size_t i = 0; i < 4; i++) {
+        (void)model_publish(m, 1, MODEL_WELL, 0);
+        restart(m, DELAY);
+        model_run(m, i * 7 * SECOND);
+    }
+    restart_and_recover(m);
+    for (size_t n = 1; n <= m->count; n++) {
+        tap_equal(m->events[n].taken, n != 3 && n != 4);
+    }
+}
+
+HOLD_CASE(a_restart_skips_no_event_of_a_shed_channel)
+{
+    size_t n;
+
+    pass_a_failing_event(m);
+    for (size_t i = 0; i < 100; i++) {
+        (void)model_publish(m, 0, MODEL_WELL, LARGE);
+    }
+    n = publish_confirmed(m, 1, 0);
+    model_run(m, 2 * DELAY);
+    tap_check(m->w->metrics.sink_queue_bytes < SINK_QUEUE_BYTES_MAX / 2);
+    confirmed[n] = false;
+    confirmed[3] = true;
+    restart_and_recover(m);
+    tap_equal(m->events[n].taken, 0);
+    tap_equal(model_taken_count(m), 102);
+}
+
+HOLD_CASE(a_rewind_voids_what_was_passed)
+{
+    pass_a_failing_event(m);
+    tap_equal(model_admin(m, "\"action\":\"rewind\",\"seconds\":60"),
+              PROBLEM_NONE);
+    restart_and_recover(m);
+    tap_equal(model_taken_count(m), 4);
+}
+
+HOLD_CASE(a_stored_cursor_ends_with_the_marks_and_passes_nothing_if_cut_short)
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = SIZE_MAX};
+    CLEANUP(buffer_done) struct buffer marks = {.cap = SIZE_MAX};
+    struct sink_passed passed;
+    struct sink_options other = m->w->catalog_sink->options;
+    char *channel = (char[]){"/other/*"};
+
+    pass_a_failing_event(m);
+    buffer_u32(&marks, 8);
+    for (size_t n = 1; n <= 2; n++) {
+        buffer_u32(&marks,
+                   (uint32_t)hash_seeded(bytes_text("/default/c0"),
+                                         m->events[n].name.sequence));
+    }
+    (void)sink_record_get(&m->record, SINK_RECORD_CURSOR, "", &value);
+    tap_check(bytes_ends_with(buffer_view(&value), buffer_view(&marks)));
+    other.channels.items = &channel;
+    other.channels.count = 1;
+    sink_record_passed(&m->record, &other, &passed);
+    tap_equal(passed.at.count, 0);
+    for (size_t len = 0; len <= value.len; len++) {
+        sink_record_put(
+            &m->record, SINK_RECORD_CURSOR, "", bytes_of(value.data, len));
+        sink_record_passed(&m->record, &m->w->catalog_sink->options, &passed);
+        tap_equal(passed.at.count > 0, len == value.len);
+        buffer_done(&passed.except);
+    }
+}
+
+TAP_CASE(nothing_is_passed_beyond_the_events_that_fit_the_list)
+{
+    CLEANUP(buffer_done) struct buffer except = {.cap = 2 * sizeof(uint32_t)};
+    struct vector at = {0};
+    struct sink_queue q;
+
+    sink_queue_init(&q, &at, 1);
+    for (uint64_t n = 1; n <= 4; n++) {
+        struct event *e = event_new(bytes_text("/a/b"), bytes_text("1"));
+
+        e->origin = 8;
+        e->sequence = 10 * n;
+        sink_queue_add(&q, 0, e, NULL);
+    }
+    sink_queue_passed(&q, &at, &except);
+    tap_equal(vector_get(&at, 8), 29);
+    tap_check(!except.overflowed);
+    sink_queue_done(&q);
+}
+
+HOLD_CASE(the_sink_waits_for_what_a_stopping_node_hands_over)
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = SIZE_MAX};
+
+    shard_world_compile_sinks(m->w);
+    missing = "stopping";
+    (void)model_publish(m, 0, MODEL_WELL, 0);
+    (void)model_publish(m, 1, MODEL_WELL, 0);
+    expect_after(m, DELAY, 0);
+    buffer_u64(&value, m->events[1].name.origin);
+    buffer_u64(&value, m->events[1].name.sequence);
+    buffer_u64(&value, m->events[2].name.origin); /* cut short */
+    registry_put(m->w->registry, 1, "confirmed/9/0/0", buffer_view(&value));
+    model_run(m, 2 * SECOND);
+    tap_check(m->events[1].taken == 0 && m->events[2].taken == 1);
+    tap_equal(registry_count(m->w->registry, "confirmed/"), 1);
+    model_run(m, 60 * SECOND);
+    tap_equal(registry_count(m->w->registry, "confirmed/"), 0);
+}
+
+HOLD_CASE(a_stopping_shard_hands_on_the_undecided_events_in_parts)
+{
+    char key[REGISTRY_KEY_BYTES_MAX];
+    CLEANUP(buffer_done) struct buffer value = {.cap = SIZE_MAX};
+
+    shard_world_compile_sinks(m->w);
+    pass_a_failing_event(m);
+    for (size_t i = 0; i <= 15001; i++) {
+        buffer_u64(&value, m->events[4].name.origin);
+        buffer_u64(&value, m->events[4].name.sequence + i);
+    }
+    registry_put(m->w->registry, 1, "confirmed/9/0/0", buffer_view(&value));
+    model_run(m, 70 * SECOND);
+    shard_world_step(m->w, &(struct shard_input){.kind = SHARD_INPUT_DRAIN});
+    model_run(m, 70 * SECOND);
+    tap_equal(registry_count(m->w->registry, "confirmed/"), 2);
+    (void)snprintf(key,
+                   sizeof(key),
+                   "confirmed/%016" PRIx64 "/0/1",
+                   m->w->shard->options.node);
+    (void)registry_get(m->w->registry, key, &value);
+    tap_equal(value.len, 16);
 }
 
 HOLD_CASE(a_gap_is_sent_at_once)

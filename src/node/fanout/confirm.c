@@ -4,17 +4,27 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/larger.h"
+#include "cluster/shared/registry.h"
 #include "src/node/client/ping.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/config_sink.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay_trace.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* Entries expire together, so that they wake the shard once a second. */
 #define EXPIRY_STEP_MS 1000
+
+#define HANDED_PREFIX "confirmed/"
+#define HANDED_KEY HANDED_PREFIX "%016" PRIx64 "/%u/%zu"
+#define HANDED_BYTES_MAX (15000 * sizeof(struct vector_entry))
+#define HANDED_EVERY_MS 1000 /* less than a sink waits for a stopping node */
+#define HANDED_KEEP_MS 60000
 
 struct pattern {
     struct map_node node; /* by channel_name_prefix() */
@@ -38,11 +48,17 @@ struct confirmation {
 
 struct confirm_table {
     struct map patterns;
+    uint64_t delay_ms;  /* the longest that any has had */
     size_t event_count; /* of all receipts */
 
     struct map confirmations; /* each is in one of the heaps */
     struct heap needed;
     struct heap spare;
+
+    bool changed;       /* since it was handed over, */
+    uint64_t handed_ms; /* at this time */
+    uint64_t edition;   /* of the registry, as taken over */
+    uint64_t remove_ms; /* when to remove those keys; 0: never */
 };
 
 static struct confirm_table *table_of(const struct shard *shard)
@@ -87,6 +103,7 @@ static void add_patterns(struct confirm_table *t, const struct sink_options *o)
     struct channel_name names[SUBSCRIPTION_PATTERNS_MAX];
 
     sink_options_patterns(o, names);
+    t->delay_ms = larger(t->delay_ms, o->unconfirmed_after_ms);
     for (size_t i = 0; i < o->channels.count; i++) {
         struct bytes key = channel_name_prefix(&names[i]);
         struct pattern *p = (void *)map_find(&t->patterns, key);
@@ -222,7 +239,8 @@ static void evict_spare(struct confirm_table *t)
  * steady overload none would last until its sink asks. */
 static void store(struct shard *shard,
                   struct vector_entry event,
-                  uint64_t delay_ms)
+                  uint64_t delay_ms,
+                  bool spare)
 {
     struct confirm_table *t = table_of(shard);
     uint64_t due_ms = shard->now.mono_ms + delay_ms + CONFIRM_MARGIN_MS;
@@ -240,15 +258,21 @@ static void store(struct shard *shard,
     }
     e = map_add(&t->confirmations, sizeof(*e), bytes_of(&event, sizeof(event)));
     heap_node_init(&e->expiry);
-    heap_insert(&t->needed, &e->expiry, due_ms - due_ms % EXPIRY_STEP_MS);
-    shard_count(shard, confirmations_held, 1);
+    heap_insert(spare ? &t->spare : &t->needed,
+                &e->expiry,
+                due_ms - due_ms % EXPIRY_STEP_MS);
+    shard_count(shard, confirmations_held, !spare);
+    t->changed |= !spare || !shard->draining;
 }
 
 /* The messages of a closing client are not read, and one may have been an
- * unsubscribe. */
+ * unsubscribe. If it has sent none, its pong counts at a node that stops. */
 void confirm_pong(struct client *c, uint32_t pong)
 {
-    if (!c->has_waiters || !client_subscribes(c)) {
+    bool leaves = c->leaving && c->refusal == PROBLEM_NONE && !c->ws.skipped;
+
+    if (!c->has_waiters ||
+        !(client_subscribes(c) || (leaves && c->shard->draining))) {
         return;
     }
     list_each_safe(node, &c->waiters->receipts)
@@ -259,7 +283,7 @@ void confirm_pong(struct client *c, uint32_t pong)
             break;
         }
         for (uint32_t i = 0; i < p->count; i++) {
-            store(c->shard, p->events[i], p->delay_ms);
+            store(c->shard, p->events[i], p->delay_ms, false);
         }
         if (p->subscription != NULL) {
             replay_trace_receive(p->subscription, p->events, p->count);
@@ -302,6 +326,77 @@ bool confirm_has(const struct shard *shard, struct vector_entry event)
 
     return t != NULL &&
            map_find(&t->confirmations, bytes_of(&event, sizeof(event))) != NULL;
+}
+
+uint64_t confirm_hand_over_ms(const struct shard *shard)
+{
+    const struct confirm_table *t = table_of(shard);
+
+    return t != NULL && shard->draining && t->changed
+               ? t->handed_ms + HANDED_EVERY_MS
+               : MOMENT_NEVER;
+}
+
+void confirm_hand_over(struct shard *shard, const struct vector *decided)
+{
+    CLEANUP(buffer_done) struct buffer part = {.cap = HANDED_BYTES_MAX};
+    const struct shard_options *o = &shard->options;
+    struct confirm_table *t = table_of(shard);
+    char key[REGISTRY_KEY_BYTES_MAX];
+    struct vector_entry e;
+
+    for (size_t i = t->confirmations.count, n = 0; i-- > 0;) {
+        struct heap_node *node = i < t->spare.count
+                                     ? t->spare.slots[i]
+                                     : t->needed.slots[i - t->spare.count];
+        struct confirmation *c = list_entry(node, struct confirmation, expiry);
+
+        memcpy(&e, c->node.key.data, sizeof(e));
+        if (vector_get(decided, e.origin) < e.sequence) {
+            buffer_u64(&part, e.origin);
+            buffer_u64(&part, e.sequence);
+        }
+        if (part.len == part.cap || (i == 0 && part.len > 0)) {
+            (void)snprintf(
+                key, sizeof(key), HANDED_KEY, o->node, o->index, n++);
+            registry_put(
+                o->registry, shard->now.wall_ms, key, buffer_view(&part));
+            buffer_clear(&part);
+        }
+    }
+    t->changed = false;
+    t->handed_ms = shard->now.mono_ms;
+}
+
+void confirm_take_over(struct shard *shard)
+{
+    CLEANUP(buffer_done) struct buffer changes = {.cap = SIZE_MAX};
+    struct registry *r = shard->options.registry;
+    struct confirm_table *t = table_of(shard);
+    char key[2 * REGISTRY_KEY_BYTES_MAX] = HANDED_PREFIX;
+    struct vector_entry e;
+    struct bytes name;
+    struct bytes value;
+
+    if (t == NULL) {
+        return;
+    }
+    (void)registry_copy_since(r, HANDED_PREFIX, &t->edition, &changes);
+    for (struct bytes rest = buffer_view(&changes);
+         bytes_take_blob(&rest, &name) && bytes_take_blob(&rest, &value);) {
+        t->remove_ms = shard->now.mono_ms + HANDED_KEEP_MS;
+        while (bytes_take_u64(&value, &e.origin) &&
+               bytes_take_u64(&value, &e.sequence)) {
+            store(shard, e, t->delay_ms + CONFIRM_SPARE_MS, true);
+        }
+    }
+    if (t->remove_ms != 0 && shard->now.mono_ms >= t->remove_ms &&
+        !shard->draining) {
+        t->remove_ms = 0;
+        while (registry_next(r, HANDED_PREFIX, key + strlen(HANDED_PREFIX))) {
+            registry_put(r, shard->now.wall_ms, key, bytes_of(NULL, 0));
+        }
+    }
 }
 
 static uint64_t first_ms(const struct heap *h)

@@ -50,6 +50,17 @@ void confirm_drop(const struct subscription *s);
 
 bool confirm_has(const struct shard *shard, struct vector_entry event);
 
+/* A shard that stops puts its table, without the `decided` events, into the
+ * registry: confirmed/NODE/SHARD/N has the origin and sequence, 8 bytes each,
+ * of up to 15,000 events. MOMENT_NEVER: it has nothing new, or does not stop.
+ */
+uint64_t confirm_hand_over_ms(const struct shard *shard);
+void confirm_hand_over(struct shard *shard, const struct vector *decided);
+
+/* On each node, the sinks' shard adds those events to its table as spares, and
+ * removes the keys once none has changed for a minute. */
+void confirm_take_over(struct shard *shard);
+
 uint64_t confirm_due_ms(const struct shard *shard);
 void confirm_tick(struct shard *shard);
 

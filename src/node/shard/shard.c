@@ -21,6 +21,7 @@
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish_accept.h"
 #include "src/node/erasure/erasure_table.h"
+#include "src/node/fanout/confirm.h"
 #include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
@@ -500,5 +501,6 @@ bool shard_idle(const struct shard *shard)
 {
     return shard_client_count(shard) == 0 &&
            shard->publishes->engine.lanes.count == 0 &&
-           list_empty(&shard->handlers->runs) && sink_table_idle(shard);
+           list_empty(&shard->handlers->runs) && sink_table_idle(shard) &&
+           confirm_hand_over_ms(shard) == MOMENT_NEVER;
 }

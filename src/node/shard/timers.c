@@ -19,6 +19,7 @@
 #include "src/node/shard/drain.h"
 #include "src/node/shard/receive.h"
 #include "src/node/shard/rules.h"
+#include "src/node/sink/sink_confirm.h"
 #include "src/node/sink/sink_table.h"
 #include "src/node/stream/stream_end.h"
 #include "src/node/survey/survey_keys.h"
@@ -82,6 +83,7 @@ static const struct {
     {stream_end_due_ms, stream_end_tick},
     {delivery_pause_due_ms, delivery_pause_tick},
     {confirm_due_ms, confirm_tick},
+    {confirm_hand_over_ms, sink_confirm_tick},
     {due_resume, resume_table_tick},
     {sink_table_due_ms, timers_tick_sinks},
     {survey_keys_due_ms, survey_keys_tick},

@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/confirm.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/sink/sink_record.h"
 
 #include <inttypes.h>
 
@@ -114,12 +116,34 @@ struct call *sink_confirm_ask(struct shard *shard,
     return call;
 }
 
-void sink_confirm_read(const struct call *call, size_t count, bool *ret)
+bool sink_confirm_read(const struct call *call, size_t count, bool *ret)
 {
     memset(ret, 0, count * sizeof(*ret));
     if (call->status == 200) {
         add_part(buffer_view(&call->answer), count, ret);
     }
+    return bytes_contain_text(buffer_view(&call->answer), "\"stopping\"");
+}
+
+void sink_confirm_tick(struct shard *shard)
+{
+    const struct config_sink *sink;
+    struct sink_record record;
+    struct sink_passed passed;
+    struct vector decided;
+
+    if (confirm_hand_over_ms(shard) > shard->now.mono_ms) {
+        return;
+    }
+    vector_copy(&decided, &shard->fanout->vector);
+    for (size_t i = 0; (sink = sink_record_each(shard, &i, &record)) != NULL;) {
+        if (sink->error == NULL && sink->options.unconfirmed_after_ms > 0) {
+            sink_record_passed(&record, &sink->options, &passed);
+            vector_intersect(&decided, &passed.at);
+            buffer_done(&passed.except);
+        }
+    }
+    confirm_hand_over(shard, &decided);
 }
 
 static void ignore(void *owner, const struct call *call)

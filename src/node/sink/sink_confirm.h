@@ -30,10 +30,15 @@ struct call *sink_confirm_ask(struct shard *shard,
                               call_done *done,
                               void *owner);
 
-/* In `done`: which events are confirmed. After a failure, none is. */
-void sink_confirm_read(const struct call *call, size_t count, bool *ret);
+/* In `done`: which events are confirmed. After a failure, none is. True: a node
+ * is stopping, so its confirmations will come through the registry. */
+bool sink_confirm_read(const struct call *call, size_t count, bool *ret);
 
 /* Its `done` will not be called. */
 void sink_confirm_cancel(struct call *call);
+
+/* confirm_hand_over(), if it is due, of the events that a sink may ask about.
+ */
+void sink_confirm_tick(struct shard *shard);
 
 #endif

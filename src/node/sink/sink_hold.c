@@ -5,8 +5,10 @@
 #include "src/node/sink/sink_hold.h"
 
 #include "base/alloc.h"
+#include "base/hash.h"
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/confirm.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/sink/sink_confirm.h"
 
@@ -19,11 +21,14 @@
 #define QUESTIONS_MAX 12 /* for all rounds of that time */
 #define SAMPLES_MAX 64   /* they span the delay at least */
 #define SKEW_MS 1000     /* usual for clocks and replication together */
+#define MARK_BYTES sizeof(uint32_t)
+#define MARKS_MAX 32768
 
 struct hold_question {
     struct sink_hold *hold;
     struct call *call; /* NULL: it has yet to be asked */
     uint64_t give_up_ms;
+    bool lingers; /* until then, for what a stopping node hands over */
     size_t count; /* 0: it is free */
     struct vector_entry events[SINK_CONFIRM_EVENTS_MAX];
 };
@@ -39,6 +44,8 @@ struct sink_hold {
         struct vector *visible; /* compact; NULL: unused */
     } samples[SAMPLES_MAX];     /* the newest first */
     struct hold_question questions[QUESTIONS_MAX];
+    struct sink_passed earlier; /* by the runs before this one; sorted */
+    struct sink_passed passed;
 };
 
 static int64_t now_of(const struct sink_hold *h)
@@ -66,9 +73,41 @@ static void take_sample(struct sink_hold *h)
     all->visible = vector_compact(&h->shard->fanout->vector);
 }
 
+static int compare(const void *a, const void *b)
+{
+    return memcmp(a, b, MARK_BYTES);
+}
+
+static bool lists(const struct buffer *marks, uint32_t mark)
+{
+    size_t count = marks->len / MARK_BYTES;
+
+    mark = htole32(mark);
+    return count > 0 &&
+           bsearch(&mark, marks->data, count, MARK_BYTES, compare) != NULL;
+}
+
+static bool has_passed(const struct sink_passed *p, const struct event *e)
+{
+    return covers(&p->at, e) && !lists(&p->except, sink_queue_mark(e)) &&
+           !lists(&p->except, (uint32_t)hash_checksum(e->channel));
+}
+
+/* The earlier runs count until this one has come as far as they did, within
+ * what this node's log has. */
+const struct sink_passed *sink_hold_passed(struct sink_hold *h)
+{
+    buffer_clear(&h->passed.except);
+    sink_queue_passed(&h->sender->queue, &h->passed.at, &h->passed.except);
+    vector_limit(&h->earlier.at, &h->shard->fanout->vector);
+    return vector_covers(&h->passed.at, &h->earlier.at) ? &h->passed
+                                                        : &h->earlier;
+}
+
 struct sink_hold *sink_hold_new(struct sink_sender *sender)
 {
     struct sink_hold *h;
+    struct buffer *marks;
 
     if (sender->options->unconfirmed_after_ms == 0) {
         return NULL;
@@ -79,6 +118,14 @@ struct sink_hold *sink_hold_new(struct sink_sender *sender)
     h->delay_ms = (int64_t)sender->options->unconfirmed_after_ms;
     h->begun_ms = now_of(h);
     take_sample(h);
+    sink_record_passed(sender->record, sender->options, &h->earlier);
+    vector_limit(&h->earlier.at, &h->shard->fanout->vector);
+    marks = &h->earlier.except;
+    if (marks->len > 0) {
+        qsort(marks->data, marks->len / MARK_BYTES, MARK_BYTES, compare);
+    }
+    h->passed.channels = h->earlier.channels;
+    buffer_init(&h->passed.except, MARKS_MAX * MARK_BYTES);
     sender->queue.holds = true;
     sender->attempts->decisions.run++;
     return h;
@@ -93,12 +140,17 @@ static void cancel(const struct hold_question *q)
 
 void sink_hold_free(struct sink_hold *h)
 {
-    for (size_t i = 0; h != NULL && i < QUESTIONS_MAX; i++) {
+    if (h == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < QUESTIONS_MAX; i++) {
         cancel(&h->questions[i]);
     }
-    for (size_t i = 0; h != NULL && i < SAMPLES_MAX; i++) {
+    for (size_t i = 0; i < SAMPLES_MAX; i++) {
         free(h->samples[i].visible);
     }
+    buffer_done(&h->earlier.except);
+    buffer_done(&h->passed.except);
     free(h);
 }
 
@@ -132,11 +184,16 @@ static void set_due_times(struct sink_hold *h)
 {
     struct list *open = &h->sender->queue.open;
 
-    for (struct list *node = open->prev; node != open && !item_at(node)->timed;
-         node = node->prev) {
-        item_at(node)->due_ms = start_of(h, item_at(node)) + h->delay_ms;
-        item_at(node)->timed = true;
-        if (item_at(node)->due_ms <= now_of(h)) {
+    for (struct list *node = open->prev;
+         node != open && !item_at(node)->timed;) {
+        struct sink_item *item = item_at(node);
+
+        node = node->prev;
+        item->due_ms = start_of(h, item) + h->delay_ms;
+        item->timed = true;
+        if (item->before == NULL && has_passed(&h->earlier, item->event)) {
+            sink_queue_finish(&h->sender->queue, item);
+        } else if (item->due_ms <= now_of(h)) {
             h->round_ms = smaller(h->round_ms, h->shard->now.mono_ms + SOON_MS);
         }
     }
@@ -165,15 +222,16 @@ static void skip(const struct sink_hold *h, struct sink_item *item)
     sink_queue_finish(&s->queue, item);
 }
 
-/* Without a `response`, no event counts as confirmed. */
+/* Without a `response`, only this shard's confirmations count. */
 static void decide(struct hold_question *q, const struct call *response)
 {
     bool confirmed[SINK_CONFIRM_EVENTS_MAX] = {0};
     struct sink_hold *h = q->hold;
+    size_t left = q->count;
 
-    if (response != NULL) {
-        sink_confirm_read(response, q->count, confirmed);
-    }
+    q->lingers =
+        response != NULL && sink_confirm_read(response, q->count, confirmed);
+    confirm_take_over(h->shard);
     list_each_safe(node, &h->sender->queue.open)
     {
         struct sink_item *item = item_at(node);
@@ -181,16 +239,17 @@ static void decide(struct hold_question *q, const struct call *response)
         if (!item->held || item->question != q - h->questions + 1) {
             continue;
         }
-        if (confirmed[item->question_index]) {
+        if (confirmed[item->question_index] ||
+            confirm_has(h->shard, q->events[item->question_index])) {
             skip(h, item);
-        } else {
+        } else if (!q->lingers) {
             sink_queue_release(&h->sender->queue, item);
         }
-        if (--q->count == 0) {
+        if (--left == 0) {
             break;
         }
     }
-    q->count = 0;
+    q->count = q->lingers ? q->count : 0;
     q->call = NULL;
 }
 
@@ -255,7 +314,7 @@ void sink_hold_pump(struct sink_hold *h)
             cancel(q);
             decide(q, NULL);
             due_ms = now_ms + 1; /* for the sender */
-        } else if (q->count > 0 && q->call == NULL) {
+        } else if (q->count > 0 && q->call == NULL && !q->lingers) {
             q->call =
                 sink_confirm_ask(h->shard, q->events, q->count, on_response, q);
             due_ms = smaller(due_ms, now_ms + SOON_MS);

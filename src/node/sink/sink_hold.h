@@ -12,8 +12,8 @@
  *
  * An event that has arrived stays unconfirmed if the client unsubscribes before
  * its pong, because a library then discards events, or if the node has begun to
- * close the connection. So does one of which the client got another copy
- * (sink_copies.h). */
+ * close the connection, except to stop. So does one of which the client got
+ * another copy (sink_copies.h). */
 #ifndef NODE_SINK_SINK_HOLD_H
 #define NODE_SINK_SINK_HOLD_H
 
@@ -28,6 +28,9 @@ void sink_hold_free(struct sink_hold *h); /* accepts NULL */
 /* Ask about the events that are due. Call it after sink_sender_pump(), whose
  * `due_ms` it lowers. It accepts NULL. */
 void sink_hold_pump(struct sink_hold *h);
+
+/* What to store with the cursor, valid until the next call. */
+const struct sink_passed *sink_hold_passed(struct sink_hold *h);
 
 /* The longest time for which an unfinished event has been due. */
 uint64_t sink_hold_lag_ms(const struct sink_hold *h);

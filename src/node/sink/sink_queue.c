@@ -4,6 +4,7 @@
 #include "src/node/sink/sink_queue.h"
 
 #include "base/alloc.h"
+#include "base/hash.h"
 #include "base/larger.h"
 #include "proto/bridge/webhook.h"
 #include "src/node/sink/sink_copies.h"
@@ -382,19 +383,46 @@ static void exclude(const struct sink_queue *q,
     }
 }
 
+uint32_t sink_queue_mark(const struct event *e)
+{
+    return (uint32_t)(e->key_digest != 0
+                          ? e->key_digest
+                          : hash_seeded(e->channel, e->sequence));
+}
+
+void sink_queue_passed(const struct sink_queue *q,
+                       struct vector *at,
+                       struct buffer *except)
+{
+    vector_copy(at, &q->read);
+    list_each(node, &q->shed)
+    {
+        struct sink_lane *lane = list_entry(node, struct sink_lane, in_shed);
+
+        if (except->len < except->cap) {
+            buffer_u32(except, (uint32_t)hash_checksum(lane->node.key));
+        } else {
+            vector_limit(at, lane->had);
+        }
+    }
+    list_each(node, &q->open)
+    {
+        struct sink_item *item = list_entry(node, struct sink_item, in_order);
+
+        if (except->len < except->cap && !is_gap(item) &&
+            (!item->held || item->refilled)) {
+            buffer_u32(except, sink_queue_mark(item->event));
+        } else {
+            exclude(q, at, item);
+        }
+    }
+}
+
 const struct vector *sink_queue_cursor(struct sink_queue *q)
 {
     struct vector at;
 
-    vector_copy(&at, &q->read);
-    list_each(node, &q->open)
-    {
-        exclude(q, &at, list_entry(node, struct sink_item, in_order));
-    }
-    list_each(node, &q->shed)
-    {
-        vector_limit(&at, list_entry(node, struct sink_lane, in_shed)->had);
-    }
+    sink_queue_passed(q, &at, &(struct buffer){.cap = 0});
     vector_merge(&at, &q->cursor);
     vector_copy(&q->cursor, &at);
     return &q->cursor;

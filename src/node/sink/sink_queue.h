@@ -19,6 +19,7 @@
 #ifndef NODE_SINK_SINK_QUEUE_H
 #define NODE_SINK_SINK_QUEUE_H
 
+#include "base/buffer.h"
 #include "base/container/list.h"
 #include "base/container/map.h"
 #include "base/event/event.h"
@@ -154,6 +155,15 @@ void sink_queue_pass_gap(struct sink_queue *q);
 
 /* Compute the cursor, which never moves back. This visits every item. */
 const struct vector *sink_queue_cursor(struct sink_queue *q);
+
+/* The same, but pass the shed lanes and the events that are no longer held, as
+ * long as `except` has room to list them (struct sink_passed). */
+void sink_queue_passed(const struct sink_queue *q,
+                       struct vector *at,
+                       struct buffer *except);
+
+/* It is stored, and is the same for all copies of an event. */
+uint32_t sink_queue_mark(const struct event *e);
 
 /* Shed a lane that has taken items, if it also has waiting ones. The first such
  * lane keeps one, for sink_queue_behind(). */

@@ -133,7 +133,9 @@ bool sink_record_placed(const struct sink_record *r)
 }
 
 /* The cursor as a worker wrote it, even if a rewind has outdated it. */
-static bool stored_cursor(const struct sink_record *r, struct sink_cursor *ret)
+static bool stored_cursor(const struct sink_record *r,
+                          struct sink_cursor *ret,
+                          struct buffer *tail)
 {
     CLEANUP(buffer_done) struct buffer value = new_value();
     struct bytes rest;
@@ -141,6 +143,7 @@ static bool stored_cursor(const struct sink_record *r, struct sink_cursor *ret)
 
     ret->delivered = ret->gaps = ret->success_ms = ret->ledger = 0;
     ret->values = ret->sources = 0;
+    ret->passed = NULL;
     (void)sink_record_get(r, SINK_RECORD_CURSOR, "", &value);
     rest = buffer_view(&value);
     if (!bytes_take_u64(&rest, &ret->begin) ||
@@ -152,6 +155,9 @@ static bool stored_cursor(const struct sink_record *r, struct sink_cursor *ret)
            bytes_take_u64(&rest, &ret->ledger) &&
            bytes_take_u64(&rest, &ret->values) &&
            bytes_take_u64(&rest, &ret->sources));
+    if (tail != NULL) {
+        buffer_append(tail, rest);
+    }
     return cursor_parse(at, &ret->at) == 0;
 }
 
@@ -160,11 +166,36 @@ bool sink_record_cursor(const struct sink_record *r, struct sink_cursor *ret)
     CLEANUP(buffer_done) struct buffer begin = new_value();
     uint64_t version = sink_record_get(r, SINK_RECORD_BEGIN, "", &begin);
 
-    if (stored_cursor(r, ret) && ret->begin == version) {
+    if (stored_cursor(r, ret, NULL) && ret->begin == version) {
         return true;
     }
     ret->begin = version;
     return cursor_parse(buffer_view(&begin), &ret->at) == 0;
+}
+
+void sink_record_passed(const struct sink_record *r,
+                        const struct sink_options *options,
+                        struct sink_passed *ret)
+{
+    CLEANUP(buffer_done) struct buffer tail = new_value();
+    struct sink_cursor cursor;
+    bool stored = stored_cursor(r, &cursor, &tail);
+    struct bytes rest = buffer_view(&tail);
+    struct bytes at;
+    struct bytes except;
+    uint64_t channels;
+
+    ret->channels = sink_record_channels(options);
+    ret->except = new_value();
+    if (stored &&
+        cursor.begin == sink_record_get(r, SINK_RECORD_BEGIN, "", NULL) &&
+        bytes_take_u64(&rest, &channels) && channels == ret->channels &&
+        bytes_take_blob(&rest, &at) && bytes_take_blob(&rest, &except) &&
+        cursor_parse(at, &ret->at) == 0) {
+        buffer_append(&ret->except, except);
+    } else {
+        ret->at.count = 0;
+    }
 }
 
 void sink_record_put_cursor(const struct sink_record *r,
@@ -182,6 +213,13 @@ void sink_record_put_cursor(const struct sink_record *r,
     buffer_u64(&value, cursor->ledger);
     buffer_u64(&value, cursor->values);
     buffer_u64(&value, cursor->sources);
+    if (cursor->passed != NULL) {
+        buffer_clear(&at);
+        cursor_print(&cursor->passed->at, &at);
+        buffer_u64(&value, cursor->passed->channels);
+        buffer_blob(&value, buffer_view(&at));
+        buffer_blob(&value, buffer_view(&cursor->passed->except));
+    }
     sink_record_put(r, SINK_RECORD_CURSOR, "", buffer_view(&value));
 }
 
@@ -214,7 +252,7 @@ void sink_record_ledger(const struct sink_record *r,
     uint64_t version = sink_record_get(r, SINK_RECORD_LEDGER, "", &value);
     uint64_t channels = sink_record_channels(options);
     struct sink_cursor stored;
-    bool worked = stored_cursor(r, &stored);
+    bool worked = stored_cursor(r, &stored, NULL);
 
     if (!worked) {
         sink_ledger_start(ret, &cursor->at);

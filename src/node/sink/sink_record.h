@@ -33,7 +33,8 @@
  *              delivered events and of gaps, a cursor, [the time of the last
  *              success, the version of the ledger that is true for it], and
  *              sink_record_channels() if they keep values, else 0 or nothing,
- *              [a hash of their sources]
+ *              [a hash of their sources, with unconfirmed_after also
+ *              sink_record_channels(), a cursor and a blob: sink_passed]
  *     parked   status (2 bytes), origin, sequence, the blobs channel and
  *              content, an engine's time, [the time of parking, whether it was
  *              skipped (1 byte), a blob with the reason, the hash of its
@@ -123,6 +124,15 @@ struct config_sink *sink_record_each(struct shard *shard,
                                      size_t *index,
                                      struct sink_record *ret);
 
+/* How far a sink has come while failing events hold its cursor back. It has
+ * finished each event up to `at`, unless `except` has the low 4 bytes of the
+ * hash_checksum() of its channel, or those of its sink_queue_mark(). */
+struct sink_passed {
+    uint64_t channels; /* sink_record_channels() */
+    struct vector at;
+    struct buffer except; /* in any order */
+};
+
 struct sink_cursor {
     uint64_t begin; /* which "begin" it has come from; 0: none */
     uint64_t delivered;
@@ -136,6 +146,8 @@ struct sink_cursor {
     /* sink_record_channels() if `at` has passed their values; else 0. */
     uint64_t values;
     uint64_t sources; /* a hash of where those came from; 0: not known */
+
+    const struct sink_passed *passed; /* only for writing; may be NULL */
 };
 
 /* A hash of the sink's channels. */
@@ -143,6 +155,12 @@ uint64_t sink_record_channels(const struct sink_options *o);
 
 /* Whether it has a begin/ or cursor/ key. Only a removal deletes those. */
 bool sink_record_placed(const struct sink_record *r);
+
+/* What the stored cursor has for these channels. It stays empty after a rewind,
+ * or if an older node wrote the cursor. The caller frees `ret->except`. */
+void sink_record_passed(const struct sink_record *r,
+                        const struct sink_options *options,
+                        struct sink_passed *ret);
 
 /* Where the sink is to go on. False: it has no place yet. */
 bool sink_record_cursor(const struct sink_record *r, struct sink_cursor *ret);

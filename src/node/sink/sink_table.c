@@ -13,6 +13,7 @@
 #include "cluster/shared/registry.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/sink_loop.h"
+#include "src/node/fanout/confirm.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_work.h"
 #include "src/node/sink/sink_yield.h"
@@ -390,6 +391,7 @@ void sink_table_tick(struct shard *shard)
         }
         watch_disk(shard);
         watch_peers(shard);
+        confirm_take_over(shard);
         for (size_t i = 0;
              (config = sink_record_each(shard, &i, &record)) != NULL;) {
             define(table, &record, config);

@@ -55,6 +55,7 @@ struct sink_work {
     uint64_t resume; /* the version of that record that was seen last */
     uint64_t ledger; /* the version that it wrote last */
     uint64_t quiet_ms;
+    uint64_t confirmed;   /* that total when it last stored the cursor */
     size_t counted_bytes; /* in the metric sink_queue_bytes */
 };
 
@@ -270,6 +271,7 @@ static struct sink_work *allocate(const struct sink_record *record,
     w->sources = cursor->sources;
     sink_sender_init(&w->sender, record, &config->options, cursor);
     w->sender.answered = on_answered;
+    w->confirmed = w->sender.totals[SINK_TOTAL_CONFIRMED];
     w->resume = sink_record_get(record, SINK_RECORD_RESUME, "", NULL);
     sink_refill_init(&w->refill, &w->sender);
     w->client = client_new(record->shard, 0, w);
@@ -396,7 +398,8 @@ static void keep_cursor(struct sink_work *w)
     }
     if (kept.begin != w->begin || (s->latest && w->halted) ||
         (!shrunk && s->delivered <= kept.delivered && s->gaps <= kept.gaps &&
-         (vector_covers(&kept.at, mine) ||
+         ((vector_covers(&kept.at, mine) &&
+           w->confirmed == s->totals[SINK_TOTAL_CONFIRMED]) ||
           (now_ms < w->quiet_ms && w->subscription != NULL)))) {
         return;
     }
@@ -407,6 +410,7 @@ static void keep_cursor(struct sink_work *w)
     }
     if (w->hold != NULL) {
         sink_ledger_forget(&s->ledger, mine); /* it lists no confirmed events */
+        kept.passed = sink_hold_passed(w->hold);
     }
     vector_merge(&kept.at, mine);
     kept.delivered = larger(kept.delivered, s->delivered);
@@ -420,6 +424,7 @@ static void keep_cursor(struct sink_work *w)
         sink_values_note(s, true);
     }
     sink_record_put_cursor(s->record, &kept);
+    w->confirmed = s->totals[SINK_TOTAL_CONFIRMED];
     w->quiet_ms = now_ms + (w->hold != NULL ? HOLD_QUIET_MS : QUIET_MS);
 }
 

@@ -293,6 +293,7 @@ static bool on_message(void *context,
         return true;
     }
     if (c->state == CLIENT_CLOSING) {
+        c->ws.skipped = true;
         return true; /* after our goodbye, only the peer's matters */
     }
     shard_count(c->shard, messages_in, 1);
