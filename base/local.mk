@@ -21,6 +21,7 @@ libbase_a_SOURCES = \
 	%D%/container/map.h \
 	%D%/container/map_scan.c \
 	%D%/container/map_scan.h \
+	%D%/container/share.h \
 	%D%/event/ended.h \
 	%D%/event/channel_start.h \
 	%D%/event/event.c \

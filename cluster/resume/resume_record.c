@@ -2,6 +2,7 @@
 /* A shard's write is merged like a peer's, and then sent to the homes. */
 #include "cluster/resume/resume_record.h"
 
+#include "base/container/share.h"
 #include "base/event/event.h"
 #include "base/larger.h"
 #include "cluster/resume/resume_private.h"
@@ -155,7 +156,8 @@ const char *resume_record_limit(struct resume_store *s,
     if (s->stat.open_bytes >= max || s->stat.bytes / 3 >= max) {
         limit = "limits.resume_bytes_max is reached";
     } else if (p != NULL &&
-               (p->open_bytes >= max / 4 * 3 || p->bytes >= max / 2 * 3)) {
+               (!share_allows(p->open_bytes, s->stat.open_bytes, max) ||
+                !share_allows(p->bytes / 3, s->stat.bytes / 3, max))) {
         limit = "one key or user has its share of limits.resume_bytes_max";
     } else if (p != NULL && principal_max > 0 && p->records >= principal_max) {
         limit = "limits.resume_principal_max is reached";

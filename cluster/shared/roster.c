@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/container/list.h"
 #include "base/container/map.h"
+#include "base/container/share.h"
 #include "base/larger.h"
 #include "base/moment.h"
 #include "base/rc.h"
@@ -44,6 +45,7 @@ struct roster {
     struct list others;
     uint64_t last_number;
     size_t bytes;
+    struct shares shares; /* of those */
 };
 
 static void node_init(struct roster *r, struct roster_node *n)
@@ -76,6 +78,7 @@ static void add(struct roster *r,
     struct seat *seat = seats_add(&r->seats, claim, n == &r->own);
 
     seat->number = number;
+    seat->user = n == &r->own ? claim->user : 0;
     map_insert(&n->by_number,
                &seat->by_number,
                bytes_of(&seat->number, sizeof(number)));
@@ -156,7 +159,11 @@ uint64_t roster_enter(struct roster *r,
 
     check(is_bounded(claim));
     guard_lock(&r->guard);
-    if (r->bytes + seats_bytes(claim) <= bytes_max) {
+    if (share_allows(claim->user != 0 ? share_held(&r->shares, claim->user) : 0,
+                     r->bytes + seats_bytes(claim),
+                     bytes_max) &&
+        seats_list_allows(&r->seats, claim)) {
+        share_add(&r->shares, claim->user, seats_bytes(claim));
         r->bytes += seats_bytes(claim);
         number = ++r->last_number;
         add(r, &r->own, number, claim);
@@ -186,6 +193,7 @@ void roster_leave(struct roster *r, uint64_t seat)
     }
     seats_claim(found, &claim);
     r->bytes -= seats_bytes(&claim);
+    share_release(&r->shares, found->user, seats_bytes(&claim));
     drop(r, &r->own, found);
     guard_unlock(&r->guard, true);
 }

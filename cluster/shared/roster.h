@@ -25,6 +25,10 @@ struct roster_claim {
     struct bytes member; /* tells it from the others there */
     struct bytes text;   /* what they are told of it */
     uint64_t since_ms;   /* Unix time */
+
+    /* For roster_enter(). */
+    uint32_t user;     /* see share_user(); 0: it has no share */
+    size_t listed_max; /* members, beyond which the channel has no list */
 };
 
 /* `seed` is of its hashes; `run` is random, and another at each start. */
@@ -32,7 +36,8 @@ struct roster *roster_new(uint64_t seed, uint64_t run, struct guard guard);
 void roster_free(struct roster *r); /* accepts NULL */
 
 /* Take a seat at this node; the claim is copied. Returns its number, for
- * roster_leave(); 0: this node's seats would take more than `bytes_max`. */
+ * roster_leave(); 0: this node's seats would take more than `bytes_max`, or
+ * the user more than its share of those or of the channel's list. */
 uint64_t roster_enter(struct roster *r,
                       const struct roster_claim *claim,
                       size_t bytes_max);

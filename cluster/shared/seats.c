@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/buffer.h"
 #include "base/cleanup.h"
+#include "base/container/share.h"
 #include "base/larger.h"
 #include "cluster/shared/roster.h"
 
@@ -102,6 +103,39 @@ static struct seats_member *member_of(struct seats *all,
 static struct seat *seat_at(struct list *node)
 {
     return list_entry(node, struct seat, in_member);
+}
+
+struct seats_tally {
+    uint32_t user;
+    size_t members;
+};
+
+static void tally(struct map_node *node, void *context)
+{
+    struct seats_member *member = map_entry(node, struct seats_member, node);
+    struct seats_tally *t = context;
+
+    t->members += seat_at(member->seats.prev)->user == t->user;
+}
+
+/* A list is short, so a user may hold only about as many places as stay free.
+ * One who is alone in the channel takes the list from nobody. */
+bool seats_list_allows(const struct seats *all,
+                       const struct roster_claim *claim)
+{
+    const struct seats_channel *c =
+        (void *)map_find(&all->channels, claim->channel);
+    struct seats_tally own = {claim->user, 0};
+    size_t count = c != NULL ? c->members.count : 0;
+
+    if (count <= claim->listed_max / 2 || count > claim->listed_max ||
+        map_find(&c->members, claim->member) != NULL) {
+        return true;
+    }
+    map_each(&c->members, tally, &own);
+    return own.members == count ||
+           share_allows(
+               own.members, 0, (claim->listed_max - count) / SHARE_RATIO);
 }
 
 /* len 0: it has no seat. */

@@ -19,6 +19,7 @@ struct seat {
     struct list in_member; /* the newest last */
     struct seats_member *member;
     uint64_t since_ms;
+    uint32_t user; /* 0 for the seats of other nodes */
     struct bytes text;
 };
 
@@ -31,6 +32,10 @@ struct seats {
 
 /* What a seat takes, with a member and a channel of its own. */
 size_t seats_bytes(const struct roster_claim *claim);
+
+/* Whether the claim is within its user's share of the channel's list. */
+bool seats_list_allows(const struct seats *all,
+                       const struct roster_claim *claim);
 
 /* With `newest`, the seat is dated after all others of its member: two
  * subscribes can share a millisecond, and the nodes' clocks differ. */

@@ -41,7 +41,7 @@ static inline void add_refused(struct publish *p)
 static inline struct publish *charged_to(struct intake *intake,
                                          struct publish *p)
 {
-    tap_check(intake_charge(intake, p->bytes));
+    tap_check(intake_charge(intake, 0, 0, p->bytes, intake->bytes_max));
     return p;
 }
 

@@ -888,7 +888,8 @@ void shard_world_publish(struct shard_world *w,
                 bytes_of(NULL, 0),
                 PROBLEM_NONE,
                 NULL);
-    tap_check(intake_charge(&w->intake, publish->bytes));
+    tap_check(
+        intake_charge(&w->intake, 0, 0, publish->bytes, w->intake.bytes_max));
     list_push_back(&w->waiting, &publish->node);
 }
 

@@ -10,12 +10,41 @@ static size_t charged(struct intake *intake)
     return atomic_load(&intake->bytes);
 }
 
+static bool charge(struct intake *intake, size_t bytes)
+{
+    return intake_charge(intake, 0, 0, bytes, intake->bytes_max);
+}
+
+TAP_CASE(each_flood_leaves_room_for_the_next_user)
+{
+    struct intake intake = {.bytes_max = 17000};
+    const size_t expected[] = {16000, 942, 55};
+
+    for (uint64_t i = 0; i < 3; i++) {
+        while (intake_charge(&intake, share_user(i + 1), 0, 1, 17000)) {
+        }
+        tap_equal(share_held(&intake.shares, share_user(i + 1)), expected[i]);
+    }
+    intake_release_for(&intake, share_user(1), 500);
+    tap_check(!intake_charge(&intake, share_user(1), 0, 1, 17000));
+    tap_check(intake_charge(&intake, share_user(2), 0, 1, 17000));
+}
+
+TAP_CASE(a_new_period_renews_the_shares)
+{
+    struct share_period p = {0};
+
+    share_add(share_period(&p, 1), share_user(7), 5);
+    tap_equal(share_held(share_period(&p, 1), share_user(7)), 5);
+    tap_equal(share_held(share_period(&p, 2), share_user(7)), 0);
+}
+
 TAP_CASE(a_charge_that_just_fits_is_taken)
 {
     struct intake intake = {.bytes_max = 100};
 
-    tap_check(intake_charge(&intake, 60));
-    tap_check(intake_charge(&intake, 40));
+    tap_check(charge(&intake, 60));
+    tap_check(charge(&intake, 40));
     tap_equal(charged(&intake), 100);
 }
 
@@ -23,11 +52,11 @@ TAP_CASE(a_bound_of_ones_own_is_beside_that_of_all)
 {
     struct intake intake = {.bytes_max = 100};
 
-    tap_check(intake_charge_within(&intake, 20, 25));
-    tap_check(!intake_charge_within(&intake, 6, 25));
+    tap_check(intake_charge(&intake, 0, 0, 20, 25));
+    tap_check(!intake_charge(&intake, 0, 0, 6, 25));
     tap_equal(charged(&intake), 20);
-    tap_check(intake_charge(&intake, 80));
-    tap_check(!intake_charge_within(&intake, 0, 25));
+    tap_check(charge(&intake, 80));
+    tap_check(!intake_charge(&intake, 0, 0, 0, 25));
     tap_equal(charged(&intake), 100);
 }
 
@@ -35,9 +64,9 @@ TAP_CASE(a_charge_one_byte_over_is_refused_and_charges_nothing)
 {
     struct intake intake = {.bytes_max = 100};
 
-    tap_check(intake_charge(&intake, 60));
+    tap_check(charge(&intake, 60));
     tap_equal(intake.refused, 0);
-    tap_check(!intake_charge(&intake, 41));
+    tap_check(!charge(&intake, 41));
     tap_equal(charged(&intake), 60);
     tap_equal(intake.refused, 1);
 }
@@ -46,17 +75,17 @@ TAP_CASE(a_charge_over_the_whole_bound_is_refused_when_nothing_is_there)
 {
     struct intake intake = {.bytes_max = 100};
 
-    tap_check(!intake_charge(&intake, 101));
-    tap_check(intake_charge(&intake, 100));
+    tap_check(!charge(&intake, 101));
+    tap_check(charge(&intake, 100));
 }
 
 TAP_CASE(the_most_that_was_charged_is_remembered_until_it_is_taken)
 {
     struct intake intake = {.bytes_max = 100};
 
-    (void)intake_charge(&intake, 60);
+    (void)charge(&intake, 60);
     intake_release(&intake, 50);
-    tap_check(!intake_charge(&intake, 95));
+    tap_check(!charge(&intake, 95));
     tap_equal(intake_take_most(&intake), 60);
     tap_equal(intake_take_most(&intake), 10);
 }
@@ -65,11 +94,11 @@ TAP_CASE(what_is_released_can_be_charged_again)
 {
     struct intake intake = {.bytes_max = 100};
 
-    tap_check(intake_charge(&intake, 100));
-    tap_check(!intake_charge(&intake, 1));
+    tap_check(charge(&intake, 100));
+    tap_check(!charge(&intake, 1));
     intake_release(&intake, 1);
-    tap_check(intake_charge(&intake, 1));
-    tap_check(!intake_charge(&intake, 1));
+    tap_check(charge(&intake, 1));
+    tap_check(!charge(&intake, 1));
     intake_release(&intake, 100);
     tap_equal(charged(&intake), 0);
 }
@@ -87,7 +116,7 @@ static void *charge_and_release(void *argument)
     struct charger *c = argument;
 
     for (int i = 0; i < ROUNDS; i++) {
-        if (intake_charge(c->intake, c->bytes)) {
+        if (charge(c->intake, c->bytes)) {
             c->taken++;
             intake_release(c->intake, c->bytes);
         }

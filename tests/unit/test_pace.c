@@ -114,7 +114,7 @@ WS_CASE(a_client_beyond_its_window_is_not_read_but_gets_keep_alives)
     turn_without_commit(w);
     tap_check(p->sent.len > 0 && !shard_wants_read(p->client));
     tap_check(client_delayed_bytes(p->client) < CLIENT_WINDOW_BYTES + 1024);
-    tap_check(p->client->charged > CLIENT_WINDOW_BYTES);
+    tap_check(client_charged(p->client) > CLIENT_WINDOW_BYTES);
     shard_world_wait(w, WS_KEEPALIVE_BUSY_MS);
     heard(p, KEEP_ALIVE);
     shard_peer_end(p, true);

@@ -2,7 +2,13 @@
 /* The line in front of each backend: calls wait here while as many are under
  * way as it takes, and fail here while it seems to be down (a circuit breaker):
  * after BACKEND_LINE_FAILURES_MAX in a row without an answer, one call is let
- * through every BACKEND_LINE_BREAK_MS, until one has an answer. */
+ * through every BACKEND_LINE_BREAK_MS, until one has an answer.
+ *
+ * A *flow* is the calls of one user, in order. Flows take turns, and each may
+ * have its share of concurrency_max open. A backend that serves fewer at once
+ * queues the rest, where nobody can overtake. So while several users call it, a
+ * flow with many open calls also has a window, which shrinks while responses
+ * take much longer than usual. The node's own calls have neither limit. */
 #ifndef IO_BACKEND_BACKEND_LINE_H
 #define IO_BACKEND_BACKEND_LINE_H
 
@@ -35,7 +41,13 @@ struct backend_line {
     struct map_node node;
     struct backend_lines *all;
     struct list in_busy;
-    struct list waiting;
+    struct list waiting; /* oldest first */
+    struct map flows;
+    struct list turns;  /* flows in which calls wait */
+    size_t heavy_count; /* flows with a window */
+    double usual_ms;    /* of calls that none of those delays; 0: unknown */
+    uint32_t last_user;
+    uint64_t shared_until_ms;
     size_t open_count;
     unsigned failures;
     uint64_t probe_ms;

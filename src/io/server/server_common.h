@@ -47,6 +47,7 @@ struct server_common {
     struct intake intake;      /* of what clients publish */
     struct intake unfinished;  /* of what has not wholly come from them */
     struct intake peer_intake; /* of what the cluster's other nodes send */
+    struct share_period erasure_shares;
     atomic_size_t connections; /* of clients */
 
     atomic_size_t erasure_bytes; /* of the main thread's table */

@@ -152,6 +152,7 @@ static void complete(struct shard_options *o,
     o->limit_unsent = limit_unsent;
     o->token_secret = common->token_secret;
     o->authority = common->authorities[index];
+    o->erasure_shares = &common->erasure_shares;
     o->intake = &common->intake;
     o->unfinished = &common->unfinished;
     o->metrics = common->shard_metrics[index];

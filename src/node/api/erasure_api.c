@@ -3,6 +3,7 @@
 #include "src/node/api/erasure_api.h"
 
 #include "base/cleanup.h"
+#include "base/container/share.h"
 #include "base/event/event.h"
 #include "base/hash.h"
 #include "base/larger.h"
@@ -37,14 +38,13 @@
  * list, and into the audit log.
  *
  * Once the table or the archive is at its limit, half as much again is divided
- * into shares. A user's share refills in the time for which erasures are kept,
- * on each node. Admins have room beyond all shares.
+ * into shares. Each node renews them after the time for which erasures are
+ * kept. Admins have room beyond all shares.
  *
  * The table fills only while erasures cannot move to the archive. */
 
-#define SHARES 64
-#define REFILL_MS_MAX \
-    UINT64_C(17280000000) /* 200 days; the limiter has no more */
+/* Erasures stay for long, so a user gets only 1/64 of the free room. */
+#define SHARE_WEIGHT ((uint64_t)64 * SHARE_RATIO)
 #define AUDIT_BYTES_MAX ((size_t)512 << 10)
 
 /* As erasure_table_get(), with the shard's table brought up to date. */
@@ -95,25 +95,32 @@ static int next_erasure(const struct shard *shard,
     return rc == RC_NOT_FOUND && name[0] != '\0' ? 0 : rc;
 }
 
-/* Spend the user's share of the room beyond `limit`. The limiter counts it in
- * milliseconds of the time that a share takes to refill. */
-static bool spend_share(const struct shard *shard,
-                        const struct grant *grant,
-                        uint64_t limit,
-                        uint64_t bytes)
+/* Erasures outlive connections, so all clients of an API key are one user. */
+static bool take_share(const struct shard *shard,
+                       const struct grant *grant,
+                       uint64_t used,
+                       uint64_t limit,
+                       size_t bytes)
 {
     const struct shard_options *o = &shard->options;
-    uint64_t refill_ms =
-        smaller(erasure_kept_ms(o->log_age_max_ms, false), REFILL_MS_MAX);
-    const struct limiter_cost cost = {
-        .whose = hash_seeded(bytes_text(ERASURE_PREFIX),
-                             grant->terms.principal +
-                                 (limit == ERASURE_TABLE_BYTES_MAX)),
-        .amount = 1 + bytes * refill_ms / (limit / 2 / SHARES),
-        .per_s = 1000,
-        .burst = refill_ms};
+    uint32_t user =
+        share_user((grant->user != 0 ? grant->user : grant->terms.principal) +
+                   (limit == ERASURE_TABLE_BYTES_MAX));
+    struct shares *shares;
 
-    return limiter_spend(o->limiter, shard->now, &cost, 1, LIMITER_TRY) == 1;
+    if (used < limit) {
+        return true;
+    }
+    shares = share_period(o->erasure_shares,
+                          shard->now.mono_ms /
+                              erasure_kept_ms(o->log_age_max_ms, false));
+    if (!share_allows(share_held(shares, user) * SHARE_WEIGHT,
+                      used - limit + 1,
+                      limit / 2)) {
+        return false;
+    }
+    share_add(shares, user, bytes);
+    return true;
 }
 
 static enum problem admit(const struct shard *shard,
@@ -131,12 +138,8 @@ static enum problem admit(const struct shard *shard,
                    ? PROBLEM_NONE
                    : PROBLEM_ERASURES_TOO_MANY;
     }
-    if (t->bytes >= ERASURE_TABLE_USERS_BYTES_MAX ||
-        file.used / 3 >= file.limit / 2 ||
-        (t->bytes >= ERASURE_TABLE_BYTES_MAX &&
-         !spend_share(shard, grant, ERASURE_TABLE_BYTES_MAX, bytes)) ||
-        (file.used >= file.limit &&
-         !spend_share(shard, grant, file.limit, 2 * bytes))) {
+    if (!take_share(shard, grant, t->bytes, ERASURE_TABLE_BYTES_MAX, bytes) ||
+        !take_share(shard, grant, file.used, file.limit, 2 * bytes)) {
         return PROBLEM_ERASURES_SHARE;
     }
     return PROBLEM_NONE;

@@ -18,6 +18,7 @@
 #include "src/node/client/client_record.h"
 #include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/common/intake.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/namespace.h"
 #include "src/node/mode/mode_key.h"
@@ -28,6 +29,8 @@
 
 /* Of one request, which may name many channels. */
 #define PAUSES_MAX 40
+
+#define LIGHT_BYTES ((size_t)64 << 10)
 
 /* One who publishes on and on has a line in so much time. */
 #define AUDITED_MS 60000
@@ -71,6 +74,7 @@ static void complete(const struct client *c, struct mode_ask *ask)
                              &apis_at(c->shard->options.config, c->api)->api);
     }
     ask->api = c->api;
+    ask->user = c->user;
     ask->request = c->request;
     ask->socket = c->socket;
     ask->address = &c->address;
@@ -346,6 +350,17 @@ static unsigned allowed_for(const struct client *c,
     return modes;
 }
 
+/* The queue is shared once a user who holds little publishes after another. */
+static void note_publisher(const struct client *c, struct intake *intake)
+{
+    if (intake->last_user != c->user &&
+        atomic_exchange(&intake->last_user, c->user) != 0 &&
+        share_held(&intake->shares, c->user) + c->unfinished_bytes <
+            LIGHT_BYTES) {
+        intake->shared_until_ms = c->shard->now.mono_ms + INTAKE_SHARED_MS;
+    }
+}
+
 enum problem authorize_ask(struct client *client,
                            struct mode_ask *ask,
                            struct authorization *ret)
@@ -382,6 +397,10 @@ enum problem authorize_ask(struct client *client,
                         &answer,
                         ret)) {
         ret->grant = answer.grant;
+        client->user = shard_user(client, answer.grant->user);
+        if (ask->right == RIGHT_PUBLISH && !ask->early) {
+            note_publisher(client, shard->options.intake);
+        }
         if (shard->options.audit.write != NULL && !ask->early &&
             !pending_is_decided(client)) {
             tell_granted(client, ask, answer.grant);

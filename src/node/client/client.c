@@ -28,6 +28,7 @@ void client_queues_init(struct client_queues *q)
     list_init(&q->resumes);
     list_init(&q->reading);
     list_init(&q->deferred);
+    list_init(&q->yielding);
     list_init(&q->blocked);
     list_init(&q->held);
     for (int i = 0; i < CLIENT_WAIT_COUNT; i++) {
@@ -53,6 +54,7 @@ struct client *client_new(struct shard *shard, uint64_t id, void *socket)
     c->shard = shard;
     c->state = CLIENT_HTTP_IDLE;
     c->publisher = true;
+    c->user = shard_user(c, 0);
     buffer_init(&c->out,
                 shard->options.rules.limits->send_buffer_max +
                     OUTPUT_BYTES_BEYOND_MAX);
@@ -142,7 +144,7 @@ void client_free(struct client *c)
 {
     struct shard *shard = c->shard;
 
-    check(list_empty(&c->subscriptions) && c->charged == 0);
+    check(list_empty(&c->subscriptions) && client_charged(c) == 0);
     check(!c->has_waiters);
     if (c->websocket) {
         shard_count(shard, websockets_open, -1);

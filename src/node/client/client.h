@@ -90,6 +90,8 @@ struct client_rare {
     struct list unfinished_node; /* while it is charged */
     struct list close_node;      /* is to be closed */
     struct list read_node;       /* its socket is to be read again */
+    uint32_t charged;            /* to the node's budget (unfinished.h) */
+    uint32_t charged_user;
     uint32_t unsent_bytes; /* of `out`, as counted; 0 while it is not blocked */
 
     /* Waiting publishes, oldest first, and the last delay (pace.h). */
@@ -177,9 +179,9 @@ struct client {
     uint16_t api;       /* of its request, or its WebSocket: see apis.h */
     uint32_t last_ping; /* its number: ping.h */
     uint32_t unfinished_bytes; /* of its input, when that was last settled */
-    uint32_t charged;      /* of that, to the node's budget (unfinished.h) */
-    struct list send_node; /* has output this turn */
-    struct buffer out;     /* bytes that the socket has not taken */
+    uint32_t user;             /* whose shares it uses: shard_user() */
+    struct list send_node;     /* has output this turn */
+    struct buffer out;         /* bytes that the socket has not taken */
     struct client_input in;
     struct ws_stream ws;
     struct list replays; /* of its subscriptions, the next to read first */
@@ -220,6 +222,9 @@ struct client_queues {
     struct list reading;  /* want to be read again, without new output */
     struct list deferred; /* are resumed at deferred_due_ms (receive.h) */
     uint64_t deferred_due_ms;
+    struct list yielding; /* give way to other users (receive.h) */
+    uint64_t yielded_ms;  /* when one of them last had its turn */
+    uint64_t yield_due_ms;
     uint64_t drained_ms;
     size_t drained_bytes; /* in that millisecond, to clients with kept input */
     struct list blocked;  /* take nothing, by their deadlines */
@@ -244,6 +249,11 @@ void client_free(struct client *c);
 
 /* Its `rare`, which is allocated if it has none. */
 struct client_rare *client_rare(struct client *c);
+
+static inline size_t client_charged(const struct client *c)
+{
+    return c->rare != NULL ? c->rare->charged : 0;
+}
 
 static inline size_t client_delayed_bytes(const struct client *c)
 {

@@ -32,13 +32,14 @@ static struct pending_request *add(struct client *c,
     struct pending_request *p;
     uint8_t *behind;
 
-    if (!intake_charge_within(budget, sizeof(*p) + text.len, max)) {
+    if (!intake_charge(budget, c->user, 0, sizeof(*p) + text.len, max)) {
         return NULL;
     }
     p = alloc_zero(sizeof(*p) + id.len + text.len);
     behind = (uint8_t *)(p + 1);
     p->shard = c->shard;
     p->client = c;
+    p->charged_user = c->user;
     p->id = bytes_keep(&behind, id);
     p->message = bytes_keep(&behind, text);
     list_push_back(&client_rare(c)->pending, &p->client_node);
@@ -55,8 +56,9 @@ static void release(struct pending_request *p)
         list_remove(&p->client_node);
     }
     if (!p->waits) {
-        intake_release(p->shard->options.unfinished,
-                       sizeof(*p) + p->message.len);
+        intake_release_for(p->shard->options.unfinished,
+                           p->charged_user,
+                           sizeof(*p) + p->message.len);
         free(p->call.words);
         free(p->overtaken_at);
         free(p);

@@ -32,6 +32,7 @@ struct pending_request {
     uint8_t pauses;        /* these three are the client's while it runs */
     uint32_t verdicts;
     uint32_t key_fetch;
+    uint32_t charged_user;
 
     /* For access_call.c. */
     uint8_t calls;               /* since it last waited for authorization */

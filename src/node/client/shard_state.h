@@ -5,6 +5,7 @@
 #ifndef NODE_CLIENT_SHARD_STATE_H
 #define NODE_CLIENT_SHARD_STATE_H
 
+#include "base/container/share.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/http/http_date.h"
 #include "src/node/auth/recheck_log.h"
@@ -138,6 +139,15 @@ static inline const struct namespace_rules *shard_rules_of(
     const struct shard *shard, const struct channel_name *name)
 {
     return apis_namespace(shard->options.config, channel_name_namespace(name));
+}
+
+/* The key for the shares of a client whose latest grant has that `user`. A
+ * client without one is counted by its connection. */
+static inline uint32_t shard_user(const struct client *c, uint64_t user)
+{
+    const struct shard_options *o = &c->shard->options;
+
+    return share_user(user != 0 ? user ^ o->node : c->id ^ o->seed);
 }
 
 #endif

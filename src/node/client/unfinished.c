@@ -37,24 +37,31 @@ static bool charge(struct client *c)
     struct intake *budget = shard->options.unfinished;
     size_t max = c->publisher ? budget->bytes_max : budget->bytes_max / 4;
     size_t wanted = price(c->unfinished_bytes);
+    size_t charged = client_charged(c);
+    struct client_rare *rare;
 
-    if (wanted == 0 && c->charged == 0) {
+    if (wanted == 0 && charged == 0) {
         return true;
     }
-    if (wanted > c->charged &&
-        !intake_charge_within(budget, wanted - c->charged, max)) {
+    rare = client_rare(c);
+    if (rare->charged_user != c->user) {
+        share_release(&budget->shares, rare->charged_user, charged);
+        share_add(&budget->shares, c->user, charged);
+        rare->charged_user = c->user;
+    }
+    if (wanted > charged &&
+        !intake_charge(budget, c->user, charged, wanted - charged, max)) {
         return false;
     }
-    if (wanted < c->charged) {
-        intake_release(budget, c->charged - wanted);
+    if (wanted < charged) {
+        intake_release_for(budget, c->user, charged - wanted);
     }
     if (wanted == 0) {
-        list_remove(&client_rare(c)->unfinished_node);
-    } else if (c->charged == 0) {
-        list_push_back(&shard->queues.unfinished,
-                       &client_rare(c)->unfinished_node);
+        list_remove(&rare->unfinished_node);
+    } else if (charged == 0) {
+        list_push_back(&shard->queues.unfinished, &rare->unfinished_node);
     }
-    c->charged = (uint32_t)wanted;
+    rare->charged = (uint32_t)wanted;
     return true;
 }
 
@@ -76,17 +83,44 @@ static void refuse(struct client *c, struct moment now)
         client_let_go(c);
     }
     count(c, held_by(c));
-    if (price(c->unfinished_bytes) > c->charged) {
-        intake_add(c->shard->options.unfinished,
-                   price(c->unfinished_bytes) - c->charged);
-        c->charged = (uint32_t)price(c->unfinished_bytes);
+    if (price(c->unfinished_bytes) > c->rare->charged) {
+        intake_add_for(c->shard->options.unfinished,
+                       c->rare->charged_user,
+                       price(c->unfinished_bytes) - c->rare->charged);
+        c->rare->charged = (uint32_t)price(c->unfinished_bytes);
     }
     check(charge(c));
 }
 
+/* What its user holds on other connections. */
+static size_t held_beside(const struct client_rare *rare)
+{
+    return share_held(&rare->client->shard->options.unfinished->shares,
+                      rare->charged_user) -
+           rare->charged;
+}
+
+/* The newest client whose user does not hold far less than that of `c`. */
+static struct client *choose_refused(struct client *c)
+{
+    struct list *all = &c->shard->queues.unfinished;
+
+    if (c->rare->charged == 0 || !c->publisher) {
+        return c;
+    }
+    for (struct list *node = all->prev; node != all; node = node->prev) {
+        struct client_rare *rare =
+            list_entry(node, struct client_rare, unfinished_node);
+
+        if (held_beside(rare) + rare->charged >= held_beside(c->rare)) {
+            return rare->client;
+        }
+    }
+    return c;
+}
+
 void unfinished_settle(struct client *client, struct moment now)
 {
-    struct list *charged = &client->shard->queues.unfinished;
     size_t held = 0;
 
     if (client->state == CLIENT_CLOSING) {
@@ -97,14 +131,7 @@ void unfinished_settle(struct client *client, struct moment now)
         count(client, held);
     }
     while (!charge(client)) {
-        bool newest =
-            client->charged == 0 || !client->publisher || list_empty(charged);
-
-        refuse(newest ? client
-                      : list_entry(
-                            charged->prev, struct client_rare, unfinished_node)
-                            ->client,
-               now);
+        refuse(choose_refused(client), now);
     }
 }
 

@@ -7,7 +7,8 @@
  * flood: a connection may hold UNFINISHED_SMALL_BYTES beyond the budget. When
  * that is used up, the shard that finds it so refuses the newest of its larger
  * ones, so that those that began before them can end: 429 over HTTP, close 1013
- * over WebSocket.
+ * over WebSocket. A user's connections together have a share (share.h), and
+ * displace none of a lighter user.
  * One that is charged and takes nothing of what waits for it is ended after
  * limits.write_timeout (deadline.c).
  *

@@ -33,6 +33,8 @@ void publish_init(struct publish *p,
     check(id.len <= sizeof(p->id));
     list_init(&p->node);
     p->shard = shard;
+    p->user = 0;
+    p->shares = NULL;
     p->client_id = client_id;
     p->bytes = size_of(p->count_max);
     p->words = NULL;
@@ -63,6 +65,9 @@ void publish_empty(struct publish *p)
     if (p->chain.table != NULL) {
         chain_table_unref(p->chain.table);
         p->chain.table = NULL;
+    }
+    if (p->shares != NULL) {
+        share_release(p->shares, p->user, p->bytes);
     }
     free(p->words);
     p->words = NULL;

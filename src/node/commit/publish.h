@@ -47,19 +47,21 @@ typedef void publish_done(void *owner, const struct publish *publish);
 
 struct publish {
     struct list node;
-    uint32_t shard;       /* whom to answer */
-    uint64_t client_id;   /* and there, which connection (client_table) */
-    uint64_t taken_ms;    /* when, on the monotonic clock */
-    uint64_t round;       /* the round that it waits for (gate.h), or 0 */
-    size_t bytes;         /* charged to the intake until the batch is gone */
-    unsigned copies;      /* that its events need (base/event/event.h) */
-    unsigned reach;       /* how many nodes there were for them */
-    bool early;           /* answered before its events are on disk */
-    bool to_engine;       /* and not to the log (publish_engine.h) */
-    bool latest;          /* its namespace keeps values (publish_accept.c) */
-    bool handled;         /* a handler was invoked for it */
-    bool end_dropped;     /* the response says that the stream stays open */
-    enum problem problem; /* of the whole request; PROBLEM_NONE: see items */
+    uint32_t shard;        /* whom to answer */
+    uint32_t user;         /* see share_user() */
+    struct shares *shares; /* count its `bytes` until it is freed, or NULL */
+    uint64_t client_id;    /* and there, which connection (client_table) */
+    uint64_t taken_ms;     /* when, on the monotonic clock */
+    uint64_t round;        /* the round that it waits for (gate.h), or 0 */
+    size_t bytes;          /* charged to the intake until the batch is gone */
+    unsigned copies;       /* that its events need (base/event/event.h) */
+    unsigned reach;        /* how many nodes there were for them */
+    bool early;            /* answered before its events are on disk */
+    bool to_engine;        /* and not to the log (publish_engine.h) */
+    bool latest;           /* its namespace keeps values (publish_accept.c) */
+    bool handled;          /* a handler was invoked for it */
+    bool end_dropped;      /* the response says that the stream stays open */
+    enum problem problem;  /* of the whole request; PROBLEM_NONE: see items */
     struct problem_words *words; /* of that; owned, as those of items */
     publish_done *done;          /* of the node's own, in place of a client */
     void *owner;

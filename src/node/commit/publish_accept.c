@@ -215,6 +215,8 @@ static enum problem publish_quota_check(const struct shard_options *options,
 enum problem publish_accept_queue(struct publish_accept *accept,
                                   struct publish *publish)
 {
+    struct intake *intake = accept->options->intake;
+
     if (publish->bytes > PUBLISH_BYTES_MAX) {
         return PROBLEM_BODY_TOO_LARGE;
     }
@@ -228,9 +230,11 @@ enum problem publish_accept_queue(struct publish_accept *accept,
     if (publish->to_engine && publish_event_count(publish) > 0) {
         return publish_engine_queue(&accept->engine, publish);
     }
-    if (!intake_charge(accept->options->intake, publish->bytes)) {
+    if (!intake_charge(
+            intake, publish->user, 0, publish->bytes, intake->bytes_max)) {
         return PROBLEM_BUSY;
     }
+    publish->shares = &intake->shares;
     list_push_back(&accept->publishes, &publish->node);
     metrics_add(accept->options->metrics, publishes, 1);
     return PROBLEM_NONE;

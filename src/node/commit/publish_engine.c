@@ -87,13 +87,19 @@ static const struct source_rules *source_of(const struct publish_engine *e,
                : NULL;
 }
 
-/* An engine that is down must leave room for the other namespaces. */
-static bool charge(struct intake *intake, size_t bytes)
+/* An engine that is down must leave room for the other namespaces. It must not
+ * slow the user's publishes to them either, so it has separate shares. */
+static bool charge(struct intake *intake, struct publish *p)
 {
     size_t all = atomic_load(&intake->bytes_max);
+    size_t max = smaller(all, larger(all - all / 4, PUBLISH_BYTES_MAX));
 
-    return intake_charge_within(
-        intake, bytes, smaller(all, larger(all - all / 4, PUBLISH_BYTES_MAX)));
+    p->user = ~p->user;
+    if (!intake_charge(intake, p->user, 0, p->bytes, max)) {
+        return false;
+    }
+    p->shares = &intake->shares;
+    return true;
 }
 
 enum problem publish_engine_queue(struct publish_engine *e, struct publish *p)
@@ -107,7 +113,7 @@ enum problem publish_engine_queue(struct publish_engine *e, struct publish *p)
     if (source == NULL) {
         return PROBLEM_READ_ONLY;
     }
-    if (!charge(e->options->intake, p->bytes)) {
+    if (!charge(e->options->intake, p)) {
         return PROBLEM_BUSY;
     }
     memcpy(text, &p->client_id, sizeof(p->client_id));

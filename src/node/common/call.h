@@ -22,6 +22,7 @@
 /* What is kept of the response's body if the backend is `status_only`. */
 #define CALL_EXCERPT_BYTES 257
 
+struct backend_flow;
 struct call;
 struct survey_topic;
 typedef void call_done(void *owner, const struct call *call);
@@ -30,6 +31,7 @@ typedef uint64_t call_lasts(const struct call *call);
 struct call {
     /* The question. Code is given the body alone. */
     uint32_t shard;
+    uint32_t user;           /* see share_user() */
     struct backend *backend; /* NULL: the node's control plane */
     uint8_t id[16];
     char *method;         /* owned; NULL: POST */
@@ -74,6 +76,10 @@ struct call {
     uint8_t attempts;      /* see backend_aws.h, as with the next two */
     uint8_t retry_cost;
     uint64_t signed_ms;
+    struct backend_flow *flow; /* see backend_line.h, as with the rest */
+    struct list in_flow;
+    uint64_t begun_ms;
+    bool undisturbed;
 
     /* The shard's own. */
     struct list in_shard;

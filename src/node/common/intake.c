@@ -9,12 +9,19 @@ static size_t load(const atomic_size_t *value)
     return atomic_load_explicit(value, memory_order_relaxed);
 }
 
-bool intake_charge_within(struct intake *intake, size_t bytes, size_t bytes_max)
+bool intake_charge(struct intake *intake,
+                   uint32_t user,
+                   size_t exempt,
+                   size_t bytes,
+                   size_t bytes_max)
 {
     size_t before =
         atomic_fetch_add_explicit(&intake->bytes, bytes, memory_order_relaxed);
+    size_t own = user != 0 && before + bytes > bytes_max / 2
+                     ? share_held(&intake->shares, user) - exempt
+                     : 0;
 
-    if (before + bytes > bytes_max) {
+    if (!share_allows(own, before + bytes, bytes_max)) {
         intake_release(intake, bytes);
         atomic_fetch_add_explicit(&intake->refused, 1, memory_order_relaxed);
         return false;
@@ -23,12 +30,8 @@ bool intake_charge_within(struct intake *intake, size_t bytes, size_t bytes_max)
         atomic_store_explicit(
             &intake->bytes_most, before + bytes, memory_order_relaxed);
     }
+    share_add(&intake->shares, user, bytes);
     return true;
-}
-
-bool intake_charge(struct intake *intake, size_t bytes)
-{
-    return intake_charge_within(intake, bytes, load(&intake->bytes_max));
 }
 
 void intake_release(struct intake *intake, size_t bytes)
@@ -42,6 +45,18 @@ void intake_release(struct intake *intake, size_t bytes)
 void intake_add(struct intake *intake, size_t bytes)
 {
     atomic_fetch_add_explicit(&intake->bytes, bytes, memory_order_relaxed);
+}
+
+void intake_add_for(struct intake *intake, uint32_t user, size_t bytes)
+{
+    intake_add(intake, bytes);
+    share_add(&intake->shares, user, bytes);
+}
+
+void intake_release_for(struct intake *intake, uint32_t user, size_t bytes)
+{
+    intake_release(intake, bytes);
+    share_release(&intake->shares, user, bytes);
 }
 
 size_t intake_take_most(struct intake *intake)

@@ -13,31 +13,42 @@
 #ifndef NODE_COMMON_INTAKE_H
 #define NODE_COMMON_INTAKE_H
 
+#include "base/container/share.h"
+
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 
+/* A queue counts as shared for this long after a second user has used it. */
+#define INTAKE_SHARED_MS 30000
+
 struct intake {
     atomic_size_t bytes;
-    atomic_size_t bytes_most; /* since intake_take_most() */
-    atomic_size_t refused;    /* charges, so far */
-    atomic_size_t bytes_max;  /* may be set at any time */
+    atomic_size_t bytes_most;   /* since intake_take_most() */
+    atomic_size_t refused;      /* charges, so far */
+    atomic_size_t bytes_max;    /* may be set at any time */
+    _Atomic uint32_t last_user; /* who published; see receive.h */
+    _Atomic uint64_t shared_until_ms;
+    struct shares shares;
 };
 
-/* False, charging nothing, when `bytes_max` would be passed. */
-bool intake_charge(struct intake *intake, size_t bytes);
-
-/* The same with another bound than the intake's: a lower one keeps the rest for
- * those who matter more (unfinished.h). */
-bool intake_charge_within(struct intake *intake,
-                          size_t bytes,
-                          size_t bytes_max);
+/* False, charging nothing, if that would pass `bytes_max` or the share of
+ * `user` (share.h). A bound below the intake's own keeps the rest for those who
+ * matter more (unfinished.h). `exempt` bytes of the user do not count against
+ * its share. */
+bool intake_charge(struct intake *intake,
+                   uint32_t user,
+                   size_t exempt,
+                   size_t bytes,
+                   size_t bytes_max);
 
 /* Charge what cannot be refused any more, be it beyond the bound. */
 void intake_add(struct intake *intake, size_t bytes);
+void intake_add_for(struct intake *intake, uint32_t user, size_t bytes);
 
 /* Take off what was charged; more than that ends the process. */
 void intake_release(struct intake *intake, size_t bytes);
+void intake_release_for(struct intake *intake, uint32_t user, size_t bytes);
 
 /* Whether so many times the bound, or more, is charged. */
 bool intake_over(const struct intake *intake, size_t times);

@@ -255,8 +255,9 @@ struct shard_options {
     struct roster *roster;
     struct resume_store *resumes; /* needed for resume_ms */
     struct limiter *limiter;
-    struct key_store *keys;          /* needed for JWT providers */
-    struct keys_in_use *keys_in_use; /* may be NULL */
+    struct share_period *erasure_shares; /* needed once their list is full */
+    struct key_store *keys;              /* needed for JWT providers */
+    struct keys_in_use *keys_in_use;     /* may be NULL */
     struct shard_audit audit;
 
     /* What the certificate of a socket's peer says, if TLS has found it good:

@@ -15,10 +15,9 @@
 #include "src/node/config/source_history.h"
 #include "src/node/erasure/erasure.h"
 
-/* Of all entries. From the first size on, each user has only a share. From the
- * second, only admins can erase, up to the third. */
+/* Of all entries. From the first size on, each user has only a share. From 1.5
+ * times that, only admins can erase, up to the second size. */
 #define ERASURE_TABLE_BYTES_MAX ((size_t)16 << 20)
-#define ERASURE_TABLE_USERS_BYTES_MAX ((size_t)24 << 20)
 #define ERASURE_TABLE_ADMINS_BYTES_MAX ((size_t)48 << 20)
 #define ERASURE_TABLE_RECALLED_MAX 262144 /* IDs, which take 16 MB */
 

@@ -12,6 +12,7 @@
 
 #include <stdlib.h>
 
+#define USER_GROUPS 4
 #define RETRY_MS 1000
 #define RETRY_LATEST_MS 50
 #define AHEAD_WAIT_MS 5000
@@ -38,14 +39,44 @@ void replay_queue_init(struct replay_queue *queue, uint64_t seed)
 {
     map_init(&queue->groups, seed);
     list_init(&queue->groups_due);
+    list_init(&queue->groups_apart);
     list_init(&queue->walkless);
     buffer_init(&queue->key, KEY_BYTES_MAX);
+}
+
+/* The second term allows for the error of the count in a crowd. */
+static void enqueue(struct replay_queue *queue, struct replay_group *group)
+{
+    bool over = share_held(&queue->shares, group->user) >
+                USER_GROUPS + 2 * queue->groups.count / SHARE_SLOTS;
+
+    if (over && queue->extra == NULL) {
+        queue->extra = group;
+    }
+    list_push_back(over && queue->extra != group ? &queue->groups_apart
+                                                 : &queue->groups_due,
+                   &group->queue_node);
+}
+
+static void dequeue(struct replay_queue *queue, struct replay_group *group)
+{
+    list_remove(&group->queue_node);
+    if (queue->extra == group) {
+        struct list *next = list_pop_front(&queue->groups_apart);
+
+        queue->extra = NULL;
+        if (next != NULL) {
+            queue->extra = list_entry(next, struct replay_group, queue_node);
+            list_push_back(&queue->groups_due, next);
+        }
+    }
 }
 
 static void free_group(struct replay_queue *queue, struct replay_group *group)
 {
     check(list_empty(&group->members));
-    list_remove(&group->queue_node);
+    dequeue(queue, group);
+    share_release(&queue->shares, group->user, 1);
     map_remove(&queue->groups, &group->node);
     free(group);
 }
@@ -109,14 +140,17 @@ static struct bytes key_of(struct replay_queue *queue,
 }
 
 static struct replay_group *new_group(struct replay_queue *queue,
-                                      struct bytes key)
+                                      struct bytes key,
+                                      uint32_t user)
 {
     struct replay_group *group = alloc_raw(sizeof(*group) + key.len);
 
     group->again_count = 0;
     memcpy(group->key, key.data, key.len);
     list_init(&group->members);
-    list_push_back(&queue->groups_due, &group->queue_node);
+    group->user = user;
+    share_add(&queue->shares, user, 1);
+    enqueue(queue, group);
     map_insert(&queue->groups, &group->node, bytes_of(group->key, key.len));
     return group;
 }
@@ -126,8 +160,9 @@ static void join(struct replay_queue *queue, struct replay *replay)
     struct bytes key = key_of(queue, replay);
     struct map_node *node = map_find(&queue->groups, key);
     struct replay_group *group =
-        node != NULL ? map_entry(node, struct replay_group, node)
-                     : new_group(queue, key);
+        node != NULL
+            ? map_entry(node, struct replay_group, node)
+            : new_group(queue, key, replay->subscription->client->user);
 
     list_push_back(&group->members, &replay->wait_node);
 }
@@ -303,7 +338,7 @@ void replay_queue_served(struct replay_queue *queue, struct replay_group *group)
     if (list_empty(&group->members)) {
         free_group(queue, group);
     } else {
-        list_remove(&group->queue_node);
-        list_push_back(&queue->groups_due, &group->queue_node);
+        dequeue(queue, group);
+        enqueue(queue, group);
     }
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who wants a page of the log. Those that want the same one (the same channels
  * from the same place, behind the same cursor, in the same format) are a group,
- * which is served once for all. Groups are served in turn.
+ * which is served once for all. Groups are served in turn. Those beyond a
+ * user's share wait apart, and together get one turn in each round.
  *
  * Of each client only one replay is in a group, and only while all of its
  * output is out: so nobody is given more than one page that its socket has not
@@ -12,6 +13,7 @@
 #include "base/buffer.h"
 #include "base/container/list.h"
 #include "base/container/map.h"
+#include "base/container/share.h"
 
 struct client;
 struct replay;
@@ -23,16 +25,20 @@ struct replay_group {
     struct list queue_node;
     struct list members;  /* by replay.wait_node */
     unsigned again_count; /* in a row, its page was read again */
+    uint32_t user;        /* of its first member */
     uint8_t key[];
 };
 
 struct replay_queue {
     struct map groups;
     struct list groups_due; /* the next to read first */
-    struct list walkless;   /* replays that wait for the shard to walk on */
-    uint64_t retry_ms;      /* see replay_queue_tick() */
-    bool polls;             /* a replay of values waits */
-    struct buffer key;      /* while a group is looked for */
+    struct list groups_apart;
+    struct replay_group *extra; /* the one of those that is due, or NULL */
+    struct shares shares;       /* count groups */
+    struct list walkless;       /* replays that wait for the shard to walk on */
+    uint64_t retry_ms;          /* see replay_queue_tick() */
+    bool polls;                 /* a replay of values waits */
+    struct buffer key;          /* while a group is looked for */
 };
 
 void replay_queue_init(struct replay_queue *queue, uint64_t seed);

@@ -246,13 +246,14 @@ static void release(struct handler_lane *lane, bool shard_ends)
         if (!held->decided) {
             return;
         }
+        if (held->handler != NULL) {
+            intake_release_for(
+                &held->handler->waiting, held->publish->user, held->charged);
+        }
         if (shard_ends) {
             publish_free(held->publish);
         } else {
             pass_on(held);
-        }
-        if (held->handler != NULL) {
-            intake_release(&held->handler->waiting, held->charged);
         }
         handler_unref(held->handler);
         next = node->next;
@@ -273,7 +274,7 @@ static void on_verdict(void *owner, const struct handler_verdict *verdict)
     }
     held->decided = true;
     held->charged = held->publish->bytes;
-    intake_add(&held->handler->waiting, held->charged);
+    intake_add_for(&held->handler->waiting, held->publish->user, held->charged);
     release(held->lane, verdict == NULL);
 }
 
@@ -397,6 +398,7 @@ static inline enum problem submit(struct client *client,
         return problem;
     }
     p->client_id = client->id;
+    p->user = client->user;
     if (client->windowed && msg->chain != 0) {
         p->chain = pace_chain(client, msg->chain);
         chain_table_ref(p->chain.table);

@@ -55,7 +55,7 @@ struct handlers *handler_run_table_new(uint64_t seed)
 void handler_run_cancel(struct handler_run *run)
 {
     list_remove(&run->node);
-    intake_release(&run->handler->waiting, run->charged);
+    intake_release_for(&run->handler->waiting, run->user, run->charged);
     shard_count(run->shard, handler_queue_bytes, -run->charged);
     handler_unref(run->handler);
     buffer_done(&run->invocation);
@@ -98,6 +98,7 @@ struct handler_run *handler_run_for(struct client *client,
     run->shard = client->shard;
     run->handler = handler_ref(handler);
     run->operation = operation;
+    run->user = client->user;
     if (run->shard->options.audit.write != NULL) {
         run->caller = alloc_zero(sizeof(*run->caller));
         run->caller->client_id = client->id;
@@ -148,7 +149,11 @@ bool handler_run_admit(struct handler_run *run, size_t held_bytes)
 
     invocation_end(&run->invocation, run->operation == HANDLER_PUBLISH);
     if (run->invocation.overflowed ||
-        !intake_charge(&run->handler->waiting, bytes)) {
+        !intake_charge(&run->handler->waiting,
+                       run->user,
+                       0,
+                       bytes,
+                       run->handler->waiting.bytes_max)) {
         shard_count(run->shard, handler_busy, 1);
         shard_tell(run->shard,
                    SHARD_HANDLER_FAILED,
@@ -338,6 +343,7 @@ static struct call *ask(struct handler_run *run,
     struct call *call = call_new(&run->shard->calls, backend, done, run);
 
     splitmix_uuid(&run->shard->handlers->random, call->id);
+    call->user = run->user;
     return call;
 }
 
@@ -356,7 +362,7 @@ static void hand_over(struct handler_run *run, struct call *call)
 static void charge(struct handler_run *run, size_t bytes)
 {
     run->charged += bytes;
-    intake_add(&run->handler->waiting, bytes);
+    intake_add_for(&run->handler->waiting, run->user, bytes);
     shard_count(run->shard, handler_queue_bytes, bytes);
 }
 
@@ -406,6 +412,7 @@ static struct handler_run *branch(const struct handler_run *run)
     struct handler_run *other = alloc_zero(sizeof(*other));
 
     other->shard = run->shard;
+    other->user = run->user;
     other->handler = handler_ref(run->handler);
     list_push_back(&run->shard->handlers->runs, &other->node);
     charge(other, run->charged);

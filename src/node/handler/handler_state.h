@@ -41,6 +41,7 @@ struct handler_run {
     struct shard *shard;
     struct handler *handler;
     enum handler_operation operation;
+    uint32_t user; /* see share_user() */
     struct buffer invocation;
     uint32_t context_len;   /* of the invocation, before any state and reply */
     uint32_t requests_left; /* that the code may make to its data source */

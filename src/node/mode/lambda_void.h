@@ -24,7 +24,8 @@ struct lambda_inquiry {
     struct modes *modes;
     struct buffer question;
     struct list waiters;
-    bool doubt; /* a lease waits for it */
+    uint32_t user; /* who caused it; see share_user() */
+    bool doubt;    /* a lease waits for it */
     uint32_t asked;
 
     /* Only the verdict says who the user is. So an inquiry collects the users

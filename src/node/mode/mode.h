@@ -8,6 +8,7 @@
 #include "base/buffer.h"
 #include "base/container/list.h"
 #include "base/container/map.h"
+#include "base/container/share.h"
 #include "base/moment.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/credentials.h"
@@ -41,6 +42,7 @@ struct mode_ask {
     uint64_t proven_source; /* an access key's that a token stands for */
     void *socket;
     const struct ip *address;
+    uint32_t user; /* of the connection so far; see share_user() */
 
     /* How. */
     unsigned modes;     /* that are tried */
@@ -85,6 +87,7 @@ struct modes {
     struct grant_cache denials; /* mode_lambda.c, as the rest */
     struct map inquiries;
     size_t inquiry_bytes;
+    struct shares inquiry_shares;
     size_t doubts;
     uint32_t verdicts; /* that have come, and rechecks */
     bool has_asked;

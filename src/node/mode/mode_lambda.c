@@ -160,6 +160,7 @@ static void end_inquiry(struct map_node *node, void *context)
     struct modes *m = context;
 
     m->inquiry_bytes -= bytes_of_inquiry(i);
+    share_release(&m->inquiry_shares, i->user, bytes_of_inquiry(i));
     m->doubts -= i->doubt;
     list_splice_back(&m->woken, &i->waiters);
     map_remove(&m->inquiries, node);
@@ -228,7 +229,8 @@ static void on_verdict(void *owner, const struct call *call)
 
 static struct lambda_inquiry *inquire(struct modes *m,
                                       const struct auth_rules *rules,
-                                      struct bytes question)
+                                      struct bytes question,
+                                      uint32_t user)
 {
     struct bytes request = question;
     struct lambda_inquiry *i;
@@ -251,8 +253,11 @@ static struct lambda_inquiry *inquire(struct modes *m,
     check(bytes_take_blob(&request, &subject));
     map_insert(&m->inquiries, &i->node, subject);
     m->inquiry_bytes += bytes_of_inquiry(i);
+    i->user = user;
+    share_add(&m->inquiry_shares, user, bytes_of_inquiry(i));
 
     call = call_new(m->calls, rules->lambda, on_verdict, i);
+    call->user = user;
     call_share(call, subject, rules->options.lambda_ttl_ms, lasts_ms);
     call->voids_shared = m->voids_shared;
     m->voids_shared = false;
@@ -278,6 +283,10 @@ static bool ask_anew(struct modes *m,
         .address = address};
     const struct shard_rules *api = mode_api(m, ask);
     CLEANUP(buffer_wipe) struct buffer question;
+    /* Only an open WebSocket has a known user before the verdict. */
+    uint32_t user = ask->request == NULL
+                        ? ask->user
+                        : share_user(hash_name(ask->shown.authorization));
 
     buffer_init(&question, QUESTION_BYTES_MAX);
     if (ask->limited) {
@@ -296,12 +305,16 @@ static bool ask_anew(struct modes *m,
                      : ask->right == RIGHT_ERASE   ? "ERASE"
                      : ask->right == RIGHT_RECHECK ? "RECHECK"
                                                    : "SUBSCRIBE");
-    if (question.overflowed || m->inquiry_bytes > INQUIRY_BYTES_MAX) {
+    if (question.overflowed ||
+        !share_allows(share_held(&m->inquiry_shares, user),
+                      m->inquiry_bytes,
+                      INQUIRY_BYTES_MAX)) {
         return mode_refuse(ret,
                            PROBLEM_BUSY,
                            "too many requests are waiting for the authorizer");
     }
-    ret->waiters = &inquire(m, api->auth, buffer_view(&question))->waiters;
+    ret->waiters =
+        &inquire(m, api->auth, buffer_view(&question), user)->waiters;
     return mode_refuse(ret, PROBLEM_PENDING, NULL);
 }
 
@@ -421,7 +434,7 @@ enum problem mode_lambda_ask_again(struct modes *m,
     if (rules == NULL) {
         return PROBLEM_AUTHORIZER;
     }
-    inquire(m, rules, lease_question(holder))->keeps_lease |= keeps_lease;
+    inquire(m, rules, lease_question(holder), 0)->keeps_lease |= keeps_lease;
     return PROBLEM_PENDING;
 }
 
@@ -436,7 +449,7 @@ void mode_lambda_tick(struct modes *m)
             apis_authorizer(m->options->config, terms->source);
 
         if (rules != NULL) {
-            struct lambda_inquiry *i = inquire(m, rules, question);
+            struct lambda_inquiry *i = inquire(m, rules, question, 0);
 
             m->doubts += !i->doubt;
             i->doubt = true;

@@ -256,6 +256,8 @@ static enum problem take_seat(struct client *client,
     struct presence *p;
     uint64_t seat;
 
+    claim.user = client->user;
+    claim.listed_max = rules->presence_members_max;
     client_uuid(client, connection_id);
     if (!presence_text_member(wish,
                               grant,
@@ -361,6 +363,7 @@ static enum problem change_seat(struct shard *shard,
         memcpy(wish.info, update->info, sizeof(wish.info));
     }
     claim = (struct roster_claim){.channel = old.channel,
+                                  .user = p->subscription->client->user,
                                   .since_ms = shard->now.wall_ms};
     if (!presence_text_member(&wish, grant, p->by_token, NULL, text, &claim)) {
         if (update != NULL) {

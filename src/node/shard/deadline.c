@@ -106,7 +106,7 @@ static bool may_stay_blocked(struct client *c, struct moment now)
         return c->protocol->duplex->stalled(c, now);
     }
     return client_subscribes(c) && c->state != CLIENT_HISTORY &&
-           c->charged == 0;
+           client_charged(c) == 0;
 }
 
 static void expire_write(struct client *c, struct moment now)

@@ -7,8 +7,15 @@
 #include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
+#include "src/node/common/intake.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/presence/connection_record.h"
+
+#define BACKLOG_BYTES ((size_t)512 << 10)
+#define YIELD_BYTES_PER_MS ((size_t)64 << 10)
+
+/* A backlog that waits for a disk or for peers must not stop all input. */
+#define YIELD_MS_MAX 20
 
 /* Use as many of the bytes as can be used now; returns how many. Behind an
  * upgrade, they are the next protocol's. */
@@ -52,15 +59,32 @@ void receive_record_end(struct client *client, bool reset, bool silent)
     connection_record_end(client, end_of(client, reset, silent), 0);
 }
 
+/* A proxy's next request may be another user's. */
+static bool must_yield(const struct client *c, struct moment now)
+{
+    const struct shard_options *o = &c->shard->options;
+
+    return now.mono_ms < o->intake->shared_until_ms &&
+           share_held(&o->intake->shares, c->user) +
+                   share_held(&o->unfinished->shares, c->user) >
+               BACKLOG_BYTES &&
+           !(c->proxied && c->state == CLIENT_HTTP_IDLE) &&
+           c->state != CLIENT_STREAM && list_empty(&c->resume_node);
+}
+
 void receive_bytes(struct client *client, struct moment now, struct bytes in)
 {
-    size_t used;
+    size_t used = 0;
 
     if (client->state == CLIENT_CLOSING) {
         client_read_past(client, in);
         return;
     }
-    used = client->in.len > 0 ? 0 : use_bytes(client, now, in);
+    if (client->in.len == 0 && must_yield(client, now)) {
+        list_push_back(&client->shard->queues.yielding, &client->resume_node);
+    } else if (client->in.len == 0) {
+        used = use_bytes(client, now, in);
+    }
     if (used < in.len) {
         keep(client, bytes_from(in, used));
     }
@@ -133,17 +157,48 @@ uint64_t receive_due_ms(const struct shard *shard)
 {
     const struct client_queues *q = &shard->queues;
 
-    return list_empty(&q->deferred) ? MOMENT_NEVER : q->deferred_due_ms;
+    return smaller(list_empty(&q->deferred) ? MOMENT_NEVER : q->deferred_due_ms,
+                   list_empty(&q->yielding)
+                       ? MOMENT_NEVER
+                       : larger(q->yield_due_ms, shard->now.mono_ms));
+}
+
+static void wake(struct client *c)
+{
+    list_remove(&c->resume_node);
+    client_send(c); /* after which its socket is read again */
+    client_resume(c);
+}
+
+static void serve_yielding(struct shard *shard, uint64_t now_ms)
+{
+    struct client_queues *q = &shard->queues;
+    bool overdue = now_ms >= q->yielded_ms + YIELD_MS_MAX;
+
+    q->yield_due_ms = now_ms + 1;
+    for (size_t bytes = 0;
+         bytes < YIELD_BYTES_PER_MS && !list_empty(&q->yielding);) {
+        struct client *c =
+            list_entry(q->yielding.next, struct client, resume_node);
+
+        if (!overdue && share_held(&shard->options.intake->shares, c->user) >
+                            2 * BACKLOG_BYTES) {
+            return;
+        }
+        q->yielded_ms = now_ms;
+        bytes += c->in.len;
+        wake(c);
+    }
 }
 
 void receive_tick(struct shard *shard, struct moment now)
 {
-    while (receive_due_ms(shard) <= now.mono_ms) {
-        struct client *c = list_entry(list_pop_front(&shard->queues.deferred),
-                                      struct client,
-                                      resume_node);
+    struct client_queues *q = &shard->queues;
 
-        client_send(c); /* after which its socket is read again */
-        client_resume(c);
+    while (!list_empty(&q->deferred) && q->deferred_due_ms <= now.mono_ms) {
+        wake(list_entry(q->deferred.next, struct client, resume_node));
+    }
+    if (q->yield_due_ms <= now.mono_ms) {
+        serve_yielding(shard, now.mono_ms);
     }
 }

@@ -3,7 +3,12 @@
  * request that waits for its answer, or in front of output that is not out.
  *
  * What is kept is used at the end of a step, never by the call that made it
- * usable: so no request begins while the one before is still being answered. */
+ * usable: so no request begins while the one before is still being answered.
+ *
+ * The publish queue and the shard serve in order of arrival, so a user with a
+ * long backlog would delay all others before reaching any limit. While others
+ * publish too, that user's connections *yield*: their input is kept, and they
+ * take turns as the backlog drains. Nothing is refused for that. */
 #ifndef NODE_SHARD_RECEIVE_H
 #define NODE_SHARD_RECEIVE_H
 
