@@ -324,6 +324,7 @@ UNIT_IO = \
 	%D%/unit/test_logger_flood \
 	%D%/unit/test_mailbox \
 	%D%/unit/test_memory \
+	%D%/unit/test_shares \
 	%D%/unit/test_process \
 	%D%/unit/test_outbound \
 	%D%/unit/test_registry_file \

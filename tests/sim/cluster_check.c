@@ -512,6 +512,17 @@ bool check_has_aged(const struct check *c,
             excuse_harm(AFTER_CLOCK_JUMP, true, "events expire by the clocks"));
 }
 
+/* The most that any user is charged. */
+static size_t shared_bytes(const struct intake *intake)
+{
+    size_t most = 0;
+
+    for (size_t i = 0; i < SHARE_SLOTS; i++) {
+        most = larger(most, intake->shares.rows[0][i]);
+    }
+    return most;
+}
+
 void check_stopped(struct check *c, size_t node)
 {
     scan(c, node);
@@ -519,6 +530,10 @@ void check_stopped(struct check *c, size_t node)
     order_look(c);
     if (atomic_load(&c->world->nodes[node].intake.bytes) != 0) {
         check_wrong(c, "node %zu: the intake leaks", node);
+    }
+    if (shared_bytes(&c->world->nodes[node].intake) != 0 ||
+        shared_bytes(&c->world->nodes[node].unfinished) != 0) {
+        check_wrong(c, "node %zu: a user's share leaks", node);
     }
 }
 

@@ -68,3 +68,26 @@ SCENARIO(a_retry_is_not_acknowledged_while_its_event_lacks_copies, .nodes = 2)
     EXPECT(fact->attempts == 2 && fact->doubts == 1);
     AWAIT(fact->doubts == 2); /* the retry has timed out */
 }
+
+SCENARIO(the_last_room_in_the_queue_goes_to_another_user, .nodes = 2)
+{
+    struct sim_client *heavy = scenario_client(sim, 0, 0);
+    struct sim_client *light = scenario_client(sim, 1, 0);
+    struct intake *intake = &sim->world.nodes[0].intake;
+    const struct check_fact *fact;
+    size_t before = 0;
+
+    scenario_fault(sim, "full-disk", 1); /* so that publishes stay queued */
+    for (int i = 0; i < CLIENT_SENT_MAX - 1; i++) {
+        before = intake->bytes;
+        (void)scenario_stored(sim,
+                              sim_client_publish(heavy, ON_QUORUM, 1, false));
+    }
+    intake->bytes_max = 2 * intake->bytes - before; /* room for one more */
+    fact = &sim->check.facts[sim_client_publish(heavy, ON_QUORUM, 1, false)];
+    AWAIT(fact->fate == CHECK_REFUSED || fact->name_count > 0);
+    fact = &sim->check.facts[sim_client_publish(light, ON_QUORUM, 1, false)];
+    AWAIT(fact->fate == CHECK_REFUSED || fact->name_count > 0);
+    EXPECT(fact->name_count > 0);
+    intake->bytes_max = WORLD_INTAKE_BYTES_MAX;
+}
