@@ -69,25 +69,24 @@ SCENARIO(a_retry_is_not_acknowledged_while_its_event_lacks_copies, .nodes = 2)
     AWAIT(fact->doubts == 2); /* the retry has timed out */
 }
 
-SCENARIO(the_last_room_in_the_queue_goes_to_another_user, .nodes = 2)
+SCENARIO(the_last_room_in_the_queue_goes_to_another_user, .nodes = 1)
 {
     struct sim_client *heavy = scenario_client(sim, 0, 0);
     struct sim_client *light = scenario_client(sim, 1, 0);
     struct intake *intake = &sim->world.nodes[0].intake;
     const struct check_fact *fact;
-    size_t before = 0;
+    uint64_t sync_max_ms = sim->world.faults.sync_max_ms;
 
-    scenario_fault(sim, "full-disk", 1); /* so that publishes stay queued */
-    for (int i = 0; i < CLIENT_SENT_MAX - 1; i++) {
-        before = intake->bytes;
-        (void)scenario_stored(sim,
-                              sim_client_publish(heavy, ON_QUORUM, 1, false));
-    }
-    intake->bytes_max = 2 * intake->bytes - before; /* room for one more */
-    fact = &sim->check.facts[sim_client_publish(heavy, ON_QUORUM, 1, false)];
-    AWAIT(fact->fate == CHECK_REFUSED || fact->name_count > 0);
-    fact = &sim->check.facts[sim_client_publish(light, ON_QUORUM, 1, false)];
+    sim->world.faults.sync_max_ms = 1000; /* so that publishes stay queued */
+    AWAIT(intake->bytes == 0);
+    (void)sim_client_publish(heavy, ON_DISK, 1, false);
+    AWAIT(intake->bytes > 0);
+    intake->bytes_max = 2 * intake->bytes; /* room for one more */
+    fact = &sim->check.facts[sim_client_publish(heavy, ON_DISK, 1, false)];
+    AWAIT(fact->fate != CHECK_PENDING || intake->bytes == intake->bytes_max);
+    fact = &sim->check.facts[sim_client_publish(light, ON_DISK, 1, false)];
     AWAIT(fact->fate == CHECK_REFUSED || fact->name_count > 0);
     EXPECT(fact->name_count > 0);
     intake->bytes_max = WORLD_INTAKE_BYTES_MAX;
+    sim->world.faults.sync_max_ms = sync_max_ms;
 }

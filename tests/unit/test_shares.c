@@ -116,3 +116,5 @@ SHARD_CASE(a_long_backlog_yields_only_while_another_user_publishes)
     tap_equal(accepted(w, 2), 19);
     shard_world_settle(w);
 }
+
+TAP_MAIN()

@@ -222,7 +222,7 @@ static void adapt(struct backend_line *line, const struct call *call)
     if (call->undisturbed) {
         line->usual_ms = averaged(line->usual_ms, took_ms);
     }
-    late_ms = line->usual_ms * 1.5 + JITTER_MS;
+    late_ms = line->usual_ms * 1.25 + JITTER_MS;
     f->mean_ms = averaged(f->mean_ms, took_ms);
     if (f->window < 1 || line->usual_ms <= 0) {
         return;

@@ -14,7 +14,7 @@
 #define BACKLOG_BYTES ((size_t)512 << 10)
 #define YIELD_BYTES_PER_MS ((size_t)64 << 10)
 
-/* A backlog that waits for a disk or for peers must not stop all input. */
+/* A backlog that waits for a stalled disk must not stop all input. */
 #define YIELD_MS_MAX 20
 
 /* Use as many of the bytes as can be used now; returns how many. Behind an
@@ -59,14 +59,25 @@ void receive_record_end(struct client *client, bool reset, bool silent)
     connection_record_end(client, end_of(client, reset, silent), 0);
 }
 
-/* A proxy's next request may be another user's. */
+/* Publishes that only wait for copies have left the intake, and delay nobody.
+ */
+static size_t queued_bytes(const struct client *c)
+{
+    const struct intake *intake = c->shard->options.intake;
+
+    return smaller(share_held(&intake->shares, c->user), intake->bytes);
+}
+
+/* NDJSON reads ahead on purpose. A proxy's next request may be another user's.
+ */
 static bool must_yield(const struct client *c, struct moment now)
 {
     const struct shard_options *o = &c->shard->options;
 
     return now.mono_ms < o->intake->shared_until_ms &&
-           share_held(&o->intake->shares, c->user) +
-                   share_held(&o->unfinished->shares, c->user) >
+           queued_bytes(c) +
+                   (c->duplex ? 0
+                              : share_held(&o->unfinished->shares, c->user)) >
                BACKLOG_BYTES &&
            !(c->proxied && c->state == CLIENT_HTTP_IDLE) &&
            c->state != CLIENT_STREAM && list_empty(&c->resume_node);
@@ -181,8 +192,7 @@ static void serve_yielding(struct shard *shard, uint64_t now_ms)
         struct client *c =
             list_entry(q->yielding.next, struct client, resume_node);
 
-        if (!overdue && share_held(&shard->options.intake->shares, c->user) >
-                            2 * BACKLOG_BYTES) {
+        if (!overdue && queued_bytes(c) > 2 * BACKLOG_BYTES) {
             return;
         }
         q->yielded_ms = now_ms;
