@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/container/share.h"
 #include "base/larger.h"
 #include "cluster/shared/registry.h"
 #include "src/node/client/ping.h"
@@ -44,6 +45,7 @@ struct receipt {
 struct confirmation {
     struct map_node node; /* by its vector_entry */
     struct heap_node expiry;
+    uint32_t user; /* who confirmed it */
 };
 
 struct confirm_table {
@@ -54,6 +56,7 @@ struct confirm_table {
     struct map confirmations; /* each is in one of the heaps */
     struct heap needed;
     struct heap spare;
+    struct shares shares; /* of `needed` */
 
     bool changed;       /* since it was handed over, */
     uint64_t handed_ms; /* at this time */
@@ -240,8 +243,9 @@ static void evict_spare(struct confirm_table *t)
 static void store(struct shard *shard,
                   struct vector_entry event,
                   uint64_t delay_ms,
-                  bool spare)
+                  uint32_t user)
 {
+    bool spare = user == 0; /* another node has handed it over */
     struct confirm_table *t = table_of(shard);
     uint64_t due_ms = shard->now.mono_ms + delay_ms + CONFIRM_MARGIN_MS;
     struct confirmation *e;
@@ -249,7 +253,9 @@ static void store(struct shard *shard,
     if (confirm_has(shard, event)) {
         return;
     }
-    if (t->needed.count == CONFIRM_EVENTS_MAX) {
+    if (!share_allows(share_held(&t->shares, user),
+                      t->needed.count + 1,
+                      CONFIRM_EVENTS_MAX)) {
         shard_count(shard, confirmations_dropped, 1);
         return;
     }
@@ -257,6 +263,8 @@ static void store(struct shard *shard,
         evict_spare(t);
     }
     e = map_add(&t->confirmations, sizeof(*e), bytes_of(&event, sizeof(event)));
+    e->user = user;
+    share_add(&t->shares, user, !spare);
     heap_node_init(&e->expiry);
     heap_insert(spare ? &t->spare : &t->needed,
                 &e->expiry,
@@ -283,7 +291,7 @@ void confirm_pong(struct client *c, uint32_t pong)
             break;
         }
         for (uint32_t i = 0; i < p->count; i++) {
-            store(c->shard, p->events[i], p->delay_ms, false);
+            store(c->shard, p->events[i], p->delay_ms, c->user);
         }
         if (p->subscription != NULL) {
             replay_trace_receive(p->subscription, p->events, p->count);
@@ -387,7 +395,7 @@ void confirm_take_over(struct shard *shard)
         t->remove_ms = shard->now.mono_ms + HANDED_KEEP_MS;
         while (bytes_take_u64(&value, &e.origin) &&
                bytes_take_u64(&value, &e.sequence)) {
-            store(shard, e, t->delay_ms + CONFIRM_SPARE_MS, true);
+            store(shard, e, t->delay_ms + CONFIRM_SPARE_MS, 0);
         }
     }
     if (t->remove_ms != 0 && shard->now.mono_ms >= t->remove_ms &&
@@ -419,6 +427,8 @@ void confirm_tick(struct shard *shard)
     while (t != NULL && first_ms(&t->needed) <= shard->now.mono_ms) {
         struct heap_node *node = heap_first(&t->needed);
 
+        share_release(
+            &t->shares, list_entry(node, struct confirmation, expiry)->user, 1);
         heap_remove(&t->needed, node);
         heap_insert(&t->spare, node, node->due + CONFIRM_SPARE_MS);
         shard_count(shard, confirmations_held, -1);
