@@ -288,6 +288,7 @@ static void make_shard(struct shard_world *w)
     options.node = 8;
     options.token_secret = w->secret;
     options.limiter = w->limiter = limiter_new(1, (struct guard){0});
+    options.erasure_shares = &w->erasure_shares;
     options.keys = w->key_store = key_store_new((struct guard){0});
     options.registry = w->registry = registry_new(8, (struct guard){0});
     options.resumes = w->resumes = resume_store_new(8, 1, (struct guard){0});

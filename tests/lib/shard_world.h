@@ -73,6 +73,7 @@ struct shard_world {
     struct namespace_table namespaces;
     struct intake intake;
     struct intake unfinished;
+    struct share_period erasure_shares;
     struct metrics metrics;
     struct metrics *all_metrics[1];
     uint8_t secret[64];

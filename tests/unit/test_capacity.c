@@ -116,7 +116,8 @@ TAP_CASE(confirmations_warn_before_they_are_dropped_and_old_ones_make_room)
     (void)confirm_read(p);
     (void)fill("confirmations", confirm_more, p);
     tap_check(confirmed(world, 0));
-    tap_equal(world->metrics.confirmations_dropped, CONFIRM_CLIENT_MAX);
+    tap_equal(world->log_count - world->metrics.confirmations_dropped,
+              CONFIRM_EVENTS_MAX - CONFIRM_EVENTS_MAX / (SHARE_RATIO + 1));
     shard_world_wait(world, CONFIRM_DELAY_MS + CONFIRM_MARGIN_MS);
     tap_check(confirm_more(p, 0) && warnings("confirmations") == 0);
     end();
