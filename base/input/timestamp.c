@@ -43,7 +43,7 @@ static bool take_zone(struct bytes *text, int64_t *ret_ahead_ms)
     uint64_t minutes;
     uint64_t hours;
 
-    if (bytes_ends_with(*text, bytes_text("Z"))) {
+    if (bytes_equal_nocase(bytes_from(*text, text->len - 1), "z")) {
         text->len--;
         *ret_ahead_ms = 0;
         return true;
@@ -63,6 +63,7 @@ static bool take_zone(struct bytes *text, int64_t *ret_ahead_ms)
 bool timestamp_parse_ms(struct bytes text, uint64_t *ret_ms)
 {
     char local[2 * TIMESTAMP_TEXT_BYTES_MAX];
+    char *second = local + FULL_LEN - 3;
     int64_t ahead_ms;
     uint64_t ms;
 
@@ -72,8 +73,12 @@ bool timestamp_parse_ms(struct bytes text, uint64_t *ret_ms)
     }
     memcpy(local, text.data, text.len);
     local[text.len] = 'Z';
-    if (local[DATE_LEN] == ' ') {
+    if (local[DATE_LEN] == ' ' || local[DATE_LEN] == 't') {
         local[DATE_LEN] = 'T';
+    }
+    if (text.len >= FULL_LEN - 1 && memcmp(second, "60", 2) == 0) {
+        second[0] = '5'; /* Unix time repeats a second for a leap second */
+        second[1] = '9';
     }
     if (!text_time_parse(bytes_of(local, text.len + 1), &ms) ||
         (int64_t)ms < ahead_ms) {

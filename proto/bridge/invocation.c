@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/input/timestamp.h"
 #include "base/text.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/http/http_request.h"
@@ -11,6 +12,7 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define FORWARDED "x-forwarded-for"
@@ -262,4 +264,39 @@ struct problem_words *invocation_words(struct bytes error, struct bytes type)
         words->name[i] = c < ' ' || c > '~' || c == '"' || c == '\\' ? '_' : c;
     }
     return words;
+}
+
+/* A time in seconds would hide nothing, and one in microseconds everything. */
+#define NOT_BEFORE_MS_MIN 1e11
+#define NOT_BEFORE_AHEAD_MS_MAX 300000
+
+const char *invocation_not_before(struct bytes value,
+                                  uint64_t now_ms,
+                                  uint64_t *ret_ms)
+{
+    AUTO_FREE char *text = NULL;
+    uint64_t parsed;
+    double ms;
+
+    *ret_ms = 0;
+    if (!json_value_given(value)) {
+        return NULL;
+    }
+    text = json_value_word(value);
+    value = bytes_text(text != NULL ? text : "");
+    if (timestamp_parse_ms(value, &parsed)) {
+        ms = (double)parsed;
+    } else if (text == NULL || !json_valid(value) ||
+               json_value_type(value) != JSON_NUMBER) {
+        return "notBefore must be Unix milliseconds, or an RFC 3339 time with "
+               "Z or an offset";
+    } else if ((ms = strtod(text, NULL)) < 0 ||
+               (ms > 0 && ms < NOT_BEFORE_MS_MIN)) {
+        return "notBefore is too small: use milliseconds, not seconds";
+    }
+    if (ms > (double)(now_ms + NOT_BEFORE_AHEAD_MS_MAX)) {
+        return "notBefore is more than five minutes ahead of the node's clock";
+    }
+    *ret_ms = (uint64_t)ms;
+    return NULL;
 }

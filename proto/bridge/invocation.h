@@ -52,6 +52,12 @@ const char *invocation_entries(struct bytes events,
                                size_t count,
                                struct invocation_entry *ret);
 
+/* Read the member "notBefore" of a response into Unix milliseconds, or 0 if it
+ * is absent or null. Returns NULL, or a sentence about what is wrong. */
+const char *invocation_not_before(struct bytes value,
+                                  uint64_t now_ms,
+                                  uint64_t *ret_ms);
+
 /* What a client is told of an error and its type, which are JSON values; for
  * free(). */
 struct problem_words *invocation_words(struct bytes error, struct bytes type);

@@ -63,6 +63,16 @@ function settled(value) {
   return value;
 }
 
+// JSON would turn undefined, NaN and an invalid Date into no limit. As text,
+// the node refuses them.
+function admission(value) {
+  if (!('notBefore' in Object(value)) || value.notBefore === null) return {};
+  const time =
+    value.notBefore instanceof Date ? +value.notBefore : value.notBefore;
+  if (typeof time === 'object') return { notBefore: {} };
+  return { notBefore: Number.isFinite(time) ? time : String(time) };
+}
+
 // An error that was appended is told when nothing else is.
 function verdict(value) {
   const { ctx, publishes } = invocation;
@@ -70,7 +80,7 @@ function verdict(value) {
   if ((settled(value) ?? null) === null && appended) {
     return { error: appended.message, errorType: appended.errorType };
   }
-  if (!publishes) return {};
+  if (!publishes) return admission(value);
   if (!Array.isArray(value ?? [])) {
     throw new TypeError('onPublish must return an array of events or null');
   }

@@ -106,6 +106,8 @@ const util = {
     endWith({ answer: { error: String(message), errorType } }),
   unauthorized: () =>
     endWith({ answer: { errorType: 'UnauthorizedException' } }),
+  // 0.18.0 ignores the object, but fails on a call of this function.
+  notBefore: (notBefore) => ({ notBefore }),
   appendError(message, errorType) {
     invocation.ctx.outErrors.push({ message: String(message), errorType });
   },

@@ -18,6 +18,7 @@
 #include "src/cli/args/say.h"
 #include "src/config/settings/settings.h"
 #include "src/io/backend/worker.h"
+#include "src/io/os/clock.h"
 #include "src/io/os/file.h"
 #include "src/node/common/call.h"
 
@@ -347,7 +348,9 @@ static int try_code(const struct options *o,
                     struct why *why)
 {
     CLEANUP(buffer_done) struct buffer text;
+    const char *wrong = NULL;
     uint64_t begin_ns;
+    uint64_t ms;
     int rc;
 
     buffer_init(&text, WORKER_FRAME_BYTES_MAX);
@@ -376,8 +379,12 @@ static int try_code(const struct options *o,
         say_line("time", "%.3f ms", (double)(uv_hrtime() - begin_ns) / 1e6);
         say_json(stdout, buffer_view(&text));
         printf("\n");
+        wrong = invocation_not_before(
+            json_value_find(buffer_view(&text), "notBefore"),
+            clock_now().wall_ms,
+            &ms);
     }
-    return rc;
+    return wrong != NULL ? why_set(why, RC_MALFORMED, "%s", wrong) : rc;
 }
 
 static int run(const struct options *o)

@@ -217,6 +217,15 @@ static void doubt_backends(const struct settings *s, doubt_teller *tell)
                            name);
             tell("code", reason);
         }
+        if (n->hooks[HANDLER_SUBSCRIBE].fail == HANDLER_OPEN) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "open defeats notBefore in namespace \"%s\": a "
+                           "reader gets all earlier events if the handler "
+                           "fails, or if its node runs 0.18.0 or older",
+                           name);
+            tell("on_subscribe.fail", reason);
+        }
         for (size_t k = 0; k < HANDLER_OPERATIONS; k++) {
             doubt_backend("namespace", name, &n->hooks[k].backend, tell);
         }

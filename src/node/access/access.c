@@ -10,6 +10,7 @@
 #include "src/node/auth/recheck_log.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/subscriber.h"
 #include "src/node/mode/lambda_void.h"
 #include "src/node/resume/resume_denial.h"
 
@@ -87,6 +88,7 @@ void access_admit(struct subscription *s,
     a->further = further;
     set_user(a, grant);
     if (handled) {
+        subscriber_restrict(s, pending_running(s->client)->call.not_before_ms);
         access_context_keep(a, grant, msg, false);
     }
     for (size_t i = 0; i < s->link_count; i++) {

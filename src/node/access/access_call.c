@@ -33,6 +33,7 @@ static void on_verdict(void *owner, const struct handler_verdict *verdict)
         call->outage = verdict->outage;
         call->unsure |= verdict->entries == NULL;
         call->words = verdict->words;
+        call->not_before_ms[verdict->part] = verdict->not_before_ms;
     } else if (verdict != NULL) {
         free(verdict->words);
     }
@@ -92,6 +93,7 @@ static enum problem start(struct client *c, const struct access_request *r)
                               HANDLER_SUBSCRIBE,
                               pattern,
                               r->msg);
+        run->part = (uint8_t)i;
         if (!handler_run_admit(run, r->msg != NULL ? r->msg->text.len : 0)) {
             problem = decides ? PROBLEM_BUSY : PROBLEM_NONE;
         } else if (!decides) {

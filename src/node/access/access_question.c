@@ -128,6 +128,9 @@ static void on_decided(struct pending_call *call)
                (q->rechecked || q->problem != PROBLEM_HANDLER_FAILED)) {
         q->problem = PROBLEM_HANDLER_DENIED;
     }
+    if (q->access != NULL) {
+        subscriber_restrict(q->access->subscription, call->not_before_ms);
+    }
     access_call_reset(call, on_decided);
 }
 
@@ -226,6 +229,7 @@ static bool ask(struct access_question *q)
 
         q->problem = handler_run_admit(run, 0) ? PROBLEM_PENDING : PROBLEM_BUSY;
         if (q->problem == PROBLEM_PENDING) {
+            run->part = (uint8_t)part;
             access_call_add(&q->call, run);
         }
     }

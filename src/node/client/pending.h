@@ -19,6 +19,7 @@ struct pending_call {
     bool outage;                 /* is its cause */
     bool unsure;                 /* `fail = open` has let a failure through */
     struct problem_words *words; /* owned; may be NULL */
+    uint64_t not_before_ms[SUBSCRIPTION_PATTERNS_MAX]; /* for each pattern */
 };
 
 struct pending_request {

@@ -34,3 +34,15 @@ enum eligibility eligibility_of(struct eligibility_reader reader,
     }
     check_unreachable();
 }
+
+void eligibility_early(uint64_t not_before_ms,
+                       const struct vector *have,
+                       struct vector *ret)
+{
+    ret->count = 0;
+    if (not_before_ms > 0) {
+        vector_copy(ret, have);
+        vector_remove_partitions(ret);
+        vector_cap(ret, event_sequence_next(0, not_before_ms) - 1);
+    }
+}

@@ -49,6 +49,21 @@ static inline enum event_state eligibility_live(
     return event->blank == EVENT_BLANK_EXPIRED ? EVENT_EXPIRED : EVENT_RETAINED;
 }
 
+/* Whether an event precedes a reader's notBefore. In any state, it is then
+ * EVENT_OTHER for that reader: neither delivered nor part of a gap. */
+static inline bool eligibility_is_early(uint64_t not_before_ms,
+                                        uint64_t sequence,
+                                        uint64_t time_ms)
+{
+    return event_time_ms(sequence, time_ms) < not_before_ms;
+}
+
+/* The vector of the early events among those that `have` covers, including lost
+ * ones. It has no partitions, because an engine's times have no order. */
+void eligibility_early(uint64_t not_before_ms,
+                       const struct vector *have,
+                       struct vector *ret);
+
 struct eligibility_reader {
     uint64_t since_place; /* the last place when it began, or 0 */
     bool only_retained;   /* it asked for what the windows held then */

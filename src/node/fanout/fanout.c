@@ -294,6 +294,25 @@ static void withhold_topic(struct shard *shard,
     }
 }
 
+/* Move the readers whose notBefore the event precedes past it. Few live events
+ * are that old, so the walk itself does not check. */
+static __attribute__((noinline, cold)) void skip_early(
+    struct topic *const *topics, size_t count, const struct event *e)
+{
+    while (count-- > 0) {
+        for (size_t i = 0; i < topics[count]->live_count; i++) {
+            struct subscription *s = topics[count]->links[i]->subscription;
+
+            if (s->restricted && s->after_place < e->place &&
+                eligibility_is_early(subscription_not_before(s, e->channel),
+                                     e->sequence,
+                                     e->time_ms)) {
+                s->after_place = e->place;
+            }
+        }
+    }
+}
+
 /* Those that stop at the end of a stream have had it. They must not be dropped
  * during a walk, so a replay ends them, and gives them nothing. */
 static __attribute__((noinline)) void finish_topic(const struct fanout *f,
@@ -410,6 +429,10 @@ void fanout_walk(struct shard *shard, const struct event *event)
         state == EVENT_OTHER
             ? 0
             : subscription_topics(&f->subscriptions, event->channel, topics);
+    if (eligibility_is_early(
+            f->not_before_ms, event->sequence, event->time_ms)) {
+        skip_early(topics, count, event);
+    }
     while (state != EVENT_RETAINED && count > 0) {
         withhold_topic(shard, topics[--count], &walked);
     }

@@ -21,8 +21,9 @@ struct fanout {
     bool tick_waits; /* until the notes of this chunk are sent */
     bool delays;     /* a topic has had a write delay */
 
-    uint64_t place;       /* of the last event walked */
-    struct vector vector; /* what the events up to there come to */
+    uint64_t not_before_ms; /* the highest that any reader has had */
+    uint64_t place;         /* of the last event walked */
+    struct vector vector;   /* what the events up to there come to */
 
     /* Until a shard meets its first partition, `vector` is everyone's cursor.
      * From then on it `narrows` it to each scope. */

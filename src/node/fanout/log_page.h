@@ -89,6 +89,7 @@ struct log_page {
     bool damaged;  /* with `before`: a record up to `until` may be corrupt */
     size_t bytes;  /* what its events come to, as `bytes_max` counts them */
     bool unsynced; /* an erasure that is not on disk has hidden a value */
+    bool stale;    /* notBefore hides a change to a value that may be held */
     struct latest_marks marks; /* of values, from after the read */
     uint64_t complete_place; /* it may lack a value that was superseded there */
     size_t read_count;       /* of the log's records that were looked at */
@@ -189,6 +190,10 @@ struct log_page_source {
  * bytes are copied when they are needed. False: it is the last to be given. */
 bool log_page_take(struct log_page_reading *reading,
                    const struct log_page_record *record);
+
+/* Whether the event precedes the reader's notBefore. */
+bool log_page_state_is_early(const struct log_page_request *request,
+                             const struct log_page_record *record);
 
 /* The state of a stand-in: EVENT_OTHER if the reader lacks none of its events.
  */

@@ -14,7 +14,7 @@ void log_page_memory_clear(struct log_page *page)
     page->count = 0;
     page->run_place = UINT64_MAX;
     page->read_count = 0;
-    page->corrupt = page->unsynced = false;
+    page->corrupt = page->unsynced = page->stale = false;
     page->marks = (struct latest_marks){0};
     page->complete_place = 0;
     buffer_trim(&page->text, TEXT_KEPT_BYTES_MAX);

@@ -18,6 +18,15 @@ static bool misses_dropped(const struct replay_position *position,
                 position->since_place);
 }
 
+bool log_page_state_is_early(const struct log_page_request *request,
+                             const struct log_page_record *record)
+{
+    return eligibility_is_early(
+        subscription_not_before(request->subscription, record->channel),
+        record->sequence,
+        record->time_ms);
+}
+
 enum event_state log_page_state_stand_in(const struct log_page_source *source,
                                          const struct log_page_request *request,
                                          const struct log_page_record *stand_in)
@@ -41,7 +50,11 @@ enum event_state log_page_state_stand_in(const struct log_page_source *source,
         const struct loss_report lost = source->lost(
             source->context, channel_name_prefix(&patterns[i]), &after);
 
-        if (lost.any) {
+        /* The times of an engine's lost records are unknown. */
+        if (lost.any &&
+            !eligibility_is_early(request->subscription->links[i].not_before_ms,
+                                  stand_in->sequence,
+                                  UINT64_MAX)) {
             state =
                 stand_in->blank == EVENT_NOT_BLANK ||
                         misses_dropped(&request->position, &lost, place, place)
@@ -92,11 +105,14 @@ int log_page_state_skip(const struct log_page_source *source,
                         const struct log_page_request *request,
                         struct log_page *page)
 {
+    const struct subscription *s = request->subscription;
     struct log_page_missed *run = &page->missed;
     uint64_t corrupt;
     int rc;
 
-    if (source->jump_min == 0) {
+    /* A run can include early events that the cursor does not cover. */
+    if (source->jump_min == 0 ||
+        (s->restricted && (s->link_count > 1 || s->scope != NULL))) {
         return 0;
     }
     corrupt = source->first_corrupt(source->context, request->at);
@@ -136,6 +152,7 @@ enum event_state log_page_state_latest(const struct log_page_source *source,
                                        record->sequence,
                                        record->key_digest,
                                        record->time_ms};
+    const struct subscription *s = request->subscription;
     bool empty = record->blank != EVENT_NOT_BLANK;
     enum event_state state = EVENT_RETAINED;
 
@@ -144,7 +161,7 @@ enum event_state log_page_state_latest(const struct log_page_source *source,
         return EVENT_OTHER;
     }
     if (vector_get(request->at, record->origin) >= record->sequence ||
-        !subscription_matches(request->subscription, record->channel)) {
+        !subscription_matches(s, record->channel)) {
         return EVENT_OTHER;
     }
     if (empty || record->place < page->marks.expired_before) {
@@ -155,6 +172,12 @@ enum event_state log_page_state_latest(const struct log_page_source *source,
     }
     if (state == EVENT_OUTDATED) {
         page->complete_place = source->visible_place;
+        return EVENT_OTHER;
+    }
+    if (s->restricted && log_page_state_is_early(request, record)) {
+        page->stale |=
+            request->cursors &&
+            vector_get(request->known, record->origin) < record->sequence;
         return EVENT_OTHER;
     }
     if (empty || state != EVENT_RETAINED) {

@@ -6,7 +6,7 @@
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/rollout.h"
-#include "src/node/erasure/erasure_table.h"
+#include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #define LOOK_MS 500
@@ -318,10 +318,13 @@ struct copies {
 static bool copy(void *context, const struct ended_value *value)
 {
     struct copies *c = context;
+    const struct subscription *s = c->page->representative->subscription;
 
     if (vector_get(&c->page->at, value->origin) >= value->sequence &&
-        subscription_matches(c->page->representative->subscription,
-                             value->channel)) {
+        subscription_matches(s, value->channel) &&
+        !eligibility_is_early(subscription_not_before(s, value->channel),
+                              value->sequence,
+                              value->time_ms)) {
         c->list[c->count] = *value;
         c->list[c->count].channel.data = memcpy(
             c->channels[c->count], value->channel.data, value->channel.len);

@@ -5,6 +5,7 @@
 #include "base/larger.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscriber.h"
@@ -263,8 +264,11 @@ static bool pass_others(const struct shard *shard,
     }
     for (size_t i = 0; i < count; i++) {
         struct bytes name = channel_name_prefix(&patterns[i]);
+        struct vector had;
 
-        if (lookup->lost(lookup->context, name, &wide).trimmed) {
+        eligibility_early(s->links[i].not_before_ms, &low, &had);
+        vector_merge(&had, &wide);
+        if (lookup->lost(lookup->context, name, &had).trimmed) {
             return false;
         }
     }
@@ -303,11 +307,37 @@ static void add_lost(const struct shard *shard, struct replay_page *page)
     subscriber_cursor(s, &page->at, &page->gap.to);
 }
 
+uint64_t replay_gap_early(const struct shard *shard,
+                          const struct replay_page *page,
+                          struct vector *ret)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    const struct subscription *s = page->representative->subscription;
+    uint64_t ms = subscription_not_before(s, bytes_of(NULL, 0));
+    struct vector wide; /* events can be lost before they are visible */
+
+    lookup->low_water(lookup->context, subscription_channel(s), &wide);
+    vector_merge(&wide, &shard->fanout->vector);
+    eligibility_early(ms, &wide, ret);
+    if (ret->count == 0 || s->scope != NULL) {
+        return 1;
+    }
+    vector_copy(&wide, ret);
+    scope_widen(NULL, &shard->fanout->vector, &wide);
+    return smaller(lookup->seek(lookup->context, &wide), page->until_place + 1);
+}
+
 void replay_gap_begin(const struct shard *shard, struct replay_page *page)
 {
     bool rewound = page->gapped; /* by replay_gap_check() */
+    struct vector early;
     struct cursor from;
 
+    if (page->representative->subscription->restricted) {
+        page->next.place =
+            larger(page->next.place, replay_gap_early(shard, page, &early));
+        replay_gap_pass(page, &early);
+    }
     if (!lacks(shard, page, &page->at) || pass_others(shard, page, &page->at)) {
         return;
     }

@@ -76,4 +76,10 @@ bool replay_gap_trimmed(struct shard *shard, struct replay_page *page);
  * The reader must have had their events, or a gap. */
 void replay_gap_shed(const struct shard *shard, struct vector *at);
 
+/* The lowest place that may hold an event which notBefore does not withhold
+ * from the page's members. `ret` covers only events that it withholds. */
+uint64_t replay_gap_early(const struct shard *shard,
+                          const struct replay_page *page,
+                          struct vector *ret);
+
 #endif

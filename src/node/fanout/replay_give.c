@@ -8,6 +8,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_gap.h"
 #include "src/node/fanout/replay_trace.h"
 #include "src/node/scope/downtime.h"
 
@@ -207,7 +208,6 @@ static bool take_probe(const struct shard *shard,
     struct replay_position *next = &page->next;
     bool readable = true;
 
-    next->place = read->covered_place - 1;
     if (read->count == 0 && next->place == 0) {
         readable = none_older(shard, page);
     } else if (read->count > 0 || read->read_count >= next->back.probes) {
@@ -229,8 +229,13 @@ static bool take_back(struct shard *shard,
     struct replay_back *back = &page->next.back;
     bool full =
         page->representative->before != NULL && read->bytes > back->bytes;
+    struct vector early;
     bool readable;
 
+    page->next.place =
+        read->covered_place > replay_gap_early(shard, page, &early)
+            ? read->covered_place - 1
+            : 0;
     if (page->mode == REPLAY_MODE_PROBE) {
         return take_probe(shard, page, read);
     }
@@ -240,7 +245,6 @@ static bool take_back(struct shard *shard,
         back->last -= read->count;
     }
     back->bytes -= smaller(read->bytes, back->bytes);
-    page->next.place = read->covered_place - 1;
     if (back->last > 0 && page->next.place > 0 && !full) {
         return true;
     }

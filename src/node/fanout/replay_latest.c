@@ -156,7 +156,8 @@ bool replay_latest_accept(struct shard *shard,
     page->waits = read->marks.unready ||
                   (read->unsynced && replay_ended_awaits_sync(shard));
     page->oldest_ms = oldest_ms(read);
-    if (!page->waits && must_reset(shard, page, &read->marks)) {
+    if (!page->waits &&
+        (must_reset(shard, page, &read->marks) || read->stale)) {
         reset(shard, page);
     }
     page->complete_place = page->next.horizon;

@@ -13,7 +13,7 @@
  * A reader is *reset* if it lacks a removal that the log has forgotten, or if
  * its cursor stays ahead of this node, whose values it might have replaced
  * already. It is told so by a gap, and a new snapshot follows. replay_ended.h
- * has further causes.
+ * has further causes, and so has `stale` in log_page.h.
  *
  * A cursor that is older than what the node deleted before its last restart is
  * also reset. A reader of a single channel needs no reset for a forgotten

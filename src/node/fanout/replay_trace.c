@@ -3,8 +3,10 @@
 #include "src/node/fanout/replay_trace.h"
 
 #include "base/alloc.h"
+#include "base/larger.h"
 #include "proto/appsync/answer.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscription.h"
 
@@ -26,6 +28,9 @@ struct replay_trace_detail {
      * window has grown and regained it. */
     struct replay_trace_passes *passes; /* may be NULL */
     uint64_t passed_apis_hash; /* 0: not known, or it changed meanwhile */
+
+    uint64_t not_before_ms;     /* it was sent no earlier event */
+    uint64_t not_before_max_ms; /* of any pattern, at any time */
 
     struct vector *start; /* NULL: it began in the present */
     struct vector *end;   /* of the replay that it had when it ended */
@@ -93,6 +98,16 @@ void replay_trace_found(struct subscription *s,
     d->first_place = place;
     d->searching = false;
     replace(&d->start, at);
+}
+
+void replay_trace_restrict(struct subscription *s, uint64_t ms)
+{
+    struct replay_trace_detail *d = detail_of(s);
+
+    if (s->replay == NULL && s->after_place < d->first_place) {
+        d->not_before_ms = subscription_not_before(s, bytes_of(NULL, 0));
+    }
+    d->not_before_max_ms = larger(d->not_before_max_ms, ms);
 }
 
 static void join_oldest_gaps(struct replay_trace_detail *d)
@@ -318,6 +333,14 @@ static struct replay_trace_verdict judge(struct replay_trace t,
         t.detail = &none;
     }
     v.fate = fate_of(&t, at, e);
+    v.not_before_ms = t.detail->not_before_ms;
+    if (eligibility_is_early(v.not_before_ms, e->sequence, e->time_ms)) {
+        v.fate = REPLAY_TRACE_EARLY;
+    } else if (v.fate == REPLAY_TRACE_SENT &&
+               eligibility_is_early(
+                   t.detail->not_before_max_ms, e->sequence, e->time_ms)) {
+        v.fate = REPLAY_TRACE_MAYBE_EARLY;
+    }
     v.replayed = t.detail->start != NULL;
     if (v.fate == REPLAY_TRACE_GAP) {
         v.gap_reason = gap_of(t.detail, e)->reason;

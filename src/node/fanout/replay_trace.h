@@ -37,6 +37,9 @@ void replay_trace_found(struct subscription *s,
                         uint64_t place,
                         const struct vector *at);
 
+/* Its notBefore has risen, to at most `ms`. */
+void replay_trace_restrict(struct subscription *s, uint64_t ms);
+
 /* It misses these events, whether its client is told or closed. */
 void replay_trace_gap(struct subscription *s, const struct answer_gap *gap);
 
@@ -79,6 +82,7 @@ size_t replay_trace_bytes(const struct replay_trace *trace);
 struct replay_trace_event {
     uint64_t origin;
     uint64_t sequence;
+    uint64_t time_ms;   /* see event_time_ms() */
     uint64_t place;     /* 0: the log does not have it, or it is not visible */
     bool expired;       /* it has left its channel's window by now */
     uint64_t apis_hash; /* of the present configuration, which has the window */
@@ -92,6 +96,8 @@ enum replay_trace_fate {
     REPLAY_TRACE_BEFORE_REPLAY, /* its replay began behind the event */
     REPLAY_TRACE_BEFORE_RESUME, /* likewise, from a confirmed position */
     REPLAY_TRACE_PASSED,        /* it had expired before the replay began */
+    REPLAY_TRACE_EARLY,         /* it precedes the reader's notBefore */
+    REPLAY_TRACE_MAYBE_EARLY,   /* or only one of several such times */
     REPLAY_TRACE_GAP,
     REPLAY_TRACE_MAYBE_GAP,     /* between gaps that were joined */
     REPLAY_TRACE_MAYBE_EXPIRED, /* a replay may have passed it silently */
@@ -102,6 +108,7 @@ struct replay_trace_verdict {
     enum replay_trace_fate fate;
     const char *gap_reason; /* with REPLAY_TRACE_GAP, as the protocol has it */
     bool replayed;          /* it began in the past */
+    uint64_t not_before_ms; /* with REPLAY_TRACE_EARLY */
 };
 
 /* For one that has ended, and for one that has not. `confirmed` is what its

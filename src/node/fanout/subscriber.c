@@ -203,7 +203,7 @@ static void set_suspended(struct subscription *s, unsigned reasons)
                 subscriptions_suspended,
                 !(s->suspended & SUSPEND_RECHECK) -
                     !(reasons & SUSPEND_RECHECK));
-    s->suspended = (uint8_t)reasons;
+    s->suspended = reasons & 127;
     s->takes_live = s->format->live && reasons == 0;
     if (s->replay != NULL) {
         replay_note_wait(s->replay);
@@ -219,6 +219,28 @@ void subscriber_suspend(struct subscription *s, enum suspend_reason reason)
 void subscriber_continue(struct subscription *s, enum suspend_reason reason)
 {
     set_suspended(s, s->suspended & ~(unsigned)reason);
+}
+
+void subscriber_restrict(struct subscription *s, const uint64_t *not_before_ms)
+{
+    struct fanout *f = s->client->shard->fanout;
+    uint64_t raised_ms = 0;
+
+    for (size_t i = 0; i < s->link_count; i++) {
+        if (not_before_ms[i] > s->links[i].not_before_ms) {
+            s->links[i].not_before_ms = not_before_ms[i];
+            raised_ms = larger(raised_ms, not_before_ms[i]);
+        }
+    }
+    if (raised_ms == 0) {
+        return;
+    }
+    s->restricted = true;
+    f->not_before_ms = larger(f->not_before_ms, raised_ms);
+    replay_trace_restrict(s, raised_ms);
+    if (s->replay != NULL) { /* it can no longer share its group's page */
+        replay_queue_allow(s->replay, s->replay->allowed_place);
+    }
 }
 
 void subscriber_check(const struct client *client)

@@ -53,6 +53,11 @@ const struct problem_words *subscriber_referral(
 void subscriber_suspend(struct subscription *s, enum suspend_reason reason);
 void subscriber_continue(struct subscription *s, enum suspend_reason reason);
 
+/* Withhold the events before these times, one for each pattern (eligibility.h).
+ * A time only rises, so the order of a handler's responses does not matter. No
+ * page of the log may be in progress. */
+void subscriber_restrict(struct subscription *s, const uint64_t *not_before_ms);
+
 /* Abort unless the invariants of suspension are true for the client. */
 void subscriber_check(const struct client *client);
 

@@ -268,6 +268,7 @@ void subscription_print_topics(const struct subscription *s, struct buffer *out)
     for (size_t i = 0; i < s->link_count; i++) {
         buffer_append(out,
                       bytes_of(&s->links[i].topic, sizeof(s->links[i].topic)));
+        buffer_u64(out, s->links[i].not_before_ms);
     }
 }
 
@@ -297,17 +298,27 @@ size_t subscription_topics(const struct subscription_table *t,
     return count;
 }
 
-bool subscription_matches(const struct subscription *s, struct bytes channel)
+uint64_t subscription_not_before(const struct subscription *s,
+                                 struct bytes channel)
 {
-    for (size_t i = 0; i < s->link_count; i++) {
-        const struct topic *topic = s->links[i].topic;
+    uint64_t ms = UINT64_MAX;
 
-        if (is_wildcard(topic) ? bytes_starts_with(channel, topic->node.key)
-                               : bytes_equal(channel, topic->node.key)) {
-            return true;
+    for (size_t i = 0; i < s->link_count; i++) {
+        const struct topic *t = s->links[i].topic;
+
+        if (s->links[i].not_before_ms < ms &&
+            (channel.len == 0 ||
+             (is_wildcard(t) ? bytes_starts_with(channel, t->node.key)
+                             : bytes_equal(channel, t->node.key)))) {
+            ms = s->links[i].not_before_ms;
         }
     }
-    return false;
+    return ms;
+}
+
+bool subscription_matches(const struct subscription *s, struct bytes channel)
+{
+    return channel.len > 0 && subscription_not_before(s, channel) != UINT64_MAX;
 }
 
 bool subscription_in(const struct subscription *s, struct bytes gone)

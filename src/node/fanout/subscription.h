@@ -38,7 +38,8 @@ struct topic {
 struct topic_link {
     struct topic *topic;
     struct subscription *subscription;
-    uint32_t slot; /* where the topic lists it */
+    uint32_t slot;          /* where the topic lists it */
+    uint64_t not_before_ms; /* see subscriber_restrict() */
 };
 
 /* Why the node makes a subscription wait: see subscriber_suspend(). */
@@ -59,7 +60,8 @@ struct subscription {
     uint64_t after_place;      /* has seen, or need not see, all up to here */
     uint64_t trace;            /* replay_trace.h */
     uint8_t begin_at;          /* words from `links` to subscription_begin() */
-    uint8_t suspended;         /* a set of enum suspend_reason */
+    uint8_t suspended : 7;     /* a set of enum suspend_reason */
+    bool restricted : 1;       /* one of its links has a not_before_ms */
     uint8_t link_count : 6;
     bool decided : 1;    /* the application has allowed it (access.h) */
     bool takes_live : 1; /* its format is `live`, and it is not suspended */
@@ -129,14 +131,19 @@ size_t subscription_patterns(
 /* The one channel it is for; len 0 when there are several, or wildcards. */
 struct bytes subscription_channel(const struct subscription *s);
 
-/* Append what tells its topics from those of others, while it is there. */
+/* Append what tells its topics and their notBefore from those of others. */
 #define SUBSCRIPTION_TOPICS_BYTES_MAX \
-    (SUBSCRIPTION_PATTERNS_MAX * sizeof(struct topic *))
+    (SUBSCRIPTION_PATTERNS_MAX * (sizeof(struct topic *) + sizeof(uint64_t)))
 void subscription_print_topics(const struct subscription *s,
                                struct buffer *out);
 
 /* Whether it is for that channel. */
 bool subscription_matches(const struct subscription *s, struct bytes channel);
+
+/* The lowest notBefore of its patterns that match the channel, or of all if
+ * `channel` is empty. UINT64_MAX: none matches. */
+uint64_t subscription_not_before(const struct subscription *s,
+                                 struct bytes channel);
 
 /* Whether it is for channels of those namespaces (event_gone_of()). */
 bool subscription_in(const struct subscription *s, struct bytes gone);

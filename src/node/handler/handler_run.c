@@ -186,6 +186,7 @@ static void fail(struct handler_run *run,
            &(struct handler_verdict){.problem = how == HANDLER_OPEN
                                                     ? PROBLEM_NONE
                                                     : PROBLEM_HANDLER_FAILED,
+                                     .part = run->part,
                                      .outage = run->outage});
 }
 
@@ -244,8 +245,8 @@ static bool refuse(struct handler_run *run, const struct bytes *answer)
     return true;
 }
 
-/* Nothing, null, or an object in which all is null. */
-static bool says_nothing(struct bytes text)
+/* Nothing, null, or an object in which all but notBefore is null. */
+static bool admits(struct bytes text)
 {
     struct json_token name;
     struct bytes value;
@@ -255,7 +256,7 @@ static bool says_nothing(struct bytes text)
         return text.len == 0 || json_value_type(text) == JSON_NULL;
     }
     while (json_value_member(&j, &name, &value)) {
-        if (json_value_given(value)) {
+        if (json_value_given(value) && !json_equal_text(name, "notBefore")) {
             return false;
         }
     }
@@ -267,6 +268,8 @@ static void judge(struct handler_run *run,
                   const struct bytes *answer)
 {
     struct invocation_entry entries[CLIENT_MSG_EVENTS_MOST];
+    struct handler_verdict verdict = {.entries = entries, .part = run->part};
+    enum handler_fail how = hook_of(run)->fail;
     const char *wrong = NULL;
 
     if (refuse(run, answer)) {
@@ -277,13 +280,20 @@ static void judge(struct handler_run *run,
                                    (const char *)run->ids.data,
                                    run->ids.len / TEXT_UUID_LEN,
                                    entries);
-    } else if (!says_nothing(text)) {
-        wrong = "the response to a subscription must be empty or an error";
+    } else {
+        struct bytes time = json_value_find(text, "notBefore");
+
+        how = json_value_given(time) ? HANDLER_CLOSED : how;
+        wrong = invocation_not_before(
+            time, run->shard->now.wall_ms, &verdict.not_before_ms);
+        if (!admits(text)) {
+            wrong = "the response must be empty, an error or only notBefore";
+        }
     }
     if (wrong != NULL) {
-        fail(run, hook_of(run)->fail, wrong);
+        fail(run, how, wrong);
     } else {
-        finish(run, &(struct handler_verdict){.entries = entries});
+        finish(run, &verdict);
     }
 }
 

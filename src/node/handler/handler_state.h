@@ -30,6 +30,8 @@ struct handler_verdict {
     /* Without a problem, what becomes of each event. NULL: the handler failed,
      * and all stay. */
     const struct invocation_entry *entries;
+    uint64_t not_before_ms; /* from onSubscribe; 0: no limit */
+    uint8_t part;           /* of the run */
 };
 
 /* Called once, and never by the step that began the run. `verdict` is NULL when
@@ -49,7 +51,8 @@ struct handler_run {
     size_t charged;         /* to the handler */
     handler_done *done;     /* NULL: nobody waits */
     void *owner;
-    bool outage; /* of its endpoint, its worker or its data source */
+    uint8_t part; /* which pattern of a reader it asks about */
+    bool outage;  /* of its endpoint, its worker or its data source */
     struct handler_caller *caller; /* NULL: there is no audit log */
 };
 

@@ -242,6 +242,18 @@ static void judge(const struct judging *q, struct replay_trace_verdict v)
     case REPLAY_TRACE_PASSED:
         judge_before(q, v.fate);
         return;
+    case REPLAY_TRACE_EARLY:
+        explain_words_add(
+            find(q, "not_before", EXPLAIN_WEIGHT_MISSED, ""),
+            "It precedes the notBefore that onSubscribe returned, %s.",
+            explain_words_time(v.not_before_ms).text);
+        return;
+    case REPLAY_TRACE_MAYBE_EARLY:
+        unknown(
+            q,
+            "It may have been withheld: it precedes a notBefore that "
+            "onSubscribe returned later, or for only some of the channels.");
+        return;
     case REPLAY_TRACE_GAP:
         judge_gap(q, v.gap_reason);
         return;
@@ -297,6 +309,7 @@ void explain_subscription(const struct explain_subject *subject,
     const struct replay_trace_event event = {
         .origin = subject->event->name.origin,
         .sequence = subject->event->name.sequence,
+        .time_ms = l->time_ms > 0 ? l->time_ms : UINT64_MAX,
         .place = to_come ? 0 : l->place,
         .expired = l->state != EVENT_LOCATION_RETAINED,
         .apis_hash = subject->shard->options.config->apis_hash};
