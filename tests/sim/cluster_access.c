@@ -15,6 +15,8 @@
 
 #define USER_COUNT (CLIENT_COUNT + SIM_RESUME_CLIENTS)
 #define BAN_MS_MAX 15000
+#define JOIN_MS_MAX 15000
+#define AHEAD_MS_MAX 300000 /* a node refuses a later notBefore */
 #define DOWN_MS_MAX 3000
 #define NEWS_STEPS 150 /* in which news must cross a working link */
 
@@ -146,6 +148,26 @@ static void decide(struct sim_access *a, struct call *call)
     }
 }
 
+void sim_access_join(struct sim_client *c, uint64_t wall_ms)
+{
+    for (size_t i = 0; i < CLIENT_SUBSCRIPTIONS; i++) {
+        c->subscriptions[i].view->not_before_ms = wall_ms;
+    }
+}
+
+static void add_not_before(const struct sim_client *c,
+                           const struct world_node *n,
+                           struct call *call)
+{
+    uint64_t ms = c->subscriptions[0].view->not_before_ms;
+
+    if (ms > world_moment(n->world, n->index).wall_ms + AHEAD_MS_MAX) {
+        call->status = 503;
+    } else if (ms > 0) {
+        buffer_printf(&call->answer, "{\"notBefore\":%" PRIu64 "}", ms);
+    }
+}
+
 static void respond(struct sim_access *a,
                     struct world_node *n,
                     struct call *call)
@@ -161,6 +183,9 @@ static void respond(struct sim_access *a,
 
         if (!json_value_is(user, c->user)) {
             continue;
+        }
+        if (i < CLIENT_COUNT && !denies) {
+            add_not_before(c, n, call);
         }
         check_tell(c->all->check,
                    n->index,
@@ -454,6 +479,10 @@ void sim_access_init(struct sim_access *a,
     for (size_t i = 0; clients->world->rechecks && i < USER_COUNT; i++) {
         client_at(a, i)->user =
             i < CLIENT_COUNT ? users[i] : resume->list[i - CLIENT_COUNT].id;
+        if (i < CLIENT_COUNT && i % 2 == 1) {
+            sim_access_join(client_at(a, i),
+                            WORLD_WALL_MS + below(a, JOIN_MS_MAX));
+        }
     }
 }
 

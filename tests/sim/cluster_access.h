@@ -11,6 +11,8 @@
  *  - A banned user gets no event that was published after the 200 from a node
  *    that responded. The same holds for another node once it has been in
  *    contact for a while with the node that took the request.
+ *  - A user with a notBefore gets neither an earlier event nor a gap for one,
+ *    and misses no later event (cluster_view.c).
  *  - A reader is refused only if the handler denied its user, or failed for it.
  *    Each reader's own checker finds the events that it misses.
  *  - A user who was denied does not resume into the ban, if all nodes were in
@@ -71,6 +73,9 @@ void sim_access_init(struct sim_access *a,
                      uint64_t seed);
 void sim_access_done(struct sim_access *a);
 void sim_access_step(struct sim_access *a);
+
+/* Give the user a notBefore, while it has no subscription. */
+void sim_access_join(struct sim_client *c, uint64_t wall_ms);
 
 /* Ban the client's user, and send the recheck to `node` first. */
 struct sim_ban *sim_access_ban(struct sim_access *a,

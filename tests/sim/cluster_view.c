@@ -72,6 +72,12 @@ static const struct check_fact *fact_of(const struct check_view *v,
     return &v->check->facts[e->number];
 }
 
+static bool is_for(const struct check_view *v, const struct check_event *e)
+{
+    return matches(v, fact_of(v, e)->channel) &&
+           event_sequence_ms(e->sequence) >= v->not_before_ms;
+}
+
 static bool holds(const struct check_view *v,
                   size_t node,
                   const struct check_event *e)
@@ -149,7 +155,7 @@ static bool is_replaced(const struct check_view *v, size_t index)
 
         if (other != index && v->seen[other] != PASSED &&
             (v->seen[other] != UNSEEN || is_past(v, other, e) ||
-             e->sequence <= vector_get(&v->at, e->origin))) {
+             !is_for(v, e) || e->sequence <= vector_get(&v->at, e->origin))) {
             return true;
         }
     }
@@ -162,7 +168,7 @@ static bool is_wanted(const struct check_view *v, size_t index)
     const struct check_event *e = &v->check->events[index];
 
     return v->seen[index] == UNSEEN && !v->spared[index] && e->stored &&
-           matches(v, fact_of(v, e)->channel);
+           is_for(v, e);
 }
 
 /* Whether it may get neither from its present node. */
@@ -217,7 +223,7 @@ static bool goes_back(const struct check_view *v, const struct vector *to)
         for (; first < end; first++) {
             const struct check_event *e = &v->check->events[o->events[first]];
 
-            if (matches(v, fact_of(v, e)->channel) && holds(v, v->node, e)) {
+            if (is_for(v, e) && holds(v, v->node, e)) {
                 return true;
             }
         }
@@ -366,12 +372,15 @@ static uint64_t turn_of(const struct check_view *v, const struct check_event *e)
 {
     const struct world_node *n = &v->check->world->nodes[v->node];
 
-    if (!holds(v, v->node, e)) {
+    if (!is_for(v, e)) {
         return UINT64_MAX;
+    }
+    if (!holds(v, v->node, e)) {
+        return UINT64_MAX - 1;
     }
     return e->sequence <= vector_get(&n->walked, e->origin)
                ? disk_place(&n->disk, e->origin, e->sequence)
-               : UINT64_MAX - 1;
+               : UINT64_MAX - 2;
 }
 
 /* Which copy of the number the subscriber got; UINT32_MAX: none is possible.
@@ -441,6 +450,13 @@ void view_data(struct check_view *v,
                number,
                c->events[index].origin,
                c->events[index].sequence);
+    if (!is_for(v, &c->events[index])) {
+        check_wrong(c,
+                    "subscriber %zu gets event %" PRIu64
+                    ", which precedes its notBefore",
+                    v->index,
+                    number);
+    }
     gone_delivered(c,
                    v->node,
                    number,
@@ -475,7 +491,8 @@ static bool is_past_a_copy(const struct check_view *v,
 
     for (size_t i = 0; i < fact->name_count; i++) {
         if (&v->check->events[fact->names[i]] != e &&
-            v->seen[fact->names[i]] != UNSEEN) {
+            (v->seen[fact->names[i]] != UNSEEN ||
+             !is_for(v, &v->check->events[fact->names[i]]))) {
             return true;
         }
     }
@@ -508,7 +525,7 @@ static void tell(struct check_view *v,
         uint32_t index = o->events[first];
         const struct check_event *e = &c->events[index];
 
-        if (v->seen[index] == SEEN || !matches(v, fact_of(v, e)->channel)) {
+        if (v->seen[index] == SEEN || !is_for(v, e)) {
             continue;
         }
         if (is_there(v, e) && !is_past_a_copy(v, e)) {
@@ -550,8 +567,7 @@ static void tell_damaged(struct check_view *v, bool corrupt)
     for (size_t i = 0; c->damages > 0 && i < c->event_count; i++) {
         const struct check_event *e = &c->events[i];
 
-        if (is_damaged(v, e) && v->seen[i] == UNSEEN &&
-            matches(v, fact_of(v, e)->channel) &&
+        if (is_damaged(v, e) && v->seen[i] == UNSEEN && is_for(v, e) &&
             (d->identity != v->asked_identity ||
              !disk_held_at(d, e->origin, e->sequence, v->asked_place)) &&
             excuse_harm(AFTER_DAMAGE,
@@ -587,8 +603,7 @@ void view_erased(struct check_view *v, const struct view_gap *gap)
             const struct check_event *e = &c->events[o->events[first]];
             uint8_t *seen = &v->seen[o->events[first]];
 
-            if (*seen != SEEN && matches(v, fact_of(v, e)->channel) &&
-                gone_may_be_erased(c, e)) {
+            if (*seen != SEEN && is_for(v, e) && gone_may_be_erased(c, e)) {
                 *seen = TOLD;
                 count++;
             }
@@ -639,8 +654,7 @@ static struct lacked find_lacked(const struct check_view *v,
         if (e->sequence <= vector_get(from, e->origin)) {
             continue;
         }
-        l.own = matches(v, fact_of(v, e)->channel) &&
-                e->sequence <= vector_get(to, e->origin);
+        l.own = is_for(v, e) && e->sequence <= vector_get(to, e->origin);
         l.sibling |= e->left != 0 && world_rules_of(channel_of(v, e)) == space;
         l.unseen |= ((e->skipped | e->skipping) >> v->node & 1) != 0;
     }

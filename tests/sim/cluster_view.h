@@ -22,6 +22,7 @@ struct check_view {
     enum view_begin begin;
     const char *pattern;
     bool matches[WORLD_ALL_CHANNELS];
+    uint64_t not_before_ms; /* earlier events are not for it */
     bool on;
     bool begun;
     size_t node;

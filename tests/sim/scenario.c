@@ -224,6 +224,7 @@ static void begin(struct sim *sim, const struct scenario *s)
     sim->clients.calm = sim->bridge.calm = sim->catalog.calm = true;
     for (size_t i = 0; i < CLIENT_COUNT; i++) {
         prepare_client(&sim->clients.clients[i]);
+        sim_access_join(&sim->clients.clients[i], 0);
     }
     if (s->far_ms > 0) {
         distance_set(w, s->far_ms, s->near_ms);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rechecks. cluster_access.h finds the events that a banned user gets. */
+/* Rechecks and notBefore. cluster_access.h lists what the checker finds. */
 #include "tests/sim/scenario.h"
 
 #define CHANCE_MS 300 /* for a node to deliver what it must not */
@@ -108,4 +108,26 @@ SCENARIO(a_readmitted_user_resumes_only_after_its_ban,
     r->client.held = false;
     AWAIT(r->seen[after] != 0);
     EXPECT(r->seen[during] == 0);
+}
+
+SCENARIO(a_member_gets_nothing_from_before_it_joined,
+         .nodes = 2,
+         .with = FAULTS_BIT(RECHECK))
+{
+    struct sim_client *publisher = scenario_client(sim, 0, 0);
+    struct sim_client *member = scenario_client(sim, 1, 1);
+    const struct check_event *e;
+
+    scenario_drop(member);
+    scenario_trim(
+        sim, publisher, ON_DISK, 1, scenario_commit(sim, publisher, ON_DISK));
+    scenario_fault(sim, "isolate", 1);
+    AWAIT(world_links(&sim->world, 1) == 0);
+    e = scenario_commit(sim, publisher, ON_DISK); /* it will arrive live */
+    sim_access_join(member, event_sequence_ms(e->sequence) + 1);
+    (void)scenario_client(sim, 1, 1);
+    scenario_idle(sim, CHANCE_MS);
+    scenario_fault(sim, "mend", 1);
+    e = scenario_commit(sim, publisher, ON_DISK);
+    AWAIT(scenario_got(member, e));
 }
