@@ -109,6 +109,10 @@ channels:
               type: boolean
               description: With `pace`, ask for a publish window, so that other
                 messages overtake waiting publishes.
+            failover:
+              type: boolean
+              description: The client leaves an isolated node by itself, so
+                that node does not disconnect it.
             authorization:
               description: Renews the connection with this credential.
               allOf: [$ref: '#/components/schemas/Authorization']
@@ -144,6 +148,10 @@ channels:
             type: {const: ka}
             delayed: {type: string, description: The `id` of a paced publish.}
             limit: {type: string, description: What delays it; needs a window.}
+            isolated:
+              const: true
+              description: The node reaches too few peers. A `ka` with neither
+                this nor `delayed` ends that. Needs the use of an extension.
       subscribe:
         summary: With the `id` and channel of a subscription, it renews that.
           With a publish window, a `presence` object then replaces the `info`.

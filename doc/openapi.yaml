@@ -237,6 +237,13 @@ paths:
           in: query
           description: Send newer cursors on quiet channels, as an `id` alone.
           schema: {type: boolean}
+        - name: failover
+          in: query
+          description: An isolated node sends `isolation` messages instead of
+            closing the stream.
+          schema: {type: boolean}
+        - $ref: '#/components/parameters/avoid'
+        - $ref: '#/components/parameters/avoidHeader'
         - name: Last-Event-ID
           in: header
           description: Acts as `after`, and overrides the query.
@@ -264,6 +271,7 @@ paths:
             | `presence` | `Presence` |
             | `events` | `Batch`, with `batch` |
             | `live` | `Live`, with `live` |
+            | `isolation` | `Isolation`, with `failover` |
             | `end` | `StreamEnd`, with `until`; or `Errors` for a failure |
           content: {text/event-stream: {}}
         '204':
@@ -346,6 +354,9 @@ paths:
       tags: [events]
       summary: Open a WebSocket, as `asyncapi.yaml` describes
       security: [{apiKey: []}, {bearer: []}, {}]
+      parameters:
+        - $ref: '#/components/parameters/avoid'
+        - $ref: '#/components/parameters/avoidHeader'
       responses:
         '101': {description: The WebSocket is open.}
         '400':
@@ -1058,6 +1069,16 @@ components:
     streamToken: {type: apiKey, in: query, name: token}
 
   parameters:
+    avoid:
+      name: avoid
+      in: query
+      description: With `isolated`, an isolated node responds with 503.
+      schema: {type: string}
+    avoidHeader:
+      name: Weir-Avoid
+      in: header
+      description: Acts as `avoid`, for proxies.
+      schema: {type: string}
     pattern:
       name: channel
       in: query
@@ -1341,6 +1362,11 @@ components:
       required: [cursor]
       properties:
         cursor: {$ref: '#/components/schemas/Cursor'}
+    Isolation:
+      type: object
+      required: [isolated]
+      properties:
+        isolated: {type: boolean}
     StreamEnd:
       type: object
       required: [reason, cursor]

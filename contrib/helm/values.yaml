@@ -13,6 +13,9 @@ imagePullSecrets: []
 replicas: 3
 # The number of nodes that store an event before it is acknowledged.
 copies: 2
+# A pod that has lost its peers closes its clients' connections once, so that
+# they reconnect through the Service. With serve, it keeps them.
+whenIsolated: disconnect
 
 # Each node's volume. Kubernetes allows no change of size or className. A size
 # is a number with M, G, T, Mi, Gi or Ti, such as 20G or 1.5Ti.

@@ -53,6 +53,9 @@ export interface Options {
     WebSocket?: unknown;
     fetch?: typeof fetch;
     onState?(state: State, detail: StateDetail): void;
+    /** Called when `isolated` changes. Without it, isolation causes a warning
+     * on the console. */
+    onIsolated?(isolated: boolean): void;
     /** Called for each failure that the client will retry. Without it, repeated
      * failures that no `onState` gets cause a warning on the console. */
     onRetry?(error: WeirError, retry: Retry): void;
@@ -356,6 +359,9 @@ export type Explicit<I> = [I][I extends unknown ? 0 : never];
 export class Weir {
     constructor(options: Options);
     readonly state: State;
+    /** The node has lost its peers, so subscriptions may be behind and
+     * publishes wait. The client moves as soon as it finds a better node. */
+    readonly isolated: boolean;
     /** True from close() until connect(), subscribe() or latest(). */
     readonly closeRequested: boolean;
     readonly url: string;

@@ -472,7 +472,7 @@ class Connection {
     renewals = 0; // tries to replace the key
     windowBytes = 0; // announced by a node from 0.18.0 on
 
-    constructor({url, key, WebSocket, probeTimeoutMs, on}) {
+    constructor({url, key, WebSocket, probeTimeoutMs, on, query = ''}) {
         this.url = url;
         this.key = this.#firstKey = key;
         this.user = readToken(key).user;
@@ -485,13 +485,14 @@ class Connection {
                 "publish with transport: 'http'");
         }
         const socket = new WebSocket(
-            `${url.replace(/^http/, 'ws')}/event/realtime`, [PROTOCOL,
+            `${url.replace(/^http/, 'ws')}/event/realtime${query}`, [PROTOCOL,
                 `header-${base64url(JSON.stringify(this.authorization))}`]);
 
         this.#timer = setInterval(() => this.#tick(), TICK_MS);
         socket.once?.('upgrade', (response) => this.#stream = response.socket);
-        socket.onopen = () =>
-            this.send({type: 'connection_init', pace: true, window: true});
+        socket.onopen = () => this.send(
+            {type: 'connection_init', pace: true, window: true,
+                failover: true});
         socket.onmessage = ({data}) => this.#take(data);
         socket.onclose = ({code, reason}) => this.end(new WeirError(
             'ConnectionLost', `${url}: closed with ${code} ${reason}`.trim(),
@@ -803,6 +804,59 @@ class Route {
     pauseMs(random) {
         return Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** this.pauses++) *
             (1 + random) / 2;
+    }
+}
+
+// Looks for a node that is not isolated, with one spare connection at a time.
+// The client's own connection stays open, since it may be to the last node.
+class Search {
+    #client;
+    #timer;
+    #tries = 0;
+    /** @type {Connection | null} */
+    #candidate = null;
+
+    /**
+     * `urls` begins with the one in use, which comes last in each round: it
+     * may be a load balancer.
+     * @param {{urls: string[], random(): number,
+     *     connect(url: string): Connection}} client
+     */
+    constructor(client) {
+        this.#client = client;
+        this.#plan();
+    }
+
+    #plan() {
+        const {urls, random, connect} = this.#client;
+        const rounds = Math.floor(this.#tries++ / urls.length);
+
+        this.#candidate = null;
+        this.#timer = setTimeout(() => {
+            try {
+                this.#candidate = connect(urls[this.#tries % urls.length]);
+            } catch {
+                this.#plan(); // such as ws: from a page that came over https:
+            }
+        }, Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** rounds) * (1 + random()) / 2);
+    }
+
+    /** @param {Connection} connection */
+    failed(connection) {
+        if (connection === this.#candidate) {
+            this.#plan();
+        }
+    }
+
+    /** @param {Connection | null} kept */
+    stop(kept) {
+        const candidate = this.#candidate;
+
+        clearTimeout(this.#timer);
+        this.#candidate = null;
+        if (candidate !== kept) {
+            candidate?.end(new WeirError('Closed', 'the search has ended'));
+        }
     }
 }
 
@@ -2201,6 +2255,9 @@ export class Weir {
     #urls;
     #url; // the one in use
     #connection = null;
+    #search = null; // while that is to an isolated node
+    #isolated = false; // according to the last keep-alive
+    #reportedIsolated = false; // this client or another cell's
     #attempt = 0; // tells an opening that was overtaken by a close()
     #state = 'closed';
     #openedOnce = false;
@@ -2284,6 +2341,10 @@ export class Weir {
 
     get state() {
         return this.#state;
+    }
+
+    get isolated() {
+        return this.#reportedIsolated;
     }
 
     get closeRequested() {
@@ -2508,7 +2569,10 @@ export class Weir {
                 this.#noteUser(key);
                 this.#useKey(this.#connection, key);
             }
-            connections.forEach((old, client) => client.#useKey(old, key));
+            // A move off an isolated node keeps the old key.
+            connections.forEach((old, client) => client.#useKey(
+                client.#connection?.key === old?.key ? client.#connection : old,
+                key));
         } catch (error) {
             if (closes === this.#closes) {
                 throw error;
@@ -2616,7 +2680,8 @@ export class Weir {
     /** @param {string[]} urls */
     #child(urls) {
         const child = new Weir(
-            {...this.#options, urls, urlOrder: 'listed', onState: undefined});
+            {...this.#options, urls, urlOrder: 'listed', onState: undefined,
+                onIsolated: undefined});
 
         child.#reporter = this.#reporter;
         child.#credentials.lastUser = this.#credentials.lastUser;
@@ -2698,25 +2763,39 @@ export class Weir {
         }
         this.#noteUser(key);
         try {
-            this.#connection = new Connection({
-                url: this.url,
-                key,
-                WebSocket: this.#options.WebSocket || globalThis.WebSocket,
-                probeTimeoutMs: this.#probeTimeoutMs,
-                on: {
-                    expiring: typeof this.#options.apiKey === 'function' &&
-                        (() => this.#renewEarly()),
-                    open: () => this.#opened(),
-                    caughtUp: () => [...this.#byId.values()]
-                        .every((flow) => flow.active && !flow.replaying),
-                    message: (message) => this.#take(message),
-                    end: (error) => this.#ended(error),
-                },
-            });
+            this.#connection = this.#dial(this.url, key);
         } catch (error) {
             // Such as ws: from a page that came over https:.
             this.#ended(wrap('ConnectionLost', error, {refused: true}));
         }
+    }
+
+    /**
+     * @param {string} url
+     * @param {string} key
+     * @param {string} [query] Makes it a candidate of the search.
+     */
+    #dial(url, key, query) {
+        const current = () => connection === this.#connection;
+        const connection = new Connection({
+            url,
+            key,
+            query,
+            WebSocket: this.#options.WebSocket || globalThis.WebSocket,
+            probeTimeoutMs: this.#probeTimeoutMs,
+            on: {
+                expiring: typeof this.#options.apiKey === 'function' &&
+                    (() => this.#renewEarly()),
+                open: () => query ? this.#moveTo(connection) : this.#opened(),
+                caughtUp: () => [...this.#byId.values()]
+                    .every((flow) => flow.active && !flow.replaying),
+                message: (message) => current() && this.#take(message),
+                end: (error) => current() ? this.#ended(error)
+                    : this.#search?.failed(connection),
+            },
+        });
+
+        return connection;
     }
 
     /**
@@ -2759,16 +2838,93 @@ export class Weir {
         this.#startQueue();
     }
 
-    #ended(error) {
-        const wasOpen = this.#connection?.open ?? false;
-        const attempt = this.#attempt;
+    /** @param {boolean} isolated */
+    #setIsolated(isolated) {
+        this.#isolated = isolated;
+        if (!isolated) {
+            this.#stopSearch();
+        } else {
+            const cell = this.#home === this ? []
+                : [...this.#flows].flatMap(({route}) => route.known);
 
+            this.#search ??= new Search({
+                urls: [...new Set([...this.#urlsInTurn(), ...cell])],
+                random: () => this.#random(),
+                connect: (url) =>
+                    this.#dial(url, this.#connection.key, '?avoid=isolated')});
+        }
+        this.#home.#reportIsolated();
+    }
+
+    #reportIsolated() {
+        const {onIsolated} = this.#options;
+        const isolated = [this, ...this.#cells].some((it) => it.#isolated);
+
+        if (isolated === this.#reportedIsolated) {
+            return;
+        }
+        this.#reportedIsolated = isolated;
+        if (onIsolated) {
+            notify(() => this.#options.onIsolated(isolated));
+        } else if (isolated) {
+            this.#reporter.warn('isolated',
+                'the node is isolated, so events may be delayed', WARN_MS);
+        }
+    }
+
+    /** @param {Connection | null} kept */
+    #stopSearch(kept = null) {
+        this.#search?.stop(kept);
+        this.#search = null;
+    }
+
+    /**
+     * Listeners see the usual states of a reconnect.
+     * @param {Connection} connection To a node that is not isolated.
+     */
+    #moveTo(connection) {
+        const old = this.#connection;
+        const attempt = this.#attempt;
+        const error = new WeirError('ConnectionLost', `${old.url} is isolated`);
+
+        if (connection.key !== old.key) { // it was renewed meanwhile
+            connection.end(error);
+            return;
+        }
+        this.#stopSearch(connection);
+        this.#detach();
+        old.end(error);
+        this.#tell('waiting', {error, retryMs: 0, attempt: 1});
+        if (attempt === this.#attempt) {
+            if (this.#home !== this) {
+                this.#urls = [connection.url];
+            }
+            this.#url = this.#urls.indexOf(connection.url);
+            this.#tell('connecting', {attempt: 1});
+        }
+        if (attempt === this.#attempt) {
+            this.#connection = connection;
+            this.#opened();
+        } else { // a listener has closed or woken the client
+            connection.end(error);
+        }
+    }
+
+    #detach() {
+        this.#stopSearch();
         this.#probeTimeoutMs =
             this.#connection?.probeTimeoutMs ?? this.#probeTimeoutMs;
         this.#connection = null;
         this.#byId.clear();
         this.#flows.forEach((flow) => flow.detach());
         this.#queue.disconnected();
+    }
+
+    #ended(error) {
+        const wasOpen = this.#connection?.open ?? false;
+        const attempt = this.#attempt;
+
+        this.#detach();
         if (error.errorType !== 'ApiKeyError') {
             this.#reroute(error, wasOpen);
         }
@@ -2897,6 +3053,7 @@ export class Weir {
         for (const flow of flows) {
             flow.end(error);
         }
+        this.#setIsolated(false);
         if (this.#state === 'closed') {
             this.#tell('closed', {error});
         }
@@ -2907,6 +3064,8 @@ export class Weir {
 
         if (message.delayed) {
             this.#queue.delayed(message.limit);
+        } else if (message.type === 'ka') {
+            this.#setIsolated(message.isolated === true);
         } else if (flow === undefined) {
             this.#queue.take(message);
         } else if (message.id === flow.id) {

@@ -22,9 +22,10 @@ except ModuleNotFoundError as missing:
 
 from weir import (_CONNECTIONS_MAX, _GATHER_S, _PROBE_S, _SILENCE_S, _TICK_S,
                   _TIMEOUT_S, Event, Gap, Presence, Refused, Update, _Call,
-                  _Calls, _checked, _Group, _hang_up, _is_silence, _Item,
-                  _Nodes, _parse, _Publishes, _Reopen, _Replace, _Request,
-                  _Subscription, _timeout, _Tries, _Values, _Watch, _wrap)
+                  _Calls, _checked, _Group, _hang_up, _is_silence, _Isolation,
+                  _Item, _Listener, _Nodes, _parse, _Publishes, _Reopen,
+                  _Replace, _Request, _Subscription, _timeout, _Tries, _Values,
+                  _Watch, _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -99,6 +100,7 @@ class AsyncClient:
                   after: str | None = None, last: float | None = None,
                   seconds: float | None = None, since: str | None = None,
                   all: bool = False, complete: bool = False,
+                  on_isolated: _Listener | None = None,
                   presence: Presence | Mapping[str, object] | None = None
                   ) -> AsyncGenerator[Event | Gap, None]: ...
 
@@ -108,12 +110,14 @@ class AsyncClient:
                   after: str | None = None, last: float | None = None,
                   seconds: float | None = None, since: str | None = None,
                   all: bool = False, complete: bool = False,
+                  on_isolated: _Listener | None = None,
                   presence: Presence | Mapping[str, object] | None = None
                   ) -> AsyncGenerator[_Item, None]: ...
 
     async def subscribe(self, *channels: str,
                         until: Literal["end"] | None = None,
-                        live: bool = False, batch: bool = False, **begin: object
+                        live: bool = False, batch: bool = False,
+                        on_isolated: _Listener | None = None, **begin: object
                         ) -> AsyncGenerator[_Item, None]:
         """Yields Event and Gap items indefinitely. Give at most one of
         after=CURSOR, last=N, seconds=N, since=TIME, all=True and complete=True,
@@ -126,9 +130,11 @@ class AsyncClient:
         `live` adds a Live item when the replay is over, and when the snapshot
         after a reset is. `batch` yields Batch items instead of Event items.
         `presence` has the "id" and "info" that other members see. With a
-        Presence, the info can change."""
+        Presence, the info can change. `on_isolated` gets True when the node has
+        lost its peers, so that events may be delayed, and False when it has
+        recovered or the subscription has moved to a better one."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
-                                     batch)
+                                     batch, on_isolated)
 
         async def connect() -> aiohttp.ClientResponse:
             request = subscription.open(subscription.next_key or
@@ -148,15 +154,18 @@ class AsyncClient:
                     else:
                         with subscription.replacing():
                             response = await connect()
-                    with _task(self._renew(subscription)) as renewal:
-                        while not subscription.finished:
-                            if not session.is_own():
-                                raise _Reopen
-                            with _standard_errors():
-                                chunk = await _read(response, renewal)
-                            for item in subscription.feed(chunk):
-                                session.check_open()
-                                yield item
+                    while not subscription.finished:
+                        was = subscription.isolated  # a change restarts _renew
+                        with _task(self._renew(subscription)) as renewal:
+                            while (not subscription.finished and
+                                   subscription.isolated == was):
+                                if not session.is_own():
+                                    raise _Reopen
+                                with _standard_errors():
+                                    chunk = await _read(response, renewal)
+                                for item in subscription.feed(chunk):
+                                    session.check_open()
+                                    yield item
                     return
                 except Exception as error:
                     session.check_open()
@@ -168,8 +177,9 @@ class AsyncClient:
 
     async def _renew(self, subscription: _Subscription) -> None:
         """Runs beside a stream, until it raises _Replace. It polls a member's
-        info, which another thread may set."""
-        tick_s = _TICK_S if subscription.member else math.inf
+        info, which another thread may set, and the time for a search."""
+        polls = subscription.member or subscription.isolated
+        tick_s = _TICK_S if polls else math.inf
         while (pause_s := min(subscription.renew_at - time.monotonic(),
                               tick_s)) < math.inf:
             await self._open().sleep(pause_s)
@@ -177,15 +187,18 @@ class AsyncClient:
                 with subscription.renewing():
                     subscription.next_key = await self._current_key(
                         subscription)
-            subscription.check_info()
+            subscription.check_stream()
 
-    async def latest(self, *channels: str) -> AsyncGenerator[Update, None]:
+    async def latest(self, *channels: str,
+                     on_isolated: _Listener | None = None
+                     ) -> AsyncGenerator[Update, None]:
         """Follows the values of a namespace with keep = latest. Yields an
         Update when the snapshot is complete, and then one for each change. The
         map stays current for as long as you iterate."""
-        values = _Values()
+        values, isolation = _Values(), _Isolation(on_isolated)
         while True:
-            items = self.subscribe(*channels, all=True, live=True)
+            items = self.subscribe(*channels, all=True, live=True,
+                                   on_isolated=isolation)
             try:
                 async for item in items:
                     if update := values.apply(item):

@@ -47,6 +47,7 @@ __all__ = ["Abandoned", "Batch", "Client", "Empty", "Event", "Gap", "Live",
 
 _T = TypeVar("_T")
 _F = TypeVar("_F", bound=Callable[..., object])
+_Listener = Callable[[bool], object]
 _BROKEN = (OSError, http.client.HTTPException)
 _CONNECTIONS_MAX = 100  # that a client keeps for its calls
 _TRIES = 8
@@ -59,6 +60,7 @@ _STALE_S = 9  # of silence on a read's connection to a node that is alive
 _RENEW_S = 30  # before a token expires
 _INFO_S = 1  # between the streams that report a member's new info
 _INFO_RETRY_S = 4  # after a node has refused such a stream
+_SEARCH_S = 30  # at most, between the tries to leave an isolated node
 _WARN_S = 10  # between equal warnings about a node
 _ALONE_MAX = 8  # concurrent publishes; further ones share requests
 _GATHER_S = 0.007  # for which a shared request collects publishes
@@ -849,13 +851,35 @@ class _Replace(_Reopen):
     """The stream still works, and stays open until its successor is."""
 
 
+class _Isolation:
+    """Reports each change. The subscriptions of one latest() share it."""
+
+    def __init__(self, listener: Optional[_Listener]) -> None:
+        self._listener, self._isolated = listener, False
+
+    def __call__(self, isolated: bool) -> None:
+        if isolated == self._isolated:
+            return
+        self._isolated = isolated
+        if self._listener:
+            self._listener(isolated)
+        else:
+            _log.warning("the node is isolated, so events may be delayed"
+                         if isolated else "events are no longer delayed")
+
+
 class _Subscription(_Tries):
     """Parses a subscription's streams. Each resumes where the last ended."""
 
     def __init__(self, nodes: _Nodes, channels: Sequence[str],
                  begin: dict[str, object], until: Optional[str], live: bool,
-                 batch: bool) -> None:
+                 batch: bool, on_isolated: Optional[_Listener] = None) -> None:
         super().__init__(nodes, float("inf"))
+        self._report = (on_isolated if isinstance(on_isolated, _Isolation)
+                        else _Isolation(on_isolated))
+        self.isolated = False  # the node of this stream
+        self._searching = False  # the next stream must be on a better node
+        self._searches, self._search_at = 0, math.inf
         self._channels, self._begin = begin.pop("channel", channels), begin
         self._until, self._live, self._batch = until, bool(live), bool(batch)
         self._wants_live = self._live
@@ -875,7 +899,11 @@ class _Subscription(_Tries):
         self._key_limit, self.next_key, self._unparsed = self._limit, None, b""
         if self.member:
             self._presence, self._info_at = self.member._json, math.inf
-        begin: dict[str, object] = {"progress": True, **self._begin}
+        begin: dict[str, object] = {"progress": True, "failover": True,
+                                    **self._begin}
+        if self._searching:
+            begin["avoid"] = "isolated"
+        self.isolated = False  # an isolated node says so before any cursor
         query = _query(channel=self._channels, until=self._until,
                        live=self._live, batch=self._batch,
                        presence=self._presence, **begin)
@@ -885,15 +913,24 @@ class _Subscription(_Tries):
             self._plan_renewal()
         return request
 
-    def check_info(self) -> None:
-        """New info needs a new stream, as a new token does. That waits for a
-        cursor, and for the rest of a message, which a slow link might otherwise
-        never complete."""
-        if (self.member and self.member._json != self._presence and
-                time.monotonic() >= self._info_at and
-                "after" in self._begin and not self._unparsed):
+    def check_stream(self) -> None:
+        """New info needs a new stream, and so does leaving an isolated node.
+        That waits for a cursor, and for the rest of a message, which a slow
+        link might otherwise never complete."""
+        if "after" not in self._begin or self._unparsed:
+            return
+        now = time.monotonic()
+        self._searching = self.isolated and now >= self._search_at
+        if self._searching or (self.member and now >= self._info_at and
+                               self.member._json != self._presence):
             self.next_key = self._key
             raise _Replace
+
+    def _plan_search(self) -> None:
+        rounds = min(self._searches // len(self._known or self._nodes.urls), 8)
+        self._searches += 1
+        self._search_at = time.monotonic() + random.uniform(0.5, 1) * min(
+            0.5 * 2.0 ** rounds, _SEARCH_S)
 
     def _plan_renewal(self) -> None:
         """A function that caches its token is asked ever more often."""
@@ -918,22 +955,37 @@ class _Subscription(_Tries):
     def replacing(self) -> Iterator[None]:
         """The block opens the successor of a stream that works. If the node
         refuses that for now, as in an outage of onSubscribe, the old stream
-        continues, and the client tries again later."""
+        continues, and the client tries again later. A search tries each URL in
+        turn, also the current one, which may be a load balancer."""
         kept = self._key, self._presence, self._unparsed
+        place = self._node, self._left, self.isolated
         self._patient = True
+        if self._searching and self._left:
+            self._left = self._known[self._searches % len(self._known):]
+        elif self._searching:
+            self._node = (self._node + self._searches) % len(self._nodes.urls)
         try:
             yield
-        except Refused as error:
-            if not _is_temporary(error) or _user(self._key) != _user(kept[0]):
+        except (Refused, *_BROKEN) as error:
+            if self._searching:
+                self._plan_search()
+            elif (isinstance(error, Refused) and _is_temporary(error) and
+                  _user(self._key) == _user(kept[0])):
+                self._warn(error)
+            else:
                 raise
-            self._warn(error)
             self._key, self._presence, self._unparsed = kept
+            self._node, self._left, self.isolated = place
             self._info_at = time.monotonic() + _INFO_RETRY_S
             self._plan_renewal()
         finally:
-            self._patient = False
+            self._patient = self._searching = False
+            if self._nodes.first == place[0]:
+                self._nodes.first = self._node
 
     def failed(self, error: Exception) -> float:
+        if not isinstance(error, _Replace):
+            self._searching = False  # without a stream, any node will do
         return 0 if isinstance(error, _Reopen) else super().failed(error)
 
     def feed(self, chunk: bytes) -> Iterator[_Item]:
@@ -950,6 +1002,7 @@ class _Subscription(_Tries):
             self.served()
             if "id" in fields:
                 self._begin = {"after": fields["id"]}
+                self._report(self.isolated)
             if "data" in fields:
                 yield from self._items(fields)
             if self.finished:
@@ -970,6 +1023,10 @@ class _Subscription(_Tries):
                     not self._live):
                 self._live = True
                 raise _Reopen
+        elif kind == "isolation":
+            self.isolated, self._searches = data["isolated"], 0
+            self._plan_search()
+            self._report(self.isolated)
         elif kind == "live":
             self._live = False
             yield Live(data["cursor"])
@@ -1089,6 +1146,7 @@ class Client:
                   after: Optional[str] = None, last: Optional[float] = None,
                   seconds: Optional[float] = None, since: Optional[str] = None,
                   all: bool = False, complete: bool = False,
+                  on_isolated: Optional[_Listener] = None,
                   presence: Union[Presence, Mapping[str, object], None] = None
                   ) -> Generator[Union[Event, Gap], None, None]: ...
 
@@ -1098,12 +1156,14 @@ class Client:
                   after: Optional[str] = None, last: Optional[float] = None,
                   seconds: Optional[float] = None, since: Optional[str] = None,
                   all: bool = False, complete: bool = False,
+                  on_isolated: Optional[_Listener] = None,
                   presence: Union[Presence, Mapping[str, object], None] = None
                   ) -> Generator[_Item, None, None]: ...
 
     def subscribe(self, *channels: str,
                   until: Optional[Literal["end"]] = None,
-                  live: bool = False, batch: bool = False, **begin: object
+                  live: bool = False, batch: bool = False,
+                  on_isolated: Optional[_Listener] = None, **begin: object
                   ) -> Generator[_Item, None, None]:
         """Yields Event and Gap items indefinitely. Give at most one of
         after=CURSOR, last=N, seconds=N, since=TIME, all=True and complete=True,
@@ -1115,9 +1175,11 @@ class Client:
         `live` adds a Live item when the replay is over, and when the snapshot
         after a reset is. `batch` yields Batch items instead of Event items.
         `presence` has the "id" and "info" that other members see. With a
-        Presence, the info can change."""
+        Presence, the info can change. `on_isolated` gets True when the node has
+        lost its peers, so that events may be delayed, and False when it has
+        recovered or the subscription has moved to a better one."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
-                                     batch)
+                                     batch, on_isolated)
         opened: list[tuple[contextlib.ExitStack, http.client.HTTPResponse]] = []
 
         def connect() -> None:
@@ -1139,7 +1201,7 @@ class Client:
                 if time.monotonic() >= subscription.renew_at:
                     with subscription.renewing():
                         subscription.next_key = self._current_key(subscription)
-                subscription.check_info()
+                subscription.check_stream()
             except _Replace:
                 with subscription.replacing():
                     connect()
@@ -1161,13 +1223,16 @@ class Client:
                 pause_s = subscription.failed(error)
             time.sleep(pause_s)
 
-    def latest(self, *channels: str) -> Generator[Update, None, None]:
+    def latest(self, *channels: str,
+               on_isolated: Optional[_Listener] = None
+               ) -> Generator[Update, None, None]:
         """Follows the values of a namespace with keep = latest. Yields an
         Update when the snapshot is complete, and then one for each change. The
         map stays current for as long as you iterate."""
-        values = _Values()
+        values, isolation = _Values(), _Isolation(on_isolated)
         while True:
-            items = self.subscribe(*channels, all=True, live=True)
+            items = self.subscribe(*channels, all=True, live=True,
+                                   on_isolated=isolation)
             try:
                 with contextlib.closing(items):
                     yield from filter(None, map(values.apply, items))

@@ -21,9 +21,10 @@ void answer_connection_ack(struct buffer *out,
     buffer_text(out, "}");
 }
 
-void answer_connection_ka(struct buffer *out)
+void answer_connection_ka(struct buffer *out, bool isolated)
 {
-    buffer_text(out, "{\"type\":\"ka\"}");
+    buffer_text(out, "{\"type\":\"ka\"");
+    buffer_text(out, isolated ? ",\"isolated\":true}" : "}");
 }
 
 void answer_connection_ka_delayed(struct buffer *out,

@@ -12,7 +12,7 @@ void answer_connection_ack(struct buffer *out,
                            uint64_t timeout_ms,
                            size_t window_bytes,
                            uint64_t expires_in_ms);
-void answer_connection_ka(struct buffer *out);
+void answer_connection_ka(struct buffer *out, bool isolated);
 
 /* A "ka" for a client that asked for pacing: the publish `id` is delayed.
  * `limit` may be NULL. */

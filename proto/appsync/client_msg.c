@@ -29,6 +29,7 @@ enum member {
     MEMBER_WINDOW = 1 << 15,
     MEMBER_CHAIN = 1 << 16,
     MEMBER_CONFIRM = 1 << 17,
+    MEMBER_FAILOVER = 1 << 18,
     MEMBER_UNKNOWN = 0,
 };
 
@@ -59,6 +60,7 @@ static const struct {
     {BYTES_LITERAL("batch"), MEMBER_BATCH},
     {BYTES_LITERAL("progress"), MEMBER_PROGRESS},
     {BYTES_LITERAL("window"), MEMBER_WINDOW},
+    {BYTES_LITERAL("failover"), MEMBER_FAILOVER},
     {BYTES_LITERAL("chain"), MEMBER_CHAIN},
     {BYTES_LITERAL("confirm"), MEMBER_CONFIRM},
 };
@@ -224,7 +226,8 @@ static void take_string(struct msg_reading *r,
  * a meaning, so a value that weir does not define is skipped. */
 static bool is_foreign(enum member member, const struct json_token *value)
 {
-    if ((member & (MEMBERS_OF_STREAMS | MEMBER_WINDOW | MEMBER_CHAIN)) == 0) {
+    if ((member & (MEMBERS_OF_STREAMS | MEMBER_WINDOW | MEMBER_CHAIN |
+                   MEMBER_FAILOVER)) == 0) {
         return false;
     }
     if (member == MEMBER_CHAIN) {
@@ -269,6 +272,9 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
         break;
     case MEMBER_WINDOW:
         r->msg->window = take_flag(r, member, m->value);
+        break;
+    case MEMBER_FAILOVER:
+        r->msg->failover = take_flag(r, member, m->value);
         break;
     case MEMBER_CHAIN:
         (void)text_decimal(m->value.raw, &r->msg->chain);

@@ -37,8 +37,9 @@ struct client_msg {
     bool end;              /* of a publish: its last event ends the stream */
     bool ends_later;       /* of an NDJSON line: its request has end=true */
     struct stream_options stream; /* of a subscribe */
-    bool pace;   /* of a connection_init: slow me down, rather than refuse */
-    bool window; /* with `pace`: it asks for a publish window */
+    bool pace;     /* of a connection_init: slow me down, rather than refuse */
+    bool window;   /* with `pace`: it asks for a publish window */
+    bool failover; /* it leaves an isolated node by itself */
     bool events_utf8;   /* the events are known to be UTF-8 */
     uint64_t chain;     /* of a publish on a WebSocket; 0: none */
     size_t event_count; /* as sent, also when over the limit */

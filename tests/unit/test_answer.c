@@ -29,7 +29,7 @@ TAP_CASE(client_msg_writes_connection_ack_and_ka)
     begin();
     answer_connection_ack(&out, 300000, 0, 0);
     says("{\"type\":\"connection_ack\",\"connectionTimeoutMs\":300000}");
-    answer_connection_ka(&out);
+    answer_connection_ka(&out, false);
     says("{\"type\":\"ka\"}");
 }
 

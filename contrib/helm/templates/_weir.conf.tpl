@@ -32,6 +32,9 @@ cluster {
     join = [{{ include "weir.name" . }}-nodes:7946]
     secret_file = /etc/weir/secret
     copies = {{ .Values.copies }}
+    {{- if eq (.Values.whenIsolated | default "serve") "disconnect" }}
+    when_isolated = disconnect
+    {{- end }}
     {{- if eq (int .Values.replicas) 1 }}
     may_be_alone = true
     {{- end }}

@@ -46,11 +46,37 @@ static void on_opened(void *context)
     }
 }
 
+/* A keep-alive follows each connect, and then comes every 25 s. So this leaves
+ * an isolated server twice in a row, and then stays for over a minute. */
+static void on_keepalive(struct endpoint_link *link, bool isolated)
+{
+    struct endpoint_links *l = link->all;
+    struct why why;
+
+    if (isolated != (link->isolated > 0)) {
+        say_line("weir",
+                 isolated ? "%s is isolated: events may be delayed"
+                          : "%s has peers: events are no longer delayed",
+                 link->server.authority);
+    }
+    if (!isolated) {
+        link->isolated = 0;
+    } else if (link->isolated++ % 5 < 2 && l->reconnect && link == l->links) {
+        endpoint_list_succeeded(l->servers); /* it may be the last one alive */
+        endpoint_links_drop(
+            link, why_set(&why, RC_BUSY, "looking for a better node"), &why);
+    }
+}
+
 static void on_message(void *context, const struct server_msg *msg)
 {
     struct endpoint_link *link = context;
 
-    link->all->events->message(link->all->context, link, msg);
+    if (msg->type == SERVER_MSG_KA) {
+        on_keepalive(link, msg->isolated);
+    } else {
+        link->all->events->message(link->all->context, link, msg);
+    }
 }
 
 static void on_closed(void *context, int rc, const struct why *why)

@@ -14,6 +14,7 @@ struct endpoint_link {
     struct endpoint server; /* it borrows from the list */
     struct ws_client *ws;   /* NULL: not in use */
     bool open;
+    unsigned isolated; /* keep-alives in a row that said so */
     size_t users;
 };
 

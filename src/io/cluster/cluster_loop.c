@@ -32,6 +32,9 @@
 #define STATUS_MS 250
 #define STATUS_SOON_MS 20
 
+/* Outlasts a blip, and lets proxies notice /readyz/publish first. */
+#define ISOLATED_MS 8000
+
 /* How long a goodbye may take. */
 #define GOODBYE_MS_MAX 2000
 
@@ -56,6 +59,8 @@ struct cluster_loop {
     struct cluster_sockets sockets;
     struct cluster_table table;
     uint64_t strangers_told;
+    uint64_t isolated_ms; /* when the node counts as isolated; 0: not due */
+    bool isolated;
 
     atomic_bool committed; /* said so already, and not taken yet */
     bool stepping;
@@ -84,6 +89,25 @@ static void end(struct cluster_loop *c)
     mailbox_close(&c->mailbox);
 }
 
+/* A node with a majority has no better peer. Members that have left do not
+ * count, so a rolling restart isolates no node. */
+static void watch_isolation(struct cluster_loop *c)
+{
+    uint64_t now_ms = clock_now().mono_ms;
+    uint64_t reach = METRICS_SUM(&c->options.metrics, 1, copies_in_reach);
+
+    if (reach >= c->options.copies ||
+        2 * reach > membership_size(hub_membership(c->inlet.hub))) {
+        c->isolated_ms = 0;
+    } else if (c->isolated_ms == 0) {
+        c->isolated_ms = now_ms + ISOLATED_MS;
+    }
+    if (c->isolated != (c->isolated_ms != 0 && now_ms >= c->isolated_ms)) {
+        c->isolated = !c->isolated;
+        c->options.on_isolated(c->options.context, c->isolated);
+    }
+}
+
 /* What others may ask. */
 static void on_status_timer(uv_timer_t *timer)
 {
@@ -96,6 +120,7 @@ static void on_status_timer(uv_timer_t *timer)
     cluster_members_look(&c->members, c->inlet.hub, c->options.registry);
     cluster_strangers_count(
         c->inlet.hub, c->options.metrics, &c->strangers_told);
+    watch_isolation(c);
     c->status_soon = false;
     (void)uv_timer_start(timer, on_status_timer, STATUS_MS, 0);
 }

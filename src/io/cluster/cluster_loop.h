@@ -46,6 +46,8 @@ struct cluster_options {
     void (*on_issuers)(void *context, const struct issuer_set *issuers);
     /* From the thread: the wait of a MAIL_CHANGE is over. */
     void (*on_copies)(void *context, void *change, unsigned copies);
+    /* From the thread: the node has become isolated, or has recovered. */
+    void (*on_isolated)(void *context, bool isolated);
     /* From the thread: as in struct hub_options. */
     void (*on_survey)(void *context,
                       uint64_t node,

@@ -34,6 +34,7 @@ struct server_cluster {
     unsigned copies;             /* of events whose namespace says no number */
     bool may_be_alone;           /* and ready, although it was told of others */
     bool merge_data;             /* even if it is another cluster's */
+    enum { SERVER_SERVE, SERVER_DISCONNECT } when_isolated;
     const char *urls;       /* for clients, by spaces; NULL: where we listen */
     const char *table_file; /* what is known of the members */
 };

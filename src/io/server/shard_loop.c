@@ -435,6 +435,12 @@ static void take_mail(struct shard_loop *loop, const struct mail *mail)
     case MAIL_TASK:
         survey_task_add(&loop->surveys, mail->content);
         break;
+    case MAIL_REACH:
+        step(loop,
+             &(struct shard_input){.kind = SHARD_INPUT_ISOLATION,
+                                   .isolation =
+                                       (enum drain_isolation)mail->number});
+        break;
     case MAIL_DRAIN:
         begin_drain(loop);
         break;

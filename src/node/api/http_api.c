@@ -22,6 +22,7 @@
 #include "src/node/http/history.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_parser.h"
+#include "src/node/http/http_query.h"
 #include "src/node/http/line_request.h"
 
 /* A body that nobody wants is read past, without being held, when it is no
@@ -62,6 +63,11 @@ static enum problem act(struct client *c,
 {
     enum problem problem = PROBLEM_NONE;
 
+    if (c->shard->isolated &&
+        (found->right == RIGHT_CONNECT || found->right == RIGHT_SUBSCRIBE) &&
+        http_query_avoids_node(c)) {
+        return PROBLEM_NONE;
+    }
     if (found == c->route) {
         problem = c->refusal;
     } else if (found->body_bytes_max > 0) {

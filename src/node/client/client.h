@@ -171,6 +171,7 @@ struct client {
     bool remote : 1;        /* a network may be in between (upgrade.c) */
     bool has_waiters : 1;   /* see ping.h */
     bool extended : 1;      /* has used one of weir's extensions: ws_end.h */
+    bool failover : 1;      /* leaves an isolated node by itself: drain.h */
     bool duplex : 1;        /* see protocol_duplex */
     bool listed : 1; /* an accepted WebSocket or stream, with `opened_ms` */
     uint8_t delays;  /* of its current publish (pace.h) */

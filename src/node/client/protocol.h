@@ -63,6 +63,9 @@ struct protocol {
     /* The node stops: it is to go as soon as it has the answers that it waits
      * for. Called again when its output is out, until it closes. */
     void (*leave)(struct client *client, struct moment now);
+    /* Send the shard's `isolated`, if the client understands it. May be NULL.
+     */
+    void (*isolation)(struct client *client);
     /* Run a request that has waited (pending.h, pace.h): on a WebSocket, that
      * is `message`. NULL: it makes none. */
     void (*judged)(struct client *client, struct bytes message);

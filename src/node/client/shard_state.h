@@ -25,6 +25,7 @@ struct shard {
     struct shard_options options;
     struct moment now;     /* of the step */
     bool draining;         /* the node stops */
+    bool isolated;         /* it reaches too few peers: drain.h */
     struct buffer scratch; /* of one message, while it is looked at */
     struct buffer text;    /* of one answer, while it is made */
     uint64_t date_s;       /* that `date` is for; 0: none */

@@ -217,6 +217,15 @@ static void leave(struct client *client, struct moment now)
     http_answer_leave(client, now);
 }
 
+static void isolation(struct client *c)
+{
+    if (c->failover) {
+        buffer_printf(delivery_output(c),
+                      "event: isolation\ndata: {\"isolated\":%s}\n\n",
+                      c->shard->isolated ? "true" : "false");
+    }
+}
+
 static void closed(struct client *client)
 {
     connection_event_disconnected(client);
@@ -227,6 +236,7 @@ static const struct protocol protocol = {
     .receive = receive,
     .timer = keep_alive,
     .leave = leave,
+    .isolation = isolation,
     .close = closed,
 };
 
@@ -299,6 +309,10 @@ static void begin(struct client *c,
     c->state = CLIENT_STREAM;
     client_wait_stop(c);
     shard_keepalive(c, now, KEEPALIVE_MS);
+    c->failover = request->failover;
+    if (c->shard->isolated) {
+        isolation(c);
+    }
     if (start->position.mode != REPLAY_MODE_LAST) {
         begun(s, &start->at);
     }

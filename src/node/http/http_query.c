@@ -138,3 +138,24 @@ bool http_query_wrong_cell(struct client *client,
         client, shard->now, PROBLEM_WRONG_CELL, &referral.words, NULL);
     return true;
 }
+
+/* Browsers cannot set a header, and proxies cannot change a signed query. */
+bool http_query_avoids_node(struct client *client)
+{
+    struct buffer *text = &client->shard->text;
+    struct bytes rest = http_request_query(client->request);
+    struct bytes name = bytes_text("avoid");
+    struct bytes value = http_request_field(client->request, "weir-avoid");
+
+    while (!bytes_equal_text(name, "avoid") ||
+           !bytes_equal_text(value, "isolated")) {
+        buffer_clear(text);
+        if (query_next(&rest, text, &name, &value) != 0) {
+            return false;
+        }
+    }
+    client->keep_alive = false; /* so that a TCP balancer chooses again */
+    http_answer_finish(
+        client, client->shard->now, PROBLEM_QUORUM, NULL, bytes_of(NULL, 0));
+    return true;
+}

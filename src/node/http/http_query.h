@@ -44,4 +44,8 @@ bool http_query_wrong_cell(struct client *client,
                            const struct channel_name *patterns,
                            size_t pattern_count);
 
+/* For an isolated node: respond with 503 if the request asks to avoid such a
+ * node. Returns whether it has. */
+bool http_query_avoids_node(struct client *client);
+
 #endif

@@ -62,6 +62,9 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     if (bytes_equal_text(name, "progress")) {
         request->options.progress = bytes_equal_nocase(value, "true");
     }
+    if (bytes_equal_text(name, "failover")) {
+        request->failover = bytes_equal_nocase(value, "true");
+    }
     if (bytes_equal_text(name, "token")) {
         request->token = value;
     }

@@ -17,6 +17,7 @@ struct stream_request {
     size_t pattern_count;
     struct replay_request begin;
     struct stream_options options;
+    bool failover;
     bool ended;         /* its Last-Event-ID is that of an `end` message */
     struct bytes token; /* in the shard's text, as the next */
     struct bytes last_event_id;

@@ -47,6 +47,7 @@ struct subscription;
       "limits.unfinished_bytes_max had no room for its message")           \
     X(STREAM, "stream_ended", "the stream has finished or was abandoned")  \
     X(SHUTDOWN, "shutdown", "the node is shutting down")                   \
+    X(ISOLATED, "isolated", "the node reaches too few of its peers")       \
     X(OPERATOR, "operator", "an operator closed the connection")           \
     X(UNKNOWN, "unknown", "the connection has ended")
 

@@ -6,9 +6,12 @@
 #include "base/check.h"
 #include "base/splitmix.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/presence/connection_record.h"
 #include "src/node/shard/walk.h"
 
 #include <stdlib.h>
+
+#define ISOLATION_OVER_MS 10000
 
 struct drain {
     uint64_t *ids; /* of the clients that are to leave, in that order */
@@ -17,6 +20,7 @@ struct drain {
     uint64_t begin_ms;
     uint64_t over_ms;
     uint64_t batches; /* must be walked before the first client leaves */
+    bool disconnects; /* DRAIN_DISCONNECT */
 };
 
 /* Fisher and Yates. */
@@ -38,13 +42,12 @@ static void leave(struct client *c, struct moment now)
     }
 }
 
-void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms)
+static void plan(struct shard *shard, struct moment now, uint64_t over_ms)
 {
     struct drain *drain = alloc_zero(sizeof(*drain));
     uint64_t most_ms;
 
-    check(!shard->draining);
-    shard->draining = true;
+    drain_free(shard->drain);
     shard->drain = drain;
     drain->ids = alloc_zero((client_table_count(&shard->clients) + 1) *
                             sizeof(drain->ids[0]));
@@ -56,7 +59,7 @@ void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms)
         }
         if (client_subscribes(c)) {
             drain->ids[drain->count++] = c->id;
-        } else {
+        } else if (shard->draining) {
             leave(c, now);
         }
     }
@@ -65,6 +68,24 @@ void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms)
     drain->begin_ms = now.mono_ms;
     drain->over_ms = over_ms < most_ms ? over_ms : most_ms;
     drain->batches = walk_batches_added(shard->walk);
+}
+
+void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms)
+{
+    check(!shard->draining);
+    shard->draining = true;
+    plan(shard, now, over_ms);
+}
+
+void drain_isolate(struct shard *shard,
+                   struct moment now,
+                   enum drain_isolation isolation)
+{
+    if (!shard->draining) {
+        shard->isolated = isolation != DRAIN_LINKED;
+        plan(shard, now, ISOLATION_OVER_MS);
+        shard->drain->disconnects = isolation == DRAIN_DISCONNECT;
+    }
 }
 
 void drain_free(struct drain *drain)
@@ -89,9 +110,20 @@ void drain_on(struct shard *shard, struct moment now)
         struct client *c =
             client_table_find(&shard->clients, drain->ids[drain->next++]);
 
-        if (c != NULL) {
+        if (c != NULL && shard->draining) {
             leave(c, now);
+        } else if (c == NULL || !client_subscribes(c)) {
+            continue;
+        } else if (drain->disconnects && !c->failover) {
+            connection_record_end(c, CONNECTION_END_ISOLATED, 1001);
+            leave(c, now);
+        } else if (c->protocol->isolation != NULL) {
+            c->protocol->isolation(c);
         }
+    }
+    if (drain != NULL && drain->next == drain->count && !shard->draining) {
+        drain_free(drain);
+        shard->drain = NULL;
     }
 }
 

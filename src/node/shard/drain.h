@@ -2,7 +2,11 @@
 /* A node that stops sends its clients away: over some time and in random order,
  * so that they do not all come to the others at once. Those that are still
  * there are served as ever, but for new subscriptions: who wants one is sent
- * away at once, to have it elsewhere. */
+ * away at once, to have it elsewhere.
+ *
+ * A node that becomes isolated, or recovers, notifies its clients at the same
+ * pace. It keeps accepting connections, because it may be the last one alive.
+ */
 #ifndef NODE_SHARD_DRAIN_H
 #define NODE_SHARD_DRAIN_H
 
@@ -12,6 +16,12 @@
 
 struct drain;
 struct shard;
+
+enum drain_isolation {
+    DRAIN_LINKED,
+    DRAIN_NOTIFY,
+    DRAIN_DISCONNECT, /* also close the clients without `failover`, once */
+};
 
 /* So much time for each client is enough: few are sent away faster than the
  * settings allow. */
@@ -23,10 +33,15 @@ struct shard;
  * shard's life. */
 void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms);
 
+/* Replaces an unfinished round of notices. A node that stops ignores it. */
+void drain_isolate(struct shard *shard,
+                   struct moment now,
+                   enum drain_isolation isolation);
+
 void drain_free(struct drain *drain); /* accepts NULL */
 
-/* Send away those whose time has come; nothing before drain_begin(). No client
- * may have notes (delivery.h). */
+/* Send away or notify those whose time has come. No client may have notes
+ * (delivery.h). */
 void drain_on(struct shard *shard, struct moment now);
 
 /* When the next one's time comes, on the monotonic clock; MOMENT_NEVER. */

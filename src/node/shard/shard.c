@@ -37,7 +37,6 @@
 #include "src/node/presence/presence_text.h"
 #include "src/node/resume/resume_table.h"
 #include "src/node/shard/deadline.h"
-#include "src/node/shard/drain.h"
 #include "src/node/shard/receive.h"
 #include "src/node/shard/rules.h"
 #include "src/node/shard/timers.h"
@@ -261,6 +260,9 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         presence_event_begin(shard);
         sink_table_begin(shard);
         timers_tick_sinks(shard);
+        break;
+    case SHARD_INPUT_ISOLATION:
+        drain_isolate(shard, now, in->isolation);
         break;
     case SHARD_INPUT_DRAIN:
         drain_begin(shard, now, in->drain_ms);

@@ -36,6 +36,7 @@
 #include "src/node/common/call.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/fanout/log_page.h"
+#include "src/node/shard/drain.h"
 
 struct shard;
 struct client;
@@ -55,6 +56,7 @@ enum shard_input_kind {
     SHARD_INPUT_SINKS, /* work them from now on, with a TICK when the registry
                           changes; once, one shard of a node */
     SHARD_INPUT_DRAIN, /* the node stops: send everybody away; once */
+    SHARD_INPUT_ISOLATION, /* has begun or ended */
 };
 
 struct shard_input {
@@ -80,6 +82,7 @@ struct shard_input {
         const struct config_snapshot *config; /* RULES: valid until the next */
         struct call *call;                    /* CALL */
         uint64_t drain_ms;                    /* DRAIN: over how long */
+        enum drain_isolation isolation;       /* ISOLATION */
     };
 };
 

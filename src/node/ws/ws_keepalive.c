@@ -20,10 +20,23 @@ static uint64_t interval_ms(const struct client *c)
     return busy ? smaller(ms, WS_KEEPALIVE_BUSY_MS) : ms;
 }
 
+static void send_ka(struct client *c)
+{
+    answer_connection_ka(ws_output_begin(c),
+                         c->shard->isolated && (c->extended || c->failover));
+    ws_output_send(c);
+}
+
+void ws_keepalive_isolation(struct client *c)
+{
+    if (c->extended || c->failover) {
+        send_ka(c);
+    }
+}
+
 void ws_keepalive_send(struct client *c, struct moment now)
 {
-    answer_connection_ka(ws_output_begin(c));
-    ws_output_send(c);
+    send_ka(c);
     if (!c->resting) {
         shard_keepalive(c, now, interval_ms(c));
     }

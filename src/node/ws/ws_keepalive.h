@@ -25,7 +25,8 @@ void ws_keepalive_delayed(struct client *c, struct bytes id);
 /* After a read: bring the next one forward if the connection is now busy. */
 void ws_keepalive_hasten(struct client *c, struct moment now);
 
-/* The protocol's `timer`. */
+/* The protocol's `timer` and `isolation`. */
 void ws_keepalive_timer(struct client *client, struct moment now);
+void ws_keepalive_isolation(struct client *c);
 
 #endif

@@ -160,6 +160,7 @@ static enum problem connection_init(struct client *c,
     c->paced |= msg->pace;
     c->windowed |= msg->pace && msg->window;
     c->extended |= msg->pace;
+    c->failover |= msg->failover;
     answer_connection_ack(ws_output_begin(c),
                           shard->options.rules.limits->connection_timeout_ms,
                           c->windowed ? CLIENT_WINDOW_BYTES : 0,
@@ -483,6 +484,7 @@ static const struct protocol protocol = {
     .expire = ws_end_connection,
     .refuse = refuse_more,
     .leave = leave,
+    .isolation = ws_keepalive_isolation,
     .judged = judged,
     .pong = on_pong,
     .close = closed,

@@ -11,6 +11,42 @@ const same = assert.deepStrictEqual;
 const never = () => new Promise(() => {});
 
 const liveness = {
+    async 'the search for a better node slows down, and ends at close()'() {
+        const told = [];
+        const world = await opened({onIsolated: (it) => told.push(it)});
+        const {socket, sockets, weir} = world;
+
+        world.serve = (it) =>
+            it.socket === socket ? world.respond(it) : world.cut();
+        socket.say({type: 'ka', isolated: true});
+        await world.pass(600000);
+        assert.ok(sockets.length > 20 && sockets.length < 45, sockets.length);
+        same([weir.state, weir.url, told], ['open', URLS[0], [true]]);
+        world.serve = (it) => it.socket === socket && world.respond(it);
+        while (world.socket.closed) {
+            await world.pass(1000);
+        }
+        weir.close();
+        same(sockets.filter(({closed}) => !closed), []);
+        same([world.timers.size, told], [0, [true, false]]);
+    },
+    async 'a move to a better node does not return to an older key'() {
+        let key = 'old';
+        const world = await opened({apiKey: () => key});
+        const {socket, weir} = world;
+        const held = world.hold('connection_init');
+
+        socket.say({type: 'ka', isolated: true});
+        await world.pass(500);
+        key = 'new';
+        await weir.renew();
+        world.hold(null);
+        world.respond(held[0]);
+        await world.pass(1000);
+        await weir.publish('/a', 1);
+        assert.ok(socket.closed);
+        same(world.sent.at(-1).authorization['x-api-key'], 'new');
+    },
     async 'a dead connection is left in 10 s, or in 40 s when idle'() {
         for (const ack of [NEW_NODE, {}]) {
             const world = await opened({}, ack);

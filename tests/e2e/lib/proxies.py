@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the samples of contrib/proxies in front of a cluster."""
+import os
+import pathlib
+import re
+import ssl
+import subprocess
+
+from lib import tap
+from lib.client import Client
+from lib.http import Http
+from lib.node import directory
+from lib.ports import free_port
+from lib.stream import Closed
+from lib.tap import equal, true, until
+from lib.timeouts import RESPONSE_S
+
+EXAMPLES = pathlib.Path(__file__).resolve().parents[3] / "contrib/proxies"
+SEARCH = os.environ.get("PATH", "") + ":/usr/sbin:/sbin"
+
+
+def example(name, cluster, at, addresses):
+    """The file's text, with other addresses: each is there."""
+    text = (EXAMPLES / name).read_text()
+    for number, member in enumerate(cluster, 1):
+        addresses[f"10.0.0.{number}:8080"] = f"{member.host}:{member.port}"
+    for old, new in addresses.items():
+        true(old in text, f"{name} has {old}")
+        text = text.replace(old, new)
+    equal(re.findall(r"10\.0\.0\.\d|/etc/(?!nginx/conf|haproxy/)\S+",
+                     text), [], f"other addresses in {name}")
+    (at / name).write_text(text)
+    return at / name
+
+
+def certificate(cluster, at):
+    """Of the node for development, with its key behind it."""
+    dev = cluster[0].path / "dev"
+    file = at / "server.pem"
+    file.write_text((dev / "server.pem").read_text() +
+                    (dev / "server-key.pem").read_text())
+    return file
+
+
+def nginx(cluster, at, port):
+    """Around the file is what Debian's nginx.conf cannot do without."""
+    file = example("nginx.conf", cluster, at, {
+        "listen 443": f"listen 127.0.0.1:{port}",
+        "/etc/ssl/events.example.com.pem": str(certificate(cluster, at)),
+        "/etc/ssl/private/events.example.com.key":
+            str(certificate(cluster, at))})
+    kinds = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]
+    paths = "".join(f"{kind}_temp_path {at}/{kind};" for kind in kinds)
+    user = "user root;" if os.getuid() == 0 else ""
+    main = at / "main.conf"
+    main.write_text(f"{user} worker_processes 1; daemon off; pid {at}/pid; "
+                    f"error_log {at}/log; events {{ }} "
+                    f"http {{ {paths} include {file}; }}\n")
+    return ["-c", main, "-p", at, "-e", at / "log"]
+
+
+def haproxy(cluster, at, port):
+    file = example("haproxy.cfg", cluster, at, {
+        "bind :443": f"bind 127.0.0.1:{port}",
+        "/etc/ssl/private/events.example.com.pem":
+            str(certificate(cluster, at))})
+    return ["-db", "-f", file]
+
+
+def caddy(cluster, at, port):
+    """It makes its certificate by itself here as well, and says nothing of it
+    to the system."""
+    file = example("Caddyfile", cluster, at, {
+        "\nevents.example.com {": "\n{\nadmin off\nskip_install_trust\n"
+                                  "auto_https disable_redirects\n"
+                                  f"storage file_system {at}\n}}\n"
+                                  f"https://localhost:{port} {{"})
+    return ["run", "--adapter", "caddyfile", "--config", file]
+
+
+class Proxy(Client):
+    """Stands where a node does for those who connect."""
+
+    host = "127.0.0.1"
+    port = 0  # there is TLS only
+    unavailable = (502, 503, 504)
+
+    def __init__(self, program, write, cluster):
+        self.node = cluster[0]
+        self.tls_port = free_port()
+        self.path = directory()
+        with open(self.path / "said", "wb") as said:
+            self.process = subprocess.Popen(
+                [program, *map(str, write(cluster, self.path, self.tls_port))],
+                env=os.environ | {"HOME": str(self.path)},
+                stdout=said, stderr=said)
+        tap.AT_END.insert(0, self.stop)
+        until(self.serves, f"{program} serves")
+
+    def serves(self):
+        equal(self.process.poll(), None, "its status, having said " +
+              (self.path / "said").read_text()[-1000:])
+        try:
+            with Http(self) as http:
+                return http.ask("GET", "/readyz").status == 200
+        except (OSError, Closed):
+            return False
+
+    def stop(self):
+        self.process.terminate()
+        self.process.wait(2 * RESPONSE_S)
+        return ""
+
+    def key(self):
+        return self.node.key()
+
+    def tls_context(self):
+        authority = self.path / "pki/authorities/local/root.crt"
+        if not authority.exists():
+            authority = self.node.path / "dev/ca.pem"
+        return ssl.create_default_context(cafile=authority)
