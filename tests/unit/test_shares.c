@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The order in which a backend and a shard serve their users. */
 #include "src/io/backend/backend_line.h"
+#include "src/node/client/client.h"
+#include "tests/lib/replay_world.h"
 #include "tests/lib/shard_world.h"
 #include "tests/lib/tap.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { EVE = 1, BOB = 3, FLOOD = 300, SERVICE_MS = 50, RUN_MS = 40000 };
@@ -115,6 +118,35 @@ SHARD_CASE(a_long_backlog_yields_only_while_another_user_publishes)
     shard_world_commit(w);
     tap_equal(accepted(w, 2), 19);
     shard_world_settle(w);
+}
+
+SHARD_CASE(the_replays_of_one_user_take_one_turn_together)
+{
+    enum { SOCKETS = 20, EVENTS = 30 };
+    struct shard_peer *peers[SOCKETS + 1];
+    char channels[SOCKETS + 1][32];
+
+    for (int i = 0; i <= SOCKETS; i++) {
+        (void)snprintf(channels[i], sizeof(channels[i]), "/default/%d", i);
+        for (int n = 0; n < EVENTS; n++) {
+            shard_world_publish(w, channels[i], "1");
+        }
+        shard_world_settle(w);
+        peers[i] = shard_world_websocket(w);
+    }
+    w->page_bytes_max = w->pages_per_turn = 1;
+    for (int i = 0; i <= SOCKETS; i++) {
+        replay_subscribe(peers[i], channels[i], "\"replay\":{\"all\":true}");
+    }
+    (void)shard_world_turn(w);
+    for (int i = 1; i <= SOCKETS; i++) {
+        peers[i]->client->user = EVE;
+    }
+    while (!list_empty(&peers[0]->client->replays) && shard_world_turn(w)) {
+    }
+    tap_check(w->pages >= EVENTS && w->pages < 5 * EVENTS);
+    shard_world_settle(w);
+    tap_check(w->pages >= (SOCKETS + 1) * EVENTS);
 }
 
 TAP_MAIN()

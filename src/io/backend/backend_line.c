@@ -21,7 +21,8 @@ struct backend_flow {
     struct list turn;
     struct list waiting;
     size_t open;
-    double window; /* 0: it has never had HEAVY_CALLS open */
+    size_t reached; /* `open` at its last start; responses come in bursts */
+    double window;  /* 0: it has never had HEAVY_CALLS open */
     double mean_ms;
 };
 
@@ -193,7 +194,8 @@ void backend_line_begin(struct backend_line *line, struct call *call)
     call->begun_ms = uv_now(line->all->uv);
     call->undisturbed =
         f->open == 0 && (line->heavy_count == 0 || f->window > 0);
-    if (++f->open == HEAVY_CALLS && f->window < 1 && call->user != 0) {
+    f->reached = ++f->open;
+    if (f->open == HEAVY_CALLS && f->window < 1 && call->user != 0) {
         /* Calls to a slow backend would time out while the window grows. */
         f->window = line->usual_ms > 0 && line->usual_ms < timeout_ms / 32
                         ? FIRST_WINDOW
@@ -228,9 +230,11 @@ static void adapt(struct backend_line *line, const struct call *call)
         return;
     }
     if (took_ms <= late_ms) {
-        f->window += f->window < 2 * (double)(f->open + 1) ? 0.5 : 0;
+        f->window +=
+            f->window < 2 * (double)f->reached ? 1 - took_ms / late_ms : 0;
     } else if (f->mean_ms > late_ms) {
-        f->window = (double)larger(smaller(f->open, (size_t)f->window - 1), 1);
+        f->window =
+            (double)larger(smaller(f->reached, (size_t)f->window) - 1, 1);
     }
 }
 

@@ -353,8 +353,7 @@ static unsigned allowed_for(const struct client *c,
 /* The queue is shared once a user who holds little publishes after another. */
 static void note_publisher(const struct client *c, struct intake *intake)
 {
-    if (intake->last_user != c->user &&
-        atomic_exchange(&intake->last_user, c->user) != 0 &&
+    if (atomic_exchange(&intake->last_user, c->user) != 0 &&
         share_held(&intake->shares, c->user) + c->unfinished_bytes <
             LIGHT_BYTES) {
         intake->shared_until_ms = c->shard->now.mono_ms + INTAKE_SHARED_MS;
@@ -398,7 +397,8 @@ enum problem authorize_ask(struct client *client,
                         ret)) {
         ret->grant = answer.grant;
         client->user = shard_user(client, answer.grant->user);
-        if (ask->right == RIGHT_PUBLISH && !ask->early) {
+        if (client->user != shard->options.intake->last_user &&
+            ask->right == RIGHT_PUBLISH && !ask->early) {
             note_publisher(client, shard->options.intake);
         }
         if (shard->options.audit.write != NULL && !ask->early &&

@@ -15,7 +15,7 @@
 #define YIELD_BYTES_PER_MS ((size_t)64 << 10)
 
 /* A backlog that waits for a stalled disk must not stop all input. */
-#define YIELD_MS_MAX 20
+#define YIELD_MS_MAX 100
 
 /* Use as many of the bytes as can be used now; returns how many. Behind an
  * upgrade, they are the next protocol's. */
@@ -70,11 +70,11 @@ static size_t queued_bytes(const struct client *c)
 
 /* NDJSON reads ahead on purpose. A proxy's next request may be another user's.
  */
-static bool must_yield(const struct client *c, struct moment now)
+__attribute__((noinline)) static bool must_yield(const struct client *c)
 {
     const struct shard_options *o = &c->shard->options;
 
-    return now.mono_ms < o->intake->shared_until_ms &&
+    return c->in.len == 0 &&
            queued_bytes(c) +
                    (c->duplex ? 0
                               : share_held(&o->unfinished->shares, c->user)) >
@@ -91,7 +91,8 @@ void receive_bytes(struct client *client, struct moment now, struct bytes in)
         client_read_past(client, in);
         return;
     }
-    if (client->in.len == 0 && must_yield(client, now)) {
+    if (now.mono_ms < client->shard->options.intake->shared_until_ms &&
+        must_yield(client)) {
         list_push_back(&client->shard->queues.yielding, &client->resume_node);
     } else if (client->in.len == 0) {
         used = use_bytes(client, now, in);
@@ -192,7 +193,7 @@ static void serve_yielding(struct shard *shard, uint64_t now_ms)
         struct client *c =
             list_entry(q->yielding.next, struct client, resume_node);
 
-        if (!overdue && queued_bytes(c) > 2 * BACKLOG_BYTES) {
+        if (!overdue && queued_bytes(c) > BACKLOG_BYTES) {
             return;
         }
         q->yielded_ms = now_ms;
