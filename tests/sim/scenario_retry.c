@@ -83,10 +83,10 @@ SCENARIO(the_last_room_in_the_queue_goes_to_another_user, .nodes = 1)
     AWAIT(intake->bytes > 0);
     intake->bytes_max = 2 * intake->bytes; /* room for one more */
     fact = &sim->check.facts[sim_client_publish(heavy, ON_DISK, 1, false)];
-    AWAIT(fact->fate != CHECK_PENDING || intake->bytes == intake->bytes_max);
-    fact = &sim->check.facts[sim_client_publish(light, ON_DISK, 1, false)];
-    AWAIT(fact->fate == CHECK_REFUSED || fact->name_count > 0);
-    EXPECT(fact->name_count > 0);
+    AWAIT(intake->refused > 0 || intake->bytes == intake->bytes_max ||
+          fact->name_count > 0);
+    EXPECT(intake->bytes < intake->bytes_max);
+    (void)scenario_stored(sim, sim_client_publish(light, ON_DISK, 1, false));
     intake->bytes_max = WORLD_INTAKE_BYTES_MAX;
     sim->world.faults.sync_max_ms = sync_max_ms;
 }

@@ -213,12 +213,13 @@ static double averaged(double mean, double sample)
     return mean > 0 ? mean + (sample - mean) / 8 : sample;
 }
 
-/* A late call is not replaced. If the backend has become slow for another
+/* A very late call is not replaced. If the backend is slow for another
  * reason, the window reaches 1, and its calls then correct `usual_ms`. */
 static void adapt(struct backend_line *line, const struct call *call)
 {
     struct backend_flow *f = call->flow;
     double took_ms = (double)(uv_now(line->all->uv) - call->begun_ms + 1);
+    double used = (double)f->reached + 1;
     double late_ms;
 
     if (call->undisturbed) {
@@ -230,11 +231,11 @@ static void adapt(struct backend_line *line, const struct call *call)
         return;
     }
     if (took_ms <= late_ms) {
-        f->window +=
-            f->window < 2 * (double)f->reached ? 1 - took_ms / late_ms : 0;
+        f->window += f->window < 2 * used ? 1 - took_ms / late_ms : 0;
     } else if (f->mean_ms > late_ms) {
         f->window =
-            (double)larger(smaller(f->reached, (size_t)f->window) - 1, 1);
+            (f->window < used ? f->window : used) - 1 + late_ms / took_ms;
+        f->window = f->window > 1 ? f->window : 1;
     }
 }
 
