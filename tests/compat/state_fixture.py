@@ -32,6 +32,9 @@ SINK = DEFAULT + f"""sink "s" {{ channels = ["/default/a"]
     url = "http://127.0.0.1:{Receiver.fixed_port}"
     retry_min = 5ms; retry_max = 50ms }}
 """
+PUSH = DEFAULT + f"""sink "s" {{ channels = ["/default/*"]
+    url = "http://127.0.0.1:{Receiver.fixed_port}"; unconfirmed_after = 3s }}
+"""
 
 
 def source(topic: str, settings: str = "") -> str:
