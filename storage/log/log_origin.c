@@ -344,16 +344,18 @@ void log_origin_join(struct log *log,
     }
 }
 
-/* What of them had gone is there again. */
+/* Moved events that were trimmed are in the log again. The losses up to `noted`
+ * stay, because a skip among the events raises the low water again. */
 static void rewind_low(struct log *log,
                        struct log_origin *o,
                        const struct event *first)
 {
     if (o->low >= first->sequence && o->low <= o->last.sequence) {
+        uint64_t from = larger(first->sequence, o->loss.noted + 1);
+
         o->low = first->predecessor;
-        o->loss.noted = smaller(o->loss.noted, o->low);
         loss_table_rewind(&log->losses.table,
-                          (struct vector_entry){o->origin, first->sequence});
+                          (struct vector_entry){o->origin, from});
     }
 }
 
