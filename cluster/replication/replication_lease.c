@@ -41,6 +41,9 @@ _Static_assert(ORDER_PROMISE_MS_MAX < SILENT_MS, "no lease outlasts a silence");
  * response may still be unread, so the peer gets one more tick to be heard. */
 #define PAUSE_MS SILENT_MS
 
+/* A tick after this long is late, so there may have been a shorter pause. */
+#define LATE_MS 600
+
 static bool was_paused(const struct replication *r,
                        const struct replication_lease *l)
 {
@@ -474,6 +477,17 @@ static void keep_waiting(const struct replication *r,
     }
 }
 
+/* A late tick stops just short of cutting the peer off, but only once. */
+static uint64_t silence_ms(const struct replication *r,
+                           const struct replication_lease *l)
+{
+    uint64_t passed_ms = r->now_ms - l->counted_ms;
+
+    return passed_ms >= LATE_MS && l->waited_ms < SILENT_MS - 1
+               ? smaller(l->waited_ms + passed_ms, SILENT_MS - 1)
+               : l->waited_ms + passed_ms;
+}
+
 /* During a pause, a peer may have opened a link without waiting for us. */
 void replication_lease_tick(struct replication *r)
 {
@@ -483,9 +497,7 @@ void replication_lease_tick(struct replication *r)
         struct replication_lease *l = &replication_peer_of(entry)->lease;
 
         if (l->asking) {
-            l->waited_ms = was_paused(r, l)
-                               ? SILENT_MS / 2
-                               : l->waited_ms + (r->now_ms - l->counted_ms);
+            l->waited_ms = was_paused(r, l) ? SILENT_MS / 2 : silence_ms(r, l);
             l->counted_ms = r->now_ms;
         }
         if (l->reports_links && missed_tick(r)) {

@@ -408,6 +408,22 @@ TAP_CASE(a_pause_of_this_process_does_not_make_its_peers_cut_off)
     end(&w);
 }
 
+TAP_CASE(a_late_tick_gives_the_peers_one_more_tick_to_be_heard)
+{
+    struct world w;
+
+    begin_linked(&w);
+    ask_round(&w, 0);
+    tick_after(&w, 20);
+    tick_after(&w, 790);
+    tap_equal(order_of(&w, 0).peers, 2);
+    for (int i = 0; i < 2; i++) {
+        tick_after(&w, 790);
+        tap_equal(order_of(&w, 0).peers, 0);
+    }
+    end(&w);
+}
+
 TAP_CASE(after_a_pause_peers_that_were_cut_off_get_time_to_be_heard)
 {
     struct world w;
