@@ -252,6 +252,9 @@ static void strike_forget(struct faults *f, size_t node)
     struct world *w = f->world;
     uint64_t first = below(f, w->count);
 
+    if (w->nodes[node].paused_until_ms > w->now_ms) {
+        return; /* a stopped process takes no command */
+    }
     for (size_t i = 0; world_runs(w, node) && i < w->count; i++) {
         uint64_t other = (first + i) % w->count;
 
