@@ -16,6 +16,7 @@ static struct index_space *new_space(struct index *i, struct bytes name)
     struct index_space *s = alloc_zero(sizeof(*s) + name.len);
 
     s->index = i;
+    buffer_init(&s->large, SIZE_MAX / 4);
     s->keeps_sizes = i->keeps_sizes;
     s->window = (struct index_window){.events_max = INDEX_UNLIMITED,
                                       .bytes_max = INDEX_UNLIMITED};
@@ -51,6 +52,7 @@ static void free_channel(struct map_node *node, void *context)
 static void free_space(struct map_node *node, void *context)
 {
     (void)context;
+    buffer_done(&map_entry(node, struct index_space, node)->large);
     free(map_entry(node, struct index_space, node));
 }
 

@@ -41,9 +41,11 @@ struct index_space {
     uint64_t last_place;     /* no event of it has a higher place */
     uint64_t last_expired;   /* the last place expired by count or size */
     uint64_t last_trimmed;   /* the last place that a trim deleted */
-    uint64_t last_evicted;   /* the last of those that was retained */
+    uint64_t last_evicted;   /* the last retained one of the current trim */
     uint64_t evicted_ms;     /* see struct usage_namespace */
     struct index_values *values; /* index_winner.h; NULL: it keeps none */
+    struct buffer large;         /* names of channels; see index_share.c */
+    uint64_t large_from;         /* where their last eviction began */
     bool keeps_sizes;            /* its channels have a width of 2 */
     char name[];
 };
@@ -108,6 +110,8 @@ struct index {
     uint64_t bytes;
     uint64_t memory;
     uint64_t evicted_count; /* see index_usage_evicted() */
+    uint64_t deleted_bytes;
+    uint64_t listed_bytes; /* `large` is valid until so many were ever added */
     uint64_t seed;
     uint64_t revision;              /* counts the calls of index_window_set() */
     struct index_space *last_space; /* that was looked for; NULL: none yet */

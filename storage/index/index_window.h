@@ -67,4 +67,24 @@ bool index_window_is_latest(struct index *i, struct bytes channel);
  * array; the names live as long as the index. Any thread may call this. */
 struct bytes *index_window_names(struct index *i, size_t *ret_count);
 
+/* The window that a full log gives to the largest channels of a namespace, for
+ * one step of a trim (index_share.c). Only the log thread. */
+struct index_cap {
+    bool in_memory;
+    uint64_t bytes; /* that a channel keeps; 0: all channels give way */
+    uint64_t from;  /* the first event to evict, */
+    uint64_t last;  /* and the last */
+};
+
+struct index_cap index_share_cap(struct index *i,
+                                 struct bytes name_space,
+                                 bool in_memory);
+
+/* Whether the event is outside the window, and its channel has none before
+ * `cap->from`: a channel must lose its oldest events first. */
+bool index_share_exceeds(struct index *i,
+                         const struct index_cap *cap,
+                         struct bytes channel,
+                         uint64_t place);
+
 #endif

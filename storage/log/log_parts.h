@@ -152,7 +152,8 @@ struct log_damage {
 
 /* Evictions (log_evict.c). */
 struct log_evictions {
-    uint64_t count; /* of events; under known_lock */
+    uint64_t count;      /* of events; under known_lock */
+    uint64_t capped_end; /* no eviction under a cap went further */
 
     /* An eviction has left a damaged record behind, so the events that it takes
      * need not be their channels' oldest. The log thread's. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What readers miss of the expired events that a full log has dropped. Those
- * are in no index any more, and live events of their namespaces lie between
- * them. Any thread. */
+/* What readers miss of the expired or capped events that a full log has
+ * dropped. Those are in no index any more, and live events of their namespaces
+ * lie between them. Any thread. */
 #ifndef STORAGE_UPKEEP_LOG_DROPPED_H
 #define STORAGE_UPKEEP_LOG_DROPPED_H
 

@@ -146,9 +146,7 @@ static int write_record(struct log_edit *edit, const struct record_change *c)
         edit->base_end = c->place + 1;
         return 0;
     case LOG_EDIT_EVICT:
-        return 0;
     case LOG_EDIT_EVICT_EXPIRED:
-        edit->format = LOG_FORMAT_BLANK; /* for its stand-in */
         return 0;
     case LOG_EDIT_BLANK_ERASED:
     case LOG_EDIT_BLANK_EXPIRED:
@@ -204,6 +202,7 @@ int log_edit_replace(struct log_edit *edit,
     check(stand_in->gone && record_len_decoded(stand_in) <= sizeof(bytes));
     log_loss_note(edit->log,
                   &(struct log_loss){LOG_LOSS_REPLACED, stand_in, place, 0});
+    edit->format = stand_in->blank ? LOG_FORMAT_BLANK : edit->format;
     event = record_event_new(stand_in);
     record_encode(event, bytes);
     event_unref(event);

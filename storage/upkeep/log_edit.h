@@ -22,7 +22,7 @@ enum log_edit_action {
     LOG_EDIT_KEEP,          /* add the head to the base (log_latest.h) */
     LOG_EDIT_TRIM,          /* delete the head */
     LOG_EDIT_EVICT,         /* its namespace's oldest; see log_edit_replace() */
-    LOG_EDIT_EVICT_EXPIRED, /* the same for any expired event */
+    LOG_EDIT_EVICT_EXPIRED, /* the same for an expired or capped event */
     LOG_EDIT_SWEEP,         /* delete an intact record of the base */
     LOG_EDIT_GIVE_UP,       /* delete a damaged one */
     LOG_EDIT_RETIRE,        /* delete a record of a retired partition */

@@ -31,8 +31,9 @@
  * with what was joined. */
 #define STEP_BACK_MAX 1024
 
-/* A walk for expired events begins so many places early, to join stand-ins of
- * an earlier walk; and ends after so many other events in a row. */
+/* A walk for expired or capped events begins so many places early, to join
+ * stand-ins of an earlier walk. The former ends after so many other events in a
+ * row. */
 #define LEAD_PLACES 64
 #define KEPT_COUNT_MAX ((size_t)4 * LEAD_PLACES)
 
@@ -141,10 +142,16 @@ static bool is_of(struct bytes name_space, const struct record *record)
            memcmp(channel.data + 1, name_space.data, name_space.len) == 0;
 }
 
-bool log_evict_spares(const struct index_heavy *heavy,
+bool log_evict_spares(struct log *log,
+                      const struct log_evict *e,
+                      uint64_t place,
                       const struct record *record)
 {
-    return !record->gone && !is_of(heavy->name_space, record);
+    return !record->gone &&
+           (!is_of(e->heavy.name_space, record) ||
+            (e->cap.bytes > 0 &&
+             !index_share_exceeds(
+                 log->index, &e->cap, record->channel, place)));
 }
 
 /* False: it is enough for one walk. */
@@ -157,11 +164,18 @@ static bool note_kept(struct log_evict *e, size_t bytes)
 }
 
 /* The two kinds of stand-in say different things about earlier events of their
- * namespaces. Eviction takes a blank one only if it says no more by that. */
-static bool joins(const struct log_evict *e, const struct record *gone)
+ * namespaces. Eviction takes a blank one only if it says no more by that. One
+ * that writes blank ones takes both kinds, unless they are for unread events,
+ * which can lie between the retained events of a channel. */
+static bool joins(struct log *log,
+                  const struct log_evict *e,
+                  const struct record *gone)
 {
     bool blank = gone->blank != EVENT_NOT_BLANK;
 
+    if (e->blank && e->expired_until == 0) {
+        return gone->sequence > log_origin_find(log, gone->origin)->loss.unread;
+    }
     return e->expired_until != 0
                ? blank
                : !blank || bytes_equal(bytes_from(gone->channel, 1),
@@ -195,22 +209,23 @@ static bool pass(struct log_edit *edit,
 {
     struct log *log = edit->log;
     bool drops = e->expired_until != 0;
-    uint64_t since = 0;
+    uint64_t since = log->last_place + 1; /* every reader so far misses it */
     bool evicted =
         !record->gone && (drops ? has_expired(log, place, record, &since)
-                                : !log_evict_spares(&e->heavy, record));
+                                : !log_evict_spares(log, e, place, record));
 
     if (evicted && log->spaces.latest) {
         evicted = log_latest_review(log, place, record) == LOG_LATEST_NONE;
     }
     if (!log_visible_covers(visible, place, record->origin, record->sequence) ||
+        (e->capped && place > e->cap.last && !record->gone) ||
         (drops &&
          (place >= e->expired_until || e->kept_count >= KEPT_COUNT_MAX)) ||
         (evicted && (e->count == e->count_max || e->bytes >= e->bytes_max))) {
-        return false;
+        return e->capped && place < e->cap.from;
     }
     e->kept_count = evicted ? 0 : e->kept_count + 1;
-    if (!evicted && (!record->gone || !joins(e, record))) {
+    if (!evicted && (!record->gone || !joins(log, e, record))) {
         close_run(e, open_run(e, record->origin));
         return note_kept(e, record->whole.len);
     }
@@ -219,17 +234,19 @@ static bool pass(struct log_edit *edit,
     }
     if (evicted) {
         enum log_edit_action action =
-            drops ? LOG_EDIT_EVICT_EXPIRED : LOG_EDIT_EVICT;
+            drops || e->capped ? LOG_EDIT_EVICT_EXPIRED : LOG_EDIT_EVICT;
 
         e->first = e->count++ == 0 ? place : e->first;
         e->bytes += record->whole.len;
         log_window_leave(log, place, record, e->older_than_ms);
         check(log_edit_record(edit, action, place, record) == 0);
     }
-    if (evicted && drops) {
+    if (evicted && e->blank) {
         log_loss_note(log,
-                      &(struct log_loss){
-                          LOG_LOSS_DROPPED, record, e->expired_until, since});
+                      &(struct log_loss){LOG_LOSS_DROPPED,
+                                         record,
+                                         larger(e->expired_until, place),
+                                         since});
     }
     return true;
 }
@@ -238,16 +255,15 @@ static bool pass(struct log_edit *edit,
 static int walk(struct log_edit *edit, struct log_evict *e)
 {
     struct log *log = edit->log;
-    uint64_t place = larger(
-        edit->base_end,
-        e->heavy.from -
-            smaller(e->heavy.from, e->expired_until != 0 ? LEAD_PLACES : 0));
+    uint64_t from = e->capped ? e->cap.from : e->heavy.from;
+    uint64_t lead = e->capped || e->expired_until != 0 ? LEAD_PLACES : 0;
+    uint64_t place = larger(edit->base_end, from - smaller(from, lead));
     MDB_val value;
     struct log_visible visible;
     int error = log_txn_get(edit->cursor, MDB_SET_RANGE, &place, &value);
 
     log_visible_now(log, &visible);
-    e->end = e->heavy.from;
+    e->end = from;
     for (size_t n = 0; error == 0 && n < LOOK_MAX; n++) {
         struct record record;
 
@@ -281,8 +297,7 @@ static int write_runs(struct log_evict *e, struct log_edit *edit)
             .sequence = run->sequence,
             .predecessor = run->predecessor,
             .channel = bytes_of(run->names, run->names_len),
-            .blank =
-                e->expired_until != 0 ? EVENT_BLANK_EXPIRED : EVENT_NOT_BLANK,
+            .blank = e->blank ? EVENT_BLANK_EXPIRED : EVENT_NOT_BLANK,
             .gone = true};
 
         if (run->changed) {
@@ -342,6 +357,10 @@ int log_evict(struct log_edit *edit, struct log_evict *e)
     int error;
 
     begin(e);
+    e->capped = e->cap.bytes > 0 && e->expired_until == 0;
+    /* Stand-ins of two kinds could alternate, and never become one. */
+    e->blank = e->capped || e->expired_until != 0 ||
+               e->heavy.from < log->evictions.capped_end;
     error = walk(edit, e);
     end(e);
     if (error != 0 || e->count == 0) {
@@ -385,6 +404,10 @@ void log_evict_settle(struct log *log, const struct log_evict *e)
             0,
             larger(smaller(e->end, e->expired_until),
                    e->count == 0 ? e->heavy.from + BLOCK_SET_PLACES : 0));
+        return;
+    }
+    if (e->capped) {
+        log->evictions.capped_end = larger(log->evictions.capped_end, e->end);
         return;
     }
     if (!e->heavy.latest) {

@@ -10,6 +10,10 @@
  * Expired events go first, except the newest and those that a sink or a linked
  * peer still needs. Events that await copies are never evicted.
  *
+ * Under a cap, only the namespace's largest channels lose events. Their
+ * stand-ins are blank, because the other kind hides all earlier events of the
+ * namespace on a node that catches up.
+ *
  * Shares count record bytes but the budget counts LMDB pages, so thinly spread
  * events can occupy about twice their bytes. Nodes should have equal budgets,
  * because one that catches up may accept a stand-in from one peer while another
@@ -19,7 +23,7 @@
 
 #include "base/buffer.h"
 #include "base/event/vector.h"
-#include "storage/index/index.h"
+#include "storage/index/index_window.h"
 #include "storage/upkeep/log_edit.h"
 
 /* Records of one origin that follow each other and become one. */
@@ -36,6 +40,7 @@ struct log_evict_run {
 struct log_evict {
     /* To be filled in. */
     struct index_heavy heavy; /* whose; where the walk begins */
+    struct index_cap cap;
     /* Not 0: expired events go instead, from `heavy.from` until this place, or
      * until the walk has passed some blocks without any. */
     uint64_t expired_until;
@@ -48,6 +53,8 @@ struct log_evict {
     bool more;    /* the walk was cut short */
 
     /* Of the walk. */
+    bool capped;
+    bool blank; /* its stand-ins are */
     uint64_t bytes;
     size_t kept_count; /* records in a row */
     uint64_t end;      /* of the walk */
@@ -66,8 +73,10 @@ struct log_evict {
 void log_evict_init(struct log_evict *e, size_t count_max);
 void log_evict_done(struct log_evict *e);
 
-/* Whether the record is another namespace's event. */
-bool log_evict_spares(const struct index_heavy *heavy,
+/* Whether the record is another namespace's event, or within the cap. */
+bool log_evict_spares(struct log *log,
+                      const struct log_evict *e,
+                      uint64_t place,
                       const struct record *record);
 
 /* Walk and delete. Errors are LMDB's. */

@@ -31,11 +31,12 @@ struct step {
     uint64_t head;       /* lower places have gone; 0: none has in this step */
     size_t kept;         /* of `count`, those that join the base */
 
-    size_t quota; /* so many go for the sake of memory, and no others then:
-                     who has most there may have little on disk */
-    bool shared;  /* only whose `evict.heavy` is, while there are any */
-    bool spared;  /* the head is another's */
-    bool rewound; /* the walk has begun again, and evicted nothing since */
+    size_t quota;  /* so many go for the sake of memory, and no others then:
+                      who has most there may have little on disk */
+    bool shared;   /* only whose `evict.heavy` is, while there are any */
+    bool uncapped; /* the largest channels have no event that may go */
+    bool spared;   /* the head is another's */
+    bool rewound;  /* the walk has begun again, and evicted nothing since */
     struct log_evict evict;
     struct log *log;
     struct log_edit *edit;
@@ -90,7 +91,7 @@ static bool head_must_go(const struct step *step)
 }
 
 /* Whether the head stays, and expired events or the oldest of another namespace
- * go. */
+ * or channel go. */
 static bool is_spared(const struct step *step,
                       uint64_t place,
                       const struct record *record)
@@ -106,7 +107,7 @@ static bool is_spared(const struct step *step,
                       log,
                       record,
                       index_state(log->index, record->channel, place, 0))
-                : log_evict_spares(&step->evict.heavy, record)) &&
+                : log_evict_spares(log, &step->evict, place, record)) &&
            log_window_since(log, place, record->sequence) >=
                step->older_than_ms;
 }
@@ -180,7 +181,9 @@ static int evict(struct log *log, struct step *step)
     error = log_evict(step->edit, e);
     step->count += e->count;
     step->rewound &= step->count == 0;
-    if (error != 0 || e->count > 0 || e->more || e->expired_until != 0) {
+    step->uncapped |= error == 0 && e->capped && step->count == 0;
+    if (error != 0 || e->count > 0 || e->more || e->capped ||
+        e->expired_until != 0) {
         return error;
     }
     if (e->heavy.latest &&
@@ -224,6 +227,7 @@ static void begin(struct log *log, struct step *step)
     step->evict.heavy = index_share_heaviest(log->index, step->quota > 0);
     prefer_expired(log, &step->evict);
     step->evict.count = 0;
+    step->evict.cap = (struct index_cap){0};
 }
 
 static int choose(struct log_edit *edit, void *context)
@@ -236,6 +240,11 @@ static int choose(struct log_edit *edit, void *context)
     step->small |= edit->attempt >= LOG_EDIT_SMALL;
     begin(log, step);
     log_budget_review(log, log_grow_window(log, edit->txn));
+    if (!step->uncapped && step->evict.heavy.from < UINT64_MAX &&
+        lacks_room(step)) {
+        step->evict.cap = index_share_cap(
+            log->index, step->evict.heavy.name_space, step->quota > 0);
+    }
     error = delete_heads(step);
     if (error == 0 && step->spared) {
         error = evict(log, step);
@@ -283,7 +292,8 @@ static bool goes_on(const struct log *log, const struct step *step)
                   log_budget_overrun(log) > log_budget_trim_interval(log);
 
     return (step->spared &&
-            (step->evict.expired_until != 0 || (step->evict.more && urgent))) ||
+            (step->evict.expired_until != 0 || step->evict.capped ||
+             (step->evict.more && urgent))) ||
            (step->count > 0 && (step->evict.count > 0 || step->quota > 0 ||
                                 step->bytes_left == 0 || step->small));
 }
@@ -325,6 +335,7 @@ int log_trim(struct log *log,
         .older_than_ms = older_than_ms,
         .count_max = count_max,
         .shared = true,
+        .uncapped = log->expiry.owed.keeps_format,
         .evict = {.older_than_ms = older_than_ms},
         .log = log,
     };

@@ -86,10 +86,14 @@ static enum storm_mechanism check_trimmed(struct storm *p,
     storm_expect(p,
                  r->gone || event_gone_of(storm_channel(s), storm_channel(r)),
                  "a stand-in does not name its event's namespace");
-    storm_expect(p,
-                 r->gone || s->blank == EVENT_NOT_BLANK ||
-                     !storm_event(p, r->sequence)->retained,
-                 "a retained event is dropped as expired");
+    /* The loss of a retained event counts for every reader so far. */
+    storm_expect(
+        p,
+        r->gone || s->blank == EVENT_NOT_BLANK ||
+            !storm_event(p, r->sequence)->retained ||
+            log_loss_report(p->log, storm_channel(r), &(struct vector){0})
+                    .dropped_since > p->log->last_place,
+        "a retained event is dropped as expired");
     return s->blank != EVENT_NOT_BLANK ? STORM_DROP : STORM_EVICT;
 }
 

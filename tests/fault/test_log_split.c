@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "storage/index/index_usage.h"
 #include "storage/log/log_budget.h"
 #include "storage/log/log_readers.h"
 #include "storage/log/log_state.h"
@@ -24,6 +25,7 @@ struct aging {
     const char *dir;
     uint64_t bytes_max;
     bool may_split;
+    bool one_namespace;
     unsigned seed;
 
     struct log *log;
@@ -85,7 +87,8 @@ static void commit(struct aging *a)
 static void publish(struct aging *a, bool quiet, size_t len)
 {
     AUTO_FREE char *content = memset(alloc_raw(len), 'x', len);
-    struct event *event = event_new(bytes_text(quiet ? "/quiet/a" : "/busy/a"),
+    const char *busy = a->one_namespace ? "/quiet/busy" : "/busy/a";
+    struct event *event = event_new(bytes_text(quiet ? "/quiet/a" : busy),
                                     bytes_of(content, len));
 
     event->origin = FIXTURE_ORIGIN;
@@ -103,16 +106,14 @@ static void publish(struct aging *a, bool quiet, size_t len)
 static struct log_stat close_log(struct aging *a)
 {
     struct log_stat stat;
-    uint64_t channels;
 
     commit(a);
     trim(a);
     log_check(a->log);
     stat = fixture_stat(a->log);
     require(stat.corrupt_count == 0);
-    require(index_share_held(log_index(a->log),
-                             bytes_text("/quiet/a"),
-                             &channels) == a->quiet_bytes);
+    require(index_usage_channel(log_index(a->log), bytes_text("/quiet/a"), 0)
+                .disk_bytes == a->quiet_bytes);
     log_close(a->log);
     return stat;
 }
@@ -220,6 +221,26 @@ static void mix_sizes(const char *dir)
 TAP_CASE(a_small_volume_takes_any_mix_of_sizes_and_keeps_free_space)
 {
     log_child(mix_sizes, fixture_dir());
+}
+
+static void flood_a_channel(const char *dir)
+{
+    struct aging a = {.dir = dir,
+                      .bytes_max = 64 * MB,
+                      .may_split = true,
+                      .one_namespace = true};
+
+    mount_volume(dir);
+    open_log(&a);
+    for (unsigned n = 0; n < 20000; n++) {
+        publish(&a, n % 50 == 0, n > 10000 && n % 100 == 1 ? 200000 : 1000);
+    }
+    require(close_log(&a).evicted_count > 0);
+}
+
+TAP_CASE(a_channel_that_fills_a_small_volume_costs_a_quiet_one_nothing)
+{
+    log_child(flood_a_channel, fixture_dir());
 }
 
 static void fill_for_a_moment(const char *dir)

@@ -485,12 +485,41 @@ static void raise_left(struct check *c, size_t node, const struct vector *low)
     vector_merge(&c->left[node], low);
 }
 
+/* A blank stand-in says nothing about the events before it. */
+static void mark_replaced(struct check *c, size_t node)
+{
+    const struct disk *d = &c->world->nodes[node].disk;
+
+    for (size_t i = 0; c->world->evicts && i < d->count; i++) {
+        const struct disk_record *r = &d->records[i];
+        const struct check_origin *o;
+        size_t first;
+        size_t end;
+
+        if (!r->gone || r->blank == EVENT_NOT_BLANK) {
+            continue;
+        }
+        o = check_between(
+            c, r->origin, r->predecessor, r->sequence, &first, &end);
+        for (; first < end; first++) {
+            struct check_event *e = &c->events[o->events[first]];
+
+            e->left |= 1u << node;
+            e->skipped |= ~e->had & 1u << node;
+            if (e->replaced_at[node] == 0) {
+                e->replaced_at[node] = (uint32_t)c->event_count;
+            }
+        }
+    }
+}
+
 /* What leaves a log while it is pending may be there again once it is safe; who
  * was told in between was told the truth. */
 void check_trimmed(struct check *c, size_t node)
 {
     raise_left(c, node, &c->world->nodes[node].disk.low);
     raise_left(c, node, &c->world->nodes[node].disk.base.evicted);
+    mark_replaced(c, node);
     vector_merge(&c->left_ever, &c->left[node]);
 }
 

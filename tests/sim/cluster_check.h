@@ -72,6 +72,9 @@ struct check_event {
     unsigned known;   /* as `had`, without disks that have damaged it */
     bool blank;       /* on some disk */
     bool forgotten;   /* by some node */
+
+    /* The check's event_count when a node had a blank stand-in for it, or 0. */
+    uint32_t replaced_at[WORLD_NODES_MAX];
 };
 
 /* The events of an origin, by their sequences. */

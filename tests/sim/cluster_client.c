@@ -220,6 +220,9 @@ static void publish(struct sim_client *c)
     size_t count =
         below(c->all, 2) == 0 ? 1 : 1 + below(c->all, CLIENT_MSG_EVENTS_MAX);
 
+    if (c->all->world->evicts && count > 2) {
+        channel = 0; /* a flood */
+    }
     if (c->all->world->keeps_values && below(c->all, 4) > 0) {
         channel = latest_choose_channel(&c->all->random);
     }

@@ -264,7 +264,8 @@ void disk_refresh(struct disk *d, disk_change *changed, void *context)
         const struct loss_bounds *t =
             loss_table_row(&d->log->losses.table.spaces, i);
 
-        check(vector_raise(&d->base.evicted, t->origin, t->evicted));
+        check(vector_raise(
+            &d->base.evicted, t->origin, larger(t->evicted, t->dropped)));
     }
     report(&f, changed, context);
 }

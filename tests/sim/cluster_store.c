@@ -27,6 +27,8 @@
 #define INTERRUPT_SYNCS_MAX 4
 #define DRIFT_MS (WORLD_LOG_AGE_MS / 100) /* of the fastest monotonic clock */
 #define TEXT_BYTES 200
+#define FLOOD_FACTOR 3
+#define FLOOD_BYTES_MIN 1024
 
 static struct world_node *current;
 static jmp_buf process_exit;
@@ -113,7 +115,7 @@ static bool has_channel(const struct disk *d, const char *channel)
 }
 
 /* The checker accepts a gap for whatever has left a log, so the log must have
- * had a reason to delete it. */
+ * had a reason to delete it. This is any reason but its budget. */
 static bool may_delete(const struct world_node *n, const struct disk_record *r)
 {
     const struct world *w = n->world;
@@ -122,7 +124,7 @@ static bool may_delete(const struct world_node *n, const struct disk_record *r)
             ? r->stored_ms
             : smaller(r->stored_ms, event_sequence_ms(r->sequence));
 
-    return n->store->trims || n->store->was_full || w->evicts ||
+    return n->store->trims || n->store->was_full ||
            disk_holds(&n->disk, r->origin, r->sequence) ||
            (w->ages &&
             (since_ms + WORLD_LOG_AGE_MS <= n->disk.wall_ms + DRIFT_MS ||
@@ -147,7 +149,12 @@ static void on_change(void *context,
             w->scrubbed(w->context, n->index, now);
         }
     } else if (!is_value(before)) {
-        if (!may_delete(n, before)) {
+        if (n->world->evicts) {
+            if (strcmp(before->channel, world_channels[1]) == 0 &&
+                before->blank == EVENT_NOT_BLANK && !may_delete(n, before)) {
+                n->store->quiet_bytes += before->len;
+            }
+        } else if (!may_delete(n, before)) {
             w->wrong(
                 w->context, n->index, "deletes an event within its limits");
         }
@@ -410,6 +417,36 @@ static void trim(struct disk *d)
     }
 }
 
+/* The first two channels share a namespace, and clients flood the first. A
+ * blank record weighs more than its length, and a pending or damaged one cannot
+ * be evicted. */
+static void check_fair(struct world_node *n)
+{
+    const struct world_watcher *w = &n->world->watcher;
+    const struct disk *d = &n->disk;
+    size_t quiet = n->store->quiet_bytes;
+    size_t flood = 0;
+
+    n->store->quiet_bytes = 0;
+    for (size_t i = 0; quiet > 0 && i < d->count; i++) {
+        const struct disk_record *r = &d->records[i];
+        bool is_quiet = strcmp(r->channel, world_channels[1]) == 0;
+        bool is_flood = strcmp(r->channel, world_channels[0]) == 0;
+
+        if (r->damaged || (is_quiet && r->blank != EVENT_NOT_BLANK) ||
+            (is_flood && flood == 0 &&
+             !log_visible_covers(
+                 &d->visible, r->place, r->origin, r->sequence))) {
+            return;
+        }
+        quiet += is_quiet ? r->len : 0;
+        flood += is_flood ? r->len : 0;
+    }
+    if (flood > FLOOD_FACTOR * quiet + FLOOD_BYTES_MIN) {
+        w->wrong(w->context, n->index, "evicts a quiet channel before a flood");
+    }
+}
+
 static void run_turn(struct log_thread *t)
 {
     struct world_node *n = current;
@@ -438,6 +475,7 @@ static void run_turn(struct log_thread *t)
         log_edit_check(d->log);
     }
     log_loss_check(d->log);
+    check_fair(n);
     w->trimmed(w->context, n->index);
 }
 

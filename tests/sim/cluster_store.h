@@ -29,6 +29,7 @@ struct store {
     const struct batch *posted; /* the last one */
     bool watched;               /* the watcher has seen the commit */
     bool wakes_hub;
+    size_t quiet_bytes; /* deleted for room beside the flooded channel */
 };
 
 /* Make it the node that owns the clock and the files. */

@@ -135,13 +135,17 @@ static bool may_have_expired(const struct check_view *v,
 }
 
 /* A subscriber that asked for what is kept, or the last of it, has no right to
- * an earlier event that its own node has expired or damaged. */
+ * an earlier event that its own node has expired or damaged, or had replaced
+ * before the subscriber began. */
 static bool is_past(const struct check_view *v,
                     size_t index,
                     const struct check_event *e)
 {
+    size_t replaced_at = e->replaced_at[v->node];
+
     return v->begin == VIEW_PAST && index < v->event_then &&
-           (is_damaged(v, e) || may_have_expired(v, e));
+           ((replaced_at > 0 && replaced_at <= v->event_then) ||
+            is_damaged(v, e) || may_have_expired(v, e));
 }
 
 /* Of an event and its retries it gets one: another has had that turn. */

@@ -3,6 +3,7 @@
 #include "proto/appsync/cursor.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_fold.h"
+#include "tests/sim/cluster_store.h"
 #include "tests/sim/scenario.h"
 
 #define REPAIRS_MS 15000 /* in which a node looks for holes several times */
@@ -387,6 +388,25 @@ SCENARIO(a_node_that_missed_a_busy_namespace_gives_others_no_gap, .nodes = 2)
     scenario_trim(sim, c, ON_LIVE, 0, scenario_commit(sim, c, ON_LIVE));
     scenario_fault(sim, "start", 1);
     expect_no_gap(sim, c);
+}
+
+SCENARIO(a_flood_leaves_a_quiet_channel_its_events,
+         .nodes = 2,
+         .with = FAULTS_BIT(EVICT))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *quiet = scenario_commit(sim, c, ON_QUORUM + 1);
+    const struct check_event *loud = scenario_commit(sim, c, ON_QUORUM);
+
+    sim->world.nodes[0].disk.window_max = 1;
+    store_enter(&sim->world.nodes[0]);
+    disk_lower_budget(&sim->world.nodes[0].disk);
+    while (scenario_holds(sim, 0, loud)) {
+        (void)scenario_commit(sim, c, ON_QUORUM);
+    }
+    EXPECT(scenario_holds(sim, 0, quiet));
+    scenario_fault(sim, "replace", 1);
+    AWAIT(scenario_holds(sim, 1, quiet));
 }
 
 SCENARIO(a_new_node_gives_no_gap_for_other_events_before_a_value,

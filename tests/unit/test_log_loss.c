@@ -546,8 +546,8 @@ TAP_CASE(an_eviction_is_a_gap_only_in_its_channel_and_up_to_its_event)
 
     put(log, A, "/quiet/a");
     put(log, A, "/rooms/early");
-    for (int n = 0; n < 6; n++) {
-        put(log, A, "/rooms/busy/x");
+    for (char name[] = "/rooms/busy/v"; name[12] <= 'z'; name[12]++) {
+        put(log, A, name);
     }
     put(log, A, "/rooms/calm/x");
     log->budget.bytes_max = 1;

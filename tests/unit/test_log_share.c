@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Shares of the log: what is trimmed of whom when it is full, what stands in
  * the place of it, and what readers are told. */
+#include "storage/log/log_loss.h"
 #include "tests/lib/log_fixture.h"
 
 #define ORIGINS 3
@@ -383,6 +384,114 @@ TAP_CASE(who_has_too_many_channels_does_not_make_room_on_disk_for_others)
     tap_check(stat.index_bytes <= BUDGET && stat.window_bytes <= SMALL);
     tap_check(stat.index_bytes >= BUDGET - BUDGET / 8);
     story_done(&s);
+}
+
+static bool has_lost(struct log *log, const char *channel)
+{
+    return log_loss_report(log, bytes_text(channel), &(struct vector){0}).any;
+}
+
+struct flood {
+    unsigned channels;
+    unsigned count;
+    size_t len;
+    uint64_t index_bytes_max;
+    bool two_namespaces;
+};
+
+/* A room gets 20 events during a flood in its namespace, with a restart. */
+static void keeps_the_room(struct flood f)
+{
+    const char *dir = fixture_dir();
+    struct story s = story_new(dir, f.index_bytes_max);
+    struct met m;
+
+    for (unsigned n = 0; n < f.count; n++) {
+        char name[32];
+
+        if (n % (f.count / 20) == 0) {
+            story_add(&s, QUIET, 0, 10);
+        }
+        snprintf(name, sizeof(name), "/quiet/c%u", n % f.channels);
+        story_add_to(&s, name, LOUD, n % ORIGINS, f.len);
+        if (f.two_namespaces) {
+            story_add(&s, MID, n % ORIGINS, f.len);
+        }
+        if ((n + 1) % (f.count / 40) == 0) {
+            story_trim(&s);
+            tap_check(fixture_stat(s.log).window_bytes <= SMALL);
+        }
+        if (n + 1 == f.count / 4 * 3) {
+            fixture_close(s.log);
+            s.log = open_small(dir, f.index_bytes_max);
+        }
+    }
+    m = story_read(&s);
+    tap_equal(m.events[QUIET], 20);
+    tap_check(m.gone < 400);
+    tap_check(!has_lost(s.log, names[QUIET]));
+    tap_check(has_lost(s.log, "/quiet/c0"));
+    tap_check(f.index_bytes_max == 0 ||
+              fixture_stat(s.log).index_bytes <= f.index_bytes_max);
+    story_done(&s);
+}
+
+TAP_CASE(a_flood_of_large_or_small_events_costs_a_quiet_channel_nothing)
+{
+    keeps_the_room((struct flood){.channels = 1, .count = 40, .len = 100000});
+    keeps_the_room((struct flood){.channels = 1, .count = 40000, .len = 1});
+}
+
+TAP_CASE(a_flood_on_many_channels_costs_a_smaller_one_nothing)
+{
+    keeps_the_room((struct flood){.channels = 60, .count = 8000, .len = 400});
+}
+
+TAP_CASE(a_flood_that_fills_the_index_costs_a_quiet_channel_nothing)
+{
+    keeps_the_room((struct flood){
+        .channels = 1, .count = 12000, .len = 1, .index_bytes_max = 16384});
+}
+
+TAP_CASE(the_stand_ins_of_floods_in_two_namespaces_become_one)
+{
+    keeps_the_room((struct flood){
+        .channels = 1, .count = 8000, .len = 400, .two_namespaces = true});
+}
+
+TAP_CASE(the_largest_channel_gives_way_before_an_older_large_one)
+{
+    struct story s = story_new(fixture_dir(), 0);
+
+    for (unsigned n = 0; n < 5000; n++) {
+        story_add_to(&s, n < 400 ? names[QUIET] : "/quiet/c", QUIET, 0, 400);
+        if (n % 100 == 99) {
+            story_trim(&s);
+        }
+    }
+    tap_equal(story_read(&s).events[QUIET], 400);
+    tap_check(has_lost(s.log, "/quiet/c"));
+    story_done(&s);
+}
+
+TAP_CASE(similar_channels_lose_their_oldest_events_without_stand_ins)
+{
+    for (unsigned channels = 20; channels <= 2000; channels *= 100) {
+        struct story s = story_new(fixture_dir(), 0);
+
+        for (unsigned n = 0; n < 5000; n++) {
+            char name[32];
+
+            snprintf(name, sizeof(name), "/loud/c%u", n % channels);
+            story_add_to(&s, name, LOUD, 0, 400);
+            if (n % 100 == 99) {
+                story_trim(&s);
+            }
+        }
+        tap_check(fixture_stat(s.log).first_place > 1);
+        tap_equal(fixture_stat(s.log).evicted_count, 0);
+        story_done(&s);
+    }
 }
 
 TAP_MAIN()

@@ -306,7 +306,8 @@ static void owe(struct log_scrubber *s)
 {
     struct log_owed owed = s->owed;
 
-    if (keeps_format(s)) {
+    owed.keeps_format = keeps_format(s);
+    if (owed.keeps_format) {
         owed.linked_from = owed.any_from = 1;
     }
     log_window_owe(s->options.log, &owed);

@@ -96,7 +96,8 @@ static const struct verdict_row locations[] = {
     [EVENT_LOCATION_ERASED] = {"erased", EXPLAIN_INFO,
         "The event was erased."},
     [EVENT_LOCATION_DROPPED] = {"expired_dropped", EXPLAIN_INFO,
-        "The event had expired, and the log dropped it when it was full."},
+        "A full log dropped the event. It had expired, or its channel or "
+        "namespace was among the largest."},
     [EVENT_LOCATION_EVICTED] = {"evicted", EXPLAIN_INFO,
         "The log reached log.bytes_max, and the event's namespace lost its "
         "oldest events because it held the most for its log_share."},
