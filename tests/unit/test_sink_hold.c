@@ -340,23 +340,23 @@ HOLD_CASE(a_rewind_voids_what_was_passed)
     tap_equal(model_taken_count(m), 4);
 }
 
-HOLD_CASE(a_stored_cursor_ends_with_the_marks_and_passes_nothing_if_cut_short)
+HOLD_CASE(a_stored_cursor_ends_with_digests_and_passes_nothing_if_cut_short)
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = SIZE_MAX};
-    CLEANUP(buffer_done) struct buffer marks = {.cap = SIZE_MAX};
+    CLEANUP(buffer_done) struct buffer digests = {.cap = SIZE_MAX};
     struct sink_passed passed;
     struct sink_options other = m->w->catalog_sink->options;
     char *channel = (char[]){"/other/*"};
 
     pass_a_failing_event(m);
-    buffer_u32(&marks, 8);
+    buffer_u32(&digests, 8);
     for (size_t n = 1; n <= 2; n++) {
-        buffer_u32(&marks,
+        buffer_u32(&digests,
                    (uint32_t)hash_seeded(bytes_text("/default/c0"),
                                          m->events[n].name.sequence));
     }
     (void)sink_record_get(&m->record, SINK_RECORD_CURSOR, "", &value);
-    tap_check(bytes_ends_with(buffer_view(&value), buffer_view(&marks)));
+    tap_check(bytes_ends_with(buffer_view(&value), buffer_view(&digests)));
     other.channels.items = &channel;
     other.channels.count = 1;
     sink_record_passed(&m->record, &other, &passed);

@@ -21,8 +21,8 @@
 #define QUESTIONS_MAX 12 /* for all rounds of that time */
 #define SAMPLES_MAX 64   /* they span the delay at least */
 #define SKEW_MS 1000     /* usual for clocks and replication together */
-#define MARK_BYTES sizeof(uint32_t)
-#define MARKS_MAX 32768
+#define DIGEST_BYTES sizeof(uint32_t)
+#define DIGESTS_MAX 32768
 
 struct hold_question {
     struct sink_hold *hold;
@@ -75,21 +75,22 @@ static void take_sample(struct sink_hold *h)
 
 static int compare(const void *a, const void *b)
 {
-    return memcmp(a, b, MARK_BYTES);
+    return memcmp(a, b, DIGEST_BYTES);
 }
 
-static bool lists(const struct buffer *marks, uint32_t mark)
+static bool lists(const struct buffer *digests, uint32_t digest)
 {
-    size_t count = marks->len / MARK_BYTES;
+    size_t count = digests->len / DIGEST_BYTES;
 
-    mark = htole32(mark);
+    digest = htole32(digest);
     return count > 0 &&
-           bsearch(&mark, marks->data, count, MARK_BYTES, compare) != NULL;
+           bsearch(&digest, digests->data, count, DIGEST_BYTES, compare) !=
+               NULL;
 }
 
 static bool has_passed(const struct sink_passed *p, const struct event *e)
 {
-    return covers(&p->at, e) && !lists(&p->except, sink_queue_mark(e)) &&
+    return covers(&p->at, e) && !lists(&p->except, sink_queue_digest(e)) &&
            !lists(&p->except, (uint32_t)hash_checksum(e->channel));
 }
 
@@ -107,7 +108,7 @@ const struct sink_passed *sink_hold_passed(struct sink_hold *h)
 struct sink_hold *sink_hold_new(struct sink_sender *sender)
 {
     struct sink_hold *h;
-    struct buffer *marks;
+    struct buffer *digests;
 
     if (sender->options->unconfirmed_after_ms == 0) {
         return NULL;
@@ -120,12 +121,13 @@ struct sink_hold *sink_hold_new(struct sink_sender *sender)
     take_sample(h);
     sink_record_passed(sender->record, sender->options, &h->earlier);
     vector_limit(&h->earlier.at, &h->shard->fanout->vector);
-    marks = &h->earlier.except;
-    if (marks->len > 0) {
-        qsort(marks->data, marks->len / MARK_BYTES, MARK_BYTES, compare);
+    digests = &h->earlier.except;
+    if (digests->len > 0) {
+        qsort(
+            digests->data, digests->len / DIGEST_BYTES, DIGEST_BYTES, compare);
     }
     h->passed.channels = h->earlier.channels;
-    buffer_init(&h->passed.except, MARKS_MAX * MARK_BYTES);
+    buffer_init(&h->passed.except, DIGESTS_MAX * DIGEST_BYTES);
     sender->queue.holds = true;
     sender->attempts->decisions.run++;
     return h;

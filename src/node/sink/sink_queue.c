@@ -383,7 +383,7 @@ static void exclude(const struct sink_queue *q,
     }
 }
 
-uint32_t sink_queue_mark(const struct event *e)
+uint32_t sink_queue_digest(const struct event *e)
 {
     return (uint32_t)(e->key_digest != 0
                           ? e->key_digest
@@ -411,7 +411,7 @@ void sink_queue_passed(const struct sink_queue *q,
 
         if (except->len < except->cap && !is_gap(item) &&
             (!item->held || item->refilled)) {
-            buffer_u32(except, sink_queue_mark(item->event));
+            buffer_u32(except, sink_queue_digest(item->event));
         } else {
             exclude(q, at, item);
         }

@@ -163,7 +163,7 @@ void sink_queue_passed(const struct sink_queue *q,
                        struct buffer *except);
 
 /* It is stored, and is the same for all copies of an event. */
-uint32_t sink_queue_mark(const struct event *e);
+uint32_t sink_queue_digest(const struct event *e);
 
 /* Shed a lane that has taken items, if it also has waiting ones. The first such
  * lane keeps one, for sink_queue_behind(). */

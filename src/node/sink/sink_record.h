@@ -126,7 +126,7 @@ struct config_sink *sink_record_each(struct shard *shard,
 
 /* How far a sink has come while failing events hold its cursor back. It has
  * finished each event up to `at`, unless `except` has the low 4 bytes of the
- * hash_checksum() of its channel, or those of its sink_queue_mark(). */
+ * hash_checksum() of its channel, or those of its sink_queue_digest(). */
 struct sink_passed {
     uint64_t channels; /* sink_record_channels() */
     struct vector at;
