@@ -665,6 +665,34 @@ static struct lacked find_lacked(const struct check_view *v,
     return l;
 }
 
+/* A stand-in names only namespaces, and the node knows only the last lost event
+ * of a prefix. So the gap for that event can begin at an earlier stand-in of
+ * its origin and namespace, and a page can end between the two. */
+static bool is_early_part(const struct check_view *v,
+                          const struct vector *from,
+                          const struct vector *to)
+{
+    const struct check *c = v->check;
+    const struct world_namespace *space = world_rules_of(v->pattern);
+    struct vector siblings = {0};
+
+    for (size_t i = 0; i < c->event_count; i++) {
+        const struct check_event *e = &c->events[i];
+
+        if (e->sequence <= vector_get(from, e->origin) ||
+            !check_has_left(c, v->node, e) ||
+            world_rules_of(channel_of(v, e)) != space) {
+            continue;
+        }
+        if (e->sequence <= vector_get(to, e->origin)) {
+            (void)vector_raise(&siblings, e->origin, e->sequence);
+        } else if (is_for(v, e) && vector_knows(&siblings, e->origin)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A gap covers one of the reader's own events, or one of its namespace whose
  * channel the node does not know. */
 static void check_cause(const struct check_view *v,
@@ -676,6 +704,7 @@ static void check_cause(const struct check_view *v,
 
     if (!l.own &&
         !(l.sibling && (l.unseen || names_overflow(v->asked_identity))) &&
+        !(strchr(v->pattern, '*') != NULL && is_early_part(v, from, to)) &&
         !excuse_caution()) {
         check_wrong(v->check,
                     "subscriber %zu (%s) at node %zu gets a %.*s gap, but has "
