@@ -437,6 +437,45 @@ TAP_CASE(a_pending_event_that_returns_causes_no_gap)
     }
 }
 
+/* In the second round, the first event is trimmed before the skip. */
+TAP_CASE(a_skip_between_moved_events_keeps_its_namespaces)
+{
+    const uint64_t origin = event_origin_of(A, 2);
+    const struct hole range = {.origin = origin, .after = 1, .until = 9};
+    const struct gone_spaces spaces = {
+        .count = 1,
+        .keys = {loss_table_key(bytes_text("busy"), origin)},
+        .lasts = {9}};
+    const struct log_visible none = {0};
+
+    for (int round = 0; round < 2; round++) {
+        struct log *log = fixture_open(fixture_dir());
+        struct event *events[2];
+
+        for (size_t n = 0; n < 2; n++) {
+            events[n] = event_new(bytes_text("/moved/a"), bytes_text("1"));
+            events[n]->origin = origin;
+            events[n]->predecessor = n * range.until;
+            events[n]->sequence = events[n]->predecessor + 1;
+        }
+        log_visible_set(log, &none);
+        tap_equal(log_append(log, events, 1, NULL), 0);
+        if (round == 1) {
+            tap_equal(fixture_trim_all(log, UINT64_MAX), 1);
+        }
+        log_loss_peer_expect(log, &range, &spaces);
+        tap_equal(log_append_skip(log, origin, range.until, NULL), 0);
+        tap_equal(log_append(log, events + 1, 1, NULL), 0);
+        tap_equal(log_move(log, events, 2, NULL), 0);
+        tap_check(lacks(log, "/busy/", 0, 0));
+        tap_check(lacks(log, "/moved/", 0, 0));
+        tap_check(!lacks(log, "/never/", 0, 0));
+        event_unref(events[0]);
+        event_unref(events[1]);
+        fixture_close(log);
+    }
+}
+
 static bool resets(struct log *log, const char *name, uint64_t a)
 {
     const struct vector at = {.count = 1, .entries = {{A, a}}};
