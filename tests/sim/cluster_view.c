@@ -679,8 +679,14 @@ static bool is_early_part(const struct check_view *v,
     for (size_t i = 0; i < c->event_count; i++) {
         const struct check_event *e = &c->events[i];
 
-        if (e->sequence <= vector_get(from, e->origin) ||
-            !check_has_left(c, v->node, e) ||
+        /* The cursor can be inside a stand-in for several namespaces. */
+        if (e->sequence <= vector_get(from, e->origin) &&
+            (e->replaced_at[v->node] == 0 ||
+             vector_get(from, e->origin) == vector_get(to, e->origin))) {
+            vector_remove(&siblings, e->origin);
+            continue;
+        }
+        if (!check_has_left(c, v->node, e) ||
             world_rules_of(channel_of(v, e)) != space) {
             continue;
         }
