@@ -87,6 +87,29 @@ SCENARIO(a_damaged_last_event_without_a_copy_is_a_gap_after_a_crash, .nodes = 2)
     AWAIT(scenario_got_gap(reader, e));
 }
 
+/* No publisher or reader has heard of the event, so it needs no gap. */
+SCENARIO(readers_continue_past_a_damaged_event_that_was_never_safe, .nodes = 2)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader = scenario_client(sim, 1, 1);
+    const struct check_event *lost;
+    const struct check_event *e;
+
+    (void)scenario_commit(sim, c, ON_QUORUM);
+    scenario_fault(sim, "full-disk", 1);
+    lost = scenario_stored(sim, scenario_publish(sim, c, ON_QUORUM));
+    scenario_drop(c);
+    scenario_fault(sim, "crash", 0);
+    scenario_damage(sim, 0, lost);
+    scenario_fault(sim, "start", 0);
+    AWAIT(sim->world.nodes[0].ready && sim->world.nodes[0].told.reach == 2);
+    check_damaged(&sim->check, 0);
+    scenario_fault(sim, "full-disk", 1); /* it has room again */
+    e = scenario_commit(sim, scenario_client(sim, 2, 0), ON_QUORUM);
+    EXPECT(!lost->safe && e->predecessor == lost->predecessor);
+    AWAIT(scenario_got(reader, e));
+}
+
 SCENARIO(a_damaged_event_is_repaired_from_a_peer, .nodes = 2)
 {
     struct sim_client *c = scenario_client(sim, 0, 0);
