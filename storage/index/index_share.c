@@ -229,7 +229,9 @@ static struct index_space *review_large(struct index *i, struct bytes name)
 {
     uint64_t added = i->bytes + i->deleted_bytes;
     INDEX_HOLD(i);
+    struct map_node *node = map_find(&i->spaces, name);
 
+    check(node != NULL); /* index_share_heaviest() has chosen it */
     if (added >= i->listed_bytes) {
         i->listed_bytes = added + VISIT_BYTES * i->channels.count;
         map_each(&i->spaces, clear_large, NULL);
@@ -237,7 +239,7 @@ static struct index_space *review_large(struct index *i, struct bytes name)
         map_each(&i->channels, list_large, NULL);
         (void)index_channel_lock(i);
     }
-    return index_channel_space(i, name);
+    return map_entry(node, struct index_space, node);
 }
 
 /* Evictions continue towards the end of the log before they return to the
