@@ -132,6 +132,15 @@ static bool may_delete(const struct world_node *n, const struct disk_record *r)
                  AFTER_CLOCK_JUMP, true, "events expire by the clocks")));
 }
 
+/* The log counts a blank record with its former length. */
+static size_t weight_of(const struct disk_record *r)
+{
+    struct record record;
+
+    check(record_decode(bytes_of(r->bytes, r->len), &record) == 0);
+    return record_weight(&record);
+}
+
 static void on_change(void *context,
                       const struct disk_record *before,
                       const struct disk_record *now)
@@ -150,9 +159,10 @@ static void on_change(void *context,
         }
     } else if (!is_value(before)) {
         if (n->world->evicts) {
-            if (strcmp(before->channel, world_channels[1]) == 0 &&
-                before->blank == EVENT_NOT_BLANK && !may_delete(n, before)) {
-                n->store->quiet_bytes += before->len;
+            if (strcmp(before->channel, world_channels[1]) == 0) {
+                n->store->quiet_bytes += weight_of(before);
+                n->store->quiet_evicted |=
+                    before->blank == EVENT_NOT_BLANK && !may_delete(n, before);
             }
         } else if (!may_delete(n, before)) {
             w->wrong(
@@ -418,28 +428,28 @@ static void trim(struct disk *d)
 }
 
 /* The first two channels share a namespace, and clients flood the first. A
- * blank record weighs more than its length, and a pending or damaged one cannot
- * be evicted. */
+ * pending or damaged record cannot be evicted. */
 static void check_fair(struct world_node *n)
 {
     const struct world_watcher *w = &n->world->watcher;
     const struct disk *d = &n->disk;
-    size_t quiet = n->store->quiet_bytes;
+    size_t quiet = n->store->quiet_evicted ? n->store->quiet_bytes : 0;
     size_t flood = 0;
 
     n->store->quiet_bytes = 0;
+    n->store->quiet_evicted = false;
     for (size_t i = 0; quiet > 0 && i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
         bool is_quiet = strcmp(r->channel, world_channels[1]) == 0;
         bool is_flood = strcmp(r->channel, world_channels[0]) == 0;
 
-        if (r->damaged || (is_quiet && r->blank != EVENT_NOT_BLANK) ||
+        if (r->damaged ||
             (is_flood && flood == 0 &&
              !log_visible_covers(
                  &d->visible, r->place, r->origin, r->sequence))) {
             return;
         }
-        quiet += is_quiet ? r->len : 0;
+        quiet += is_quiet ? weight_of(r) : 0;
         flood += is_flood ? r->len : 0;
     }
     if (flood > FLOOD_FACTOR * quiet + FLOOD_BYTES_MIN) {

@@ -29,7 +29,8 @@ struct store {
     const struct batch *posted; /* the last one */
     bool watched;               /* the watcher has seen the commit */
     bool wakes_hub;
-    size_t quiet_bytes; /* deleted for room beside the flooded channel */
+    size_t quiet_bytes; /* deleted beside the flooded channel */
+    bool quiet_evicted; /* some of them had content, and left for room */
 };
 
 /* Make it the node that owns the clock and the files. */
