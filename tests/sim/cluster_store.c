@@ -141,6 +141,11 @@ static size_t weight_of(const struct disk_record *r)
     return record_weight(&record);
 }
 
+static bool is_pending(const struct disk *d, const struct disk_record *r)
+{
+    return !log_visible_covers(&d->visible, r->place, r->origin, r->sequence);
+}
+
 static void on_change(void *context,
                       const struct disk_record *before,
                       const struct disk_record *now)
@@ -163,6 +168,8 @@ static void on_change(void *context,
                 n->store->quiet_bytes += weight_of(before);
                 n->store->quiet_evicted |=
                     before->blank == EVENT_NOT_BLANK && !may_delete(n, before);
+            } else if (strcmp(before->channel, world_channels[0]) == 0) {
+                n->store->flood_pending |= is_pending(&n->disk, before);
             }
         } else if (!may_delete(n, before)) {
             w->wrong(
@@ -428,25 +435,24 @@ static void trim(struct disk *d)
 }
 
 /* The first two channels share a namespace, and clients flood the first. A
- * pending or damaged record cannot be evicted. */
+ * pending or damaged record cannot be evicted, so the head of the log goes. */
 static void check_fair(struct world_node *n)
 {
     const struct world_watcher *w = &n->world->watcher;
     const struct disk *d = &n->disk;
-    size_t quiet = n->store->quiet_evicted ? n->store->quiet_bytes : 0;
+    size_t quiet = n->store->quiet_evicted && !n->store->flood_pending
+                       ? n->store->quiet_bytes
+                       : 0;
     size_t flood = 0;
 
     n->store->quiet_bytes = 0;
-    n->store->quiet_evicted = false;
+    n->store->quiet_evicted = n->store->flood_pending = false;
     for (size_t i = 0; quiet > 0 && i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
         bool is_quiet = strcmp(r->channel, world_channels[1]) == 0;
         bool is_flood = strcmp(r->channel, world_channels[0]) == 0;
 
-        if (r->damaged ||
-            (is_flood && flood == 0 &&
-             !log_visible_covers(
-                 &d->visible, r->place, r->origin, r->sequence))) {
+        if (r->damaged || (is_flood && flood == 0 && is_pending(d, r))) {
             return;
         }
         quiet += is_quiet ? weight_of(r) : 0;

@@ -31,6 +31,7 @@ struct store {
     bool wakes_hub;
     size_t quiet_bytes; /* deleted beside the flooded channel */
     bool quiet_evicted; /* some of them had content, and left for room */
+    bool flood_pending; /* the flood has lost an event that awaited copies */
 };
 
 /* Make it the node that owns the clock and the files. */
