@@ -67,6 +67,26 @@ PAUSE_CASE(the_wait_for_a_pong_is_bounded_and_begins_with_the_write)
     receives_after(p, DELIVERY_PAUSE_PONG_MS_MAX, DATA(ID, "1"));
 }
 
+PAUSE_CASE(an_own_publish_waits_for_the_pause_but_for_no_pong)
+{
+    struct shard_peer *p = shard_world_websocket(w);
+
+    p->ignores_pings = true;
+    shard_peer_subscribe(p, ID, CHANNEL);
+    receives_after(p, RESUME_SAVING_MS_MAX, SUBSCRIBED(ID) "ping\n");
+    shard_peer_say(
+        p,
+        "{\"type\":\"publish\",\"id\":\"p\",\"channel\":\"" CHANNEL
+        "\",\"events\":[\"1\"],\"authorization\":{\"x-api-key\":\"%s\"}}",
+        w->key);
+    receives_after(p, PAUSE_MS, "");
+    shard_world_wait(w, 1);
+    shard_world_settle(w);
+    tap_check(bytes_starts_with(
+        bytes_text(shard_peer_lines(p)),
+        bytes_text(DATA(ID, "1") "{\"type\":\"publish_success\"")));
+}
+
 PAUSE_CASE(a_local_client_gets_a_short_pause_and_no_ping)
 {
     for (int i = 0; i < 2; i++) {

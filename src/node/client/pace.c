@@ -29,6 +29,18 @@ static struct list *keep(struct client *c, struct bytes message)
     return &d->node;
 }
 
+void pace_postpone(struct client *client, struct bytes message, uint64_t due_ms)
+{
+    struct list *delayed = &client_rare(client)->delayed;
+
+    list_push_back(delayed->next, keep(client, message)); /* to the front */
+    client->resting = true;
+    if (!client->windowed) {
+        client_pause(client);
+    }
+    client_timer_start(client, due_ms);
+}
+
 enum problem pace_delay(struct client *client,
                         enum problem problem,
                         struct bytes message)
@@ -36,7 +48,6 @@ enum problem pace_delay(struct client *client,
     struct shard *shard = client->shard;
     bool passes = limit_is_rate(problem) ||
                   (problem == PROBLEM_BUSY && client->delays < PACE_DELAYS_MAX);
-    struct list *delayed;
 
     if (!client->paced || !passes) {
         client->delays = 0;
@@ -46,14 +57,9 @@ enum problem pace_delay(struct client *client,
     if (client->delays < PACE_DELAYS_MAX) {
         client->delays++;
     }
-    delayed = &client_rare(client)->delayed;
-    list_push_back(delayed->next, keep(client, message)); /* to the front */
-    client->resting = true;
-    if (!client->windowed) {
-        client_pause(client);
-    }
-    client_timer_start(
+    pace_postpone(
         client,
+        message,
         shard->now.mono_ms +
             smaller((uint64_t)client->delays * DELAY_STEP_MS, DELAY_MS_MAX));
     return PROBLEM_PENDING;

@@ -32,6 +32,11 @@ enum problem pace_delay(struct client *client,
                         enum problem problem,
                         struct bytes message);
 
+/* The same until `due_ms`, for any client and without a problem. */
+void pace_postpone(struct client *client,
+                   struct bytes message,
+                   uint64_t due_ms);
+
 /* Give the delayed publish to the protocol's `judged` again. */
 void pace_retry(struct client *client);
 

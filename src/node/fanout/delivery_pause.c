@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "src/node/client/ping.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
@@ -13,6 +14,7 @@
 #include <stdlib.h>
 
 #define PONG_STEP_MS 250
+#define UNWRITTEN_MS 25
 
 /* No network delays the response to a client that is not `remote`. */
 #define LOCAL_DIVISOR 4
@@ -78,6 +80,31 @@ void delivery_pause_write(struct client *c)
          node = node->prev) {
         start_timer(pause_at(node), c->shard->now.mono_ms);
     }
+}
+
+uint64_t delivery_pause_await(struct client *c, struct bytes channel)
+{
+    uint64_t now_ms = c->shard->now.mono_ms;
+    uint64_t retry_ms = 0;
+
+    check(c->has_waiters);
+    list_each(node, &c->waiters->pauses)
+    {
+        struct pause *p = pause_at(node);
+        bool written = p->timer.slot != HEAP_NO_SLOT;
+        bool restarts = written && p->pong_steps > 0;
+
+        if (subscription_matches(p->subscription, channel)) {
+            p->pong_steps = 0;
+            if (restarts) {
+                start_timer(p, now_ms);
+            }
+            retry_ms = larger(retry_ms,
+                              written ? larger(p->timer.due, now_ms) + 1
+                                      : now_ms + UNWRITTEN_MS);
+        }
+    }
+    return retry_ms;
 }
 
 void delivery_pause_pong(struct client *c, uint32_t pong)

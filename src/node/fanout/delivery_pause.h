@@ -23,6 +23,11 @@ void delivery_pause_begin(struct subscription *s, bool pings);
 /* The output of a client that `has_waiters` was given to its socket. */
 void delivery_pause_write(struct client *c);
 
+/* A connection gets its own events before their publish_success, so its publish
+ * to a paused channel must wait. Returns when to try again, or 0. The node may
+ * not read the client meanwhile, so that pause awaits no pong any more. */
+uint64_t delivery_pause_await(struct client *c, struct bytes channel);
+
 void delivery_pause_pong(struct client *c, uint32_t pong);
 void delivery_pause_drop(const struct subscription *s);
 

@@ -15,11 +15,10 @@
  * already. It is told so by a gap, and a new snapshot follows. replay_ended.h
  * has further causes, and so has `stale` in log_page.h.
  *
- * A cursor that is older than what the node deleted before its last restart is
- * also reset. A reader of a single channel needs no reset for a forgotten
- * removal: it gets the value, if there is one. A node that has caught up from a
- * peer with a damaged value reports that damage as its own, until a peer with
- * an intact copy returns. */
+ * A reader of a single channel needs no reset for a forgotten removal: it gets
+ * the value, if there is one. A node that has caught up from a peer with a
+ * damaged value reports that damage as its own, until a peer with an intact
+ * copy returns. */
 #ifndef NODE_FANOUT_REPLAY_LATEST_H
 #define NODE_FANOUT_REPLAY_LATEST_H
 

@@ -73,6 +73,14 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     if (problem != PROBLEM_NONE) {
         return client_record_channel(c, RIGHT_PUBLISH, msg->channel, problem);
     }
+    if (c->has_waiters) {
+        uint64_t due_ms = delivery_pause_await(c, channel_name_view(&name));
+
+        if (due_ms != 0) {
+            pace_postpone(c, msg->text, due_ms);
+            return PROBLEM_PENDING;
+        }
+    }
     problem =
         authorize_ask(c,
                       &(struct mode_ask){
