@@ -142,6 +142,15 @@ static bool is_of(struct bytes name_space, const struct record *record)
            memcmp(channel.data + 1, name_space.data, name_space.len) == 0;
 }
 
+bool log_evict_may_cap(struct log *log)
+{
+    if (log_corrupt_next(log, log->base_end, false) != UINT64_MAX) {
+        return false;
+    }
+    HOLD(&log->known_lock);
+    return log->damage.count < LOG_CORRUPT_MAX; /* or some are not listed */
+}
+
 bool log_evict_spares(struct log *log,
                       const struct log_evict *e,
                       uint64_t place,
@@ -166,7 +175,8 @@ static bool note_kept(struct log_evict *e, size_t bytes)
 /* The two kinds of stand-in say different things about earlier events of their
  * namespaces. Eviction takes a blank one only if it says no more by that. One
  * that writes blank ones takes both kinds, unless they are for unread events,
- * which can lie between the retained events of a channel. */
+ * which can lie between the retained events of a channel, or may hide a record
+ * that was damaged. */
 static bool joins(struct log *log,
                   const struct log_evict *e,
                   const struct record *gone)
@@ -174,7 +184,8 @@ static bool joins(struct log *log,
     bool blank = gone->blank != EVENT_NOT_BLANK;
 
     if (e->blank && e->expired_until == 0) {
-        return gone->sequence > log_origin_find(log, gone->origin)->loss.unread;
+        return (blank || !log->evictions.passed_damaged) &&
+               gone->sequence > log_origin_find(log, gone->origin)->loss.unread;
     }
     return e->expired_until != 0
                ? blank
@@ -269,6 +280,10 @@ static int walk(struct log_edit *edit, struct log_evict *e)
 
         if (log_read_record(value, &record) != 0) {
             log->evictions.passed_damaged = true;
+            log_corrupt_note(log, place);
+            if (e->blank && e->expired_until == 0 && !log_evict_may_cap(log)) {
+                break; /* the next walk is not blank */
+            }
         } else if (!pass(edit, e, &visible, place, &record)) {
             e->end = e->expired_until != 0 ? place : e->end;
             return 0;
@@ -359,8 +374,9 @@ int log_evict(struct log_edit *edit, struct log_evict *e)
     begin(e);
     e->capped = e->cap.bytes > 0 && e->expired_until == 0;
     /* Stand-ins of two kinds could alternate, and never become one. */
-    e->blank = e->capped || e->expired_until != 0 ||
-               e->heavy.from < log->evictions.capped_end;
+    e->blank =
+        e->capped || e->expired_until != 0 ||
+        (e->heavy.from < log->evictions.capped_end && log_evict_may_cap(log));
     error = walk(edit, e);
     end(e);
     if (error != 0 || e->count == 0) {

@@ -73,6 +73,10 @@ struct log_evict {
 void log_evict_init(struct log_evict *e, size_t count_max);
 void log_evict_done(struct log_evict *e);
 
+/* False while a record is damaged. It would stay before the evicted events of
+ * its channel, where a blank stand-in gives readers no gap (log_dropped.c). */
+bool log_evict_may_cap(struct log *log);
+
 /* Whether the record is another namespace's event, or within the cap. */
 bool log_evict_spares(struct log *log,
                       const struct log_evict *e,

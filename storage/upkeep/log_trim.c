@@ -241,7 +241,7 @@ static int choose(struct log_edit *edit, void *context)
     begin(log, step);
     log_budget_review(log, log_grow_window(log, edit->txn));
     if (!step->uncapped && step->evict.heavy.from < UINT64_MAX &&
-        lacks_room(step)) {
+        lacks_room(step) && log_evict_may_cap(log)) {
         step->evict.cap = index_share_cap(
             log->index, step->evict.heavy.name_space, step->quota > 0);
     }

@@ -155,6 +155,7 @@ static void on_change(void *context,
 
     n->store->edited = true;
     if (before->damaged || before->gone) {
+        n->store->flood_shielded |= before->damaged;
         n->world->mended += before->damaged && now != NULL;
     } else if (now != NULL && !now->gone) {
         check(now->blank != EVENT_NOT_BLANK);
@@ -169,7 +170,7 @@ static void on_change(void *context,
                 n->store->quiet_evicted |=
                     before->blank == EVENT_NOT_BLANK && !may_delete(n, before);
             } else if (strcmp(before->channel, world_channels[0]) == 0) {
-                n->store->flood_pending |= is_pending(&n->disk, before);
+                n->store->flood_shielded |= is_pending(&n->disk, before);
             }
         } else if (!may_delete(n, before)) {
             w->wrong(
@@ -440,13 +441,13 @@ static void check_fair(struct world_node *n)
 {
     const struct world_watcher *w = &n->world->watcher;
     const struct disk *d = &n->disk;
-    size_t quiet = n->store->quiet_evicted && !n->store->flood_pending
+    size_t quiet = n->store->quiet_evicted && !n->store->flood_shielded
                        ? n->store->quiet_bytes
                        : 0;
     size_t flood = 0;
 
     n->store->quiet_bytes = 0;
-    n->store->quiet_evicted = n->store->flood_pending = false;
+    n->store->quiet_evicted = n->store->flood_shielded = false;
     for (size_t i = 0; quiet > 0 && i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
         bool is_quiet = strcmp(r->channel, world_channels[1]) == 0;

@@ -29,9 +29,9 @@ struct store {
     const struct batch *posted; /* the last one */
     bool watched;               /* the watcher has seen the commit */
     bool wakes_hub;
-    size_t quiet_bytes; /* deleted beside the flooded channel */
-    bool quiet_evicted; /* some of them had content, and left for room */
-    bool flood_pending; /* the flood has lost an event that awaited copies */
+    size_t quiet_bytes;  /* deleted beside the flooded channel */
+    bool quiet_evicted;  /* some of them had content, and left for room */
+    bool flood_shielded; /* by a damaged or pending record that has changed */
 };
 
 /* Make it the node that owns the clock and the files. */

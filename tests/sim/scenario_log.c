@@ -432,6 +432,40 @@ SCENARIO(a_flood_leaves_a_quiet_channel_its_events,
     AWAIT(scenario_holds(sim, 1, quiet));
 }
 
+/* In every other seed, the record is repaired before the reader returns. */
+SCENARIO(events_that_are_evicted_after_a_damaged_one_are_a_gap,
+         .nodes = 2,
+         .with = FAULTS_BIT(EVICT))
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader = channel_reader(sim, ON_DISK, 0);
+    const struct check_event *damaged;
+    const struct check_event *evicted;
+    const struct check_event *last;
+
+    scenario_drop(reader);
+    (void)scenario_commit(sim, c, ON_QUORUM);
+    (void)scenario_commit(sim, c, ON_DISK + 1);
+    damaged = scenario_commit(sim, c, ON_DISK);
+    evicted = scenario_commit(sim, scenario_client(sim, 2, 1), ON_DISK);
+    AWAIT(scenario_holds(sim, 0, evicted) && scenario_holds(sim, 1, damaged));
+    scenario_fault(sim, "crash", 1);
+    scenario_damage(sim, 0, damaged);
+    sim->world.nodes[0].disk.window_max = 1;
+    store_enter(&sim->world.nodes[0]);
+    disk_lower_budget(&sim->world.nodes[0].disk);
+    do {
+        last = scenario_commit(sim, c, ON_DISK);
+    } while (scenario_holds(sim, 0, evicted));
+    if (sim->seed % 2 == 0) {
+        scenario_fault(sim, "start", 1);
+        scenario_idle(sim, REPAIRS_MS);
+    }
+    (void)scenario_client(sim, 1, 0);
+    AWAIT(scenario_got(reader, last) || scenario_got_gap(reader, last));
+    EXPECT(scenario_got_gap(reader, evicted));
+}
+
 SCENARIO(a_new_node_gives_no_gap_for_other_events_before_a_value,
          .nodes = 2,
          .with = FAULTS_BIT(VALUES))
