@@ -235,6 +235,25 @@ static int mend_all(struct repairing *r,
     return error;
 }
 
+/* Damage can give a record the name of a later event. A real copy also has that
+ * event's predecessor, or is intact once it gets it. */
+static bool is_copy(MDB_val value, const struct record *record)
+{
+    const size_t at = RECORD_NAME_OFFSET + RECORD_NAME_BYTES;
+    const struct bytes damaged = bytes_of(value.mv_data, value.mv_size);
+    AUTO_FREE uint8_t *bytes = NULL;
+    struct record head;
+
+    check(record_read_head(damaged, &head));
+    if (head.predecessor == record->predecessor ||
+        record_is_placeholder(damaged)) {
+        return true;
+    }
+    bytes = memcpy(alloc_raw(damaged.len), damaged.data, damaged.len);
+    memcpy(bytes + at, record->whole.data + at, RECORD_HEAD_BYTES - at);
+    return record_decode(bytes_of(bytes, damaged.len), &head) == 0;
+}
+
 /* The damaged record is one that stands further on. */
 static int clear(struct repairing *r)
 {
@@ -248,7 +267,8 @@ static int clear(struct repairing *r)
     copy = memcpy(alloc_raw(value.mv_size), value.mv_data, value.mv_size);
     value.mv_data = copy;
     check(log_read_record(value, &record) == 0);
-    if (find_place(r, place - 1, &record) != place) {
+    if (find_place(r, place - 1, &record) != place || !get(r, place, &value) ||
+        !is_copy(value, &record)) {
         return 0;
     }
     return mend(r, LOG_EDIT_CLEAR, place, &record);

@@ -327,6 +327,41 @@ TAP_CASE(a_last_record_that_came_again_is_cleared)
     tap_equal(set_aside_count(dir), 1);
 }
 
+TAP_CASE(a_copy_with_a_damaged_predecessor_is_cleared)
+{
+    const char *dir = fixture_of_ten();
+    struct log *log;
+    struct holes holes;
+
+    flip_near(dir, "\"1010:", -(int)fixture_channel(1010).len - 8);
+    log = fixture_open(dir);
+    fixture_append(log, 1010, 1, 100);
+    holes = find_holes(log);
+    tap_equal(holes.count, 1);
+    tap_equal(log_repair(log, &holes.all[0], NULL, 0, NULL), 1);
+    expect_whole(log, 10);
+    fixture_close(log);
+}
+
+TAP_CASE(a_record_that_damage_gave_a_later_name_is_not_cleared)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct holes holes;
+
+    fixture_append(log, 1023, 40, 100);
+    fixture_close(log);
+    flip_name(dir, 1024);
+    log = fixture_open(dir);
+    holes = find_holes(log);
+    tap_equal(holes.count, 2);
+    tap_check(holes.all[1].whole_place != 0);
+    tap_equal(log_repair(log, &holes.all[1], NULL, 0, NULL), 0);
+    tap_equal(repair_with(log, &holes.all[0], 1024, 1, 100), 1);
+    expect_whole(log, 40);
+    fixture_close(log);
+}
+
 TAP_CASE(what_goes_bad_while_the_log_is_open_is_put_back)
 {
     const char *dir = fixture_of_ten();
