@@ -116,7 +116,7 @@ void aws_redact_text(struct buffer *text, struct bytes secret)
     text->len = kept;
 }
 
-/* The value of a header as backend_sigv4 writes it; `start` has its colon. */
+/* The value of a header as backend_aws writes it; `start` has its colon. */
 static struct bytes sent(const struct call *call, const char *start)
 {
     struct bytes rest = buffer_view(&call->fields);
