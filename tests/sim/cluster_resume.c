@@ -382,6 +382,10 @@ static void take_success(struct sim_resume_client *c)
     if (c->tab != NULL) {
         begin_at(c->tab, c);
     }
+    if (!c->known) {
+        c->new_ms = c->asked_ms;
+        c->new_node = c->client.node;
+    }
     c->all->resumed += c->known;
     c->asked = false;
     c->subscribed = true;
@@ -404,6 +408,18 @@ static void note_confirmed(struct sim_resume_client *c)
     }
 }
 
+/* Whether the client got the event, and may then have started anew at a node
+ * that still lacked it. Later resumes continue from that position. */
+static bool started_before(const struct sim_resume_client *c, uint64_t number)
+{
+    const struct check *check = c->client.all->check;
+    uint64_t shown_ms =
+        check->events[check->facts[number].names[0]].shown_ms[c->new_node];
+
+    return c->seen[number] <= c->new_ms &&
+           (shown_ms == 0 || shown_ms >= c->new_ms);
+}
+
 /* A subscribe by user may be a new tab, which gets the user's oldest position.
  */
 static bool may_repeat(const struct sim_resume_client *c, uint64_t number)
@@ -414,7 +430,7 @@ static bool may_repeat(const struct sim_resume_client *c, uint64_t number)
     return c->seen[number] >= c->confirmed_ms || c->by == SIM_RESUME_BY_USER ||
            excuse_caution() ||
            excuse_harm(AFTER_OUTAGE,
-                       !c->known,
+                       !c->known || started_before(c, number),
                        "a node cannot reach a client's resume record");
 }
 

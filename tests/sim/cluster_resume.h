@@ -66,8 +66,10 @@ struct sim_resume_client {
     char sent_id[TEXT_UUID_LEN + 1];
     const char *pattern;
     size_t shard;
-    uint64_t run;      /* of its node when it connected */
-    bool known;        /* that node had to know it when it subscribed */
+    uint64_t run;    /* of its node when it connected */
+    bool known;      /* that node had to know it when it subscribed */
+    uint64_t new_ms; /* its last subscribe at a node that did not have to */
+    size_t new_node;
     bool asked;        /* and has not responded yet */
     bool subscribed;   /* on this connection */
     bool swallows;     /* its proxy drops all traffic */
