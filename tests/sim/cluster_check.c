@@ -490,7 +490,7 @@ static void mark_replaced(struct check *c, size_t node)
 {
     const struct disk *d = &c->world->nodes[node].disk;
 
-    for (size_t i = 0; c->world->evicts && i < d->count; i++) {
+    for (size_t i = 0; d->any_gone && i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
         const struct check_origin *o;
         size_t first;
