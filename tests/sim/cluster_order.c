@@ -68,7 +68,8 @@ bool order_hears(const struct check *c,
 /* No node can place other events relative to one that it no longer has. */
 static bool is_incomplete(const struct check *c, const struct check_event *e)
 {
-    bool left = e->sequence <= vector_get(&c->left_ever, e->origin);
+    bool left =
+        e->left != 0 || e->sequence <= vector_get(&c->left_ever, e->origin);
 
     for (size_t i = 0; i < c->world->count; i++) {
         left |=
