@@ -228,6 +228,12 @@ static bool pass(struct log_edit *edit,
     if (evicted && log->spaces.latest) {
         evicted = log_latest_review(log, place, record) == LOG_LATEST_NONE;
     }
+    /* Another namespace's deferred event must not shield the heaviest. */
+    if (!drops && !e->capped && place <= visible->place && !record->gone &&
+        !is_of(e->heavy.name_space, record)) {
+        close_run(e, open_run(e, record->origin));
+        return note_kept(e, record->whole.len);
+    }
     if (!log_visible_covers(visible, place, record->origin, record->sequence) ||
         (e->capped && place > e->cap.last && !record->gone) ||
         (drops &&

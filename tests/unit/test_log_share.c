@@ -327,6 +327,31 @@ TAP_CASE(what_is_pending_is_not_evicted)
     story_done(&s);
 }
 
+TAP_CASE(a_deferred_event_of_another_namespace_does_not_shield_the_heaviest)
+{
+    struct story s = story_new(fixture_dir(), 0);
+    struct log_visible visible;
+    struct met m;
+
+    story_add(&s, QUIET, 0, 10);
+    story_add(&s, LOUD, 0, 1000);
+    story_add(&s, MID, 1, 10);
+    for (unsigned n = 0; n < 1200; n++) {
+        story_add(&s, LOUD, 0, 1000);
+    }
+    story_append(&s);
+    log_visible_now(s.log, &visible);
+    visible.all = false;
+    vector_remove(&visible.vector, FIXTURE_ORIGIN + 2);
+    log_visible_set(s.log, &visible);
+    story_trim(&s);
+    m = story_read(&s);
+    tap_equal(m.events[QUIET], 1);
+    tap_equal(m.events[MID], 1);
+    tap_check(fixture_stat(s.log).window_bytes <= SMALL);
+    story_done(&s);
+}
+
 TAP_CASE(memory_for_channels_is_bounded_by_its_budget)
 {
     enum { CHANNELS = 5000, BUDGET = 256 * 1024 };
