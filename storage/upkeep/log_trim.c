@@ -31,12 +31,14 @@ struct step {
     uint64_t head;       /* lower places have gone; 0: none has in this step */
     size_t kept;         /* of `count`, those that join the base */
 
-    size_t quota;  /* so many go for the sake of memory, and no others then:
-                      who has most there may have little on disk */
-    bool shared;   /* only whose `evict.heavy` is, while there are any */
-    bool uncapped; /* the largest channels have no event that may go */
-    bool spared;   /* the head is another's */
-    bool rewound;  /* the walk has begun again, and evicted nothing since */
+    size_t quota; /* so many go for the sake of memory, and no others then:
+                     who has most there may have little on disk */
+    bool shared;  /* only whose `evict.heavy` is, while there are any */
+    bool spared;  /* the head is another's */
+    bool rewound; /* the walk has begun again, and evicted nothing since */
+
+    /* The index's name of a namespace whose cap has freed nothing; or NULL. */
+    const void *uncapped;
     struct log_evict evict;
     struct log *log;
     struct log_edit *edit;
@@ -181,7 +183,9 @@ static int evict(struct log *log, struct step *step)
     error = log_evict(step->edit, e);
     step->count += e->count;
     step->rewound &= step->count == 0;
-    step->uncapped |= error == 0 && e->capped && step->count == 0;
+    if (error == 0 && e->capped && step->count == 0) {
+        step->uncapped = e->heavy.name_space.data;
+    }
     if (error != 0 || e->count > 0 || e->more || e->capped ||
         e->expired_until != 0) {
         return error;
@@ -240,8 +244,10 @@ static int choose(struct log_edit *edit, void *context)
     step->small |= edit->attempt >= LOG_EDIT_SMALL;
     begin(log, step);
     log_budget_review(log, log_grow_window(log, edit->txn));
-    if (!step->uncapped && step->evict.heavy.from < UINT64_MAX &&
-        lacks_room(step) && log_evict_may_cap(log)) {
+    if (!log->expiry.owed.keeps_format &&
+        step->evict.heavy.name_space.data != step->uncapped &&
+        step->evict.heavy.from < UINT64_MAX && lacks_room(step) &&
+        log_evict_may_cap(log)) {
         step->evict.cap = index_share_cap(
             log->index, step->evict.heavy.name_space, step->quota > 0);
     }
@@ -335,7 +341,6 @@ int log_trim(struct log *log,
         .older_than_ms = older_than_ms,
         .count_max = count_max,
         .shared = true,
-        .uncapped = log->expiry.owed.keeps_format,
         .evict = {.older_than_ms = older_than_ms},
         .log = log,
     };

@@ -484,6 +484,35 @@ TAP_CASE(the_stand_ins_of_floods_in_two_namespaces_become_one)
         .channels = 1, .count = 8000, .len = 400, .two_namespaces = true});
 }
 
+/* The heaviest namespace's largest channel awaits copies. Once its other
+ * channels have given way, the second namespace is the heaviest. */
+TAP_CASE(a_cap_that_frees_nothing_leaves_other_namespaces_theirs)
+{
+    struct story s = story_new(fixture_dir(), 0);
+    struct log_visible visible;
+
+    story_add(&s, QUIET, 0, 10);
+    for (unsigned n = 0; n < 600; n++) {
+        char name[32];
+
+        snprintf(name, sizeof(name), "/mid/c%u", n % 100);
+        story_add_to(&s, name, MID, 0, 1000);
+        story_add_to(&s, "/quiet/c", LOUD, 0, 1000);
+    }
+    story_append(&s);
+    log_visible_now(s.log, &visible);
+    visible.all = false;
+    log_visible_set(s.log, &visible);
+    for (unsigned n = 0; n < 80; n++) {
+        story_add(&s, MID, 1, 1000);
+    }
+    story_append(&s);
+    tap_check(log_trim(s.log, 0, s.count, NULL) > 0);
+    tap_equal(story_read(&s).events[QUIET], 1);
+    tap_check(has_lost(s.log, "/quiet/c"));
+    story_done(&s);
+}
+
 TAP_CASE(the_largest_channel_gives_way_before_an_older_large_one)
 {
     struct story s = story_new(fixture_dir(), 0);
