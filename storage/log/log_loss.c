@@ -140,7 +140,7 @@ static void add_hole(struct log_origin *o,
     }
     /* Pending stand-ins come again at later places. */
     h->count = RANK_OF(h->entries, h->count, sequence, hole.sequence);
-    if (h->count == h->capacity) {
+    if (h->count >= h->capacity) {
         h->count = 0;
         for (size_t n = 0; n < h->capacity; n++) {
             if (h->entries[n].sequence > o->low) {

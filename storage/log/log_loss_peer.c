@@ -37,11 +37,11 @@ void log_loss_peer_describe(struct log *log,
 
     /* The first pass is for the namespaces that may have events in the range.
      */
-    for (size_t n = 0; n < 2 * rows->count; n++) {
-        const struct loss_bounds *space = loss_table_row(rows, n % rows->count);
+    for (size_t n = 0, count = rows->count; n < 2 * count; n++) {
+        const struct loss_bounds *space = loss_table_row(rows, n % count);
 
         if (space->origin != range->origin || space->last == 0 ||
-            (space->last > range->after) != (n < rows->count)) {
+            (space->last > range->after) != (n < count)) {
             continue;
         }
         if (ret->count == GONE_SPACES_MAX) {
