@@ -38,7 +38,8 @@ void log_loss_peer_describe(struct log *log,
     /* The first pass is for the namespaces that may have events in the range.
      */
     for (size_t n = 0, count = rows->count; n < 2 * count; n++) {
-        const struct loss_bounds *space = loss_table_row(rows, n % count);
+        const struct loss_bounds *space =
+            loss_table_row(rows, n < count ? n : n - count);
 
         if (space->origin != range->origin || space->last == 0 ||
             (space->last > range->after) != (n < count)) {
