@@ -669,7 +669,7 @@ static struct lacked find_lacked(const struct check_view *v,
 
 /* A stand-in names only namespaces, and the node knows only the last lost event
  * of a prefix. So the gap for that event can begin at an earlier stand-in of
- * its origin and namespace, and a page can end between the two. */
+ * its origin and namespace, or at the origin's trimmed events. */
 static bool is_early_part(const struct check_view *v,
                           const struct vector *from,
                           const struct vector *to)
@@ -677,7 +677,9 @@ static bool is_early_part(const struct check_view *v,
     const struct check *c = v->check;
     const struct world_namespace *space = world_rules_of(v->pattern);
     struct vector siblings = {0};
+    struct vector trimmed = c->world->nodes[v->node].disk.low;
 
+    vector_limit(&trimmed, to);
     for (size_t i = 0; i < c->event_count; i++) {
         const struct check_event *e = &c->events[i];
 
@@ -694,7 +696,9 @@ static bool is_early_part(const struct check_view *v,
         }
         if (e->sequence <= vector_get(to, e->origin)) {
             (void)vector_raise(&siblings, e->origin, e->sequence);
-        } else if (is_for(v, e) && vector_knows(&siblings, e->origin)) {
+        } else if (is_for(v, e) && (vector_knows(&siblings, e->origin) ||
+                                    vector_get(from, e->origin) <
+                                        vector_get(&trimmed, e->origin))) {
             return true;
         }
     }
