@@ -303,13 +303,13 @@ TAP_CASE(the_only_record_of_an_origin_is_its_last_again)
     fixture_close(log); /* checks its tables */
 }
 
-TAP_CASE(a_last_record_that_came_again_is_cleared)
+static void clears_last_record(int damaged_offset)
 {
     const char *dir = fixture_of_ten();
     struct log *log;
     struct holes holes;
 
-    flip(dir, 1010);
+    flip_near(dir, "\"1010:", damaged_offset);
     log = fixture_open(dir);
     tap_equal(find_holes(log).count, 0);
     tap_equal(log_seek_last(log, FIXTURE_ORIGIN), 1009);
@@ -327,20 +327,14 @@ TAP_CASE(a_last_record_that_came_again_is_cleared)
     tap_equal(set_aside_count(dir), 1);
 }
 
+TAP_CASE(a_last_record_that_came_again_is_cleared)
+{
+    clears_last_record(8);
+}
+
 TAP_CASE(a_copy_with_a_damaged_predecessor_is_cleared)
 {
-    const char *dir = fixture_of_ten();
-    struct log *log;
-    struct holes holes;
-
-    flip_near(dir, "\"1010:", -(int)fixture_channel(1010).len - 8);
-    log = fixture_open(dir);
-    fixture_append(log, 1010, 1, 100);
-    holes = find_holes(log);
-    tap_equal(holes.count, 1);
-    tap_equal(log_repair(log, &holes.all[0], NULL, 0, NULL), 1);
-    expect_whole(log, 10);
-    fixture_close(log);
+    clears_last_record(-(int)fixture_channel(1010).len - 8);
 }
 
 TAP_CASE(a_record_that_damage_gave_a_later_name_is_not_cleared)
