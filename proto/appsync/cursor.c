@@ -246,7 +246,8 @@ static uint64_t pack(uint64_t even, uint64_t odd)
 static uint32_t unpack(uint64_t both, size_t index)
 {
     return event_is_engine(both)
-               ? both >> index % 2 * CURSOR_CHECK_BITS & CURSOR_CHECK_MASK
+               ? (uint32_t)(both >> index % 2 * CURSOR_CHECK_BITS &
+                            CURSOR_CHECK_MASK)
                : 0;
 }
 
