@@ -125,7 +125,9 @@ static void fan_out(struct shard_world *w, const char *mode, int events)
     for (int i = 0; i < SUBSCRIBERS; i++) {
         peers[i] = subscriber(w, i, "/chat/lobby");
     }
-    shard_world_wait(w, 1000);
+    for (int i = 0; i < 20; i++) { /* until every pause has ended */
+        shard_world_wait(w, 100);
+    }
     for (int n = 0; n < events; n++) {
         shard_world_publish(w, "/chat/lobby", event);
         shard_world_settle(w);
