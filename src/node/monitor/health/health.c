@@ -101,12 +101,13 @@ static void health_list_init(struct health_list *list)
 }
 
 /* A `code` is a public name, and never changes. */
-static void health_list_add(struct health_list *list,
-                            enum health_severity severity,
-                            const char *code,
-                            struct health_about about,
-                            const char *format,
-                            ...)
+static __attribute__((format(printf, 5, 6))) void health_list_add(
+    struct health_list *list,
+    enum health_severity severity,
+    const char *code,
+    struct health_about about,
+    const char *format,
+    ...)
 {
     struct buffer *out = &list->problems[severity];
     char message[MESSAGE_BYTES];
