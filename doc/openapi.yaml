@@ -95,6 +95,7 @@ paths:
         5XX: {$ref: '#/components/responses/Error'}
     get:
       operationId: readHistory
+      security: [{apiKey: []}, {bearer: []}, {cookie: []}]
       tags: [events]
       summary: Read a page of stored events, or wait for one
       description: Give at most one of `after`, `before`, `last`, `seconds`,
@@ -210,7 +211,7 @@ paths:
       summary: Receive events as Server-Sent Events
       description: Starts with new events, or at one of `after`, `last`,
         `seconds`, `since`, `all` and `complete`.
-      security: [{apiKey: []}, {bearer: []}, {streamToken: []}]
+      security: [{apiKey: []}, {bearer: []}, {streamToken: []}, {cookie: []}]
       parameters:
         - name: channel
           in: query
@@ -229,6 +230,17 @@ paths:
         - $ref: '#/components/parameters/complete'
         - $ref: '#/components/parameters/until'
         - $ref: '#/components/parameters/batch'
+        - name: raw
+          in: query
+          description: Send only the event, a string as its text and any other
+            value as JSON. It excludes `batch`.
+          schema: {type: boolean}
+        - name: name
+          in: query
+          description: With `raw`, the `event` field of each event, or `channel`
+            for its channel. `open`, `error` and the names of the node's own
+            messages are refused.
+          schema: {type: string, pattern: '^[A-Za-z0-9_.:-]{0,64}$'}
         - name: live
           in: query
           description: Send `live` when the replay is over.
@@ -267,6 +279,7 @@ paths:
             | `event` | `data` |
             |---|---|
             | None | `Event`, without `cursor` |
+            | None, or as `name` says | The event alone, with `raw` |
             | `gap` | `Gap` |
             | `presence` | `Presence` |
             | `events` | `Batch`, with `batch` |
@@ -290,7 +303,7 @@ paths:
         content:
           application/json:
             schema:
-              type: object
+              type: [object, 'null']
               additionalProperties: false
               properties:
                 seconds: {type: integer, minimum: 1, maximum: 3600}
@@ -306,6 +319,7 @@ paths:
   /event/presence:
     get:
       operationId: listMembers
+      security: [{apiKey: []}, {bearer: []}, {cookie: []}]
       tags: [events]
       summary: List the members of a channel
       parameters:
@@ -1066,7 +1080,16 @@ components:
       scheme: bearer
       description: A JWT, an authorizer's token or an API key. An API can also
         accept AWS Signature Version 4 and TLS client certificates.
-    streamToken: {type: apiKey, in: query, name: token}
+    streamToken:
+      type: apiKey
+      in: query
+      name: token
+      description: A stream token, or an API key that can only read.
+    cookie:
+      type: apiKey
+      in: cookie
+      name: weir_token
+      description: A JWT. Its provider's setting `cookie` chooses the name.
 
   parameters:
     avoid:
@@ -1421,7 +1444,10 @@ components:
       required: [token, expires]
       properties:
         token: {type: string}
-        expires: {type: integer, format: int64, description: Unix seconds.}
+        expires:
+          type: integer
+          format: int64
+          description: Unix seconds; no later than the credential's expiry.
     Permission:
       type: object
       required: [allowed]

@@ -3,6 +3,7 @@
 #include "proto/appsync/answer.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/event/event.h"
 #include "base/text.h"
 #include "proto/appsync/channel_name.h"
@@ -388,6 +389,61 @@ void answer_stream_event(struct buffer *out, const struct answer_event *event)
     buffer_text(out, "data: ");
     event_members(out, event);
     buffer_text(out, "}\n\n");
+}
+
+/* A reader ends a line at CR, LF or both. Each starts a new data field, so the
+ * text cannot forge another field. Half a surrogate pair becomes U+FFFD. */
+static void stream_lines(struct buffer *out, struct bytes text)
+{
+    size_t at = 0;
+
+    while (at < text.len) {
+        struct bytes rest = bytes_from(text, at);
+        bool half = rest.len > 2 && rest.data[0] == 0xed && rest.data[1] > 0x9f;
+
+        if (half || rest.data[0] == '\r' || rest.data[0] == '\n') {
+            bool both = bytes_starts_with(rest, bytes_text("\r\n"));
+
+            buffer_append(out, bytes_of(text.data, at));
+            buffer_text(out, half ? "\xef\xbf\xbd" : "\ndata: ");
+            text = bytes_from(rest, half ? 3 : both ? 2 : 1);
+            at = 0;
+        } else {
+            at++;
+        }
+    }
+    buffer_append(out, text);
+}
+
+void answer_stream_raw(struct buffer *out, const struct answer_event *event)
+{
+    CLEANUP(buffer_done) struct buffer text;
+
+    buffer_init(&text, event->content.len);
+    stream_id(out, event->cursor);
+    buffer_text(out, "data: ");
+    if (json_value_text(event->content, &text)) {
+        stream_lines(out, buffer_view(&text));
+    } else {
+        json_value_line(event->content, out);
+    }
+    buffer_text(out, "\n\n");
+}
+
+void answer_stream_raw_channel(struct buffer *out,
+                               const struct answer_event *event)
+{
+    buffer_text(out, "event: ");
+    channel_name_print(event->channel, out);
+    buffer_text(out, "\n");
+    answer_stream_raw(out, event);
+}
+
+void answer_stream_name(struct buffer *out, struct bytes name)
+{
+    buffer_text(out, "event: ");
+    buffer_append(out, name);
+    buffer_text(out, "\n");
 }
 
 void answer_stream_live(struct buffer *out, const struct cursor *at)

@@ -140,6 +140,15 @@ void answer_stream_begin(struct buffer *out, const struct cursor *from);
 
 void answer_stream_event(struct buffer *out, const struct answer_event *event);
 
+/* Only the event: a string as its text, and any other value as JSON. The second
+ * names the message after the event's channel. */
+void answer_stream_raw(struct buffer *out, const struct answer_event *event);
+void answer_stream_raw_channel(struct buffer *out,
+                               const struct answer_event *event);
+
+/* The line that names the next message. */
+void answer_stream_name(struct buffer *out, struct bytes name);
+
 void answer_batch_stream(struct buffer *out, const struct answer_event *event);
 void answer_stream_live(struct buffer *out, const struct cursor *at);
 

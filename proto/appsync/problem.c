@@ -173,6 +173,12 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(400,
               "BadRequestException",
               "batch must be true or false, and until must be end"),
+    [PROBLEM_RAW_STREAM] =
+        ALIKE(400,
+              "BadRequestException",
+              "raw excludes batch, and name must have 1 to 64 letters, digits "
+              "or characters of _-.: and must not be end, error, events, gap, "
+              "isolation, live, open or presence"),
     [PROBLEM_UNTIL_WILDCARD] =
         ALIKE(400,
               "BadRequestException",

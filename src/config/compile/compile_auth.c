@@ -24,8 +24,8 @@ static uint64_t mix_text(uint64_t source, const char *text)
 }
 
 /* Keys and secrets can change without ending anything. Roles, tenants, erase,
- * recheck and monitor count only where they are set, because stored resume
- * records depend on the sources that earlier releases computed. */
+ * recheck, cookie and monitor count only where they are set, because stored
+ * resume records depend on the sources that earlier releases computed. */
 static bool is_in_source(const struct settings_entry *e, const void *field)
 {
     if (strcmp(e->name, "tenants") == 0) {
@@ -34,7 +34,7 @@ static bool is_in_source(const struct settings_entry *e, const void *field)
     if (strcmp(e->name, "erase") == 0 || strcmp(e->name, "recheck") == 0) {
         return texts_given(field);
     }
-    if (strcmp(e->name, "erase_claim") == 0 ||
+    if (strcmp(e->name, "erase_claim") == 0 || strcmp(e->name, "cookie") == 0 ||
         strcmp(e->name, "recheck_claim") == 0) {
         return *(const char *const *)field != NULL;
     }

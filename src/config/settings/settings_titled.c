@@ -316,6 +316,10 @@ static const struct settings_entry provider_entries[] = {
     LIST("secrets", secrets, "", JWT_SECRET_COUNT_MAX,
          "Shared secrets given directly, preferably as ${NAME} environment "
          "variables.", AGAIN),
+    TEXT("cookie", cookie, "",
+         "Name of a cookie that may hold the token, for event streams, history "
+         "and presence. It counts only from the node's own origin, or from one "
+         "that is listed by name.", AGAIN),
     TEXT("client_id", client_id, "",
          "Regular expression that aud, azp or client_id must match.",
          AGAIN),

@@ -3,11 +3,13 @@
 #include "src/node/api/http_token.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 #include "proto/appsync/credentials.h"
 #include "src/node/auth/token.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
+#include "src/node/mode/mode_key.h"
 
 enum problem http_token(struct client *client,
                         struct moment now,
@@ -18,6 +20,10 @@ enum problem http_token(struct client *client,
     struct credentials shown = authorize_shown(client->request);
     struct bytes key =
         shown.api_key.len > 0 ? shown.api_key : shown.authorization;
+    const struct api_listed_key *listed =
+        mode_key_listed(&shard->modes, &grant->terms);
+    uint64_t end_ms = smaller(grant->terms.end_ms,
+                              listed != NULL ? listed->end_ms : MOMENT_NEVER);
     uint64_t seconds;
     uint64_t expires_s;
 
@@ -42,7 +48,7 @@ enum problem http_token(struct client *client,
     buffer_text(text, "{\"token\":\"");
     token_seal(shard->options.token_secret, key, expires_s, text);
     buffer_text(text, "\",\"expires\":");
-    buffer_decimal(text, expires_s);
+    buffer_decimal(text, smaller(expires_s, end_ms / 1000));
     buffer_text(text, "}");
     check(!text->overflowed);
     http_answer(client, now, 200, "application/json", buffer_view(text));

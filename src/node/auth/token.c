@@ -12,14 +12,16 @@
 #define BOX_BYTES_MAX \
     (NONCE_BYTES + crypto_secretbox_MACBYTES + 8 + TOKEN_CREDENTIAL_BYTES_MAX)
 
-/* Generated clients send {} when no member is set. */
+/* Generated clients send {} or null when no member is set. */
 static bool is_empty(struct bytes body)
 {
     struct json j;
 
-    return body.len == 0 || (json_value_open(&j, body, JSON_OBJECT_BEGIN) &&
-                             json_next(&j).type == JSON_OBJECT_END &&
-                             json_next(&j).type == JSON_END);
+    return body.len == 0 ||
+           (json_value_type(body) == JSON_NULL && json_valid(body)) ||
+           (json_value_open(&j, body, JSON_OBJECT_BEGIN) &&
+            json_next(&j).type == JSON_OBJECT_END &&
+            json_next(&j).type == JSON_END);
 }
 
 int token_read_request(struct bytes body, uint64_t *ret_seconds)

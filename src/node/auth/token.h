@@ -17,7 +17,7 @@
 #define TOKEN_SECONDS_MAX 3600
 #define TOKEN_SECONDS_INITIAL 300
 
-/* The bytes of POST /event/token: empty, {}, or {"seconds":N} with 1 to
+/* The bytes of POST /event/token: empty, null, {}, or {"seconds":N} with 1 to
  * TOKEN_SECONDS_MAX; the default is TOKEN_SECONDS_INITIAL. RC_MALFORMED. */
 int token_read_request(struct bytes body, uint64_t *ret_seconds);
 

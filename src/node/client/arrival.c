@@ -126,6 +126,7 @@ enum problem arrival_request(struct client *client)
         return client->refusal;
     }
     client->pauses = 0;
+    client->by_cookie = false;
     client->origin = origin.len == 0 || is_own(client, origin)
                          ? 0
                          : arrival_origin_name(client->shard, origin);

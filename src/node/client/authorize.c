@@ -26,6 +26,7 @@
 #include "src/node/mode/unrecognized.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* Of one request, which may name many channels. */
 #define PAUSES_MAX 40
@@ -104,6 +105,86 @@ static void identify(struct shard *shard,
     }
 }
 
+/* RFC 6265, 4.2.1. A proxy for HTTP/2 may pass several Cookie fields. */
+static struct bytes cookie_of(const struct http_request *r, const char *wanted)
+{
+    const struct http_head *head = http_request_head(r);
+    struct bytes rest;
+    struct bytes pair;
+    struct bytes name;
+
+    for (size_t i = 0; http_head_next(head, bytes_text("cookie"), &i, &rest);) {
+        while (bytes_split(&rest, ';', &pair)) {
+            if (bytes_split(&pair, '=', &name) &&
+                bytes_equal_text(bytes_trim(name), wanted)) {
+                return bytes_trim(pair);
+            }
+        }
+    }
+    return bytes_of(NULL, 0);
+}
+
+/* The images, frames and links of another origin's page send no Origin. */
+static bool hides_origin(const struct client *c)
+{
+    struct bytes site = http_request_field(c->request, "sec-fetch-site");
+
+    return bytes_ends_with(site, bytes_text("-site"));
+}
+
+/* For an HTTP reader that shows nothing else. Only the provider's mode is
+ * tried, so a cookie is never taken for a key or sent to an authorizer. */
+static bool identify_by_cookie(struct client *c,
+                               const struct mode_ask *ask,
+                               unsigned allowed,
+                               struct mode_answer *ret)
+{
+    const struct auth_rules *rules = shard_api_of(c)->auth;
+    struct mode_ask with = *ask;
+
+    for (size_t i = 0; i < rules->provider_count; i++) {
+        const struct auth_provider *p = &rules->providers[i];
+        const char *name = p->cookie;
+
+        if (name == NULL) {
+            continue;
+        }
+        with.modes = allowed & AUTH_BIT(p->mode);
+        with.shown.authorization = cookie_of(c->request, name);
+        if (!modes_check(&c->shard->modes, &with, ret)) {
+            continue;
+        }
+        c->by_cookie = true;
+        if (ret->problem == PROBLEM_NONE) {
+            p = apis_provider(c->shard->options.config,
+                              ret->grant->terms.source);
+        }
+        return (p->cookie != NULL && strcmp(p->cookie, name) == 0) ||
+               mode_refuse(ret,
+                           PROBLEM_UNAUTHORIZED,
+                           "the token's provider does not accept this cookie");
+    }
+    return false;
+}
+
+static bool is_reading(enum right right)
+{
+    return right < RIGHTS_OF_CHANNELS && !rights_of_writer(right);
+}
+
+static bool only_reads(const struct grant *g)
+{
+    struct bytes rest = buffer_view(&g->rights);
+    bool reads = !g->monitor;
+    struct bytes pattern;
+    enum right right;
+
+    while (reads && rights_next(&rest, &right, &pattern)) {
+        reads = is_reading(right);
+    }
+    return reads;
+}
+
 /* A browser sends these by itself, whichever page asks. */
 static bool is_standing(const struct mode_ask *ask, const struct grant *g)
 {
@@ -123,7 +204,7 @@ static bool is_foreign(const struct client *c,
                        const struct namespace_rules *rules)
 {
     static const struct namespace_rules as_the_api;
-    bool standing = is_standing(ask, g);
+    bool standing = c->by_cookie || is_standing(ask, g);
     bool wide = rights_of_operator(ask->right) ||
                 grant_acts_as_admin(g, ask->right) ||
                 (standing && ask->right == RIGHT_ANY);
@@ -196,7 +277,12 @@ static bool forbids(const struct client *c,
             no,
             "the credential's auth mode is not allowed for this operation");
     }
-    if (c->origin != 0 && is_foreign(c, ask, g, rules)) {
+    if (ask->in_url && !only_reads(g)) {
+        return mode_refuse(
+            a, no, "the API key in the URL can do more than read");
+    }
+    if (c->origin != 0 ? is_foreign(c, ask, g, rules)
+                       : c->by_cookie && hides_origin(c)) {
         return mode_refuse(
             a, PROBLEM_ORIGIN, "the request's origin is not allowed");
     }
@@ -374,7 +460,11 @@ enum problem authorize_ask(struct client *client,
     ret->rules =
         ask->channel != NULL ? shard_rules_of(shard, ask->channel) : NULL;
     allowed = allowed_for(client, ask, ret->rules);
-    identify(shard, ask, allowed, &answer);
+    if (shows(ask) || ask->msg != NULL || ask->early ||
+        !is_reading(ask->right) ||
+        !identify_by_cookie(client, ask, allowed, &answer)) {
+        identify(shard, ask, allowed, &answer);
+    }
     modes_admit_admin(&shard->modes, ask, &answer);
     if (answer.problem == PROBLEM_PENDING) {
         ret->reason = "too many requests are waiting for authorization";

@@ -157,6 +157,7 @@ struct client {
     bool at_admin : 1;    /* it has come to admin.listen */
     bool shares_host : 1; /* names no API, at the host of api_choice.h */
     bool unclaimed : 1;   /* names no API, at a domain name that has none */
+    bool by_cookie : 1;   /* its request's credential is a cookie */
     bool controls : 1;    /* its request is for the control plane */
     bool proxied : 1;     /* its peer is a proxy that is trusted */
     bool forwarded : 1;   /* which has said what `address` is */

@@ -46,6 +46,7 @@ static void free_provider(struct auth_provider *p)
     free(p->name);
     free(p->issuer);
     free(p->jwks);
+    free(p->cookie);
     free(p->client_id);
     free(p->jwks_text);
     for (size_t i = 0; i < p->secrets.count; i++) {

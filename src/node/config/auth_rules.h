@@ -67,6 +67,7 @@ struct auth_provider {
     struct texts tenants; /* tenant.h */
     struct texts secret_files;
     struct texts secrets; /* jwt_secret.h; those of the files too */
+    char *cookie;         /* that may hold a reader's token; NULL: none */
     char *client_id;
     struct texts audiences;
     struct texts groups;

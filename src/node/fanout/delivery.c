@@ -295,6 +295,9 @@ static void render_note(struct delivery_arena *a,
         return;
     }
     for (; note.count > 0; note.count--, index += note.step) {
+        if (!framed && begin.len > 0) { /* shorter than the counted `begin` */
+            answer_stream_name(out, subscription_id(s));
+        }
         render_suffix(a, framed, deflate, begin, &a->suffixes[index], out);
     }
 }

@@ -131,9 +131,13 @@ static bool scoped_suffix(struct fanout *f,
                           uint32_t *ret)
 {
     struct scope_suffix *last =
-        (s->scope != NULL ? s->scope->suffixes : f->suffixes) +
-        s->format->framed + (s->format->batch ? 2 : 0);
+        s->scope != NULL ? s->scope->suffixes : f->suffixes;
+    const struct scope_suffix *end = last + SCOPE_SUFFIXES_MAX - 1;
 
+    while (last->format != s->format && last->place == event->place &&
+           last < end) {
+        last++;
+    }
     if (last->place != event->place || last->format != s->format) {
         if (f->deliveries.text.len > SCOPED_BYTES_MAX) {
             return false;

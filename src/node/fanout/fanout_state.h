@@ -29,8 +29,8 @@ struct fanout {
      * From then on it `narrows` it to each scope. */
     struct map scopes;
     bool narrows;
-    struct vector nodes;             /* the cursor of the scope NULL */
-    struct scope_suffix suffixes[4]; /* and its suffixes */
+    struct vector nodes; /* the cursor of the scope NULL */
+    struct scope_suffix suffixes[SCOPE_SUFFIXES_MAX]; /* and its suffixes */
     struct scope_check_cache *checks;
 
     struct vector forgotten; /* the ends of recently forgotten partitions */

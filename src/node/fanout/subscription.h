@@ -91,8 +91,9 @@ void subscription_table_init(struct subscription_table *t, uint64_t seed);
 void subscription_table_done(struct subscription_table *t); /* must be empty */
 
 /* Live from this call on, for events after `after_place`. No two patterns are
- * alike. The caller links client_node and sets the format. `id` is empty for
- * one that is not a WebSocket's. */
+ * alike. The caller links client_node and sets the format. `id` is that of a
+ * WebSocket's subscription, the name of an event stream's messages, or empty.
+ */
 struct subscription *subscription_new(struct subscription_table *t,
                                       struct client *client,
                                       struct bytes id,

@@ -58,7 +58,11 @@ static enum problem admit(struct client *c,
         int rc = token_open(
             c->shard->options.token_secret, request->token, now, inside);
 
-        if (rc != 0) {
+        if (rc != 0 && bytes_starts_with(request->token,
+                                         bytes_text(API_KEY_TEXT_PREFIX))) {
+            ask.in_url = true;
+            buffer_append(inside, request->token);
+        } else if (rc != 0) {
             return authorize_refuse(
                 c,
                 RIGHT_SUBSCRIBE,
@@ -187,8 +191,10 @@ static void dropped(struct subscription *s)
     .presence = presence, .progress = progress, .dropped = dropped
 
 static const struct format formats[] = {
-    {.print = answer_stream_event, FORMAT},
-    {.print = answer_batch_stream, .batch = true, FORMAT},
+    [STREAM_ENVELOPES] = {.print = answer_stream_event, FORMAT},
+    [STREAM_BATCHES] = {.print = answer_batch_stream, .batch = true, FORMAT},
+    [STREAM_RAW] = {.print = answer_stream_raw, FORMAT},
+    [STREAM_RAW_BY_CHANNEL] = {.print = answer_stream_raw_channel, FORMAT},
 };
 
 /* It says nothing more: this is read to notice its end. */
@@ -291,7 +297,8 @@ static void begin(struct client *c,
     struct subscription *s = subscriber_add(
         c,
         request->grant,
-        (struct subscriber_params){.format = &formats[request->options.batch],
+        (struct subscriber_params){.format = &formats[request->format],
+                                   .id = bytes_text(request->name),
                                    .patterns = request->patterns,
                                    .pattern_count = request->pattern_count,
                                    .after_place = start->position.place - 1,
@@ -368,7 +375,7 @@ bool event_stream_retry(struct client *client,
 
     if (!problem_is_transient(problem) || !is_returning(client) ||
         stream_request_read(client, &request) != PROBLEM_NONE ||
-        request.token.len == 0) {
+        (request.token.len == 0 && !client->by_cookie)) {
         return false;
     }
     shard_count(client->shard, http_requests, 1);

@@ -38,8 +38,8 @@ static bool plain(struct bytes text)
 }
 
 /* Fetch standard, "HTTP extensions": a page may read the answer when its own
- * origin is named. With a client certificate it may only where settings name
- * it, too. */
+ * origin is named. With cookies or a client certificate, it may only if the
+ * settings name it too. */
 static void origin_fields(struct client *c, struct buffer *out)
 {
     const struct shard_rules *rules = shard_api_of(c);
@@ -60,7 +60,7 @@ static void origin_fields(struct client *c, struct buffer *out)
     if (welcome == ARRIVAL_FOREIGN) {
         return;
     }
-    if (welcome == ARRIVAL_NAMED && rules->auth->certificates.count > 0) {
+    if (welcome == ARRIVAL_NAMED) {
         http_reply_field(
             out, "access-control-allow-credentials", bytes_text("true"));
     }

@@ -2,6 +2,7 @@
 /* Unknown parameters are ignored, because proxies and polyfills add some. */
 #include "src/node/http/stream_request.h"
 
+#include "base/text.h"
 #include "proto/appsync/answer.h"
 #include "src/node/client/client.h"
 #include "src/node/http/http_query.h"
@@ -65,6 +66,12 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     if (bytes_equal_text(name, "failover")) {
         request->failover = bytes_equal_nocase(value, "true");
     }
+    if (bytes_equal_text(name, "raw")) {
+        request->raw = bytes_equal_nocase(value, "true");
+    }
+    if (bytes_equal_text(name, "name")) {
+        request->sent_name = value;
+    }
     if (bytes_equal_text(name, "token")) {
         request->token = value;
     }
@@ -80,6 +87,41 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     return PROBLEM_NONE;
 }
 
+/* Without raw, a parameter `name` is the application's own. An event must not
+ * pass for a message of the node or of the EventSource. */
+static enum problem choose_format(struct stream_request *request)
+{
+    static const char *const reserved[] = {"end",
+                                           "error",
+                                           "events",
+                                           "gap",
+                                           "isolation",
+                                           "live",
+                                           "open",
+                                           "presence"};
+    struct bytes name = request->sent_name;
+    bool valid = !request->options.batch && name.len <= STREAM_NAME_BYTES_MAX;
+
+    if (!request->raw) {
+        request->format =
+            request->options.batch ? STREAM_BATCHES : STREAM_ENVELOPES;
+        return PROBLEM_NONE;
+    }
+    request->format = STREAM_RAW;
+    if (bytes_equal_text(name, "channel")) {
+        request->format = STREAM_RAW_BY_CHANNEL;
+        name.len = 0;
+    }
+    for (size_t i = 0; i < sizeof(reserved) / sizeof(reserved[0]); i++) {
+        valid &= !bytes_equal_text(name, reserved[i]);
+    }
+    if (valid && name.len > 0) {
+        valid = text_is_word(name, "_-.:");
+        memcpy(request->name, name.data, name.len);
+    }
+    return valid ? PROBLEM_NONE : PROBLEM_RAW_STREAM;
+}
+
 static enum problem read_query(struct client *c, struct stream_request *request)
 {
     enum problem problem = http_query_read(c, &request->begin, take, request);
@@ -90,7 +132,7 @@ static enum problem read_query(struct client *c, struct stream_request *request)
     return request->options.until_end &&
                    (request->pattern_count > 1 || request->patterns[0].wildcard)
                ? PROBLEM_UNTIL_WILDCARD
-               : PROBLEM_NONE;
+               : choose_format(request);
 }
 
 /* What a browser's EventSource sends when it comes back is newer than what the

@@ -8,6 +8,15 @@
 
 struct grant;
 
+#define STREAM_NAME_BYTES_MAX 64
+
+enum stream_format {
+    STREAM_ENVELOPES,
+    STREAM_BATCHES,
+    STREAM_RAW,
+    STREAM_RAW_BY_CHANNEL,
+};
+
 /* What a request asks for. */
 struct stream_request {
     const struct client *client;
@@ -17,12 +26,16 @@ struct stream_request {
     size_t pattern_count;
     struct replay_request begin;
     struct stream_options options;
+    enum stream_format format;
+    char name[STREAM_NAME_BYTES_MAX + 1]; /* of its messages; may be empty */
+    bool raw;
     bool failover;
     bool ended;         /* its Last-Event-ID is that of an `end` message */
     struct bytes token; /* in the shard's text, as the next */
     struct bytes last_event_id;
     struct bytes channel; /* the last one, as it was sent */
     struct bytes presence;
+    struct bytes sent_name;
 };
 
 /* `request` is zeroed, but for its client. Its grants are left to the caller.

@@ -48,6 +48,7 @@ struct mode_ask {
     unsigned modes;     /* that are tried */
     bool early;         /* by a head alone: no body is there */
     bool streamed;      /* its body never is, as a whole */
+    bool in_url;        /* the credential is there, unsealed */
     bool limited;       /* what costs much is not checked (refusals.h) */
     uint8_t waited;     /* so often: the verdicts after that one are for it, */
     uint32_t verdicts;  /* however short their lives */

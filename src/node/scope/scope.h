@@ -20,6 +20,8 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
 
+#define SCOPE_SUFFIXES_MAX 6 /* one for each live format with cursors */
+
 struct cell;
 struct config_snapshot;
 struct format;
@@ -39,8 +41,8 @@ struct scope {
     size_t count;
     const uint64_t *partitions; /* their origins, ascending */
     size_t required_count;
-    const uint64_t *required;        /* likewise */
-    struct scope_suffix suffixes[4]; /* by format.framed and format.batch */
+    const uint64_t *required; /* likewise */
+    struct scope_suffix suffixes[SCOPE_SUFFIXES_MAX];
 };
 
 /* Whether a pattern can meet a partition that this cell does not take. If so,

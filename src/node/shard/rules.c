@@ -94,7 +94,8 @@ static enum problem objection(const struct client *c,
         (mode == AUTH_AWS_IAM && has_lost_api(c, lease_terms(h)->source))) {
         return PROBLEM_REVOKED;
     }
-    return arrival_refuses(c, rules, mode == AUTH_CLIENT_CERTIFICATE)
+    return arrival_refuses(
+               c, rules, c->by_cookie || mode == AUTH_CLIENT_CERTIFICATE)
                ? PROBLEM_ORIGIN
                : PROBLEM_NONE;
 }
