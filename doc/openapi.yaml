@@ -46,7 +46,8 @@ paths:
         - name: Idempotency-Key
           in: header
           description: Makes a retry safe. Event number N gets the key `KEY/N`.
-            Do not send it twice or with `idempotencyKeys`. NDJSON ignores it.
+            Do not send it twice or with `idempotencyKeys`.
+            It covers each channel of a raw publish, and each NDJSON line.
           schema: {$ref: '#/components/schemas/IdempotencyKey'}
         - name: Weir-Pace
           in: header
@@ -54,8 +55,15 @@ paths:
           schema: {type: boolean}
         - name: channel
           in: query
-          description: The channel of NDJSON lines or CloudEvents.
+          description: The channel of a raw publish, NDJSON lines or
+            CloudEvents. A raw publish can repeat it for up to 1,000 channels.
           schema: {$ref: '#/components/schemas/Channel'}
+        - name: raw
+          in: query
+          description: The body is one event for each `channel`. A `text/*` body
+            becomes a string, and any other must be JSON. A result's `index` is
+            the position of its channel.
+          schema: {type: boolean}
         - name: end
           in: query
           description: Only for NDJSON with `channel`. Ends the stream when the
@@ -74,6 +82,8 @@ paths:
               description: On each line a `Publish`, or one event if the query
                 names a channel. UTF-8 of any length; empty lines, CRLF and a
                 byte order mark are accepted.
+          text/*:
+            schema: {type: string, description: The event of a raw publish.}
           application/cloudevents+json:
             schema: {$ref: '#/components/schemas/CloudEvent'}
           application/cloudevents-batch+json:
@@ -1215,6 +1225,9 @@ components:
       headers:
         x-amzn-errortype: {required: true, schema: {type: string}}
         Retry-After: {schema: {type: integer}}
+        Weir-Hint:
+          description: Why a channel's name or namespace was refused.
+          schema: {type: string}
         WWW-Authenticate:
           description: With 401, `ApiKey realm="weir", field="x-api-key"`. A
             `Bearer` challenge (RFC 6750) comes first if the API accepts tokens.
@@ -1312,8 +1325,9 @@ components:
         failed: {type: array, items: {$ref: '#/components/schemas/EventResult'}}
         end:
           type: boolean
-          description: False if a handler dropped the end mark, so that the
-            stream is still open. True in the last line of NDJSON with `end`.
+          description: False if a handler dropped the end mark, or `end` was the
+            string `"true"`, so that the stream is still open.
+            True in the last line of NDJSON with `end`.
     EventResult:
       type: object
       required: [identifier, index]

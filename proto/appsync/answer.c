@@ -123,9 +123,11 @@ static void outcome_code(struct buffer *out, enum problem problem)
 static void outcome_message(struct buffer *out,
                             const struct answer_outcome *outcome)
 {
-    const char *message = outcome->words != NULL
-                              ? outcome->words->message
-                              : problem_message_http(outcome->problem);
+    const char *message =
+        outcome->words != NULL && (outcome->words->message[0] != 0 ||
+                                   outcome->problem == PROBLEM_HANDLER_REFUSED)
+            ? outcome->words->message
+            : problem_message_http(outcome->problem);
 
     if (message[0] != '\0') {
         buffer_text(out, ",\"message\":\"");

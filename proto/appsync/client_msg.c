@@ -224,12 +224,16 @@ static void take_string(struct msg_reading *r,
 
 /* Applications had members of their own with these names before weir gave them
  * a meaning, so a value that weir does not define is skipped. */
-static bool is_foreign(enum member member, const struct json_token *value)
+static bool is_foreign(struct msg_reading *r,
+                       enum member member,
+                       const struct json_token *value)
 {
     if ((member & (MEMBERS_OF_STREAMS | MEMBER_WINDOW | MEMBER_CHAIN |
                    MEMBER_FAILOVER)) == 0) {
         return false;
     }
+    r->msg->end_ignored |= member == MEMBER_END && value->type == JSON_STRING &&
+                           json_equal_text(*value, "true");
     if (member == MEMBER_CHAIN) {
         return value->type != JSON_NUMBER;
     }
@@ -241,7 +245,7 @@ static bool is_foreign(enum member member, const struct json_token *value)
 static void take_member(struct msg_reading *r, const struct json_pair *m)
 {
     enum member member = member_of(json_text(m->name, r->scratch));
-    bool wanted = (member & r->wanted) != 0 && !is_foreign(member, &m->value);
+    bool wanted = (member & r->wanted) && !is_foreign(r, member, &m->value);
 
     if (!wanted || (member & r->seen) != 0) {
         r->repeated |= wanted;

@@ -35,6 +35,7 @@ struct client_msg {
     struct bytes presence; /* of a subscribe: JSON; len 0: none */
     bool cursors;          /* of a subscribe: with them, please */
     bool end;              /* of a publish: its last event ends the stream */
+    bool end_ignored;      /* it has "end":"true", which is not a boolean */
     bool ends_later;       /* of an NDJSON line: its request has end=true */
     struct stream_options stream; /* of a subscribe */
     bool pace;     /* of a connection_init: slow me down, rather than refuse */

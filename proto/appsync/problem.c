@@ -286,6 +286,11 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "BadRequestException",
               "The publish has more events than limits.publish_events_max "
               "allows: send fewer"),
+    [PROBLEM_RAW_MALFORMED] =
+        ALIKE(400,
+              "BadRequestException",
+              "A raw publish takes up to 1000 channels and a UTF-8 body: JSON, "
+              "or text with a text/* content type"),
     [PROBLEM_CLOUDEVENT] =
         ALIKE(400,
               "BadRequestException",

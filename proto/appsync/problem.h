@@ -90,6 +90,7 @@ enum problem {
     PROBLEM_CLOCK,          /* this node's is wrong: not taken */
     PROBLEM_CHAIN_BROKEN,   /* it would overtake a refused one: not taken */
     PROBLEM_EVENTS_BEYOND,  /* more than a setting above five allows */
+    PROBLEM_RAW_MALFORMED,
     PROBLEM_CLOUDEVENT,
     PROBLEM_CLOUDEVENT_CHANNEL,
     PROBLEM_CLOUDEVENT_UTF8,

@@ -16,8 +16,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_BYTES_MAX ((size_t)256 << 10)
-#define PARAMETERS_MAX 64
+#define TEXT_BYTES_MAX ((size_t)512 << 10)
+#define PARAMETERS_MAX 1024 /* a raw publish has up to 1,000 channels */
 #define DAY_LEN 8
 
 struct sigv4 {

@@ -58,13 +58,20 @@ static int on_url(llhttp_t *parser, const char *at, size_t len)
 {
     struct http_request *r = request_of(parser);
     uint32_t start = http_head_offset(&r->head, at);
+    struct http_request_limits limits = r->limits;
+    size_t extra = parser->method == HTTP_POST ? limits.post_query_bytes : 0;
 
     r->target = r->target_end == 0 ? start : r->target;
     r->target_end = start + (uint32_t)len;
+    limits.query_extra_bytes += extra;
     if (!http_request_target_fits(
-            &r->limits, bytes_of(at, len), start - r->target, &r->queried)) {
+            &limits, bytes_of(at, len), start - r->target, &r->queried)) {
         refuse(r, 414, "the request target is too long");
         return HPE_USER;
+    }
+    if (r->target_end - r->target > limits.target_bytes_max) {
+        r->head.raw.cap =
+            limits.head_bytes_max + smaller(extra, r->target_end - r->target);
     }
     return 0;
 }
@@ -133,6 +140,7 @@ static void request_reset(struct http_request *r)
     r->phase = PHASE_HEAD;
     r->status = 0;
     r->reason = NULL;
+    r->head.raw.cap = r->limits.head_bytes_max;
     r->target = 0;
     r->target_end = 0;
     r->last = 0;
@@ -297,7 +305,7 @@ static enum http_request_event receive_head(struct http_request *r,
     if (error == HPE_PAUSED) {
         return llhttp_complete(r);
     }
-    if (r->head.raw.len == r->limits.head_bytes_max) {
+    if (r->head.raw.len == r->head.raw.cap) {
         refuse(r, 431, "the request headers are too large");
         return request_fail(r);
     }
@@ -353,8 +361,8 @@ enum http_request_event http_request_receive(struct http_request *r,
     if (r->phase == PHASE_FAILED) {
         return HTTP_REQUEST_FAILED;
     }
-    if (r->phase == PHASE_HEAD && in.len > 0) {
-        event = receive_head(r, in, ret_consumed);
+    while (r->phase == PHASE_HEAD && *ret_consumed < in.len) {
+        event = receive_head(r, bytes_from(in, *ret_consumed), ret_consumed);
     }
     if (event != HTTP_REQUEST_MORE || *ret_consumed == in.len) {
         return event;

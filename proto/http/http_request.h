@@ -28,6 +28,7 @@ struct http_request_limits {
     /* Asked of a head that tells of a longer body: whether that is used as it
      * comes (http_body_stream()), or else not read. NULL: none is. */
     bool (*streams)(const struct http_request *request);
+    size_t post_query_bytes; /* of a POST, beyond all the limits above */
 };
 
 /* Whether a target is within the limits so far, with `piece` at `offset` of it.

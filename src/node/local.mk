@@ -14,8 +14,8 @@ libnode_a_SOURCES = \
 	%D%/api/http_admin.h \
 	%D%/api/http_api.c \
 	%D%/api/http_api.h \
-	%D%/api/http_cloudevents.c \
-	%D%/api/http_cloudevents.h \
+	%D%/api/http_batch.c \
+	%D%/api/http_batch.h \
 	%D%/api/http_lines.c \
 	%D%/api/http_lines.h \
 	%D%/api/http_publish.c \

@@ -186,6 +186,9 @@ static enum problem advance(struct client *c, struct bytes text)
         if ((problem = offer(c, text, mark)) == PROBLEM_NONE) {
             line_end_sent(&e->end, mark);
         }
+    } else if (http_request_field(c->request, "idempotency-key").len > 0) {
+        /* The last line may be stored already, so a null carries the mark. */
+        problem = offer(c, text, LINE_EARLIER);
     } else if (plain_text_trim(text).len > 0 &&
                (problem = offer_held(c)) == PROBLEM_NONE) {
         line_end_hold(&e->end, text, c->shard->now);

@@ -3,6 +3,7 @@
  * learn nothing. */
 #include "src/node/api/http_publish.h"
 
+#include "base/hash.h"
 #include "proto/http/http_request.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client_record.h"
@@ -14,6 +15,9 @@
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
 #include "src/node/mode/mode.h"
+
+#include <inttypes.h>
+#include <stdio.h>
 
 /* Put what the field says into the message, which has said nothing of it. */
 static enum problem take_key(struct client *c, struct client_msg *msg)
@@ -81,38 +85,89 @@ static enum problem submit(struct client *c,
     return problem;
 }
 
-enum problem http_publish(struct client *client, struct moment now)
+enum problem http_publish_admit(struct client *c,
+                                struct mode_ask *ask,
+                                const struct channel_name *name,
+                                struct authorization *auth)
 {
-    struct shard *shard = client->shard;
+    enum problem problem;
+
+    ask->channel = name;
+    problem = authorize_ask(c, ask, auth);
+    ask->channel = NULL;
+    if (problem == PROBLEM_NONE && grant_is_access_key(&auth->grant->terms)) {
+        ask->proven_source = auth->grant->terms.source;
+    }
+    return problem;
+}
+
+enum problem http_publish_one(struct client *c,
+                              struct mode_ask *ask,
+                              struct client_msg *msg)
+{
     struct authorization auth;
     struct channel_name name;
+    enum problem problem = client_channel(c, msg->channel, false, &name);
+
+    if (problem != PROBLEM_NONE) {
+        return client_record_channel(c, RIGHT_PUBLISH, msg->channel, problem);
+    }
+    problem = take_key(c, msg);
+    if (problem != PROBLEM_NONE) {
+        return publish_refusal_malformed(c, problem);
+    }
+    problem = http_publish_admit(c, ask, &name, &auth);
+    if (problem == PROBLEM_NONE) {
+        problem = submit(c, &auth, &name, msg);
+    }
+    return publish_refusal_outcome(c, auth.grant, &name, problem);
+}
+
+enum problem http_publish(struct client *client, struct moment now)
+{
+    struct mode_ask ask = {.right = RIGHT_PUBLISH};
     struct client_msg msg;
     enum problem problem = client_msg_parse_publish(
         http_request_body(client->request),
         shard_api_of(client)->limits->publish_events_max,
-        &shard->scratch,
+        &client->shard->scratch,
         &msg);
 
     (void)now;
-    if (problem == PROBLEM_NONE) {
-        problem = take_key(client, &msg);
-    }
     if (problem != PROBLEM_NONE) {
         return publish_refusal_malformed(client, problem);
     }
-    problem = client_channel(client, msg.channel, false, &name);
-    if (problem != PROBLEM_NONE) {
-        return client_record_channel(
-            client, RIGHT_PUBLISH, msg.channel, problem);
-    }
-    problem = authorize(client, RIGHT_PUBLISH, &name, &auth);
-    if (problem == PROBLEM_NONE) {
-        problem = submit(client, &auth, &name, &msg);
-    }
+    problem = http_publish_one(client, &ask, &msg);
     if (problem == PROBLEM_NONE) {
         http_answer_later(client);
     }
-    return publish_refusal_outcome(client, auth.grant, &name, problem);
+    return problem;
+}
+
+/* A sender may continue a broken request under the same header, so a line is a
+ * repeat only if both its number and its text are. */
+static void take_line_key(struct client *c,
+                          struct bytes line,
+                          struct client_msg *msg)
+{
+    struct bytes field = http_request_field(c->request, "idempotency-key");
+    char key[IDEMPOTENCY_KEY_BYTES_MAX];
+    uint64_t number;
+
+    if (field.len > 0 && msg->idempotency.count == 0) {
+        memcpy(&number, msg->id.data, sizeof(number));
+        (void)snprintf(key,
+                       sizeof(key),
+                       "%" PRIx64 "-%" PRIx64 "-%" PRIu64 "-%d",
+                       hash_checksum(field),
+                       hash_checksum(line),
+                       number,
+                       msg->end);
+        (void)idempotency_from_field(bytes_text(key),
+                                     msg->event_count,
+                                     &c->shard->text,
+                                     &msg->idempotency);
+    }
 }
 
 enum problem http_publish_line(struct client *c,
@@ -154,6 +209,7 @@ enum problem http_publish_line(struct client *c,
         return problem;
     }
     msg.id = id;
+    take_line_key(c, line, &msg);
     problem = limit_publish(c, auth, name, &msg, LIMITER_TRY);
     if (problem == PROBLEM_NONE) {
         problem = mark == LINE_CLOSING

@@ -11,6 +11,8 @@
 
 struct authorization;
 struct client;
+struct client_msg;
+struct mode_ask;
 
 /* Queue what the client's request publishes; the client waits then, and is
  * answered by its protocol when the publish comes back. What is wrong with the
@@ -18,7 +20,18 @@ struct client;
  * PROBLEM_BUSY. PROBLEM_PENDING: the publish is delayed (pace.h). */
 enum problem http_publish(struct client *client, struct moment now);
 
-/* The same for one line of an NDJSON request, whose response carries `id`. If
+/* Authorize a channel. `ask` remembers a valid signature for the next one. */
+enum problem http_publish_admit(struct client *c,
+                                struct mode_ask *ask,
+                                const struct channel_name *name,
+                                struct authorization *auth);
+
+/* Queue one message of the request, under its Idempotency-Key and Weir-Pace. */
+enum problem http_publish_one(struct client *c,
+                              struct mode_ask *ask,
+                              struct client_msg *msg);
+
+/* The same for one line of an NDJSON request; `id` is its uint64_t number. If
  * `name` is empty, the line is a whole request and sets it; otherwise the line
  * is one event, with `mark`. `auth` is set once the line is well formed. */
 enum problem http_publish_line(struct client *c,

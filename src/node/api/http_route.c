@@ -10,7 +10,7 @@
 #include "src/node/api/control_api.h"
 #include "src/node/api/erasure_api.h"
 #include "src/node/api/http_admin.h"
-#include "src/node/api/http_cloudevents.h"
+#include "src/node/api/http_batch.h"
 #include "src/node/api/http_lines.h"
 #include "src/node/api/http_publish.h"
 #include "src/node/api/http_token.h"
@@ -85,9 +85,13 @@ static enum problem publish(struct client *c, struct moment now)
         if (problem != PROBLEM_NONE || end) {
             return problem != PROBLEM_NONE ? problem : http_lines(c, now);
         }
+        if (!http_batch_is_cloudevents(c->request)) {
+            return http_batch_raw(c, now);
+        }
     }
-    return http_cloudevents_asked(c->request) ? http_cloudevents(c, now)
-                                              : http_publish(c, now);
+    return http_batch_is_cloudevents(c->request)
+               ? http_batch_cloudevents(c, now)
+               : http_publish(c, now);
 }
 
 /* An API description, which is embedded with the console's files. */

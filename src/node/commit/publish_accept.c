@@ -108,6 +108,8 @@ enum problem publish_accept_make(struct publish_accept *accept,
     }
     if (msg->end) {
         publish_mark_end(p);
+    } else {
+        p->end_dropped = msg->end_ignored;
     }
     *ret = p;
     return PROBLEM_NONE;

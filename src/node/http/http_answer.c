@@ -214,6 +214,16 @@ static struct bytes challenge(const struct client *c, enum problem problem)
                : bytes_text(BEARER ", " CHALLENGE);
 }
 
+const char *http_answer_hint(enum problem problem)
+{
+    return problem == PROBLEM_NAMESPACE_UNKNOWN
+               ? "The channel's first segment is not a declared namespace"
+           : problem == PROBLEM_CHANNEL_MALFORMED
+               ? "A channel has 1 to 5 segments of 1 to 50 letters, digits or "
+                 "inner '-'"
+               : "";
+}
+
 void http_answer_problem(struct client *client,
                          struct moment now,
                          enum problem problem,
@@ -224,6 +234,7 @@ void http_answer_problem(struct client *client,
     const char *name = words != NULL && words->name[0] != '\0'
                            ? words->name
                            : problem_name_http(problem);
+    const char *hint = http_answer_hint(problem);
     int status = problem_status(problem);
     struct buffer *out =
         http_answer_begin(client, now, status, HTTP_ANSWER_CACHE_NOT);
@@ -240,6 +251,9 @@ void http_answer_problem(struct client *client,
     }
     http_reply_field(out, "content-type", bytes_text("application/json"));
     http_reply_field(out, "x-amzn-errortype", bytes_text(name));
+    if (hint[0] != '\0') {
+        http_reply_field(out, "weir-hint", bytes_text(hint));
+    }
     if (status == 401) {
         http_reply_field(out, "www-authenticate", challenge(client, problem));
     }

@@ -89,4 +89,7 @@ void http_answer_later(struct client *client);
 /* After an answer that was written by hand: the next request, or the end. */
 void http_answer_done(struct client *c, struct moment now);
 
+/* What AWS's message for the problem leaves out; "": nothing. */
+const char *http_answer_hint(enum problem problem);
+
 #endif

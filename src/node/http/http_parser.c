@@ -15,6 +15,8 @@ struct http_parsers *http_parser_pool_new(const struct shard_limits *limits)
         .target_bytes_max = limits->head_bytes_max / 2,
         /* A stream token is a third longer than its JWT. */
         .query_extra_bytes = limits->head_bytes_max * 3 / 8,
+        /* By default, 1,000 channels with the longest names. */
+        .post_query_bytes = limits->head_bytes_max * 8,
         .head_bytes_max = limits->head_bytes_max,
         .body_bytes_max = limits->body_bytes_max,
     };

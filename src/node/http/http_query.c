@@ -34,7 +34,8 @@ enum problem http_query_read(struct client *client,
     while ((rc = query_next(&rest, text, &name, &value)) == 0) {
         enum problem problem = PROBLEM_NONE;
 
-        if (!replay_request_take(name, value, begin, &problem)) {
+        if (!replay_request_take(name, value, begin, &problem) &&
+            take != NULL) {
             problem = take(context, name, value);
         }
         if (problem != PROBLEM_NONE) {
@@ -44,47 +45,48 @@ enum problem http_query_read(struct client *client,
     return rc == RC_NOT_FOUND ? PROBLEM_NONE : PROBLEM_QUERY_MALFORMED;
 }
 
-struct http_query_one {
-    const struct client *client;
-    struct channel_name *channel;
-    struct bytes text;
-};
-
-static enum problem take_channel(void *context,
-                                 struct bytes name,
-                                 struct bytes value)
-{
-    struct http_query_one *one = context;
-
-    if (!bytes_equal_text(name, "channel")) {
-        return PROBLEM_NONE;
-    }
-    one->text = value;
-    return one->channel->len > 0
-               ? PROBLEM_CHANNEL_MALFORMED
-               : client_channel(one->client, value, false, one->channel);
-}
-
 enum problem http_query_channel(struct client *client,
                                 enum right right,
                                 struct channel_name *ret)
 {
     struct replay_request unused = {.kind = REPLAY_NONE};
-    struct http_query_one one = {.client = client, .channel = ret};
-    enum problem problem;
+    enum problem problem = http_query_read(client, &unused, NULL, NULL);
+    struct bytes rest = http_request_query(client->request);
+    struct bytes text = {0};
 
     *ret = (struct channel_name){0};
-    problem = http_query_read(client, &unused, take_channel, &one);
+    while (problem == PROBLEM_NONE &&
+           http_query_next(client, &rest, "channel", &text)) {
+        problem = ret->len > 0 ? PROBLEM_CHANNEL_MALFORMED
+                               : client_channel(client, text, false, ret);
+    }
     /* A repeated parameter gets the same response, but its name may be valid.
      */
     (void)client_record_channel(client,
                                 right,
-                                one.text,
+                                text,
                                 problem == PROBLEM_CHANNEL_MALFORMED &&
                                         ret->len > 0
                                     ? PROBLEM_QUERY_MALFORMED
                                     : problem);
     return problem;
+}
+
+bool http_query_next(struct client *c,
+                     struct bytes *rest,
+                     const char *wanted,
+                     struct bytes *ret)
+{
+    for (struct bytes pair, name; bytes_split(rest, '&', &pair);) {
+        *ret = name = pair;
+        (void)bytes_split(ret, '=', &name);
+        buffer_clear(&c->shard->text);
+        (void)query_next(&pair, &c->shard->text, &name, ret);
+        if (bytes_equal_text(name, wanted)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* This does not use http_query_read(), which would reject a publish for another
@@ -97,13 +99,11 @@ enum problem http_query_end(struct client *client, bool allowed, bool *ret)
     bool seen = false;
 
     *ret = false;
-    while (problem == PROBLEM_NONE && bytes_split(&rest, '&', &value)) {
-        struct bytes name;
-
+    while (problem == PROBLEM_NONE &&
+           http_query_next(client, &rest, "end", &value)) {
         /* Any other value is the application's own. */
-        if (bytes_split(&value, '=', &name) && bytes_equal_text(name, "end") &&
-            (bytes_equal_nocase(value, "true") ||
-             bytes_equal_nocase(value, "false"))) {
+        if (bytes_equal_nocase(value, "true") ||
+            bytes_equal_nocase(value, "false")) {
             *ret = bytes_equal_nocase(value, "true");
             if (seen || (*ret && !allowed)) {
                 problem = PROBLEM_END_MISPLACED;
@@ -142,15 +142,11 @@ bool http_query_wrong_cell(struct client *client,
 /* Browsers cannot set a header, and proxies cannot change a signed query. */
 bool http_query_avoids_node(struct client *client)
 {
-    struct buffer *text = &client->shard->text;
     struct bytes rest = http_request_query(client->request);
-    struct bytes name = bytes_text("avoid");
     struct bytes value = http_request_field(client->request, "weir-avoid");
 
-    while (!bytes_equal_text(name, "avoid") ||
-           !bytes_equal_text(value, "isolated")) {
-        buffer_clear(text);
-        if (query_next(&rest, text, &name, &value) != 0) {
+    while (!bytes_equal_text(value, "isolated")) {
+        if (!http_query_next(client, &rest, "avoid", &value)) {
             return false;
         }
     }

@@ -15,7 +15,7 @@ struct client;
 struct grant;
 
 /* Read the query of the client's request: what says where to begin goes into
- * `begin`, every other parameter to `take`, which passes over those that it
+ * `begin`, every other parameter to `take`, if any, which skips those that it
  * does not know: proxies add them. Names and values are in the shard's text
  * until that is used again. PROBLEM_QUERY_MALFORMED, and what `take` says. */
 enum problem http_query_read(struct client *client,
@@ -24,6 +24,13 @@ enum problem http_query_read(struct client *client,
                                                   struct bytes name,
                                                   struct bytes value),
                              void *context);
+
+/* Take the next parameter called `wanted` off a query. Its value is decoded
+ * into the shard's text, or else left as it is. */
+bool http_query_next(struct client *c,
+                     struct bytes *rest,
+                     const char *wanted,
+                     struct bytes *ret);
 
 /* The parameter "channel", without a wildcard, of a query in which nothing else
  * matters; len 0: there is none. A problem is recorded as a refusal. */

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One publish for each event, as each may have another channel; its id is its
- * index. The first that fails as a whole is the answer of all. */
-#include "src/node/api/http_cloudevents.h"
+ * index. */
+#include "src/node/api/http_batch.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
+#include "base/splitmix.h"
+#include "base/text.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
@@ -13,29 +17,43 @@
 #include "proto/http/http_request.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
+#include "src/node/api/http_publish.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/errand.h"
 #include "src/node/client/limit.h"
+#include "src/node/client/pace.h"
 #include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
+#include "src/node/commit/publish_accept.h"
 #include "src/node/commit/publish_engine.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
 #include "src/node/mode/mode.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-struct cloudevents_errand {
+/* Bounds the copies of a raw event in memory, and the work of one step. Each
+ * channel also counts a part of the request, for checking its signature. */
+#define STEP_BYTES ((size_t)1 << 20)
+
+struct batch_errand {
     struct errand errand;
     enum problem problem;
     struct problem_words words;
     size_t awaited;
     size_t count;
+    bool raw; /* the members up to `ask` are for a raw publish */
+    bool text;
+    size_t next; /* the index of the first channel in `query` */
+    struct bytes query;
+    enum problem stop; /* the result of all remaining channels */
+    struct mode_ask ask;
     struct answer_outcome outcomes[];
 };
 
@@ -46,19 +64,18 @@ static bool is_of(const struct http_request *request, const char *type)
         type);
 }
 
-bool http_cloudevents_asked(const struct http_request *request)
+bool http_batch_is_cloudevents(const struct http_request *request)
 {
-    struct bytes type =
-        http_head_media_type(http_request_field(request, "content-type"));
-
-    return bytes_equal_nocase(type, CLOUDEVENT_TYPE) ||
-           bytes_equal_nocase(type, CLOUDEVENT_BATCH_TYPE) ||
+    return (http_request_field(request, "content-type").len >=
+                strlen(CLOUDEVENT_TYPE) &&
+            (is_of(request, CLOUDEVENT_TYPE) ||
+             is_of(request, CLOUDEVENT_BATCH_TYPE))) ||
            http_request_field(request, "ce-specversion").data != NULL;
 }
 
 static void close_errand(struct client *client)
 {
-    struct cloudevents_errand *e = errand_of(client);
+    struct batch_errand *e = errand_of(client);
 
     for (size_t i = 0; i < e->count; i++) {
         free(e->outcomes[i].words);
@@ -68,14 +85,18 @@ static void close_errand(struct client *client)
 
 static void finish(struct client *client, struct moment now)
 {
-    struct cloudevents_errand *e = errand_of(client);
+    struct batch_errand *e = errand_of(client);
     struct buffer *text = &client->shard->text;
+    bool none = e->raw || e->count == 1;
 
     if (e->awaited > 0 || client->state != CLIENT_HTTP_WAITING) {
         return;
     }
+    for (size_t i = 0; i < e->count; i++) {
+        none &= e->outcomes[i].problem != PROBLEM_NONE;
+    }
     /* The sender of a single event looks only at the status. */
-    if (e->count == 1 && e->problem == PROBLEM_NONE) {
+    if (none && e->problem == PROBLEM_NONE) {
         e->problem = e->outcomes[0].problem;
         if (e->outcomes[0].words != NULL) {
             e->words = *e->outcomes[0].words;
@@ -88,11 +109,28 @@ static void finish(struct client *client, struct moment now)
     close_errand(client);
 }
 
+static void raw_fail(struct client *c, size_t index, enum problem problem)
+{
+    struct batch_errand *e = errand_of(c);
+    struct answer_outcome *o = &e->outcomes[index];
+    const char *hint = http_answer_hint(problem);
+
+    o->problem = problem;
+    splitmix_uuid(&c->shard->publishes->random, o->identifier);
+    o->words = alloc_zero(sizeof(*o->words));
+    (void)snprintf(o->words->message, sizeof(o->words->message), "%s", hint);
+    /* These must not cost a call or a timeout for every channel. */
+    if (problem == PROBLEM_UNAUTHORIZED || problem == PROBLEM_BUSY ||
+        problem_status(problem) == 503) {
+        e->stop = problem;
+    }
+}
+
 static void answer(struct client *client,
                    struct moment now,
                    const struct publish *publish)
 {
-    struct cloudevents_errand *e = errand_of(client);
+    struct batch_errand *e = errand_of(client);
     const struct answer_outcome *outcome = &publish->items[0].outcome;
     size_t index;
 
@@ -103,17 +141,34 @@ static void answer(struct client *client,
             e->outcomes[index].words = alloc_raw(sizeof(*outcome->words));
             *e->outcomes[index].words = *outcome->words;
         }
+    } else if (e->raw) {
+        raw_fail(client, index, publish->problem);
+        (void)publish_words(publish, e->outcomes[index].words);
     } else if (e->problem == PROBLEM_NONE) {
         e->problem = publish->problem;
         (void)publish_words(publish, &e->words);
     }
     e->awaited--;
-    finish(client, now);
+    if (e->raw) {
+        client->protocol->judged(client, bytes_of(NULL, 0));
+    } else {
+        finish(client, now);
+    }
+}
+
+static struct batch_errand *begin(struct client *c, size_t count)
+{
+    struct batch_errand *e = errand_begin(
+        c, sizeof(*e) + count * sizeof(e->outcomes[0]), close_errand);
+
+    e->errand.protocol.answer = answer;
+    e->count = count;
+    return e;
 }
 
 /* The events of the request, as views of its body or the shard's scratch. */
 static enum problem split(struct client *c,
-                          struct bytes ret[HTTP_CLOUDEVENTS_MAX],
+                          struct bytes ret[HTTP_BATCH_MAX],
                           size_t *ret_count)
 {
     struct bytes body = http_request_body(c->request);
@@ -142,29 +197,12 @@ static enum problem split(struct client *c,
     ret[0] = body;
     *ret_count = batch ? 0 : 1;
     while (batch && json_value_item(&j, &body)) {
-        if (*ret_count == HTTP_CLOUDEVENTS_MAX) {
+        if (*ret_count == HTTP_BATCH_MAX) {
             return PROBLEM_CLOUDEVENT;
         }
         ret[(*ret_count)++] = body;
     }
     return PROBLEM_NONE;
-}
-
-/* A signature is of the whole body, and is checked for the first event. */
-static enum problem admit(struct client *c,
-                          struct mode_ask *ask,
-                          const struct channel_name *name,
-                          struct authorization *auth)
-{
-    enum problem problem;
-
-    ask->channel = name;
-    problem = authorize_ask(c, ask, auth);
-    ask->channel = NULL;
-    if (problem == PROBLEM_NONE && grant_is_access_key(&auth->grant->terms)) {
-        ask->proven_source = auth->grant->terms.source;
-    }
-    return problem;
 }
 
 /* Publish one as `*index`; with NULL, only find out whether it may be. A sender
@@ -204,7 +242,7 @@ static enum problem take(struct client *c,
     }
     client_msg_clear(&msg);
     msg.events[msg.event_count++] = json;
-    problem = admit(c, ask, &name, &auth);
+    problem = http_publish_admit(c, ask, &name, &auth);
     if (problem == PROBLEM_NONE) {
         problem = publish_engine_permits(auth.rules);
     }
@@ -222,10 +260,10 @@ static enum problem take(struct client *c,
     return publish_refusal_outcome(c, auth.grant, &name, problem);
 }
 
-enum problem http_cloudevents(struct client *client, struct moment now)
+enum problem http_batch_cloudevents(struct client *client, struct moment now)
 {
-    struct bytes events[HTTP_CLOUDEVENTS_MAX];
-    struct cloudevents_errand *e;
+    struct bytes events[HTTP_BATCH_MAX];
+    struct batch_errand *e;
     struct channel_name name;
     struct mode_ask ask = {.right = RIGHT_PUBLISH};
     size_t count = 0;
@@ -252,15 +290,108 @@ enum problem http_cloudevents(struct client *client, struct moment now)
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    e = errand_begin(
-        client, sizeof(*e) + count * sizeof(e->outcomes[0]), close_errand);
-    e->errand.protocol.answer = answer;
-    e->count = count;
+    e = begin(client, count);
     for (size_t i = 0; e->problem == PROBLEM_NONE && i < count; i++) {
         e->problem = take(client, &ask, name, events[i], &i);
         e->awaited += e->problem == PROBLEM_NONE;
     }
     http_answer_later(client);
     finish(client, now);
+    return PROBLEM_NONE;
+}
+
+/* A view of the body, or of the shard's scratch. */
+static struct bytes raw_event(struct client *c, bool text)
+{
+    struct bytes body = http_request_body(c->request);
+
+    if (!text) {
+        return plain_text_trim(body);
+    }
+    buffer_clear(&c->shard->scratch);
+    json_value_quote(body, &c->shard->scratch);
+    return buffer_view(&c->shard->scratch);
+}
+
+/* Publish to the next few channels, once the previous ones have results. */
+static void raw_step(struct client *c, struct bytes none)
+{
+    struct batch_errand *e = errand_of(c);
+    struct client_msg msg = {.type = CLIENT_MSG_PUBLISH, .event_count = 1};
+
+    if (e->awaited > 0 || c->waiting || c->state != CLIENT_HTTP_WAITING) {
+        return;
+    }
+    msg.events[0] = raw_event(c, e->text);
+    msg.id = bytes_of(&e->next, sizeof(e->next));
+    for (size_t cost = 0; e->next < e->count && cost < STEP_BYTES; e->next++) {
+        enum problem problem = c->shard->draining ? PROBLEM_BUSY : e->stop;
+        bool overdue = c->delays == PACE_DELAYS_MAX;
+        struct bytes rest = e->query;
+
+        if (problem == PROBLEM_NONE) {
+            check(http_query_next(c, &rest, "channel", &msg.channel));
+            msg.idempotency.count = 0;
+            problem = http_publish_one(c, &e->ask, &msg);
+            cost += msg.events[0].len + http_request_held(c->request) / 8;
+        }
+        if (problem == PROBLEM_PENDING ||
+            (problem == PROBLEM_BUSY && e->awaited > 0)) {
+            return;
+        }
+        c->pauses = 0;
+        e->query = rest;
+        e->awaited += problem == PROBLEM_NONE;
+        if (problem != PROBLEM_NONE) {
+            e->stop = overdue ? problem : e->stop;
+            raw_fail(c, e->next, problem);
+        }
+    }
+    if (e->next == e->count) {
+        finish(c, c->shard->now);
+    } else if (e->awaited == 0) {
+        pace_postpone(c, none, c->shard->now.mono_ms + 1);
+    }
+}
+
+enum problem http_batch_raw(struct client *c, struct moment now)
+{
+    struct bytes rest = http_request_query(c->request);
+    struct bytes body = http_request_body(c->request);
+    struct bytes type = http_request_field(c->request, "content-type");
+    struct bytes value;
+    bool raw = http_query_next(c, &rest, "raw", &value) &&
+               bytes_equal_nocase(value, "true");
+    bool text = raw && bytes_split(&type, '/', &value) &&
+                bytes_equal_nocase(value, "text");
+    enum problem problem;
+    struct batch_errand *e;
+    size_t count = 0;
+
+    rest = http_request_query(c->request);
+    while (http_query_next(c, &rest, "channel", &value)) {
+        count++;
+    }
+    if (count == 0 || (!raw && (!json_valid(body) ||
+                                json_value_find(body, "events").len > 0))) {
+        return http_publish(c, now);
+    }
+    problem = client_msg_event_problem(raw_event(c, text));
+    if (count > HTTP_BATCH_MAX || problem == PROBLEM_EVENT_NOT_JSON ||
+        !text_utf8_valid(body)) {
+        problem = PROBLEM_RAW_MALFORMED;
+    }
+    if (problem != PROBLEM_NONE) {
+        return publish_refusal_malformed(c, problem);
+    }
+    e = begin(c, count);
+    e->errand.protocol.judged = raw_step;
+    e->raw = true;
+    e->text = text;
+    e->query = http_request_query(c->request);
+    e->ask.right = RIGHT_PUBLISH;
+    c->state = CLIENT_HTTP_WAITING;
+    client_wait_stop(c);
+    raw_step(c, bytes_of(NULL, 0));
     return PROBLEM_NONE;
 }
