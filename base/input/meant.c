@@ -12,6 +12,7 @@
 /* Of a word's letters, at most one in so many, and so many in all. */
 #define LETTERS_A_DIFFERENCE 3
 #define DIFFERENCES_MAX 4
+#define ABBREVIATION_MIN 3
 
 /* A name needs this many letters for one typo, or two, to be a near miss. */
 #define LETTERS_FOR_ONE 4
@@ -52,6 +53,35 @@ static size_t count_differences(struct bytes a, struct bytes b)
     return between[a.len][b.len];
 }
 
+static bool take_part(struct bytes *name, struct bytes *ret)
+{
+    *ret = bytes_of(name->data, 0);
+    while (ret->len < name->len && fold(ret->data[ret->len]) != '_') {
+        ret->len++;
+    }
+    *name = bytes_from(*name, smaller(ret->len + 1, name->len));
+    return ret->len > 0;
+}
+
+/* How many parts of `a` are not in `b`, even abbreviated or spelled out. */
+static size_t count_missing(struct bytes a, struct bytes b)
+{
+    size_t count = 0;
+
+    for (struct bytes x, y; take_part(&a, &x);) {
+        bool found = false;
+
+        for (struct bytes rest = b; !found && take_part(&rest, &y);) {
+            size_t len = smaller(x.len, y.len);
+
+            found = (len >= ABBREVIATION_MIN || x.len == y.len) &&
+                    memcmp(x.data, y.data, len) == 0;
+        }
+        count += !found;
+    }
+    return count + a.len;
+}
+
 void meant_begin(struct meant *m, struct bytes typed)
 {
     *m = (struct meant){.typed = typed, .differences = SIZE_MAX};
@@ -66,6 +96,11 @@ void meant_offer(struct meant *m, struct bytes word)
         return;
     }
     count = count_differences(m->typed, word);
+    /* The same parts in any order rank behind a single typo. */
+    if (m->typed.len >= ABBREVIATION_MIN &&
+        count_missing(m->typed, word) == 0) {
+        count = smaller(count, 2 + count_missing(word, m->typed));
+    }
     m->is_clear =
         count < m->differences || (m->is_clear && count > m->differences);
     if (count < m->differences) {

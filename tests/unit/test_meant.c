@@ -62,7 +62,7 @@ TAP_CASE(meant_is_nothing_that_is_far)
     expect("abc", "abd", "abd");
     expect_none("speed", "shards listen");
     expect("abcdefghijklmnopqr", "abcdefghijklmn", "abcdefghijklmn");
-    expect_none("abcdefghijklmnopqr", "abcdefghijklm");
+    expect_none("abcdefghijklmnopqr", "fghijklmnopqr");
     expect_none("serve", "");
 }
 
@@ -81,6 +81,16 @@ TAP_CASE(meant_is_never_a_word_over_the_limit)
 TAP_CASE(letter_case_and_separators_are_no_differences)
 {
     expect("AGE-MAX", "age_max bytes_max", "age_max");
+}
+
+TAP_CASE(parts_may_be_swapped_abbreviated_or_spelled_out)
+{
+    expect("max_age", "bytes_max age_max events_max", "age_max");
+    expect("max_age", "log.bytes_max log.age_max", "log.age_max");
+    expect("tls.cert", "tls.key tls.certificate", "tls.certificate");
+    expect("publish", "sub pub", "pub");
+    expect("issu", "issuer issue", "issue");
+    expect_none("max", "age_max bytes_max");
 }
 
 static const char *near_miss(const char *typed)

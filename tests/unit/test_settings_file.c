@@ -97,10 +97,12 @@ TAP_CASE(settings_file_refuses_sections_that_there_are_not)
     expect_refused("shards { }", "weir.conf:1: unknown section 'shards'");
     expect_refused("limits x { }",
                    "weir.conf:1: unknown section 'limits' with a name");
-    expect_refused("limits { limits { } }",
-                   "weir.conf:1: unknown section 'limits.limits'");
+    expect_refused(
+        "limits { limits { } }",
+        "weir.conf:1: unknown section 'limits.limits'; did you mean 'limits'?");
     expect_refused("namespace a { limits { } }",
-                   "weir.conf:1: unknown section 'limits' in a namespace");
+                   "weir.conf:1: unknown section 'limits' in a namespace; did "
+                   "you mean 'user_limit'?");
     expect_refused(
         "limits { namespace a { } }",
         "weir.conf:1: unknown section 'limits.namespace' with a name");
