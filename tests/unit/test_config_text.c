@@ -151,7 +151,7 @@ TAP_CASE(config_text_refuses_bytes_that_have_no_meaning)
     expect_refused("a = \"b\t\"", 1, "control");
     expect_refused("a = \"b\tc\"", 1, "control character");
     expect_refused("a = 'b'", 1, "a value");
-    expect_refused("a = \xc3\xa9", 1, "a value");
+    expect_refused("a = \xc3\xa9", 1, "ASCII outside quotes");
     expect_refused("\x01", 1, "the name of a setting");
 }
 

@@ -119,19 +119,20 @@ static int take_word(struct config_text *t, struct bytes *ret, struct why *why)
         }
     }
     *ret = bytes_of(start.data, start.len - t->rest.len);
-    return 0;
+    if (peek(t) > 0x7f) {
+        return expected(why,
+                        "ASCII outside quotes (quote the value, or replace a "
+                        "curly quote or a no-break space)");
+    }
+    return ret->len > 0
+               ? 0
+               : expected(why,
+                          "a value: a word, a \"quoted string\" or a [list]");
 }
 
 static int take_value(struct config_text *t, struct bytes *ret, struct why *why)
 {
-    if (peek(t) == '"') {
-        return take_quoted(t, ret, why);
-    }
-    if (!is_word_byte(peek(t))) {
-        return expected(why,
-                        "a value: a word, a \"quoted string\" or a [list]");
-    }
-    return take_word(t, ret, why);
+    return peek(t) == '"' ? take_quoted(t, ret, why) : take_word(t, ret, why);
 }
 
 static int take_list(struct config_text *t,
