@@ -350,21 +350,29 @@ bool text_uuid_parse(struct bytes text, uint8_t ret[16])
     return true;
 }
 
-/* Takes a unit's letter off the end; 0: what stands there is none. */
+/* Remove a final letter, given in upper case, of either case. */
+static bool take_last(struct bytes *text, char letter)
+{
+    bool found = text->len > 0 && (text->data[text->len - 1] & ~0x20) == letter;
+
+    text->len -= found;
+    return found;
+}
+
+/* Remove the unit from the end, and return its power of two. */
 static unsigned take_unit_bits(struct bytes *text)
 {
-    static const char units[] = "KMGT";
-    const char *unit;
+    bool bytes = take_last(text, 'B');
+    struct bytes rest = *text;
+    unsigned bits = 40;
 
-    if (text->len == 0) {
-        return 0;
+    (void)take_last(&rest, 'I');
+    while (bits > 0 && !take_last(&rest, " KMGT"[bits / 10])) {
+        bits -= 10;
     }
-    unit = memchr(units, text->data[text->len - 1] & ~0x20, strlen(units));
-    if (unit == NULL) {
-        return 0;
-    }
-    text->len--;
-    return (unsigned)(unit - units + 1) * 10;
+    *text = bits > 0 ? rest : *text;
+    *text = bits > 0 || bytes ? bytes_trim(*text) : *text;
+    return bits;
 }
 
 bool text_size(struct bytes text, uint64_t *ret)

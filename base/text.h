@@ -61,12 +61,12 @@ bool text_uuid_parse(struct bytes text,
  * past 9999, its last second. */
 void text_time(uint64_t ms, char out[TEXT_TIME_LEN]);
 
-/* The way back, with any fraction of a second or none, of which milliseconds
- * count. False: it is no such time, or before 1970. */
+/* Any RFC 3339 time from 1970 on. A space may replace the T or the offset's
+ * plus sign, and the offset may omit its colon. */
 bool text_time_parse(struct bytes text, uint64_t *ret_ms);
 
-/* "64K", "1.5M", "2G", "1T" (powers of 1024, either case, up to three decimals)
- * or a plain number, in bytes. What a decimal leaves of a byte is dropped. */
+/* Bytes, from "512", "64K", "1.5Mi", "2GB" or "1 TiB": always powers of 1024,
+ * in either case, with up to three decimals, and rounded down. */
 bool text_size(struct bytes text, uint64_t *ret);
 
 #endif

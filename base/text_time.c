@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Prints and parses UTC times, without the C library's time zones. */
+/* Prints and parses RFC 3339 times, without the C library's time zones. */
 #include "base/text.h"
 
 #define TIME_SECONDS_MAX UINT64_C(253402300799) /* 9999-12-31T23:59:59Z */
@@ -48,74 +48,83 @@ void text_time(uint64_t ms, char out[TEXT_TIME_LEN])
     (void)put(at, (unsigned)(ms % 100), 'Z');
 }
 
-/* Days from the first of March of the year 0 to that of `year`. */
-static uint64_t days_before(uint64_t year)
+/* Days from March 1st of the year -400 to the first of a month from 1 to 13. */
+static uint64_t days_before(uint64_t year, uint64_t month)
 {
-    return 365 * year + year / 4 - year / 100 + year / 400;
+    year += 400 - (month < 3);
+    return 365 * year + year / 4 - year / 100 + year / 400 +
+           (153 * ((month + 9) % 12) + 2) / 5;
 }
 
-/* `len` digits and what stands behind them, unless that is '\0'. */
-static bool take_digits(struct bytes *text,
-                        size_t len,
-                        char behind,
-                        uint64_t *ret)
+static bool take_any(struct bytes *text, const char *set)
+{
+    bool found =
+        text->len > 0 && memchr(set, text->data[0], strlen(set)) != NULL;
+
+    *text = found ? bytes_from(*text, 1) : *text;
+    return found;
+}
+
+static bool take_digits(struct bytes *text, size_t len, uint64_t *ret)
 {
     struct bytes digits;
 
-    if (!bytes_take(text, len, &digits) || !text_decimal(digits, ret)) {
-        return false;
-    }
-    if (behind == '\0') {
-        return true;
-    }
-    return bytes_take(text, 1, &digits) && digits.data[0] == (uint8_t)behind;
+    return bytes_take(text, len, &digits) && text_decimal(digits, ret);
 }
 
-/* Up to the last digit; the rest counts for nothing. */
-static bool take_fraction(struct bytes *text, uint64_t *ret_ms)
+/* Digits beyond milliseconds are ignored. */
+static bool take_fraction(struct bytes *text, uint64_t *ms)
 {
     uint64_t unit = 100;
 
-    *ret_ms = 0;
-    if (text->len == 0 || text->data[0] != '.') {
-        return true;
-    }
-    *text = bytes_from(*text, 1);
-    if (text->len == 0 || text->data[0] == 'Z') {
-        return false;
-    }
     for (; text->len > 0 && text->data[0] >= '0' && text->data[0] <= '9';
          *text = bytes_from(*text, 1), unit /= 10) {
-        *ret_ms += unit * (text->data[0] - '0');
+        *ms += unit * (text->data[0] - '0');
     }
+    return unit < 100;
+}
+
+/* Convert `ms` to UTC. A space is a plus sign that a query did not escape. */
+static bool take_offset(struct bytes *text, uint64_t *ms)
+{
+    bool west = take_any(text, "-");
+    uint64_t hours, minutes;
+
+    if (!(west || take_any(text, "+ ")) || !take_digits(text, 2, &hours)) {
+        return false;
+    }
+    (void)take_any(text, ":");
+    if (!take_digits(text, 2, &minutes) || hours > 23 || minutes > 59) {
+        return false;
+    }
+    minutes += 60 * hours;
+    *ms = west ? *ms + 60000 * minutes : *ms - 60000 * minutes;
     return true;
 }
 
-/* What is printed again must be the same text; that refuses the 30th of
- * February and all its kin. */
 bool text_time_parse(struct bytes text, uint64_t *ret_ms)
 {
-    const struct bytes whole = text;
+    const uint64_t epoch_ms = 86400000 * days_before(1970, 1);
     uint64_t year, month, day, hour, minute, second, ms;
-    char again[TEXT_TIME_LEN];
-    size_t seconds_len = sizeof("2026-01-31T12:00:00") - 1;
 
-    if (!take_digits(&text, 4, '-', &year) ||
-        !take_digits(&text, 2, '-', &month) ||
-        !take_digits(&text, 2, 'T', &day) ||
-        !take_digits(&text, 2, ':', &hour) ||
-        !take_digits(&text, 2, ':', &minute) ||
-        !take_digits(&text, 2, '\0', &second) || !take_fraction(&text, &ms) ||
-        !bytes_equal_text(text, "Z") || year < 1970 || month < 1 || day < 1) {
+    if (!take_digits(&text, 4, &year) || !take_any(&text, "-") ||
+        !take_digits(&text, 2, &month) || !take_any(&text, "-") ||
+        !take_digits(&text, 2, &day) || !take_any(&text, "Tt ") ||
+        !take_digits(&text, 2, &hour) || !take_any(&text, ":") ||
+        !take_digits(&text, 2, &minute) || !take_any(&text, ":") ||
+        !take_digits(&text, 2, &second) || month < 1 || month > 12 || day < 1 ||
+        day > days_before(year, month + 1) - days_before(year, month) ||
+        hour > 23 || minute > 59 || second > 60) {
         return false;
     }
-    if (month < 3) {
-        year--;
-        month += 12;
+    day += days_before(year, month) - 1;
+    second -= second == 60; /* Unix time repeats a second for a leap second */
+    ms = 1000 * (86400 * day + 3600 * hour + 60 * minute + second);
+    if ((take_any(&text, ".") && !take_fraction(&text, &ms)) ||
+        !(take_any(&text, "Zz") || take_offset(&text, &ms)) || text.len > 0 ||
+        ms < epoch_ms) {
+        return false;
     }
-    day += days_before(year) + (153 * (month - 3) + 2) / 5 - 1 - 719468;
-    ms += 1000 * (86400 * day + 3600 * hour + 60 * minute + second);
-    text_time(ms, again);
-    *ret_ms = ms;
-    return memcmp(again, whole.data, seconds_len) == 0;
+    *ret_ms = ms - epoch_ms;
+    return true;
 }

@@ -1136,10 +1136,10 @@ components:
     since:
       name: since
       in: query
-      description: Start at this UTC time, such as `2026-01-31T12:00:00Z`.
+      description: Start at this RFC 3339 time, such as `2026-01-31T12:00:00Z`.
       schema:
         type: string
-        pattern: '^[0-9]{4}(-[0-9]{2}){2}T[0-9]{2}(:[0-9]{2}){2}(\.[0-9]+)?Z$'
+        pattern: '^[0-9]{4}(-[0-9]{2}){2}[Tt ][0-9]{2}(:[0-9]{2}){2}(\.[0-9]+)?([Zz]|[-+ ][0-9]{2}:?[0-9]{2})$'
     all:
       name: all
       in: query
@@ -1882,7 +1882,10 @@ components:
       properties:
         credential: {type: string, description: An API key or a token.}
         id: {type: string, description: A key's ID or a token's `sub` or `jti`.}
-        until: {type: [integer, 'null'], format: int64, description: Unix time.}
+        until:
+          type: [integer, 'null']
+          format: int64
+          description: Unix time. An RFC 3339 string is also accepted.
         undo: {type: boolean}
         force: {type: boolean, description: Ignore `limits.revocations_max`.}
     Revocation:

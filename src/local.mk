@@ -1,8 +1,6 @@
 # All of the program but main() is a library, so that tests can link it.
 noinst_LIBRARIES += libprogram.a
 libprogram_a_SOURCES = \
-	%D%/cli/apply/admin.c \
-	%D%/cli/apply/admin.h \
 	%D%/cli/apply/apply.c \
 	%D%/cli/apply/assembly.c \
 	%D%/cli/apply/assembly.h \

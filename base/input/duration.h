@@ -7,8 +7,8 @@
 
 #define DURATION_TEXT_BYTES_MAX 32
 
-/* A whole number and its unit, without white space; false on anything else,
- * also on a number without a unit other than 0. */
+/* Numbers with units from weeks down to milliseconds: "5m", "1.5h", "1h30m",
+ * "7 days". Only 0 needs no unit. False for a fraction of a millisecond. */
 bool duration_parse(struct bytes text, uint64_t *ret_ms);
 
 /* In the largest unit that divides it, as duration_parse() reads it: "90s",

@@ -4,88 +4,35 @@
 
 #include "base/text.h"
 
-#include <stdio.h>
-
 #define SECONDS_MAX UINT64_C(253402300799) /* 9999-12-31T23:59:59Z */
 #define DATE_LEN 10
 #define FULL_LEN 20
 
-bool timestamp_parse(struct bytes text, uint64_t *ret_s)
+bool timestamp_parse(struct bytes text, uint64_t *ret_ms)
 {
-    char full[TIMESTAMP_TEXT_BYTES_MAX];
-    uint64_t ms;
+    char midnight[] = "YYYY-MM-DDT00:00:00Z";
+    uint64_t seconds;
 
-    if (text_decimal(text, &ms)) {
-        *ret_s = ms <= SECONDS_MAX ? ms : *ret_s;
-        return ms <= SECONDS_MAX;
-    }
-    if (text.len != DATE_LEN && text.len != FULL_LEN) {
-        return false;
-    }
-    snprintf(full,
-             sizeof(full),
-             "%.*s%s",
-             (int)text.len,
-             (const char *)text.data,
-             text.len == DATE_LEN ? "T00:00:00Z" : "");
-    if (!text_time_parse(bytes_text(full), &ms)) {
-        return false;
-    }
-    *ret_s = ms / 1000;
-    return true;
-}
-
-/* Remove Z or an offset from the end of `text`. */
-static bool take_zone(struct bytes *text, int64_t *ret_ahead_ms)
-{
-    size_t len = text->data[text->len - 3] == ':' ? 6 : 5;
-    struct bytes zone = bytes_from(*text, text->len - len);
-    uint64_t minutes;
-    uint64_t hours;
-
-    if (bytes_equal_nocase(bytes_from(*text, text->len - 1), "z")) {
-        text->len--;
-        *ret_ahead_ms = 0;
+    if (text_decimal(text, &seconds) && seconds <= SECONDS_MAX) {
+        *ret_ms = seconds * 1000;
         return true;
     }
-    if ((zone.data[0] != '+' && zone.data[0] != '-') ||
-        !text_decimal(bytes_from(bytes_of(zone.data, 3), 1), &hours) ||
-        !text_decimal(bytes_from(zone, len - 2), &minutes) || hours > 23 ||
-        minutes > 59) {
-        return false;
+    if (text.len == DATE_LEN) {
+        memcpy(midnight, text.data, DATE_LEN);
+        text = bytes_text(midnight);
     }
-    text->len -= len;
-    *ret_ahead_ms = (int64_t)(hours * 60 + minutes) *
-                    (zone.data[0] == '+' ? 60000 : -60000);
-    return true;
+    return text_time_parse(text, ret_ms);
 }
 
-bool timestamp_parse_ms(struct bytes text, uint64_t *ret_ms)
+bool timestamp_normalize(const char *text, char ret[TIMESTAMP_TEXT_BYTES_MAX])
 {
-    char local[2 * TIMESTAMP_TEXT_BYTES_MAX];
-    char *second = local + FULL_LEN - 3;
-    int64_t ahead_ms;
     uint64_t ms;
 
-    if (text.len < FULL_LEN || text.len >= sizeof(local) ||
-        !take_zone(&text, &ahead_ms)) {
+    if (!text_time_parse(bytes_text(text), &ms)) {
         return false;
     }
-    memcpy(local, text.data, text.len);
-    local[text.len] = 'Z';
-    if (local[DATE_LEN] == ' ' || local[DATE_LEN] == 't') {
-        local[DATE_LEN] = 'T';
-    }
-    if (text.len >= FULL_LEN - 1 && memcmp(second, "60", 2) == 0) {
-        second[0] = '5'; /* Unix time repeats a second for a leap second */
-        second[1] = '9';
-    }
-    if (!text_time_parse(bytes_of(local, text.len + 1), &ms) ||
-        (int64_t)ms < ahead_ms) {
-        return false;
-    }
-    *ret_ms = (uint64_t)((int64_t)ms - ahead_ms);
-    return true;
+    timestamp_print_ms(ms, ret);
+    return strchr(text, 'Z') == NULL || memcmp(text, ret, FULL_LEN - 1) != 0;
 }
 
 void timestamp_print(uint64_t seconds, char ret[TIMESTAMP_TEXT_BYTES_MAX])

@@ -7,13 +7,13 @@
 
 #define TIMESTAMP_TEXT_BYTES_MAX 32
 
-/* "2026-01-31", its first second; "2026-01-31T12:00:00Z"; or Unix seconds.
- * False on anything else, and before 1970 or past 9999. */
-bool timestamp_parse(struct bytes text, uint64_t *ret_s);
+/* What text_time_parse() takes, Unix seconds, or a date such as "2026-01-31",
+ * which begins at midnight in UTC. */
+bool timestamp_parse(struct bytes text, uint64_t *ret_ms);
 
-/* A full time as programs print it: with T or a space before the time of day,
- * any fraction of a second, and Z or an offset such as +05:30 or -0800. */
-bool timestamp_parse_ms(struct bytes text, uint64_t *ret_ms);
+/* If `text` is an RFC 3339 time in a form that 0.18.0 cannot read in a setting,
+ * write it in UTC and return true. */
+bool timestamp_normalize(const char *text, char ret[TIMESTAMP_TEXT_BYTES_MAX]);
 
 /* As timestamp_parse() reads it; past 9999, its last second. */
 void timestamp_print(uint64_t seconds, char ret[TIMESTAMP_TEXT_BYTES_MAX]);

@@ -126,6 +126,11 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         "A replay request needs exactly one of after (a cursor), last (0 "
         "to 1000000), seconds, since (2026-01-31T12:00:00Z), all (true) or "
         "complete (true), and must not include cursor"),
+    [PROBLEM_SINCE_MALFORMED] =
+        ALIKE(400,
+              "BadRequestException",
+              "since must be an RFC 3339 time from 1970 on, such as "
+              "2026-01-31T12:00:00Z or 2026-01-31T13:00:00+01:00"),
     [PROBLEM_RESUME_MALFORMED] =
         ALIKE(400,
               "BadRequestException",
@@ -408,8 +413,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         "BadRequestException",
         "A revocation needs either credential (the complete credential) or id "
         "(all that have it), "
-        "and may have until (a future time in Unix seconds) or undo (true or "
-        "false)"),
+        "and may have until (a future time, in Unix seconds or RFC 3339) or "
+        "undo (true or false)"),
     [PROBLEM_REVOCATION_UNKNOWN] =
         ALIKE(404, "NotFoundException", "This credential or id is not revoked"),
     [PROBLEM_ERASURE_MALFORMED] = ALIKE(

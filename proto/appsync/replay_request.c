@@ -34,8 +34,10 @@ static enum problem take_value(size_t word,
                                                      : PROBLEM_CURSOR_MALFORMED;
     }
     if (ret->kind == REPLAY_SINCE) {
-        good = text_time_parse(text, &ret->count);
-    } else if (ret->kind == REPLAY_ALL) {
+        return text_time_parse(text, &ret->count) ? PROBLEM_NONE
+                                                  : PROBLEM_SINCE_MALFORMED;
+    }
+    if (ret->kind == REPLAY_ALL) {
         good = bytes_equal_nocase(text, "true");
     } else {
         good = text_decimal(text, &ret->count) &&
@@ -72,9 +74,12 @@ enum problem replay_request_read(struct json *reader,
         struct json_token value = json_next(reader);
 
         /* An unknown member is a misspelt one: all would be sent, or none. */
-        if (word == WORD_COUNT || ret->kind != REPLAY_NONE ||
-            value.type != words[word].type) {
+        if (word == WORD_COUNT || ret->kind != REPLAY_NONE) {
             problem = PROBLEM_REPLAY_MALFORMED;
+        } else if (value.type != words[word].type) {
+            problem = words[word].kind == REPLAY_SINCE
+                          ? PROBLEM_SINCE_MALFORMED
+                          : PROBLEM_REPLAY_MALFORMED;
         } else if (problem == PROBLEM_NONE) {
             problem =
                 take_value(word,

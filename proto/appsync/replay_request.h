@@ -39,7 +39,7 @@ struct stream_options {
 
 /* Read the object that `first` begins, up to its end unless it is not JSON,
  * which the reader's next token then says. `scratch` takes what has escapes.
- * PROBLEM_REPLAY_MALFORMED, PROBLEM_CURSOR_MALFORMED. */
+ * Returns the problem of a malformed request, cursor or time. */
 enum problem replay_request_read(struct json *reader,
                                  struct json_token first,
                                  struct buffer *scratch,

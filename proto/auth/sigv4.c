@@ -93,7 +93,7 @@ static bool parse_time(struct bytes time, uint64_t *ret_ms)
             return false;
         }
     }
-    return time.len == 0 &&
+    return time.len == 0 && text[10] == 'T' && text[19] == 'Z' &&
            text_time_parse(bytes_of(text, sizeof(text) - 1), ret_ms);
 }
 

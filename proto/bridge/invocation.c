@@ -4,7 +4,6 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
-#include "base/input/timestamp.h"
 #include "base/text.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/http/http_request.h"
@@ -284,7 +283,7 @@ const char *invocation_not_before(struct bytes value,
     }
     text = json_value_word(value);
     value = bytes_text(text != NULL ? text : "");
-    if (timestamp_parse_ms(value, &parsed)) {
+    if (text_time_parse(value, &parsed)) {
         ms = (double)parsed;
     } else if (text == NULL || !json_valid(value) ||
                json_value_type(value) != JSON_NUMBER) {

@@ -30,6 +30,7 @@ static const char *closed_url(const char *scheme)
 static int run(const struct command *command, const char *first, va_list words)
 {
     char *argv[WORDS_MAX + 1];
+    char *owned[WORDS_MAX]; /* parsing changes argv */
     char name[] = "weir";
     char path[512];
     const struct command *const all[] = {command, NULL};
@@ -43,7 +44,8 @@ static int run(const struct command *command, const char *first, va_list words)
     for (const char *word = first; word != NULL;
          word = va_arg(words, const char *)) {
         tap_check(argc < WORDS_MAX);
-        argv[argc++] = strdup(word);
+        argv[argc] = owned[argc] = strdup(word);
+        argc++;
     }
     argv[argc] = NULL;
     snprintf(path, sizeof(path), "%s/stderr", tap_temp_dir());
@@ -59,7 +61,7 @@ static int run(const struct command *command, const char *first, va_list words)
     complaint[len < 0 ? 0 : len] = '\0';
     close(fd);
     for (int i = 1; i < argc; i++) {
-        free(argv[i]);
+        free(owned[i]);
     }
     return status;
 }

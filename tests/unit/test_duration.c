@@ -48,12 +48,32 @@ TAP_CASE(duration_refuses_a_number_without_its_unit)
 
 TAP_CASE(duration_refuses_what_it_does_not_know)
 {
-    expect_refused("15 s");
-    expect_refused("15S");
-    expect_refused("15m");
+    expect_refused("15M");
+    expect_refused("1mo");
+    expect_refused("1y");
     expect_refused("-1s");
-    expect_refused("1.5s");
-    expect_refused("1h30min");
+    expect_refused("1,5s");
+    expect_refused("1.s");
+    expect_refused(".5s");
+    expect_refused("1.5.5s");
+    expect_refused("0.5ms");
+    expect_refused("1h30");
+    expect_refused("30m1h");
+    expect_refused("1s1s");
+    expect_refused("1 000s");
+    expect_refused("213503982334d23h");
+}
+
+TAP_CASE(duration_reads_common_spellings)
+{
+    expect("90m", 5400000);
+    expect("1.5h", 5400000);
+    expect("1h30m0s", 5400000);
+    expect("1 hour 30 minutes", 5400000);
+    expect("5400sec", 5400000);
+    expect("1h29m59.5s500ms", 5400000);
+    expect("2w", 1209600000);
+    expect_printed(1209600000, "14d");
 }
 
 TAP_CASE(duration_refuses_what_64_bits_do_not_hold)

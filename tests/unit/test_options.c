@@ -25,12 +25,16 @@ static const struct command command = {
     .entry_count = 3,
 };
 
+static const struct options_entry url_entries[] = {
+    {"url", "URL", "A node.", false}};
+
 static const struct command client = {
     .name = "weir test",
     .operands = "ONE [URL] TWO",
-    .operands_min = 3,
-    .operands_max = 3,
+    .operands_min = 2,
+    .operands_max = 2,
     .url_operand = 2,
+    COMMAND_OPTIONS(url_entries),
     .summary = "A command that talks to a server.",
 };
 
@@ -220,10 +224,10 @@ static void expect_operands(const struct line *l,
                             const char *two)
 {
     tap_check(l->go_on);
-    tap_equal(l->options.operand_count, 3);
+    tap_equal(l->options.operand_count, 2);
     tap_equal_text(bytes_text(l->options.operands[0]), one);
-    tap_equal_text(bytes_text(l->options.operands[1]), url);
-    tap_equal_text(bytes_text(l->options.operands[2]), two);
+    tap_equal_text(bytes_text(l->options.url), url);
+    tap_equal_text(bytes_text(l->options.operands[1]), two);
 }
 
 TAP_CASE(options_take_the_url_of_the_environment_when_none_is_given)
@@ -236,6 +240,10 @@ TAP_CASE(options_take_the_url_of_the_environment_when_none_is_given)
     expect_operands(&l, "one", "http://e", "two");
     PARSE(&l, "one", "http://a", "two");
     expect_operands(&l, "one", "http://a", "two");
+    PARSE(&l, "--url=http://b", "one", "two");
+    expect_operands(&l, "one", "http://b", "two");
+    PARSE(&l, "--url=http://b", "one", "http://a", "two");
+    expect_usage(&l, "given twice");
     PARSE(&l, "one", "a:1", "two");
     expect_operands(&l, "one", "a:1", "two");
     PARSE(&l, "one", "http://a");

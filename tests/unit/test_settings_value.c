@@ -3,6 +3,7 @@
 #include "src/config/settings/settings_value.h"
 
 #include "src/config/settings/settings.h"
+#include "src/config/settings/settings_json.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>
@@ -208,6 +209,29 @@ TAP_CASE(settings_print_bounds_names_the_type_and_its_range)
         settings_value_print_bounds(&table[i], &out);
         tap_equal_text(buffer_view(&out), expected[i]);
         buffer_done(&out);
+    }
+}
+
+TAP_CASE(every_shared_setting_is_normalized_by_its_own_type)
+{
+    const struct settings_table *const *next = settings_titled_all;
+
+    for (const struct settings_table *t = &settings_table_api; t != NULL;
+         t = *next++) {
+        for (size_t i = 0; i < t->count; i++) {
+            const struct settings_entry *e = &t->entries[i];
+            struct buffer out = {.cap = 64};
+
+            if (!settings_table_has(t, e)) {
+                continue;
+            }
+            settings_json_normalize(e->name, bytes_text("\"5 m\""), &out);
+            tap_equal_text(buffer_view(&out),
+                           e->type == SETTINGS_DURATION ? "\"5min\""
+                           : e->type == SETTINGS_SIZE   ? "\"5M\""
+                                                        : "\"5 m\"");
+            buffer_done(&out);
+        }
     }
 }
 

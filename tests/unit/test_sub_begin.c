@@ -57,8 +57,12 @@ TAP_CASE(sub_begin_takes_each_option)
     char seconds[] = "--seconds";
     char number[] = "4294967295";
     char since[] = "--since=2026-01-31";
+    char offset[] = "--since=2026-01-31T01:00:00.5+01:00";
+    char age[] = "--since=15m";
 
-    asks(since, NULL, "\"replay\":{\"since\":\"2026-01-31T00:00:00Z\"}");
+    asks(offset, NULL, "\"replay\":{\"since\":\"2026-01-31T00:00:00.500Z\"}");
+    asks(age, NULL, "\"replay\":{\"seconds\":900}");
+    asks(since, NULL, "\"replay\":{\"since\":\"2026-01-31T00:00:00.000Z\"}");
     asks(all, NULL, "\"replay\":{\"all\":true}");
     asks(last, NULL, "\"replay\":{\"last\":0}");
     asks(many, NULL, "\"replay\":{\"last\":1000000}");

@@ -3,6 +3,7 @@
 #include "base/input/timestamp.h"
 
 #include "base/splitmix.h"
+#include "base/text.h"
 #include "tests/lib/tap.h"
 
 #include <time.h>
@@ -12,7 +13,7 @@ static void expect(const char *text, uint64_t seconds)
     uint64_t found = 7;
 
     tap_check(timestamp_parse(bytes_text(text), &found));
-    tap_equal(found, seconds);
+    tap_equal(found, seconds * 1000);
 }
 
 static void expect_refused(const char *text)
@@ -30,6 +31,7 @@ TAP_CASE(timestamp_reads_a_day_a_second_and_unix_seconds)
     expect("1769860801", 1769860801);
     expect("1970-01-01", 0);
     expect("0", 0);
+    expect("1969-12-31T16:00:00-08:00", 0);
 }
 
 TAP_CASE(timestamp_reads_the_last_second_and_no_later_one)
@@ -56,8 +58,7 @@ TAP_CASE(timestamp_refuses_other_forms)
     expect_refused("tomorrow");
     expect_refused("2026-1-31");
     expect_refused("2026-01-31T12:00:00");
-    expect_refused("2026-01-31 12:00:00Z");
-    expect_refused("2026-01-31T12:00:00+01:00");
+    expect_refused("2026-01-31T12:00:00+01:");
     expect_refused("-1");
 }
 
@@ -101,6 +102,8 @@ TAP_CASE(a_full_time_may_have_a_space_and_an_offset)
     static const char *const same[] = {"1970-01-02T00:00:00Z",
                                        "1970-01-02 00:00:00.000000Z",
                                        "1970-01-02T00:00:00+00:00",
+                                       "1970-01-02t00:00:00z",
+                                       "1970-01-02T01:00:00 01:00",
                                        "1970-01-02 05:30:00+05:30",
                                        "1970-01-01T16:00:00-0800"};
     static const char *const wrong[] = {"",
@@ -112,11 +115,11 @@ TAP_CASE(a_full_time_may_have_a_space_and_an_offset)
     uint64_t ms;
 
     for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
-        tap_check(timestamp_parse_ms(bytes_text(same[i]), &ms));
+        tap_check(text_time_parse(bytes_text(same[i]), &ms));
         tap_equal(ms, 86400000);
     }
     for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
-        tap_check(!timestamp_parse_ms(bytes_text(wrong[i]), &ms));
+        tap_check(!text_time_parse(bytes_text(wrong[i]), &ms));
     }
 }
 

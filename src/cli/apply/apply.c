@@ -3,12 +3,12 @@
 #include "base/cleanup.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
-#include "src/cli/apply/admin.h"
 #include "src/cli/apply/assembly.h"
 #include "src/cli/apply/naming.h"
 #include "src/cli/apply/source.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/say.h"
+#include "src/cli/client/endpoint_ask.h"
 #include "src/config/template/stack.h"
 
 #include <stdio.h>
@@ -18,7 +18,7 @@
     (((size_t)8 << 20) - 16384) /* as nodes take by default */
 
 #define TEMPLATE_OPTIONS                                                      \
-    ADMIN_OPTIONS,                                                            \
+    ENDPOINT_OPTIONS,                                                         \
         {"stack",                                                             \
          "NAME",                                                              \
          "Stack to use from a cloud assembly. For a file, the stack name "    \
@@ -84,7 +84,9 @@ static int run_diff(const struct options *o);
 const struct command apply_command = {
     .name = "weir apply",
     .brief = "Create or update APIs, namespaces and keys from a template.",
-    .operands = "PATH",
+    .operands = "[URL] PATH",
+    .url_operand = 1,
+    .url_flags = COMMAND_URL_ADMIN | COMMAND_URL_AMBIGUOUS,
     .operands_max = 1,
     .summary =
         "Apply PATH to the cluster atomically and print the stack outputs. "
@@ -94,21 +96,21 @@ const struct command apply_command = {
     .details =
         "Example:\n"
         "  weir apply cdk.out --lambda Authorizer=http://127.0.0.1:3000\n",
-    .entries = apply_entries,
-    .entry_count = sizeof(apply_entries) / sizeof(apply_entries[0]),
+    COMMAND_OPTIONS(apply_entries),
     .run = run_apply,
 };
 
 const struct command apply_diff_command = {
     .name = "weir diff",
     .brief = "Compare a cluster with a template.",
-    .operands = "PATH",
+    .operands = "[URL] PATH",
+    .url_operand = 1,
+    .url_flags = COMMAND_URL_ADMIN | COMMAND_URL_AMBIGUOUS,
     .operands_min = 1,
     .operands_max = 1,
     .summary = "Show what 'weir apply PATH' would change, and any drift: "
                "changes made to the stack's resources since it was applied.",
-    .entries = diff_entries,
-    .entry_count = sizeof(diff_entries) / sizeof(diff_entries[0]),
+    COMMAND_OPTIONS(diff_entries),
     .run = run_diff,
 };
 
@@ -228,7 +230,7 @@ static int check_node(const struct options *o, struct bytes request)
     if (*flag == NULL && !selects_several_stacks(request)) {
         return 0;
     }
-    status = admin_ask(o, "/control/apply", bytes_text(probe), &answer);
+    status = endpoint_ask(o, "/control/apply", bytes_text(probe), &answer);
     if (status == 0 &&
         json_value_find(buffer_view(&answer), "stacks").len == 0) {
         say_line(o->command->name,
@@ -448,7 +450,7 @@ static int ask(const struct options *o,
     }
     status = check_node(o, buffer_view(asked));
     if (status == 0) {
-        status = admin_ask(o, "/control/apply", buffer_view(asked), ret);
+        status = endpoint_ask(o, "/control/apply", buffer_view(asked), ret);
     }
     if (status == 0 && options_has(o, "json")) {
         say_json(stdout, buffer_view(ret));

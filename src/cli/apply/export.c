@@ -4,14 +4,14 @@
 #include "proto/json/json.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
-#include "src/cli/apply/admin.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/say.h"
+#include "src/cli/client/endpoint_ask.h"
 
 #include <stdio.h>
 
 static const struct options_entry entries[] = {
-    ADMIN_OPTIONS,
+    ENDPOINT_OPTIONS,
     {"secrets",
      NULL,
      "Include backend secrets and headers. By default they become template "
@@ -24,13 +24,14 @@ static int run(const struct options *o);
 const struct command export_command = {
     .name = "weir export",
     .brief = "Export a cluster's resources as a template.",
-    .operands = "",
+    .operands = "[URL]",
+    .url_operand = 1,
+    .url_flags = COMMAND_URL_ADMIN,
     .summary =
         "Print a template that recreates the cluster's APIs, namespaces, keys, "
         "data sources, domain names, functions and sinks. APIs keep their "
         "IDs; keys get new values, except imported ones.",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
@@ -40,11 +41,11 @@ static int run(const struct options *o)
     CLEANUP(buffer_wipe) struct buffer text = {.cap = SIZE_MAX / 4};
     AUTO_FREE char *warning = NULL;
     int status =
-        admin_ask(o,
-                  options_has(o, "secrets") ? "/control/export?secrets=true"
-                                            : "/control/export",
-                  bytes_of(NULL, 0),
-                  &answer);
+        endpoint_ask(o,
+                     options_has(o, "secrets") ? "/control/export?secrets=true"
+                                               : "/control/export",
+                     bytes_of(NULL, 0),
+                     &answer);
 
     if (status != 0) {
         return status;

@@ -3,14 +3,14 @@
 #include "src/cli/args/commands.h"
 
 #include "base/cleanup.h"
-#include "base/input/duration.h"
 #include "base/input/plain_text.h"
 #include "base/input/timestamp.h"
 #include "proto/auth/imported_key.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
-#include "src/cli/apply/admin.h"
+#include "src/cli/args/option_number.h"
 #include "src/cli/args/say.h"
+#include "src/cli/client/endpoint_ask.h"
 #include "src/io/os/file.h"
 
 #include <stdio.h>
@@ -32,7 +32,7 @@ static const struct options_entry entries[] = {
     {"from", "FILE", "Read the key to import from FILE.", false},
     {"description", "TEXT", "Description shown in lists of keys.", false},
     {"json", NULL, "Print the result as JSON.", false},
-    ADMIN_OPTIONS,
+    ENDPOINT_OPTIONS,
 };
 
 static int run(const struct options *o);
@@ -40,7 +40,9 @@ static int run(const struct options *o);
 const struct command key_import_command = {
     .name = "weir key import",
     .brief = "Accept an existing AWS AppSync API key.",
-    .operands = "[KEY|-]",
+    .operands = "[URL] [KEY|-]",
+    .url_operand = 1,
+    .url_flags = COMMAND_URL_ADMIN | COMMAND_URL_AMBIGUOUS,
     .operands_max = 1,
     .summary = "Make an API accept a da2- key that AWS AppSync issued; - reads "
                "it from standard input. The cluster stores only its hash. "
@@ -48,31 +50,22 @@ const struct command key_import_command = {
                "to change its expiry. Requires an admin key.",
     .details = "Example:\n"
                "  weir key import --api shop --valid 365d - < aws-key\n",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
 static int add_expiry(const struct options *o, struct buffer *body)
 {
-    const char *expires = options_value(o, "expires");
-    const char *valid = options_value(o, "valid");
     uint64_t end_s = (uint64_t)time(NULL);
     uint64_t valid_ms = 0;
 
-    if ((expires == NULL) == (valid == NULL)) {
+    if (options_has(o, "expires") == options_has(o, "valid")) {
         return options_complain(
             o->command, "expected either --expires TIME or --valid DURATION");
     }
-    if (expires != NULL && !timestamp_parse(bytes_text(expires), &end_s)) {
-        return options_complain(
-            o->command,
-            "--expires: expected a time such as 2026-12-31, "
-            "2026-12-31T12:00:00Z or Unix seconds");
-    }
-    if (valid != NULL && !duration_parse(bytes_text(valid), &valid_ms)) {
-        return options_complain(
-            o->command, "--valid: expected a duration such as 24h or 365d");
+    if (!option_number_time(o, "expires", &end_s) ||
+        !option_number_lifetime(o, &valid_ms)) {
+        return OPTIONS_EXIT_USAGE;
     }
     json_edit_number(body, "expires", end_s + valid_ms / 1000);
     return 0;
@@ -147,7 +140,7 @@ static int run(const struct options *o)
         return options_complain(o->command,
                                 "--api or --description is too long");
     }
-    status = admin_ask(o, "/control/keys", buffer_view(&body), &result);
+    status = endpoint_ask(o, "/control/keys", buffer_view(&body), &result);
     if (status == 0 && options_has(o, "json")) {
         say_json(stdout, buffer_view(&result));
         printf("\n");

@@ -2,41 +2,41 @@
 /* `weir reload`: SIGHUP, with an answer. */
 #include "base/cleanup.h"
 #include "proto/json/json_value.h"
-#include "src/cli/apply/admin.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/say.h"
+#include "src/cli/client/endpoint_ask.h"
 
 #include <stdio.h>
 
-static const struct options_entry entries[] = {ADMIN_OPTIONS};
+static const struct options_entry entries[] = {ENDPOINT_OPTIONS};
 
 static int run(const struct options *o);
 
 const struct command reload_command = {
     .name = "weir reload",
     .brief = "Reload a node's configuration.",
-    .operands = "",
+    .operands = "[URL]",
+    .url_operand = 1,
+    .url_flags = COMMAND_URL_ADMIN,
     .summary = "Reload a node's configuration and TLS certificate, as SIGHUP "
                "does, and list the changed settings that require a restart. If "
                "the file is invalid, nothing changes and the command prints "
                "the line and the reason.",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
 static int run(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer answer = {0};
-    int status = admin_ask(o, "/control/reload", bytes_text("{}"), &answer);
+    int status = endpoint_ask(o, "/control/reload", bytes_text("{}"), &answer);
     struct bytes name;
     struct json j;
 
     if (status == 0) {
         printf("reloaded\n");
     }
-    (void)json_value_open(
-        &j, json_value_find(buffer_view(&answer), "restart"), JSON_ARRAY_BEGIN);
+    json_value_items(&j, json_value_find(buffer_view(&answer), "restart"));
     while (json_value_item(&j, &name)) {
         say_json(stdout, name);
         printf(" has changed and requires a restart\n");

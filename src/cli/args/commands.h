@@ -20,6 +20,12 @@ struct command_heading {
     const char *text;
 };
 
+enum {
+    COMMAND_URL_ADMIN = 1,     /* WEIR_ADMIN_URL comes before WEIR_URL */
+    COMMAND_URL_OPTIONAL = 2,  /* the command works offline unless given one */
+    COMMAND_URL_AMBIGUOUS = 4, /* the next operand may contain a colon too */
+};
+
 struct command {
     const char *name;     /* as it is typed: "weir key issue" */
     const char *brief;    /* a sentence for the list of commands */
@@ -28,8 +34,9 @@ struct command {
     const char *operands; /* what --help calls them: "URL CHANNEL"; "": none */
     size_t operands_min;
     size_t operands_max;
-    size_t url_operand; /* which is a server's URL, from 1; 0: none. Where that
-                           is absent, it is the environment's */
+    size_t url_operand; /* where a node's URL may stand, from 1; 0: nowhere. It
+                           does not count as an operand */
+    unsigned url_flags;
     const struct options_entry *entries; /* besides --help and --version */
     size_t entry_count;
     /* Returns the exit status: 0, 1 when it could not do what it was asked, or
@@ -37,6 +44,10 @@ struct command {
     int (*run)(const struct options *o);
     const struct command_heading *headings; /* of its list; may be NULL */
 };
+
+/* Sets `entries` and `entry_count` from an array. */
+#define COMMAND_OPTIONS(a) \
+    .entries = (a), .entry_count = sizeof(a) / sizeof(*(a))
 
 /* The program itself, then the commands in the order of --help. */
 #define COMMANDS(X)              \

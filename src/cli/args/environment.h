@@ -4,15 +4,13 @@
 #ifndef CLI_ARGS_ENVIRONMENT_H
 #define CLI_ARGS_ENVIRONMENT_H
 
-#define ENVIRONMENT_MAP(X)                                 \
-    X(URL, "WEIR_URL", "Default for URL.")                 \
-    X(API_KEY,                                             \
-      "WEIR_API_KEY",                                      \
-      "API key, used if --key and --key-file are absent.") \
+#define ENVIRONMENT_MAP(X)                                                    \
+    X(ADMIN_URL, "WEIR_ADMIN_URL", "Default for URL, a node's admin.listen.") \
+    X(URL, "WEIR_URL", "Default for URL.")                                    \
+    X(API_KEY,                                                                \
+      "WEIR_API_KEY",                                                         \
+      "API key, used if --key and --key-file are absent.")                    \
     X(CA, "WEIR_CA", "Default for --ca with https.")
-
-/* For the commands of the control plane, before WEIR_URL. */
-#define ENVIRONMENT_ADMIN_URL "WEIR_ADMIN_URL"
 
 enum environment {
 #define X(id, name, help) ENVIRONMENT_##id,

@@ -21,17 +21,17 @@ static const struct options_entry common[] = {
 
 #define COMMON_COUNT (sizeof(common) / sizeof(common[0]))
 
-static const struct options_entry *find(const struct command *command,
-                                        struct bytes name)
+static const struct options_entry *entry_at(const struct command *c, size_t i)
 {
-    for (size_t i = 0; i < command->entry_count; i++) {
-        if (bytes_equal_text(name, command->entries[i].name)) {
-            return &command->entries[i];
-        }
-    }
-    for (size_t i = 0; i < COMMON_COUNT; i++) {
-        if (bytes_equal_text(name, common[i].name)) {
-            return &common[i];
+    return i < c->entry_count ? &c->entries[i] : &common[i - c->entry_count];
+}
+
+const struct options_entry *options_find(const struct command *command,
+                                         struct bytes name)
+{
+    for (size_t i = 0; i < command->entry_count + COMMON_COUNT; i++) {
+        if (bytes_equal_text(name, entry_at(command, i)->name)) {
+            return entry_at(command, i);
         }
     }
     return NULL;
@@ -105,10 +105,16 @@ static void print_entry(const struct options_entry *entry, FILE *out)
     print_beside(entry->help, len, out);
 }
 
-static void print_environment(FILE *out)
+static enum environment url_variable(const struct command *command)
+{
+    return command->url_flags & COMMAND_URL_ADMIN ? ENVIRONMENT_ADMIN_URL
+                                                  : ENVIRONMENT_URL;
+}
+
+static void print_environment(const struct command *command, FILE *out)
 {
     fprintf(out, "\nEnvironment:\n");
-    for (size_t i = 0; i < ENVIRONMENT_COUNT; i++) {
+    for (size_t i = url_variable(command); i < ENVIRONMENT_COUNT; i++) {
         int len = fprintf(out, "  %s", environment_entries[i].name);
 
         print_beside(environment_entries[i].help, len, out);
@@ -125,14 +131,12 @@ static void print_help(const struct command *command, FILE *out)
             command->operands);
     print_wrapped(command->summary, 0, 0, out);
     fprintf(out, "\n");
-    for (size_t i = 0; i < command->entry_count; i++) {
-        print_entry(&command->entries[i], out);
+    for (size_t i = 0; i < command->entry_count + COMMON_COUNT; i++) {
+        print_entry(entry_at(command, i), out);
     }
-    for (size_t i = 0; i < COMMON_COUNT; i++) {
-        print_entry(&common[i], out);
-    }
-    if (command->url_operand > 0) {
-        print_environment(out);
+    if (command->url_operand > 0 &&
+        !(command->url_flags & COMMAND_URL_OPTIONAL)) {
+        print_environment(command, out);
     }
     if (command->details != NULL) {
         fprintf(out, "\n%s", command->details);
@@ -146,7 +150,7 @@ void options_print_version(FILE *out)
 
 bool options_has(const struct options *o, const char *name)
 {
-    check(find(o->command, bytes_text(name)) != NULL);
+    check(options_find(o->command, bytes_text(name)) != NULL);
     for (size_t i = 0; i < o->given_count; i++) {
         if (strcmp(o->given[i].entry->name, name) == 0) {
             return true;
@@ -159,7 +163,7 @@ const char *options_value_at(const struct options *o,
                              const char *name,
                              size_t index)
 {
-    check(find(o->command, bytes_text(name)) != NULL);
+    check(options_find(o->command, bytes_text(name)) != NULL);
     for (size_t i = 0; i < o->given_count; i++) {
         if (strcmp(o->given[i].entry->name, name) == 0 && index-- == 0) {
             return o->given[i].value;
@@ -175,7 +179,8 @@ const char *options_value(const struct options *o, const char *name)
 
 int options_add(struct options *o, const char *name, const char *value)
 {
-    const struct options_entry *entry = find(o->command, bytes_text(name));
+    const struct options_entry *entry =
+        options_find(o->command, bytes_text(name));
 
     if (!entry->repeats && options_has(o, entry->name)) {
         return options_complain(
@@ -202,11 +207,8 @@ static int complain_of(const struct options *o, struct bytes typed)
         name = bytes_from(name, 1);
     }
     meant_begin(&m, name);
-    for (size_t i = 0; i < command->entry_count; i++) {
-        meant_offer(&m, bytes_text(command->entries[i].name));
-    }
-    for (size_t i = 0; i < COMMON_COUNT; i++) {
-        meant_offer(&m, bytes_text(common[i].name));
+    for (size_t i = 0; i < command->entry_count + COMMON_COUNT; i++) {
+        meant_offer(&m, bytes_text(entry_at(command, i)->name));
     }
     meant_question(&m, "--", question);
     return options_complain(command,
@@ -230,7 +232,7 @@ static int take_option(struct options *o, int argc, char **argv, int *at)
         return options_add(o, "help", NULL);
     }
     if (len > 2 && word[1] == '-') {
-        entry = find(o->command, bytes_of(word + 2, len - 2));
+        entry = options_find(o->command, bytes_of(word + 2, len - 2));
     }
     if (entry == NULL) {
         return complain_of(o, bytes_of(word, len));
@@ -276,37 +278,51 @@ static int take_words(struct options *o, int argc, char **argv)
     return 0;
 }
 
-/* What is given for a URL, if only to be refused: neither channels nor the
- * other operands have a colon. */
-static bool has_url(const struct options *o)
+/* Whether an operand is meant as the URL, even if it is not a valid one. */
+static bool is_url(const struct options *o, const char *operand)
 {
-    size_t place = o->command->url_operand;
-
-    return o->operand_count >= place &&
-           strchr(o->operands[place - 1], ':') != NULL;
+    if (o->command->url_flags & COMMAND_URL_AMBIGUOUS) {
+        return o->url == NULL && o->operand_count > o->command->operands_min &&
+               strstr(operand, "://") != NULL;
+    }
+    return strchr(operand, ':') != NULL;
 }
 
-/* Put the environment's URL where none was given. argv[0], which has been
- * used, makes room for it. */
 static int take_url(struct options *o, char **argv)
 {
-    size_t place = o->command->url_operand;
-    const char *url = environment_value(ENVIRONMENT_URL);
+    const struct command *command = o->command;
+    size_t place = command->url_operand;
+    bool admin = command->url_flags & COMMAND_URL_ADMIN;
+    char **at = argv + place;
 
-    if (place == 0 || o->operand_count + 1 < place || has_url(o)) {
+    o->url = options_value(o, "url");
+    if (o->operand_count >= place && is_url(o, *at)) {
+        if (o->url != NULL) {
+            return options_complain(command, "the URL is given twice");
+        }
+        o->url = *at;
+        memmove(at, at + 1, (o->operand_count - place) * sizeof(*at));
+        o->operand_count--;
+    }
+    if (command->url_flags & COMMAND_URL_OPTIONAL ||
+        o->operand_count + 1 < place) {
         return 0;
     }
-    if (url == NULL) {
-        return options_complain(
-            o->command,
-            "missing URL: pass one such as http://127.0.0.1:8080, or set the "
-            "environment variable %s",
-            environment_entries[ENVIRONMENT_URL].name);
+    if (o->url == NULL) {
+        o->url = environment_value(url_variable(command));
     }
-    memmove(argv, argv + 1, (place - 1) * sizeof(*argv));
-    argv[place - 1] = (char *)(uintptr_t)url;
-    o->operands = (const char *const *)argv;
-    o->operand_count++;
+    if (admin && (o->url == NULL || o->url[0] == '\0')) {
+        o->url = environment_value(ENVIRONMENT_URL);
+    }
+    if (o->url == NULL) {
+        return options_complain(
+            command,
+            "missing URL: pass %s, as an argument or with --url, or set the "
+            "environment variable %s",
+            admin ? "that of a node's admin.listen"
+                  : "one such as http://127.0.0.1:8080",
+            environment_entries[url_variable(command)].name);
+    }
     return 0;
 }
 
@@ -347,7 +363,7 @@ bool options_parse(const struct command *command,
         options_print_version(stdout);
         return false;
     }
-    *ret_status = take_url(ret, argv);
+    *ret_status = command->url_operand > 0 ? take_url(ret, argv) : 0;
     if (*ret_status == 0) {
         *ret_status = count_operands(ret);
     }

@@ -32,17 +32,21 @@ struct options {
     } given[OPTIONS_GIVEN_MAX];
     const char *const *operands;
     size_t operand_count;
+    const char *url; /* from an argument, --url or the environment; or NULL */
 };
 
-/* Read what follows argv[0]; changes argv, which holds the operands then. The
- * environment's URL is among them when none was given. True: go on.
- * False: end with `ret_status`, --help or --version has been printed or a
- * complaint written to standard error. */
+/* Read what follows argv[0]; changes argv, which holds the operands then.
+ * True: go on. False: end with `ret_status`, --help or --version has been
+ * printed or a complaint written to standard error. */
 bool options_parse(const struct command *command,
                    int argc,
                    char **argv,
                    struct options *ret,
                    int *ret_status);
+
+/* NULL: the command has no such option. */
+const struct options_entry *options_find(const struct command *command,
+                                         struct bytes name);
 
 /* Whether an option was given. Here and below, `name` must be in the command's
  * table. */

@@ -53,7 +53,7 @@ static const struct options_entry entries[] = {
      false},
     {"size", "BYTES", "Event size (default: 128).", false},
     {"seconds", "N", "Duration of the measurement (default: 5).", false},
-    {"warmup", "N", "Warm-up time in seconds (default: 1).", false},
+    {"warmup", "SECONDS", "Warm-up time (default: 1).", false},
     {"server-pid",
      "PID",
      "Also report this process's CPU time per operation and memory per "
@@ -72,8 +72,8 @@ const struct command bench_command = {
     .name = "weir bench",
     .brief = "Benchmark a server and verify delivery.",
     .operands = "fanout|publish|idle|replay [URL]",
-    .operands_min = 2,
-    .operands_max = 2,
+    .operands_min = 1,
+    .operands_max = 1,
     .url_operand = 2,
     .summary = "Generate load, measure the server, and verify that no event is "
                "lost, duplicated or out of order.",
@@ -88,8 +88,7 @@ const struct command bench_command = {
         "Examples:\n"
         "  weir bench fanout http://127.0.0.1:8080 --subscribers 1000\n"
         "  weir bench publish http://127.0.0.1:8080 --server-pid 4242 --json\n",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
@@ -190,17 +189,15 @@ static int measure_and_report(const struct bench_settings *s)
 
 static int run(const struct options *o)
 {
-    struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[1]);
     struct bench_settings s;
     struct endpoint endpoint;
-    struct why why;
     int status = bench_settings_read(o, &s);
 
     if (status != 0) {
         return status;
     }
-    if (endpoint_init(&endpoint, &arguments, &why) != 0) {
-        return options_complain(o->command, "%s", why.text);
+    if (!endpoint_open(&endpoint, o)) {
+        return OPTIONS_EXIT_USAGE;
     }
     s.endpoint = &endpoint;
     status = measure_and_report(&s);

@@ -93,11 +93,10 @@ static int key_find(struct endpoint *e,
                    environment_entries[ENVIRONMENT_API_KEY].name);
 }
 
-struct endpoint_arguments endpoint_arguments(const struct options *o,
-                                             const char *url)
+struct endpoint_arguments endpoint_arguments(const struct options *o)
 {
     return (struct endpoint_arguments){
-        .url = url,
+        .url = o->url,
         .key = options_value(o, "key"),
         .key_file = options_value(o, "key-file"),
         .ca_file = options_value(o, "ca"),
@@ -140,6 +139,18 @@ int endpoint_init(struct endpoint *e,
     e->pool = ws_stream_pool_new(
         WS_STREAM_CLIENT, WS_CLIENT_MESSAGE_BYTES_MAX, mask_seed);
     return 0;
+}
+
+bool endpoint_open(struct endpoint *e, const struct options *o)
+{
+    struct endpoint_arguments arguments = endpoint_arguments(o);
+    struct why why;
+
+    if (endpoint_init(e, &arguments, &why) != 0) {
+        (void)options_complain(o->command, "%s", why.text);
+        return false;
+    }
+    return true;
 }
 
 void endpoint_done(struct endpoint *e)

@@ -29,10 +29,10 @@ struct endpoint_arguments {
     uint64_t timeout_ms; /* for endpoint_ask_as(), if longer than usual */
 };
 
-/* The entries of a command's option table that say these; the URL is one of
- * its operands. */
+/* The entries of a command's option table that say these. */
 #define ENDPOINT_OPTIONS                                                      \
-    {"key", "KEY", "The API key.", false},                                    \
+    {"url", "URL", "The node's URL, instead of the argument.", false},        \
+        {"key", "KEY", "The API key.", false},                                \
         {"key-file", "FILE", "Read the API key from FILE.", false},           \
     {                                                                         \
         "ca", "FILE",                                                         \
@@ -42,8 +42,7 @@ struct endpoint_arguments {
     }
 
 /* What the options say of it, which are borrowed. */
-struct endpoint_arguments endpoint_arguments(const struct options *o,
-                                             const char *url);
+struct endpoint_arguments endpoint_arguments(const struct options *o);
 
 /* A key comes from `key`, else `key_file`, else the environment, and there has
  * to be one. So does the CA, but that without any of them it is the system's.
@@ -52,6 +51,9 @@ struct endpoint_arguments endpoint_arguments(const struct options *o,
 int endpoint_init(struct endpoint *e,
                   const struct endpoint_arguments *arguments,
                   struct why *why);
+
+/* The same from the options. False: it has printed a usage error. */
+bool endpoint_open(struct endpoint *e, const struct options *o);
 
 /* Wipe the key and free the rest, after the loop of its connections has ended.
  * Accepts a zeroed structure. */

@@ -2,7 +2,6 @@
 /* On a loop that ends with the answer. */
 #include "src/cli/client/endpoint_ask.h"
 
-#include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
@@ -170,20 +169,24 @@ static void warn(const char *who, struct bytes body)
     }
 }
 
-static int report(const struct command *command,
-                  int status,
-                  struct bytes failure,
-                  struct buffer *response)
+static int ask(const char *who,
+               const struct endpoint *endpoint,
+               const char *path,
+               struct bytes body,
+               uint64_t timeout_ms,
+               struct buffer *ret)
 {
-    if (status != 200) {
-        say_line(command->name,
+    CLEANUP(buffer_done) struct buffer failure = {0};
+
+    if (request(endpoint, path, body, timeout_ms, ret, &failure) != 200) {
+        say_line(who,
                  "%.*s",
                  (int)failure.len,
                  failure.len > 0 ? (const char *)failure.data : "");
-        buffer_clear(response);
+        buffer_clear(ret);
         return 1;
     }
-    warn(command->name, buffer_view(response));
+    warn(who, buffer_view(ret));
     return 0;
 }
 
@@ -193,75 +196,40 @@ int endpoint_ask_as(const struct command *command,
                     struct bytes body,
                     struct buffer *ret)
 {
-    CLEANUP(buffer_done) struct buffer failure = {0};
-    struct endpoint endpoint;
+    CLEANUP(endpoint_done) struct endpoint endpoint = {0};
+    uint64_t timeout_ms = larger(arguments->timeout_ms, TIMEOUT_MS);
     struct why why;
-    int status;
 
     if (endpoint_init(&endpoint, arguments, &why) != 0) {
         buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
         return options_complain(command, "%s", why.text);
     }
-    status = request(&endpoint,
-                     path,
-                     body,
-                     larger(arguments->timeout_ms, TIMEOUT_MS),
-                     ret,
-                     &failure);
-    endpoint_done(&endpoint);
-    return report(command, status, buffer_view(&failure), ret);
+    return ask(command->name, &endpoint, path, body, timeout_ms, ret);
 }
 
 /* A process runs one command, whose requests share one endpoint: --key-file and
  * --ca may name pipes, which can be read only once. */
 static struct endpoint shared;
-static char *shared_url;
 
 static void release_shared(void)
 {
     endpoint_done(&shared);
-    free(shared_url);
-    shared_url = NULL;
-}
-
-/* Returns 0, or the exit status after it has printed why. */
-static int prepare_shared(const struct options *o, const char *url)
-{
-    struct endpoint_arguments arguments;
-    bool first = shared_url == NULL;
-    struct why why;
-
-    if (!first && strcmp(url, shared_url) == 0) {
-        return 0;
-    }
-    release_shared();
-    shared_url = alloc_text(url);
-    arguments = endpoint_arguments(o, shared_url);
-    if (endpoint_init(&shared, &arguments, &why) != 0) {
-        release_shared();
-        return options_complain(o->command, "%s", why.text);
-    }
-
-    /* After the TLS library's own handler, so that this one runs first. */
-    check(!first || atexit(release_shared) == 0);
-    return 0;
 }
 
 int endpoint_ask(const struct options *o,
-                 const char *url,
                  const char *path,
                  struct bytes body,
                  struct buffer *ret)
 {
-    CLEANUP(buffer_done) struct buffer failure = {0};
-    int status = prepare_shared(o, url);
-
-    if (status != 0) {
-        buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
-        return status;
+    if (shared.pool == NULL) {
+        if (!endpoint_open(&shared, o)) {
+            buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
+            return OPTIONS_EXIT_USAGE;
+        }
+        /* After the TLS library's own handler, so that this one runs first. */
+        check(atexit(release_shared) == 0);
     }
-    status = request(&shared, path, body, TIMEOUT_MS, ret, &failure);
-    return report(o->command, status, buffer_view(&failure), ret);
+    return ask(o->command->name, &shared, path, body, TIMEOUT_MS, ret);
 }
 
 int endpoint_ask_again(const char *path,
@@ -269,7 +237,7 @@ int endpoint_ask_again(const char *path,
                        struct buffer *ret,
                        struct buffer *ret_failure)
 {
-    check(shared_url != NULL);
+    check(shared.pool != NULL);
     return request(&shared,
                    path,
                    bytes_of(NULL, 0),

@@ -14,7 +14,6 @@
  * buffer that is the caller's either way, and 0 is returned; else it has been
  * said what went wrong, and the status to exit with is. */
 int endpoint_ask(const struct options *o,
-                 const char *url,
                  const char *path,
                  struct bytes body,
                  struct buffer *ret);

@@ -68,8 +68,7 @@ const struct command dev_run_command = {
                "  untrust  Stop trusting the node's CA certificate.\n\n"
                "Example:\n"
                "  weir dev >/dev/null & eval \"$(weir dev env)\"\n",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
@@ -175,7 +174,9 @@ static void ready(void *context,
     json_edit_text(&out, environment_entries[ENVIRONMENT_CA].name, o->dev.ca);
     json_edit_text(
         &out, environment_entries[ENVIRONMENT_URL].name, urls[SERVER_PLAIN]);
-    json_edit_text(&out, ENVIRONMENT_ADMIN_URL, urls[SERVER_ADMIN]);
+    json_edit_text(&out,
+                   environment_entries[ENVIRONMENT_ADMIN_URL].name,
+                   urls[SERVER_ADMIN]);
     add_credentials(o, &out);
     buffer_u8(&out, '}');
     /* The descriptor stays open, and so the lock, until the process ends. */

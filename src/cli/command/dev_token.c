@@ -5,13 +5,13 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "base/input/duration.h"
 #include "base/input/plain_text.h"
 #include "base/text.h"
 #include "base/texts.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/cli/args/environment.h"
+#include "src/cli/args/option_number.h"
 #include "src/cli/args/options.h"
 #include "src/cli/command/dev.h"
 #include "src/io/os/issuer.h"
@@ -20,6 +20,8 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <time.h>
+
+#define VALID_MS_DEFAULT 3600000
 
 static const struct options_entry entries[] = {
     {"sub", "USER", "The user's ID. Required.", false},
@@ -58,8 +60,7 @@ const struct command dev_token_command = {
     .details =
         "Example:\n"
         "  weir dev token --sub ann --groups staff --claim custom:team=red\n",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
@@ -72,7 +73,6 @@ static const char *value_or(const struct options *o,
 
 static int check_options(const struct options *o, uint64_t *ret_valid_ms)
 {
-    const char *valid = value_or(o, "valid", "1h");
     const char *use = value_or(o, "use", "access");
 
     if (!options_has(o, "sub")) {
@@ -92,14 +92,8 @@ static int check_options(const struct options *o, uint64_t *ret_valid_ms)
     if (strcmp(use, "access") != 0 && strcmp(use, "id") != 0) {
         return options_complain(o->command, "--use: expected access or id");
     }
-    if (!duration_parse(bytes_text(valid), ret_valid_ms) ||
-        *ret_valid_ms < 1000) {
-        return options_complain(
-            o->command,
-            "--valid: '%s' is not a duration such as 90s, 24h or 30d",
-            valid);
-    }
-    return 0;
+    *ret_valid_ms = VALID_MS_DEFAULT;
+    return option_number_lifetime(o, ret_valid_ms) ? 0 : OPTIONS_EXIT_USAGE;
 }
 
 static void add_uuid(struct buffer *out, const char *name)

@@ -30,8 +30,7 @@ const struct command dev_trust_command = {
         "to the trust stores of Chromium and Firefox and, when run as root, of "
         "the system. The CA, DIR/dev/ca.pem, can sign only for this machine, "
         "private networks and the node's host.",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run_trust,
 };
 
@@ -41,8 +40,7 @@ const struct command dev_trust_undo_command = {
     .operands = "[DIR]",
     .operands_max = 1,
     .summary = "Remove the CA certificate that 'weir dev trust DIR' added.",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 

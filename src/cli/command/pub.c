@@ -77,8 +77,8 @@ const struct command pub_command = {
     .name = "weir pub",
     .brief = "Publish events.",
     .operands = "[URL] CHANNEL [EVENT]...",
-    .operands_min = 2,
-    .operands_max = 2 + EVENTS_OPERANDS_MAX,
+    .operands_min = 1,
+    .operands_max = 1 + EVENTS_OPERANDS_MAX,
     .url_operand = 1,
     .summary = "Publish each EVENT, a JSON value, to CHANNEL. Without EVENT, "
                "publish each line of standard input as it arrives.",
@@ -94,8 +94,7 @@ const struct command pub_command = {
         "  weir pub http://127.0.0.1:8080 /default/room '{\"hello\":1}' '42'\n"
         "  journalctl -fo json | weir pub --key-file key "
         "https://events.example.org /logs/all\n",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
@@ -459,24 +458,16 @@ static const char *make_own_key(struct pub *p)
     return p->own_key;
 }
 
-static bool take_timeout(struct pub *p, const char *text)
-{
-    p->timeout_ms = TIMEOUT_MS;
-    return text == NULL || (duration_parse(bytes_text(text), &p->timeout_ms) &&
-                            p->timeout_ms > 0);
-}
-
 static int run(const struct options *o)
 {
     static struct pub p;
-    struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[0]);
-    struct why why;
+    const char *timeout = options_value(o, "timeout");
 
     p.over_ws = options_has(o, "ws");
     p.denied = RIGHT_NONE;
     p.verbose = options_has(o, "verbose");
     p.ends = options_has(o, "end");
-    p.channel = o->operands[1];
+    p.channel = o->operands[0];
     p.key = options_value(o, "idempotency-key");
     if (p.key != NULL && !key_usable(p.key)) {
         return options_complain(
@@ -488,13 +479,16 @@ static int run(const struct options *o)
     if (p.retries && p.key == NULL) {
         p.key = make_own_key(&p);
     }
-    if (!take_timeout(&p, options_value(o, "timeout"))) {
+    p.timeout_ms = TIMEOUT_MS;
+    if (timeout != NULL &&
+        (!duration_parse(bytes_text(timeout), &p.timeout_ms) ||
+         p.timeout_ms == 0)) {
         return options_complain(
             o->command,
             "--timeout takes a duration, such as 500ms, 15s or 5min");
     }
-    if (endpoint_init(&p.endpoint, &arguments, &why) != 0) {
-        return options_complain(o->command, "%s", why.text);
+    if (!endpoint_open(&p.endpoint, o)) {
+        return OPTIONS_EXIT_USAGE;
     }
-    return publish(&p, o->operands + 2, o->operand_count - 2);
+    return publish(&p, o->operands + 1, o->operand_count - 1);
 }

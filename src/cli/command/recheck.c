@@ -53,7 +53,7 @@ static int run(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer body = {.cap = SIZE_MAX / 4};
     CLEANUP(buffer_done) struct buffer response = {0};
-    struct endpoint_arguments node = endpoint_arguments(o, o->operands[0]);
+    struct endpoint_arguments node = endpoint_arguments(o);
     const char *channel = options_value(o, "channel");
     char room[CHANNEL_ERROR_BYTES_MAX];
     struct channel_name name;
@@ -98,10 +98,7 @@ const struct command recheck_command = {
                "now denied. Requires the recheck permission for the channel, "
                "or for * without --channel.",
     .operands = "[URL]",
-    .operands_min = 1,
-    .operands_max = 1,
     .url_operand = 1,
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };

@@ -95,8 +95,7 @@ const struct command serve_command = {
                "connections, it prints 'weir ready' and its URLs on standard "
                "output. SIGHUP or 'weir reload' reloads the configuration and "
                "the TLS certificate.",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 

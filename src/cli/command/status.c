@@ -47,14 +47,11 @@ const struct command status_command = {
     .name = "weir status",
     .brief = "Show cluster members and their status.",
     .operands = "[URL]",
-    .operands_min = 1,
-    .operands_max = 1,
     .url_operand = 1,
     .summary = "Show the cluster as the node at URL sees it: each member's "
                "state, link, replication lag, version and clients. Requires a "
                "monitor or admin key.",
-    .entries = status_entries,
-    .entry_count = sizeof(status_entries) / sizeof(status_entries[0]),
+    COMMAND_OPTIONS(status_entries),
     .run = run_status,
 };
 
@@ -68,14 +65,13 @@ const struct command status_cluster_command = {
     .name = "weir cluster",
     .brief = "Remove a dead node from the cluster.",
     .operands = "forget [URL] NODE",
-    .operands_min = 3,
-    .operands_max = 3,
+    .operands_min = 2,
+    .operands_max = 2,
     .url_operand = 2,
     .summary =
         "Remove NODE, which is dead or has left, from the cluster of the node "
         "at URL. The other nodes stop waiting for it. Requires an admin key.",
-    .entries = cluster_entries,
-    .entry_count = sizeof(cluster_entries) / sizeof(cluster_entries[0]),
+    COMMAND_OPTIONS(cluster_entries),
     .run = run_cluster,
 };
 
@@ -134,8 +130,7 @@ static int print_full(const struct options *o,
         print_body(true, buffer_view(&joined));
         return 0;
     }
-    if (endpoint_ask(
-            o, o->operands[0], "/cluster", bytes_of(NULL, 0), &cluster) != 0) {
+    if (endpoint_ask(o, "/cluster", bytes_of(NULL, 0), &cluster) != 0) {
         print_body(false, own);
         return 0;
     }
@@ -169,7 +164,6 @@ static int run_status(const struct options *o)
                                 "--strict and --behind-max need --check");
     }
     status = endpoint_ask(o,
-                          o->operands[0],
                           json || brief ? "/cluster" : "/cluster.txt",
                           bytes_of(NULL, 0),
                           &answer);
@@ -192,16 +186,15 @@ static int run_cluster(const struct options *o)
         return options_complain(
             o->command, "unknown command 'weir cluster %s'", o->operands[0]);
     }
-    if (!text_hex_u64(bytes_text(o->operands[2]), &node)) {
+    if (!text_hex_u64(bytes_text(o->operands[1]), &node)) {
         return options_complain(
             o->command,
             "'%s' is not a node ID; 'weir status' lists them",
-            o->operands[2]);
+            o->operands[1]);
     }
     (void)snprintf(
         body, sizeof(body), "{\"node\":\"%016llx\"}", (unsigned long long)node);
-    status = endpoint_ask(
-        o, o->operands[1], "/cluster/forget", bytes_text(body), &answer);
+    status = endpoint_ask(o, "/cluster/forget", bytes_text(body), &answer);
     if (status == 0) {
         printf("%016llx is forgotten\n", (unsigned long long)node);
     }

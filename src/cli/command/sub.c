@@ -442,13 +442,13 @@ static int subscribe(struct sub *s)
 int sub_run(const struct options *o, const struct sub_settings *settings)
 {
     static struct sub s;
-    struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[0]);
+    struct endpoint_arguments arguments = endpoint_arguments(o);
     struct why why;
 
     s.settings = *settings;
     s.replays = strcmp(settings->begin, SUB_BEGIN_NOW) != 0;
     sub_channels_init(
-        &s.channels, o->operands + 1, o->operand_count - 1, s.settings.begin);
+        &s.channels, o->operands, o->operand_count, s.settings.begin);
     s.channels.stream = (struct stream_options){
         /* It also shows that the server knows "until". */
         .live = !settings->follow || settings->until_end,

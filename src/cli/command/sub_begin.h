@@ -10,7 +10,6 @@
 #define SUB_BEGIN_BYTES_MAX (CURSOR_TEXT_MAX + 64)
 #define SUB_BEGIN_NOW "\"cursor\":true"
 #define SUB_BEGIN_ALL "\"replay\":{\"all\":true}"
-#define SUB_BEGIN_COMPLETE "\"replay\":{\"complete\":true}"
 
 /* The member of a subscribe message that says so, in JSON; SUB_BEGIN_NOW when
  * no option does: only what is published from then on, but with cursors. False,

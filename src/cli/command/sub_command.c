@@ -25,7 +25,7 @@ static const struct options_entry entries[] = {
      false},
     {"last", "N", "Replay the last N events first.", false},
     {"seconds", "N", "Replay the last N seconds first.", false},
-    {"since", "TIME", "Replay the events since TIME (UTC) first.", false},
+    {"since", "TIME", "Replay since TIME, or an age such as 15m.", false},
     {"all", NULL, "Replay all retained events first.", false},
     {"complete",
      NULL,
@@ -60,8 +60,8 @@ const struct command sub_command = {
     .name = "weir sub",
     .brief = "Subscribe and print events as they arrive.",
     .operands = "[URL[,URL...]] CHANNEL...",
-    .operands_min = 2,
-    .operands_max = 1 + SUB_CHANNELS_MAX,
+    .operands_min = 1,
+    .operands_max = SUB_CHANNELS_MAX,
     .url_operand = 1,
     .summary = "Subscribe to channels and print a line of JSON for each event: "
                "{\"channel\":...,\"event\":...,\"time\":...,"
@@ -90,8 +90,7 @@ const struct command sub_command = {
         "  weir sub --before now --last 20 /default/room\n"
         "  weir sub --ca ca.pem --count 1 https://localhost:8443 "
         "'/default/*'\n",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
@@ -129,7 +128,7 @@ static bool until_valid(const struct options *o)
         (void)options_complain(o->command, "--until takes only 'end'");
         return false;
     }
-    for (size_t i = 1; i < o->operand_count; i++) {
+    for (size_t i = 0; i < o->operand_count; i++) {
         struct bytes text = bytes_text(o->operands[i]);
         struct channel_name name;
 
@@ -179,9 +178,9 @@ static int print_page(struct endpoint_list *servers,
 static int read_before(const struct options *o)
 {
     static struct endpoint_list servers;
-    struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[0]);
+    struct endpoint_arguments arguments = endpoint_arguments(o);
     struct endpoint_page_query query = {
-        .channel = o->operands[1],
+        .channel = o->operands[0],
         .before = options_value(o, "before"),
         .limit = PAGE_EVENTS_DEFAULT,
     };
@@ -189,7 +188,7 @@ static int read_before(const struct options *o)
     struct why why;
     int status;
 
-    if (o->operand_count > 2) {
+    if (o->operand_count > 1) {
         return options_complain(o->command,
                                 "--before takes one channel or wildcard");
     }

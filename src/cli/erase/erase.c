@@ -269,7 +269,7 @@ static void job_wait(struct erase_job *e, uint64_t timeout_s)
 #define LINE_BYTES_MAX ((size_t)32 << 10)
 #define OTHER_LINES_MAX 10
 #define OTHER_BYTES_MAX ((size_t)1 << 20)
-#define FIRST_IDENTIFIER 2 /* among the operands */
+#define FIRST_IDENTIFIER 1 /* among the operands */
 
 static const struct options_entry entries[] = {
     {"wait",
@@ -307,7 +307,7 @@ static struct bytes prepare_erase(void *context,
     size_t first = FIRST_IDENTIFIER + index * ERASURE_IDENTIFIERS_MAX;
 
     buffer_text(path, "/event?channel=");
-    (void)query_encode(bytes_text(operands[1]), true, path);
+    (void)query_encode(bytes_text(operands[0]), true, path);
     for (size_t n = 0; n < identifiers_of(e, index); n++) {
         buffer_printf(path, "&identifier=%s", operands[first + n]);
     }
@@ -329,7 +329,7 @@ static void warn_not_found(struct erase_job *e, struct bytes response)
                  "an event's channel",
                  (int)item.len,
                  (const char *)item.data,
-                 e->options->operands[1]);
+                 e->options->operands[0]);
     }
 }
 
@@ -349,7 +349,7 @@ static bool finish_erase(void *context,
         (void)job_stop(e, text);
         if (status == 401 || status == 403) {
             (void)endpoint_ask_explain(
-                &e->endpoint, RIGHT_ERASE, e->options->operands[1]);
+                &e->endpoint, RIGHT_ERASE, e->options->operands[0]);
         }
         return false;
     }
@@ -377,14 +377,14 @@ static int check_operands(const struct options *o)
     struct vector_entry event;
 
     /* An identifier would pass for a channel of one segment. */
-    if (o->operand_count < 2 || text_is_uuid(bytes_text(o->operands[1]))) {
+    if (o->operand_count < 1 || text_is_uuid(bytes_text(o->operands[0]))) {
         return options_complain(o->command, "missing CHANNEL");
     }
-    if (channel_name_parse_pattern(bytes_text(o->operands[1]), &channel) != 0) {
+    if (channel_name_parse_pattern(bytes_text(o->operands[0]), &channel) != 0) {
         char room[CHANNEL_ERROR_BYTES_MAX];
 
         return options_complain(
-            o->command, "%s", channel_error(bytes_text(o->operands[1]), room));
+            o->command, "%s", channel_error(bytes_text(o->operands[0]), room));
     }
     for (size_t n = FIRST_IDENTIFIER; n < o->operand_count; n++) {
         if (!erasure_text_identifier(bytes_text(o->operands[n]), &event)) {
@@ -585,7 +585,7 @@ static int list(const struct options *o)
         struct bytes item;
         struct json j;
 
-        fetch_init(&f, o, o->operands[0], "/erasures");
+        fetch_init(&f, o, "/erasures");
         fetch_parameter(&f, "next", next);
         status = fetch_one(&f, bytes_of(NULL, 0));
         page = buffer_view(&f.response);
@@ -605,7 +605,7 @@ static int check_usage(const struct options *o)
     bool lists = options_has(o, "list");
     bool applies = options_has(o, "apply");
 
-    if (lists + applies + (o->operand_count > 1) > 1) {
+    if (lists + applies + (o->operand_count > 0) > 1) {
         return options_complain(o->command,
                                 "give only one of CHANNEL, --list and --apply");
     }
@@ -623,9 +623,7 @@ static int run(const struct options *o)
     struct erase_job e = {.options = o,
                           .pending.cap = HTTP_CLIENT_ANSWER_BYTES_MAX,
                           .outage.cap = HTTP_CLIENT_ANSWER_BYTES_MAX};
-    struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[0]);
     uint64_t timeout_s = WAIT_S_DEFAULT;
-    struct why why;
 
     if (check_usage(o) != 0 ||
         !option_number(o, "timeout", 1, WAIT_S_MAX, &timeout_s)) {
@@ -634,8 +632,8 @@ static int run(const struct options *o)
     if (options_has(o, "list")) {
         return list(o);
     }
-    if (endpoint_init(&e.endpoint, &arguments, &why) != 0) {
-        return options_complain(o->command, "%s", why.text);
+    if (!endpoint_open(&e.endpoint, o)) {
+        return OPTIONS_EXIT_USAGE;
     }
     if (options_has(o, "apply")) {
         apply_file(&e, options_value(o, "apply"));
@@ -663,10 +661,8 @@ const struct command erase_command = {
     .details = "Quote shell variables: an empty IDENTIFIER is an error, but "
                "without any, the\nwhole channel is erased.\n",
     .operands = "[URL] [CHANNEL [IDENTIFIER...]]",
-    .operands_min = 1,
     .operands_max = SIZE_MAX,
     .url_operand = 1,
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };

@@ -136,9 +136,9 @@ static int run(const struct options *o)
     bool busiest = options_has(o, "busiest");
     int status;
 
-    fetch_init(&f, o, o->operands[0], "/channels");
+    fetch_init(&f, o, "/channels");
     fetch_parameter(
-        &f, "channel", o->operand_count > 1 ? o->operands[1] : NULL);
+        &f, "channel", o->operand_count > 0 ? o->operands[0] : NULL);
     fetch_option(&f, "api");
     status = busiest ? fetch_busiest(&f) : fetch_list(&f);
     if (status == 0 && !fetch_print_json(&f)) {
@@ -159,10 +159,8 @@ const struct command channels_command = {
         "estimate. A\nwildcard with subscribers has a row of its own, and they "
         "also count under\nBY WILDCARD for each channel that it covers.\n",
     .operands = "[URL] [PATTERN]",
-    .operands_min = 1,
-    .operands_max = 2,
+    .operands_max = 1,
     .url_operand = 1,
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };

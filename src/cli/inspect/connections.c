@@ -67,7 +67,7 @@ static int list(const struct options *o)
     CLEANUP(fetch_done) struct fetch f;
     int status;
 
-    fetch_init(&f, o, o->operands[0], "/connections");
+    fetch_init(&f, o, "/connections");
     for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {
         fetch_option(&f, filters[i]);
     }
@@ -118,7 +118,7 @@ static int fetch_subscriptions(const struct fetch *first,
         char number[24];
 
         (void)snprintf(number, sizeof(number), "%zu", skip);
-        fetch_init(&f, first->options, first->url, "/connections?state=open");
+        fetch_init(&f, first->options, "/connections?state=open");
         f.quiet = true;
         fetch_parameter(&f, "id", id);
         fetch_parameter(&f, "skip", number);
@@ -144,11 +144,11 @@ static bool is_id(const struct options *o, const char *id)
 static int show(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer subscriptions = {.cap = UNBOUNDED};
-    const char *id = o->operands[1];
+    const char *id = o->operands[0];
     CLEANUP(fetch_done) struct fetch f;
     int status;
 
-    fetch_init(&f, o, o->operands[0], "/connections?limit=1000");
+    fetch_init(&f, o, "/connections?limit=1000");
     fetch_parameter(&f, "id", id);
     status =
         is_id(o, id) ? fetch_one(&f, bytes_of(NULL, 0)) : OPTIONS_EXIT_USAGE;
@@ -173,11 +173,11 @@ static int show(const struct options *o)
 static int close_one(const struct options *o)
 {
     char body[TEXT_UUID_LEN + sizeof("{\"id\":\"\"}")];
-    const char *id = o->operands[1];
+    const char *id = o->operands[0];
     CLEANUP(fetch_done) struct fetch f;
     int status;
 
-    fetch_init(&f, o, o->operands[0], "/connections/close");
+    fetch_init(&f, o, "/connections/close");
     if (!is_id(o, id)) {
         return OPTIONS_EXIT_USAGE;
     }
@@ -197,7 +197,7 @@ static int close_user(const struct options *o)
     uint64_t count;
     int status;
 
-    fetch_init(&f, o, o->operands[0], "/connections/close");
+    fetch_init(&f, o, "/connections/close");
     buffer_u8(&body, '{');
     json_edit_text(&body, "user", options_value(o, "user"));
     if (options_has(o, "api")) {
@@ -224,7 +224,7 @@ static int close_user(const struct options *o)
 
 static int close_any(const struct options *o)
 {
-    bool by_id = o->operand_count > 1;
+    bool by_id = o->operand_count > 0;
 
     if (by_id == options_has(o, "user")) {
         return options_complain(o->command, "give either an ID or --user USER");
@@ -252,11 +252,8 @@ const struct command connections_command = {
                "  weir connections --channel '/chat/*'\n"
                "  weir connections --closed --user alice\n",
     .operands = "[URL]",
-    .operands_min = 1,
-    .operands_max = 1,
     .url_operand = 1,
-    .entries = list_entries,
-    .entry_count = sizeof(list_entries) / sizeof(list_entries[0]),
+    COMMAND_OPTIONS(list_entries),
     .run = list,
 };
 
@@ -267,11 +264,10 @@ const struct command connections_show_command = {
                "subscriptions and what was refused on it. Requires a monitor "
                "or admin key.",
     .operands = "[URL] ID",
-    .operands_min = 2,
-    .operands_max = 2,
+    .operands_min = 1,
+    .operands_max = 1,
     .url_operand = 1,
-    .entries = one_entries,
-    .entry_count = sizeof(one_entries) / sizeof(one_entries[0]),
+    COMMAND_OPTIONS(one_entries),
     .run = show,
 };
 
@@ -284,10 +280,8 @@ const struct command connections_close_command = {
     .details = "With --user, the exit status is 1 if a node that may have "
                "connections did not\ntake part.\n",
     .operands = "[URL] [ID]",
-    .operands_min = 1,
-    .operands_max = 2,
+    .operands_max = 1,
     .url_operand = 1,
-    .entries = close_entries,
-    .entry_count = sizeof(close_entries) / sizeof(close_entries[0]),
+    COMMAND_OPTIONS(close_entries),
     .run = close_any,
 };

@@ -38,8 +38,7 @@ const struct command explain_command = {
     .name = "weir explain",
     .brief = "Show what became of an event, or of those in a time range.",
     .operands = "[URL] [IDENTIFIER]",
-    .operands_min = 1,
-    .operands_max = 2,
+    .operands_max = 1,
     .url_operand = 1,
     .summary =
         "Show where and when the cluster accepted the event with IDENTIFIER, "
@@ -56,8 +55,7 @@ const struct command explain_command = {
         "  weir explain --user ada --since 15min\n"
         "  weir explain --channel '/orders/*' --until "
         "2026-01-31T14:00:00+01:00\n",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
@@ -259,8 +257,8 @@ static int run(const struct options *o)
     CLEANUP(fetch_done) struct fetch f;
     int status;
 
-    fetch_init(&f, o, o->operands[0], "/explain");
-    if (o->operand_count == 1) {
+    fetch_init(&f, o, "/explain");
+    if (o->operand_count == 0) {
         return run_range(&f);
     }
     for (size_t i = 1; strcmp(entries[i].name, "json") != 0; i++) {
@@ -270,13 +268,13 @@ static int run(const struct options *o)
                                     entries[i].name);
         }
     }
-    if (!text_is_uuid(bytes_text(o->operands[1]))) {
+    if (!text_is_uuid(bytes_text(o->operands[0]))) {
         return options_complain(o->command,
                                 "'%s' is not an event's identifier, which is "
                                 "the UUID in the response to a publish",
-                                o->operands[1]);
+                                o->operands[0]);
     }
-    fetch_parameter(&f, "identifier", o->operands[1]);
+    fetch_parameter(&f, "identifier", o->operands[0]);
     fetch_option(&f, "user");
     status = fetch_one(&f, bytes_of(NULL, 0));
     if (status == 0 && !fetch_print_json(&f)) {

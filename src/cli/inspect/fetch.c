@@ -29,12 +29,9 @@ struct fetch_pages {
     char *next; /* NULL: the list has ended */
 };
 
-void fetch_init(struct fetch *f,
-                const struct options *o,
-                const char *url,
-                const char *path)
+void fetch_init(struct fetch *f, const struct options *o, const char *path)
 {
-    *f = (struct fetch){.options = o, .url = url, .limit = LIST_ITEMS_DEFAULT};
+    *f = (struct fetch){.options = o, .limit = LIST_ITEMS_DEFAULT};
     buffer_init(&f->path, UNBOUNDED);
     buffer_text(&f->path, path);
 }
@@ -75,7 +72,7 @@ static int request(struct fetch *f, struct bytes body)
     buffer_u8(&f->path, 0);
     f->path.len--;
     status = endpoint_ask(
-        f->options, f->url, (const char *)f->path.data, body, &f->response);
+        f->options, (const char *)f->path.data, body, &f->response);
     response = buffer_view(&f->response);
     if (status == 0 && (!json_valid(response) ||
                         json_value_type(response) != JSON_OBJECT_BEGIN)) {

@@ -18,18 +18,14 @@
 
 struct fetch {
     const struct options *options;
-    const char *url;
     struct buffer path;     /* with the query */
     struct buffer response; /* a JSON object, after a request that succeeded */
     uint64_t limit;         /* of a list without --limit */
     bool quiet;             /* the caller reports the missing nodes itself */
 };
 
-/* `o` and `url` are borrowed. */
-void fetch_init(struct fetch *f,
-                const struct options *o,
-                const char *url,
-                const char *path);
+/* `o` is borrowed. */
+void fetch_init(struct fetch *f, const struct options *o, const char *path);
 void fetch_done(struct fetch *f);
 
 /* Add a query parameter, unless `value` is NULL. */

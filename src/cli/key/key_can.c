@@ -40,16 +40,17 @@ static int run(const struct options *o);
 const struct command key_can_command = {
     .name = "weir key can",
     .brief = "Check whether a key has a permission.",
-    .operands = "KEY|- OPERATION [CHANNEL]",
+    .operands = "[URL] KEY|- OPERATION [CHANNEL]",
+    .url_operand = 1,
+    .url_flags = COMMAND_URL_OPTIONAL | COMMAND_URL_AMBIGUOUS,
     .operands_min = 2,
     .operands_max = 3,
     .summary =
         "Print yes, or print no with the reason and exit with status 1. "
         "OPERATION is connect, monitor or admin, or one of publish, subscribe, "
         "history, presence, erase and recheck followed by a CHANNEL. Without "
-        "--url, only the contents of the key are checked.",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+        "a URL on the command line, only the key's contents are checked.",
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
@@ -103,7 +104,7 @@ static int ask_node(const struct options *o,
 {
     AUTO_FREE char *key = texts_string(text);
     const struct endpoint_arguments node = {
-        .url = options_value(o, "url"),
+        .url = o->url,
         .key = key,
         .ca_file = options_value(o, "ca"),
         .token = !imported_key_valid(text) &&
@@ -156,7 +157,7 @@ static int run(const struct options *o)
     if (room.overflowed) {
         return say_no(JWT_TOO_LONG);
     }
-    return options_has(o, "url")
+    return o->url != NULL
                ? ask_node(o, text, right, &channel)
                : ask_key(text, right, channel.len > 0 ? &channel : NULL);
 }

@@ -4,7 +4,6 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "base/input/duration.h"
 #include "base/input/plain_text.h"
 #include "base/input/timestamp.h"
 #include "base/rc.h"
@@ -126,8 +125,7 @@ const struct command key_issue_command = {
                "/news/today \\\n"
                "      --expires 2030-01-01\n"
                "  weir key issue --issuer issuer --id prometheus --monitor\n",
-    .entries = issue_entries,
-    .entry_count = sizeof(issue_entries) / sizeof(issue_entries[0]),
+    COMMAND_OPTIONS(issue_entries),
     .run = run,
 };
 
@@ -159,20 +157,6 @@ static int take_grants(const struct options *o,
     return 0;
 }
 
-static int take_time(const struct options *o, const char *name, uint64_t *ret_s)
-{
-    const char *text = options_value(o, name);
-
-    if (text != NULL && !timestamp_parse(bytes_text(text), ret_s)) {
-        return options_complain(o->command,
-                                "--%s: '%s' is not a time such as 2026-12-31, "
-                                "2026-12-31T12:00:00Z or Unix seconds",
-                                name,
-                                text);
-    }
-    return 0;
-}
-
 static int take_times(const struct options *o,
                       uint64_t now_s,
                       struct api_key *key)
@@ -181,25 +165,17 @@ static int take_times(const struct options *o,
     const char *expires = options_value(o, "expires");
     bool never = expires != NULL && strcmp(expires, "never") == 0;
     uint64_t ms = 0;
-    int status = take_time(o, "not-before", &key->not_before_s);
 
-    if (status == 0 && !never) {
-        status = take_time(o, "expires", &key->expires_s);
-    }
-    if (status != 0) {
-        return status;
+    if (!option_number_time(o, "not-before", &key->not_before_s) ||
+        (!never && !option_number_time(o, "expires", &key->expires_s)) ||
+        !option_number_lifetime(o, &ms)) {
+        return OPTIONS_EXIT_USAGE;
     }
     if (valid != NULL && expires != NULL) {
         return options_complain(o->command,
                                 "--valid and --expires cannot be combined");
     }
     if (valid != NULL) {
-        if (!duration_parse(bytes_text(valid), &ms) || ms < 1000) {
-            return options_complain(
-                o->command,
-                "--valid: '%s' is not a duration such as 90s, 24h or 30d",
-                valid);
-        }
         key->expires_s = now_s + ms / 1000;
         key->issued_s = now_s;
     }

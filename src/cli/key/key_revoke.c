@@ -10,7 +10,7 @@
 #include "proto/json/json_value.h"
 #include "proto/key/api_key.h"
 #include "src/cli/args/commands.h"
-#include "src/cli/args/environment.h"
+#include "src/cli/args/option_number.h"
 #include "src/cli/args/options.h"
 #include "src/cli/args/say.h"
 #include "src/cli/client/endpoint.h"
@@ -20,14 +20,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define URL_OPTION                                                           \
-    {                                                                        \
-        "url", "URL", "URL of any node in the cluster (default: WEIR_URL).", \
-            false                                                            \
-    }
-
 static const struct options_entry revoke_entries[] = {
-    URL_OPTION,
     ENDPOINT_OPTIONS,
     {"token",
      NULL,
@@ -47,7 +40,9 @@ static int run_revoke(const struct options *o);
 const struct command key_revoke_command = {
     .name = "weir key revoke",
     .brief = "Revoke a credential on all nodes.",
-    .operands = "KEY|ID|-",
+    .operands = "[URL] KEY|ID|-",
+    .url_operand = 1,
+    .url_flags = COMMAND_URL_AMBIGUOUS,
     .operands_min = 1,
     .operands_max = 1,
     .summary = "Revoke one key, warrant or JWT on all nodes, and close the "
@@ -55,13 +50,11 @@ const struct command key_revoke_command = {
                "matching credential: keys and warrants with that ID, tokens "
                "with that sub or jti, an access key, or a certificate name. "
                "Requires an admin key.",
-    .entries = revoke_entries,
-    .entry_count = sizeof(revoke_entries) / sizeof(revoke_entries[0]),
+    COMMAND_OPTIONS(revoke_entries),
     .run = run_revoke,
 };
 
 static const struct options_entry list_entries[] = {
-    URL_OPTION,
     ENDPOINT_OPTIONS,
 };
 
@@ -70,22 +63,12 @@ static int run_list(const struct options *o);
 const struct command key_revoke_list_command = {
     .name = "weir key revoked",
     .brief = "List revocations.",
-    .operands = "",
+    .operands = "[URL]",
+    .url_operand = 1,
     .summary = "List the revocations known to a node. Requires an admin key.",
-    .entries = list_entries,
-    .entry_count = sizeof(list_entries) / sizeof(list_entries[0]),
+    COMMAND_OPTIONS(list_entries),
     .run = run_list,
 };
-
-static int ask(const struct options *o, struct bytes body, struct buffer *ret)
-{
-    const char *url = options_has(o, "url")
-                          ? options_value(o, "url")
-                          : environment_value(ENVIRONMENT_URL);
-
-    return url != NULL ? endpoint_ask(o, url, "/revocations", body, ret)
-                       : options_complain(o->command, "missing --url URL");
-}
 
 static void print(struct bytes revocation, bool undone)
 {
@@ -117,25 +100,21 @@ static int run_revoke(const struct options *o)
     bool whole = options_has(o, "token") || imported_key_valid(text) ||
                  bytes_starts_with(text, bytes_text(API_KEY_TEXT_PREFIX)) ||
                  credentials_like_jwt(text);
-    const char *until = options_value(o, "until");
-    uint64_t until_s;
+    uint64_t until_s = 0;
     int status;
 
     buffer_init(&body, 8 * room.cap);
     buffer_printf(&body, "{\"%s\":", whole ? "credential" : "id");
     json_value_quote(text, &body);
-    if (until != NULL && !timestamp_parse(bytes_text(until), &until_s)) {
-        return options_complain(
-            o->command,
-            "--until: '%s' is not a time such as 2026-12-31T12:00:00Z",
-            until);
+    if (!option_number_time(o, "until", &until_s)) {
+        return OPTIONS_EXIT_USAGE;
     }
-    if (until != NULL) {
+    if (options_has(o, "until")) {
         buffer_printf(&body, ",\"until\":%" PRIu64, until_s);
     }
     buffer_text(&body, options_has(o, "force") ? ",\"force\":true" : "");
     buffer_text(&body, options_has(o, "undo") ? ",\"undo\":true}" : "}");
-    status = ask(o, buffer_view(&body), &answer);
+    status = endpoint_ask(o, "/revocations", buffer_view(&body), &answer);
     if (status == 0) {
         print(buffer_view(&answer), options_has(o, "undo"));
     }
@@ -145,13 +124,11 @@ static int run_revoke(const struct options *o)
 static int run_list(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer answer = {0};
-    int status = ask(o, bytes_of(NULL, 0), &answer);
+    int status = endpoint_ask(o, "/revocations", bytes_of(NULL, 0), &answer);
     struct bytes item;
     struct json j;
 
-    (void)json_value_open(&j,
-                          json_value_find(buffer_view(&answer), "revocations"),
-                          JSON_ARRAY_BEGIN);
+    json_value_items(&j, json_value_find(buffer_view(&answer), "revocations"));
     while (json_value_item(&j, &item)) {
         print(item, false);
     }

@@ -55,8 +55,7 @@ const struct command log_command = {
         "  weir log /var/lib/weir\n"
         "  weir log /var/lib/weir --events --last 10 --content /default/room\n"
         "  weir log /var/lib/weir --check\n",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 

@@ -31,8 +31,7 @@ const struct command log_compact_command = {
     .details = "Examples:\n"
                "  weir log compact /var/lib/weir\n"
                "  weir log compact /var/lib/weir --via /mnt/backup\n",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 

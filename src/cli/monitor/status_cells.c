@@ -93,8 +93,7 @@ int status_cells_run(const struct options *o)
         return options_complain(
             o->command, "--cells excludes --short, --strict and --behind-max");
     }
-    status = endpoint_ask(
-        o, o->operands[0], "/cluster/cells", bytes_of(NULL, 0), &answer);
+    status = endpoint_ask(o, "/cluster/cells", bytes_of(NULL, 0), &answer);
     if (status != 0) {
         return status;
     }

@@ -128,13 +128,11 @@ static int check_older(const struct options *o, const struct endpoint *endpoint)
 
 int status_check_run(const struct options *o)
 {
-    struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[0]);
     const char *behind = options_value(o, "behind-max");
     uint64_t behind_ms = STATS_BEHIND_MS_DEFAULT;
     CLEANUP(response_done) struct status_response stats = {0};
     CLEANUP(endpoint_done) struct endpoint endpoint = {0};
     char path[64];
-    struct why why;
 
     if (behind != NULL && (!duration_parse(bytes_text(behind), &behind_ms) ||
                            behind_ms == 0 || behind_ms > STATS_BEHIND_MS_MAX)) {
@@ -143,8 +141,8 @@ int status_check_run(const struct options *o)
                                 "to 1000d, such as 30s",
                                 behind);
     }
-    if (endpoint_init(&endpoint, &arguments, &why) != 0) {
-        return options_complain(o->command, "%s", why.text);
+    if (!endpoint_open(&endpoint, o)) {
+        return OPTIONS_EXIT_USAGE;
     }
     (void)snprintf(
         path, sizeof(path), "/cluster/stats?behind_ms_max=%" PRIu64, behind_ms);

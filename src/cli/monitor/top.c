@@ -171,15 +171,12 @@ const struct command top_command = {
     .name = "weir top",
     .brief = "Show a cluster's rates, latencies and lag, live.",
     .operands = "[URL]",
-    .operands_min = 1,
-    .operands_max = 1,
     .url_operand = 1,
     .summary = "Show the rates, latencies and lag of all nodes, the busiest "
                "channels, the sinks and the sources. Press q to quit. If the "
                "output is not a terminal, the samples are printed one below "
                "the other. Requires a monitor or admin key.",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
@@ -460,12 +457,10 @@ static bool read_interval(const char *text, uint64_t *ms)
 
 static int run(const struct options *o)
 {
-    struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[0]);
     const char *interval = options_value(o, "interval");
     struct top t = {.options = o,
                     .interval_ms = INTERVAL_MS_DEFAULT,
                     .samples_left = UINT64_MAX};
-    struct why why;
 
     if (interval != NULL && !read_interval(interval, &t.interval_ms)) {
         return options_complain(
@@ -476,8 +471,8 @@ static int run(const struct options *o)
     if (!option_number(o, "count", 1, UINT32_MAX, &t.samples_left)) {
         return OPTIONS_EXIT_USAGE;
     }
-    if (endpoint_init(&t.endpoint, &arguments, &why) != 0) {
-        return options_complain(o->command, "%s", why.text);
+    if (!endpoint_open(&t.endpoint, o)) {
+        return OPTIONS_EXIT_USAGE;
     }
     t.plain = options_has(o, "json") || options_has(o, "count") ||
               !top_terminal_usable();

@@ -67,8 +67,7 @@ const struct command handler_test_command = {
         "events array or info.channel, members of ctx. With --subscribe, "
         "it can only be members of ctx, such as identity. Without EVENT "
         "or --subscribe, the code is only validated.",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 

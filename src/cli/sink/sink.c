@@ -44,7 +44,7 @@ static struct buffer begin(const struct options *o)
     buffer_printf(&request,
                   "{\"action\":\"%s\",\"name\":",
                   strrchr(o->command->name, ' ') + 1);
-    json_value_quote(bytes_text(o->operands[1]), &request);
+    json_value_quote(bytes_text(o->operands[0]), &request);
     return request;
 }
 
@@ -53,7 +53,7 @@ static int ask(const struct options *o,
                struct buffer *ret)
 {
     buffer_u8(request, '}');
-    return endpoint_ask(o, o->operands[0], "/sinks", buffer_view(request), ret);
+    return endpoint_ask(o, "/sinks", buffer_view(request), ret);
 }
 
 /* Ask, and say in a word what has been done. */
@@ -67,9 +67,9 @@ static int tell(const struct options *o,
 
     if (status == 0 &&
         text_decimal(json_value_find(buffer_view(&answer), "count"), &count)) {
-        printf("%s: %" PRIu64 " %s\n", o->operands[1], count, done);
+        printf("%s: %" PRIu64 " %s\n", o->operands[0], count, done);
     } else if (status == 0) {
-        printf("%s: %s\n", o->operands[1], done);
+        printf("%s: %s\n", o->operands[0], done);
     }
     return status;
 }
@@ -77,8 +77,7 @@ static int tell(const struct options *o,
 static int run_ls(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer answer = {0};
-    int status =
-        endpoint_ask(o, o->operands[0], "/sinks", bytes_of(NULL, 0), &answer);
+    int status = endpoint_ask(o, "/sinks", bytes_of(NULL, 0), &answer);
 
     if (status == 0 && options_has(o, "json")) {
         say_json(stdout, buffer_view(&answer));
@@ -94,7 +93,7 @@ static int read_sink(const struct options *o,
                      struct why *why)
 {
     const char *text;
-    int rc = sink_options_name(sink, bytes_text(o->operands[1]), why);
+    int rc = sink_options_name(sink, bytes_text(o->operands[0]), why);
 
     settings_value_begin(&settings_titled_sink, sink);
     for (size_t i = 0; (text = options_value_at(o, "channel", i)) != NULL;
@@ -219,7 +218,7 @@ static int run_rewind(const struct options *o)
     }
     status = ask(o, &request, &answer);
     if (status == 0) {
-        sink_print_rewind(o->operands[1], buffer_view(&answer));
+        sink_print_rewind(o->operands[0], buffer_view(&answer));
     } else if (status == 1 && to != NULL &&
                text_time_parse(bytes_text(to), &time_ms)) {
         explain_older_node(o);
@@ -290,7 +289,7 @@ static void print_result(const char *name, struct bytes result, bool delivered)
 
 static int run_test(const struct options *o)
 {
-    struct endpoint_arguments node = endpoint_arguments(o, o->operands[0]);
+    struct endpoint_arguments node = endpoint_arguments(o);
     CLEANUP(buffer_done) struct buffer request = begin(o);
     CLEANUP(buffer_done) struct buffer result = {0};
     bool delivered;
@@ -309,7 +308,7 @@ static int run_test(const struct options *o)
     if (options_has(o, "json")) {
         say_json(stdout, buffer_view(&result));
     } else {
-        print_result(o->operands[1], buffer_view(&result), delivered);
+        print_result(o->operands[0], buffer_view(&result), delivered);
     }
     printf("\n");
     return delivered ? 0 : 1;
@@ -396,12 +395,11 @@ const struct command sink_command = {
         .name = "weir sink " #word,                          \
         .brief = sentence,                                   \
         .summary = sentence more,                            \
-        .operands = count == 1 ? "[URL]" : "[URL] NAME",     \
+        .operands = count == 0 ? "[URL]" : "[URL] NAME",     \
         .operands_min = count,                               \
         .operands_max = count,                               \
         .url_operand = 1,                                    \
-        .entries = table,                                    \
-        .entry_count = sizeof(table) / sizeof(table[0]),     \
+        COMMAND_OPTIONS(table),                              \
         .run = function,                                     \
     }
 
@@ -432,10 +430,10 @@ static int act(struct fetch *f, const struct options *o, const char *action)
 {
     CLEANUP(buffer_done) struct buffer request = {.cap = 4096};
 
-    fetch_init(f, o, o->operands[0], "/sinks");
+    fetch_init(f, o, "/sinks");
     buffer_u8(&request, '{');
     json_edit_text(&request, "action", action);
-    json_edit_text(&request, "name", o->operands[1]);
+    json_edit_text(&request, "name", o->operands[0]);
     json_edit_number(&request, "limit", PARKED_SHOWN_MAX);
     buffer_u8(&request, '}');
     return fetch_one(f, buffer_view(&request));
@@ -628,8 +626,8 @@ static int sink_show_run(const struct options *o)
     if (recent) {
         uint64_t parked = json_value_number(json_value_find(sink, "parked"));
 
-        fetch_init(&s.attempts, o, o->operands[0], "/sinks/attempts");
-        fetch_parameter(&s.attempts, "name", o->operands[1]);
+        fetch_init(&s.attempts, o, "/sinks/attempts");
+        fetch_parameter(&s.attempts, "name", o->operands[0]);
         status = parked > 0 ? act(&s.parked, o, "parked") : 0;
         status = status != 0 ? status : fetch_list(&s.attempts);
     }
@@ -648,47 +646,47 @@ static int sink_show_run(const struct options *o)
     return status;
 }
 
-ACTION(ls, 1, show_entries, run_ls, "List sinks and their status.", "");
+ACTION(ls, 0, show_entries, run_ls, "List sinks and their status.", "");
 ACTION(show,
-       2,
+       1,
        detail_entries,
        sink_show_run,
        "Show the details of a sink.",
        " These include its oldest parked events, and each node's latest "
        "attempts with the start of the response body.");
 ACTION(add,
-       2,
+       1,
        add_entries,
        run_add,
        "Add a sink to the cluster.",
        " It delivers events published from now on.");
 ACTION(test,
-       2,
+       1,
        show_entries,
        run_test,
        "Send a sample event to a sink's endpoint.",
        " The node sends one request as the sink would, and the sink's position "
        "does not change. The exit status is 1 unless the response is a 2xx.");
 ACTION(remove,
-       2,
+       1,
        plain_entries,
        run_plain,
        "Remove a sink.",
        " This also deletes its cursor and its parked events.");
 ACTION(pause,
-       2,
+       1,
        plain_entries,
        run_plain,
        "Pause delivery.",
        " Events stay in the log until their retention ends.");
 ACTION(resume,
-       2,
+       1,
        plain_entries,
        run_plain,
        "Resume a paused sink.",
        " This also ends a wait for a retry or for Retry-After.");
 ACTION(rewind,
-       2,
+       1,
        rewind_entries,
        run_rewind,
        "Redeliver recent events.",
@@ -696,22 +694,22 @@ ACTION(rewind,
        "longer reaches that far, the sink starts at the oldest retained event, "
        "and the command says so.");
 ACTION(skip,
-       2,
+       1,
        skip_entries,
        run_mark,
        "Park an event that blocks its channel.",
        " weir sink show lists these events. The default is the oldest.");
 ACTION(parked,
-       2,
+       1,
        plain_entries,
        run_parked,
        "List parked (dead-letter) events.",
        " Prints one line of JSON for each event that the endpoint rejected, "
        "with the time and the reason.");
 ACTION(retry,
-       2,
+       1,
        mark_entries,
        run_mark,
        "Retry parked events.",
        " They stay parked until the endpoint accepts them.");
-ACTION(drop, 2, mark_entries, run_mark, "Discard parked events.", "");
+ACTION(drop, 1, mark_entries, run_mark, "Discard parked events.", "");

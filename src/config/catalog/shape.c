@@ -9,6 +9,7 @@
 #include "proto/auth/regex.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
+#include "src/config/settings/settings_json.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -221,10 +222,13 @@ static int read_tags(struct bytes value,
     buffer_u8(out, '{');
     (void)json_value_open(&j, buffer_view(&list), JSON_ARRAY_BEGIN);
     while (json_value_item(&j, &value)) {
+        AUTO_FREE char *key = json_value_string(json_value_find(value, "key"));
+
         json_edit_next(out);
         buffer_append(out, json_value_find(value, "key"));
         buffer_u8(out, ':');
-        buffer_append(out, json_value_find(value, "value"));
+        settings_json_normalize(
+            settings_json_tag_name(key), json_value_find(value, "value"), out);
     }
     buffer_u8(out, '}');
     return 0;
@@ -253,7 +257,7 @@ static int read_value(const struct shape *s,
     case SHAPE_OWN:
         break;
     }
-    json_edit_compact(value, out);
+    settings_json_normalize("", value, out);
     return json_value_type(value) == JSON_OBJECT_BEGIN
                ? 0
                : REFUSE("expected an object");

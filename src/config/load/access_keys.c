@@ -4,7 +4,6 @@
 
 #include "base/input/meant.h"
 #include "base/input/plain_text.h"
-#include "base/input/timestamp.h"
 #include "base/rc.h"
 #include "base/text.h"
 #include "base/texts.h"
@@ -83,7 +82,7 @@ static const char *take_value(struct auth_accounts *all,
         a->session_token = value;
         return NULL;
     case NAME_EXPIRES:
-        return timestamp_parse_ms(value, &a->expires_ms) && a->expires_ms > 0
+        return text_time_parse(value, &a->expires_ms) && a->expires_ms > 0
                    ? NULL
                    : "expected a time such as 2026-01-31T12:00:00Z";
     case NAME_APIS:

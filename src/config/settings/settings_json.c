@@ -5,7 +5,10 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/input/duration.h"
 #include "base/input/meant.h"
+#include "base/input/timestamp.h"
+#include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_walk.h"
 #include "src/config/settings/settings_auth.h"
@@ -268,6 +271,92 @@ int settings_json_check_tag(const struct settings_table *table,
                          "a setting's tag begins with '" TAG_PREFIX
                          "', in lower case")
                : 0;
+}
+
+static const char *last_name(const char *name)
+{
+    return strchr(name, '.') != NULL ? strrchr(name, '.') + 1 : name;
+}
+
+/* The last part of a name decides whether it is a duration or a size. */
+static const struct settings_entry *find_quantity(const char *name)
+{
+    const struct settings_table *const *next = settings_titled_all;
+
+    for (const struct settings_table *t = &settings_table_api; t != NULL;
+         t = *next++) {
+        for (const struct settings_entry *e = t->entries;
+             e < t->entries + t->count;
+             e++) {
+            if ((e->type == SETTINGS_DURATION || e->type == SETTINGS_SIZE) &&
+                settings_table_has(t, e) &&
+                strcmp(last_name(e->name), last_name(name)) == 0) {
+                return e;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* False: `text` stays, because 0.18.0 reads it or because it is invalid. */
+static bool respell(const char *name,
+                    const char *text,
+                    char ret[SETTINGS_VALUE_BYTES_MAX])
+{
+    const struct settings_entry *entry = find_quantity(name);
+    const char *unit = text + strspn(text, "0123456789");
+    bool differs;
+    uint64_t n;
+
+    if (entry == NULL) {
+        return strcmp(name, "since") == 0 && timestamp_normalize(text, ret);
+    }
+    if (entry->type == SETTINGS_SIZE) {
+        differs = text[strspn(text, "0123456789.KMGTkmgt")] != '\0' &&
+                  text_size(bytes_text(text), &n);
+    } else {
+        differs = unit[strspn(unit, "dhs")] != '\0' &&
+                  strcmp(unit, "min") != 0 && strcmp(unit, "ms") != 0 &&
+                  duration_parse(bytes_text(text), &n);
+    }
+    if (differs) {
+        settings_value_print(entry, n, ret);
+    }
+    return differs;
+}
+
+void settings_json_normalize(const char *name,
+                             struct bytes value,
+                             struct buffer *out)
+{
+    AUTO_FREE char *text = json_value_string(value);
+    char other[SETTINGS_VALUE_BYTES_MAX];
+    struct json_token key;
+    struct json j;
+
+    if (text != NULL && respell(name, text, other)) {
+        json_value_quote(bytes_text(other), out);
+    } else if (json_value_open(&j, value, JSON_OBJECT_BEGIN)) {
+        buffer_u8(out, '{');
+        while (json_value_member(&j, &key, &value)) {
+            AUTO_FREE char *member = json_value_name(key);
+
+            json_edit_next(out);
+            buffer_printf(
+                out, "\"%.*s\":", (int)key.raw.len, (const char *)key.raw.data);
+            settings_json_normalize(member, value, out);
+        }
+        buffer_u8(out, '}');
+    } else {
+        json_edit_compact(value, out);
+    }
+}
+
+const char *settings_json_tag_name(const char *tag)
+{
+    return strncmp(tag, TAG_PREFIX, strlen(TAG_PREFIX)) == 0
+               ? tag + strlen(TAG_PREFIX)
+               : "";
 }
 
 /* Nothing, where it is not set. */

@@ -43,6 +43,15 @@ int settings_json_check_tag(const struct settings_table *table,
                             const char *name,
                             struct why *why);
 
+/* Append a setting's value, or an object of settings, as it is stored: compact,
+ * and with each duration, size and time in a spelling that 0.18.0 reads. */
+void settings_json_normalize(const char *name,
+                             struct bytes value,
+                             struct buffer *out);
+
+/* The NAME of a tag "weir:NAME", or "" for any other tag. */
+const char *settings_json_tag_name(const char *tag);
+
 /* Append an object with the settings that differ from their defaults. An API's
  * limits are left out, because a file sets them for its node only. */
 void settings_json_print(const struct settings_table *table,

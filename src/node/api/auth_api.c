@@ -56,6 +56,7 @@ static bool read_request(struct bytes body,
     static const char *const names[] = {
         "credential", "id", "until", "undo", NULL};
     AUTO_FREE char *text = NULL;
+    AUTO_FREE char *until = NULL;
     struct bytes v[COUNT];
     uint64_t until_s;
 
@@ -82,10 +83,13 @@ static bool read_request(struct bytes body,
     if (!json_value_given(v[UNTIL])) {
         return true;
     }
-    if (!text_decimal(v[UNTIL], &until_s) || until_s >= UINT64_MAX / 1000) {
+    until = json_value_string(v[UNTIL]);
+    if (text_decimal(v[UNTIL], &until_s) && until_s < UINT64_MAX / 1000) {
+        ret->end_ms = until_s * 1000;
+    } else if (until == NULL ||
+               !text_time_parse(bytes_text(until), &ret->end_ms)) {
         return false;
     }
-    ret->end_ms = until_s * 1000;
     return ret->end_ms > now.wall_ms;
 }
 

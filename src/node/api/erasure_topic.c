@@ -4,7 +4,6 @@
 
 #include "base/archive.h"
 #include "base/cleanup.h"
-#include "base/input/timestamp.h"
 #include "base/larger.h"
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
@@ -82,8 +81,8 @@ static void print_dates(const struct shard_options *o,
     struct vector dates = {0};
     uint64_t time_ms = 0;
 
-    (void)timestamp_parse_ms(
-        json_value_inside(json_value_find(question, "time")), &time_ms);
+    (void)text_time_parse(json_value_inside(json_value_find(question, "time")),
+                          &time_ms);
     vector_copy(&current, have);
     scope_remove_retired(o->config, &current);
     for (size_t n = 0; n < have->count; n++) {

@@ -5,7 +5,6 @@
 
 #include "base/alloc.h"
 #include "base/input/plain_text.h"
-#include "base/input/timestamp.h"
 #include "base/text.h"
 #include "proto/appsync/query.h"
 #include "proto/http/http_head.h"
@@ -164,7 +163,7 @@ static bool read_key(struct aws_provider_fetch *f, struct bytes body)
         v[i] = json ? buffer_view(&texts[i]) : aws_call_element(body, names[i]);
     }
     if (aws_credentials_fault(v[KEY_ID], v[SECRET], v[SESSION_TOKEN]) == NULL &&
-        timestamp_parse_ms(v[EXPIRATION], &f->expiry_ms)) {
+        text_time_parse(v[EXPIRATION], &f->expiry_ms)) {
         f->key = aws_credentials_new(v[KEY_ID], v[SECRET], v[SESSION_TOKEN]);
     }
     for (size_t i = 0; i < PART_COUNT; i++) {

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/input/timestamp.h"
 #include "base/rc.h"
 #include "base/text.h"
 #include "proto/bridge/signature.h"
@@ -283,7 +284,11 @@ static void print_member(const struct sink_member *m,
         }
         buffer_u8(out, ']');
     } else if (*(const char *const *)field != NULL) {
-        json_edit_text(out, m->name, *(const char *const *)field);
+        char utc[TIMESTAMP_TEXT_BYTES_MAX];
+        bool differs = field == &o->since && timestamp_normalize(o->since, utc);
+
+        json_edit_text(
+            out, m->name, differs ? utc : *(const char *const *)field);
     }
 }
 

@@ -4,7 +4,6 @@
 #include "src/node/erasure/erasure_text.h"
 
 #include "base/event/event.h"
-#include "base/input/timestamp.h"
 #include "base/text.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/cursor.h"
@@ -189,7 +188,7 @@ const char *erasure_text_read(struct bytes object,
     if (!text_hex_u64(text_at(object, "id"), &ret->id)) {
         return "id";
     }
-    if (!timestamp_parse_ms(text_at(object, "time"), &ret->time_ms)) {
+    if (!text_time_parse(text_at(object, "time"), &ret->time_ms)) {
         return "time";
     }
     if (!erasure_text_pattern(object, room)) {

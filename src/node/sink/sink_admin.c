@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/event/event.h"
 #include "base/event/vector.h"
+#include "base/input/timestamp.h"
 #include "base/larger.h"
 #include "base/text.h"
 #include "base/why.h"
@@ -150,6 +151,7 @@ static enum problem add(const struct sink_request *r)
     struct replay_start start;
     struct sink_cursor cursor;
     enum problem problem;
+    char utc[TIMESTAMP_TEXT_BYTES_MAX];
     struct why why;
 
     if (sink_options_parse(definition, &o, &why) != 0 ||
@@ -160,7 +162,9 @@ static enum problem add(const struct sink_request *r)
     if (sink_options_since(&o, &from.count)) {
         from.kind = REPLAY_SINCE;
     }
-    if (o.unconfirmed_after_ms > 0) { /* in the form that older nodes refuse */
+    /* Older nodes must refuse the first, and read the second. */
+    if (o.unconfirmed_after_ms > 0 ||
+        (o.since != NULL && timestamp_normalize(o.since, utc))) {
         sink_options_print(&o, false, &guarded);
         definition = buffer_view(&guarded);
     }

@@ -29,15 +29,13 @@ static survey_ask_done on_verdict;
 
 static bool read_time(struct bytes text, uint64_t now_ms, uint64_t *ret_ms)
 {
-    uint64_t n;
-
-    if (timestamp_parse(text, &n)) {
-        *ret_ms = n * 1000;
-    } else if (duration_parse(text, &n)) {
-        *ret_ms = now_ms - smaller(n, now_ms);
-    } else {
-        return timestamp_parse_ms(text, ret_ms);
+    if (timestamp_parse(text, ret_ms)) {
+        return true;
     }
+    if (!duration_parse(text, ret_ms)) {
+        return false;
+    }
+    *ret_ms = now_ms - smaller(*ret_ms, now_ms);
     return true;
 }
 
