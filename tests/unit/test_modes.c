@@ -133,10 +133,13 @@ static void request_oddly(void)
                                         "/revocations"};
     static const char *const ends[] = {
         "\r\n",
-        "content-length: 2\r\n\r\n{}",
+        "content-length: 2\r\n\r\n",
         "content-length: 99999\r\n\r\n",
         "transfer-encoding: chunked\r\n\r\n",
         "expect: 100-continue\r\ncontent-length: 2\r\n\r\n"};
+    unsigned who = below(2) ? TOKENS : below(TOKENS);
+    unsigned end = below(5);
+    char body[] = {(char)('0' + who), ' ', '\0'}; /* a plain event */
     char signature[256];
     char text[AUTH_WORLD_TEXT_BYTES];
 
@@ -150,12 +153,13 @@ static void request_oddly(void)
         text,
         sizeof(text),
         "%s %s?channel=/default/ann/0%s HTTP/1.1\r\nhost: h\r\nx-amz-date: "
-        "20231114T221320Z\r\nauthorization: %s\r\n%s",
+        "20231114T221320Z\r\nauthorization: %s\r\n%s%s",
         methods[below(3)],
         paths[below(8)],
         below(2) ? "&operation=publish" : "",
-        below(2) ? signature : token(below(TOKENS)),
-        ends[below(5)]);
+        who == TOKENS ? signature : token(who),
+        ends[end],
+        end == 1 ? body : "");
     shard_peer_send(shard_world_connect(s.a.w), text);
 }
 
