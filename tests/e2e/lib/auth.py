@@ -69,6 +69,12 @@ def jwt(kid="one", alg="ES256", header=None, **claims):
                   header={"alg": alg, "kid": kid, **(header or {})})
 
 
+def hs256(secret_file, **claims):
+    text = b64('{"alg":"HS256"}') + "." + b64(compact(claims_of(**claims)))
+    secret = secret_file.read_bytes().strip()
+    return f"{text}.{b64(hmac.digest(secret, text.encode(), 'sha256'))}"
+
+
 def longest_jwt(**claims):
     """Of 16 KB, or a byte less: base64url does not have every length."""
     size = (16384 - len(jwt(filler="", **claims))) * 3 // 4
