@@ -1602,6 +1602,10 @@ components:
           type: array
           items: {type: string}
           description: Namespaces that have events but are no longer declared.
+        code_warnings:
+          type: array
+          items: {type: string}
+          description: Calls in handlers that do nothing, for up to 20 namespaces.
         capacity:
           type: array
           description: What fills or expires on this node, warnings first.
@@ -1656,6 +1660,10 @@ components:
           type: array
           items: {type: string}
           description: Namespaces that have events but are no longer declared.
+        code_warnings:
+          type: array
+          items: {type: string}
+          description: Calls in handlers that do nothing, for up to 20 namespaces.
     Upgrade:
       type: object
       required: [state, formats]
@@ -1682,6 +1690,8 @@ components:
         issuers: {type: array, items: {type: string}}
         faults: {type: array, items: {type: object}}
         faults_total: {type: integer, format: int64}
+        log_age_max_ms: {type: integer, format: int64, description: This node's log.age_max.}
+        log_bytes_max: {type: integer, format: int64, description: This node's log.bytes_max.}
     ChannelList:
       allOf:
         - $ref: '#/components/schemas/Page'
@@ -1985,7 +1995,7 @@ components:
         warnings:
           type: array
           items: {type: string}
-          description: Namespaces that lose events or become undeclared.
+          description: Namespaces that lose events, become undeclared or have calls that do nothing.
         outputs: {type: object, description: Empty for a plan with changes.}
     Change:
       type: object

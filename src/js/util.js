@@ -69,6 +69,12 @@ function loadModule(name) {
   return loadedModules.get(name);
 }
 
+function warnOnce(error, text) {
+  const line = `warning: ${placeOf(error)}: ${text}`;
+  if (!current.warned.has(line)) hostLog(line);
+  current.warned.add(line);
+}
+
 // Calls `exact`, which reads a pattern as Java does. If that refuses, the
 // function `name` of lenient.js decides, and each place in the code gets one
 // warning. The warning omits the pattern, which may come from a payload.
@@ -83,12 +89,8 @@ function readPattern(exact, name, args) {
     } catch {
       throw error;
     }
-    const place = placeOf(error);
-    if (!current.warned.has(place)) {
-      current.warned.add(place);
-      hostLog(`warning: ${place}: AWS would refuse this call or read its ` +
-        'pattern differently; weir uses a lenient reading instead');
-    }
+    warnOnce(error, 'AWS would refuse this call or read its pattern ' +
+      'differently; weir uses a lenient reading instead');
     return result;
   }
 }
@@ -100,6 +102,11 @@ const unsupported = (owner, ...names) => Object.fromEntries(names.map((name) =>
   [name, () => {
     throw new Error(`weir does not support ${owner}.${name}`);
   }]));
+
+// Functions for GraphQL APIs, which do nothing for events. The node looks for
+// the same names in handler_code_warning(), but cannot see a computed one.
+const ignored = (...names) => Object.fromEntries(names.map((name) =>
+  [name, () => warnOnce(new Error(), `extensions.${name}() does nothing`)]));
 
 const util = {
   error: (message, errorType) =>
@@ -165,12 +172,8 @@ function frozen(object) {
 const library = frozen({
   util,
   runtime: { earlyReturn: (value) => endWith({ value }) },
-  extensions: { // are GraphQL's, and do nothing for events
-    evictFromApiCache() {},
-    invalidateSubscriptions() {},
-    setSubscriptionFilter() {},
-    setSubscriptionInvalidationFilter() {},
-  },
+  extensions: ignored('evictFromApiCache', 'invalidateSubscriptions',
+    'setSubscriptionFilter', 'setSubscriptionInvalidationFilter'),
 });
 
 const console = frozen(mapValues(

@@ -99,6 +99,7 @@ static int take_replay(const struct options *o, struct settings *s)
     struct settings_namespace *others = settings_namespace(s, name);
 
     if (others == NULL) {
+        s->dev_default = s->namespace_count > 0;
         check(settings_add_namespace(s, name, &others, NULL) == 0);
     }
     if (others->rules.replay_ms == 0 &&
@@ -377,7 +378,7 @@ static int read_config(const struct options *o, struct settings *s)
         return options_fail(o, &why);
     }
     settings_doubts_tell(s, false, say_doubt);
-    settings_doubts_unlimited(s, say_doubt);
+    settings_doubts_check(s, say_doubt);
     plane_check((struct plane_source){s, &said}, &warnings);
     for (size_t i = 0; i < warnings.count; i++) {
         say_line("weir serve", "warning: %s", warnings.items[i]);

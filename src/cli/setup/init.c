@@ -8,18 +8,24 @@
 #include "base/cleanup.h"
 #include "src/cli/args/options.h"
 #include "src/cli/setup/key_file.h"
+#include "src/config/load/settings_doubts.h"
 #include "src/io/os/file.h"
 #include "src/io/os/issuer.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <time.h>
 
 #define KEY_DAYS 365
 #define DAY_S UINT64_C(86400)
-#define CONFIG_BYTES_MAX (6 * FILE_PATH_BYTES_MAX)
 #define URL "http://127.0.0.1:8080"
 
 static int run(const struct options *o);
+
+static const struct options_entry entries[] = {
+    {"jwt", "ISSUER", "Accept users' JWTs, signed with jwt.secret.", false},
+    {"origin", "ORIGIN", "Allow only pages from these origins.", true},
+};
 
 const struct command init_command = {
     .name = "weir init",
@@ -34,6 +40,8 @@ const struct command init_command = {
                "subscribing on all channels. Existing files are never changed.",
     .details = "Example:\n"
                "  weir init node && weir serve --config node/weir.conf\n",
+    .entries = entries,
+    .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run,
 };
 
@@ -101,14 +109,31 @@ static char *escape_variables(const char *path)
     return texts_string(buffer_view(&text));
 }
 
-static int make_config(const char *dir, struct why *why)
+/* A secret that the user has put there stays. */
+static int make_secret(const char *dir, struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer text;
+    char path[FILE_PATH_BYTES_MAX];
+    uint8_t secret[32];
+    char hex[2 * sizeof(secret) + 1];
+    int rc = file_join(dir, "jwt.secret", path, why);
+
+    randombytes_buf(secret, sizeof(secret));
+    sodium_bin2hex(hex, sizeof(hex), secret, sizeof(secret));
+    return rc != 0 || file_exists(path)
+               ? rc
+               : file_create(path, 0600, bytes_text(hex), why);
+}
+
+static int make_config(const struct options *o,
+                       const char *dir,
+                       struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = SIZE_MAX / 4};
+    const char *origin;
     AUTO_FREE char *value = escape_variables(dir);
     char path[FILE_PATH_BYTES_MAX];
     int rc = file_join(dir, "weir.conf", path, why);
 
-    buffer_init(&text, CONFIG_BYTES_MAX);
     buffer_printf(&text,
                   "# weir.conf(5) explains all settings; weir serve "
                   "--sample-config prints them.\n"
@@ -130,6 +155,28 @@ static int make_config(const char *dir, struct why *why)
                   value,
                   dir,
                   value);
+    for (size_t i = 0; (origin = options_value_at(o, "origin", i)); i++) {
+        buffer_text(&text, i == 0 ? "\ncors.allowed_origins = [" : ", ");
+        buffer_printf(&text, "\"%s\"", origin);
+    }
+    buffer_text(&text, options_has(o, "origin") ? "]\n" : "");
+    if (rc == 0 && options_has(o, "jwt")) {
+        buffer_printf(&text,
+                      "\nauth {\n"
+                      "    connect = [API_KEY, OPENID_CONNECT]\n"
+                      "    publish = [API_KEY, OPENID_CONNECT]\n"
+                      "    subscribe = [API_KEY, OPENID_CONNECT]\n"
+                      "    oidc \"app\" { # HS256, with iss, sub and exp\n"
+                      "        issuer = \"%s\"\n"
+                      "        secret_files = [\"%s/jwt.secret\"]\n"
+                      "        subscribe = [\"/default/${sub|segment}\", "
+                      "\"/default/shared/*\"]\n"
+                      "        # publish = [\"/default/shared/*\"]\n"
+                      "    }\n}\n",
+                      options_value(o, "jwt"),
+                      value);
+        rc = make_secret(dir, why);
+    }
     return rc == 0 ? file_create(path, 0644, buffer_view(&text), why) : rc;
 }
 
@@ -138,26 +185,29 @@ static int run(const struct options *o)
     char dir[FILE_PATH_BYTES_MAX];
     char issuer[FILE_PATH_BYTES_MAX];
     struct why why;
-    int rc = find(o->operands[0], dir, &why);
+    int rc;
 
-    if (rc == 0) {
-        rc = file_join(dir, "issuer", issuer, &why);
+    for (size_t i = 0; i < o->given_count; i++) {
+        const char *name = o->given[i].entry->name;
+        const char *value = o->given[i].value;
+        const char *fault =
+            strcmp(name, "origin") == 0 ? settings_doubts_origin(value) : NULL;
+
+        if (!text_is_word(bytes_text(value), "-._~:/@[]*")) {
+            fault = "expected letters, digits or -._~:/@[]*";
+        }
+        if (fault != NULL) {
+            return options_complain(o->command, "--%s: %s", name, fault);
+        }
     }
-    if (rc == 0) {
-        rc = issuer_create(issuer, &why);
-    }
-    if (rc == 0) {
-        rc = make_key(dir, issuer, "admin-key", RIGHT_ADMIN, &why);
-    }
-    if (rc == 0) {
-        rc = make_key(dir, issuer, "monitor-key", RIGHT_MONITOR, &why);
-    }
-    if (rc == 0) {
-        rc = make_key(dir, issuer, "key", RIGHT_PUBLISH, &why);
-    }
-    if (rc == 0) {
-        rc = make_config(dir, &why);
-    }
+    rc = find(o->operands[0], dir, &why);
+    rc = rc != 0 ? rc : file_join(dir, "issuer", issuer, &why);
+    rc = rc != 0 ? rc : issuer_create(issuer, &why);
+    rc = rc != 0 ? rc : make_key(dir, issuer, "admin-key", RIGHT_ADMIN, &why);
+    rc = rc != 0 ? rc
+                 : make_key(dir, issuer, "monitor-key", RIGHT_MONITOR, &why);
+    rc = rc != 0 ? rc : make_key(dir, issuer, "key", RIGHT_PUBLISH, &why);
+    rc = rc != 0 ? rc : make_config(o, dir, &why);
     if (rc != 0) {
         return options_fail(o, &why);
     }

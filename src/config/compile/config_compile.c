@@ -522,6 +522,7 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
         .compatibility = node->compatibility,
         .compatibility_setting = node->compatibility_setting,
         .upgrade_hold = node->upgrade_hold,
+        .dev_default = node->dev_default,
         .resource_count = catalog->all.count,
         .unusable_count = catalog->unread};
     result->groups =

@@ -27,6 +27,7 @@ struct config_node {
     enum compatibility compatibility;
     enum compatibility compatibility_setting;
     bool upgrade_hold;
+    bool dev_default;
     uint64_t revision;
 
     /* These must be as they were for the previous snapshot. */

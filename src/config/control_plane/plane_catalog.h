@@ -6,12 +6,14 @@
 #define CONFIG_CONTROL_PLANE_PLANE_CATALOG_H
 
 #include "src/config/catalog/change.h"
+#include "src/config/compile/config_compile.h"
 #include "src/node/common/call.h"
 #include "src/node/config/config_snapshot.h"
 
 struct plane_catalog {
     const struct change *change; /* for its catalog and the APIs' endpoints */
     const struct config_snapshot *config;
+    const struct config_node *node;
     bool tls; /* whether those endpoints use it */
 };
 

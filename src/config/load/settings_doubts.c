@@ -17,12 +17,10 @@
 #include "src/node/auth/permissions.h"
 #include "src/node/config/auth_rules.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 
-#define REASON_BYTES_MAX 512
-
-/* Why no page has this origin; NULL: one may. */
-static const char *origin_fault(const char *origin)
+const char *settings_doubts_origin(const char *origin)
 {
     struct bytes whole = bytes_text(origin);
     const char *host = strstr(origin, "://");
@@ -52,24 +50,33 @@ static const char *origin_fault(const char *origin)
     return NULL;
 }
 
-typedef void doubt_teller(const char *setting, const char *reason);
+static __attribute__((format(printf, 3, 4))) void warn(doubt_teller *tell,
+                                                       const char *setting,
+                                                       const char *format,
+                                                       ...)
+{
+    char reason[512];
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(reason, sizeof(reason), format, arguments);
+    va_end(arguments);
+    tell(setting, reason);
+}
 
 static void doubt_origins(const char *setting,
                           const struct texts *origins,
                           doubt_teller *tell)
 {
-    char reason[REASON_BYTES_MAX];
-
     for (size_t i = 0; i < origins->count; i++) {
-        const char *fault = origin_fault(origins->items[i]);
+        const char *fault = settings_doubts_origin(origins->items[i]);
 
         if (fault != NULL) {
-            (void)snprintf(reason,
-                           sizeof(reason),
-                           "the origin '%.200s' can never match: %s",
-                           origins->items[i],
-                           fault);
-            tell(setting, reason);
+            warn(tell,
+                 setting,
+                 "the origin '%.200s' can never match: %s",
+                 origins->items[i],
+                 fault);
         }
     }
 }
@@ -95,7 +102,6 @@ static void doubt_modes(const struct settings *s,
         (s->credentials_file != NULL ? AUTH_BIT(AUTH_AWS_IAM) : 0) |
         (s->api.lambda.url != NULL ? AUTH_BIT(AUTH_AWS_LAMBDA) : 0) |
         (r->certificates.count > 0 ? AUTH_BIT(AUTH_CLIENT_CERTIFICATE) : 0);
-    char reason[REASON_BYTES_MAX];
 
     for (size_t i = 0; i < s->namespace_count; i++) {
         named |= s->namespaces[i].rules.publish_modes |
@@ -115,19 +121,88 @@ static void doubt_modes(const struct settings *s,
     }
     for (enum auth_mode mode = 0; mode < AUTH_MODE_COUNT; mode++) {
         if (((named ^ set_up) & AUTH_BIT(mode)) != 0) {
-            (void)snprintf(
-                reason,
-                sizeof(reason),
-                "%s %s",
-                auth_rules_mode_name(mode),
-                (named & AUTH_BIT(mode)) != 0
-                    ? "is listed as an auth mode but is not configured"
-                    : "is configured but not listed as an auth mode");
-            tell("auth", reason);
+            warn(tell,
+                 "auth",
+                 "%s %s",
+                 auth_rules_mode_name(mode),
+                 (named & AUTH_BIT(mode)) != 0
+                     ? "is listed as an auth mode but is not configured"
+                     : "is configured but not listed as an auth mode");
         }
     }
     doubt_readable("auth.iam.credentials_file", s->credentials_file, tell);
     doubt_readable("aws.credentials_file", s->aws.credentials_file, tell);
+}
+
+static unsigned modes_of(const struct settings *s,
+                         const struct namespace_rules *r,
+                         bool writes)
+{
+    const struct auth_options *api = &s->api.auth;
+    unsigned own = writes ? r->publish_modes : r->subscribe_modes;
+
+    return own != 0 ? own : writes ? api->publish_modes : api->subscribe_modes;
+}
+
+/* Warn unless the pattern grants `right` in some namespace. */
+static void doubt_pattern(const struct settings *s,
+                          const struct auth_provider *p,
+                          enum right right,
+                          char *pattern,
+                          doubt_teller *tell)
+{
+    const struct texts one = {.items = &pattern, .count = 1};
+    const char *fault = "this file declares no such namespace";
+    bool writes = rights_of_writer(right);
+
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        const struct namespace_rules *r = &s->namespaces[i].rules;
+
+        if (!permissions_reach(&one, r->window.name_space)) {
+            continue;
+        }
+        if ((modes_of(s, r, writes) & AUTH_BIT(p->mode)) == 0) {
+            fault = writes ? "auth.publish or publish_auth lacks its mode"
+                           : "auth.subscribe or subscribe_auth lacks its mode";
+        } else if (!permissions_reach(&p->within, r->window.name_space)) {
+            fault = "its setting within excludes that";
+        } else {
+            return;
+        }
+    }
+    warn(tell,
+         "auth",
+         "provider \"%s\" cannot grant %s on %s: %s",
+         p->name,
+         rights_name(right),
+         pattern,
+         fault);
+}
+
+static void doubt_provider(const struct settings *s,
+                           const struct auth_provider *p,
+                           doubt_teller *tell)
+{
+    if (permissions_omitted(p)) {
+        warn(tell,
+             "auth",
+             "provider \"%s\" lists no permissions, so its tokens have all "
+             "but erase and recheck; set subscribe or publish",
+             p->name);
+    }
+    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
+        for (size_t i = 0; i <= p->role_count; i++) {
+            const struct texts *list =
+                i == 0 ? &p->patterns[right] : &p->roles[i - 1].patterns[right];
+
+            for (size_t k = 0; k < list->count; k++) {
+                doubt_pattern(s, p, right, list->items[k], tell);
+            }
+        }
+        if (p->claims[right] != NULL) {
+            doubt_pattern(s, p, right, (char[]){"*"}, tell);
+        }
+    }
 }
 
 /* doubt_backend() reports those with invisible characters. */
@@ -136,8 +211,6 @@ static void doubt_secret_forms(const char *section,
                                const struct backend_options *o,
                                doubt_teller *tell)
 {
-    char reason[REASON_BYTES_MAX];
-
     for (size_t i = 0; i < o->secrets.count; i++) {
         struct bytes secret = bytes_text(o->secrets.items[i]);
         const char *warning =
@@ -147,15 +220,13 @@ static void doubt_secret_forms(const char *section,
 
         if (warning != NULL && (o->secret_files.count == 0 ||
                                 plain_text_trim(secret).len == secret.len)) {
-            (void)snprintf(reason,
-                           sizeof(reason),
-                           "secret %zu of %s \"%.200s\" %s",
-                           i + 1,
-                           section,
-                           title,
-                           warning);
-            tell(o->secret_files.count > 0 ? "secret_files" : "secrets",
-                 reason);
+            warn(tell,
+                 o->secret_files.count > 0 ? "secret_files" : "secrets",
+                 "secret %zu of %s \"%.200s\" %s",
+                 i + 1,
+                 section,
+                 title,
+                 warning);
         }
     }
 }
@@ -165,13 +236,10 @@ static void doubt_backend(const char *section,
                           const struct backend_options *o,
                           doubt_teller *tell)
 {
-    char reason[REASON_BYTES_MAX];
     struct why why;
 
     if (backend_check_reserved(o, &why) != 0) {
-        (void)snprintf(
-            reason, sizeof(reason), "%.200s, so it is not sent", why.text);
-        tell(section, reason);
+        warn(tell, section, "%.200s, so it is not sent", why.text);
     }
     doubt_secret_forms(section, title, o, tell);
     for (size_t i = 0; o->secret_files.count > 0 && i < o->secrets.count; i++) {
@@ -179,14 +247,13 @@ static void doubt_backend(const char *section,
 
         if (plain_text_trim(secret).len != secret.len ||
             bytes_contain_text(secret, "\r")) {
-            (void)snprintf(reason,
-                           sizeof(reason),
-                           "a secret file of %s \"%.200s\" has a byte order "
-                           "mark or other invisible characters, so requests "
-                           "are signed both with and without them; remove them",
-                           section,
-                           title);
-            tell("secret_files", reason);
+            warn(tell,
+                 "secret_files",
+                 "a secret file of %s \"%.200s\" has a byte order "
+                 "mark or other invisible characters, so requests "
+                 "are signed both with and without them; remove them",
+                 section,
+                 title);
             return;
         }
     }
@@ -194,8 +261,6 @@ static void doubt_backend(const char *section,
 
 static void doubt_backends(const struct settings *s, doubt_teller *tell)
 {
-    char reason[REASON_BYTES_MAX];
-
     doubt_backend("auth", "lambda", &s->api.lambda, tell);
     for (size_t i = 0; i < s->sink_count; i++) {
         doubt_backend("sink", s->sinks[i].name, &s->sinks[i].backend, tell);
@@ -210,21 +275,19 @@ static void doubt_backends(const struct settings *s, doubt_teller *tell)
         AUTO_FREE char *name = texts_string(n->rules.window.name_space);
 
         if (n->code != NULL && !text_utf8_valid(bytes_text(n->code))) {
-            (void)snprintf(reason,
-                           sizeof(reason),
-                           "the code of namespace \"%s\" is not UTF-8, so its "
-                           "non-ASCII characters are lost; save it as UTF-8",
-                           name);
-            tell("code", reason);
+            warn(tell,
+                 "code",
+                 "the code of namespace \"%s\" is not UTF-8, so its "
+                 "non-ASCII characters are lost; save it as UTF-8",
+                 name);
         }
         if (n->hooks[HANDLER_SUBSCRIBE].fail == HANDLER_OPEN) {
-            (void)snprintf(reason,
-                           sizeof(reason),
-                           "open defeats notBefore in namespace \"%s\": a "
-                           "reader gets all earlier events if the handler "
-                           "fails, or if its node runs 0.18.0 or older",
-                           name);
-            tell("on_subscribe.fail", reason);
+            warn(tell,
+                 "on_subscribe.fail",
+                 "open defeats notBefore in namespace \"%s\": a "
+                 "reader gets all earlier events if the handler "
+                 "fails, or if its node runs 0.18.0 or older",
+                 name);
         }
         for (size_t k = 0; k < HANDLER_OPERATIONS; k++) {
             doubt_backend("namespace", name, &n->hooks[k].backend, tell);
@@ -250,7 +313,6 @@ static const char *publish_setting(const struct settings_namespace *n)
 /* A node without an engine's program still serves what it has. */
 static void doubt_engines(const struct settings *s, doubt_teller *tell)
 {
-    char reason[REASON_BYTES_MAX];
     struct why why;
 
     if (load_engines_find_programs(s, &why) != 0) {
@@ -259,16 +321,15 @@ static void doubt_engines(const struct settings *s, doubt_teller *tell)
     for (size_t i = 0; i < s->namespace_count; i++) {
         const struct settings_namespace *n = &s->namespaces[i];
         const char *setting = publish_setting(n);
+        AUTO_FREE char *name = texts_string(n->rules.window.name_space);
 
         if (n->source.engine != NULL && !n->source.publish && setting != NULL) {
-            (void)snprintf(reason,
-                           sizeof(reason),
-                           "the records of a source are not limited and pass "
-                           "no publish handler, and clients cannot publish to "
-                           "namespace \"%.*s\"",
-                           (int)n->rules.window.name_space.len,
-                           (const char *)n->rules.window.name_space.data);
-            tell(setting, reason);
+            warn(tell,
+                 setting,
+                 "the records of a source are not limited and pass "
+                 "no publish handler, and clients cannot publish to "
+                 "namespace \"%s\"",
+                 name);
         }
     }
 }
@@ -278,7 +339,6 @@ static void doubt_retention(const struct settings *s, doubt_teller *tell)
     uint64_t kept_ms = s->server.log_thread.age_max_ms;
     char stated[DURATION_TEXT_BYTES_MAX];
     char kept[DURATION_TEXT_BYTES_MAX];
-    char reason[REASON_BYTES_MAX];
 
     duration_print(kept_ms, kept);
     for (size_t i = 0; i < s->namespace_count; i++) {
@@ -288,25 +348,15 @@ static void doubt_retention(const struct settings *s, doubt_teller *tell)
         if (r->history && r->keep == NAMESPACE_KEEP_ALL &&
             w->age_max_ms != SETTINGS_UNSET && w->age_max_ms > kept_ms) {
             duration_print(w->age_max_ms, stated);
-            (void)snprintf(reason,
-                           sizeof(reason),
-                           "namespace \"%.*s\" keeps events for %s instead of "
-                           "its age_max of %s; raise log.age_max",
-                           (int)w->name_space.len,
-                           (const char *)w->name_space.data,
-                           kept,
-                           stated);
-            tell("log.age_max", reason);
+            warn(tell,
+                 "log.age_max",
+                 "namespace \"%.*s\" keeps events for %s instead of "
+                 "its age_max of %s; raise log.age_max",
+                 (int)w->name_space.len,
+                 (const char *)w->name_space.data,
+                 kept,
+                 stated);
         }
-    }
-}
-
-static void doubt_dns(const char *dns, doubt_teller *tell)
-{
-    if (dns != NULL && dns[0] == '*' && strchr(dns + 2, '.') == NULL) {
-        tell("admin.dns",
-             "TLS clients reject a wildcard directly below a top-level name; "
-             "add a label, as in *.weir.localhost");
     }
 }
 
@@ -326,8 +376,7 @@ static bool users_publish(const struct settings *s,
                           const struct settings_namespace *n)
 {
     struct bytes name = n->rules.window.name_space;
-    unsigned modes = n->rules.publish_modes != 0 ? n->rules.publish_modes
-                                                 : s->api.auth.publish_modes;
+    unsigned modes = modes_of(s, &n->rules, true);
     bool may = (modes & AUTH_BIT(AUTH_AWS_LAMBDA)) != 0;
 
     for (size_t i = 0; i < s->api.rules->provider_count; i++) {
@@ -340,10 +389,9 @@ static bool users_publish(const struct settings *s,
            (n->source.engine == NULL || n->source.publish);
 }
 
-void settings_doubts_unlimited(const struct settings *s, doubt_teller *tell)
+void settings_doubts_check(const struct settings *s, doubt_teller *tell)
 {
     const struct shard_limits *l = &s->api.limits;
-    char reason[REASON_BYTES_MAX];
 
     for (size_t i = 0; i < s->namespace_count; i++) {
         const struct namespace_rules *r = &s->namespaces[i].rules;
@@ -351,25 +399,28 @@ void settings_doubts_unlimited(const struct settings *s, doubt_teller *tell)
                        r->rates.events_per_s | r->rates.bytes_per_s |
                        l->key.events_per_s | l->key.bytes_per_s |
                        l->address.events_per_s | l->address.bytes_per_s;
+        AUTO_FREE char *name = texts_string(r->window.name_space);
+        AUTO_FREE char *warning = handler_code_warning(s->namespaces[i].code);
 
+        if (warning != NULL) {
+            warn(tell, "code", "namespace %s %s", name, warning);
+        }
         if (any == 0 && users_publish(s, &s->namespaces[i])) {
-            (void)snprintf(reason,
-                           sizeof(reason),
-                           "users may publish to namespace \"%.*s\" without a "
-                           "limit; add, for example, user_limit { events = "
-                           "100; bytes = 1M; period = 10s }",
-                           (int)r->window.name_space.len,
-                           (const char *)r->window.name_space.data);
-            tell("user_limit", reason);
+            warn(tell,
+                 "user_limit",
+                 "users may publish to namespace \"%s\" without a "
+                 "limit; add, for example, user_limit { events = "
+                 "100; bytes = 1M; period = 10s }",
+                 name);
         }
     }
 }
 
 void settings_doubts_tell(const struct settings *s,
                           bool is_dev,
-                          void (*tell)(const char *setting, const char *reason))
+                          doubt_teller *tell)
 {
-    char reason[REASON_BYTES_MAX];
+    const struct auth_provider *p;
     size_t descriptors;
     size_t most = machine_connections_max(s->server.shards, &descriptors);
 
@@ -385,7 +436,16 @@ void settings_doubts_tell(const struct settings *s,
         doubt_origins("origins", &s->namespaces[i].rules.origins, tell);
     }
     doubt_modes(s, is_dev, tell);
-    doubt_dns(s->dns, tell);
+    for (size_t i = 0; (p = auth_rules_provider(s->api.rules, i)); i++) {
+        if (!texts_given(&p->apis)) { /* other APIs are not in the file */
+            doubt_provider(s, p, tell);
+        }
+    }
+    if (s->dns != NULL && s->dns[0] == '*' && strchr(s->dns + 2, '.') == NULL) {
+        tell("admin.dns",
+             "TLS clients reject a wildcard directly below a top-level name; "
+             "add a label, as in *.weir.localhost");
+    }
     doubt_backends(s, tell);
     doubt_engines(s, tell);
     doubt_retention(s, tell);
@@ -397,12 +457,11 @@ void settings_doubts_tell(const struct settings *s,
              "or begin the file with search_working_directory = false");
     }
     if (s->api.limits.connections_max > most) {
-        (void)snprintf(reason,
-                       sizeof(reason),
-                       "lowered to %zu by the open-file limit of %zu (ulimit "
-                       "-n, LimitNOFILE)",
-                       most,
-                       descriptors);
-        tell("limits.connections_max", reason);
+        warn(tell,
+             "limits.connections_max",
+             "lowered to %zu by the open-file limit of %zu (ulimit "
+             "-n, LimitNOFILE)",
+             most,
+             descriptors);
     }
 }

@@ -6,18 +6,20 @@
 
 #include "src/config/settings/settings.h"
 
+typedef void doubt_teller(const char *setting, const char *reason);
+
 /* Call `tell` for each, with its name and a sentence. Asks the system how many
  * descriptors the process may have, and nobody else. `is_dev`: the node made
  * its own access key, which may stay unused. */
 void settings_doubts_tell(const struct settings *s,
                           bool is_dev,
-                          void (*tell)(const char *setting,
-                                       const char *reason));
+                          doubt_teller *tell);
 
-/* The same for each namespace to which users may publish at any rate. Only
- * --check reports these, because a private service needs no limit. */
-void settings_doubts_unlimited(const struct settings *s,
-                               void (*tell)(const char *setting,
-                                            const char *reason));
+/* The same for --check only: users without a rate limit, which a private
+ * service may intend, and code, which a running node reports itself. */
+void settings_doubts_check(const struct settings *s, doubt_teller *tell);
+
+/* Why no page has this origin; NULL: one may. */
+const char *settings_doubts_origin(const char *origin);
 
 #endif

@@ -463,6 +463,7 @@ struct config_node settings_load_node(const struct settings *s)
         .cell_name = s->server.cell.name,
         .compatibility_setting = s->compatibility,
         .upgrade_hold = s->upgrade_hold,
+        .dev_default = s->dev_default,
         .any_namespace = s->any_namespace,
         .check_identity = tls_identity_check};
     size_t descriptors;

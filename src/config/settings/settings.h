@@ -36,6 +36,7 @@ struct settings {
     const char *dns_domain; /* of APIs without `dns`; set by --dev */
     bool keys_select_api;   /* see api_choice.h; set by --dev */
     bool any_namespace;     /* see config_compile.h; set by --dev */
+    bool dev_default;       /* "default" exists only because of --dev */
     struct texts hosts;
     struct texts proxies;
     const char *credentials_file;

@@ -193,6 +193,10 @@
       "and the node has kept it. To delete it, send SIGHUP, run weir reload "  \
       "or restart the node. To keep it, declare it in the file. A "            \
       "namespace that is deleted this way keeps its events for their window.") \
+    X(CONFIG_DEV_NAMESPACE,                                                    \
+      WARN,                                                                    \
+      "config.dev_namespace",                                                  \
+      "A client used a namespace that exists only because of --dev.")          \
     X(CONFIG_DOUBTFUL,                                                         \
       WARN,                                                                    \
       "config.doubtful",                                                       \

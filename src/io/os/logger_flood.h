@@ -41,6 +41,7 @@ enum logger_flood_kind {
     LOGGER_FLOOD_AWS,         /* failed requests for AWS credentials */
     LOGGER_FLOOD_STALE,       /* failures to drop removed values */
     LOGGER_FLOOD_RETRIES,     /* idempotency keys that are forgotten early */
+    LOGGER_FLOOD_DEV,         /* uses of namespaces that need --dev */
     LOGGER_FLOOD_PACED,       /* delays of publishes */
     LOGGER_FLOOD_USERS,       /* users who approach a limit */
     LOGGER_FLOOD_COUNT,

@@ -156,13 +156,16 @@ static void write_alone(const struct server_threads *threads)
 }
 
 /* What `weir status` shows of the configuration: the compatibility level, the
- * state of an upgrade, undeclared namespaces that still have events, and the
- * use of each limit.
+ * state of an upgrade, undeclared namespaces that still have events,
+ * warnings about handler code, and the use of each limit.
  * The text has lines only for what differs from a new cluster. */
 
-static enum compatibility read_config(struct server_common *c,
-                                      struct texts *ret_undeclared)
+#define CODE_WARNINGS_MAX 20
+
+static void write_config(struct server_common *c, bool json, struct buffer *out)
 {
+    CLEANUP(texts_done) struct texts undeclared = {0};
+    CLEANUP(texts_done) struct texts warnings = {0};
     struct config_snapshot *config;
     enum compatibility level;
 
@@ -173,35 +176,22 @@ static enum compatibility read_config(struct server_common *c,
         struct bytes name = config->unserved[i].name_space;
 
         if (index_usage_retains(log_index(c->log), name)) {
-            texts_add(ret_undeclared, name);
+            texts_add(&undeclared, name);
         }
     }
+    config_snapshot_warnings(config, CODE_WARNINGS_MAX, &warnings);
     level = config->compatibility;
     config_snapshot_unref(config);
-    return level;
-}
-
-static void write_json(struct server_common *c, struct buffer *out)
-{
-    CLEANUP(texts_done) struct texts undeclared = {0};
-    CLEANUP(capacity_list_done) struct capacity_list capacity = {0};
-    enum compatibility level = read_config(c, &undeclared);
-
-    out->len--;
-    json_edit_text(out, "compatibility", rollout_compatibility_name(level));
-    rollout_write_json(c->shared.registry, out);
-    json_edit_name(out, bytes_text("undeclared"));
-    json_edit_texts(out, &undeclared);
-    server_limits_measure(c, &capacity);
-    capacity_write_json(&capacity, out);
-    buffer_u8(out, '}');
-}
-
-static void write_text(struct server_common *c, struct buffer *out)
-{
-    CLEANUP(texts_done) struct texts undeclared = {0};
-
-    if (read_config(c, &undeclared) == COMPATIBILITY_0_9) {
+    if (json) {
+        json_edit_text(out, "compatibility", rollout_compatibility_name(level));
+        rollout_write_json(c->shared.registry, out);
+        json_edit_name(out, bytes_text("undeclared"));
+        json_edit_texts(out, &undeclared);
+        json_edit_name(out, bytes_text("code_warnings"));
+        json_edit_texts(out, &warnings);
+        return;
+    }
+    if (level == COMPATIBILITY_0_9) {
         buffer_text(out, "compatibility  0.9\n");
     }
     rollout_write_text(c->shared.registry, out);
@@ -211,6 +201,9 @@ static void write_text(struct server_common *c, struct buffer *out)
                       "return if you declare it again\n",
                       undeclared.items[i]);
     }
+    for (size_t i = 0; i < warnings.count; i++) {
+        buffer_printf(out, "warning  %s\n", warnings.items[i]);
+    }
 }
 
 /* Add it to a form from cluster_status_copy(). Any thread. */
@@ -218,16 +211,20 @@ static void server_status_show(struct server_common *c,
                                enum shard_cluster_form form,
                                struct buffer *out)
 {
-    if (form == SHARD_CLUSTER_TEXT) {
-        write_text(c, out);
-    } else if (form == SHARD_CLUSTER_METRICS) {
-        CLEANUP(capacity_list_done) struct capacity_list capacity = {0};
+    CLEANUP(capacity_list_done) struct capacity_list capacity = {0};
 
+    if (form == SHARD_CLUSTER_TEXT) {
+        write_config(c, false, out);
+    } else if (form == SHARD_CLUSTER_METRICS) {
         server_limits_measure(c, &capacity);
         capacity_write_metrics(&capacity, out);
     } else if (form == SHARD_CLUSTER_JSON &&
                bytes_ends_with(buffer_view(out), bytes_text("}"))) {
-        write_json(c, out);
+        out->len--;
+        write_config(c, true, out);
+        server_limits_measure(c, &capacity);
+        capacity_write_json(&capacity, out);
+        buffer_u8(out, '}');
     }
 }
 

@@ -2,6 +2,7 @@
 /* What a shard's options are made of. */
 #include "src/io/server/server_shards.h"
 
+#include "base/check.h"
 #include "base/event/usage.h"
 #include "proto/proxy/ip.h"
 #include "src/io/log/log_view.h"
@@ -41,67 +42,47 @@ static void tell_refused(const struct shard_refusal *refusal)
 
 #define NEWS "name=%s reason=\"%s\"", name, reason
 
+static const struct {
+    enum { NEWS_LINE = 1, NEWS_FLOOD, NEWS_NAMED } form;
+    enum logger_flood_kind flood;
+    enum logger_event event;
+} news_table[SHARD_NEWS_COUNT] = {
+    [SHARD_AUTH_FAILED] = {NEWS_NAMED, .flood = LOGGER_FLOOD_AUTH},
+    [SHARD_HANDLER_FAILED] = {NEWS_NAMED, .flood = LOGGER_FLOOD_HANDLERS},
+    [SHARD_DEV_NAMESPACE] = {NEWS_NAMED, .flood = LOGGER_FLOOD_DEV},
+    [SHARD_SINK_GAP] = {NEWS_NAMED, .flood = LOGGER_FLOOD_SINK_GAPS},
+    [SHARD_SINK_PARKED] = {NEWS_NAMED, .flood = LOGGER_FLOOD_PARKED},
+    [SHARD_SINK_REPEATED] = {NEWS_NAMED, .flood = LOGGER_FLOOD_REPEATED},
+    [SHARD_CONNECTION_LOST] = {NEWS_FLOOD, .flood = LOGGER_FLOOD_UNTOLD},
+    [SHARD_ENGINE_REUSED] = {NEWS_FLOOD, .flood = LOGGER_FLOOD_REUSED},
+    [SHARD_PRESENCE_DELAYED] = {NEWS_FLOOD, .flood = LOGGER_FLOOD_PRESENCE},
+    [SHARD_RESUME_LOST] = {NEWS_FLOOD, .flood = LOGGER_FLOOD_RESUME_LOST},
+    [SHARD_RESUME_REFUSED] = {NEWS_FLOOD, .flood = LOGGER_FLOOD_RESUME_FULL},
+    [SHARD_SINK_BEGUN] = {NEWS_LINE, .event = LOGGER_SINK_BEGUN},
+    [SHARD_SINK_FAILED] = {NEWS_LINE, .event = LOGGER_SINK_FAILED},
+    [SHARD_SINK_RECOVERED] = {NEWS_LINE, .event = LOGGER_SINK_RECOVERED},
+    [SHARD_SINK_YIELDED] = {NEWS_LINE, .event = LOGGER_SINK_YIELDED},
+    [SHARD_SINK_PARTIAL] = {NEWS_LINE, .event = LOGGER_SINK_PARTIAL},
+    [SHARD_SINK_PAUSED] = {NEWS_LINE, .event = LOGGER_SINK_PAUSED},
+};
+
 static void tell_news(enum shard_news news,
                       const char *name,
                       const char *reason)
 {
-    switch (news) {
-    case SHARD_AUTH_FAILED:
-        logger_flood_named(LOGGER_FLOOD_AUTH, name, reason);
-        break;
-    case SHARD_HANDLER_FAILED:
-        logger_flood_named(LOGGER_FLOOD_HANDLERS, name, reason);
-        break;
-    case SHARD_CONNECTION_LOST:
-        logger_flood(LOGGER_FLOOD_UNTOLD, 1, NEWS);
-        break;
-    case SHARD_ENGINE_REUSED:
-        logger_flood(LOGGER_FLOOD_REUSED, 1, NEWS);
-        break;
-    case SHARD_PRESENCE_DELAYED:
-        logger_flood(LOGGER_FLOOD_PRESENCE, 1, NEWS);
-        break;
-    case SHARD_PUBLISH_PACED:
+    if (news == SHARD_PUBLISH_PACED) {
         logger_flood(
             LOGGER_FLOOD_PACED, 1, "address=%s limit=\"%s\"", name, reason);
-        break;
-    case SHARD_USER_NEAR_LIMIT:
+    } else if (news == SHARD_USER_NEAR_LIMIT) {
         logger_flood(
             LOGGER_FLOOD_USERS, 1, "user=\"%s\" limit=\"%s\"", name, reason);
-        break;
-    case SHARD_RESUME_LOST:
-        logger_flood(LOGGER_FLOOD_RESUME_LOST, 1, NEWS);
-        break;
-    case SHARD_RESUME_REFUSED:
-        logger_flood(LOGGER_FLOOD_RESUME_FULL, 1, NEWS);
-        break;
-    case SHARD_SINK_GAP:
-        logger_flood_named(LOGGER_FLOOD_SINK_GAPS, name, reason);
-        break;
-    case SHARD_SINK_PARKED:
-        logger_flood_named(LOGGER_FLOOD_PARKED, name, reason);
-        break;
-    case SHARD_SINK_REPEATED:
-        logger_flood_named(LOGGER_FLOOD_REPEATED, name, reason);
-        break;
-    case SHARD_SINK_BEGUN:
-        logger_line(LOGGER_SINK_BEGUN, NEWS);
-        break;
-    case SHARD_SINK_FAILED:
-        logger_line(LOGGER_SINK_FAILED, NEWS);
-        break;
-    case SHARD_SINK_RECOVERED:
-        logger_line(LOGGER_SINK_RECOVERED, NEWS);
-        break;
-    case SHARD_SINK_YIELDED:
-        logger_line(LOGGER_SINK_YIELDED, NEWS);
-        break;
-    case SHARD_SINK_PARTIAL:
-        logger_line(LOGGER_SINK_PARTIAL, NEWS);
-        break;
-    case SHARD_SINK_PAUSED:
-        logger_line(LOGGER_SINK_PAUSED, NEWS);
-        break;
+    } else if (news_table[news].form == NEWS_NAMED) {
+        logger_flood_named(news_table[news].flood, name, reason);
+    } else if (news_table[news].form == NEWS_FLOOD) {
+        logger_flood(news_table[news].flood, 1, NEWS);
+    } else {
+        check(news_table[news].form == NEWS_LINE);
+        logger_line(news_table[news].event, NEWS);
     }
 }
 

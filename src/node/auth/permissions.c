@@ -32,7 +32,7 @@ static enum right deciding(const struct auth_provider *p,
                : RIGHT_SUBSCRIBE;
 }
 
-static bool is_unrestricted(const struct auth_provider *p)
+bool permissions_omitted(const struct auth_provider *p)
 {
     for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
         if (is_set(p, right)) {
@@ -61,7 +61,7 @@ static void add_common(const struct auth_provider *p,
 {
     enum right as = deciding(p, NULL, right);
 
-    if (!rights_of_moderator(right) && is_unrestricted(p)) {
+    if (!rights_of_moderator(right) && permissions_omitted(p)) {
         claim_pattern_fill(bytes_text("*"), claims, right, rights);
     }
     fill(&p->patterns[as], claims, right, rights);
@@ -95,7 +95,7 @@ bool permissions_has_role(const struct auth_provider *provider,
     return false;
 }
 
-static bool reaches(const struct texts *patterns, struct bytes name_space)
+bool permissions_reach(const struct texts *patterns, struct bytes name_space)
 {
     for (size_t i = 0; i < patterns->count; i++) {
         const char *text = patterns->items[i] + (patterns->items[i][0] == '/');
@@ -112,14 +112,16 @@ static bool reaches(const struct texts *patterns, struct bytes name_space)
 bool permissions_may_publish(const struct auth_provider *provider,
                              struct bytes name_space)
 {
-    bool may = is_unrestricted(provider) ||
-               provider->claims[RIGHT_PUBLISH] != NULL ||
-               reaches(&provider->patterns[RIGHT_PUBLISH], name_space);
+    bool may =
+        permissions_omitted(provider) ||
+        provider->claims[RIGHT_PUBLISH] != NULL ||
+        permissions_reach(&provider->patterns[RIGHT_PUBLISH], name_space);
 
     for (size_t i = 0; i < provider->role_count; i++) {
-        may |= reaches(&provider->roles[i].patterns[RIGHT_PUBLISH], name_space);
+        may |= permissions_reach(&provider->roles[i].patterns[RIGHT_PUBLISH],
+                                 name_space);
     }
-    return may && reaches(&provider->within, name_space);
+    return may && permissions_reach(&provider->within, name_space);
 }
 
 /* The claims with the issuer's tenant as a last member "tenant", which hides
@@ -158,7 +160,7 @@ void permissions_of_account(const struct auth_account *account,
         borrowed.patterns[right] = account->patterns[right];
     }
     /* "No patterns" means all channels, but not for a read-only account. */
-    if (account->monitor && !account->admin && is_unrestricted(&borrowed)) {
+    if (account->monitor && !account->admin && permissions_omitted(&borrowed)) {
         return;
     }
     for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {

@@ -18,6 +18,12 @@ void permissions_of_token(const struct auth_provider *provider,
                           struct bytes claims,
                           struct buffer *rights);
 
+/* Whether the provider names no permission and no role. */
+bool permissions_omitted(const struct auth_provider *p);
+
+/* Whether one of the patterns could match a channel of the namespace. */
+bool permissions_reach(const struct texts *patterns, struct bytes name_space);
+
 /* Whether some token of the provider could publish to the namespace. */
 bool permissions_may_publish(const struct auth_provider *provider,
                              struct bytes name_space);

@@ -446,6 +446,22 @@ static void note_publisher(const struct client *c, struct intake *intake)
     }
 }
 
+static void warn_if_dev_only(const struct shard *shard, struct bytes name)
+{
+    const struct config_snapshot *config = shard->options.config;
+    const struct namespace_table *t = config->apis[0].namespaces;
+
+    if (apis_namespace(config, name) == &t->others ||
+        (config->dev_default && bytes_equal_text(name, "default"))) {
+        AUTO_FREE char *text = texts_string(name);
+
+        shard_tell(shard,
+                   SHARD_DEV_NAMESPACE,
+                   text,
+                   "declare this namespace, or it is refused without --dev");
+    }
+}
+
 enum problem authorize_ask(struct client *client,
                            struct mode_ask *ask,
                            struct authorization *ret)
@@ -486,6 +502,9 @@ enum problem authorize_ask(struct client *client,
                         &answer,
                         ret)) {
         ret->grant = answer.grant;
+        if (ask->channel != NULL && shard_api_of(client)->namespaces->any) {
+            warn_if_dev_only(shard, channel_name_namespace(ask->channel));
+        }
         client->user = shard_user(client, answer.grant->user);
         if (client->user != shard->options.intake->last_user &&
             ask->right == RIGHT_PUBLISH && !ask->early) {

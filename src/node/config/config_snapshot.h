@@ -92,6 +92,7 @@ struct config_snapshot {
     enum compatibility compatibility; /* in effect, so never AUTO */
     enum compatibility compatibility_setting;
     bool upgrade_hold;
+    bool dev_default; /* see settings.h */
 
     /* Of namespaces that are not served: first the undeclared ones, then those
      * that keep values and have an error. Without a window, the log would
@@ -117,5 +118,11 @@ void config_snapshot_unref(struct config_snapshot *s); /* accepts NULL */
 /* The retention of all namespaces, for free(). It borrows their names. */
 struct log_window *config_snapshot_windows(const struct config_snapshot *s,
                                            size_t *ret_count);
+
+/* Add a sentence for each namespace whose code has a warning, until the list
+ * has `max` items. */
+void config_snapshot_warnings(const struct config_snapshot *s,
+                              size_t max,
+                              struct texts *list);
 
 #endif

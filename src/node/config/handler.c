@@ -39,6 +39,7 @@ void handler_unref(struct handler *h)
         backend_unref(h->hooks[i].backend);
     }
     backend_unref(h->code);
+    free(h->warning);
     free(h);
 }
 
@@ -64,4 +65,37 @@ char *handler_code_use(const char *name,
     json_value_quote(code, &use);
     buffer_u8(&use, '}');
     return texts_string(buffer_view(&use));
+}
+
+/* Whether a line that is not just a comment contains `name`. */
+static bool mentions(struct bytes code, const char *name)
+{
+    for (struct bytes line; bytes_split(&code, '\n', &line);) {
+        if (bytes_contain_text(line, name) &&
+            !bytes_starts_with(bytes_trim(line), bytes_text("//")) &&
+            !bytes_starts_with(bytes_trim(line), bytes_text("* "))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+char *handler_code_warning(const char *code)
+{
+    /* As in src/js/util.js. */
+    static const char *const stubs[] = {"evictFromApiCache",
+                                        "invalidateSubscriptions",
+                                        "setSubscriptionFilter",
+                                        "setSubscriptionInvalidationFilter"};
+    CLEANUP(buffer_done) struct buffer text = {.cap = 512};
+    bool possible = code != NULL && mentions(bytes_text(code), "extensions");
+
+    for (size_t i = 0; possible && i < sizeof(stubs) / sizeof(*stubs); i++) {
+        if (mentions(bytes_text(code), stubs[i])) {
+            buffer_text(&text,
+                        text.len == 0 ? "has calls that do nothing:" : ",");
+            buffer_printf(&text, " extensions.%s()", stubs[i]);
+        }
+    }
+    return text.len == 0 ? NULL : texts_string(buffer_view(&text));
 }

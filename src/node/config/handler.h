@@ -47,6 +47,7 @@ struct handler {
     atomic_uint refs;
     char name[CHANNEL_NAME_NAMESPACE_BYTES_MAX + 1]; /* the namespace's */
     struct backend *code; /* owned; NULL: there is none */
+    char *warning;        /* owned; from handler_code_warning() */
     struct handler_hook hooks[HANDLER_OPERATIONS];
     /* What waits for them has a bound of its own, so that a slow backend takes
      * no room from other namespaces. */
@@ -71,5 +72,10 @@ char *handler_code_use(const char *name,
                        const char *file,
                        struct bytes code,
                        bool any_syntax);
+
+/* Names the functions in `code` that do nothing, as the rest of a sentence
+ * whose subject is the code; for free(). NULL: there are none. It searches the
+ * text, because stored code reaches no worker before its first call. */
+char *handler_code_warning(const char *code);
 
 #endif

@@ -186,6 +186,7 @@ enum shard_news {
     SHARD_AUTH_FAILED,
     SHARD_HANDLER_FAILED,
     SHARD_CONNECTION_LOST,
+    SHARD_DEV_NAMESPACE,
     SHARD_ENGINE_REUSED,
     SHARD_PRESENCE_DELAYED,
     SHARD_PUBLISH_PACED,
@@ -201,6 +202,7 @@ enum shard_news {
     SHARD_SINK_GAP,
     SHARD_SINK_YIELDED,
     SHARD_USER_NEAR_LIMIT,
+    SHARD_NEWS_COUNT,
 };
 
 /* Who can bring a line about: where there is no room for all, the later stay.

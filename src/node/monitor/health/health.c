@@ -884,6 +884,15 @@ static void check_config(struct health *h, struct bytes stats)
             "Declare it again before they expire, if you need them.",
             HEALTH_NAME(name));
     }
+    json_value_items(&j, json_value_find(stats, "code_warnings"));
+    for (struct bytes warning; json_value_item(&j, &warning);) {
+        health_list_add(&h->list,
+                        HEALTH_WARNING,
+                        "code_ignored",
+                        (struct health_about){0},
+                        "The code of %.*s.",
+                        HEALTH_NAME(warning));
+    }
     if (json_value_true(json_value_at(stats, "upgrade.level_guessed"))) {
         health_list_add(&h->list,
                         HEALTH_WARNING,
