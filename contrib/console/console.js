@@ -8,14 +8,14 @@ import {errorText, request, session} from './kit/request.js';
 import {editor} from './editor/editor.js';
 import {pages as inspecting} from './inspect/pages.js';
 import {loginForm, resume, takeLinkKey} from './login.js';
-import {apis} from './overview/apis.js';
+import {allNamespaces, apis} from './overview/apis.js';
 import {cluster} from './overview/cluster.js';
 import {sources} from './overview/sources.js';
 
 /** @import {Page, View} from './kit/kit.js' */
 
 /** @type {Page[]} */
-const PAGES = [cluster, ...inspecting, sources, apis, editor];
+const PAGES = [cluster, ...inspecting, sources, allNamespaces, apis, editor];
 
 /** @type {Page} */
 const NOT_FOUND = {

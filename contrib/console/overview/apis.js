@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The APIs page: all APIs, or with the parameter `api` one API with its
-// namespaces and keys. The catalog has no secrets, so both roles see the same.
+// namespaces and keys. The Namespaces page lists those of all APIs. The catalog
+// has no secrets, so both roles see the same.
 
 import {ago, badge, banner, bytes, capitalized, card, catalog, code, copyable,
     count, duration, el, empty, facts, link, live, moment, nameOf, nodeTime,
@@ -64,7 +65,8 @@ import {ago, badge, banner, bytes, capitalized, card, catalog, code, copyable,
  */
 /**
  * @typedef {{items: Api[], issuers: string[], faults: Fault[],
- *     faults_total: number}} Catalog
+ *     faults_total: number, log_age_max_ms?: number,
+ *     log_bytes_max?: number}} Catalog
  */
 
 const EXPIRES_SOON_MS = 3 * 86400000;
@@ -97,14 +99,18 @@ function faults(all, total = all.length) {
 
 /**
  * @param {Namespace} namespace
+ * @param {Catalog} found
  * @returns {Content}
  */
-function retention({history, keep, events_max, bytes_max, age_max_ms}) {
+function retention({history, keep, events_max, bytes_max, age_max_ms}, found) {
+    const ageMs = keep === 'latest' ? age_max_ms
+        : age_max_ms ?? found.log_age_max_ms;
+
     return !history ? soft('no history') : [
         keep === 'latest' ? 'latest value'
             : events_max !== null && plural(events_max, 'event'),
         bytes_max !== null && bytes(bytes_max),
-        age_max_ms !== null && duration(age_max_ms),
+        ageMs && duration(ageMs),
     ].filter(Boolean).join(', ') || 'until the log is full';
 }
 
@@ -130,14 +136,17 @@ function features(one) {
 
 /**
  * @param {Api} api
+ * @param {Catalog} found
+ * @param {string} title
  * @returns {HTMLElement}
  */
-function namespaces({id, namespaces: rows, any_namespace: any}) {
-    const anyText = 'This development node accepts any namespace name.';
+function namespaces({id, namespaces: rows, any_namespace: any}, found, title) {
+    const anyText = 'This development node accepts any namespace name. ' +
+        'Declare yours before you go to production.';
 
-    return card('Namespaces', any && rows.length > 0 && el('p', 'soft', anyText),
+    return card(title, any && rows.length > 0 && el('p', 'soft', anyText),
         table({
-            label: 'Namespaces',
+            label: title,
             rows,
             empty: empty('No namespaces', any ? anyText
                 : 'Clients cannot publish or subscribe until the API has one.'),
@@ -147,12 +156,15 @@ function namespaces({id, namespaces: rows, any_namespace: any}) {
                 {title: 'Durability', cell: ({durability, copies}) =>
                     [durability, durability === 'quorum' && copies > 1 &&
                         soft(`, ${copies} copies`)]},
-                {title: 'Retention per channel', cell: retention},
+                {title: 'Retention per channel',
+                    cell: (one) => retention(one, found)},
                 {title: 'Publish', cell: (one) => modes(one.publish_modes)},
                 {title: 'Subscribe', cell: (one) => modes(one.subscribe_modes)},
                 {title: 'Features', wide: true, cell: features},
             ],
-        }));
+        }), found.log_bytes_max !== undefined && rows.length > 0 &&
+        el('p', 'soft', 'All namespaces share a log of ',
+            bytes(found.log_bytes_max), '. A full log deletes events earlier.'));
 }
 
 /**
@@ -203,7 +215,9 @@ function summary(api) {
  * @param {Catalog} found
  * @returns {Content}
  */
-function drawOne(view, {items: [api], faults: all}) {
+function drawOne(view, found) {
+    const {items: [api], faults: all} = found;
+
     if (!api) {
         return el('div', 'table', empty('The cluster has no such API',
             'It may have been deleted.', link('Show all APIs', 'apis')));
@@ -212,7 +226,7 @@ function drawOne(view, {items: [api], faults: all}) {
     view.describe(link('Open in Pub/Sub', 'pubsub', {api: api.id}), ' · ',
         link('Connections', 'connections', {api: api.id}));
     return [faults(all.filter((one) => one.api === api.id)), summary(api),
-        namespaces(api),
+        namespaces(api, found, 'Namespaces'),
         card('API keys', table({label: 'API keys', columns: KEY_COLUMNS,
             rows: api.keys,
             empty: empty('No stored keys', ['Keys from ', code('weir key issue'),
@@ -270,6 +284,22 @@ export const apis = {
         view.root.append(live(view, {
             load: (get) => api ? get('/catalog', {api}) : catalog(view.signal),
             draw: (found) => api ? drawOne(view, found) : drawAll(found),
+        }));
+    },
+};
+
+/** @type {Page} */
+export const allNamespaces = {
+    path: 'namespaces',
+    title: 'Namespaces',
+    show(view) {
+        view.describe('The first segment of a channel is its namespace.');
+        view.root.append(live(view, {
+            load: () => catalog(view.signal),
+            draw: (/** @type {Catalog} */ found) => [
+                faults(found.faults, found.faults_total),
+                found.items.map((api) =>
+                    namespaces(api, found, `API ${api.label}`))],
         }));
     },
 };

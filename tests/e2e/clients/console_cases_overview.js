@@ -174,6 +174,16 @@ exports.healthy = {
         await audit(page, 'sources');
     },
 
+    async 'the Namespaces page includes the limits of the log'(
+        {asMonitor, audit}) {
+        const page = await asMonitor('#/namespaces');
+
+        await rows(page, 'API Mobile app')
+            .getByText(/1,000,000 events, (24\sh|1\sd)/).waitFor();
+        await page.getByText(/share a log of \d/).first().waitFor();
+        await audit(page, 'namespaces');
+    },
+
     async 'the APIs page shows namespaces and keys, but no secret'(
         {world, asMonitor, audit}) {
         const page = await asMonitor('#/apis');
