@@ -58,8 +58,8 @@ static uint64_t days_before(uint64_t year, uint64_t month)
 
 static bool take_any(struct bytes *text, const char *set)
 {
-    bool found =
-        text->len > 0 && memchr(set, text->data[0], strlen(set)) != NULL;
+    bool found = text->len > 0 && text->data[0] != 0 &&
+                 strchr(set, text->data[0]) != NULL;
 
     *text = found ? bytes_from(*text, 1) : *text;
     return found;
