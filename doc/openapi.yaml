@@ -31,7 +31,7 @@ tags:
   - {name: control, description: 'Needs `admin`, and only on `admin.listen`.'}
   - name: appsync
     description: The AWS AppSync operations of the same names, served like
-      `control`. AWS defines their fields and parameters; use an AWS SDK.
+      `control`. AWS defines their fields, and its SDKs have types for them.
 
 paths:
   /event:
@@ -56,8 +56,11 @@ paths:
         - name: channel
           in: query
           description: The channel of a raw publish, NDJSON lines or
-            CloudEvents. A raw publish can repeat it for up to 1,000 channels.
-          schema: {$ref: '#/components/schemas/Channel'}
+            CloudEvents. Only a raw publish can have several.
+          schema:
+            type: array
+            maxItems: 1000
+            items: {$ref: '#/components/schemas/Channel'}
         - name: raw
           in: query
           description: The body is one event for each `channel`. A `text/*` body
@@ -74,7 +77,10 @@ paths:
         required: true
         content:
           application/json:
-            schema: {$ref: '#/components/schemas/Publish'}
+            schema:
+              anyOf:
+                - $ref: '#/components/schemas/Publish'
+                - $ref: '#/components/schemas/RawEvent'
             example: {channel: /default/orders, events: ['{"order":17}']}
           application/x-ndjson:
             schema:
@@ -486,7 +492,7 @@ paths:
       responses:
         '200':
           description: The Prometheus text format.
-          content: {text/plain: {}}
+          content: {text/plain: {schema: {type: string}}}
         4XX: {$ref: '#/components/responses/Error'}
         5XX: {$ref: '#/components/responses/Error'}
   /session:
@@ -523,7 +529,7 @@ paths:
       responses:
         '200':
           description: The table.
-          content: {text/plain: {}}
+          content: {text/plain: {schema: {type: string}}}
         4XX: {$ref: '#/components/responses/Error'}
         5XX: {$ref: '#/components/responses/Error'}
   /cluster/cells:
@@ -895,6 +901,9 @@ paths:
       operationId: ListApis
       tags: [appsync]
       summary: List APIs
+      parameters:
+        - $ref: '#/components/parameters/maxResults'
+        - $ref: '#/components/parameters/nextToken'
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/ControlError'}
@@ -938,6 +947,9 @@ paths:
       operationId: ListChannelNamespaces
       tags: [appsync]
       summary: List channel namespaces
+      parameters:
+        - $ref: '#/components/parameters/maxResults'
+        - $ref: '#/components/parameters/nextToken'
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/ControlError'}
@@ -982,6 +994,9 @@ paths:
       operationId: ListApiKeys
       tags: [appsync]
       summary: List API keys
+      parameters:
+        - $ref: '#/components/parameters/maxResults'
+        - $ref: '#/components/parameters/nextToken'
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/ControlError'}
@@ -1019,6 +1034,9 @@ paths:
       operationId: ListDataSources
       tags: [appsync]
       summary: List data sources
+      parameters:
+        - $ref: '#/components/parameters/maxResults'
+        - $ref: '#/components/parameters/nextToken'
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/ControlError'}
@@ -1078,6 +1096,11 @@ paths:
       operationId: UntagResource
       tags: [appsync]
       summary: Untag resource
+      parameters:
+        - name: tagKeys
+          in: query
+          required: true
+          schema: {type: array, minItems: 1, items: {type: string}}
       responses:
         '200': {$ref: '#/components/responses/Object'}
         default: {$ref: '#/components/responses/ControlError'}
@@ -1187,6 +1210,11 @@ components:
       in: query
       description: The ID of an API, or `default`.
       schema: {type: string, pattern: '^[a-z0-9]+$'}
+    maxResults:
+      name: maxResults
+      in: query
+      schema: {type: integer, minimum: 0, maximum: 25}
+    nextToken: {name: nextToken, in: query, schema: {type: string}}
     apiId: {name: api, in: path, required: true, schema: {type: string}}
     name: {name: name, in: path, required: true, schema: {type: string}}
     arn: {name: arn, in: path, required: true, schema: {type: string}}
@@ -1315,6 +1343,8 @@ components:
         end:
           type: boolean
           description: Marks the last event as the end of the channel's stream.
+    RawEvent:
+      description: Only with `raw`. The event itself, as any JSON value.
     PublishResult:
       type: object
       required: [successful, failed]
@@ -1654,7 +1684,7 @@ components:
             problems_omitted: {type: integer, format: int64}
         nodes: {type: array, items: {type: object}}
         sinks: {type: array, items: {type: object}}
-        latency_bounds_ms: {type: array, items: {type: number}}
+        latency_bounds_ms: {type: array, items: {type: number, format: double}}
         upgrade: {$ref: '#/components/schemas/Upgrade'}
         undeclared:
           type: array
@@ -1718,8 +1748,8 @@ components:
         disk_events: {type: integer, format: int64}
         disk_bytes: {type: integer, format: int64}
         last_event_ms: {type: integer, format: int64}
-        events_per_second: {type: number}
-        bytes_per_second: {type: number}
+        events_per_second: {type: number, format: double}
+        bytes_per_second: {type: number, format: double}
     ConnectionList:
       allOf:
         - $ref: '#/components/schemas/Page'

@@ -52,6 +52,8 @@ def type_of(schema: Object) -> str:
         return f"[{name}](#{name.lower()})"
     if "allOf" in schema:
         return " and ".join(map(type_of, schema["allOf"]))
+    if "anyOf" in schema:
+        return " or ".join(map(type_of, schema["anyOf"]))
     if "const" in schema:
         return "`true`" if schema["const"] is True else f"`{schema['const']}`"
     kind = schema.get("type", "any")
