@@ -9,7 +9,7 @@ import sys
 
 from lib.tap import Skip
 
-PARTS = {"kafka", "kafka-cluster", "postgres", "browser"}
+PARTS = {"kafka", "kafka-cluster", "postgres", "browser", "languages"}
 WITHOUT = set(os.environ.get("WEIR_TEST_WITHOUT", "").split())
 SEED = int(os.environ.get("WEIR_TEST_SEED") or 1)
 

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Calls the manual's weir.go for languages.test, which describes the protocol.
+package main
+
+import (
+	"encoding/json"
+	"net/http"
+	"os"
+
+	"example/weir"
+)
+
+type request struct {
+	Call, Channel, Key, Cursor, Secret, User, Body string
+	Event                                          any
+	Headers                                        map[string]string
+}
+
+func run(r request) (any, error) {
+	switch r.Call {
+	case "publish":
+		return nil, weir.Publish(r.Channel, r.Event, r.Key)
+	case "read":
+		var seen []any
+		cursor, err := weir.Read(r.Channel, r.Cursor,
+			func(event json.RawMessage) { seen = append(seen, event) },
+			func(reason string) { seen = append(seen, "gap: "+reason) })
+		return append(seen, cursor), err
+	case "token":
+		return weir.Token(r.Secret, r.User), nil
+	case "segment":
+		return weir.Segment(r.User), nil
+	case "verify":
+		header := http.Header{}
+		for name, value := range r.Headers {
+			header.Set(name, value)
+		}
+		return weir.Verify(r.Secret, header, []byte(r.Body)), nil
+	}
+	panic(r.Call)
+}
+
+func main() {
+	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
+	for in.More() {
+		var r request
+		if err := in.Decode(&r); err != nil {
+			panic(err)
+		}
+		result, err := run(r)
+		if err != nil {
+			result = err.Error()
+		}
+		if err := out.Encode(result); err != nil {
+			panic(err)
+		}
+	}
+}

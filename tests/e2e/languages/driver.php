@@ -1,0 +1,30 @@
+<?php
+// SPDX-License-Identifier: Apache-2.0
+// Calls the manual's weir.php for languages.test, which describes the protocol.
+require 'weir.php';
+
+set_error_handler(fn ($level, $message) => throw new ErrorException($message));
+
+function read_page(object $r): array
+{
+    $seen = new ArrayObject();
+    $cursor = Weir\read($r->channel, $r->cursor, $seen->append(...),
+        fn ($reason) => $seen->append("gap: $reason"));
+    return [...$seen, $cursor];
+}
+
+while ($line = fgets(STDIN)) {
+    $r = json_decode($line);
+    try {
+        $result = match ($r->call) {
+            'publish' => Weir\publish($r->channel, $r->event, $r->key),
+            'read' => read_page($r),
+            'token' => Weir\token($r->secret, $r->user),
+            'segment' => Weir\segment($r->user),
+            'verify' => Weir\verify($r->secret, (array) $r->headers, $r->body),
+        };
+    } catch (RuntimeException $error) {
+        $result = $error->getMessage();
+    }
+    echo json_encode($result), "\n";
+}

@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: Apache-2.0
+# Calls the manual's weir.rb for languages.test, which describes the protocol.
+require_relative "weir"
+
+def run(call, *arguments)
+  return Weir.publish(*arguments) && nil if call == "publish"
+  return Weir.public_send(call, *arguments) unless call == "read"
+
+  seen = []
+  seen << Weir.read(*arguments, ->(event) { seen << event },
+                    ->(reason) { seen << "gap: #{reason}" })
+rescue Weir::Error => e
+  e.message
+end
+
+$stdout.sync = true
+$stdin.each_line { |line| puts run(*JSON.parse(line).values).to_json }

@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A scratch directory for programs in Go, Java, PHP and Ruby. It uses Debian's
+tools, holds their caches, and downloads nothing."""
+import contextlib
+import json
+import os
+import shutil
+import subprocess
+
+from lib import tap
+from lib.document import TOP, Example, examples
+from lib.options import need
+from lib.output import Output
+from lib.place import Place
+from lib.tap import Skip, equal
+from lib.timeouts import HANG_S
+
+EXAMPLES = {example.name: example for example in examples(
+    "doc/reference/languages.md",
+    "curl weir.go Weir.java weir.php weir.rb generate main.go")}
+JAVA = ("java -XX:-UsePerfData -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "
+        '-Djava.io.tmpdir="$TMPDIR"')
+
+
+class Workspace(Place):
+    """`program` is a file of tests/e2e/languages. The case is skipped unless
+    all paths in `tools` exist."""
+
+    def __init__(self, node, program, tools):
+        need("languages")
+        for tool in tools:
+            if not os.path.exists(tool):
+                raise Skip(f"{tool} is missing: run contrib/setup --languages")
+        super().__init__(node)
+        (self.path / "weir").unlink()  # a Go package takes this name
+        home = self.path / "home"
+        home.mkdir()
+        self.environment = {
+            **{name: value for name, value in self.environment.items()
+               if name == "PATH" or name.startswith("WEIR_")},
+            "HOME": str(home), "TMPDIR": str(home), "GOPROXY": "off",
+            "GOFLAGS": "-buildvcs=false"}
+        shutil.copy(TOP / "tests/e2e/languages" / program, self.path)
+
+    def shell(self, command):
+        return self.run(Example("sh", command, command))
+
+
+class Driver:
+    """A program that responds to each line of JSON with another. It runs until
+    the test ends."""
+
+    def __init__(self, place, command):
+        stack = contextlib.ExitStack()
+        tap.AT_END.insert(0, stack.close)  # before its directory is removed
+        self.process = stack.enter_context(place.start(
+            "sh", "-ec", command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            encoding="utf-8"))
+        self.out = Output(self.process.stdout)
+
+    def __call__(self, call, **arguments):
+        before = len(self.out.text)
+        print(json.dumps({"call": call, **arguments}), file=self.process.stdin,
+              flush=True)
+        tap.wait_until(lambda: self.out.text[before:].endswith("\n")
+                       or self.process.poll() is not None, call, HANG_S)
+        equal(self.process.poll(), None, "the driver's exit status")
+        return json.loads(self.out.text[before:])
