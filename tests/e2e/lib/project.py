@@ -26,7 +26,11 @@ mkdir -p node_modules
 for word; do
     case $word in
     /*) cp -R "$word" node_modules/weir-client ;;
-    *) ln -s "$(realpath -e "$clients/node_modules/${word%@*}")" node_modules ;;
+    *)
+        link=node_modules/${word%@*}
+        mkdir -p "${link%/*}"
+        ln -s "$(realpath -e "$clients/$link")" "${link%/*}"
+        ;;
     esac
 done
 """
