@@ -488,17 +488,20 @@ bool view_is_owed(const struct check_view *v, const struct check_event *e)
     return is_there(v, e) && fact_of(v, e)->name_count == 1;
 }
 
-/* A copy is hidden from a subscriber that got another one, or a gap for it. A
- * gap may span the hidden copy like the events of other channels. */
+/* A copy is hidden from a subscriber that got another one, got a gap for it or
+ * began after it. A gap may span the hidden copy like the events of other
+ * channels. */
 static bool is_past_a_copy(const struct check_view *v,
                            const struct check_event *e)
 {
     const struct check_fact *fact = fact_of(v, e);
 
     for (size_t i = 0; i < fact->name_count; i++) {
-        if (&v->check->events[fact->names[i]] != e &&
-            (v->seen[fact->names[i]] != UNSEEN ||
-             !is_for(v, &v->check->events[fact->names[i]]))) {
+        const struct check_event *other = &v->check->events[fact->names[i]];
+
+        if (other != e &&
+            (v->seen[fact->names[i]] != UNSEEN || !is_for(v, other) ||
+             other->sequence <= vector_get(&v->start, other->origin))) {
             return true;
         }
     }
