@@ -12,14 +12,19 @@
 
 static const struct vector none;
 
-/* Widened, so that origins outside the scope count as known. */
+/* Widened, so that origins outside the scope count as known. The log can have
+ * skipped a new partition's first records before the shard hears of it. */
 static void find_known(const struct shard *shard, struct replay_page *page)
 {
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct vector origins;
+
+    lookup->low_water(lookup->context, bytes_of(NULL, 0), &origins);
+    vector_merge(&origins, &shard->fanout->vector);
     vector_copy(&page->known, &page->at);
     cursor_flatten(&page->known, true);
-    scope_widen(page->representative->subscription->scope,
-                &shard->fanout->vector,
-                &page->known);
+    scope_widen(
+        page->representative->subscription->scope, &origins, &page->known);
 }
 
 static bool lacks_removal(const struct shard *shard,
