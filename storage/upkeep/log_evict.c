@@ -229,7 +229,8 @@ static bool pass(struct log_edit *edit,
         evicted = log_latest_review(log, place, record) == LOG_LATEST_NONE;
     }
     /* Another namespace's deferred event must not shield the heaviest. */
-    if (!drops && !e->capped && place <= visible->place && !record->gone &&
+    if (!drops && place <= visible->place && !record->gone &&
+        (!e->capped || place <= e->cap.last) &&
         !is_of(e->heavy.name_space, record)) {
         close_run(e, open_run(e, record->origin));
         return note_kept(e, record->whole.len);

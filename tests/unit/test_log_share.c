@@ -2,6 +2,7 @@
 /* Shares of the log: what is trimmed of whom when it is full, what stands in
  * the place of it, and what readers are told. */
 #include "storage/log/log_loss.h"
+#include "tests/lib/damage.h"
 #include "tests/lib/log_fixture.h"
 
 #define ORIGINS 3
@@ -327,17 +328,16 @@ TAP_CASE(what_is_pending_is_not_evicted)
     story_done(&s);
 }
 
-TAP_CASE(a_deferred_event_of_another_namespace_does_not_shield_the_heaviest)
+static void flood_around_a_deferred_event(struct story s, const char *channel)
 {
-    struct story s = story_new(fixture_dir(), 0);
     struct log_visible visible;
     struct met m;
 
     story_add(&s, QUIET, 0, 10);
-    story_add(&s, LOUD, 0, 1000);
+    story_add_to(&s, channel, LOUD, 0, 1000);
     story_add(&s, MID, 1, 10);
     for (unsigned n = 0; n < 1200; n++) {
-        story_add(&s, LOUD, 0, 1000);
+        story_add_to(&s, channel, LOUD, 0, 1000);
     }
     story_append(&s);
     log_visible_now(s.log, &visible);
@@ -350,6 +350,23 @@ TAP_CASE(a_deferred_event_of_another_namespace_does_not_shield_the_heaviest)
     tap_equal(m.events[MID], 1);
     tap_check(fixture_stat(s.log).window_bytes <= SMALL);
     story_done(&s);
+}
+
+TAP_CASE(a_deferred_event_of_another_namespace_does_not_shield_the_heaviest)
+{
+    flood_around_a_deferred_event(story_new(fixture_dir(), 0), names[LOUD]);
+}
+
+/* The index still lists the damaged record, so every walk begins there. */
+TAP_CASE(a_deferred_event_of_another_namespace_does_not_shield_a_channel)
+{
+    const char *dir = fixture_dir();
+    struct story s = story_new(dir, 0);
+
+    story_add_to(&s, "/quiet/flood", LOUD, 0, 1000);
+    story_trim(&s);
+    tap_check(damage_flip(dir, "/quiet/flood", 100) > 0);
+    flood_around_a_deferred_event(s, "/quiet/flood");
 }
 
 TAP_CASE(memory_for_channels_is_bounded_by_its_budget)
