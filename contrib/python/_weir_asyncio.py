@@ -23,9 +23,9 @@ except ModuleNotFoundError as missing:
 from weir import (_CONNECTIONS_MAX, _GATHER_S, _PROBE_S, _SILENCE_S, _TICK_S,
                   _TIMEOUT_S, Event, Gap, Presence, Refused, Update, _Call,
                   _Calls, _checked, _Group, _hang_up, _is_silence, _Isolation,
-                  _Item, _Listener, _Nodes, _parse, _Publishes, _Reopen,
-                  _Replace, _Request, _Subscription, _timeout, _Tries, _Values,
-                  _Watch, _wrap)
+                  _Item, _Listener, _Nodes, _parse, _Proxies, _Publishes,
+                  _Reopen, _Replace, _Request, _Subscription, _timeout, _Tries,
+                  _Values, _Watch, _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -68,8 +68,9 @@ class AsyncClient:
     def __init__(self, urls: str | Iterable[str],
                  key: str | Callable[[], str | Awaitable[str]], *,
                  ssl_context: ssl.SSLContext | None = None,
-                 timeout_s: float | None = _TIMEOUT_S) -> None:
-        self._nodes = _Nodes(urls)
+                 timeout_s: float | None = _TIMEOUT_S,
+                 proxy: str | None = None, trust_env: bool = False) -> None:
+        self._nodes, self._proxies = _Nodes(urls), _Proxies(proxy, trust_env)
         self._ssl_context, self._timeout_s = ssl_context, _timeout(timeout_s)
         self._session: _Session | None = None
         self._closed = False
@@ -271,7 +272,7 @@ class AsyncClient:
         if self._closed:
             raise RuntimeError(_CLOSED)
         if not self._session or not self._session.is_own():
-            self._session = _Session(self._ssl_context)
+            self._session = _Session(self._ssl_context, self._proxies)
         if self._session.loop is not asyncio.get_running_loop():
             raise RuntimeError("the client belongs to another event loop")
         return self._session
@@ -429,8 +430,9 @@ def _pool(ssl_context: ssl.SSLContext | None) -> aiohttp.ClientSession:
 class _Session:
     """The part of a client that belongs to an event loop."""
 
-    def __init__(self, ssl_context: ssl.SSLContext | None) -> None:
-        self.loop = asyncio.get_running_loop()
+    def __init__(self, ssl_context: ssl.SSLContext | None,
+                 proxies: _Proxies) -> None:
+        self.loop, self._proxies = asyncio.get_running_loop(), proxies
         self._ssl_context, self._http = ssl_context, _pool(ssl_context)
         self.turns = asyncio.Semaphore(_CONNECTIONS_MAX)
         self.replace_turns = asyncio.Semaphore(_CONNECTIONS_MAX)
@@ -527,20 +529,29 @@ class _Session:
         timeout = aiohttp.ClientTimeout(sock_connect=_PROBE_S,
                                         sock_read=_PROBE_S)
         async with _pool(self._ssl_context) as http:
-            (await http.get(request.origin + request.probe_path(),
-                            timeout=timeout, allow_redirects=False)).close()
+            (await self._request(http, request.probe(), timeout)).close()
+
+    async def _request(self, http: aiohttp.ClientSession, request: _Request,
+                       timeout: aiohttp.ClientTimeout
+                       ) -> aiohttp.ClientResponse:
+        """It follows no redirect, because that would disclose the key.
+        aiohttp's own trust_env would add credentials from .netrc."""
+        proxy = self._proxies.choose(request.origin)
+        return await http.request(
+            request.method, request.origin + request.path, data=request.body,
+            headers=self._proxies.head(request)[1], timeout=timeout,
+            proxy=f"http://{proxy.address}" if proxy else None,
+            proxy_headers=proxy.headers if proxy else None,
+            allow_redirects=False)
 
     async def _send(self, request: _Request,
                     timeout: aiohttp.ClientTimeout) -> aiohttp.ClientResponse:
-        """A redirect is an error, because it would disclose the key."""
         with _standard_errors():
-            response = await self._http.request(
-                request.method, request.origin + request.path,
-                data=request.body, headers=request.headers, timeout=timeout,
-                allow_redirects=False)
+            response = await self._request(self._http, request, timeout)
         if response.status != 200:
             with self.reading(response):
-                raise request.refused(response.status, await response.read())
+                raise request.refused(response.status, await response.read(),
+                                      response.headers.get("retry-after", ""))
         return response
 
     @contextlib.contextmanager

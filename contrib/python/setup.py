@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Installs each module as a package with py.typed. Type checkers ignore an
 installed single module, but weir.py stays one file that users can copy."""
+import re
 from pathlib import Path
 
 import setuptools  # type: ignore[import]
@@ -22,5 +23,14 @@ class BuildPackages(build_py):  # type: ignore[misc]
         target.parent.with_suffix(".py").unlink(missing_ok=True)
 
 
+def description() -> str:
+    """The README for a package index, where relative links lead nowhere."""
+    readme = Path(__file__).with_name("README.md").read_text("utf-8")
+    return re.sub(r"\[([^][]+)\]\(\.\./\.\./([^)#]+)[^)]*\)",
+                  r"\1 (weir's `\2`)", readme)
+
+
 if __name__ == "__main__":
-    setuptools.setup(cmdclass={"build_py": BuildPackages})
+    setuptools.setup(cmdclass={"build_py": BuildPackages},
+                     long_description=description(),
+                     long_description_content_type="text/markdown")

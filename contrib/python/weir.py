@@ -12,7 +12,9 @@ AsyncClient is the same for asyncio. It needs aiohttp.
 import base64
 import collections
 import contextlib
+import copy
 import dataclasses
+import email.utils
 import errno
 import functools
 import hashlib
@@ -33,6 +35,7 @@ import threading
 import time
 import types
 import urllib.parse
+import urllib.request
 from typing import (TYPE_CHECKING, Any, Callable, Generator, Generic, Iterable,
                     Iterator, Literal, Mapping, Optional, Protocol, Sequence,
                     TypeVar, Union, cast, get_args, overload)
@@ -52,6 +55,7 @@ _BROKEN = (OSError, http.client.HTTPException)
 _CONNECTIONS_MAX = 100  # that a client keeps for its calls
 _TRIES = 8
 _TIMEOUT_S = 15
+_RETRY_AFTER_MAX_S = 30
 _SILENCE_S = 35  # the server sends a comment every 15 seconds
 _TICK_S = 0.5  # between the checks of a request that waits
 _PROBE_AFTER_S = 3
@@ -74,9 +78,11 @@ _ERASE_IDENTIFIERS_MAX = 100
 _KEY_TRIES = 8  # then a key function that never worked may have a bug
 _EXPIRIES_MAX = 4  # likewise, if it only returns expired tokens
 _EXPIRED = "UnauthorizedException: Token has expired."
+_USER_AGENT = "weir-client-python"
 _HOPS_AT_ONCE = 2  # referrals in a row that are followed without a pause
 _HOPS_MAX = 7  # then a reader that has not begun gives up
 _WHOLE_CHANNEL: Any = object()
+_ENCODER = json.JSONEncoder(ensure_ascii=False)
 _SEED, _SERIALS = os.urandom(16), itertools.count()
 _Selector = getattr(selectors, "PollSelector", selectors.SelectSelector)
 _log = logging.getLogger("weir")
@@ -85,13 +91,19 @@ _log = logging.getLogger("weir")
 class Refused(Exception):
     """The server rejected a request. If it rejected individual events of a
     publish, `failed` lists them, and the other events were published. With
-    WrongCellError, `urls` lists those that serve the channel, if known."""
+    WrongCellError, `urls` lists those that serve the channel, if known.
+    `retry_after_s` is the wait that the server asked for."""
     urls: Optional[list[str]] = None
+    retry_after_s: float = 0
 
     def __init__(self, status: int, kind: str, message: Optional[str],
                  failed: Sequence[Mapping[str, Any]] = ()) -> None:
         super().__init__(f"{kind}: {message}" if message else kind)
         self.status, self.kind, self.failed = status, kind, failed
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """The default would call the constructor with only the text."""
+        return _restore, (type(self), *self.args), vars(self)
 
     @classmethod
     def of(cls, status: int, body: Union[str, bytes],
@@ -108,6 +120,10 @@ class Refused(Exception):
             return refused
         except (ValueError, LookupError, TypeError):  # not from weir
             return cls(status, f"HTTP {status}", None)
+
+
+def _restore(kind: type[Refused], *args: object) -> Refused:
+    return kind.__new__(kind, *args)
 
 
 def _channel_rule(channels: Sequence[str]) -> str:
@@ -265,6 +281,11 @@ def _timeout(seconds: Optional[float]) -> Optional[float]:
     return seconds if seconds and 0 < seconds < math.inf else None
 
 
+def _dump(value: Any) -> bytes:
+    """JSON in UTF-8. That cannot encode a surrogate, which stays an escape."""
+    return _ENCODER.encode(value).encode(errors="backslashreplace")
+
+
 def _new_key() -> str:
     """An idempotency key. os.urandom() would release the GIL, and so cost a
     thread switch. The process ID and the time set forks and snapshots apart."""
@@ -294,13 +315,13 @@ class _Calls:
             raise ValueError("replace=True could drop the end of the stream")
         if end and not events:
             events = (None,)
-        body = json.dumps({
+        body = _dump({
             "channel": channel,
             **({"end": True} if end else {}),
-            "events": [json.dumps(event) for event in events],
+            "events": [_dump(event).decode() for event in events],
             "idempotencyKeys": keys or [_new_key() for _ in events]})
         return _Call("POST", "/event", functools.partial(_identifiers, channel),
-                     1 if replace else tries, body.encode(), 0,
+                     1 if replace else tries, body, 0,
                      str(channel).strip("/"), replace)
 
     def presence(self, channel: str,
@@ -358,8 +379,8 @@ class _Calls:
         body = {name: text for name, text in given.items() if text is not None}
         if not body:
             raise ValueError("pass user, channel or both")
-        return _Call("POST", "/event/recheck", dict, tries,
-                     json.dumps(body).encode(), _ERASE_WAIT_S)
+        return _Call("POST", "/event/recheck", dict, tries, _dump(body),
+                     _ERASE_WAIT_S)
 
 
 def _wrap(build: Callable[..., object], method: _F) -> _F:
@@ -423,16 +444,80 @@ class _Request:
     headers: dict[str, str] = dataclasses.field(repr=False)
     referred: bool = False  # to another cell, so its connection is not kept
 
-    def probe_path(self) -> str:
+    def probe(self) -> "_Request":
         """Keeps the prefix, by which a proxy may route."""
-        return self.path.partition("?")[0].rpartition("/event")[0] + "/livez"
+        prefix = self.path.partition("?")[0].rpartition("/event")[0]
+        return _Request(self.origin, "GET", f"{prefix}/livez", None, {})
 
-    def refused(self, status: int, body: bytes) -> Refused:
+    def refused(self, status: int, body: bytes, retry_after: str) -> Refused:
         query = urllib.parse.parse_qs(self.path.partition("?")[2], True)
         if self.body:
             first = json.loads(self.body.partition(b"\n")[0])
             query["channel"] = [str(first.get("channel", "*"))]
-        return Refused.of(status, body, query.get("channel", ()))
+        refused = Refused.of(status, body, query.get("channel", ()))
+        refused.retry_after_s = _retry_after_s(retry_after)
+        return refused
+
+
+def _retry_after_s(header: str) -> float:
+    """The header has seconds or a date. Anything else asks for no wait."""
+    with contextlib.suppress(ValueError, LookupError, OverflowError):
+        if header.strip().isdigit():
+            return float(header)
+        if date := email.utils.parsedate_tz(header):
+            return max(email.utils.mktime_tz(date) - time.time(), 0)
+    return 0
+
+
+class _Proxy:
+    """A forward proxy. Errors may quote `address`, so it has no credentials."""
+
+    def __init__(self, text: str) -> None:
+        self.address, self.headers = "", {"user-agent": _USER_AGENT}
+        with contextlib.suppress(ValueError):  # which may quote the password
+            url = urllib.parse.urlsplit(text if "://" in text else f"//{text}")
+            if url.scheme in ("", "http") and (host := url.hostname):
+                host = f"[{host}]" if ":" in host else host
+                self.address = f"{host}:{url.port or 80}"
+        if not self.address:
+            raise ValueError("a proxy's URL must have the form "
+                             "http://[USER:PASSWORD@]HOST:PORT")
+        if url.username is not None:
+            self.headers["proxy-authorization"] = "Basic " + base64.b64encode(
+                urllib.parse.unquote_to_bytes(
+                    f"{url.username}:{url.password or ''}")).decode()
+
+
+class _Proxies:
+    """Chooses the proxy for each origin, including those of other cells."""
+    # Its getproxies() also asks macOS, which crashes a forked process. The
+    # functions that only read the environment have no type stubs.
+    _urllib: Any = urllib.request
+
+    def __init__(self, proxy: Optional[str], trust_env: bool) -> None:
+        self._given = _Proxy(proxy) if proxy else None
+        self._variables: dict[str, str] = (
+            self._urllib.getproxies_environment() if trust_env else {})
+
+    def choose(self, origin: str) -> Optional[_Proxy]:
+        if self._given or not self._variables:
+            return self._given
+        url = urllib.parse.urlsplit(origin)
+        text = self._variables.get(url.scheme) or self._variables.get("all")
+        if not text or any(
+                self._urllib.proxy_bypass_environment(host, self._variables)
+                for host in (url.netloc, url.hostname)):
+            return None
+        return _Proxy(text)
+
+    def head(self, request: _Request) -> tuple[str, dict[str, str]]:
+        """The request's target and headers. With https, the request passes
+        through a tunnel, and the node must not get the proxy's credentials."""
+        if (request.origin.startswith("http:") and
+                (proxy := self.choose(request.origin))):
+            return (request.origin + request.path,
+                    {**proxy.headers, **request.headers})
+        return request.path, {"user-agent": _USER_AGENT, **request.headers}
 
 
 def _checked(key: object) -> str:
@@ -591,6 +676,7 @@ class _Tries:
         self._left: list[urllib.parse.SplitResult] = []  # have not failed
         self._hops = 0
         self._hop_limit: float = _HOPS_MAX
+        self._retry_at: dict[str, float] = {}  # from Retry-After, by node
 
     def _url(self) -> urllib.parse.SplitResult:
         return self._left[0] if self._left else self._nodes.urls[self._node]
@@ -632,6 +718,8 @@ class _Tries:
                           "user than when the call was made")
         is_token = key.startswith(("eyJ", "Bearer "))
         headers = {"authorization" if is_token else "x-api-key": key}
+        if body:
+            headers["content-type"] = "application/json"
         if self._left:
             headers["connection"] = "close"
         return _Request(origin, method, prefix + path, body, headers,
@@ -682,7 +770,8 @@ class _Tries:
         if error is not self._key_error:  # whose text may contain a secret
             self._warn(error)
             self._silences += _is_silence(error)
-        self._hops = 0
+        self._hops, now = 0, time.monotonic()
+        self._retry_at[self._url().netloc] = retry_at = now + _asked_s(error)
         if self._left:
             self._left = self._left[1:]
         else:
@@ -690,7 +779,10 @@ class _Tries:
             self._node = (node + 1) % len(self._nodes.urls)
             if self._nodes.first == node:
                 self._nodes.first = self._node
-        return self._pause(error)
+        # A 429 slows the caller down. Other errors concern only their node.
+        if not isinstance(error, Refused) or error.status != 429:
+            retry_at = self._retry_at.get(self._url().netloc, now)
+        return max(retry_at - now, 0) + self._pause(error)
 
     def _warn(self, error: Exception) -> None:
         node, now = self._url().netloc, time.monotonic()
@@ -724,9 +816,14 @@ class _Tries:
         return 0.05 * 2.0 ** min(self._failures, 8) * random.uniform(0.5, 1)
 
 
+def _asked_s(error: Exception) -> float:
+    return min(error.retry_after_s if isinstance(error, Refused) else 0,
+               _RETRY_AFTER_MAX_S)
+
+
 def _is_temporary(error: Exception) -> bool:
     if isinstance(error, Refused):
-        return bool(error.status == 429 or error.status >= 500)
+        return bool(error.status in (408, 429) or error.status >= 500)
     return isinstance(error, _BROKEN)
 
 
@@ -760,14 +857,14 @@ class _Group:
         as a whole, or the line has neither a result nor a status."""
         error = self._error
         if isinstance(error, Refused) and _is_temporary(error):
-            raise Refused(error.status, error.kind,
-                          str(error).partition(": ")[2])
+            raise copy.copy(error)
         if isinstance(error, _BROKEN):
             kind = TimeoutError if _is_silence(error) else ConnectionError
             raise kind(str(error)) from error
         line = self._lines[index] if index < len(self._lines) else {}
         if "errors" in line and (status := line["errors"][0].get("errorCode")):
-            raise request.refused(status, json.dumps(line).encode())
+            # A line lacks the Retry-After that a node sends with each 429.
+            raise request.refused(status, _dump(line), "1" * (status == 429))
         return line if "successful" in line else None
 
 
@@ -885,8 +982,8 @@ class _Subscription(_Tries):
         self._wants_live = self._live
         self._presence = begin.pop("presence", None)
         if isinstance(self._presence, Mapping):
-            self._presence = json.dumps({"id": os.urandom(8).hex(),
-                                         **self._presence, "watch": False})
+            self._presence = _dump({"id": os.urandom(8).hex(), **self._presence,
+                                    "watch": False}).decode()
         self.member = (self._presence if isinstance(self._presence, Presence)
                        else None)
         self._info_at = math.inf  # from when new info may replace this stream
@@ -943,9 +1040,15 @@ class _Subscription(_Tries):
     @contextlib.contextmanager
     def renewing(self) -> Iterator[None]:
         """The block sets `next_key`. If that lasts longer, the client opens a
-        new stream before it closes this one, so the user stays present."""
-        with self.despite_key_error():
-            yield
+        new stream before it closes this one, so the user stays present.
+        The current key is still valid, so only a denial ends the stream."""
+        try:
+            with self.despite_key_error():
+                yield
+        except Refused as error:
+            if error.status in (401, 403):
+                raise
+            _log.warning("the key function failed with status %s", error.status)
         if self.next_key and _expiry(self.next_key) > _expiry(self._key):
             raise _Replace
         self.next_key = None
@@ -954,9 +1057,10 @@ class _Subscription(_Tries):
     @contextlib.contextmanager
     def replacing(self) -> Iterator[None]:
         """The block opens the successor of a stream that works. If the node
-        refuses that for now, as in an outage of onSubscribe, the old stream
-        continues, and the client tries again later. A search tries each URL in
-        turn, also the current one, which may be a load balancer."""
+        refuses that for now, as in an outage of onSubscribe, or a gateway has
+        lost its route, the old stream continues, and the client tries again
+        later. A search tries each URL in turn, also the current one, which may
+        be a load balancer."""
         kept = self._key, self._presence, self._unparsed
         place = self._node, self._left, self.isolated
         self._patient = True
@@ -969,15 +1073,18 @@ class _Subscription(_Tries):
         except (Refused, *_BROKEN) as error:
             if self._searching:
                 self._plan_search()
-            elif (isinstance(error, Refused) and _is_temporary(error) and
+            elif (isinstance(error, Refused) and
+                  (_is_temporary(error) or error.status == 404) and
                   _user(self._key) == _user(kept[0])):
                 self._warn(error)
             else:
                 raise
             self._key, self._presence, self._unparsed = kept
             self._node, self._left, self.isolated = place
-            self._info_at = time.monotonic() + _INFO_RETRY_S
+            retry_at = time.monotonic() + _asked_s(error)
+            self._info_at = max(time.monotonic() + _INFO_RETRY_S, retry_at)
             self._plan_renewal()
+            self.renew_at = max(self.renew_at, retry_at)
         finally:
             self._patient = self._searching = False
             if self._nodes.first == place[0]:
@@ -1110,16 +1217,22 @@ class Client:
     authorizer, or a function that returns one of these. The function is called
     for every request and reconnect, in the caller's thread, so it should cache
     its token and limit its own waits. The client retries a function that
-    fails, unless it raises Refused with a status such as 401."""
+    fails, unless it raises Refused with a status such as 401.
+
+    `proxy` is the http:// URL of a forward proxy. Without it, the client
+    connects directly, unless `trust_env` makes it follow HTTP_PROXY,
+    HTTPS_PROXY, ALL_PROXY and NO_PROXY."""
 
     def __init__(self, urls: Union[str, Iterable[str]],
                  key: Union[str, Callable[[], str]], *,
                  ssl_context: "Optional[ssl.SSLContext]" = None,
-                 timeout_s: Optional[float] = _TIMEOUT_S) -> None:
-        self._nodes = _Nodes(urls)
+                 timeout_s: Optional[float] = _TIMEOUT_S,
+                 proxy: Optional[str] = None, trust_env: bool = False) -> None:
+        self._nodes, self._proxies = _Nodes(urls), _Proxies(proxy, trust_env)
         self._ssl_context, self._timeout_s = ssl_context, _timeout(timeout_s)
         self._idle = _Idle()
         self._publishes: dict[int, _Publishes] = {}  # by process
+        self._tls_locks: dict[int, threading.RLock] = {}  # likewise
         self.key = key
 
     def __enter__(self) -> "Client":
@@ -1256,8 +1369,8 @@ class Client:
 
     def _try(self, call: _Call[_T], tries: _Tries) -> _T:
         def fetch(request: _Request) -> bytes:
-            with idle.lend(request,
-                           lambda: self._connect(request)) as connection:
+            with _os_errors(), idle.lend(
+                    request, lambda: self._connect(request)) as connection:
                 with self._send(connection, request, tries,
                                 call.timeout_s(self._timeout_s))[0] as response:
                     return response.read()
@@ -1310,9 +1423,25 @@ class Client:
 
     def _connect(self, request: _Request) -> http.client.HTTPConnection:
         scheme, _, host = request.origin.partition("://")
-        if scheme == "https":
-            return http.client.HTTPSConnection(host, context=self._ssl_context)
-        return http.client.HTTPConnection(host)
+        proxy = self._proxies.choose(request.origin)
+        address = proxy.address if proxy else host
+        if scheme == "http":
+            return http.client.HTTPConnection(address)
+        connection = http.client.HTTPSConnection(address, context=self._tls())
+        if proxy:
+            connection.set_tunnel(host, headers=proxy.headers)
+        return connection
+
+    def _tls(self) -> "ssl.SSLContext":
+        """http.client's default context, but only one: each parses and keeps
+        all of the system's authorities."""
+        import ssl  # Python can be built without it
+        with self._tls_locks.setdefault(os.getpid(), threading.RLock()):
+            if not self._ssl_context:
+                context = ssl._create_default_https_context()  # see PEP 476
+                context.set_alpn_protocols(["http/1.1"])
+                self._ssl_context = context
+            return self._ssl_context
 
     def _send(self, connection: http.client.HTTPConnection, request: _Request,
               tries: _Tries, timeout_s: Optional[float]
@@ -1322,7 +1451,8 @@ class Client:
                 with watch.probing(), \
                         contextlib.closing(self._connect(request)) as probe:
                     probe.timeout = _PROBE_S
-                    probe.request("GET", request.probe_path())
+                    target, headers = self._proxies.head(request.probe())
+                    probe.request("GET", target, None, headers)
                     probe.getresponse().close()
 
         timeout_s = timeout_s or math.inf
@@ -1332,8 +1462,8 @@ class Client:
             connection.sock.settimeout(connection.timeout)
         body = memoryview(request.body or b"")
         length = {"content-length": str(len(body))} if body else {}
-        connection.request(request.method, request.path, None,
-                           {**request.headers, **length})
+        target, headers = self._proxies.head(request)
+        connection.request(request.method, target, None, {**headers, **length})
         sock = connection.sock
         wire = _Wire(sock, timeout_s, tick)
         try:
@@ -1346,7 +1476,8 @@ class Client:
             watch.responded()
             if response.status != 200:
                 with response:
-                    raise request.refused(response.status, response.read())
+                    raise request.refused(response.status, response.read(),
+                                          response.getheader("retry-after", ""))
         except BaseException:
             connection.close()  # first, because its response uses the wire
             wire.close()
@@ -1354,6 +1485,32 @@ class Client:
         finally:  # a cycle would keep a discarded client's sockets open
             connection.response_class = http.client.HTTPResponse
         return response, wire
+
+
+class _BadResponse(ConnectionError, http.client.HTTPException):
+    """A response that was cut off or is not HTTP."""
+
+
+@contextlib.contextmanager
+def _os_errors() -> Iterator[None]:
+    """Lets callers catch every network error as OSError."""
+    try:
+        yield
+    except (OSError, http.client.InvalidURL):
+        raise
+    except http.client.HTTPException as error:
+        raise _BadResponse("the response was cut off or is not HTTP "
+                           f"({type(error).__name__})") from error
+
+
+class _Response(http.client.HTTPResponse):
+    """Skips all interim responses. http.client skips only 100 Continue."""
+
+    def begin(self) -> None:
+        super().begin()
+        while 101 < self.status < 200:
+            self.headers = cast(Any, None)  # or begin() does nothing
+            super().begin()
 
 
 class _Latch:
@@ -1400,7 +1557,7 @@ class _Wire(io.RawIOBase):
 
     def response(self, _: object, *args: Any,
                  **kwargs: Any) -> http.client.HTTPResponse:
-        return http.client.HTTPResponse(cast(Any, self), *args, **kwargs)
+        return _Response(cast(Any, self), *args, **kwargs)
 
     def makefile(self, _: str) -> io.BufferedReader:
         return io.BufferedReader(self)

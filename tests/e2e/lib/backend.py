@@ -47,7 +47,7 @@ class Request(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
-    do_GET = do_POST = do_PUT = serve
+    do_CONNECT = do_GET = do_POST = do_PUT = serve
 
     @property
     def json(self):
