@@ -367,6 +367,8 @@ export class Weir {
     readonly url: string;
     /** Calls the listener like `onState`, until you call the result. */
     watchState(listener: StateListener): () => void;
+    /** Calls the listener like `onIsolated`, until you call the result. */
+    watchIsolated(listener: (isolated: boolean) => void): () => void;
     /** Rejects if the server refuses a fixed `apiKey`, which closes the client.
      * Also rejects after `timeoutMs`, or if an apiKey function has failed
      * `apiKeyTries` times before the first connection; the client then keeps

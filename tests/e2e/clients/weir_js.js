@@ -8,7 +8,7 @@ const fs = require('fs');
 const http = require('http');
 const path = require('path');
 const {createRequire} = require('module');
-const {fork} = require('child_process');
+const {fork, spawnSync} = require('child_process');
 const {json} = require('stream/consumers');
 const {serve} = require('./providers');
 const tap = require('./tap');
@@ -18,6 +18,7 @@ const latest = require('./weir_js_latest');
 const optionCases = require('./weir_js_options');
 const queue = require('./weir_js_queue');
 const streams = require('./weir_js_streams');
+const {project} = require('./example');
 const {Weir: Node, stopAll} = require('./weir');
 
 const client = createRequire(path.join(process.env.clients, 'x.js'));
@@ -146,6 +147,30 @@ async function namesChannel(node) {
         await assert.rejects(weir.erase('/a_1'),
             {errorType: 'BadRequestException', message: /"\/a_1" is not/});
     });
+}
+
+async function generatedFiles() {
+    const source = path.join(__dirname, '../../../contrib/js');
+    const copy = path.join(project(['weir-client']), 'node_modules/weir-client');
+    const check = () => spawnSync(process.execPath,
+        [path.join(copy, 'src/build.mjs'), '--check'], {encoding: 'utf8'});
+
+    for (const directory of ['src', 'dist']) {
+        fs.mkdirSync(path.join(copy, directory));
+        fs.cpSync(path.join(source, directory), path.join(copy, directory),
+            {recursive: true});
+    }
+    const current = check();
+
+    assert.strictEqual(current.status, 0, current.stderr);
+    for (const name of ['src/time.js', 'react.js', 'ai.d.ts']) {
+        fs.chmodSync(path.join(copy, name), 0o644);
+        fs.appendFileSync(path.join(copy, name), 'export let changed;\n');
+    }
+    const {status, stderr} = check();
+
+    assert.deepStrictEqual([status, stderr.match(/\S+(?= is outdated)/g)],
+        [1, ['weir.js', 'dist/react.cjs', 'dist/ai.d.cts']]);
 }
 
 async function refusedEvents(node) {
@@ -850,6 +875,7 @@ async function main() {
         'a burst keeps its order under a limit': paced,
         'a paced burst keeps its order through a crash': pacedThroughRestart,
         'a later publish does not overtake a refused one': refusedFirst,
+        'the generated files are current': generatedFiles,
         'a bad cursor is refused': badCursor,
         'the next server is tried': severalUrls,
         'a server that knows no cursor is left, then believed': strangers,

@@ -11,6 +11,18 @@ const same = assert.deepStrictEqual;
 const never = () => new Promise(() => {});
 
 const liveness = {
+    async 'watchIsolated() reports each change until it is cancelled'() {
+        const {socket, weir} = await opened();
+        const told = [];
+        const cancel = weir.watchIsolated((it) => told.push(it));
+
+        for (const isolated of [false, true, true, false, true]) {
+            socket.say({type: 'ka', isolated});
+        }
+        cancel();
+        weir.close();
+        same(told, [true, false, true]);
+    },
     async 'the search for a better node slows down, and ends at close()'() {
         const told = [];
         const world = await opened({onIsolated: (it) => told.push(it)});

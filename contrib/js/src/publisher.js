@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a publish needs on either transport: encoding, limits and its result.
+/** @import * as api from '../weir.js' */
+/** @import {Context} from './client.js' */
+/** @import {Http} from './http.js' */
+import {uuid} from './encoding.js';
+import {WeirError, quote} from './errors.js';
+
+const PUBLISHES_WAITING_MAX = 100000;
+const HTTP_PUBLISHES_MAX = 1000; // each takes a socket
+
+/**
+ * @typedef {{channel: string, events: string[], idempotencyKeys?: string[],
+ *     end?: true}} PublishBody
+ */
+
+/**
+ * A server can refuse events, or drop an end mark, in a successful response.
+ * @param {api.PublishResult} result
+ * @param {string} channel
+ * @param {boolean} [rejectFailed]
+ */
+function checkFailed(result, channel, rejectFailed) {
+    const {successful, failed} = result;
+
+    if (result.end === false) {
+        console.warn(`weir: the stream ${quote(channel)} is still open: the ` +
+            'onPublish handler dropped the event that would end it');
+    }
+    if (failed?.length > 0 && rejectFailed) {
+        throw new WeirError('EventsRefused',
+            failed[0].message || String(failed[0].code), {successful, failed});
+    }
+    // A handler's message may quote the event, so the warning omits it.
+    if (failed?.length > 0 && !successful?.length && rejectFailed !== false) {
+        console.warn(`weir: no event was published to ${quote(channel)} ` +
+            `(${failed[0].code}). Set rejectFailed to true for an error, or ` +
+            'to false if you check `failed`.');
+    }
+    return result;
+}
+
+/** @returns {api.PublishResult} */
+export function dropped() {
+    return {successful: [], failed: [], dropped: true};
+}
+
+export class Publisher {
+    #options;
+    #reporter;
+    #http;
+    #publishSocket;
+    #waitingBytes = 0;
+    waiting = 0; // publishes that have not settled
+
+    /**
+     * @param {Context} context
+     * @param {Http} http
+     * @param {(body: PublishBody, replace: boolean) =>
+     *     api.PublishResult | Promise<api.PublishResult>} publishSocket
+     */
+    constructor({options, reporter}, http, publishSocket) {
+        this.#options = options;
+        this.#reporter = reporter;
+        this.#http = http;
+        this.#publishSocket = publishSocket;
+    }
+
+    /**
+     * @param {string} channel
+     * @param {unknown} events
+     * @param {api.PublishOptions} [options]
+     */
+    async publish(channel, events, options) {
+        const {transport, raw, end, replace, rejectFailed} = options ?? {};
+        const idempotencyKeys = options?.idempotencyKeys ?? true;
+        const http = transport === 'http';
+        const texts = (Array.isArray(events) ? events : [events])
+            .map((event) => this.#encode(event, raw));
+
+        if (replace && (http || end)) {
+            throw new TypeError('weir: replace cannot be combined with end ' +
+                "or with transport: 'http'");
+        }
+        const keys = idempotencyKeys === true ? texts.map(uuid)
+            : idempotencyKeys || undefined;
+        /** @type {PublishBody} */
+        const body = {channel, events: texts,
+            ...keys && {idempotencyKeys: keys}, ...end && {end: true}};
+        const bytes = texts.reduce((sum, text) => sum + text.length, 0);
+        const limit = this.#exceeded(bytes, http);
+
+        if (limit !== null && replace) {
+            return dropped();
+        }
+        if (limit !== null) {
+            throw new WeirError('TooManyPublishes', `${this.waiting} ` +
+                `publishes are awaiting a response (see the option ${limit})`);
+        }
+        this.waiting++;
+        this.#waitingBytes += bytes;
+        try {
+            return checkFailed(await (http ? this.#http.publish(body)
+                : this.#publishSocket(body, Boolean(replace))),
+            channel, rejectFailed ?? this.#options.rejectFailed);
+        } finally {
+            this.waiting--;
+            this.#waitingBytes -= bytes;
+        }
+    }
+
+    /**
+     * @param {unknown} event
+     * @param {boolean} [raw]
+     */
+    #encode(event, raw) {
+        const text = raw ? event : JSON.stringify(event);
+
+        if (typeof text !== 'string') {
+            throw new TypeError('weir: an event is not JSON');
+        }
+        if (event instanceof ArrayBuffer ||
+            ArrayBuffer.isView(event) && !('toJSON' in event)) {
+            this.#reporter.warn('binary', 'an event of binary data is stored ' +
+                'as a JSON object. Encode it as text, such as base64.');
+        }
+        return text;
+    }
+
+    /**
+     * @param {number} bytes
+     * @param {boolean} http
+     * @returns {string | null} The option that forbids another publish.
+     */
+    #exceeded(bytes, http) {
+        const {publishesMax, publishBytesMax} = this.#options;
+
+        if (this.waiting >= (publishesMax ?? PUBLISHES_WAITING_MAX) || http &&
+            publishesMax === undefined &&
+            this.#http.publishes >= HTTP_PUBLISHES_MAX) {
+            return 'publishesMax';
+        }
+        return this.waiting > 0 && this.#waitingBytes + bytes > publishBytesMax
+            ? 'publishBytesMax' : null;
+    }
+}
