@@ -86,6 +86,9 @@ function explain(error, channel) {
     } else if (error?.message === UNAUTHORIZED && !error.refused) {
         error.message += ': the credential lacks a permission for ' +
             `${quote(channel)}, or that namespace does not exist`;
+    } else if (error?.errorType === 'MaxSubscriptionsReachedError') {
+        error.message += ` (${quote(channel)} exceeds ` +
+            'limits.subscriptions_max, which is 200 by default)';
     }
     return error;
 }
@@ -133,18 +136,41 @@ function pause(ms, signal) {
 // Gets, checks and reads API keys and tokens.
 
 const KEY_TIMEOUT_MS = 10000; // for the apiKey function
+const JWT_BYTES_MAX = 16384;
+const AUTHORIZER_TOKEN_BYTES_MAX = 8192;
 const KEY_LENGTH_MAX = 32768; // more than any server accepts
 const KEY_TRIES = 5; // before the first connection
+
+function explainSize(error, key) {
+    const token = String(key).replace(/^Bearer (?=eyJ)/, '');
+    const [kind, limit] = token.startsWith('eyJ') ? ['a JWT', JWT_BYTES_MAX]
+        : ['an authorizer', AUTHORIZER_TOKEN_BYTES_MAX];
+
+    if (token.length > limit) {
+        error.message += ` (the token is too large: it has ${token.length} ` +
+            `bytes, and the limit for ${kind} is ${limit})`;
+    } else if (String(key).length > AUTHORIZER_TOKEN_BYTES_MAX &&
+        (error.refused || error.status === 401) &&
+        error.message !== UNAUTHORIZED && !EXPIRED.test(error.message)) {
+        error.message += ' (if the token is for an authorizer, it exceeds ' +
+            `the limit of ${AUTHORIZER_TOKEN_BYTES_MAX} bytes)`;
+    }
+    return error;
+}
 
 function credential(value) {
     const isText = typeof value === 'string' ||
         typeof value === 'object' && value?.toString;
     const key = isText ? String(value).trim() : '';
 
-    if (key === '' || key.length > KEY_LENGTH_MAX ||
-        /^\[object |[^ -~\x80-\uffff]/.test(key)) {
+    if (key === '' || /^\[object |[^ -~\x80-\uffff]/.test(key)) {
         throw new WeirError('ApiKeyError', 'the apiKey function must return ' +
             'an API key or a token, as one line of text', {again: true});
+    }
+    if (key.length > KEY_LENGTH_MAX) {
+        throw explainSize(new WeirError('ApiKeyError',
+            'the apiKey function returned an unusable token', {again: true}),
+        key);
     }
     return key;
 }
@@ -259,7 +285,7 @@ function baseUrl(text) {
 function base64url(text) {
     const bytes = new TextEncoder().encode(text);
 
-    return btoa(String.fromCharCode(...bytes))
+    return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
         .replace(/\+/g, '-').replace(/\//g, '_').replace(/=/g, '');
 }
 
@@ -356,14 +382,18 @@ class Connection {
             {type: 'connection_init', pace: true, window: true,
                 failover: true});
         socket.onmessage = ({data}) => this.#take(String(data));
-        socket.onclose = ({code, reason}) => this.end(new WeirError(
+        socket.onclose = ({code, reason}) => this.#lost(new WeirError(
             'ConnectionLost', `${url}: closed with ${code} ${reason}`.trim(),
             {code}));
         // Outside of browsers, this has the cause, such as a bad certificate.
-        socket.onerror = (event) => event?.message && this.end(new WeirError(
+        socket.onerror = (event) => event?.message && this.#lost(new WeirError(
             'ConnectionLost', `${url}: ${event.message}`,
             {code: 1006, cause: event.error}));
         this.#socket = socket;
+    }
+
+    #lost(error) {
+        this.end(this.open ? error : explainSize(error, this.#firstKey));
     }
 
     send(message) {
@@ -407,7 +437,8 @@ class Connection {
             this.#requests.delete(message.id);
         }
         if (message.type === 'connection_error') {
-            this.end(WeirError.from(message.errors, {refused: true}));
+            this.end(explainSize(
+                WeirError.from(message.errors, {refused: true}), this.key));
         } else if (message.type === 'connection_ack') {
             this.#acknowledge(message);
         } else if (message.id === 'probe') {
@@ -1264,6 +1295,7 @@ class Http {
         const abort = new AbortController();
         let timer;
         let probeTimer;
+        let key = '';
         const timeOut = () => abort.abort(new WeirError('ConnectionTimeout',
             `${url} did not respond`, {again: true}));
         const progress = (ms = timeoutMs) => {
@@ -1276,7 +1308,7 @@ class Http {
         progress();
         signal.addEventListener('abort', cancel);
         try {
-            const key = await this.#key(request, abort.signal);
+            key = await this.#key(request, abort.signal);
             const {fetch} = this.#client.options;
 
             abort.signal.throwIfAborted();
@@ -1300,8 +1332,8 @@ class Http {
                 .then((it) => this.#answer(it, progress)), abort.signal);
         } catch (error) {
             abort.signal.throwIfAborted();
-            throw error instanceof WeirError ? error
-                : wrap('ConnectionLost', error, {again: true});
+            throw explainSize(error instanceof WeirError ? error
+                : wrap('ConnectionLost', error, {again: true}), key);
         } finally {
             clearTimeout(timer);
             clearTimeout(probeTimer);
@@ -1788,7 +1820,7 @@ class PublishQueue {
         const behind = error.errorType === 'ChainBrokenError'; // not stored
 
         if (!busy && !behind && !credentials.mayRetry(publish, error)) {
-            this.#settle(publish, error);
+            this.#settle(publish, explainSize(error, key));
             return;
         }
         lane.refused.add(publish);
@@ -2292,7 +2324,7 @@ class Subscriber {
         }
         if (!BUSY_ERRORS.includes(error.errorType) &&
             !(flow.began && error.message === HANDLER_FAILED)) {
-            this.#client.end(flow, error);
+            this.#client.end(flow, explainSize(error, flow.key));
             return;
         }
         flow.retries = 0; // the fresh key may expire during the outage

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One WebSocket: its handshake, liveness probes and credential.
 /** @import {Timer} from './time.js' */
-import {readToken, shown} from './credentials.js';
+import {explainSize, readToken, shown} from './credentials.js';
 import {SMALL_BYTES, base64url} from './encoding.js';
 import {WeirError} from './errors.js';
 import {FAST_MS, PROBE_TIMEOUT_MS, RETRY_MS_MAX, TICK_MS, WAITING_PROBE_MS,
@@ -91,14 +91,23 @@ export class Connection {
             {type: 'connection_init', pace: true, window: true,
                 failover: true});
         socket.onmessage = ({data}) => this.#take(String(data));
-        socket.onclose = ({code, reason}) => this.end(new WeirError(
+        socket.onclose = ({code, reason}) => this.#lost(new WeirError(
             'ConnectionLost', `${url}: closed with ${code} ${reason}`.trim(),
             {code}));
         // Outside of browsers, this has the cause, such as a bad certificate.
-        socket.onerror = (event) => event?.message && this.end(new WeirError(
+        socket.onerror = (event) => event?.message && this.#lost(new WeirError(
             'ConnectionLost', `${url}: ${event.message}`,
             {code: 1006, cause: event.error}));
         this.#socket = socket;
+    }
+
+    /**
+     * A token that is too large for the header fails the upgrade, and a browser
+     * does not show the status.
+     * @param {WeirError} error
+     */
+    #lost(error) {
+        this.end(this.open ? error : explainSize(error, this.#firstKey));
     }
 
     /** @param {Message} message */
@@ -144,7 +153,8 @@ export class Connection {
             this.#requests.delete(message.id);
         }
         if (message.type === 'connection_error') {
-            this.end(WeirError.from(message.errors, {refused: true}));
+            this.end(explainSize(
+                WeirError.from(message.errors, {refused: true}), this.key));
         } else if (message.type === 'connection_ack') {
             this.#acknowledge(message);
         } else if (message.id === 'probe') {

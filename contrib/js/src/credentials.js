@@ -6,8 +6,33 @@ import {ApiKeyRefusedError, EXPIRED, UNAUTHORIZED, WeirError}
 import {abortable, later} from './time.js';
 
 const KEY_TIMEOUT_MS = 10000; // for the apiKey function
+const JWT_BYTES_MAX = 16384;
+const AUTHORIZER_TOKEN_BYTES_MAX = 8192;
 const KEY_LENGTH_MAX = 32768; // more than any server accepts
 export const KEY_TRIES = 5; // before the first connection
+
+/**
+ * Names the limit that a token exceeds, since a server only refuses it. The
+ * client still sends such a token, because another server may accept it.
+ * @param {WeirError} error
+ * @param {string | null} key
+ */
+export function explainSize(error, key) {
+    const token = String(key).replace(/^Bearer (?=eyJ)/, '');
+    const [kind, limit] = token.startsWith('eyJ') ? ['a JWT', JWT_BYTES_MAX]
+        : ['an authorizer', AUTHORIZER_TOKEN_BYTES_MAX];
+
+    if (token.length > limit) {
+        error.message += ` (the token is too large: it has ${token.length} ` +
+            `bytes, and the limit for ${kind} is ${limit})`;
+    } else if (String(key).length > AUTHORIZER_TOKEN_BYTES_MAX &&
+        (error.refused || error.status === 401) &&
+        error.message !== UNAUTHORIZED && !EXPIRED.test(error.message)) {
+        error.message += ' (if the token is for an authorizer, it exceeds ' +
+            `the limit of ${AUTHORIZER_TOKEN_BYTES_MAX} bytes)`;
+    }
+    return error;
+}
 
 /**
  * Checks a result of the apiKey function. The error omits the value, which may
@@ -20,10 +45,14 @@ function credential(value) {
         typeof value === 'object' && value?.toString;
     const key = isText ? String(value).trim() : '';
 
-    if (key === '' || key.length > KEY_LENGTH_MAX ||
-        /^\[object |[^ -~\x80-\uffff]/.test(key)) {
+    if (key === '' || /^\[object |[^ -~\x80-\uffff]/.test(key)) {
         throw new WeirError('ApiKeyError', 'the apiKey function must return ' +
             'an API key or a token, as one line of text', {again: true});
+    }
+    if (key.length > KEY_LENGTH_MAX) {
+        throw explainSize(new WeirError('ApiKeyError',
+            'the apiKey function returned an unusable token', {again: true}),
+        key);
     }
     return key;
 }

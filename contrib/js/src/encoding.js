@@ -21,7 +21,7 @@ export function baseUrl(text) {
 export function base64url(text) {
     const bytes = new TextEncoder().encode(text);
 
-    return btoa(String.fromCharCode(...bytes))
+    return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
         .replace(/\+/g, '-').replace(/\//g, '_').replace(/=/g, '');
 }
 

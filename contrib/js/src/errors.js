@@ -114,7 +114,7 @@ export function quote(channel) {
 }
 
 /**
- * Completes the two messages in which AppSync names no channel and no cause.
+ * Completes the messages in which a server names no channel, cause or limit.
  * @param {any} error
  * @param {string} channel
  */
@@ -127,6 +127,9 @@ export function explain(error, channel) {
     } else if (error?.message === UNAUTHORIZED && !error.refused) {
         error.message += ': the credential lacks a permission for ' +
             `${quote(channel)}, or that namespace does not exist`;
+    } else if (error?.errorType === 'MaxSubscriptionsReachedError') {
+        error.message += ` (${quote(channel)} exceeds ` +
+            'limits.subscriptions_max, which is 200 by default)';
     }
     return error;
 }

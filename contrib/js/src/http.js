@@ -4,7 +4,7 @@
 /** @import {Context} from './client.js' */
 /** @import {PublishBody} from './publisher.js' */
 /** @import {Timer} from './time.js' */
-import {readToken, shown} from './credentials.js';
+import {explainSize, readToken, shown} from './credentials.js';
 import {SMALL_BYTES, position} from './encoding.js';
 import {WeirError, explain, userChanged, wrap} from './errors.js';
 import {HOPS_MAX, Route, isReferral} from './routing.js';
@@ -288,6 +288,7 @@ export class Http {
         /** @type {Timer} */
         let timer;
         let probeTimer;
+        let key = '';
         const timeOut = () => abort.abort(new WeirError('ConnectionTimeout',
             `${url} did not respond`, {again: true}));
         const progress = (ms = timeoutMs) => {
@@ -300,7 +301,7 @@ export class Http {
         progress();
         signal.addEventListener('abort', cancel);
         try {
-            const key = await this.#key(request, abort.signal);
+            key = await this.#key(request, abort.signal);
             const {fetch} = this.#client.options;
 
             abort.signal.throwIfAborted();
@@ -324,8 +325,8 @@ export class Http {
                 .then((it) => this.#answer(it, progress)), abort.signal);
         } catch (error) {
             abort.signal.throwIfAborted();
-            throw error instanceof WeirError ? error
-                : wrap('ConnectionLost', error, {again: true});
+            throw explainSize(error instanceof WeirError ? error
+                : wrap('ConnectionLost', error, {again: true}), key);
         } finally {
             clearTimeout(timer);
             clearTimeout(probeTimer);

@@ -5,7 +5,7 @@
 /** @import {Connection, Message} from './connection.js' */
 /** @import {Lookup, Publish} from './lane.js' */
 /** @import {PublishBody} from './publisher.js' */
-import {readToken} from './credentials.js';
+import {explainSize, readToken} from './credentials.js';
 import {utf8Length} from './encoding.js';
 import {BUSY_ERRORS, EXPIRED, WeirError, explain, userChanged}
     from './errors.js';
@@ -258,7 +258,7 @@ export class PublishQueue {
         const behind = error.errorType === 'ChainBrokenError'; // not stored
 
         if (!busy && !behind && !credentials.mayRetry(publish, error)) {
-            this.#settle(publish, error);
+            this.#settle(publish, explainSize(error, key));
             return;
         }
         lane.refused.add(publish);

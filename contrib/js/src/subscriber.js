@@ -6,7 +6,7 @@
 /** @import {Connection, Message} from './connection.js' */
 /** @import {Flow} from './flow.js' */
 /** @import {Referral} from './routing.js' */
-import {readToken} from './credentials.js';
+import {explainSize, readToken} from './credentials.js';
 import {BUSY_ERRORS, WeirError, explain} from './errors.js';
 import {LatestFlow} from './flow.js';
 import {isReferral} from './routing.js';
@@ -358,7 +358,7 @@ export class Subscriber {
         }
         if (!BUSY_ERRORS.includes(error.errorType) &&
             !(flow.began && error.message === HANDLER_FAILED)) {
-            this.#client.end(flow, error);
+            this.#client.end(flow, explainSize(error, flow.key));
             return;
         }
         flow.retries = 0; // the fresh key may expire during the outage

@@ -149,6 +149,37 @@ async function namesChannel(node) {
     });
 }
 
+async function namesTokenLimit(node) {
+    for (const [key, message] of [
+        ['eyJ'.padEnd(16385, 'a'), /has 16385 bytes.* JWT is 16384\)$/],
+        ['eyJ'.padEnd(30000, 'a'), /has 30000 bytes.* JWT is 16384\)$/],
+        ['eyJ'.padEnd(200000, 'a'), /has 200000 bytes.* JWT is 16384\)$/],
+        ['Bearer '.padEnd(8193, 'a'), /has 8193 bytes.* authorizer is 8192/],
+        ['eyJ'.padEnd(16384, 'a'), /for an authorizer, .* 8192 bytes\)$/],
+        ['eyJ'.padEnd(8192, 'a'), /^(?!.*bytes)/]]) {
+        for (const apiKey of [key, () => key]) {
+            await using(node, {apiKey}, async (weir) => {
+                await assert.rejects(weir.publish(CHANNEL, 1,
+                    {transport: 'http', idempotencyKeys: false}), {message});
+                await assert.rejects(new Promise((resolve, reject) => {
+                    weir.watchState((_, {error}) => error && reject(error));
+                    weir.connect().then(resolve, reject);
+                }), {message});
+            });
+        }
+    }
+}
+
+async function namesSubscriptionLimit(node) {
+    await using(node, {}, async (weir) => {
+        await Promise.all(
+            numbers(0, 200).map(() => listen(weir, CHANNEL).sub.ready));
+        await assert.rejects(listen(weir, '/default/more').sub.ready,
+            {errorType: 'MaxSubscriptionsReachedError', message:
+                /"\/default\/more" exceeds limits.subscriptions_max.* 200 /});
+    });
+}
+
 async function generatedFiles() {
     const source = path.join(__dirname, '../../../contrib/js');
     const copy = path.join(project(['weir-client']), 'node_modules/weir-client');
@@ -848,6 +879,8 @@ async function main() {
     const bodies = {
         'errors are told': errors,
         'an error names its channel and the rule': namesChannel,
+        'an error names the limit of a token': namesTokenLimit,
+        'an error names the limit of subscriptions': namesSubscriptionLimit,
         'refused events are listed, warned of, or an error': refusedEvents,
         'an end that a handler drops causes a warning': droppedEnd,
         'a wrong key is refused': wrongKey,
