@@ -1952,7 +1952,8 @@ class PublishQueue {
 
 // Replaces the credential of an open connection.
 
-const RENEW_TIMEOUT_MS = 60000; // the same in renew(), which has one try
+// The apiKey function gets longer than usual, because renew() has one try.
+const RENEW_TIMEOUT_MS = 60000;
 
 class Renewal {
     #client;

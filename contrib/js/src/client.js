@@ -68,7 +68,7 @@ export class Weir {
     #keyReported = false; // and the application has made no call since
     /** @type {Timer} */
     #timer;
-    /** @type {{resolve(nothing: void): void, reject(why: Error): void}[]} */
+    /** @type {{resolve(value: void): void, reject(why: Error): void}[]} */
     #connecting = []; // who waits in connect()
     /** @type {Set<Flow>} */
     #flows = new Set();

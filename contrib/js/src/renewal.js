@@ -7,7 +7,8 @@
 import {readToken} from './credentials.js';
 import {wrap} from './errors.js';
 
-export const RENEW_TIMEOUT_MS = 60000; // the same in renew(), which has one try
+// The apiKey function gets longer than usual, because renew() has one try.
+export const RENEW_TIMEOUT_MS = 60000;
 
 export class Renewal {
     #client;

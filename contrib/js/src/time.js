@@ -33,7 +33,7 @@ export function abortable(promise, signal) {
 
 /**
  * setTimeout() fires at once for a delay of over 24 days.
- * @param {(nothing: void) => void} call
+ * @param {(value: void) => void} call
  * @param {number} ms
  */
 export function later(call, ms) {
