@@ -33,7 +33,8 @@ import {WeirError, channelSegment} from './weir.js';
  * @property {'finished' | 'stopped' | 'failed'} status
  * @property {string} messageId
  * @property {number} partsBefore How many parts the message had at the start.
- * @property {number} textLength Of the whole message at the end.
+ * @property {number} textLength Of the whole message at the end. Only pages
+ *     of 0.18.0 read it.
  */
 
 // A character takes at most 4 bytes in a publish, and an event has 240 KB.
@@ -42,6 +43,18 @@ const INTERVAL_MS = 50; // between events, unless they are full
 export const HEARTBEAT_MS = 5000;
 // At least a minute, so that the client notices a dead connection first.
 const MISSED_HEARTBEATS_MAX = 12;
+// A node that has found its peers again needs a moment to get their events.
+const CATCH_UP_TRIES = 10;
+const RETRY_MS = 1000;
+
+export function pause(ms = 0) {
+    return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+function incomplete() {
+    return new WeirError('AnswerIncomplete',
+        'some or all of the answer has expired or was erased');
+}
 
 function abandoned() {
     return new WeirError('AnswerAbandoned',
@@ -122,7 +135,7 @@ export class StreamWriter {
             const early = this.#dueAt - performance.now();
 
             if (early > 0 && this.#buffer.length < PIECE_LENGTH) {
-                await new Promise((resolve) => setTimeout(resolve, early));
+                await pause(early);
             }
             // Half a surrogate pair is not valid text.
             const text = this.#buffer.slice(0, PIECE_LENGTH)
@@ -162,7 +175,8 @@ async function* subscribe(weir, channel, signal, options) {
     const unsubscribe = () => subscription.unsubscribe();
     // It counts ticks, so the time that a device sleeps does not count.
     const timer = setInterval(() => {
-        silentMs = online && waiting ? silentMs + HEARTBEAT_MS : 0;
+        silentMs = online && waiting && !weir.isolated
+            ? silentMs + HEARTBEAT_MS : 0;
         if (dead()) {
             unsubscribe();
         }
@@ -188,36 +202,59 @@ async function* subscribe(weir, channel, signal, options) {
 }
 
 /**
+ * Yields the pieces of a stream, some perhaps twice, and then throws the reason
+ * for its end. An isolated node cannot tell whether the backend is silent.
+ * @param {Weir} weir
+ * @param {string} channel
+ * @param {AbortSignal} signal
+ * @param {import('./weir.js').Replay} replay
+ */
+async function* readPieces(weir, channel, signal, replay) {
+    for (let tries = 0; ; tries--) {
+        let reason = '';
+
+        for await (const {event = []} of subscribe(weir, channel, signal,
+            {replay, onEnd: (end) => reason = end.reason})) {
+            yield event;
+        }
+        if (reason === '') {
+            throw new WeirError('Closed', 'the client was closed');
+        }
+        if (!['abandoned', 'empty'].includes(reason) ||
+            !weir.isolated && tries === 0) {
+            throw reason === 'abandoned' ? abandoned() : incomplete();
+        }
+        do {
+            tries = weir.isolated ? CATCH_UP_TRIES : tries;
+            await pause(RETRY_MS);
+        } while (weir.isolated && !weir.closeRequested && !signal.aborted);
+    }
+}
+
+/**
  * Yields the values of a stream, and throws unless it gets to an outcome.
  * @param {Weir} weir
  * @param {string} channel
  * @param {AbortSignal} signal
- * @returns {AsyncGenerator<any, Outcome>}
+ * @param {(outcome: Outcome) => void} [onOutcome]
+ * @returns {AsyncGenerator<any, void>}
  */
-export async function* readStream(weir, channel, signal) {
-    const incomplete = new WeirError('AnswerIncomplete',
-        'some or all of the answer has expired or was erased');
-    let error = new WeirError('Closed', 'the client was closed');
+export async function* readStream(weir, channel, signal, onOutcome) {
     let next = 0;
     let partial = '';
-    const items = subscribe(weir, channel, signal, {
-        replay: {all: true},
-        onEnd({reason}) {
-            error = reason === 'abandoned' ? abandoned() : incomplete;
-        },
-    });
 
     // A node can report a gap when in doubt. The numbers tell if there is one.
-    for await (const {event: pieces = []} of items) {
+    for await (const pieces of readPieces(weir, channel, signal, {all: true})) {
         for (const {index, text, outcome} of pieces) {
             if (index < next) {
                 continue; // two nodes stored a publish and its retry
             }
             if (index !== next++) {
-                throw incomplete;
+                throw incomplete();
             }
             if (outcome) {
-                return outcome;
+                onOutcome?.(outcome);
+                return;
             }
             const lines = text.split('\n');
 
@@ -229,7 +266,35 @@ export async function* readStream(weir, channel, signal) {
             }
         }
     }
-    throw error;
+}
+
+/**
+ * @param {Weir} weir
+ * @param {string} channel Of the answer.
+ * @param {AbortSignal} signal
+ * @returns {Promise<Prompt>}
+ */
+export async function readPrompt(weir, channel, signal) {
+    for await (const prompt of readStream(weir, `${channel}/prompt`, signal)) {
+        return prompt;
+    }
+    throw incomplete();
+}
+
+/**
+ * The ID of the message that a running answer writes.
+ * @param {Weir} weir
+ * @param {string} channel
+ * @param {AbortSignal} signal
+ * @returns {Promise<string | undefined>}
+ */
+export async function readMessageId(weir, channel, signal) {
+    for await (const {type, messageId} of readStream(weir, channel, signal)) {
+        if (!type.startsWith('data-')) {
+            return messageId;
+        }
+    }
+    return undefined;
 }
 
 /**
@@ -244,4 +309,43 @@ export async function readOutcome(weir, channel, signal) {
         return event?.at(-1)?.outcome;
     }
     return undefined;
+}
+
+/**
+ * Like readOutcome(), but waits until a running answer shows that it goes on.
+ * A backend saves its message before it publishes the last chunks.
+ * @param {Weir} weir
+ * @param {string} channel
+ * @param {AbortSignal} signal
+ */
+export async function confirmOutcome(weir, channel, signal) {
+    let since = Infinity;
+
+    for await (const pieces of readPieces(weir, channel, signal, {last: 1})) {
+        const last = pieces.at(-1);
+
+        since = Math.min(since, last?.index ?? since);
+        // One piece can be in flight, and another in the writer's buffer.
+        if (last &&
+            (last.outcome || last.index > since + (last.text ? 2 : 0))) {
+            return last.outcome;
+        }
+    }
+    return undefined;
+}
+
+/**
+ * The ID of a chat's second newest answer, or else of its only one.
+ * @param {Weir} weir
+ * @param {string} chat
+ * @param {AbortSignal} signal
+ */
+export async function readFormerAnswer(weir, chat, signal) {
+    for await (const [id] of
+        readPieces(weir, `${chat}/answers`, signal, {last: 2})) {
+        if (id) {
+            return String(id);
+        }
+    }
+    throw incomplete();
 }

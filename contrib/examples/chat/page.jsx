@@ -17,7 +17,7 @@ function Chat() {
         experimental_throttle: 50});
     const busy = chat.status === 'submitted' || chat.status === 'streaming';
 
-    useEffect(() => transport.follow(chat), [chat.id]);
+    useEffect(() => transport.follow(chat), [chat]);
 
     /** @param {import('react').FormEvent} event */
     function send(event) {

@@ -23,12 +23,25 @@ const weir = new Weir({urls: node.url.split(','), urlOrder: 'listed',
 const chat = {id: generateId(),
     messages: /** @type {import('ai').UIMessage[]} */ ([])};
 
+/**
+ * Saves one turn, so that two windows do not overwrite each other's.
+ * @param {import('ai').UIMessage} question
+ * @returns {(reply: import('ai').UIMessage) => void}
+ */
+function save(question) {
+    const saved = chat.messages;
+
+    saved.push(question);
+    return (reply) => saved.splice(saved.indexOf(question) + 1, 0, reply);
+}
+
 /** @param {import('ai').UIMessage[]} messages */
 function answer(messages) {
     return publishAnswer({
         weir, user, chatId: chat.id, messages,
         async stream({abortSignal}) {
-            chat.messages = messages;
+            const saveAnswer = save(messages[messages.length - 1]);
+
             return streamText({
                 model,
                 messages: await convertToModelMessages(messages),
@@ -36,9 +49,7 @@ function answer(messages) {
             }).toUIMessageStream({
                 originalMessages: messages,
                 generateMessageId: generateId,
-                onFinish(result) {
-                    chat.messages = result.messages;
-                },
+                onFinish: (result) => saveAnswer(result.responseMessage),
             });
         },
     });

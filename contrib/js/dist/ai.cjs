@@ -27,6 +27,18 @@ const INTERVAL_MS = 50; // between events, unless they are full
 const HEARTBEAT_MS = 5000;
 // At least a minute, so that the client notices a dead connection first.
 const MISSED_HEARTBEATS_MAX = 12;
+// A node that has found its peers again needs a moment to get their events.
+const CATCH_UP_TRIES = 10;
+const RETRY_MS = 1000;
+
+function pause(ms = 0) {
+    return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+function incomplete() {
+    return new weir_cjs.WeirError('AnswerIncomplete',
+        'some or all of the answer has expired or was erased');
+}
 
 function abandoned() {
     return new weir_cjs.WeirError('AnswerAbandoned',
@@ -96,7 +108,7 @@ class StreamWriter {
             const early = this.#dueAt - performance.now();
 
             if (early > 0 && this.#buffer.length < PIECE_LENGTH) {
-                await new Promise((resolve) => setTimeout(resolve, early));
+                await pause(early);
             }
             // Half a surrogate pair is not valid text.
             const text = this.#buffer.slice(0, PIECE_LENGTH)
@@ -128,7 +140,8 @@ async function* subscribe(weir, channel, signal, options) {
     const unsubscribe = () => subscription.unsubscribe();
     // It counts ticks, so the time that a device sleeps does not count.
     const timer = setInterval(() => {
-        silentMs = online && waiting ? silentMs + HEARTBEAT_MS : 0;
+        silentMs = online && waiting && !weir.isolated
+            ? silentMs + HEARTBEAT_MS : 0;
         if (dead()) {
             unsubscribe();
         }
@@ -153,30 +166,44 @@ async function* subscribe(weir, channel, signal, options) {
     }
 }
 
-async function* readStream(weir, channel, signal) {
-    const incomplete = new weir_cjs.WeirError('AnswerIncomplete',
-        'some or all of the answer has expired or was erased');
-    let error = new weir_cjs.WeirError('Closed', 'the client was closed');
+async function* readPieces(weir, channel, signal, replay) {
+    for (let tries = 0; ; tries--) {
+        let reason = '';
+
+        for await (const {event = []} of subscribe(weir, channel, signal,
+            {replay, onEnd: (end) => reason = end.reason})) {
+            yield event;
+        }
+        if (reason === '') {
+            throw new weir_cjs.WeirError('Closed', 'the client was closed');
+        }
+        if (!['abandoned', 'empty'].includes(reason) ||
+            !weir.isolated && tries === 0) {
+            throw reason === 'abandoned' ? abandoned() : incomplete();
+        }
+        do {
+            tries = weir.isolated ? CATCH_UP_TRIES : tries;
+            await pause(RETRY_MS);
+        } while (weir.isolated && !weir.closeRequested && !signal.aborted);
+    }
+}
+
+async function* readStream(weir, channel, signal, onOutcome) {
     let next = 0;
     let partial = '';
-    const items = subscribe(weir, channel, signal, {
-        replay: {all: true},
-        onEnd({reason}) {
-            error = reason === 'abandoned' ? abandoned() : incomplete;
-        },
-    });
 
     // A node can report a gap when in doubt. The numbers tell if there is one.
-    for await (const {event: pieces = []} of items) {
+    for await (const pieces of readPieces(weir, channel, signal, {all: true})) {
         for (const {index, text, outcome} of pieces) {
             if (index < next) {
                 continue; // two nodes stored a publish and its retry
             }
             if (index !== next++) {
-                throw incomplete;
+                throw incomplete();
             }
             if (outcome) {
-                return outcome;
+                onOutcome?.(outcome);
+                return;
             }
             const lines = text.split('\n');
 
@@ -188,7 +215,22 @@ async function* readStream(weir, channel, signal) {
             }
         }
     }
-    throw error;
+}
+
+async function readPrompt(weir, channel, signal) {
+    for await (const prompt of readStream(weir, `${channel}/prompt`, signal)) {
+        return prompt;
+    }
+    throw incomplete();
+}
+
+async function readMessageId(weir, channel, signal) {
+    for await (const {type, messageId} of readStream(weir, channel, signal)) {
+        if (!type.startsWith('data-')) {
+            return messageId;
+        }
+    }
+    return undefined;
 }
 
 async function readOutcome(weir, channel, signal) {
@@ -197,6 +239,563 @@ async function readOutcome(weir, channel, signal) {
         return event?.at(-1)?.outcome;
     }
     return undefined;
+}
+
+async function confirmOutcome(weir, channel, signal) {
+    let since = Infinity;
+
+    for await (const pieces of readPieces(weir, channel, signal, {last: 1})) {
+        const last = pieces.at(-1);
+
+        since = Math.min(since, last?.index ?? since);
+        // One piece can be in flight, and another in the writer's buffer.
+        if (last &&
+            (last.outcome || last.index > since + (last.text ? 2 : 0))) {
+            return last.outcome;
+        }
+    }
+    return undefined;
+}
+
+async function readFormerAnswer(weir, chat, signal) {
+    for await (const [id] of
+        readPieces(weir, `${chat}/answers`, signal, {last: 2})) {
+        if (id) {
+            return String(id);
+        }
+    }
+    throw incomplete();
+}
+
+// Decides where an answer belongs among a page's messages. The application's
+// database has the last word on an answer that has ended, so the page's copy is
+// identified by its ID and never compared with the published text.
+
+const interrupted = new WeakMap();
+
+function indexOf(messages, id) {
+    return messages.findIndex((message) => message.id === id);
+}
+
+function promptIndex(messages, {message, previousId, live}) {
+    const own = indexOf(messages, message?.id);
+    const next = indexOf(messages, previousId) + 1;
+    const text = (it) =>
+        it?.parts.map((part) => 'text' in part ? part.text : part.type).join();
+
+    return own < 0 && !live && message && (next > 0 || !previousId) &&
+        text(messages[next]) === text(message) ? next : own;
+}
+
+function hasAnswer(messages, turn) {
+    const {id, live, message, messageId, formerId, outcome} = turn;
+    const copy = messages[indexOf(messages, messageId)];
+    const shape = (it) => it.parts.map(({type}) => type).join();
+
+    if (!copy || interrupted.get(copy) === id) {
+        return false;
+    }
+    const continued = copy.id === message?.id;
+    const added = copy.parts.slice(continued ? message.parts.length : 0);
+
+    if (continued && added.length === 0) {
+        return !live && shape(copy) !== shape(message);
+    }
+    if (live && !continued && formerId === messageId) {
+        return false; // the backend reuses the ID when it regenerates
+    }
+    // A stop or an error also leaves parts in this state.
+    return outcome?.status !== 'finished' ||
+        !added.some((part) => 'state' in part && part.state === 'streaming');
+}
+
+function discarded(messages, question, {live, outcome, messageId, formerId}) {
+    const former = indexOf(messages, formerId);
+
+    if (indexOf(messages, messageId) >= 0 && formerId !== messageId) {
+        return 0; // the page has loaded a part of this answer
+    }
+    if (live) {
+        // An announcement can be delayed until after the page has loaded.
+        return !outcome || former > question ||
+            former < 0 && outcome.status === 'finished' ? Infinity : 0;
+    }
+    return !outcome && formerId !== messageId &&
+        messages[question + 1]?.role === 'assistant'
+        ? Math.max(former - question, 0) : 0;
+}
+
+function continuation(sent, copy) {
+    return {...sent, parts: sent.parts.map((part, i) =>
+        'text' in part && copy.parts[i]?.type === part.type
+            ? {...part, text: /** @type {typeof part} */ (copy.parts[i]).text}
+            : part)};
+}
+
+function place(messages, turn) {
+    const {message, messageId, previousId, outcome, live} = turn;
+    const own = promptIndex(messages, turn);
+
+    if (outcome && hasAnswer(messages, turn)) {
+        return null;
+    }
+    if (!message || own < 0) {
+        const next = messages.length === 0 ||
+            messages.at(-1)?.id === previousId;
+
+        return next || live || !outcome
+            ? [messages.concat(message ?? []), []] : null;
+    }
+    const before = messages.slice(0, own);
+    const after = messages.slice(own + 1).filter(({id}) => id !== messageId);
+
+    if (message.role === 'assistant') {
+        return outcome && !live && after.length > 0 ? null : [[...before,
+            live ? message : continuation(message, messages[own])], after];
+    }
+    const count = discarded(messages, own, turn);
+    const next = messages[own + 1];
+
+    return outcome && count === 0 && next && next.id !== messageId ? null
+        : [[...before, live || count > 0 ? message : messages[own]],
+            after.slice(count)];
+}
+
+function withoutCallback(chunk, copy) {
+    if (chunk.type !== 'tool-input-available') {
+        return [chunk];
+    }
+    const {toolCallId} = chunk;
+    const part = copy?.parts.filter((it) => 'toolCallId' in it)
+        .find((it) => it.toolCallId === toolCallId);
+
+    if (!part || part.state.startsWith('input-')) {
+        return [chunk];
+    }
+    const chunks = [{...chunk, type: 'tool-input-start'},
+        {type: 'tool-input-delta', toolCallId,
+            inputTextDelta: JSON.stringify(chunk.input)}];
+    const call = {toolCallId, dynamic: chunk.dynamic};
+
+    if (part.state === 'output-available') {
+        chunks.push(
+            {...call, type: 'tool-output-available', output: part.output});
+    } else if (part.state === 'output-error') {
+        chunks.push(
+            {...call, type: 'tool-output-error', errorText: part.errorText});
+    }
+    return chunks;
+}
+
+// Shows the answers of one chat on one page, one at a time.
+//
+// The SDK's own resume starts from an empty message and knows nothing of the
+// question, so it can show neither a continuation nor another device's turn.
+// A Follower instead puts the prompt among the page's messages, and calls
+// sendMessage(). The transport then reads that answer without a request.
+
+const ANSWERS_MAX = 100; // any that were missed before them are a gap
+const ORDER_WAIT_MS = 10000;
+const LOAD_WAIT_MS = 5000;
+const LOAD_POLL_MS = 50;
+const NOT_AN_ANSWER = 'weir: the backend must respond with the result ' +
+    'of publishAnswer() as JSON, for the same namespace, user and chat ID';
+
+const replays = new WeakMap();
+
+// The SDK takes this for a stop: no error, and no automatic continuation.
+function abortError() {
+    return Object.assign(new Error('the answer was stopped'),
+        {name: 'AbortError'});
+}
+
+class Follower {
+    chat;
+    options;
+    followed = true;
+    #weir;
+    #channels;
+    #subscription;
+    #closed = new AbortController();
+    #began = performance.now();
+    #answers = [];
+    #reads = 0; // in progress
+    #advancing = false;
+    #gaveWay = false; // a request was aborted in favor of another page's
+    #posted = Promise.resolve();
+
+    constructor(owner, chat, options) {
+        let live = false;
+
+        this.chat = chat;
+        this.options = options;
+        this.#weir = owner.weir;
+        this.#channels = chatChannels(owner, chat.id);
+        this.#subscription = this.#weir.subscribe(
+            `${this.#channels.chat}/answers`, {
+                replay: {last: 1},
+                onLive: () => live = true,
+                onEvent: (id) => {
+                    const entry = this.#entry(id);
+
+                    if (!entry.announced) {
+                        Object.assign(entry, {announced: true, live});
+                        this.#answers.splice(this.#answers.indexOf(entry), 1);
+                        this.#answers.push(entry);
+                    }
+                    live = true;
+                    this.#advance();
+                },
+                onError: this.#onError,
+            });
+    }
+
+    get reading() {
+        return this.#reads > 0;
+    }
+
+    close() {
+        this.#closed.abort(abortError());
+        this.#subscription.unsubscribe();
+    }
+
+    // Treats the newest answer as a page that has just loaded would.
+    retry() {
+        const last = this.#answers.at(-1);
+
+        if (last?.done) {
+            last.done = last.live = false;
+            this.#advance();
+        }
+    }
+
+    inOrder(post) {
+        const request = new Promise((resolve) => {
+            const timer = setTimeout(resolve, ORDER_WAIT_MS);
+
+            this.#posted.then(() => resolve(clearTimeout(timer)));
+        }).then(post);
+
+        this.#posted = request.catch(() => {}); // read() reports the error
+        return request;
+    }
+
+    read(request, signal) {
+        const reading = new AbortController();
+        const chunks = this.#chunks(request, reading.signal);
+        const settled = request.catch(() => null); // `chunks` throws the error
+        const finish = () => reading.abort(abortError());
+        // useChat also aborts when it unmounts. The same pass of React ends
+        // follow(), so a microtask later the two cases differ.
+        const stop = () => queueMicrotask(() => {
+            if (this.followed) {
+                settled.then((answer) => answer && this.#weir.publish(
+                    `${this.#channels.stop}/${answer.id}`, true,
+                    {rejectFailed: true})).catch(this.#onError);
+            }
+            finish();
+        });
+
+        this.#reads++;
+        signal?.addEventListener('abort', stop);
+        this.#closed.signal.addEventListener('abort', finish);
+        reading.signal.addEventListener('abort', async () => {
+            const answer = await settled;
+
+            signal?.removeEventListener('abort', stop);
+            this.#closed.signal.removeEventListener('abort', finish);
+            this.#reads--;
+            this.#advance();
+            const last = this.#messages.at(-1);
+
+            if (last && answer?.partial) {
+                interrupted.set(last, answer.id);
+            }
+        });
+        return new ReadableStream({
+            async pull(controller) {
+                const {done, value} = await chunks.next().catch((error) => {
+                    finish();
+                    throw error;
+                });
+
+                if (done) {
+                    finish();
+                    controller.close();
+                } else {
+                    controller.enqueue(value);
+                }
+            },
+            cancel: finish,
+        }, {highWaterMark: 0}); // an error would discard queued chunks
+    }
+
+    async* #chunks(request, signal) {
+        const answer = await request;
+        const {chat, id, joined, filter = (chunk) => [chunk]} = answer;
+
+        if (chat !== this.#channels.chat) {
+            throw new TypeError(NOT_AN_ANSWER);
+        }
+        const entry = this.#entry(id);
+
+        if (joined && entry.done) {
+            throw new weir_cjs.WeirError('AlreadyContinued', 'an earlier request has ' +
+                'continued this message, and its tools may have run; ' +
+                'regenerate() asks again');
+        }
+        // The other request's prompt has the tool results that the model got.
+        if (joined) {
+            this.#gaveWay = true;
+            throw abortError();
+        }
+        const gaveWay = this.#gaveWay;
+        let status;
+
+        this.#gaveWay = false; // a real stop or error leaves the queue paused
+        entry.done = true;
+        entry.questionId ??= answer.questionId;
+        for await (const chunk of readStream(this.#weir, `${chat}/${id}`,
+            signal, (outcome) => status = outcome.status)) {
+            for (const shown of filter(chunk)) {
+                answer.partial = shown.type !== 'error';
+                yield shown;
+            }
+        }
+        answer.partial = false;
+        if (status === 'failed') {
+            throw new weir_cjs.WeirError('AnswerFailed',
+                'the backend could not complete the answer');
+        }
+        if (status === 'stopped') {
+            throw abortError();
+        }
+        // A page must not continue an answer that already has a successor.
+        const succeeded = !!entry.announced && entry !== this.#answers.at(-1);
+
+        this.#gaveWay = gaveWay || succeeded;
+        if (succeeded) {
+            throw abortError();
+        }
+    }
+
+    #entry(id) {
+        let entry = this.#answers.find((it) => it.id === id);
+
+        if (!entry) {
+            entry = {id, live: true};
+            this.#answers = [...this.#answers, entry].slice(-ANSWERS_MAX);
+        }
+        return entry;
+    }
+
+    #onError = (error) => {
+        const log = (cause) => console.error('weir:', cause);
+
+        Promise.resolve(error).then(this.options.onError ?? log).catch(log);
+    };
+
+    get #idle() {
+        return !this.reading && !this.#closed.signal.aborted;
+    }
+
+    async #advance() {
+        if (this.#advancing) {
+            return;
+        }
+        this.#advancing = true;
+        // The SDK first finishes its request, and may begin the next.
+        for (await pause(); this.#idle; await pause()) {
+            const entry = this.#answers.find(({done}) => !done);
+
+            if (!entry) {
+                this.#resumeQueue().catch(this.#onError);
+                break;
+            }
+            await this.#show(entry).catch((error) => {
+                entry.done = true;
+                if (!this.#closed.signal.aborted) {
+                    this.#onError(error);
+                }
+            });
+        }
+        this.#advancing = false;
+    }
+
+    // The SDK pauses its queue after any abort, as if the user had stopped.
+    async #resumeQueue() {
+        const [next] = this.chat.experimental_queuedMessages ?? [];
+        const waiting = this.#messages.at(-1)?.parts.some((part) =>
+            'toolCallId' in part && !part.state.startsWith('output-'));
+
+        if (this.#gaveWay && !waiting) {
+            this.#gaveWay = false;
+            if (next) {
+                await this.chat.experimental_sendQueuedMessageNow?.(next.id);
+            }
+        }
+    }
+
+    async #show(entry) {
+        const turn = await this.#readTurn(entry);
+
+        if (!this.#idle || entry.done) {
+            return; // the user has sent a message meanwhile
+        }
+        entry.done = true;
+        // If this page asked without knowing of the turn, that comes before its
+        // question. Any other request of the page has replaced the turn.
+        const own = this.#answers.slice(this.#answers.indexOf(entry) + 1)
+            .find(({done}) => done);
+        const all = this.#messages;
+        const end = own ? indexOf(all, own.questionId) : all.length;
+
+        if (end < 0) {
+            return;
+        }
+        const placed = place(all.slice(0, end), turn);
+        const copy = all[indexOf(all, turn.messageId)];
+
+        if (turn.previousId && !copy && indexOf(all, turn.previousId) < 0 &&
+            indexOf(all, turn.message?.id) < 0) {
+            this.#onError(new weir_cjs.WeirError('Gap',
+                'the page lacks earlier messages of this chat'));
+        }
+        if (placed) {
+            await this.#insert(turn, placed[0],
+                [...placed[1], ...all.slice(end)], copy);
+        } else if (turn.outcome?.status === 'failed' && copy &&
+            copy === all.at(-1)) {
+            // Without its error, the saved text would look complete.
+            await this.#replay(turn.id, copy.id,
+                (chunk) => chunk.type === 'error' ? [chunk] : []);
+        }
+        if (all.length === 0) {
+            // A load that began before the end of the answer lacks it.
+            const shown = this.#messages;
+
+            if (await this.#awaitLoad(entry) && this.#messages.length === 1 &&
+                this.#messages[0].id === turn.message?.id) {
+                this.#messages = [...this.#messages, ...shown.slice(1)];
+            }
+        }
+    }
+
+    async #readTurn(entry) {
+        const {id, live} = entry;
+        const {signal} = this.#closed;
+        const {chat} = this.#channels;
+        const weir = this.#weir;
+        const channel = `${chat}/${id}`;
+        const outcome = await readOutcome(weir, channel, signal);
+        // The prompt may be large, and most pages that load do not need it.
+        const known = {id, live, outcome, messageId: outcome?.messageId};
+
+        if (!live && outcome?.partsBefore === 0 &&
+            hasAnswer(this.#messages, known)) {
+            return known;
+        }
+        const {message, previousId} = await readPrompt(weir, channel, signal);
+        const turn = {message, previousId, id, live, outcome};
+
+        if (this.#messages.length === 0 && (previousId || outcome && !live)) {
+            turn.live = !await this.#awaitLoad(entry) && live;
+            turn.outcome ??= await readOutcome(weir, channel, signal);
+        }
+        const messages = this.#messages;
+        const own = promptIndex(messages, turn);
+        const next = own >= 0 && messages[own + 1];
+
+        turn.messageId = turn.outcome?.messageId ??
+            (message?.role === 'assistant' ? message.id
+                : next ? await readMessageId(weir, channel, signal) : id);
+        const occupied = next && indexOf(messages, turn.messageId) < 0;
+
+        if (next && (turn.live ? turn.outcome || !occupied : !turn.outcome)) {
+            const former = this.#answers[this.#answers.indexOf(entry) - 1]
+                ?.id ?? await readFormerAnswer(weir, chat, signal);
+
+            if (former !== id) {
+                turn.formerId = (await readOutcome(weir, `${chat}/${former}`,
+                    signal))?.messageId;
+            }
+        }
+        if (hasAnswer(messages, turn) || occupied && !turn.live) {
+            // The backend may have died, or have saved just before the end.
+            turn.outcome ??= await confirmOutcome(weir, channel, signal);
+        }
+        return turn;
+    }
+
+    async #awaitLoad(entry) {
+        const before = this.#messages;
+        const end = this.#began + (this.options.loadWaitMs ?? LOAD_WAIT_MS);
+
+        while (this.#idle && entry === this.#answers.at(-1) &&
+            performance.now() < end) {
+            if (this.#messages !== before) {
+                return true;
+            }
+            await pause(LOAD_POLL_MS);
+        }
+        return false;
+    }
+
+    async #insert({id, message}, before, after, copy) {
+        // The SDK appends, unless it has an assistant's message to write into.
+        const slot = message?.role !== 'assistant' &&
+            (after.length > 0 || before.at(-1)?.role === 'assistant')
+            ? [{id, role: 'assistant', parts: []}] : [];
+
+        this.#messages = [...before, ...slot, ...after];
+        try {
+            await this.#replay(id, (slot[0] ?? before.at(-1))?.id,
+                (chunk) => withoutCallback(chunk, copy));
+        } finally {
+            if (slot.length > 0) {
+                this.#messages = this.#messages.filter(
+                    (it) => it.id !== id || it.parts.length > 0);
+            }
+        }
+    }
+
+    #replay(id, messageId, filter) {
+        const options = {metadata: {}, messageId};
+
+        replays.set(options.metadata,
+            {chat: this.#channels.chat, id, joined: false, filter});
+        return this.chat.sendMessage(undefined, options);
+    }
+
+    get #messages() {
+        const {chat} = this;
+        let messages = [];
+
+        if (!('setMessages' in chat)) {
+            return chat.messages;
+        }
+        // The `messages` of useChat are those of one render. An updater gets
+        // the current ones, and causes a render unless it throws.
+        try {
+            chat.setMessages((current) => {
+                messages = current;
+                throw messages;
+            });
+        } catch (error) {
+            if (error !== messages) {
+                throw error;
+            }
+        }
+        return messages;
+    }
+
+    set #messages(messages) {
+        if ('setMessages' in this.chat) {
+            this.chat.setMessages(() => messages);
+        } else {
+            this.chat.messages = messages;
+        }
+    }
 }
 
 // The backend half of weir-client/ai; ai.d.ts documents it. All state is in the
@@ -466,286 +1065,11 @@ async function publishAnswer(options) {
 }
 
 // A chat transport for the AI SDK; ai.d.ts documents it.
-//
-// The SDK's own resume starts from an empty message and knows nothing of the
-// question, so it can show neither a continuation nor another device's turn.
-// A Follower instead restores the messages from which an answer began, and
-// calls sendMessage(). The transport then reads that answer without a request.
 
-const QUEUE_MAX = 100; // missed answers; any before them are reported as a gap
-const ORDER_WAIT_MS = 10000;
-const NOT_AN_ANSWER = 'weir: the backend must respond with the result of ' +
-    'publishAnswer() as JSON, for the same namespace, user and chat ID';
 const NOT_FOLLOWED = 'weir: this transport does not follow the chat. Create ' +
     'it once, not in each render, and add after `const chat = useChat(...)`: ' +
-    'useEffect(() => transport.follow(chat), [transport, chat.id])';
-
-const replays = new WeakMap();
-const unread = new WeakMap();
-
-// The SDK takes this for a stop: no error, and no automatic continuation.
-function abortError() {
-    return Object.assign(new Error('the answer was stopped'),
-        {name: 'AbortError'});
-}
-
-// Shows the answers of one chat, one at a time.
-class Follower {
-    #weir;
-    #chat;
-    #channels;
-    #onError;
-    #subscription;
-    #closed = new AbortController();
-    #queue = [];
-    #first = ''; // the only answer that the page may have loaded already
-    #shown = ''; // the answer that was read last
-    #reads = 0; // in progress
-    #advancing = false;
-    #posted = Promise.resolve();
-
-    constructor(owner, chat, onError) {
-        this.#weir = owner.weir;
-        this.#chat = chat;
-        this.#channels = chatChannels(owner, chat.id);
-        this.#onError = onError;
-        this.#subscription = this.#weir.subscribe(
-            `${this.#channels.chat}/answers`, {
-                replay: {last: 1},
-                onEvent: (id) => {
-                    this.#first ||= id;
-                    this.#enqueue(id);
-                },
-                onError,
-            });
-    }
-
-    close() {
-        this.#closed.abort(abortError());
-        this.#subscription.unsubscribe();
-    }
-
-    retry() {
-        if (this.#shown && this.#unread && this.#reads === 0) {
-            this.#queue.splice(0, this.#queue.indexOf(this.#shown) + 1,
-                this.#unread);
-            this.#shown = '';
-            this.#advance();
-        }
-    }
-
-    inOrder(post) {
-        const request = new Promise((resolve) => {
-            const timer = setTimeout(resolve, ORDER_WAIT_MS);
-
-            this.#posted.then(() => resolve(clearTimeout(timer)));
-        }).then(post);
-
-        this.#posted = request.catch(() => {}); // read() reports the error
-        return request;
-    }
-
-    read(request, signal) {
-        const reading = new AbortController();
-        const chunks = this.#chunks(request, reading.signal);
-        const settled = request.catch(() => null); // `chunks` throws the error
-        const finish = () => reading.abort(abortError());
-        // useChat also aborts when it unmounts. The same pass of React ends
-        // follow(), so a microtask later the two cases differ.
-        const stop = () => queueMicrotask(() => {
-            if (!this.#closed.signal.aborted) {
-                settled.then((answer) => answer && this.#weir.publish(
-                    `${this.#channels.stop}/${answer.id}`, true,
-                    {rejectFailed: true})).catch(this.#onError);
-            }
-            finish();
-        });
-
-        this.#reads++;
-        this.#unread = '';
-        signal?.addEventListener('abort', stop);
-        this.#closed.signal.addEventListener('abort', finish);
-        reading.signal.addEventListener('abort', async () => {
-            await settled;
-            signal?.removeEventListener('abort', stop);
-            this.#closed.signal.removeEventListener('abort', finish);
-            this.#reads--;
-            this.#advance();
-        });
-        return new ReadableStream({
-            async pull(controller) {
-                const {done, value} = await chunks.next().catch((error) => {
-                    finish();
-                    throw error;
-                });
-
-                if (done) {
-                    finish();
-                    controller.close();
-                } else {
-                    controller.enqueue(value);
-                }
-            },
-            cancel: finish,
-        }, {highWaterMark: 0}); // an error would discard queued chunks
-    }
-
-    async* #chunks(request, signal) {
-        const {chat, id, joined} = await request;
-
-        if (chat !== this.#channels.chat) {
-            throw new TypeError(NOT_AN_ANSWER);
-        }
-        if (joined && id === this.#shown) {
-            throw new weir_cjs.WeirError('AlreadyContinued', 'an earlier request has ' +
-                'continued this message, and its tools may have run; ' +
-                'regenerate() asks again');
-        }
-        if (joined) {
-            // Its prompt has the tool results that the model really got.
-            this.#enqueue(id);
-            throw abortError();
-        }
-        this.#shown = this.#unread = id;
-        const outcome = yield* readStream(this.#weir, `${chat}/${id}`, signal);
-
-        if (outcome.status === 'failed') {
-            throw new weir_cjs.WeirError('AnswerFailed',
-                'the backend could not complete the answer');
-        }
-        this.#unread = '';
-        // A page must not continue an answer that already has a successor.
-        if (outcome.status === 'stopped' ||
-            this.#queue.slice(0, -1).includes(id)) {
-            throw abortError();
-        }
-    }
-
-    #enqueue(id) {
-        if (!this.#queue.includes(id)) {
-            this.#queue = [...this.#queue, id].slice(-QUEUE_MAX);
-        }
-        this.#advance();
-    }
-
-    async #advance() {
-        if (this.#advancing) {
-            return;
-        }
-        this.#advancing = true;
-        try {
-            // The SDK first finishes its request, and may begin the next.
-            do {
-                await new Promise((resolve) => setTimeout(resolve));
-            } while (await this.#showNext());
-        } finally {
-            this.#advancing = false;
-        }
-    }
-
-    // Returns false if there is nothing to do for now.
-    async #showNext() {
-        const {signal} = this.#closed;
-        const {chat} = this.#channels;
-        const shown = this.#shown;
-
-        if (this.#reads > 0 || signal.aborted) {
-            return false;
-        }
-        this.#queue.splice(0, this.#queue.indexOf(shown) + 1);
-        const [id] = this.#queue;
-
-        if (id === undefined) {
-            return false;
-        }
-        try {
-            const prompt = await this.#promptIfNew(id);
-
-            signal.throwIfAborted();
-            if (this.#reads > 0 || this.#shown !== shown) {
-                return true; // the user has sent a message meanwhile
-            }
-            this.#shown = id;
-            if (prompt) {
-                const metadata = {};
-                // Without a message, the SDK would add the answer to any
-                // earlier one whose approved tool has no result.
-                const message = prompt.message &&
-                    {...prompt.message, messageId: undefined};
-
-                this.#restore(prompt);
-                replays.set(metadata, {chat, id, joined: false});
-                await this.#chat.sendMessage(message, {metadata});
-            }
-        } catch (error) {
-            this.#queue = this.#queue.filter((other) => other !== id);
-            if (!signal.aborted) {
-                this.#onError(/** @type {Error} */ (error));
-            }
-        }
-        return true;
-    }
-
-    async #promptIfNew(id) {
-        const {signal} = this.#closed;
-        const channel = `${this.#channels.chat}/${id}`;
-        const outcome = id === this.#first && id !== this.#unread &&
-            await readOutcome(this.#weir, channel, signal);
-
-        if (outcome && outcome.status !== 'failed' && this.#messages.some(
-            (message) => message.id === outcome.messageId &&
-                message.parts.length > outcome.partsBefore &&
-                textLength(message.parts) >= outcome.textLength)) {
-            return null;
-        }
-        for await (const prompt of
-            readStream(this.#weir, `${channel}/prompt`, signal)) {
-            return prompt;
-        }
-        return null;
-    }
-
-    #restore({message, previousId}) {
-        const messages = this.#messages;
-        const own = messages.findIndex(({id}) => id === message?.id);
-        const previous = messages.findIndex(({id}) => id === previousId);
-        const found = own >= 0 ? own : previous >= 0 ? previous + 1 : undefined;
-
-        this.#messages = message ? messages.slice(0, found) : [];
-        if (found === undefined && previousId) {
-            this.#onError(new weir_cjs.WeirError('Gap',
-                'the page lacks earlier messages of this chat'));
-        }
-    }
-
-    get #unread() {
-        return unread.get(this.#chat.sendMessage) ?? '';
-    }
-
-    set #unread(id) {
-        unread.set(this.#chat.sendMessage, id);
-    }
-
-    get #messages() {
-        const chat = this.#chat;
-        let messages = [];
-
-        if (!('setMessages' in chat)) {
-            return chat.messages;
-        }
-        // The `messages` of useChat are those of one render.
-        chat.setMessages((current) => messages = current);
-        return messages;
-    }
-
-    set #messages(messages) {
-        if ('setMessages' in this.#chat) {
-            this.#chat.setMessages(() => messages);
-        } else {
-            this.#chat.messages = messages;
-        }
-    }
-}
+    'useEffect(() => transport.follow(chat), [transport, chat])';
+const PENDING = {}; // the metadata of the transport's own resumeStream()
 
 class WeirChatTransport extends ai.HttpChatTransport {
     #owner;
@@ -761,20 +1085,33 @@ class WeirChatTransport extends ai.HttpChatTransport {
         return 'WeirChatTransport';
     }
 
-    follow(chat, {onError = (error) => console.error('weir:', error)} = {}) {
+    follow(chat, options = {}) {
         const {id} = chat;
+        const old = this.#followers.get(id);
 
-        if (this.#followers.has(id)) {
+        if (old?.followed) {
             throw new TypeError('weir: this chat is followed already');
         }
-        const follower = new Follower(this.#owner, chat, onError);
+        // useChat returns a new object in each render, so an effect that
+        // depends on it ends and begins again within one pass of React.
+        const rendered = old && old.chat !== chat &&
+            old.chat.sendMessage === chat.sendMessage;
+        const follower = rendered
+            ? Object.assign(old, {chat, options, followed: true})
+            : new Follower(this.#owner, chat, options);
 
         this.#followers.set(id, follower);
         return () => {
-            follower.close();
-            if (this.#followers.get(id) === follower) {
-                this.#followers.delete(id);
-            }
+            follower.followed &&= follower.chat !== chat;
+            queueMicrotask(() => {
+                if (follower.followed) {
+                    return;
+                }
+                follower.close();
+                if (this.#followers.get(id) === follower) {
+                    this.#followers.delete(id);
+                }
+            });
         };
     }
 
@@ -790,8 +1127,21 @@ class WeirChatTransport extends ai.HttpChatTransport {
             : follower.inOrder(() => this.#post(options)), options.abortSignal);
     }
 
-    async reconnectToStream({chatId}) {
-        (await this.#follower(chatId)).retry();
+    async reconnectToStream({chatId, metadata, abortSignal}) {
+        if (metadata === PENDING) {
+            await new Promise((resolve) =>
+                abortSignal?.addEventListener('abort', resolve));
+            return null;
+        }
+        const follower = await this.#follower(chatId);
+
+        if (!follower.reading) {
+            follower.retry();
+        } else if (abortSignal?.aborted === false) {
+            // The SDK sets the status to "ready" when a resume returns null,
+            // unless a newer one is pending.
+            follower.chat.resumeStream?.({metadata: PENDING});
+        }
         return null;
     }
 
@@ -800,12 +1150,17 @@ class WeirChatTransport extends ai.HttpChatTransport {
     }
 
     async #post(options) {
+        const {trigger, messageId, messages} = options;
+        const questionId = trigger === 'submit-message' && !messageId
+            ? messages.at(-1)?.id : undefined;
         const body = await super.sendMessages(
             {...options, abortSignal: undefined});
         const text = await new Response(body).text();
 
         try {
-            return JSON.parse(text);
+            const {chat, id, joined} = JSON.parse(text);
+
+            return {chat, id, joined, questionId};
         } catch {
             throw new TypeError(NOT_AN_ANSWER);
         }
@@ -815,7 +1170,7 @@ class WeirChatTransport extends ai.HttpChatTransport {
         await null; // follow() may be in a later effect of the same render
         const follower = this.#followers.get(chatId);
 
-        if (!follower) {
+        if (!follower?.followed) {
             const error = new TypeError(NOT_FOLLOWED);
 
             console.error(error); // useChat only stores it

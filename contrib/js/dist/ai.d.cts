@@ -25,6 +25,9 @@ export type FollowedChat<M extends UIMessage = UIMessage> = {
     readonly id: string;
     sendMessage(message: M | undefined, options: {metadata: unknown}):
         Promise<void>;
+    resumeStream?(options: {metadata: unknown}): Promise<void>;
+    readonly experimental_queuedMessages?: M[];
+    experimental_sendQueuedMessageNow?(id: string): Promise<void>;
 } & ({setMessages(update: (messages: M[]) => M[]): void} | {messages: M[]});
 
 export interface FollowOptions {
@@ -32,6 +35,9 @@ export interface FollowOptions {
      * stop that was not delivered, or messages that the page has missed.
      * Default: console.error. */
     onError?(error: Error): void;
+    /** How long after follow() an empty chat may take to set its saved
+     * messages. Then it gets the newest turn from weir. Default: 5000. */
+    loadWaitMs?: number;
 }
 
 export class WeirChatTransport<M extends UIMessage = UIMessage>
@@ -41,12 +47,12 @@ implements ChatTransport<M> {
      * Connects a chat that uses this transport, until you call the result. The
      * chat gets the newest answer if it lacks that, and each later question and
      * answer from any device. Its stop() stops the backend. Calling the result
-     * does not.
+     * does not. An effect may end and repeat the call in each render.
      */
     follow(chat: FollowedChat<M>, options?: FollowOptions): () => void;
     /** Fails unless the chat is followed. */
     sendMessages: ChatTransport<M>['sendMessages'];
-    /** Makes follow() read the last answer again if the chat did not get to its
+    /** Makes follow() read the last answer again if the chat lacks it or its
      * end. The result is always null. */
     reconnectToStream: ChatTransport<M>['reconnectToStream'];
 }

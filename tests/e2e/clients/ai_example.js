@@ -6,7 +6,7 @@ const {deepStrictEqual: equal} = require('assert');
 const fs = require('fs');
 const path = require('path');
 const {execFileSync, spawn} = require('child_process');
-const {nodes, start, token} = require('./ai_world');
+const {SDK_7, nodes, start, token} = require('./ai_world');
 const chromium = require('./browser');
 const {project, startExample} = require('./example');
 const {freePort} = require('./ports');
@@ -104,7 +104,7 @@ async function startGuide() {
         [...text.matchAll(/^```\w+ (\S+)\n(.*?)^```$/gms)]
             .map((match) => match.slice(1)));
     const cwd = project(['weir-client', ...prepare.match(/install (.*) \\/)[1]
-        .replace(/@\d+/g, '').split(' ')]);
+        .replace(/@\d+/g, '').split(' ')], SDK_7);
     const options = {cwd, env: {...process.env, WEIR_DOC: TOP}};
     const shell = (script) => ['-ec', `npm() { :; }
         npx() { "$clients/node_modules/.bin/$@" --log-level=error; }

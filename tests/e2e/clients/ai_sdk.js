@@ -3,8 +3,8 @@
 'use strict';
 
 const {deepStrictEqual: equal, match, ok, rejects} = require('assert');
-const {USER, World, hold, lib, nodes, plain, shows, start, token, transcript} =
-    require('./ai_world');
+const {SDK_7, USER, World, hold, lib, nodes, plain, shows, start, token,
+    transcript} = require('./ai_world');
 const tap = require('./tap');
 const {stopAll} = require('./weir');
 
@@ -63,7 +63,8 @@ const CASES = {
         (await world.ask(asker, 'r')).say('c').end();
         await shows([asker, current, ...stale], 'ready', 'q|ab|r|c');
         equal([asker.ends.length, current.ends.length], [2, 1]);
-        await shows(world.page({messages: []}), 'ready', 'r|c');
+        await shows(world.page({messages: [], following: {loadWaitMs: 0}}),
+            'ready', 'r|c');
         equal((await world.takeError()).errorType, 'Gap');
     },
 
@@ -394,6 +395,8 @@ const CASES = {
     },
 
     ...require('./ai_recovery'),
+    ...require('./ai_loading'),
+    ...process.env.AI_SDK === '7' && require('./ai_queue'),
 
     // Last, because the node stays down.
     async 'an answer and its stop survive the kill of their node'(world) {
@@ -427,9 +430,14 @@ async function runCase(body) {
 }
 
 async function main() {
+    if (process.env.AI_SDK === '7' && !SDK_7) {
+        tap.skip('version 7 of the SDK needs a newer Node');
+    }
     await start();
     for (const [name, body] of Object.entries(CASES)) {
-        if (name.includes(process.argv[2] ?? '')) {
+        if (name.includes('0.18.0') && !lib.released) {
+            tap.report(`${name} # SKIP the git history is missing`);
+        } else if (name.includes(process.argv[2] ?? '')) {
             await tap.run(name, () => runCase(body));
         }
     }

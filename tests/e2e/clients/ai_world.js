@@ -7,7 +7,8 @@ const {deepStrictEqual: equal} = require('assert');
 const crypto = require('crypto');
 const fs = require('fs');
 const path = require('path');
-const {execFileSync} = require('child_process');
+const vm = require('vm');
+const {execFileSync, spawnSync} = require('child_process');
 const {project} = require('./example');
 const {freePort} = require('./ports');
 const tap = require('./tap');
@@ -18,6 +19,14 @@ const USER = 'auth0|ann';
 const MODES = '[API_KEY, OPENID_CONNECT]';
 const nodes = [new Node(), new Node(), new Node()];
 const lib = {};
+const TOP = path.join(__dirname, '../../..');
+const RELEASE = 'be46bc5b'; // 0.18.0
+const GUIDE = fs.readFileSync(`${TOP}/doc/build/ai-sdk.md`, 'utf8');
+const saveTurn = vm.runInThisContext(
+    `(${GUIDE.match(/^function saveTurn.*?^}/ms)[0]})`);
+// The aliases of version 7 of the SDK, if this Node can run it.
+const SDK_7 = parseInt(process.versions.node) >= 20
+    ? {'ai': 'ai-7', '@ai-sdk/react': 'ai-7-react'} : undefined;
 
 function save(name, text) {
     const file = path.join(nodes[0].dir, name);
@@ -26,15 +35,25 @@ function save(name, text) {
     return file;
 }
 
-async function load() {
-    const file = path.join(
-        project(['weir-client', 'ai', '@ai-sdk/react', 'ws']), 'all.mjs');
+// AI_SDK=7 selects that version. `lib.released` is the client of 0.18.0, unless
+// the source tree has no history.
+async function load(version = process.env.AI_SDK) {
+    const dir = project(['weir-client', 'ai', '@ai-sdk/react', 'ws'],
+        version === '7' ? SDK_7 : {});
+    const file = path.join(dir, 'all.mjs');
+    const archive =
+        spawnSync('git', ['-C', TOP, 'archive', RELEASE, 'contrib/js']);
 
+    if (archive.status === 0) {
+        execFileSync('tar', ['-xC', dir], {input: archive.stdout});
+        lib.released = {...await import(`${dir}/contrib/js/weir.js`),
+            ...await import(`${dir}/contrib/js/ai.js`)};
+    }
     fs.writeFileSync(file, `
         export * from 'weir-client';
         export * from 'weir-client/ai';
         export * as sdk from 'ai';
-        export {Chat} from '@ai-sdk/react';
+        export {Chat, useChat} from '@ai-sdk/react';
         export {WebSocket} from 'ws';`);
     globalThis.AI_SDK_LOG_WARNINGS = false;
     Object.assign(lib, await import(file));
@@ -104,6 +123,8 @@ class World {
     chatId = `no segment/ü ${crypto.randomUUID()}`;
     namespace = 'ai';
     saved = []; // the database
+    byTurn = false; // save as the guide does, instead of the whole list
+    backend = lib;
     options = {}; // for publishAnswer()
     gate = null; // a promise that delays requests
     requests = [];
@@ -115,8 +136,8 @@ class World {
     cleanups = [];
     weir = this.client(nodes[0].key);
 
-    client(apiKey, options) {
-        const weir = new lib.Weir({urls: nodes.map(({url}) => url), apiKey,
+    client(apiKey, options, {Weir} = lib) {
+        const weir = new Weir({urls: nodes.map(({url}) => url), apiKey,
             urlOrder: 'listed', WebSocket: lib.WebSocket, ...options});
 
         this.cleanups.unshift(() => weir.close());
@@ -131,7 +152,13 @@ class World {
             return {stream: this.calls.at(-1).stream};
         };
 
-        this.saved = messages;
+        let onFinish = (result) => this.saved = result.messages;
+
+        if (this.byTurn) {
+            onFinish = saveTurn(this.saved, messages.at(-1));
+        } else {
+            this.saved = messages;
+        }
         return sdk.streamText({
             // Versions 5 to 7 of the SDK all accept this specification.
             model: {specificationVersion: 'v2', provider: 'test',
@@ -145,12 +172,12 @@ class World {
             originalMessages: messages,
             generateMessageId: sdk.generateId,
             onError: (error) => `model: ${error.message}`,
-            onFinish: (result) => this.saved = result.messages,
+            onFinish,
         });
     }
 
     async publish(messages, options) {
-        const answer = await lib.publishAnswer({
+        const answer = await this.backend.publishAnswer({
             weir: this.weir, user: USER, namespace: this.namespace,
             chatId: this.chatId, messages,
             stream: ({abortSignal}) => this.stream(messages, abortSignal),
@@ -162,8 +189,7 @@ class World {
         return answer;
     }
 
-    // A page that has loaded the saved messages.
-    page({weir = this.client(token(USER)), http, ...init} = {}) {
+    transport(weir = this.client(token(USER)), http, adapter = lib) {
         const fetch = async (url, request) => {
             const body = JSON.parse(request.body);
 
@@ -172,15 +198,22 @@ class World {
             return new Response(
                 JSON.stringify(await this.publish(body.messages)));
         };
-        const transport = new lib.WeirChatTransport(
+
+        return new adapter.WeirChatTransport(
             {weir, user: USER, namespace: this.namespace, fetch, ...http});
+    }
+
+    // A page that has loaded the saved messages.
+    page({adapter, weir = this.client(token(USER), {}, adapter), http,
+        following, ...init} = {}) {
+        const transport = this.transport(weir, http, adapter);
         const ends = [];
         const chat = new lib.Chat({id: this.chatId, transport,
             messages: structuredClone(this.saved),
             onFinish: (end) => ends.push(end), ...init});
         const follow = () => {
             chat.unfollow = transport.follow(chat,
-                {onError: (error) => this.errors.push(error)});
+                {onError: (error) => this.errors.push(error), ...following});
         };
 
         follow();
@@ -230,5 +263,5 @@ function hold(world) {
     return release;
 }
 
-module.exports =
-    {USER, World, hold, lib, nodes, plain, shows, start, token, transcript};
+module.exports = {GUIDE, SDK_7, USER, World, hold, lib, load, nodes, plain,
+    shows, start, token, transcript};

@@ -13,8 +13,9 @@ const {program} = require('./weir');
 
 const CONTRIB = path.join(__dirname, '../../../contrib');
 
-// Returns a directory that is removed when the test ends.
-function project(packages) {
+// Returns a directory that is removed when the test ends. `aliases` has the names
+// under which other versions of the packages are installed.
+function project(packages, aliases = {}) {
     const dir = fs.mkdtempSync(path.join(os.tmpdir(), 'weir-e2e-'));
 
     process.on('exit',
@@ -26,8 +27,8 @@ function project(packages) {
         if (name === 'weir-client') {
             copyFiles(path.join(CONTRIB, 'js'), to);
         } else {
-            fs.symlinkSync(fs.realpathSync(
-                path.join(process.env.clients, 'node_modules', name)), to);
+            fs.symlinkSync(fs.realpathSync(path.join(process.env.clients,
+                'node_modules', aliases[name] ?? name)), to);
         }
     }
     return dir;
