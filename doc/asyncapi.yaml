@@ -171,6 +171,10 @@ channels:
             progress:
               type: boolean
               description: With cursors, send `progress` on a quiet channel.
+            shallow:
+              type: boolean
+              description: With cursors and `keep = latest`, the wildcard
+                matches only one segment.
             confirm:
               type: boolean
               description: With false, the subscription confirms no event for a

@@ -30,13 +30,14 @@ enum member {
     MEMBER_CHAIN = 1 << 16,
     MEMBER_CONFIRM = 1 << 17,
     MEMBER_FAILOVER = 1 << 18,
+    MEMBER_SHALLOW = 1 << 19,
     MEMBER_UNKNOWN = 0,
 };
 
 #define MEMBERS_OF_FRAME (~0U)
 #define MEMBERS_OF_STREAMS                                    \
     (MEMBER_END | MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH | \
-     MEMBER_PROGRESS | MEMBER_CONFIRM)
+     MEMBER_PROGRESS | MEMBER_CONFIRM | MEMBER_SHALLOW)
 #define MEMBERS_OF_BODY \
     (MEMBER_CHANNEL | MEMBER_EVENTS | MEMBER_KEYS | MEMBER_END)
 
@@ -63,6 +64,7 @@ static const struct {
     {BYTES_LITERAL("failover"), MEMBER_FAILOVER},
     {BYTES_LITERAL("chain"), MEMBER_CHAIN},
     {BYTES_LITERAL("confirm"), MEMBER_CONFIRM},
+    {BYTES_LITERAL("shallow"), MEMBER_SHALLOW},
 };
 
 static const struct {
@@ -242,17 +244,10 @@ static bool is_foreign(struct msg_reading *r,
                : value->type != JSON_TRUE && value->type != JSON_FALSE;
 }
 
-static void take_member(struct msg_reading *r, const struct json_pair *m)
+static void take_value(struct msg_reading *r,
+                       enum member member,
+                       const struct json_pair *m)
 {
-    enum member member = member_of(json_text(m->name, r->scratch));
-    bool wanted = (member & r->wanted) && !is_foreign(r, member, &m->value);
-
-    if (!wanted || (member & r->seen) != 0) {
-        r->repeated |= wanted;
-        (void)json_skip(r->json, m->value);
-        return;
-    }
-    r->seen |= member;
     switch (member) {
     case MEMBER_EVENTS:
         take_events(r, m->value);
@@ -295,6 +290,9 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
     case MEMBER_PROGRESS:
         r->msg->stream.progress = take_flag(r, member, m->value);
         break;
+    case MEMBER_SHALLOW:
+        r->msg->stream.shallow = take_flag(r, member, m->value);
+        break;
     case MEMBER_CONFIRM:
         r->msg->stream.observes = !take_flag(r, member, m->value);
         break;
@@ -313,6 +311,20 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
     case MEMBER_UNKNOWN:
         check_unreachable();
     }
+}
+
+static void take_member(struct msg_reading *r, const struct json_pair *m)
+{
+    enum member member = member_of(json_text(m->name, r->scratch));
+    bool wanted = (member & r->wanted) && !is_foreign(r, member, &m->value);
+
+    if (!wanted || (member & r->seen) != 0) {
+        r->repeated |= wanted;
+        (void)json_skip(r->json, m->value);
+        return;
+    }
+    r->seen |= member;
+    take_value(r, member, m);
 }
 
 void client_msg_clear(struct client_msg *msg)

@@ -35,6 +35,7 @@ struct stream_options {
     bool batch;     /* one message for the events that are ready together */
     bool progress;  /* newer cursors while its channels are quiet */
     bool observes;  /* "confirm":false: its pongs confirm nothing to sinks */
+    bool shallow;   /* a wildcard of values stands for one segment */
 };
 
 /* Read the object that `first` begins, up to its end unless it is not JSON,

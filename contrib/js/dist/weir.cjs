@@ -799,6 +799,7 @@ class Flow {
             ...(onLive || this.replaying) && {live: true},
             ...until && {until},
             ...batch && {batch: true},
+            ...this.options.shallow && {shallow: true},
             ...!confirm && {confirm: false},
         };
     }

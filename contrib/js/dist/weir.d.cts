@@ -180,6 +180,9 @@ export interface SubscribeOptions<T = any, M = Meta, I = Json> {
      * this subscription receives. That is the default with `presence` or
      * `onPresence` but no `onEvent`, so pass true to iterate over those. */
     confirm?: boolean;
+    /** With `keep = latest`, the wildcard matches only one segment. Nodes up to
+     * 0.18.0 ignore this. */
+    shallow?: boolean;
     /** Identifies this client to the other members of the channel. */
     presence?: {id?: string; info?: I};
     /** Receives the members at the start, on each change and on reconnect. */

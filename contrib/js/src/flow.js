@@ -177,6 +177,7 @@ export class Flow {
             ...(onLive || this.replaying) && {live: true},
             ...until && {until},
             ...batch && {batch: true},
+            ...this.options.shallow && {shallow: true},
             ...!confirm && {confirm: false},
         };
     }

@@ -317,6 +317,23 @@ static __attribute__((noinline, cold)) void skip_early(
     }
 }
 
+/* Move the shallow readers past an event that is too deep for them. */
+static __attribute__((noinline)) void skip_deep(const struct topic *topic,
+                                                const struct event *e)
+{
+    if (!subscription_is_deep(topic->node.key, e->channel)) {
+        return;
+    }
+    for (size_t i = 0; i < topic->live_count; i++) {
+        struct subscription *s = topic->links[i]->subscription;
+
+        if (topic->links[i]->shallow && s->after_place < e->place) {
+            s->after_place = e->place;
+            s->replayed = true;
+        }
+    }
+}
+
 /* Those that stop at the end of a stream have had it. They must not be dropped
  * during a walk, so a replay ends them, and gives them nothing. */
 static __attribute__((noinline)) void finish_topic(const struct fanout *f,
@@ -443,6 +460,9 @@ void fanout_walk(struct shard *shard, const struct event *event)
     for (size_t i = 0; i < count; i++) {
         uint16_t slot = topics[i]->metrics_slot;
 
+        if (topics[i]->latest && topics[i]->shallow) {
+            skip_deep(topics[i], event);
+        }
         if (topics[i]->latest && !list_empty(&shard->queues.blocked)) {
             shed(shard, topics[i], &walked);
         }

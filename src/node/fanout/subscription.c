@@ -269,6 +269,7 @@ void subscription_print_topics(const struct subscription *s, struct buffer *out)
         buffer_append(out,
                       bytes_of(&s->links[i].topic, sizeof(s->links[i].topic)));
         buffer_u64(out, s->links[i].not_before_ms);
+        buffer_u8(out, s->links[i].shallow);
     }
 }
 
@@ -316,9 +317,25 @@ uint64_t subscription_not_before(const struct subscription *s,
     return ms;
 }
 
+void subscription_make_shallow(struct subscription *s)
+{
+    check(s->latest && s->link_count == 1 && s->replay == NULL);
+    s->links[0].shallow = true;
+    s->links[0].topic->shallow = true;
+}
+
+bool subscription_is_deep(struct bytes name, struct bytes channel)
+{
+    return channel.len > name.len &&
+           memchr(channel.data + name.len, '/', channel.len - name.len) != NULL;
+}
+
 bool subscription_matches(const struct subscription *s, struct bytes channel)
 {
-    return channel.len > 0 && subscription_not_before(s, channel) != UINT64_MAX;
+    return channel.len > 0 &&
+           subscription_not_before(s, channel) != UINT64_MAX &&
+           !(s->links[0].shallow &&
+             subscription_is_deep(s->links[0].topic->node.key, channel));
 }
 
 bool subscription_in(const struct subscription *s, struct bytes gone)

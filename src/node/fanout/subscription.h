@@ -27,7 +27,8 @@ struct topic {
     uint32_t live_count;
     uint32_t capacity;
     uint16_t metrics_slot;     /* see namespace_metrics.h */
-    bool latest;               /* it has had a subscription with `latest` */
+    bool latest : 1;           /* it has had a subscription with `latest` */
+    bool shallow : 1;          /* and one with a `shallow` link */
     uint8_t write_delay_ms;    /* of its namespace */
     struct topic_link **links; /* otherwise in no order */
     struct topic_link *only;   /* `links` points here while one fits */
@@ -39,6 +40,7 @@ struct topic_link {
     struct topic *topic;
     struct subscription *subscription;
     uint32_t slot;          /* where the topic lists it */
+    bool shallow;           /* see subscription_make_shallow() */
     uint64_t not_before_ms; /* see subscriber_restrict() */
 };
 
@@ -76,7 +78,7 @@ struct subscription {
     bool latest : 1;     /* all of its namespaces keep values */
     bool incomplete : 1; /* see replay_ended.h */
     bool progress : 1;   /* it has asked for progress.h */
-    bool replayed : 1;   /* since its last such cursor */
+    bool replayed : 1;   /* or skipped, since its last such cursor */
     uint8_t ended_by;    /* enum problem: why the node is dropping it */
     struct topic_link links[];
 };
@@ -132,11 +134,19 @@ size_t subscription_patterns(
 /* The one channel it is for; len 0 when there are several, or wildcards. */
 struct bytes subscription_channel(const struct subscription *s);
 
-/* Append what tells its topics and their notBefore from those of others. */
+/* Append what tells its topics, depth and notBefore from those of others. */
 #define SUBSCRIPTION_TOPICS_BYTES_MAX \
-    (SUBSCRIPTION_PATTERNS_MAX * (sizeof(struct topic *) + sizeof(uint64_t)))
+    (SUBSCRIPTION_PATTERNS_MAX *      \
+     (sizeof(struct topic *) + sizeof(uint64_t) + 1))
 void subscription_print_topics(const struct subscription *s,
                                struct buffer *out);
+
+/* Its wildcard matches only one segment. It must be new, read values, and have
+ * one pattern. */
+void subscription_make_shallow(struct subscription *s);
+
+/* Whether a channel that matches a topic's name has several more segments. */
+bool subscription_is_deep(struct bytes name, struct bytes channel);
 
 /* Whether it is for that channel. */
 bool subscription_matches(const struct subscription *s, struct bytes channel);

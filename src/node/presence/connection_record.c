@@ -92,6 +92,7 @@ void connection_record_view_subscription(const struct subscription *s,
     *ret = (struct connection_subscription){.id = subscription_id(s),
                                             .began_ms = subscription_time_ms(s),
                                             .position = s->after_place,
+                                            .shallow = s->links[0].shallow,
                                             .open = s};
     ret->user = lease_user(&s->lease, &ret->mode);
     if (s->replay != NULL) {

@@ -74,6 +74,7 @@ struct connection_subscription {
     struct replay_trace trace;       /* only in a record */
     uint8_t mode;                    /* enum auth_mode */
     bool replaying;
+    bool shallow; /* see subscription_make_shallow() */
 };
 
 /* The client has become a WebSocket or a stream, and is listed from now on. The

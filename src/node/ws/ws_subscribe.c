@@ -152,6 +152,9 @@ static enum problem begin(struct client *c,
         authorize_more(&msg->replay, msg->presence) & CHANNEL_RIGHTS;
     s->observes = msg->stream.observes;
     s->progress = msg->stream.progress && !plain;
+    if (msg->stream.shallow && s->latest && pattern->wildcard && !plain) {
+        subscription_make_shallow(s);
+    }
     access_admit(s, &auth->grant, msg, NULL);
     ws_renew_own(c, auth->grant, msg);
     presence_attach(s, presence);

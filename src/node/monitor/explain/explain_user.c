@@ -8,6 +8,7 @@
 #include "proto/json/json_value.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/subscription.h"
 #include "src/node/monitor/explain/explain_doubt.h"
 #include "src/node/presence/connection_record.h"
 #include "src/node/survey/survey.h"
@@ -202,6 +203,15 @@ static void judge_refusal(const struct explain_subject *subject,
                       r->message.len > 0 ? (const char *)r->message.data : "");
 }
 
+static bool reads(const struct explain_subject *subject,
+                  const struct connection_subscription *s)
+{
+    return matches(subject, s->pattern) &&
+           !(s->shallow &&
+             subscription_is_deep(s->pattern,
+                                  channel_name_view(subject->channel)));
+}
+
 static void write_subscriptions(const struct explain_subject *subject,
                                 const struct connection_item *item,
                                 struct buffer *out)
@@ -214,7 +224,7 @@ static void write_subscriptions(const struct explain_subject *subject,
         struct explain_finding f;
         struct channel_name room;
 
-        if (!matches(subject, s->pattern)) {
+        if (!reads(subject, s)) {
             continue;
         }
         listed++;
@@ -241,7 +251,7 @@ static void judge_subscriptions(const struct explain_subject *subject,
         const struct connection_subscription *s = &item->subscriptions[i];
         struct explain_finding f;
 
-        if (matches(subject, s->pattern)) {
+        if (reads(subject, s)) {
             explain_subscription(subject, item->record, s, &f);
             if (!matched || rank_of(subject, &f) > rank_of(subject, best)) {
                 *best = f;
@@ -297,7 +307,7 @@ static bool concerns(const struct explain_subject *subject,
 
     if (r->kind == CLIENT_RECORD_UNSUBSCRIBED) {
         for (size_t i = 0; i < item->count; i++) {
-            if (matches(subject, item->subscriptions[i].pattern)) {
+            if (reads(subject, &item->subscriptions[i])) {
                 return true;
             }
         }
