@@ -1487,20 +1487,27 @@ class Client:
         return response, wire
 
 
-class _BadResponse(ConnectionError, http.client.HTTPException):
-    """A response that was cut off or is not HTTP."""
+class _CutResponse(ConnectionError, http.client.IncompleteRead):
+    """A response whose body is incomplete."""
+
+
+class _BadResponse(ConnectionError, http.client.BadStatusLine):
+    """A response that is not HTTP."""
 
 
 @contextlib.contextmanager
 def _os_errors() -> Iterator[None]:
-    """Lets callers catch every network error as OSError."""
+    """Lets callers catch a broken response as OSError too."""
     try:
         yield
-    except (OSError, http.client.InvalidURL):
+    except OSError:
         raise
-    except http.client.HTTPException as error:
-        raise _BadResponse("the response was cut off or is not HTTP "
-                           f"({type(error).__name__})") from error
+    except (http.client.IncompleteRead, http.client.BadStatusLine) as error:
+        cut = isinstance(error, http.client.IncompleteRead)
+        kind: type[OSError] = _CutResponse if cut else _BadResponse
+        both = kind("the response " + ("was cut off" if cut else "is not HTTP"))
+        vars(both).update(vars(error))
+        raise both from error
 
 
 class _Response(http.client.HTTPResponse):
