@@ -389,7 +389,7 @@ SHARD_CASE_IN(world_open_to("https://a.example"),
                  "access-control-allow-origin: https://a.example\r\n");
 
     tap_check(shard_peer_head_has(
-        p, "access-control-expose-headers: x-amzn-errortype\r\n"));
+        p, "access-control-expose-headers: x-amzn-errortype, retry-after\r\n"));
     p = answered(w, BARE("GET /x", "Origin: https://b.example\r\n"), 404, "");
     tap_check(!shard_peer_head_has(p, "access-control"));
 }

@@ -66,8 +66,9 @@ static void origin_fields(struct client *c, struct buffer *out)
             out, "access-control-allow-credentials", bytes_text("true"));
     }
     http_reply_field(out, "access-control-allow-origin", origin);
-    http_reply_field(
-        out, "access-control-expose-headers", bytes_text("x-amzn-errortype"));
+    http_reply_field(out,
+                     "access-control-expose-headers",
+                     bytes_text("x-amzn-errortype, retry-after"));
 }
 
 /* RFC 9110, 6.6.1; printed once a second. */
