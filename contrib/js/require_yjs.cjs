@@ -5,7 +5,23 @@
 'use strict';
 
 // Either build sets this global, to warn of a second copy.
-const imported = '__ $YJS$ __' in globalThis &&
-    !(require.resolve('yjs') in require.cache);
+const hasYjs = () => '__ $YJS$ __' in globalThis;
 
-module.exports = imported ? require('./yjs.js') : require('./dist/yjs.cjs');
+/** @type {{WeirProvider: Function} | undefined} */
+let chosen;
+
+function choose() {
+    chosen ??= hasYjs() && !(require.resolve('yjs') in require.cache)
+        ? require('./yjs.js') : require('./dist/yjs.cjs');
+    return chosen;
+}
+
+// For an application that loads Yjs later, the class's first use chooses.
+/** @type {Function} */
+const WeirProvider = new Proxy(function () {}, {
+    get: (_, name) => Reflect.get(choose().WeirProvider, name),
+    construct: (_, args, target) =>
+        Reflect.construct(choose().WeirProvider, args, target),
+});
+
+module.exports = hasYjs() ? choose() : {WeirProvider};
