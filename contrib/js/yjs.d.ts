@@ -49,7 +49,8 @@ export class WeirProvider {
     readonly shouldConnect: boolean;
     readonly wsconnected: boolean;
     readonly wsconnecting: boolean;
-    /** The provider is connected, and has loaded the stored document. */
+    /** The provider has loaded the stored document, and is connected to a node
+     * that is not isolated. */
     readonly synced: boolean;
     /** Every local edit is known to be stored. Always true with `readOnly`. */
     readonly saved: boolean;

@@ -2,16 +2,18 @@
 // A Yjs provider with the interface of y-websocket; yjs.d.ts documents it.
 // yjs_session.js syncs the document, and yjs_awareness.js shares the cursors.
 import {Awareness} from 'y-protocols/awareness';
+import {Doc} from 'yjs';
 import {Peers} from './yjs_awareness.js';
+import {Ledger} from './yjs_ledger.js';
 import {Session, closedError} from './yjs_session.js';
 
-/** @import {Doc} from 'yjs' */
 /** @import {Weir, WeirError} from './weir.js' */
 /** @import {ProviderEvents, ProviderOptions, Status} from './yjs.js' */
 
 const CHANNEL = /^(\/[a-z0-9]([a-z0-9-]{0,48}[a-z0-9])?){2,4}$/i;
 const BATCH_MS = 100;
 const BATCH_MS_MAX = 60000;
+const AUDIT_MS = 5000; // for a document that emits no events at all
 const PAGE_EVENTS = ['pagehide', 'visibilitychange'];
 
 // The methods are bound, so that they also work through a proxy such as Vue's.
@@ -24,6 +26,9 @@ export class WeirProvider {
     #weir;
     #options;
     #ownsAwareness;
+    #ledger;
+    #transacting = false; // a transaction's listeners have not all run
+    #existed = false;
     #destroyed = false;
     /** @type {Status} */
     #status = 'disconnected';
@@ -55,13 +60,21 @@ export class WeirProvider {
         if (!(batchMs >= 0)) {
             throw new TypeError('weir: batchMs must be 0 or more');
         }
+        if (!(doc instanceof Doc)) {
+            console.warn('weir: the document is from another copy of Yjs, so ' +
+                'it may lose content; load yjs and weir-client/yjs both with ' +
+                'import or both with require()');
+        }
         this.#weir = weir;
+        this.#ledger = readOnly ? null : new Ledger(doc);
         this.#options = {readOnly, batchMs: Math.min(batchMs, BATCH_MS_MAX)};
         this.#ownsAwareness = !awareness;
         this.roomname = channel;
         this.doc = doc;
         this.awareness = awareness ?? new Awareness(doc);
         this.saved = readOnly || doc.store.clients.size === 0;
+        doc.on('beforeTransaction', this.#onBegin);
+        doc.on('afterAllTransactions', this.#onEnd);
         doc.on('update', this.#onUpdate);
         doc.on('destroy', this.destroy);
         if (connect) {
@@ -87,10 +100,15 @@ export class WeirProvider {
         };
 
         this.shouldConnect = true;
-        const session = new Session(this.#weir, this, this.#options, on);
-        const peers =
-            new Peers(this.#weir, `${this.roomname}/peers`, this, on.report);
-        const send = () => session.send();
+        const session = new Session(this.#weir, this,
+            {...this.#options, existed: this.#existed}, on);
+        const peers = new Peers(this.#weir, `${this.roomname}/peers`, this,
+            {report: on.report, audience: (it) => session.setAudience(it)});
+        const timer = setInterval(() => this.#audit(), AUDIT_MS);
+        const send = () => {
+            this.#audit();
+            session.finish();
+        };
 
         PAGE_EVENTS.forEach((it) => globalThis.addEventListener?.(it, send));
         this.#session = session;
@@ -98,8 +116,11 @@ export class WeirProvider {
             () => current = false,
             () => PAGE_EVENTS.forEach(
                 (it) => globalThis.removeEventListener?.(it, send)),
-            this.#weir.watchState((state, {error}) =>
-                state === 'closed' && on.end(error ?? null)),
+            () => clearInterval(timer),
+            this.#weir.watchState((state, {error}) => state === 'closed'
+                ? on.end(error ?? null) : session.interrupted()),
+            this.#weir.watchIsolated(on.change),
+            () => this.#existed = session.existed,
             () => session.close(),
             () => peers.close(),
         ];
@@ -111,6 +132,8 @@ export class WeirProvider {
     destroy = () => {
         this.#destroyed = true;
         this.#end(null);
+        this.doc.off('beforeTransaction', this.#onBegin);
+        this.doc.off('afterAllTransactions', this.#onEnd);
         this.doc.off('update', this.#onUpdate);
         this.doc.off('destroy', this.destroy);
         if (this.#ownsAwareness) {
@@ -171,11 +194,30 @@ export class WeirProvider {
      * @param {unknown} origin
      */
     #onUpdate = (update, origin) => {
+        this.#ledger?.add(update);
         if (origin !== this && !this.#options.readOnly) {
             this.#session?.add(update);
             this.#setSaved(false);
         }
     };
+
+    #onBegin = () => {
+        this.#transacting = true;
+        queueMicrotask(() => this.#transacting && this.#audit());
+    };
+
+    #onEnd = () => {
+        this.#transacting = false;
+    };
+
+    // Visits every item of the document, so it does not run for each update.
+    #audit() {
+        this.#transacting = false;
+        if (this.#ledger?.takeMissed()) {
+            this.#session?.add(null);
+            this.#setSaved(false);
+        }
+    }
 
     /** @param {boolean} saved */
     #setSaved(saved) {
@@ -200,6 +242,9 @@ export class WeirProvider {
                 this.#emit('connection-close', [null, this]);
             }
         }
+        if (this.#session?.saved && (!this.saved || this.#flushes.length > 0)) {
+            this.#audit();
+        }
         if (this.#session && !this.#options.readOnly) {
             this.#setSaved(this.#session.saved);
         }
@@ -222,6 +267,7 @@ export class WeirProvider {
 
     /** @param {WeirError | null} error */
     #end(error) {
+        this.#audit();
         this.shouldConnect = false;
         this.#session = null;
         this.#flushes.splice(0)

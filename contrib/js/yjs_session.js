@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps a Yjs document and its stored records equal, from a provider's
 // connect() to its disconnect(): loads it, and batches and retries its edits.
-import * as Y from 'yjs';
 import {WeirError} from './weir.js';
 import {Store} from './yjs_store.js';
+import {Writer} from './yjs_writer.js';
 
+/** @import {Doc} from 'yjs' */
 /** @import {Gap, Meta, State, Weir} from './weir.js' */
+/** @import {Audience} from './yjs_awareness.js' */
 /** @import {Status, WeirProvider} from './yjs.js' */
 /**
  * @typedef {object} Listeners
@@ -19,6 +21,7 @@ import {Store} from './yjs_store.js';
 const QUEUE_MAX = 500; // beyond it, a comparison finds the unsaved edits
 const RETRY_MS = 500; // doubled with each failure, up to:
 const RETRY_MS_MAX = 30000;
+const EMPTY_MS = 2000; // a node that catches up can briefly lack every record
 
 export const closedError = () =>
     new WeirError('Closed', 'the provider is disconnected');
@@ -27,18 +30,22 @@ export const closedError = () =>
 const reason = (error) =>
     error.cause instanceof WeirError ? error.cause : error;
 
-/** @param {Y.Doc} doc */
+/** @param {Doc} doc */
 const hasPending = ({store}) =>
     Boolean(store.pendingStructs ?? store.pendingDs);
 
 export class Session {
     /** @type {Status} */
     status = 'connecting';
+    existed; // the provider has seen records of this document
     #weir;
     #provider;
     #options;
     #on;
     #store;
+    #writer;
+    /** @type {Audience} */
+    #audience = 'unknown';
     /** @type {import('./weir.js').Subscription} */
     #subscription;
     #live = false;
@@ -53,13 +60,15 @@ export class Session {
     #compactAt = 0; // after a failure
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     #timer;
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    #emptyTimer;
     /** @type {Set<() => void>} Each ends the pause before a retry. */
     #pauses = new Set();
 
     /**
      * @param {Weir} weir
      * @param {WeirProvider} provider
-     * @param {{readOnly: boolean, batchMs: number}} options
+     * @param {{readOnly: boolean, batchMs: number, existed: boolean}} options
      * @param {Listeners} on
      */
     constructor(weir, provider, options, on) {
@@ -68,8 +77,11 @@ export class Session {
         this.#options = options;
         this.#on = on;
         this.#store = new Store(provider.doc, on.report);
+        this.#writer = new Writer(this.#store);
+        this.existed = options.existed;
         this.#queue = provider.doc.store.clients.size > 0 ? null : [];
         this.#subscription = weir.subscribe(`${provider.roomname}/*`, {
+            shallow: true, // without the subdocuments
             onEvent: (value, meta) => this.#onEvent(value, meta),
             onLive: () => this.#onLive(),
             onGap: (gap) => this.#onGap(gap),
@@ -79,16 +91,49 @@ export class Session {
         });
     }
 
-    get synced() {
+    get #loaded() {
         return this.#live && this.#verified;
+    }
+
+    get synced() {
+        return this.#loaded && !this.#weir.isolated;
     }
 
     get saved() {
         return this.#queue?.length === 0 && this.#writes === 0;
     }
 
+    /** @param {Audience} audience */
+    setAudience(audience) {
+        if (this.#audience !== audience) {
+            this.#audience = audience;
+            if (audience === 'old') {
+                this.#writer.retire();
+                this.#sendNext();
+                this.#compact(false);
+            }
+        }
+    }
+
+    /**
+     * A write that was sent twice can be stored again at any later time. In a
+     * draft, it would overwrite newer edits.
+     */
+    interrupted() {
+        if (this.#writes > 0) {
+            this.#writer.retire();
+        }
+    }
+
+    /** Sends all edits, even if a write is in flight: the page may end. */
+    finish() {
+        this.#writer.retire();
+        this.#send(true);
+    }
+
     close() {
-        this.send();
+        this.finish();
+        this.#stopEmptyTimer();
         this.#closed = true;
         this.#live = false;
         clearTimeout(this.#timer);
@@ -101,6 +146,7 @@ export class Session {
      * @param {WeirError | null} error
      */
     #onState(state, error) {
+        this.#stopEmptyTimer();
         this.#live = false;
         this.status = state === 'open' ? 'connected'
             : state === 'connecting' ? state : 'disconnected';
@@ -111,7 +157,7 @@ export class Session {
     }
 
     /**
-     * @param {unknown} value
+     * @param {any} value
      * @param {Meta} meta
      */
     #onEvent(value, meta) {
@@ -121,24 +167,55 @@ export class Session {
         this.#verified ||= !this.#live && !this.#verifying;
         if (!this.#store.take(meta.channel.slice(roomname.length + 1), value,
             meta)) {
-            this.#live = false;
-            this.#queue = null;
-            this.#on.change();
-            this.#on.end(new WeirError('DocumentErased', `${roomname} was ` +
-                'erased, or has expired because its namespace sets age_max'));
-        } else if (this.synced) {
+            this.#erased();
+            return;
+        }
+        this.existed ||= !this.#store.empty;
+        if (this.#emptyTimer !== undefined) {
+            this.#onLive();
+        } else if (this.#loaded) {
             this.#apply();
-            if (value !== null && meta.channel.includes(this.#store.writer)) {
+            if (value !== null && (meta.channel.includes(this.#store.writer) ||
+                value.draft && this.#audience === 'old')) {
                 this.#compact(false);
             }
         }
+    }
+
+    #erased() {
+        this.#live = this.existed = false;
+        this.#queue = null;
+        this.#on.change();
+        this.#on.end(new WeirError('DocumentErased',
+            `${this.#provider.roomname} was erased, or has expired because ` +
+            'its namespace sets age_max'));
+    }
+
+    #stopEmptyTimer() {
+        clearTimeout(this.#emptyTimer);
+        this.#emptyTimer = undefined;
+    }
+
+    // Compaction always leaves a record, so only an erasure takes them all.
+    #startEmptyTimer() {
+        const {isolated} = this.#weir;
+
+        this.#emptyTimer ??= setTimeout(() => {
+            this.#emptyTimer = undefined;
+            if (isolated || this.#weir.isolated) {
+                this.#onLive();
+            } else {
+                this.#erased();
+            }
+        }, EMPTY_MS);
     }
 
     /** @param {Gap} gap */
     #onGap(gap) {
         if (gap.reason === 'reset' || gap.reason === 'cursor') {
             // After a restore, the nodes can lack edits that this client has.
-            this.#live = false;
+            this.#stopEmptyTimer();
+            this.#live = this.existed = false;
             this.#queue = null;
             this.#resets++;
             this.#store.reset();
@@ -151,6 +228,11 @@ export class Session {
     }
 
     async #onLive() {
+        if (this.existed && this.#store.empty && !this.#store.damaged) {
+            this.#startEmptyTimer();
+            return;
+        }
+        this.#stopEmptyTimer();
         this.#live = true;
         this.status = 'connected';
         this.#pauses.forEach((end) => end());
@@ -158,7 +240,7 @@ export class Session {
             this.#verifying = true;
             await this.#verify().catch(this.#on.end);
         }
-        if (this.synced) {
+        if (this.#loaded) {
             this.#apply();
             this.#sendNext();
             this.#compact(true);
@@ -206,7 +288,7 @@ export class Session {
 
     /** @param {Uint8Array | null} update A local edit; null if unknown. */
     add(update) {
-        if (update && this.synced && this.#queue &&
+        if (update && this.#loaded && this.#queue &&
             this.#queue.length < QUEUE_MAX) {
             this.#queue.push(update);
         } else {
@@ -217,8 +299,9 @@ export class Session {
 
     // An edit after a pause goes out at once. Further ones form a batch.
     #sendNext() {
-        if (this.#timer === undefined && this.#writes === 0) {
-            this.send();
+        if (this.#writes === 0 &&
+            (this.#timer === undefined || this.#writer.mustSeal)) {
+            this.#send(false);
         }
     }
 
@@ -229,16 +312,17 @@ export class Session {
         this.#sendNext();
     }
 
-    /** Sends the unsent edits, even if a write is in flight. */
-    async send() {
-        if (!this.synced || this.#options.readOnly ||
-            this.#queue?.length === 0) {
+    /** @param {boolean} last */
+    async #send(last) {
+        if (!this.#loaded || this.#options.readOnly ||
+            this.#queue?.length === 0 && !this.#writer.mustSeal) {
             return;
         }
+        const plain = last || !this.#queue || this.#audience !== 'current';
         const updates = this.#queue ?? this.#store.missing();
 
         this.#queue = [];
-        if (updates.length > 0) {
+        if (updates.length > 0 || this.#writer.mustSeal) {
             clearTimeout(this.#timer);
             this.#timer = setTimeout(() => {
                 this.#timer = undefined;
@@ -246,8 +330,8 @@ export class Session {
             }, this.#options.batchMs);
             this.#writes++;
             try {
-                await this.#store.write((name, value) => this.#retry(
-                    () => this.#publish(name, value)), Y.mergeUpdates(updates));
+                await this.#writer.write((name, value) => this.#retry(
+                    () => this.#publish(name, value)), updates, plain);
             } catch (/** @type {any} */ error) {
                 if (this.#closed && error.errorType !== 'Closed') {
                     console.warn('weir: the last write of a disconnected ' +
@@ -290,6 +374,7 @@ export class Session {
                 if (this.#closed || error.errorType === 'UserChanged') {
                     throw error;
                 }
+                this.interrupted();
                 await new Promise((resolve) => {
                     const end = () => {
                         clearTimeout(timer);
@@ -322,7 +407,8 @@ export class Session {
         }
         this.#compacting = true;
         try {
-            while (this.synced && await this.#store.compact(publish, joined)) {
+            while (this.synced && (await this.#store.compact(publish, joined) ||
+                this.#audience === 'old' && await this.#store.share(publish))) {
                 joined = false;
             }
         } catch (/** @type {any} */ error) {

@@ -5,6 +5,9 @@
 // values, each on a channel that is never used again. A client removes a record
 // only after a newer record that contains it is completely stored. So clients
 // need no lock and no common order, and any of them can stop at any point.
+//
+// A *draft* is a record that its writer overwrites (yjs_writer.js). Others
+// leave it alone until that writer has replaced it or has long been gone.
 import * as Y from 'yjs';
 import {WeirError} from './weir.js';
 
@@ -19,16 +22,20 @@ import {WeirError} from './weir.js';
  * @property {number} last The same for its newest part.
  * @property {string[]} replaces
  * @property {boolean} applied It is complete, and the document contains it.
+ * @property {boolean} draft
+ * @property {boolean} [shared] A record repeats this draft; see share().
  * @property {boolean} [broken] It was reported as such.
  */
 
 const VERSION = 1;
+const NAME = /^y-([a-z0-9]+(?:-d)?)-(0|[1-9]\d*)$/;
 const PART_BYTES = 128 << 10; // fits an event in base64, with `replaces`
 const REPLACES_MAX = 1000;
 const RECORDS_MIN = 32; // a client compacts at 1 to 2 times as many
 const GROWTH = 1.5; // of the records over a snapshot, plus:
 const SLACK_BYTES = 64 << 10;
 const MEASURE_EVERY = 8; // merges for each measurement of a snapshot's size
+const MEASURE_DRAFTS = 256; // the same in writes of drafts
 const REMOVALS_IN_FLIGHT = 4; // few, because an edit may wait behind them
 const LARGE_RETRY_MS = 30 * 60000; // after a large merge has failed
 
@@ -126,6 +133,7 @@ export class Store {
     #recordsMax = RECORDS_MIN + randomBelow(RECORDS_MIN); // clients take turns
     #bytesMax = SLACK_BYTES;
     #merges = 0;
+    #draftWrites = 0;
     #largeAt = 0; // no large merge starts earlier
     #doc;
     #report;
@@ -133,6 +141,7 @@ export class Store {
     // every platform.
     writer = new Y.Doc().guid.replaceAll('-', '').slice(0, 24);
     damaged = false; // a missing part may exist, and return after a repair
+    compacted = false; // at least once, by any client
 
     /**
      * @param {Y.Doc} doc
@@ -143,6 +152,10 @@ export class Store {
         this.#report = report;
     }
 
+    get empty() {
+        return this.#records.size === 0;
+    }
+
     /**
      * Takes a value or a removal. Returns false if a part of the document was
      * erased or has expired: only that `null` has the value's own identifier.
@@ -151,16 +164,17 @@ export class Store {
      * @param {import('./weir.js').Meta} meta
      */
     take(name, value, meta) {
-        const [, id, index] = /^y-([a-z0-9]+)-(0|[1-9]\d*)$/.exec(name) ?? [];
+        const [, id, index] = NAME.exec(name) ?? [];
         const known = this.#records.get(id)?.parts.get(Number(index));
 
         if (value === null || meta.end) {
             this.#forget(id, Number(index));
             return !known || known.identifier !== meta.identifier;
         }
-        if (known) {
+        if (known && !value.draft) {
             known.identifier = meta.identifier;
         } else if (id) {
+            this.#forget(id, Number(index));
             this.#read(id, () => this.#add(id, Number(index), value, meta));
         }
         return true;
@@ -193,10 +207,11 @@ export class Store {
      * @param {any} value
      * @param {import('./weir.js').Meta} meta
      */
-    #add(id, index, {v, parts = 1, data, replaces = []}, {time, identifier}) {
+    #add(id, index, value, {time, identifier}) {
+        const {v, parts = 1, data, replaces = [], draft} = value;
         const record = this.#records.get(id) ?? {id, count: parts, bytes: 0,
             parts: new Map(), first: Infinity, last: 0, replaces,
-            applied: false};
+            applied: false, draft: Boolean(draft)};
 
         if (v !== VERSION || !Number.isInteger(parts) || index >= parts ||
             parts !== record.count || typeof data !== 'string' ||
@@ -212,6 +227,7 @@ export class Store {
         record.last = Math.max(record.last, Number(time));
         if (index === parts - 1) {
             record.replaces = replaces;
+            this.compacted ||= replaces.length > 0;
         }
         if (id.startsWith(this.writer)) {
             this.#writtenAt = Number(time);
@@ -280,19 +296,78 @@ export class Store {
     /**
      * What the document has and the records lack. A state vector does not show
      * deletions, so this finds out what changes a copy of the stored document.
+     * This client's drafts do not count, so that the result can replace them.
      */
     missing() {
         const copy = new Y.Doc({gc: false});
         /** @type {Uint8Array[]} */
         const updates = [];
 
-        copy.transact(() =>
-            this.#durable().forEach((it) => Y.applyUpdate(copy, join(it))));
+        copy.transact(() => this.#durable()
+            .filter((it) => !it.draft || !it.id.startsWith(this.writer))
+            .forEach((it) => Y.applyUpdate(copy, join(it))));
         copy.on('update', (update) => updates.push(update));
         Y.applyUpdate(copy,
             Y.encodeStateAsUpdate(this.#doc, Y.encodeStateVector(copy)));
         copy.destroy();
         return updates;
+    }
+
+    newId() {
+        return this.writer + (this.#written++).toString(36);
+    }
+
+    /**
+     * A large deletion makes the next measurement of a snapshot due.
+     * @param {Uint8Array} update
+     */
+    countDeletions(update) {
+        Y.decodeUpdate(update).ds.clients.forEach((ranges) =>
+            ranges.forEach(({len}) => this.#bytesMax -= GROWTH * len));
+    }
+
+    /**
+     * The provider of 0.18.0 ignores an overwrite, and may then remove the
+     * value. So the draft has a name that it skips, and a copy that it loads.
+     * @param {Publish} publish
+     * @param {string} id
+     * @param {Uint8Array} update
+     */
+    async writeDraft(publish, id, update) {
+        const value = {v: VERSION, data: toBase64(update), draft: true};
+
+        if (++this.#draftWrites % MEASURE_DRAFTS === 0) {
+            this.#bytesMax = SLACK_BYTES;
+        }
+        await publish(`y-${id}-d-0`, value);
+        await publish(`y-${id}-0`, value);
+    }
+
+    /**
+     * Stores a record that replaces drafts of this client, and their copies.
+     * @param {Publish} publish
+     * @param {Uint8Array} update
+     * @param {string[]} ids
+     */
+    seal(publish, update, ids) {
+        return this.write(publish, update,
+            ids.flatMap((id) => [`${id}-d`, id]));
+    }
+
+    /**
+     * Repeats other writers' drafts in a record, for a provider of 0.18.0 that
+     * may have missed an overwrite. Returns whether there were any.
+     * @param {Publish} publish
+     */
+    async share(publish) {
+        const drafts = this.#durable().filter(({id, shared}) =>
+            id.endsWith('-d') && !shared && !id.startsWith(this.writer));
+
+        if (drafts.length > 0) {
+            await this.write(publish, Y.mergeUpdates(drafts.map(join)));
+            drafts.forEach((it) => it.shared = true);
+        }
+        return drafts.length > 0;
     }
 
     /**
@@ -303,15 +378,11 @@ export class Store {
      * @returns {Promise<string>} Its ID.
      */
     async write(publish, update, replaces) {
-        const id = this.writer + (this.#written++).toString(36);
+        const id = this.newId();
         const pieces = split(update, Boolean(replaces));
         const parts = pieces.length;
         const began = Date.now();
 
-        if (!replaces) { // a large deletion makes the next measurement due
-            Y.decodeUpdate(update).ds.clients.forEach((ranges) =>
-                ranges.forEach(({len}) => this.#bytesMax -= GROWTH * len));
-        }
         for (let i = 0; i < parts; i++) {
             await publish(`y-${id}-${i}`, {
                 v: VERSION,
@@ -351,11 +422,12 @@ export class Store {
             (it) => it.id.startsWith(this.writer) ? it.replaces : []));
         const current = all.filter((it) => !replaced.has(it.id));
         const uploads = current.filter((it) => !it.parts.has(it.count - 1));
+        // A node that accepts this client's write is not far behind.
+        const abandoned = (/** @type {Stored} */ it) =>
+            !this.damaged && this.#writtenAt - it.last > ABANDONED_MS;
         const garbage = [
             ...all.filter((it) => due.has(it.id)),
-            // A node that accepts this client's write is not far behind.
-            ...uploads.filter((it) => !this.damaged &&
-                this.#writtenAt - it.last > ABANDONED_MS),
+            ...uploads.filter(abandoned),
         ];
 
         if (garbage.length > 0) {
@@ -365,7 +437,8 @@ export class Store {
         const now = all.reduce((time, it) => Math.max(time, it.last), 0);
         // Short visits must not leave half a snapshot each.
         const pauseMs = ACTIVE_MS * uploads.length ** 2;
-        const merge = this.#plan(current.filter((it) => it.applied),
+        const merge = this.#plan(
+            current.filter((it) => it.applied && (!it.draft || abandoned(it))),
             Date.now() < this.#largeAt ||
             uploads.some((it) => now - it.last < pauseMs));
 

@@ -11,52 +11,77 @@ var weir_cjs = require('./weir.cjs');
 // Shares Yjs awareness through presence, which needs no publish permission and
 // reports departures. A state that presence cannot carry, because it is too
 // large or the channel has too many members, is published as an event instead.
+//
+// A client chooses its Yjs ID, so a state belongs to the pair of that ID and
+// the user that the node has verified. An event names no verified user. It
+// counts if its digest is in the member's presence info.
 
+const VERSION$1 = 2; // 0.18.0 sends none
 const INFO_BYTES_MAX = 1024;
 const PUBLISH_MS = 200;
+const EARLY_MAX = 128; // events that wait for their digests
 
 const newVisit = () => Math.floor(Math.random() * 2 ** 31);
+const newAlias = () => 2 ** 32 + newVisit(); // Yjs's own IDs have 32 bits
+
+const isCount = (n) => Number.isSafeInteger(n) && n >= 0;
+
+const digestOf = ({client, clock, state}) => weir_cjs.channelSegment(
+    JSON.stringify([client, clock, state], (_, value) =>
+        value && typeof value === 'object' && !Array.isArray(value)
+            ? Object.fromEntries(
+                Object.keys(value).sort().map((key) => [key, value[key]]))
+            : value));
+
+function guarded(change) {
+    try {
+        change();
+    } catch (error) {
+        console.error('weir: a listener of the awareness failed:', error);
+    }
+}
 
 class Peers {
     #weir;
     #awareness;
     #origin;
-    #report;
+    #on;
     #subscription;
-    #known = new Set();
-    #listed = new Set();
+    #peers = new Map();
+    #listed = true; // false if there are too many members
+    #early = new Map();
+    #digest = ''; // of the state that was published last
+    #publishing = false;
     #timer;
     #failing = false;
     // Presence hides a quick reconnect, after which a client needs the large
     // states again. So each connection is a visit with a number of its own.
     #visit = newVisit();
-    #visits = new Set();
 
-    constructor(weir, channel, provider, report) {
+    constructor(weir, channel, provider, on) {
         this.#weir = weir;
         this.#awareness = provider.awareness;
         this.#origin = provider;
-        this.#report = report;
+        this.#on = on;
         this.#subscription = weir.subscribe(channel, {
             replay: {last: 0},
             presence:
                 {id: String(this.#awareness.clientID), info: this.#info()},
             onPresence: (presence) => this.#onPresence(presence),
-            onEvent: (event) => {
-                // A reconnect can replay the state of a client that has left.
-                if (this.#listed?.has(event?.client) !== false) {
-                    this.#apply(event);
-                }
-            },
+            onEvent: (event) => this.#onEvent(event),
             onGap() {}, // each client repeats its state every 15 seconds
             onState: (state) => {
                 if (state === 'waiting') {
                     this.#visit = newVisit();
                     this.#subscription.setInfo(this.#info());
-                    this.#remove([...this.#known]);
+                    this.#remove(() => true);
+                    on.audience('unknown');
                 }
             },
-            onError: report,
+            onError: (error) => {
+                on.audience('unknown');
+                on.report(error);
+            },
         });
         this.#awareness.on('update', this.#onUpdate);
     }
@@ -65,13 +90,14 @@ class Peers {
         clearTimeout(this.#timer);
         this.#awareness.off('update', this.#onUpdate);
         this.#subscription.unsubscribe();
-        this.#remove([...this.#known]);
+        this.#remove(() => true);
     }
 
     #message() {
         const {clientID: client, meta} = this.#awareness;
 
-        return {client, visit: this.#visit, clock: meta.get(client)?.clock ?? 0,
+        return {v: VERSION$1, client, visit: this.#visit,
+            clock: meta.get(client)?.clock ?? 0,
             state: this.#awareness.getLocalState()};
     }
 
@@ -81,8 +107,9 @@ class Peers {
     }
 
     #info() {
-        return this.#fits() ? this.#message()
-            : {client: this.#awareness.clientID, visit: this.#visit};
+        return this.#fits() ? this.#message() : {v: VERSION$1,
+            client: this.#awareness.clientID, visit: this.#visit,
+            digest: this.#digest};
     }
 
     #onUpdate = ({added, updated, removed}) => {
@@ -99,65 +126,190 @@ class Peers {
         }
         this.#timer ??= setTimeout(() => {
             this.#timer = undefined;
-            this.#weir.publish(this.#subscription.channel, this.#message(),
-                {replace: true, rejectFailed: true}).then(() => {
-                this.#failing = false;
-            }, (error) => {
-                if (!this.#failing && !this.#subscription.closed) {
-                    this.#failing = true;
-                    this.#report(error);
-                }
-            });
+            if (this.#publishing) {
+                this.#publishIfNeeded();
+            } else if (this.#weir.state === 'open') {
+                this.#publish();
+            }
         }, PUBLISH_MS);
     }
 
-    #onPresence({members}) {
-        const infos = members?.map(({info}) => info) ?? [];
-        const listed = members && new Set(infos.map((info) => info?.client));
-        const joined = infos.filter((info) => !this.#visits.has(info?.visit));
-        const needed = listed ? joined.length > 0 : this.#listed !== null;
+    async #publish() {
+        const message = JSON.parse(JSON.stringify(this.#message()));
 
-        // A new provider for the same document starts its clock again.
-        for (const info of joined) {
-            const meta = this.#awareness.meta.get(info?.client);
-
-            if (meta && this.#known.has(info.client)) {
-                meta.clock = 0;
+        this.#digest = digestOf(message);
+        this.#subscription.setInfo(this.#info());
+        this.#publishing = true;
+        try {
+            // With `end`, readers get the event, but it does not stay a value.
+            await this.#weir.publish(this.#subscription.channel, message,
+                {end: true, rejectFailed: true});
+            this.#failing = false;
+        } catch (/** @type {any} */ error) {
+            if (!this.#failing && !this.#subscription.closed) {
+                this.#failing = true;
+                this.#on.report(error);
             }
         }
-        this.#listed = listed;
-        this.#visits = new Set(infos.map((info) => info?.visit));
-        infos.forEach((info) => this.#apply(info));
-        this.#remove(
-            [...this.#known].filter((it) => listed?.has(it) === false));
+        this.#publishing = false;
+    }
+
+    #onPresence({members}) {
+        const providers = members?.filter(({info}) => isCount(info?.client));
+        const needed = providers ? this.#list(providers) : this.#listed;
+
+        this.#listed = Boolean(providers);
+        this.#on.audience(!providers ? 'unknown'
+            : providers.every(({info}) => info.v) ? 'current' : 'old');
         if (needed) {
             this.#publishIfNeeded();
         }
     }
 
-    #apply(message) {
-        const {client, clock, state} = message ?? {};
+    #list(members) {
+        const claims = new Map(members.map((it) => [
+            JSON.stringify([it.mode, it.issuer, it.key, it.info.client]), it]));
+        const clients = [...claims.values()].map(({info}) => info.client);
+        const contested = (/** @type {number} */ client) =>
+            clients.indexOf(client) !== clients.lastIndexOf(client);
+        let joined = false;
 
-        if (![client, clock].every((n) => Number.isSafeInteger(n) && n >= 0) ||
-            typeof state !== 'object' || client === this.#awareness.clientID ||
-            this.#subscription.closed) {
+        this.#remove(({id, client}, key) => !claims.has(key) ||
+            id !== client && !contested(client) && !this.#taken(client));
+        for (const [key, {user, info}] of claims) {
+            const peer = this.#peers.get(key) ??
+                this.#add(key, info.client, user, contested(info.client));
+            const meta = this.#awareness.meta.get(peer.id);
+
+            if (peer.info?.visit !== info.visit) {
+                joined = true;
+                // A new provider for the same document starts its clock again.
+                if (meta && peer.client !== this.#awareness.clientID) {
+                    meta.clock = 0;
+                }
+            }
+            peer.info = info;
+            this.#apply(peer, this.#early.get(info.digest) ?? info);
+        }
+        return joined;
+    }
+
+    #onEvent(event) {
+        const {client, user} = event ?? {};
+
+        if (!isCount(client)) {
+            return;
+        }
+        if (!this.#listed) { // departures show only as timeouts
+            this.#remove(({id}) => !this.#awareness.states.has(id));
+        }
+        const peers = [...this.#peers.values()].filter((it) =>
+            it.client === client && (user === undefined || it.user === user));
+
+        if (!this.#listed) {
+            this.#apply(peers[0] ?? this.#add(JSON.stringify([user, client]),
+                client, user, false), event);
+            return;
+        }
+        const digest = digestOf(event);
+
+        this.#early.set(digest, event);
+        if (this.#early.size > EARLY_MAX) {
+            this.#early.delete([...this.#early.keys()][0]);
+        }
+        peers.filter(({info}) => info.v ? info.digest === digest
+            : info.state === undefined).forEach((it) => this.#apply(it, event));
+    }
+
+    #taken(id) {
+        return [...this.#peers.values()].some((it) => it.id === id);
+    }
+
+    #add(key, client, user, contested) {
+        const peer = {client, user,
+            id: contested || this.#taken(client) ? newAlias() : client};
+
+        this.#peers.set(key, peer);
+        return peer;
+    }
+
+    #apply({id, client}, {clock, state}) {
+        if (!isCount(clock) || typeof state !== 'object' ||
+            client === this.#awareness.clientID || this.#subscription.closed) {
             return;
         }
         const sender = /** @type {Awareness} */ ({
-            meta: new Map([[client, {clock}]]),
-            states: new Map([[client, state]]),
+            meta: new Map([[id, {clock}]]),
+            states: new Map([[id, state]]),
         });
 
-        this.#known.add(client);
-        awareness.applyAwarenessUpdate(this.#awareness,
-            awareness.encodeAwarenessUpdate(sender, [client]), this.#origin);
+        guarded(() => awareness.applyAwarenessUpdate(this.#awareness,
+            awareness.encodeAwarenessUpdate(sender, [id]), this.#origin));
     }
 
-    #remove(clients) {
-        clients.forEach((client) => this.#known.delete(client));
-        awareness.removeAwarenessStates(this.#awareness, clients, this.#origin);
+    #remove(gone) {
+        const entries = [...this.#peers].filter(([key, it]) => gone(it, key));
+        const ids = entries.map(([, {id}]) => id)
+            .filter((id) => id !== this.#awareness.clientID);
+
+        entries.forEach(([key]) => this.#peers.delete(key));
+        guarded(
+            () => awareness.removeAwarenessStates(this.#awareness, ids, this.#origin));
         // Without its clock, the same state counts again when it returns.
-        clients.forEach((client) => this.#awareness.meta.delete(client));
+        ids.forEach((id) => this.#awareness.meta.delete(id));
+    }
+}
+
+// Finds changes of a Yjs document for which a provider got no `update` event.
+// When a listener throws, Yjs skips the listeners after it, and emits no update
+// for any later transaction of that document either.
+
+const DELETE_SETS_MAX = 500; // more are merged
+
+class Ledger {
+    #doc;
+    #clocks;
+    #deleteSets;
+
+    constructor(doc) {
+        const {sv, ds} = Y.snapshot(doc);
+
+        this.#doc = doc;
+        this.#clocks = sv;
+        this.#deleteSets = [ds];
+    }
+
+    add(update) {
+        const {structs, ds} = Y.decodeUpdate(update);
+
+        for (const struct of structs) {
+            const {id: {client, clock}, length: len} = struct;
+            const known = this.#clocks.get(client) ?? 0;
+
+            if (clock <= known) {
+                this.#clocks.set(client, Math.max(known, clock + len));
+            }
+            // Content that arrives already collected is in no delete set.
+            if (struct instanceof Y.GC) {
+                const ranges = ds.clients.get(client) ?? [];
+
+                ranges.push({clock, len});
+                ds.clients.set(client, ranges);
+            }
+        }
+        if (this.#deleteSets.push(ds) > DELETE_SETS_MAX) {
+            this.#deleteSets = [Y.mergeDeleteSets(this.#deleteSets)];
+        }
+    }
+
+    takeMissed() {
+        const actual = Y.snapshot(this.#doc);
+        const reported =
+            Y.createSnapshot(Y.mergeDeleteSets(this.#deleteSets), this.#clocks);
+
+        this.#clocks = actual.sv;
+        this.#deleteSets = [actual.ds];
+        return !Y.equalSnapshots(actual, reported);
     }
 }
 
@@ -167,14 +319,19 @@ class Peers {
 // values, each on a channel that is never used again. A client removes a record
 // only after a newer record that contains it is completely stored. So clients
 // need no lock and no common order, and any of them can stop at any point.
+//
+// A *draft* is a record that its writer overwrites (yjs_writer.js). Others
+// leave it alone until that writer has replaced it or has long been gone.
 
 const VERSION = 1;
+const NAME = /^y-([a-z0-9]+(?:-d)?)-(0|[1-9]\d*)$/;
 const PART_BYTES = 128 << 10; // fits an event in base64, with `replaces`
 const REPLACES_MAX = 1000;
 const RECORDS_MIN = 32; // a client compacts at 1 to 2 times as many
 const GROWTH = 1.5; // of the records over a snapshot, plus:
 const SLACK_BYTES = 64 << 10;
 const MEASURE_EVERY = 8; // merges for each measurement of a snapshot's size
+const MEASURE_DRAFTS = 256; // the same in writes of drafts
 const REMOVALS_IN_FLIGHT = 4; // few, because an edit may wait behind them
 const LARGE_RETRY_MS = 30 * 60000; // after a large merge has failed
 
@@ -254,6 +411,7 @@ class Store {
     #recordsMax = RECORDS_MIN + randomBelow(RECORDS_MIN); // clients take turns
     #bytesMax = SLACK_BYTES;
     #merges = 0;
+    #draftWrites = 0;
     #largeAt = 0; // no large merge starts earlier
     #doc;
     #report;
@@ -261,23 +419,29 @@ class Store {
     // every platform.
     writer = new Y.Doc().guid.replaceAll('-', '').slice(0, 24);
     damaged = false; // a missing part may exist, and return after a repair
+    compacted = false; // at least once, by any client
 
     constructor(doc, report) {
         this.#doc = doc;
         this.#report = report;
     }
 
+    get empty() {
+        return this.#records.size === 0;
+    }
+
     take(name, value, meta) {
-        const [, id, index] = /^y-([a-z0-9]+)-(0|[1-9]\d*)$/.exec(name) ?? [];
+        const [, id, index] = NAME.exec(name) ?? [];
         const known = this.#records.get(id)?.parts.get(Number(index));
 
         if (value === null || meta.end) {
             this.#forget(id, Number(index));
             return !known || known.identifier !== meta.identifier;
         }
-        if (known) {
+        if (known && !value.draft) {
             known.identifier = meta.identifier;
         } else if (id) {
+            this.#forget(id, Number(index));
             this.#read(id, () => this.#add(id, Number(index), value, meta));
         }
         return true;
@@ -299,10 +463,11 @@ class Store {
         }
     }
 
-    #add(id, index, {v, parts = 1, data, replaces = []}, {time, identifier}) {
+    #add(id, index, value, {time, identifier}) {
+        const {v, parts = 1, data, replaces = [], draft} = value;
         const record = this.#records.get(id) ?? {id, count: parts, bytes: 0,
             parts: new Map(), first: Infinity, last: 0, replaces,
-            applied: false};
+            applied: false, draft: Boolean(draft)};
 
         if (v !== VERSION || !Number.isInteger(parts) || index >= parts ||
             parts !== record.count || typeof data !== 'string' ||
@@ -318,6 +483,7 @@ class Store {
         record.last = Math.max(record.last, Number(time));
         if (index === parts - 1) {
             record.replaces = replaces;
+            this.compacted ||= replaces.length > 0;
         }
         if (id.startsWith(this.writer)) {
             this.#writtenAt = Number(time);
@@ -374,8 +540,9 @@ class Store {
         const copy = new Y.Doc({gc: false});
         const updates = [];
 
-        copy.transact(() =>
-            this.#durable().forEach((it) => Y.applyUpdate(copy, join(it))));
+        copy.transact(() => this.#durable()
+            .filter((it) => !it.draft || !it.id.startsWith(this.writer))
+            .forEach((it) => Y.applyUpdate(copy, join(it))));
         copy.on('update', (update) => updates.push(update));
         Y.applyUpdate(copy,
             Y.encodeStateAsUpdate(this.#doc, Y.encodeStateVector(copy)));
@@ -383,16 +550,47 @@ class Store {
         return updates;
     }
 
+    newId() {
+        return this.writer + (this.#written++).toString(36);
+    }
+
+    countDeletions(update) {
+        Y.decodeUpdate(update).ds.clients.forEach((ranges) =>
+            ranges.forEach(({len}) => this.#bytesMax -= GROWTH * len));
+    }
+
+    async writeDraft(publish, id, update) {
+        const value = {v: VERSION, data: toBase64(update), draft: true};
+
+        if (++this.#draftWrites % MEASURE_DRAFTS === 0) {
+            this.#bytesMax = SLACK_BYTES;
+        }
+        await publish(`y-${id}-d-0`, value);
+        await publish(`y-${id}-0`, value);
+    }
+
+    seal(publish, update, ids) {
+        return this.write(publish, update,
+            ids.flatMap((id) => [`${id}-d`, id]));
+    }
+
+    async share(publish) {
+        const drafts = this.#durable().filter(({id, shared}) =>
+            id.endsWith('-d') && !shared && !id.startsWith(this.writer));
+
+        if (drafts.length > 0) {
+            await this.write(publish, Y.mergeUpdates(drafts.map(join)));
+            drafts.forEach((it) => it.shared = true);
+        }
+        return drafts.length > 0;
+    }
+
     async write(publish, update, replaces) {
-        const id = this.writer + (this.#written++).toString(36);
+        const id = this.newId();
         const pieces = split(update, Boolean(replaces));
         const parts = pieces.length;
         const began = Date.now();
 
-        if (!replaces) { // a large deletion makes the next measurement due
-            Y.decodeUpdate(update).ds.clients.forEach((ranges) =>
-                ranges.forEach(({len}) => this.#bytesMax -= GROWTH * len));
-        }
         for (let i = 0; i < parts; i++) {
             await publish(`y-${id}-${i}`, {
                 v: VERSION,
@@ -425,11 +623,12 @@ class Store {
             (it) => it.id.startsWith(this.writer) ? it.replaces : []));
         const current = all.filter((it) => !replaced.has(it.id));
         const uploads = current.filter((it) => !it.parts.has(it.count - 1));
+        // A node that accepts this client's write is not far behind.
+        const abandoned = (/** @type {Stored} */ it) =>
+            !this.damaged && this.#writtenAt - it.last > ABANDONED_MS;
         const garbage = [
             ...all.filter((it) => due.has(it.id)),
-            // A node that accepts this client's write is not far behind.
-            ...uploads.filter((it) => !this.damaged &&
-                this.#writtenAt - it.last > ABANDONED_MS),
+            ...uploads.filter(abandoned),
         ];
 
         if (garbage.length > 0) {
@@ -439,7 +638,8 @@ class Store {
         const now = all.reduce((time, it) => Math.max(time, it.last), 0);
         // Short visits must not leave half a snapshot each.
         const pauseMs = ACTIVE_MS * uploads.length ** 2;
-        const merge = this.#plan(current.filter((it) => it.applied),
+        const merge = this.#plan(
+            current.filter((it) => it.applied && (!it.draft || abandoned(it))),
             Date.now() < this.#largeAt ||
             uploads.some((it) => now - it.last < pauseMs));
 
@@ -493,12 +693,90 @@ class Store {
     }
 }
 
+// Chooses where a session stores each batch of edits.
+//
+// A record takes a new channel, whose removal counts toward the value quota
+// while any node is down. So sustained typing goes into three *drafts* of
+// growing size, which the writer overwrites. A batch goes into the smallest
+// draft that can hold it, its own content and that of the smaller ones. Those
+// are free again once that write is acknowledged. A record *seals* the drafts:
+// it replaces them, and the writer never uses their channels again.
+
+const DRAFT_BYTES = [512, 4 << 10, 32 << 10];
+const PLAIN_BATCHES = 6; // so few take no more channels than drafts would
+const DRAFT_MS_MAX = 24 * 60 * 60000; // long before they count as abandoned
+
+class Writer {
+    #store;
+    #drafts = [];
+    #began = 0;
+    #retired = false;
+    #batches = 0; // since the last seal
+
+    constructor(store) {
+        this.#store = store;
+    }
+
+    get mustSeal() {
+        return this.#drafts.length > 0 && (this.#retired ||
+            Math.abs(Date.now() - this.#began) > DRAFT_MS_MAX);
+    }
+
+    retire() {
+        this.#retired = true;
+    }
+
+    async write(publish, updates, plain) {
+        const store = this.#store;
+
+        updates.forEach((update) => store.countDeletions(update));
+        if (plain || this.mustSeal || ++this.#batches <= PLAIN_BATCHES ||
+            !store.compacted) {
+            return this.#writeRecord(publish, updates);
+        }
+        if (this.#drafts.length === 0) {
+            this.#began = Date.now();
+            this.#retired = false;
+        }
+        let update = Y.mergeUpdates(updates);
+
+        for (const [i, bytesMax] of DRAFT_BYTES.entries()) {
+            update =
+                Y.mergeUpdates([update, ...this.#drafts[i]?.updates ?? []]);
+            if (update.length <= bytesMax) {
+                const id = this.#drafts[i]?.id ?? store.newId();
+
+                this.#drafts.slice(0, i).forEach((it) => it.updates = []);
+                this.#drafts[i] = {id, updates: [update]};
+                return store.writeDraft(publish, id, update);
+            }
+        }
+        await store.write(publish, update);
+        // Until now, a seal had to include them.
+        this.#drafts.forEach((it) => it.updates = []);
+    }
+
+    async #writeRecord(publish, updates) {
+        const drafts = this.#drafts.splice(0).filter(Boolean);
+        const update =
+            Y.mergeUpdates([...updates, ...drafts.flatMap((it) => it.updates)]);
+
+        if (drafts.length === 0) {
+            await this.#store.write(publish, update);
+        } else {
+            this.#batches = 0;
+            await this.#store.seal(publish, update, drafts.map(({id}) => id));
+        }
+    }
+}
+
 // Keeps a Yjs document and its stored records equal, from a provider's
 // connect() to its disconnect(): loads it, and batches and retries its edits.
 
 const QUEUE_MAX = 500; // beyond it, a comparison finds the unsaved edits
 const RETRY_MS = 500; // doubled with each failure, up to:
 const RETRY_MS_MAX = 30000;
+const EMPTY_MS = 2000; // a node that catches up can briefly lack every record
 
 const closedError = () =>
     new weir_cjs.WeirError('Closed', 'the provider is disconnected');
@@ -511,11 +789,14 @@ const hasPending = ({store}) =>
 
 class Session {
     status = 'connecting';
+    existed; // the provider has seen records of this document
     #weir;
     #provider;
     #options;
     #on;
     #store;
+    #writer;
+    #audience = 'unknown';
     #subscription;
     #live = false;
     #verified = false; // the namespace has keep = latest
@@ -527,6 +808,7 @@ class Session {
     #resets = 0;
     #compactAt = 0; // after a failure
     #timer;
+    #emptyTimer;
     #pauses = new Set();
 
     constructor(weir, provider, options, on) {
@@ -535,8 +817,11 @@ class Session {
         this.#options = options;
         this.#on = on;
         this.#store = new Store(provider.doc, on.report);
+        this.#writer = new Writer(this.#store);
+        this.existed = options.existed;
         this.#queue = provider.doc.store.clients.size > 0 ? null : [];
         this.#subscription = weir.subscribe(`${provider.roomname}/*`, {
+            shallow: true, // without the subdocuments
             onEvent: (value, meta) => this.#onEvent(value, meta),
             onLive: () => this.#onLive(),
             onGap: (gap) => this.#onGap(gap),
@@ -546,16 +831,43 @@ class Session {
         });
     }
 
-    get synced() {
+    get #loaded() {
         return this.#live && this.#verified;
+    }
+
+    get synced() {
+        return this.#loaded && !this.#weir.isolated;
     }
 
     get saved() {
         return this.#queue?.length === 0 && this.#writes === 0;
     }
 
+    setAudience(audience) {
+        if (this.#audience !== audience) {
+            this.#audience = audience;
+            if (audience === 'old') {
+                this.#writer.retire();
+                this.#sendNext();
+                this.#compact(false);
+            }
+        }
+    }
+
+    interrupted() {
+        if (this.#writes > 0) {
+            this.#writer.retire();
+        }
+    }
+
+    finish() {
+        this.#writer.retire();
+        this.#send(true);
+    }
+
     close() {
-        this.send();
+        this.finish();
+        this.#stopEmptyTimer();
         this.#closed = true;
         this.#live = false;
         clearTimeout(this.#timer);
@@ -564,6 +876,7 @@ class Session {
     }
 
     #onState(state, error) {
+        this.#stopEmptyTimer();
         this.#live = false;
         this.status = state === 'open' ? 'connected'
             : state === 'connecting' ? state : 'disconnected';
@@ -580,23 +893,54 @@ class Session {
         this.#verified ||= !this.#live && !this.#verifying;
         if (!this.#store.take(meta.channel.slice(roomname.length + 1), value,
             meta)) {
-            this.#live = false;
-            this.#queue = null;
-            this.#on.change();
-            this.#on.end(new weir_cjs.WeirError('DocumentErased', `${roomname} was ` +
-                'erased, or has expired because its namespace sets age_max'));
-        } else if (this.synced) {
+            this.#erased();
+            return;
+        }
+        this.existed ||= !this.#store.empty;
+        if (this.#emptyTimer !== undefined) {
+            this.#onLive();
+        } else if (this.#loaded) {
             this.#apply();
-            if (value !== null && meta.channel.includes(this.#store.writer)) {
+            if (value !== null && (meta.channel.includes(this.#store.writer) ||
+                value.draft && this.#audience === 'old')) {
                 this.#compact(false);
             }
         }
     }
 
+    #erased() {
+        this.#live = this.existed = false;
+        this.#queue = null;
+        this.#on.change();
+        this.#on.end(new weir_cjs.WeirError('DocumentErased',
+            `${this.#provider.roomname} was erased, or has expired because ` +
+            'its namespace sets age_max'));
+    }
+
+    #stopEmptyTimer() {
+        clearTimeout(this.#emptyTimer);
+        this.#emptyTimer = undefined;
+    }
+
+    // Compaction always leaves a record, so only an erasure takes them all.
+    #startEmptyTimer() {
+        const {isolated} = this.#weir;
+
+        this.#emptyTimer ??= setTimeout(() => {
+            this.#emptyTimer = undefined;
+            if (isolated || this.#weir.isolated) {
+                this.#onLive();
+            } else {
+                this.#erased();
+            }
+        }, EMPTY_MS);
+    }
+
     #onGap(gap) {
         if (gap.reason === 'reset' || gap.reason === 'cursor') {
             // After a restore, the nodes can lack edits that this client has.
-            this.#live = false;
+            this.#stopEmptyTimer();
+            this.#live = this.existed = false;
             this.#queue = null;
             this.#resets++;
             this.#store.reset();
@@ -609,6 +953,11 @@ class Session {
     }
 
     async #onLive() {
+        if (this.existed && this.#store.empty && !this.#store.damaged) {
+            this.#startEmptyTimer();
+            return;
+        }
+        this.#stopEmptyTimer();
         this.#live = true;
         this.status = 'connected';
         this.#pauses.forEach((end) => end());
@@ -616,7 +965,7 @@ class Session {
             this.#verifying = true;
             await this.#verify().catch(this.#on.end);
         }
-        if (this.synced) {
+        if (this.#loaded) {
             this.#apply();
             this.#sendNext();
             this.#compact(true);
@@ -663,7 +1012,7 @@ class Session {
     }
 
     add(update) {
-        if (update && this.synced && this.#queue &&
+        if (update && this.#loaded && this.#queue &&
             this.#queue.length < QUEUE_MAX) {
             this.#queue.push(update);
         } else {
@@ -674,8 +1023,9 @@ class Session {
 
     // An edit after a pause goes out at once. Further ones form a batch.
     #sendNext() {
-        if (this.#timer === undefined && this.#writes === 0) {
-            this.send();
+        if (this.#writes === 0 &&
+            (this.#timer === undefined || this.#writer.mustSeal)) {
+            this.#send(false);
         }
     }
 
@@ -685,15 +1035,16 @@ class Session {
         this.#sendNext();
     }
 
-    async send() {
-        if (!this.synced || this.#options.readOnly ||
-            this.#queue?.length === 0) {
+    async #send(last) {
+        if (!this.#loaded || this.#options.readOnly ||
+            this.#queue?.length === 0 && !this.#writer.mustSeal) {
             return;
         }
+        const plain = last || !this.#queue || this.#audience !== 'current';
         const updates = this.#queue ?? this.#store.missing();
 
         this.#queue = [];
-        if (updates.length > 0) {
+        if (updates.length > 0 || this.#writer.mustSeal) {
             clearTimeout(this.#timer);
             this.#timer = setTimeout(() => {
                 this.#timer = undefined;
@@ -701,8 +1052,8 @@ class Session {
             }, this.#options.batchMs);
             this.#writes++;
             try {
-                await this.#store.write((name, value) => this.#retry(
-                    () => this.#publish(name, value)), Y.mergeUpdates(updates));
+                await this.#writer.write((name, value) => this.#retry(
+                    () => this.#publish(name, value)), updates, plain);
             } catch (/** @type {any} */ error) {
                 if (this.#closed && error.errorType !== 'Closed') {
                     console.warn('weir: the last write of a disconnected ' +
@@ -734,6 +1085,7 @@ class Session {
                 if (this.#closed || error.errorType === 'UserChanged') {
                     throw error;
                 }
+                this.interrupted();
                 await new Promise((resolve) => {
                     const end = () => {
                         clearTimeout(timer);
@@ -764,7 +1116,8 @@ class Session {
         }
         this.#compacting = true;
         try {
-            while (this.synced && await this.#store.compact(publish, joined)) {
+            while (this.synced && (await this.#store.compact(publish, joined) ||
+                this.#audience === 'old' && await this.#store.share(publish))) {
                 joined = false;
             }
         } catch (/** @type {any} */ error) {
@@ -790,6 +1143,7 @@ class Session {
 const CHANNEL = /^(\/[a-z0-9]([a-z0-9-]{0,48}[a-z0-9])?){2,4}$/i;
 const BATCH_MS = 100;
 const BATCH_MS_MAX = 60000;
+const AUDIT_MS = 5000; // for a document that emits no events at all
 const PAGE_EVENTS = ['pagehide', 'visibilitychange'];
 
 // The methods are bound, so that they also work through a proxy such as Vue's.
@@ -802,6 +1156,9 @@ class WeirProvider {
     #weir;
     #options;
     #ownsAwareness;
+    #ledger;
+    #transacting = false; // a transaction's listeners have not all run
+    #existed = false;
     #destroyed = false;
     #status = 'disconnected';
     #session = null;
@@ -822,13 +1179,21 @@ class WeirProvider {
         if (!(batchMs >= 0)) {
             throw new TypeError('weir: batchMs must be 0 or more');
         }
+        if (!(doc instanceof Y.Doc)) {
+            console.warn('weir: the document is from another copy of Yjs, so ' +
+                'it may lose content; load yjs and weir-client/yjs both with ' +
+                'import or both with require()');
+        }
         this.#weir = weir;
+        this.#ledger = readOnly ? null : new Ledger(doc);
         this.#options = {readOnly, batchMs: Math.min(batchMs, BATCH_MS_MAX)};
         this.#ownsAwareness = !awareness$1;
         this.roomname = channel;
         this.doc = doc;
         this.awareness = awareness$1 ?? new awareness.Awareness(doc);
         this.saved = readOnly || doc.store.clients.size === 0;
+        doc.on('beforeTransaction', this.#onBegin);
+        doc.on('afterAllTransactions', this.#onEnd);
         doc.on('update', this.#onUpdate);
         doc.on('destroy', this.destroy);
         if (connect) {
@@ -853,10 +1218,15 @@ class WeirProvider {
         };
 
         this.shouldConnect = true;
-        const session = new Session(this.#weir, this, this.#options, on);
-        const peers =
-            new Peers(this.#weir, `${this.roomname}/peers`, this, on.report);
-        const send = () => session.send();
+        const session = new Session(this.#weir, this,
+            {...this.#options, existed: this.#existed}, on);
+        const peers = new Peers(this.#weir, `${this.roomname}/peers`, this,
+            {report: on.report, audience: (it) => session.setAudience(it)});
+        const timer = setInterval(() => this.#audit(), AUDIT_MS);
+        const send = () => {
+            this.#audit();
+            session.finish();
+        };
 
         PAGE_EVENTS.forEach((it) => globalThis.addEventListener?.(it, send));
         this.#session = session;
@@ -864,8 +1234,11 @@ class WeirProvider {
             () => current = false,
             () => PAGE_EVENTS.forEach(
                 (it) => globalThis.removeEventListener?.(it, send)),
-            this.#weir.watchState((state, {error}) =>
-                state === 'closed' && on.end(error ?? null)),
+            () => clearInterval(timer),
+            this.#weir.watchState((state, {error}) => state === 'closed'
+                ? on.end(error ?? null) : session.interrupted()),
+            this.#weir.watchIsolated(on.change),
+            () => this.#existed = session.existed,
             () => session.close(),
             () => peers.close(),
         ];
@@ -877,6 +1250,8 @@ class WeirProvider {
     destroy = () => {
         this.#destroyed = true;
         this.#end(null);
+        this.doc.off('beforeTransaction', this.#onBegin);
+        this.doc.off('afterAllTransactions', this.#onEnd);
         this.doc.off('update', this.#onUpdate);
         this.doc.off('destroy', this.destroy);
         if (this.#ownsAwareness) {
@@ -925,11 +1300,30 @@ class WeirProvider {
     }
 
     #onUpdate = (update, origin) => {
+        this.#ledger?.add(update);
         if (origin !== this && !this.#options.readOnly) {
             this.#session?.add(update);
             this.#setSaved(false);
         }
     };
+
+    #onBegin = () => {
+        this.#transacting = true;
+        queueMicrotask(() => this.#transacting && this.#audit());
+    };
+
+    #onEnd = () => {
+        this.#transacting = false;
+    };
+
+    // Visits every item of the document, so it does not run for each update.
+    #audit() {
+        this.#transacting = false;
+        if (this.#ledger?.takeMissed()) {
+            this.#session?.add(null);
+            this.#setSaved(false);
+        }
+    }
 
     #setSaved(saved) {
         if (this.saved !== saved) {
@@ -953,6 +1347,9 @@ class WeirProvider {
                 this.#emit('connection-close', [null, this]);
             }
         }
+        if (this.#session?.saved && (!this.saved || this.#flushes.length > 0)) {
+            this.#audit();
+        }
         if (this.#session && !this.#options.readOnly) {
             this.#setSaved(this.#session.saved);
         }
@@ -973,6 +1370,7 @@ class WeirProvider {
     }
 
     #end(error) {
+        this.#audit();
         this.shouldConnect = false;
         this.#session = null;
         this.#flushes.splice(0)

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Five editors make random edits on three nodes with a window of one second,
 // while nodes are killed and editors go offline or crash. STEPS sets the length
-// of the run.
+// of the run. With `faulty`, listeners throw, and a page's local database is
+// outdated or another tab's. With `mixed`, a provider of 0.18.0 comes and goes.
 'use strict';
 
 const assert = require('assert');
@@ -11,9 +12,9 @@ const {execFileSync} = require('child_process');
 const {freePort} = require('./ports');
 const tap = require('./tap');
 const {Weir: Node, program} = require('./weir');
-const {Editor, SETTINGS, closeAll, lib} = require('./yjs_world');
+const {Editor, SETTINGS, closeAll, fail, lib, tolerate} =
+    require('./yjs_world');
 
-const STEPS = Number(process.env.STEPS ?? 600);
 const KILL_EVERY = 300;
 const ROOM = '/docs/random';
 
@@ -48,12 +49,31 @@ function edit({text, doc}, step, expected) {
     if (kind === 0) {
         doc.getMap('files').set('large', new Uint8Array(200000).fill(step));
     } else if (kind < 50 && text.length > 0) {
-        expected.delete(text.toString()[at]);
-        text.delete(at, 1);
+        const before = [...text.toString()];
+
+        // After a listener has thrown, Yjs can take `at` for another position.
+        tolerate(() => text.delete(at, 1));
+        const after = text.toString();
+
+        expected.delete(before.find((it) => !after.includes(it)));
     } else {
         expected.add(String.fromCharCode(0x100 + step));
         text.insert(at, String.fromCharCode(0x100 + step));
     }
+}
+
+function loadCopy({doc}, copy) {
+    tolerate(() => lib.Y.applyUpdate(doc, copy, 'database'));
+}
+
+// A document with a listener that runs before the provider's, and may throw.
+function faultyDoc() {
+    const doc = new lib.Y.Doc();
+    let calls = below(150);
+
+    doc.on(['update', 'afterTransaction', 'afterTransactionCleanup'][below(3)],
+        () => calls-- === 0 && fail());
+    return doc;
 }
 
 // Returns the editor, or its successor after a crash. That has a local copy of
@@ -70,7 +90,7 @@ function disturb(editor, open) {
         const next = open();
 
         if (!provider.saved) {
-            lib.Y.applyUpdate(next.doc, lib.Y.encodeStateAsUpdate(editor.doc));
+            loadCopy(next, lib.Y.encodeStateAsUpdate(editor.doc));
         }
         editor.die();
         return next;
@@ -101,9 +121,10 @@ async function audit(editors, open) {
     reader.die();
 }
 
-async function run() {
-    const nodes = await startCluster();
+// `disable` makes a node fail, and returns the function that repairs it.
+async function editRandomly(nodes, disable, {steps = 600, faulty, mixed}) {
     const all = [];
+    const copies = [];
     const open = (options) => {
         const first = below(3);
 
@@ -111,20 +132,39 @@ async function run() {
             ROOM, {batchMs: 0, client: {urlOrder: 'listed'}, ...options}));
         return all.at(-1);
     };
-    const editors = Array.from({length: 5}, () => open());
+    const openPage = !faulty ? open : () => {
+        const page = open(below(2) ? {doc: faultyDoc()} : {});
+
+        page.provider.on(['saved', 'sync', 'status'][below(3)], fail);
+        if (copies.length > 0 && below(2)) {
+            loadCopy(page, copies[below(copies.length)]);
+        }
+        return page;
+    };
+    const editors = Array.from({length: 5}, () => openPage());
     const expected = new Set();
-    let victim;
+    let repair;
 
-    for (let step = 0; step < STEPS; step++) {
-        const who = below(5);
+    for (let step = 0; step < (process.env.STEPS ?? steps); step++) {
+        if (mixed && step % 200 === 130) {
+            editors.push(open({old: true}));
+        } else if (mixed && step % 200 === 0 && step > 0) {
+            await editors[5].provider.flush();
+            editors.pop().provider.destroy();
+        }
+        const who = below(editors.length);
 
-        editors[who] = disturb(editors[who], open);
-        edit(editors[who], step, expected);
+        if (who < 5) {
+            editors[who] = disturb(editors[who], openPage);
+        }
+        tolerate(() => edit(editors[who], step, expected));
+        if (faulty && step % 10 === 0) {
+            copies.push(lib.Y.encodeStateAsUpdate(editors[who].doc));
+        }
         if (step % KILL_EVERY === 110) {
-            victim = nodes[below(3)];
-            await victim.stop('SIGKILL');
+            repair = await disable(nodes[below(3)]);
         } else if (step % KILL_EVERY === 250) {
-            await victim.start();
+            await repair();
         }
         await (step % 20 === 0 ? audit(editors, open) : tap.pause(below(8)));
     }
@@ -137,12 +177,20 @@ async function run() {
 
     editors.forEach((it) => assert.strictEqual(it.text.toString(), text));
     assert(all.some(({sent}) => sent.includes(null)), 'no compaction ran');
+    assert(all.some(({sent}) => sent.some((it) => it?.draft)), 'no drafts');
     closeAll();
     await tap.pause(1500); // the window passes
-    for (const node of nodes.filter((it) => it.process)) {
+    for (const node of nodes.filter((it) => it.process !== null)) {
         await new Editor([node], ROOM, {readOnly: true}).shows(text);
     }
     assert.deepStrictEqual(all.flatMap(({errors}) => errors), []);
 }
 
-module.exports = {run};
+async function run(options = {}) {
+    await editRandomly(await startCluster(), async (node) => {
+        await node.stop('SIGKILL');
+        return () => node.start();
+    }, options);
+}
+
+module.exports = {ROOM, editRandomly, run};

@@ -5,11 +5,14 @@
 
 const fs = require('fs');
 const path = require('path');
+const {execFileSync, spawnSync} = require('child_process');
 const {createHmac} = require('crypto');
 const {project} = require('./example');
 const tap = require('./tap');
 
 const SETTINGS = 'namespace "docs" { keep = latest; presence = true }';
+const RELEASE_0_18 = 'be46bc5b';
+const FAULT = new Error('a planted fault of the application');
 const lib = {};
 const editors = new Set();
 
@@ -22,6 +25,38 @@ async function load() {
         export * as Y from 'yjs';
         export {WebSocket} from 'ws';`);
     Object.assign(lib, await import(file));
+    const {error} = console;
+
+    console.error = (...args) => args.includes(FAULT) || error(...args);
+}
+
+// Loads the client and provider of 0.18.0. Returns false without the history.
+async function loadOld() {
+    const dir = project(['yjs', 'y-protocols']);
+    const {status, stdout} = spawnSync('git', ['-C', `${__dirname}/../../..`,
+        'archive', `${RELEASE_0_18}:contrib/js`]);
+
+    if (status === 0) {
+        execFileSync('tar', ['-x', '-C', dir], {input: stdout});
+        lib.old = {...await import(`${dir}/weir.js`),
+            ...await import(`${dir}/yjs.js`)};
+    }
+    return status === 0;
+}
+
+function fail() {
+    throw FAULT;
+}
+
+// Continues after fail(), as a page does after an uncaught error.
+function tolerate(action) {
+    try {
+        action();
+    } catch (error) {
+        if (error !== FAULT) {
+            throw error;
+        }
+    }
 }
 
 class Editor {
@@ -30,10 +65,12 @@ class Editor {
     gate = () => {}; // each publish waits for its result, and false drops it
     age = () => 0; // how much older a value appears to be
 
-    constructor(nodes, room, {client, doc = new lib.Y.Doc(), ...options} = {}) {
-        const weir = new lib.Weir({urls: nodes.map(({url}) => url),
+    constructor(nodes, room,
+        {client, old, doc = new lib.Y.Doc(), ...options} = {}) {
+        const {Weir, WeirProvider} = old ? lib.old : lib;
+        const weir = new Weir({urls: nodes.map(({url}) => url),
             apiKey: nodes[0].key, WebSocket: lib.WebSocket, onRetry() {},
-            ...client});
+            onIsolated() {}, ...client});
         const publish = weir.publish.bind(weir);
         const subscribe = weir.subscribe.bind(weir);
 
@@ -47,10 +84,10 @@ class Editor {
             return publish(channel, value, rest);
         };
         weir.subscribe = (channel, rest) => subscribe(channel, {...rest,
-            onEvent: (value, meta) => rest.onEvent(value, {...meta,
+            onEvent: (value, meta) => rest.onEvent?.(value, {...meta,
                 time: new Date(meta.time - this.age(value, meta.channel))})});
         Object.assign(this, {weir, room, doc, text: doc.getText()});
-        this.provider = new lib.WeirProvider(weir, room, doc, options);
+        this.provider = new WeirProvider(weir, room, doc, options);
         this.provider.on('error', (error) => this.errors.push(error));
         editors.add(this);
     }
@@ -152,5 +189,5 @@ function dataBytes(values) {
 
 const closeAll = () => editors.forEach((editor) => editor.die());
 
-module.exports =
-    {Editor, SETTINGS, backUp, closeAll, damage, dataBytes, issuer, lib, load};
+module.exports = {Editor, SETTINGS, backUp, closeAll, damage, dataBytes, fail,
+    issuer, lib, load, loadOld, tolerate};
