@@ -86,7 +86,7 @@ function update(name, text) {
 // Tests evaluate weir.js as a script by removing the `export` keywords, which
 // Rollup's `Weir as default` would not survive.
 update('weir.js', LICENSE + SUMMARY + NOTICE + '\n' +
-    await bundle('src/index.js', 'es') + 'export default Weir;\n');
+    await bundle('./src/index.js', 'es') + 'export default Weir;\n');
 for (const entry of ENTRIES) {
     update(`dist/${entry}.cjs`,
         LICENSE + NOTICE + await bundle(`${entry}.js`, 'cjs'));

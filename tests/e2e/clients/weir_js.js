@@ -184,7 +184,7 @@ async function generatedFiles() {
     const source = path.join(__dirname, '../../../contrib/js');
     const copy = path.join(project(['weir-client']), 'node_modules/weir-client');
     const check = () => spawnSync(process.execPath,
-        [path.join(copy, 'src/build.mjs'), '--check'], {encoding: 'utf8'});
+        [path.join(copy, './src/build.mjs'), '--check'], {encoding: 'utf8'});
 
     for (const directory of ['src', 'dist']) {
         fs.mkdirSync(path.join(copy, directory));
@@ -194,7 +194,7 @@ async function generatedFiles() {
     const current = check();
 
     assert.strictEqual(current.status, 0, current.stderr);
-    for (const name of ['src/time.js', 'react.js', 'ai.d.ts']) {
+    for (const name of ['./src/time.js', 'react.js', 'ai.d.ts']) {
         fs.chmodSync(path.join(copy, name), 0o644);
         fs.appendFileSync(path.join(copy, name), 'export let changed;\n');
     }
