@@ -3,7 +3,7 @@
 'use strict';
 
 const {deepStrictEqual: equal, match, ok, rejects} = require('assert');
-const {SDK_7, USER, World, hold, lib, nodes, plain, shows, start, token,
+const {USER, World, hold, lib, nodes, plain, shows, start, token,
     transcript} = require('./ai_world');
 const tap = require('./tap');
 const {stopAll} = require('./weir');
@@ -430,9 +430,6 @@ async function runCase(body) {
 }
 
 async function main() {
-    if (process.env.AI_SDK === '7' && !SDK_7) {
-        tap.skip('version 7 of the SDK needs a newer Node');
-    }
     await start();
     for (const [name, body] of Object.entries(CASES)) {
         if (name.includes('0.18.0') && !lib.released) {

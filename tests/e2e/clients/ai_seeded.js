@@ -6,7 +6,7 @@
 
 const {deepStrictEqual: equal, ok} = require('assert');
 const {createHash} = require('crypto');
-const {SDK_7, World, lib, load, nodes, shows, transcript} =
+const {World, lib, load, nodes, shows, transcript} =
     require('./ai_world');
 const tap = require('./tap');
 
@@ -152,9 +152,6 @@ class Run {
 }
 
 async function main() {
-    if (sdk === '7' && !SDK_7) {
-        process.exit(77);
-    }
     await load(sdk);
     equal('dispose' in new lib.Chat({}), sdk === '7');
     nodes.splice(0, nodes.length, ...urls.map((url) => ({url, key})));

@@ -24,9 +24,8 @@ const RELEASE = 'be46bc5b'; // 0.18.0
 const GUIDE = fs.readFileSync(`${TOP}/doc/build/ai-sdk.md`, 'utf8');
 const saveTurn = vm.runInThisContext(
     `(${GUIDE.match(/^function saveTurn.*?^}/ms)[0]})`);
-// The aliases of version 7 of the SDK, if this Node can run it.
-const SDK_7 = parseInt(process.versions.node) >= 20
-    ? {'ai': 'ai-7', '@ai-sdk/react': 'ai-7-react'} : undefined;
+// The aliases of version 7 of the SDK. It asks for Node 22, but runs on 18.
+const SDK_7 = {'ai': 'ai-7', '@ai-sdk/react': 'ai-7-react'};
 
 function save(name, text) {
     const file = path.join(nodes[0].dir, name);
