@@ -134,10 +134,11 @@ static bool hides_origin(const struct client *c)
 
 /* For an HTTP reader that shows nothing else. Only the provider's mode is
  * tried, so a cookie is never taken for a key or sent to an authorizer. */
-static bool identify_by_cookie(struct client *c,
-                               const struct mode_ask *ask,
-                               unsigned allowed,
-                               struct mode_answer *ret)
+static __attribute__((noinline, cold)) bool identify_by_cookie(
+    struct client *c,
+    const struct mode_ask *ask,
+    unsigned allowed,
+    struct mode_answer *ret)
 {
     const struct auth_rules *rules = shard_api_of(c)->auth;
     struct mode_ask with = *ask;
@@ -172,7 +173,7 @@ static bool is_reading(enum right right)
     return right < RIGHTS_OF_CHANNELS && !rights_of_writer(right);
 }
 
-static bool only_reads(const struct grant *g)
+static __attribute__((noinline, cold)) bool only_reads(const struct grant *g)
 {
     struct bytes rest = buffer_view(&g->rights);
     bool reads = !g->monitor;
@@ -446,7 +447,8 @@ static void note_publisher(const struct client *c, struct intake *intake)
     }
 }
 
-static void warn_if_dev_only(const struct shard *shard, struct bytes name)
+static __attribute__((noinline, cold)) void warn_if_dev_only(
+    const struct shard *shard, struct bytes name)
 {
     const struct config_snapshot *config = shard->options.config;
     const struct namespace_table *t = config->apis[0].namespaces;
@@ -476,7 +478,7 @@ enum problem authorize_ask(struct client *client,
     ret->rules =
         ask->channel != NULL ? shard_rules_of(shard, ask->channel) : NULL;
     allowed = allowed_for(client, ask, ret->rules);
-    if (shows(ask) || ask->msg != NULL || ask->early ||
+    if (ask->msg != NULL || shows(ask) || ask->early ||
         !is_reading(ask->right) ||
         !identify_by_cookie(client, ask, allowed, &answer)) {
         identify(shard, ask, allowed, &answer);

@@ -294,11 +294,17 @@ static void render_note(struct delivery_arena *a,
         render_batches(a, note, out);
         return;
     }
+    if (framed) {
+        for (; note.count > 0; note.count--, index += note.step) {
+            render_suffix(a, true, deflate, begin, &a->suffixes[index], out);
+        }
+        return;
+    }
     for (; note.count > 0; note.count--, index += note.step) {
-        if (!framed && begin.len > 0) { /* shorter than the counted `begin` */
+        if (begin.len > 0) { /* the name is shorter than the counted `begin` */
             answer_stream_name(out, subscription_id(s));
         }
-        render_suffix(a, framed, deflate, begin, &a->suffixes[index], out);
+        render_suffix(a, false, deflate, begin, &a->suffixes[index], out);
     }
 }
 
