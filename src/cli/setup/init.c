@@ -40,8 +40,7 @@ const struct command init_command = {
                "subscribing on all channels. Existing files are never changed.",
     .details = "Example:\n"
                "  weir init node && weir serve --config node/weir.conf\n",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
 
