@@ -20,7 +20,7 @@ EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/answers %D%/answers.mjs %D%/crowd %D%/crowd_world.py \
 	%D%/backup_load %D%/delete_ratios \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
-	%D%/unconfirmed \
+	%D%/syncs %D%/unconfirmed \
 	%D%/shards %D%/shards_locks.c %D%/slow_subscribers
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
