@@ -194,6 +194,7 @@ UNIT_CLUSTER = \
 	%D%/unit/test_link \
 	%D%/unit/test_peer_clock \
 	%D%/unit/test_replication \
+	%D%/unit/test_replication_eager \
 	%D%/unit/test_replication_engine \
 	%D%/unit/test_replication_lease \
 	%D%/unit/test_member_list \

@@ -30,6 +30,21 @@ uint64_t event_origin_of(uint64_t node, unsigned copies);
 uint64_t event_origin_node(uint64_t origin);
 unsigned event_origin_copies(uint64_t origin);
 
+/* A node has a second origin for two copies, its *spare* (base/event/order.h).
+ * For that one, event_origin_node() differs from the identity in this bit. */
+#define EVENT_SPARE_BIT (UINT64_C(1) << 56)
+
+static inline uint64_t event_origin_spare(uint64_t node)
+{
+    return event_origin_of(node ^ EVENT_SPARE_BIT, 2);
+}
+
+/* Whether two origins or identities are of the same node. */
+static inline bool event_same_node(uint64_t a, uint64_t b)
+{
+    return ((a ^ b) & ~EVENT_SPARE_BIT) < EVENT_COPIES_MAX;
+}
+
 /* The identity of a new node, from a random number. */
 uint64_t event_origin_new(uint64_t random);
 

@@ -8,7 +8,14 @@
  * Without a lease it finds out in a round: one request to each peer.
  *
  * Either counts only if `copies - 1` peers take part. Where `copies` is a
- * majority, one of them or this node then has each acknowledged event. */
+ * majority, one of them or this node then has each acknowledged event.
+ *
+ * A node sends its two-copy events *eagerly*, before it writes them, so that
+ * all syncs overlap. After a crash or a failed write it is *in doubt*: a peer
+ * may have events that it lacks, and a further event would fork the origin. It
+ * then uses its spare origin, which it never sends eagerly. A round ends the
+ * doubt if every member responds and this log has all that they have received.
+ */
 #ifndef BASE_EVENT_ORDER_H
 #define BASE_EVENT_ORDER_H
 
@@ -35,10 +42,12 @@
  * before `lease_until_ms`, and at the moment when the round that
  * order_round() returns was asked for. */
 struct order_state {
-    uint64_t lease_until_ms; /* on the monotonic clock */
-    uint64_t round;          /* the last that is complete */
-    uint64_t round_of_all;   /* the same for events that need all `peers` */
-    size_t peers;            /* linked, and not cut off */
+    uint64_t lease_until_ms;   /* on the monotonic clock */
+    uint64_t round;            /* the last that is complete */
+    uint64_t round_of_all;     /* the same for events that need all `peers` */
+    uint64_t round_of_members; /* the last that can end a doubt; 0: none */
+    bool takes_eager;          /* a peer accepts eager events */
+    size_t peers;              /* linked, and not cut off */
     bool distant; /* rounds may overlap, and peers may hold long leases */
     struct vector needed;
 };
@@ -47,6 +56,17 @@ struct order_state {
 struct order_request {
     uint64_t round;   /* the last that was asked for; counts from 1 */
     uint64_t missing; /* an origin whose next event is overdue; 0: none */
+    uint64_t writing; /* the last eager event, during its write; else 0 */
+    bool in_doubt;
+};
+
+/* The eager events of one commit, in one allocation. */
+struct order_eager {
+    uint64_t predecessor; /* of the first */
+    uint64_t sequence;    /* of the last */
+    struct vector after;  /* the peers' events in that commit */
+    size_t len;
+    uint8_t records[]; /* for bytes_take_blob() */
 };
 
 static inline bool order_has_peers(const struct order_state *s, unsigned copies)
@@ -69,6 +89,8 @@ static inline void order_state_copy(struct order_state *to,
     to->lease_until_ms = from->lease_until_ms;
     to->round = from->round;
     to->round_of_all = from->round_of_all;
+    to->round_of_members = from->round_of_members;
+    to->takes_eager = from->takes_eager;
     to->peers = from->peers;
     to->distant = from->distant;
     vector_copy(&to->needed, &from->needed);

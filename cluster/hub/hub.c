@@ -411,13 +411,34 @@ bool hub_next_state(struct hub *h, struct hub_state *ret)
     return true;
 }
 
+/* A member whose address another node has taken may still return elsewhere. */
+static bool has_every_member(const struct hub *h)
+{
+    const struct gossip_member *m;
+
+    for (size_t i = 0; (m = membership_at(h->membership, i)) != NULL; i++) {
+        const struct hub_link *l = hub_links_find(h, m->id);
+
+        if (m->id != h->options.identity && m->state != GOSSIP_FORGOTTEN &&
+            (l == NULL || l->peer == NULL || !l->told_members)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool hub_next_order(struct hub *h, struct order_state *ret)
 {
     replication_lease_state(
         h->replication, membership_size(h->membership), ret);
+    if (ret->round_of_members != 0 && !has_every_member(h)) {
+        ret->round_of_members = 0;
+    }
     if (h->order_told && ret->lease_until_ms == h->order.lease_until_ms &&
         ret->round == h->order.round && ret->distant == h->order.distant &&
         ret->round_of_all == h->order.round_of_all &&
+        ret->round_of_members == h->order.round_of_members &&
+        ret->takes_eager == h->order.takes_eager &&
         ret->peers == h->order.peers &&
         vector_equal(&ret->needed, &h->order.needed)) {
         return false;

@@ -120,6 +120,7 @@ struct hub_link *hub_link_begin(struct hub *h,
     }
     hello.features |= h->options.on_survey != NULL ? PEER_FEATURE_SURVEYS : 0;
     hello.features |= log->judge != NULL ? PEER_FEATURE_CHECKS : 0;
+    hello.features |= settings->fixed_leases ? 0 : PEER_FEATURE_EAGER;
     hello.features |=
         PEER_FEATURE_COMPARES | PEER_FEATURE_HOMES | settings->features;
     split_urls(h->urls, &hello);

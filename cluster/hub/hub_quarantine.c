@@ -22,7 +22,7 @@ static bool knows(const struct hub *h, uint64_t node)
     h->options.replication.have(h->options.replication.context, &have);
     for (size_t i = 0; i < have.count; i++) {
         found |= is_of_node(&have.entries[i]) &&
-                 event_origin_node(have.entries[i].origin) == node;
+                 event_same_node(have.entries[i].origin, node);
     }
     return found;
 }

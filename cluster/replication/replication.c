@@ -69,6 +69,7 @@ struct replication_peer *replication_open(struct replication *r,
     peer->ends = (hello->features & PEER_FEATURE_ENDS) != 0;
     peer->engines = (hello->features & PEER_FEATURE_ENGINES) != 0;
     peer->latest = (hello->features & PEER_FEATURE_LATEST) != 0;
+    peer->eager = (hello->features & PEER_FEATURE_EAGER) != 0;
     peer->stale.supported = (hello->features & PEER_FEATURE_CHECKS) != 0 &&
                             r->options.judge != NULL;
     if (!peer->engines) {
@@ -200,9 +201,9 @@ static void announce_partitions(struct replication *r,
     }
 }
 
-/* Who has one of two copies knows of both; those who have one of more need not
- * all be linked. SAFE goes first: an event must not be known to be safe later
- * than those that followed its acknowledgement. */
+/* A node with one of two copies hears of the other; those with one of more need
+ * not all be linked. SAFE goes first: an event must not be known to be safe
+ * later than those that followed its acknowledgement. */
 static void announce(struct replication *r, struct replication_peer *peer)
 {
     bool with_have = false;
@@ -329,33 +330,37 @@ void replication_check_values(struct replication *r,
     }
 }
 
-static void take_request(struct replication *r)
-{
-    struct order_request request = r->options.request(r->options.context);
-
-    r->round = request.round;
-    if (request.missing != 0) {
-        replication_want_follow(r, r->now_ms, request.missing);
-    }
-}
-
+/* The request is read first, so that `have` covers each write that has ended,
+ * and all that precedes the commit of the eager events. */
 void replication_committed(struct replication *r, uint64_t now_ms)
 {
     uint64_t floor = vector_get(&r->have, VECTOR_FLOOR);
+    struct order_eager *eager = NULL;
+    struct order_request request =
+        r->options.request(r->options.context, &eager);
 
     r->now_ms = now_ms;
+    r->round = request.round;
+    r->writing = request.writing;
+    r->in_doubt = request.in_doubt;
     r->stale.due = true;
     read_have(r);
     if (vector_get(&r->have, VECTOR_FLOOR) > floor) {
         replication_prune(r);
     }
     replication_lease_committed(r);
-    take_request(r);
+    if (request.missing != 0) {
+        replication_want_follow(r, now_ms, request.missing);
+    }
     replication_safe_look(r);
     list_each(node, &r->peers)
     {
         replication_pump(r, replication_peer_of(node));
+        if (eager != NULL) {
+            replication_stream_eager(r, replication_peer_of(node), eager);
+        }
     }
+    free(eager);
     replication_want_choose_all(r, now_ms);
 }
 
@@ -392,7 +397,7 @@ void replication_releasable(const struct replication *r, struct vector *ret)
     for (size_t i = 0; i < ret->count; i++) {
         struct vector_entry *e = &ret->entries[i];
 
-        if (event_origin_node(e->origin) == r->options.identity) {
+        if (event_same_node(e->origin, r->options.identity)) {
             e->sequence =
                 smaller(e->sequence, replication_lease_announced(r, e->origin));
         }
@@ -417,8 +422,8 @@ static bool has_more_of_ours(const struct replication *r,
     for (size_t i = 0; i < peer->have.count; i++) {
         const struct vector_entry *e = &peer->have.entries[i];
 
-        if (event_origin_node(e->origin) == r->options.identity &&
-            e->sequence > vector_get(&r->have, e->origin)) {
+        if (event_same_node(e->origin, r->options.identity) &&
+            e->sequence > replication_own_last(r, e->origin)) {
             return true;
         }
     }

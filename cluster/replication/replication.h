@@ -126,8 +126,14 @@ struct replication_options {
      * asked for again. */
     void (*store)(void *context, const struct peer_events *events);
 
-    /* What the committer asks for; read by replication_committed(). */
-    struct order_request (*request)(void *context);
+    /* What the committer asks for; read by replication_committed(). Eager
+     * events are returned once, and the caller frees them; else NULL. */
+    struct order_request (*request)(void *context,
+                                    struct order_eager **ret_eager);
+
+    /* The last event of a two-copy origin that the log has, or may still get
+     * from an earlier call of `store`. */
+    uint64_t (*received)(void *context, uint64_t origin);
 
     /* Events of `origin` after `from`, up to and with `to`, are not to be had
      * of anybody in reach. To be taken when all up to `from` is there. */
@@ -261,9 +267,9 @@ const struct vector *replication_peer_have(const struct replication_peer *peer);
 const struct vector *replication_parted_have(const struct replication *r,
                                              uint64_t node);
 
-/* The events that have enough copies and may be acknowledged: own events count
- * once the peers that hold a lease know of them. It may be less than at an
- * earlier call. */
+/* The events that have enough copies once they are in this log, and may be
+ * acknowledged then: own events count once the peers that hold a lease know of
+ * them. It may be less than at an earlier call. */
 void replication_releasable(const struct replication *r, struct vector *ret);
 
 /* Whether this node may have values whose removals its peers have forgotten.

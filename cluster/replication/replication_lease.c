@@ -255,6 +255,7 @@ static void take_grant(struct replication *r,
     l->refused = ask->is_long ? !holds_long(l) : l->refused;
     l->round = ask->round;
     l->links = grant->links;
+    l->received = grant->received;
     l->epoch = ask->epoch;
     if (changed || l->links_check != 0) {
         vector_copy(&l->had, &peer->have);
@@ -262,6 +263,14 @@ static void take_grant(struct replication *r,
     if (grant->number >= l->links_check) {
         l->links_check = 0;
     }
+}
+
+/* The spare origin takes the slot of the one that needs no copies. */
+static size_t noted_slot(const struct replication *r, uint64_t origin)
+{
+    return origin == event_origin_spare(r->options.identity)
+               ? 0
+               : event_origin_copies(origin) - 1;
 }
 
 static void take_noted(const struct replication *r,
@@ -272,7 +281,7 @@ static void take_noted(const struct replication *r,
         const struct vector_entry *e = &noted->entries[i];
 
         if (replication_is_own(r, e->origin)) {
-            uint64_t *sequence = &l->noted[event_origin_copies(e->origin) - 1];
+            uint64_t *sequence = &l->noted[noted_slot(r, e->origin)];
 
             *sequence = larger(*sequence, e->sequence);
         }
@@ -316,8 +325,9 @@ void replication_lease_note(struct replication *r,
     for (size_t i = 0; i < have->count; i++) {
         const struct vector_entry *e = &have->entries[i];
 
-        if (event_origin_node(e->origin) == peer->node &&
-            event_origin_copies(e->origin) > 1) {
+        if (event_same_node(e->origin, peer->node) &&
+            event_origin_copies(e->origin) > 1 &&
+            e->sequence > vector_get(&peer->told, e->origin)) {
             (void)vector_raise(&frame.vector, e->origin, e->sequence);
         }
     }
@@ -356,6 +366,8 @@ void replication_lease_grant(struct replication *r,
     frame.lease = (struct peer_lease){.number = l->wanted.number,
                                       .links = links_digest(r),
                                       .lease_ms = length_to_grant(r, peer)};
+    frame.lease.received =
+        r->options.received(r->options.context, event_origin_of(peer->node, 2));
     if (link_send(peer->link, &frame) != 0) {
         return;
     }
@@ -378,7 +390,8 @@ void replication_lease_grant(struct replication *r,
 
 void replication_lease_committed(struct replication *r)
 {
-    uint64_t own = 0;
+    uint64_t own =
+        vector_get(&r->have, event_origin_spare(r->options.identity));
 
     for (unsigned copies = 2; copies <= EVENT_COPIES_MAX; copies++) {
         own +=
@@ -417,6 +430,16 @@ static bool overlaps(const struct replication *r,
            may_overlap(peer);
 }
 
+/* With slow syncs, a GRANT that waits for the peer's next HAVE comes too late,
+ * and the publishes that then need a round miss a commit. */
+static bool may_lapse(const struct replication *r,
+                      const struct replication_lease *l)
+{
+    uint64_t age_ms = r->now_ms - l->from_ms;
+
+    return age_ms >= ORDER_LEASE_MS / 3 && age_ms < ORDER_LEASE_MS;
+}
+
 void replication_lease_ask(struct replication *r,
                            struct replication_peer *peer,
                            bool with_have)
@@ -426,11 +449,12 @@ void replication_lease_ask(struct replication *r,
         r->now_ms - l->asks[l->number % REPLICATION_ASKS_MAX].ms;
     bool renews_long = holds_long(l) && r->lease_ms > ORDER_LEASE_MS &&
                        r->now_ms < r->renews_until_ms && since_ms >= RENEW_MS;
-    bool urgent = l->round < r->round || l->epoch != r->epoch ||
-                  l->links_check != 0 || renews_long;
     bool answered = l->awaited > l->number;
     bool renews = with_have && r->now_ms < r->active_until_ms &&
                   since_ms >= (answered ? RENEW_MS : ORDER_LEASE_MS);
+    bool urgent = l->round < r->round || l->epoch != r->epoch ||
+                  l->links_check != 0 || renews_long ||
+                  (renews && may_lapse(r, l));
     struct peer_frame frame;
 
     if (!l->supported || !(urgent || renews) ||
@@ -609,6 +633,28 @@ static void add_needed(const struct replication *r,
     }
 }
 
+/* The last round that all peers have responded to, if we have every eager event
+ * that they have received; otherwise 0. */
+static uint64_t round_without_doubt(const struct replication *r)
+{
+    uint64_t origin = replication_eager_origin(r);
+    uint64_t round = list_empty(&r->peers) ? 0 : r->round;
+
+    list_each(entry, &r->peers)
+    {
+        const struct replication_peer *peer = replication_peer_of(entry);
+
+        if (larger(peer->lease.received, vector_get(&peer->have, origin)) >
+            vector_get(&r->have, origin)) {
+            return 0;
+        }
+        if (peer->lease.supported) {
+            round = smaller(round, peer->lease.round);
+        }
+    }
+    return round;
+}
+
 void replication_lease_state(const struct replication *r,
                              size_t members,
                              struct order_state *ret)
@@ -622,11 +668,14 @@ void replication_lease_state(const struct replication *r,
     }
     find_rounds(r, members, ret);
     ret->distant = r->has_distant || r->now_ms < r->long_until_ms;
+    ret->round_of_members = r->in_doubt ? round_without_doubt(r) : 0;
+    ret->takes_eager = false;
     ret->needed.count = 0;
     list_each(entry, &r->peers)
     {
         const struct replication_peer *peer = replication_peer_of(entry);
 
+        ret->takes_eager |= peer->eager;
         if (peer->lease.supported && (leased || !is_silent(r, &peer->lease))) {
             add_needed(r, peer, leased, ret);
         }
@@ -635,9 +684,11 @@ void replication_lease_state(const struct replication *r,
 
 /* A promise is the other side of a lease: until it ends, own events are
  * acknowledged only when the lease holder knows of them. */
-static uint64_t known_to(const struct replication_peer *peer, uint64_t origin)
+static uint64_t known_to(const struct replication *r,
+                         const struct replication_peer *peer,
+                         uint64_t origin)
 {
-    return larger(peer->lease.noted[event_origin_copies(origin) - 1],
+    return larger(peer->lease.noted[noted_slot(r, origin)],
                   vector_get(&peer->have, origin));
 }
 
@@ -651,7 +702,7 @@ uint64_t replication_lease_announced(const struct replication *r,
         const struct replication_peer *peer = replication_peer_of(entry);
 
         if (r->now_ms < peer->lease.promised_until_ms) {
-            sequence = smaller(sequence, known_to(peer, origin));
+            sequence = smaller(sequence, known_to(r, peer, origin));
         }
     }
     return sequence;
@@ -665,7 +716,7 @@ static bool holds_back(const struct replication *r,
         const struct vector_entry *e = &r->safe.entries[i];
 
         if (replication_is_own(r, e->origin) &&
-            e->sequence > known_to(peer, e->origin)) {
+            e->sequence > known_to(r, peer, e->origin)) {
             return true;
         }
     }

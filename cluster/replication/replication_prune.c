@@ -3,11 +3,11 @@
  * the origins that others have not forgotten yet. */
 #include "cluster/replication/replication_state.h"
 
-static bool is_linked(const struct replication *r, uint64_t node)
+static bool is_linked(const struct replication *r, uint64_t origin)
 {
     list_each(entry, &r->peers)
     {
-        if (replication_peer_of(entry)->node == node) {
+        if (event_same_node(replication_peer_of(entry)->node, origin)) {
             return true;
         }
     }
@@ -19,7 +19,7 @@ static bool is_pruned(const struct replication *r,
                       const struct replication_want *want)
 {
     return !vector_knows(&r->have, want->origin) &&
-           !is_linked(r, event_origin_node(want->origin)) &&
+           !is_linked(r, want->origin) &&
            !vector_knows(&want->peer->have, want->origin);
 }
 
@@ -108,9 +108,12 @@ void replication_prune_wants(struct replication *r)
 {
     for (size_t i = r->want_count; i-- > 0;) {
         const struct replication_want *want = &r->wants[i];
+        uint64_t has = vector_get(&want->peer->have, want->origin);
 
-        if (event_is_engine(vector_get(&want->peer->have, want->origin)) &&
-            !replication_takes_partition(r, want->origin)) {
+        if (event_is_engine(has)
+                ? !replication_takes_partition(r, want->origin)
+                : replication_is_own(r, want->origin) &&
+                      has <= replication_own_last(r, want->origin)) {
             drop_want(r, i);
         }
     }

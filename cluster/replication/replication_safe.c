@@ -30,24 +30,28 @@ static bool counts(const struct replication_peer *peer,
            !peer->lease.supported || peer->lease.epoch != 0;
 }
 
-/* An event is on its own node's disk before that node sends it, so there is a
- * copy that need not be heard of. */
+/* A node sends an event that needs over two copies only from its disk, so that
+ * copy need not be heard of. With two, a peer must announce the other copy.
+ * Ours counts in advance, so the committer can show the event right after its
+ * write.
+ */
 static uint64_t find(const struct replication *r, uint64_t origin)
 {
-    uint64_t node = event_origin_node(origin);
-    size_t others = event_origin_copies(origin) - (node != r->options.identity);
+    bool own = event_same_node(origin, r->options.identity);
+    bool two = event_origin_copies(origin) == 2;
+    size_t others = event_origin_copies(origin) - !own;
     uint64_t most[EVENT_COPIES_MAX] = {0};
 
     check(others > 0);
-    note(most, others, vector_get(&r->have, origin));
+    if (own || !two) {
+        note(most, others, vector_get(&r->have, origin));
+    }
     list_each(entry, &r->peers)
     {
         const struct replication_peer *peer = replication_peer_of(entry);
 
-        if (!counts(peer, origin, node == r->options.identity)) {
-            continue;
-        }
-        if (peer->node != node) {
+        if (counts(peer, origin, own) &&
+            (two || !event_same_node(peer->node, origin))) {
             note(most, others, vector_get(&peer->have, origin));
         }
     }
@@ -85,9 +89,10 @@ void replication_safe_look(struct replication *r)
 {
     for (size_t i = 0; i < r->have.count; i++) {
         const struct vector_entry *e = &r->have.entries[i];
+        unsigned copies = event_origin_copies(e->origin);
 
-        if (e->origin != VECTOR_FLOOR && event_origin_copies(e->origin) > 1 &&
-            e->sequence > vector_get(&r->safe, e->origin)) {
+        if (copies == 2 ||
+            (copies > 2 && e->sequence > vector_get(&r->safe, e->origin))) {
             (void)vector_raise(&r->safe, e->origin, find(r, e->origin));
         }
     }

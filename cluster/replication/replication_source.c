@@ -85,7 +85,7 @@ struct replication_peer *replication_source_whole(
         if (peer == not_this || lacks(peer, origin, sequence)) {
             continue;
         }
-        if (peer->node == event_origin_node(origin)) {
+        if (event_same_node(peer->node, origin)) {
             own = peer;
         }
         if (has > most) {
@@ -127,7 +127,7 @@ bool replication_source_may_lack(const struct replication *r,
     const struct replication_options *o = &r->options;
 
     return !peer->latest &&
-           (peer->node != event_origin_node(origin) ||
+           (!event_same_node(peer->node, origin) ||
             vector_get(&r->have, origin) < vector_get(&peer->had, origin)) &&
            o->keeps_values(o->context);
 }

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/container/list.h"
+#include "base/larger.h"
 #include "cluster/replication/replication.h"
 
 /* Of a peer, of all origins. One too many is heard of again when the peer is
@@ -73,6 +74,7 @@ struct replication_lease {
     uint32_t lease_ms;        /* as in struct peer_lease */
     uint64_t round;
     uint64_t links;
+    uint64_t received;  /* as in struct peer_lease */
     uint64_t epoch;     /* the latest in which a request got its GRANT */
     struct vector had;  /* by the peer, at the first GRANT of both link sets */
     bool reports_links; /* its ASK frames carry a digest */
@@ -89,7 +91,7 @@ struct replication_lease {
     uint64_t wanted_until_ms; /* 0: no GRANT is owed */
     uint64_t promised_until_ms;
     uint64_t quiet_until_ms;          /* no HAVE is sent before */
-    uint64_t noted[EVENT_COPIES_MAX]; /* of our origins, by copies - 1 */
+    uint64_t noted[EVENT_COPIES_MAX]; /* of our origins, by noted_slot() */
 
     /* See replication_lease_introduce(). */
     uint64_t opened_epoch;
@@ -139,6 +141,7 @@ struct replication_peer {
     bool ends;            /* it has PEER_FEATURE_ENDS */
     bool engines;         /* it has PEER_FEATURE_ENGINES */
     bool latest;          /* it has PEER_FEATURE_LATEST */
+    bool eager;           /* it has PEER_FEATURE_EAGER */
     bool avoided;         /* we wait for another, and that was reported */
     bool told_partitions; /* `told` may list some */
     bool outdated;        /* that was reported */
@@ -147,6 +150,7 @@ struct replication_peer {
     struct vector sent;
     uint64_t next_place;  /* of our log, to be looked at for it */
     struct vector passed; /* the records before that place which it lacked */
+    bool at_end;          /* the last walk has passed the whole log */
     uint64_t partitions_place; /* as `next_place`, for the walk of partitions */
 
     struct replication_lease lease;
@@ -159,7 +163,8 @@ struct replication {
     bool has_partitions; /* `have` lists some */
     /* Of each origin whose events need more than one copy, up to where as many
      * nodes have them on disk, as far as we or a peer have heard. Once safe, it
-     * stays so, whoever ends. */
+     * stays so, whoever ends. For two copies of another node's event, ours
+     * counts in advance. */
     struct vector safe;
     struct list peers;
     struct replication_parted {
@@ -179,6 +184,9 @@ struct replication {
 
     uint64_t follow_due_ms; /* see replication_want_follow() */
     uint64_t follow_wait_ms;
+
+    uint64_t writing; /* as in struct order_request */
+    bool in_doubt;    /* likewise */
 
     uint64_t round;           /* the last that the committer asked for */
     uint64_t epoch;           /* counts the links that have opened and closed */
@@ -206,8 +214,22 @@ static inline struct replication_peer *replication_peer_of(struct list *entry)
 static inline bool replication_is_own(const struct replication *r,
                                       uint64_t origin)
 {
-    return event_origin_node(origin) == r->options.identity &&
+    return event_same_node(origin, r->options.identity) &&
            event_origin_copies(origin) > 1;
+}
+
+/* The origin whose events this node sends eagerly. */
+static inline uint64_t replication_eager_origin(const struct replication *r)
+{
+    return event_origin_of(r->options.identity, 2);
+}
+
+/* Of an own origin, the last event that is on disk or being written. */
+static inline uint64_t replication_own_last(const struct replication *r,
+                                            uint64_t origin)
+{
+    return larger(vector_get(&r->have, origin),
+                  origin == replication_eager_origin(r) ? r->writing : 0);
 }
 
 /* Whether a node that has `have` takes events of the origin. */
@@ -296,7 +318,8 @@ void replication_prune_withdrawn(struct replication *r,
                                  struct replication_peer *peer,
                                  uint64_t origin);
 
-/* Stop asking for partitions that we no longer take. */
+/* Stop asking for partitions that we no longer take, and for own events once we
+ * have them back: the peer would return each eager event too. */
 void replication_prune_wants(struct replication *r);
 
 /* replication_safe.c: what enough nodes have. */
@@ -442,6 +465,12 @@ void replication_stream_stop(struct replication_peer *peer,
 
 /* Send what the link has room for. */
 void replication_stream(struct replication *r, struct replication_peer *peer);
+
+/* Right after that: send eager events if they are the peer's next. Otherwise
+ * it gets them from the log. */
+void replication_stream_eager(struct replication *r,
+                              struct replication_peer *peer,
+                              const struct order_eager *eager);
 
 /* replication_stale.c: the check of values. */
 

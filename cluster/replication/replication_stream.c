@@ -313,7 +313,8 @@ static uint64_t first_place(const struct replication *r,
     return r->options.seek(r->options.context, &after);
 }
 
-static void walk(struct replication *r,
+/* Returns whether it has reached the end of the log. */
+static bool walk(struct replication *r,
                  struct replication_peer *peer,
                  bool partitions)
 {
@@ -334,7 +335,7 @@ static void walk(struct replication *r,
         size_t room = link_events_room(peer->link);
 
         if (room <= (partitions ? link_inflight_bytes(peer->link) : 0)) {
-            return;
+            return false;
         }
         w.visited = 0;
         o->have(o->context, &have); /* the walk meets all of it */
@@ -351,16 +352,52 @@ static void walk(struct replication *r,
     if (!w.stopped) {
         tell_missing(&w, &have);
     }
+    return !w.stopped;
 }
 
 void replication_stream(struct replication *r, struct replication_peer *peer)
 {
+    peer->at_end = false;
     if (peer->sent.count == 0 || !peer->lease.introduced || r->stale.active) {
         return;
     }
-    walk(r, peer, false);
+    peer->at_end = walk(r, peer, false);
     if (r->has_partitions && peer->engines) {
-        walk(r, peer, true);
+        (void)walk(r, peer, true);
+    }
+}
+
+/* The walk stays where it is, because the write may fail. */
+void replication_stream_eager(struct replication *r,
+                              struct replication_peer *peer,
+                              const struct order_eager *eager)
+{
+    struct stream_walk w = {.replication = r, .peer = peer};
+    uint64_t origin = replication_eager_origin(r);
+    struct bytes rest = bytes_of(eager->records, eager->len);
+    struct replication_record record = {0};
+    struct vector passed;
+    struct vector after;
+
+    if (!peer->eager || !peer->at_end || !vector_knows(&peer->sent, origin) ||
+        vector_get(&peer->sent, origin) != eager->predecessor ||
+        eager->len > link_events_room(peer->link) || !may_stream(&w)) {
+        return;
+    }
+    vector_copy(&passed, &peer->passed);
+    vector_merge(&passed, &eager->after);
+    replication_source_lacked(&passed, &peer->have, origin, &after);
+    buffer_clear(&r->scratch);
+    peer_events_begin(&w.writer, origin, &r->scratch);
+    peer_events_follow(&w.writer, &after);
+    while (bytes_take_blob(&rest, &record.bytes)) {
+        check(replication_record_add(peer, &record, &w.writer));
+    }
+    peer_events_end(&w.writer);
+    if (link_send_events(
+            peer->link, origin, eager->sequence, buffer_view(&r->scratch)) ==
+        0) {
+        (void)vector_set(&peer->sent, origin, eager->sequence);
     }
 }
 

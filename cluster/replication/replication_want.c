@@ -197,19 +197,20 @@ void replication_want_choose(struct replication *r,
     struct replication_peer *current = want == NULL ? NULL : want->peer;
     struct replication_peer *best;
 
-    if (current != NULL && current->node == event_origin_node(origin)) {
+    if (current != NULL && event_same_node(current->node, origin)) {
         return; /* nobody is better */
     }
     if (current != NULL && (now_ms < want->keep_until_ms ||
                             vector_get(&r->have, origin) < want->keep_to)) {
         return;
     }
-    if (!replication_takes(&r->have, origin)) {
+    if (!replication_takes(&r->have, origin) ||
+        (r->writing != 0 && origin == replication_eager_origin(r))) {
         return;
     }
     best = replication_source_best(r, origin, NULL);
     if (best != NULL && best != current &&
-        (current == NULL || best->node == event_origin_node(origin)) &&
+        (current == NULL || event_same_node(best->node, origin)) &&
         !(current != NULL &&
           replication_source_gap(best, origin, vector_get(&r->have, origin)) !=
               NULL)) {

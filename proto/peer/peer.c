@@ -162,7 +162,8 @@ static bool unpack_lease(const void *from, struct peer_frame *ret)
     ret->lease = (struct peer_lease){.number = message->number,
                                      .urgent = message->urgent != 0,
                                      .links = message->links,
-                                     .lease_ms = message->lease_ms};
+                                     .lease_ms = message->lease_ms,
+                                     .received = message->received};
     return true;
 }
 

@@ -113,6 +113,9 @@ enum peer_kind {
 /* Its RESUMES frames to such a peer have the items of resume_private.h. */
 #define PEER_FEATURE_HOMES UINT64_C(1024)
 
+/* It accepts events that their node has yet to write (base/event/order.h). */
+#define PEER_FEATURE_EAGER UINT64_C(2048)
+
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
 struct peer_hello {
@@ -162,6 +165,10 @@ struct peer_lease {
     /* The length that is wanted or granted. 0: the sender's release knows only
      * ORDER_LEASE_MS. */
     uint32_t lease_ms;
+
+    /* GRANT: the last event of the asking node's two-copy origin that the
+     * sender has stored or may still store; 0: not given. */
+    uint64_t received;
 };
 
 /* What became of a survey on one node. The numbers are in PART frames. */

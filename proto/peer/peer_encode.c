@@ -169,6 +169,7 @@ static void pack_lease(const struct peer_frame *frame, struct buffer *out)
     message.urgent = frame->lease.urgent;
     message.links = frame->lease.links;
     message.lease_ms = frame->lease.lease_ms;
+    message.received = frame->lease.received;
     put(frame, &message.base, out);
 }
 

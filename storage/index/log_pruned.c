@@ -78,8 +78,7 @@ bool log_pruned_knows(const struct log_pruned *pruned, uint64_t origin)
     bool known = origin == VECTOR_FLOOR;
 
     for (size_t n = 0; n < pruned->count; n++) {
-        known |= event_origin_node(pruned->last[n].origin) ==
-                 event_origin_node(origin);
+        known |= event_same_node(pruned->last[n].origin, origin);
     }
     return known;
 }

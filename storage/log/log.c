@@ -6,6 +6,7 @@
 #include "storage/hold.h"
 #include "storage/log/log_retries.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_txn.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -68,6 +69,33 @@ void log_close(struct log *log)
 struct index *log_index(struct log *log)
 {
     return log->index;
+}
+
+bool log_sent_eagerly(const struct log *log)
+{
+    return log->sent_eagerly;
+}
+
+int log_set_sent_eagerly(struct log *log, bool sent, struct why *why)
+{
+    MDB_txn *txn;
+    int error;
+
+    if (log->sent_eagerly == sent) {
+        return 0;
+    }
+    if (log->failed) {
+        return log_error_before(log, why);
+    }
+    error = log_flush_begin(log, &txn);
+    if (error == 0) {
+        error = log_txn_end(txn, log_meta_save_eager(log, txn, sent));
+    }
+    if (error != 0) {
+        return log_error_end(log, error, "cannot write to the log", why);
+    }
+    log->sent_eagerly = sent;
+    return 0;
 }
 
 void log_reserve(struct log *log, uint64_t sequence)

@@ -177,6 +177,15 @@ int log_append(struct log *log,
                size_t count,
                struct why *why);
 
+/* Allocate the room for that call. False: it would probably be refused. */
+bool log_append_prepare(struct log *log,
+                        struct event *const *events,
+                        size_t count);
+
+/* A stored mark: peers may have events of this node that the log lacks. */
+bool log_sent_eagerly(const struct log *log);
+int log_set_sent_eagerly(struct log *log, bool sent, struct why *why);
+
 /* Whether the log has LOG_FORMAT_BLANK or a later format. */
 bool log_is_raised(const struct log *log);
 

@@ -227,6 +227,17 @@ int log_append_moved(struct log *log,
     return store(log, f, size, why);
 }
 
+bool log_append_prepare(struct log *log,
+                        struct event *const *events,
+                        size_t count)
+{
+    struct batch_size size = measure(log, events, count);
+
+    return !log->failed && !log->suspended && !size.too_large &&
+           log_grow_prepare(log,
+                            log->journaling.pages + COPIED_PAGES + size.pages);
+}
+
 bool log_append_waits(const struct log *log)
 {
     return journal_count(&log->journal) > 0;

@@ -19,6 +19,7 @@
 #define KEY_VECTOR "vector"
 #define KEY_SHOWN "shown"
 #define KEY_RESERVED "reserved"
+#define KEY_EAGER "eager"
 #define KEY_PRUNED "pruned"
 #define KEY_FORKED "forked"
 #define KEY_TAKEN "taken"
@@ -91,6 +92,20 @@ static bool load_vector(struct log *log, MDB_txn *txn)
     }
     log_loss_store_load(log, txn);
     return true;
+}
+
+/* The mark is the node's identity, so a restored log does not have it. */
+static void load_eager(struct log *log, MDB_txn *txn)
+{
+    uint64_t node;
+
+    log->sent_eagerly =
+        get_u64(log, txn, KEY_EAGER, &node) && node == log->origin;
+}
+
+int log_meta_save_eager(struct log *log, MDB_txn *txn, bool sent)
+{
+    return put_u64(log, txn, KEY_EAGER, sent ? log->origin : 0);
 }
 
 /* Without the key, none ever was. */
@@ -279,6 +294,7 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
     }
     /* Absent where nothing was ever answered before it was on disk. */
     (void)get_u64(log, txn, KEY_RESERVED, &log->reservation.stored);
+    load_eager(log, txn);
     if (get_u64(log, txn, KEY_BASE_END, &number)) {
         log->base_end = number;
     }

@@ -197,11 +197,11 @@ void log_seek_base(struct log *log, struct vector *ret)
 static bool knows_node(const struct log *log, uint64_t node)
 {
     for (size_t i = 0; i < log->origin_count; i++) {
-        if (event_origin_node(log->origins[i].origin) == node) {
+        if (event_same_node(log->origins[i].origin, node)) {
             return true;
         }
     }
-    return log->origin == node;
+    return event_same_node(log->origin, node);
 }
 
 void log_seek_expect(struct log *log, uint64_t node)
@@ -217,8 +217,7 @@ bool log_seek_knows(struct log *log, uint64_t origin)
 {
     HOLD(&log->known_lock);
 
-    return knows_node(log, event_origin_node(origin)) ||
-           log_origin_is_configured(log, origin) ||
+    return knows_node(log, origin) || log_origin_is_configured(log, origin) ||
            log_pruned_knows(&log->pruned, origin);
 }
 

@@ -207,6 +207,8 @@ bool log_meta_format(struct log *log,
 /* In LOG_FORMAT_ENGINE: write where the last event of a node is. */
 int log_meta_save_node_place(struct log *log, MDB_txn *txn, uint64_t place);
 
+int log_meta_save_eager(struct log *log, MDB_txn *txn, bool sent);
+
 /* Write what log_reserve() is about. */
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence);
 

@@ -40,14 +40,12 @@ static bool is_counted_on(const struct log *log,
                           const struct log_nodes *nodes,
                           uint64_t origin)
 {
-    uint64_t node = event_origin_node(origin);
-
     for (size_t n = 0; n < nodes->count; n++) {
-        if (nodes->list[n] == node) {
+        if (event_same_node(nodes->list[n], origin)) {
             return true;
         }
     }
-    return node == log->origin;
+    return event_same_node(log->origin, origin);
 }
 
 static bool may_go(const struct pruning *p, const struct log_origin *o)

@@ -312,6 +312,7 @@ static inline void step_after(uint64_t ms)
     w.now.wall_ms += ms;
     w.seen[0] = '\0';
     w.answers[0] = '\0';
+    (void)commit_begin(w.commit, w.now, &why);
     (void)commit_step(w.commit, w.now, &why);
     while ((batch = commit_take(w.commit)) != NULL) {
         see(batch);

@@ -55,7 +55,8 @@ static inline bool no_log_keeps_values(void *context)
     return false;
 }
 
-static inline struct order_request no_log_request(void *context)
+static inline struct order_request no_log_request(
+    void *context, struct order_eager **ret_eager)
 {
     return (struct order_request){0};
 }
@@ -84,6 +85,11 @@ static inline void no_log_opened(void *context,
 {
 }
 
+static inline uint64_t no_log_received(void *context, uint64_t origin)
+{
+    return 0;
+}
+
 static inline size_t no_log_holes(void *context, struct hole *ret, size_t max)
 {
     return 0;
@@ -103,6 +109,7 @@ static inline struct replication_options no_log(void *context)
                                         .base = no_log_vector,
                                         .keeps_values = no_log_keeps_values,
                                         .request = no_log_request,
+                                        .received = no_log_received,
                                         .find_damaged = no_log_find_damaged,
                                         .note_damaged = no_log_note_damaged,
                                         .wants_partition =

@@ -53,6 +53,8 @@ struct node {
     bool follows;            /* the last frame named events that precede it */
 
     struct order_request request; /* of its committer */
+    struct order_eager *eager;
+    struct vector unwritten; /* received, and on its way to the log */
     struct cable cables[NODES_MAX];
 };
 
@@ -201,9 +203,19 @@ static inline void world_store(void *context, const struct peer_events *events)
     }
 }
 
-static inline struct order_request world_request(void *context)
+static inline struct order_request world_request(void *context,
+                                                 struct order_eager **ret_eager)
 {
-    return ((const struct node *)context)->request;
+    struct node *n = context;
+
+    *ret_eager = n->eager;
+    n->eager = NULL;
+    return n->request;
+}
+
+static inline uint64_t world_received(void *context, uint64_t origin)
+{
+    return vector_get(&((const struct node *)context)->unwritten, origin);
 }
 
 static inline void world_forked(void *context,
@@ -285,6 +297,7 @@ static inline struct replication_options world_options(struct world *w,
     options.read = world_read;
     options.store = world_store;
     options.request = world_request;
+    options.received = world_received;
     options.skip = world_skip;
     options.forked = world_forked;
     options.wants_partition = world_wants_partition;

@@ -325,21 +325,21 @@ struct scan {
  * come back, with it. */
 static void check_repeat(struct check *c,
                          size_t node,
-                         const struct replication_record *r,
+                         uint64_t place,
                          const struct check_event *e)
 {
     const struct check_fact *fact = &c->facts[e->number];
     const struct disk *d = &c->world->nodes[node].disk;
     uint64_t before = c->scanned_place[node];
 
-    if (event_origin_node(r->origin) != d->identity) {
+    if (!event_same_node(e->origin, d->identity)) {
         return;
     }
     for (size_t i = 0; i < fact->name_count; i++) {
         const struct check_event *other = &c->events[fact->names[i]];
 
         if (other != e &&
-            disk_held_at(d, other->origin, other->sequence, r->place) &&
+            disk_held_at(d, other->origin, other->sequence, place) &&
             (disk_place(d, other->origin, other->sequence) <= before ||
              (other->origin == e->origin && other->scan == e->scan))) {
             check_wrong(
@@ -358,7 +358,7 @@ static void check_taken(struct check *c,
     unsigned copies =
         world_rules_at(n, world_channels[c->facts[e->number].channel])->copies;
 
-    if (event_origin_node(e->origin) == n->identity &&
+    if (event_same_node(e->origin, n->identity) &&
         (event_origin_copies(e->origin) != copies || copies > n->told.reach)) {
         check_wrong(c,
                     "node %zu takes %" PRIx64 "/%" PRIx64
@@ -391,6 +391,41 @@ static uint64_t number_of_blank(struct check *c, const struct record *record)
     return e != NULL ? e->number : 0;
 }
 
+static struct check_event *meet_decoded(struct check *c,
+                                        const struct record *record)
+{
+    return meet(c,
+                record->blank == EVENT_NOT_BLANK ? check_number(record->content)
+                                                 : number_of_blank(c, record),
+                record->origin,
+                record->sequence);
+}
+
+void check_offered(struct check *c,
+                   size_t node,
+                   const struct order_eager *eager)
+{
+    struct bytes rest = bytes_of(eager->records, eager->len);
+    struct vector have = c->world->nodes[node].disk.have;
+    struct check_event *e;
+    struct record record;
+
+    vector_merge(&have, &eager->after);
+    for (struct bytes bytes; bytes_take_blob(&rest, &bytes);) {
+        check(record_decode(bytes, &record) == 0);
+        if ((e = meet_decoded(c, &record)) == NULL) {
+            return;
+        }
+        e->offered = true;
+        e->predecessor = record.predecessor;
+        check_taken(c, node, e);
+        order_named(c, node, &have, e);
+        if (c->facts[e->number].channel >= WORLD_CHANNELS) {
+            latest_offered(c, node, e, &record);
+        }
+    }
+}
+
 static bool meet_record(void *context, const struct replication_record *r)
 {
     const struct scan *scan = context;
@@ -412,11 +447,7 @@ static bool meet_record(void *context, const struct replication_record *r)
                    r->sequence);
         return true;
     }
-    e = meet(c,
-             record.blank == EVENT_NOT_BLANK ? check_number(record.content)
-                                             : number_of_blank(c, &record),
-             r->origin,
-             r->sequence);
+    e = meet_decoded(c, &record);
     if (e == NULL) {
         return false;
     }
@@ -425,14 +456,17 @@ static bool meet_record(void *context, const struct replication_record *r)
     } else if (record.blank != EVENT_NOT_BLANK) {
         gone_blank(c, scan->node, e, record.blank);
     }
+    if (!e->stored && !e->offered) {
+        check_taken(c, scan->node, e);
+        order_named(c, scan->node, &c->world->nodes[scan->node].disk.have, e);
+        e->predecessor = r->predecessor;
+    }
     if (!e->stored) {
         e->stored = true;
         e->scan = c->scan_count;
-        check_taken(c, scan->node, e);
-        order_named(c, scan->node, e);
-        e->predecessor = r->predecessor;
-        check_repeat(c, scan->node, r, e);
-    } else if (e->predecessor != r->predecessor) {
+        check_repeat(c, scan->node, r->place, e);
+    }
+    if (e->predecessor != r->predecessor) {
         check_wrong(c, "event %" PRIu64 " has two predecessors", e->number);
     }
     e->had |= 1u << scan->node;
@@ -576,7 +610,8 @@ void check_stopped(struct check *c, size_t node)
     }
 }
 
-/* What a hub says to be safe has been on as many disks as its events need. */
+/* What a hub says to be safe has been on as many disks as its events need.
+ * Its own counts in advance for two copies: only stored events are shown. */
 static void check_safe(struct check *c,
                        size_t node,
                        const struct vector_entry *safe)
@@ -585,7 +620,8 @@ static void check_safe(struct check *c,
     size_t having = 0;
 
     for (size_t k = 0; k < w->count; k++) {
-        having += vector_get(&c->ever[k], safe->origin) >= safe->sequence;
+        having += (k == node && event_origin_copies(safe->origin) == 2) ||
+                  vector_get(&c->ever[k], safe->origin) >= safe->sequence;
     }
     for (size_t k = 0; k < c->lost_count; k++) {
         having += vector_get(&c->lost_ever[k], safe->origin) >= safe->sequence;
@@ -807,7 +843,8 @@ static void check_event(struct check *c,
                     before);
     }
     if (event_origin_copies(event->origin) > 1 &&
-        event->sequence > vector_get(&c->safe[node], event->origin)) {
+        event->sequence > smaller(vector_get(&c->safe[node], event->origin),
+                                  vector_get(&c->ever[node], event->origin))) {
         check_wrong(c,
                     "node %zu: %" PRIx64 "/%" PRIx64
                     " is visible before it is safe",

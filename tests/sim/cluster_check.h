@@ -54,11 +54,12 @@ struct check_event {
     uint64_t predecessor;
     uint64_t met_at;                    /* by `clock` of the check */
     uint64_t shown_ms[WORLD_NODES_MAX]; /* when each node showed it */
-    bool stored;                        /* it has been on a disk */
-    size_t scan;                        /* that found it there first */
-    bool safe;        /* its publisher's answer was under way */
-    bool broken;      /* a disk has lost it, but not by its window */
-    unsigned had;     /* of disks, a bit each: have had it, or have it */
+    bool offered; /* its node sent it eagerly, so a peer may store it first */
+    bool stored;  /* it has been on a disk */
+    size_t scan;  /* that found it there first */
+    bool safe;    /* its publisher's answer was under way */
+    bool broken;  /* a disk has lost it, but not by its window */
+    unsigned had; /* of disks, a bit each: have had it, or have it */
     unsigned holders; /* had it when it was safe, and have not lost it since */
 
     /* The nodes, a bit each, on whose disks it has ever been: */
@@ -196,6 +197,9 @@ void check_started(struct check *c, size_t node);
 void check_stopped(struct check *c, size_t node);
 void check_state(struct check *c, size_t node);
 void check_requests(struct check *c, const struct list *publishes);
+void check_offered(struct check *c,
+                   size_t node,
+                   const struct order_eager *eager);
 void check_stored(struct check *c, size_t node);
 void check_trimmed(struct check *c, size_t node);
 void check_batch(struct check *c, size_t node, struct batch *batch);

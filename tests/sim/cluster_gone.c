@@ -142,10 +142,10 @@ void gone_surveyed(struct check *c, size_t node, const struct survey_tally *t)
                r->responded_count);
 }
 
-static bool has_responded(const struct gone_erasure *r, uint64_t identity)
+static bool has_responded(const struct gone_erasure *r, uint64_t origin)
 {
     for (size_t i = 0; i < r->responded_count; i++) {
-        if (r->responded[i] == identity) {
+        if (event_same_node(r->responded[i], origin)) {
             return true;
         }
     }
@@ -263,7 +263,7 @@ static bool may_cover(const struct check *c,
     return r->matches[c->facts[e->number].channel] &&
            (count == 0 || find_named(r, e) < count) &&
            (e->met_at < r->surveyed_at ||
-            (!has_responded(r, event_origin_node(e->origin)) &&
+            (!has_responded(r, e->origin) &&
              event_sequence_ms(e->sequence) <= r->time_ms));
 }
 
@@ -278,7 +278,7 @@ static bool must_cover(const struct check *c,
          e != &c->events[fact->acknowledged_as])) {
         return false;
     }
-    if (!has_responded(r, event_origin_node(e->origin))) {
+    if (!has_responded(r, e->origin)) {
         return !excuse_harm(
             AFTER_OUTAGE,
             event_sequence_ms(e->sequence) > r->time_ms,
@@ -435,8 +435,7 @@ static bool is_keyed(const struct check *c,
 
         if (at < r->request.named_count &&
             gone_known_ms(c, &r->known, node) != 0 &&
-            (e->met_at < r->sent_at ||
-             !has_responded(r, event_origin_node(e->origin))) &&
+            (e->met_at < r->sent_at || !has_responded(r, e->origin)) &&
             (r->had_key[at] ||
              (r->met_key[at] &&
               !excuse_harm(AFTER_LOST_DISK,

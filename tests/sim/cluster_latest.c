@@ -162,6 +162,15 @@ static void raise_to(uint64_t *version, const struct check_event *e)
     *version = larger(*version, e->version);
 }
 
+void latest_offered(struct check *c,
+                    size_t node,
+                    struct check_event *e,
+                    const struct record *record)
+{
+    e->version = record->time_ms != 0 ? record->time_ms : e->sequence;
+    check_wins(c, node, e);
+}
+
 void latest_stored(struct check *c,
                    size_t node,
                    struct check_event *e,
@@ -169,7 +178,7 @@ void latest_stored(struct check *c,
 {
     uint64_t version = record->time_ms != 0 ? record->time_ms : e->sequence;
 
-    if (e->stored && version != e->version) {
+    if ((e->stored || e->offered) && version != e->version) {
         check_wrong(c, "event %" PRIu64 " has two versions", e->number);
     }
     c->versions_given += !e->stored && version != e->sequence;
@@ -188,7 +197,9 @@ void latest_stored(struct check *c,
     if (!e->stored) {
         const struct check_event **winner = &c->winners[channel_of(c, e)];
 
-        check_wins(c, node, e);
+        if (!e->offered) {
+            check_wins(c, node, e);
+        }
         if (beats(*winner, e) && (*winner)->forgotten && c->unowed[node]) {
             raise_to(&c->late_versions[channel_of(c, e)], *winner);
         }

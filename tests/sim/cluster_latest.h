@@ -29,6 +29,10 @@ size_t latest_print_null(uint64_t number, char *ret, size_t size);
 /* Disks. */
 
 /* The node has that record. Call it before `e` is marked as stored. */
+void latest_offered(struct check *c,
+                    size_t node,
+                    struct check_event *e,
+                    const struct record *record);
 void latest_stored(struct check *c,
                    size_t node,
                    struct check_event *e,

@@ -132,9 +132,11 @@ static bool is_unordered(const struct check_event *a,
            event_origin_copies(a->origin) == 1;
 }
 
-void order_named(struct check *c, size_t node, const struct check_event *e)
+void order_named(struct check *c,
+                 size_t node,
+                 const struct vector *have,
+                 const struct check_event *e)
 {
-    const struct disk *d = &c->world->nodes[node].disk;
     struct check_fact *fact = &c->facts[e->number];
 
     order_look(c);
@@ -142,7 +144,7 @@ void order_named(struct check *c, size_t node, const struct check_event *e)
         const struct check_event *before = precedes(c, &c->facts[n], e);
 
         if (before == NULL ||
-            before->sequence <= vector_get(&d->have, before->origin) ||
+            before->sequence <= vector_get(have, before->origin) ||
             is_unordered(before, e)) {
             continue;
         }

@@ -20,7 +20,10 @@ bool order_hears(const struct check *c,
                  uint64_t since_ms);
 
 /* `node` has named `e`: it must have what was acknowledged before. */
-void order_named(struct check *c, size_t node, const struct check_event *e);
+void order_named(struct check *c,
+                 size_t node,
+                 const struct vector *have,
+                 const struct check_event *e);
 
 /* The reader gets `e`. */
 void order_seen(struct check_view *v, const struct check_event *e);

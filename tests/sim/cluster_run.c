@@ -80,6 +80,15 @@ static void on_taken(void *context, const struct list *publishes)
     check_requests(&sim->check, publishes);
 }
 
+static void on_offered(void *context,
+                       size_t node,
+                       const struct order_eager *eager)
+{
+    struct sim *sim = context;
+
+    check_offered(&sim->check, node, eager);
+}
+
 static void on_stored(void *context, size_t node)
 {
     struct sim *sim = context;
@@ -358,6 +367,7 @@ struct sim *sim_new(uint64_t seed, const struct sim_options *options)
                                     .stopped = on_stopped,
                                     .state = on_state,
                                     .taken = on_taken,
+                                    .offered = on_offered,
                                     .stored = on_stored,
                                     .trimmed = on_trimmed,
                                     .batch = on_batch,

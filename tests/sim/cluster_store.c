@@ -9,6 +9,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "src/node/commit/commit_state.h"
 #include "storage/log/log_loss.h"
 #include "storage/upkeep/log_edit.h"
 #include "tests/sim/cluster_excuse.h"
@@ -20,6 +21,7 @@
 
 #define MEASURE_MS 250
 #define FULL_MS 50 /* between two turns on a full disk */
+#define STALL_POLL_MS 50
 #define SCRUB_AFTER_MS 18000
 #define TRIM_SLACK_PART                                   \
     16 /* of the window, so that the journal gets to fill \
@@ -389,39 +391,13 @@ static void plan_turn(struct world_node *n, uint64_t at_ms)
 void store_wake(struct world_node *n)
 {
     const struct log_thread *t = n->store->thread;
+    uint64_t due_ms;
 
     store_enter(n);
-    if (!log_inbox_is_idle(&t->inbox, commit_under_way(t->commit))) {
-        plan_turn(n, n->world->now_ms);
-    } else if (!list_empty(&t->inbox.work.publishes)) {
-        plan_turn(n, world_due(n->world, n->index, t->inbox.gather_until_ms));
-    }
-}
-
-void store_take(struct world_node *n)
-{
-    struct log_thread *t = n->store->thread;
-    struct world *w = n->world;
-    struct net_event stored = {.at_ms = w->now_ms,
-                               .kind = NET_STORED,
-                               .node = n->index,
-                               .run = n->run};
-
-    store_enter(n);
-    if (w->now_ms >= n->store->measure_ms) {
-        store_measure(n);
-    }
-    check(log_turn_take(t, 0));
-    if (t->work.cluster_changed) {
-        vector_copy(&n->told.safe, &n->state.safe);
-        n->told.reach = n->state.reach;
-        n->told.clock_is_wrong = n->state.clock_is_wrong;
-    }
-    if (commit_waiting(t->commit)) {
-        stored.at_ms += 1 + world_below(w, w->faults.sync_max_ms);
-    }
-    n->storing = true;
-    net_push(&w->queue, stored);
+    due_ms = log_inbox_due_ms(&t->inbox, commit_under_way(t->commit));
+    plan_turn(n,
+              due_ms == 0 ? n->world->now_ms
+                          : world_due(n->world, n->index, due_ms));
 }
 
 /* The least budget of a real log is more than most runs publish. So the records
@@ -464,6 +440,18 @@ static void check_fair(struct world_node *n)
     }
 }
 
+static void begin_turn(struct log_thread *t)
+{
+    struct world_node *n = current;
+    const struct world_watcher *w = &n->world->watcher;
+
+    log_turn_begin(t);
+    disk_refresh(&n->disk, on_change, n);
+    if (t->inbox.eager != NULL) {
+        w->offered(w->context, n->index, t->inbox.eager);
+    }
+}
+
 static void run_turn(struct log_thread *t)
 {
     struct world_node *n = current;
@@ -476,9 +464,6 @@ static void run_turn(struct log_thread *t)
         t->work.config = world_rules_for_log(n);
     }
     n->scrub.floors_edition = t->work.edition;
-    n->store->posted = NULL;
-    n->store->watched = n->store->wakes_hub = n->store->trims = false;
-    n->store->was_full |= d->fault == DISK_FULL;
     log_turn_run(t);
     watch_commit(n);
     if (!n->world->evicts &&
@@ -501,6 +486,9 @@ static bool survives(struct world_node *n, void (*run)(struct log_thread *t))
 {
     store_enter(n);
     n->storing = false;
+    n->store->posted = NULL;
+    n->store->watched = n->store->wakes_hub = n->store->trims = false;
+    n->store->was_full |= n->disk.fault == DISK_FULL;
     if (setjmp(process_exit) != 0) {
         return false;
     }
@@ -508,19 +496,66 @@ static bool survives(struct world_node *n, void (*run)(struct log_thread *t))
     return true;
 }
 
+static void wake_hub(struct world_node *n)
+{
+    if (n->store->wakes_hub) {
+        world_node_step(n->world,
+                        n->index,
+                        &(struct hub_input){.kind = HUB_INPUT_COMMITTED});
+    }
+}
+
+static void plan_stored(struct world_node *n, uint64_t after_ms)
+{
+    net_push(&n->world->queue,
+             (struct net_event){.at_ms = n->world->now_ms + after_ms,
+                                .kind = NET_STORED,
+                                .node = n->index,
+                                .run = n->run});
+}
+
+void store_take(struct world_node *n)
+{
+    struct log_thread *t = n->store->thread;
+    struct world *w = n->world;
+    uint64_t sync_ms = 0;
+
+    store_enter(n);
+    if (w->now_ms >= n->store->measure_ms) {
+        store_measure(n);
+    }
+    check(log_turn_take(t, 0));
+    if (t->work.cluster_changed) {
+        vector_copy(&n->told.safe, &n->state.safe);
+        n->told.reach = n->state.reach;
+        n->told.clock_is_wrong = n->state.clock_is_wrong;
+    }
+    if (commit_waiting(t->commit)) {
+        sync_ms = 1 + world_below(w, w->faults.sync_max_ms);
+    }
+    if (!survives(n, begin_turn)) {
+        world_crash(w, n->index, false);
+        return;
+    }
+    n->storing = true;
+    plan_stored(n, sync_ms);
+    wake_hub(n);
+}
+
 void store_complete(struct world_node *n)
 {
     struct world *w = n->world;
     uint64_t due_ms;
 
+    if (n->write_stalls && n->store->thread->commit->turn.event_count > 0) {
+        plan_stored(n, STALL_POLL_MS);
+        return;
+    }
     if (!survives(n, run_turn)) {
         world_crash(w, n->index, false);
         return;
     }
-    if (n->store->wakes_hub) {
-        world_node_step(
-            w, n->index, &(struct hub_input){.kind = HUB_INPUT_COMMITTED});
-    }
+    wake_hub(n);
     store_wake(n);
     due_ms = larger(world_due(w, n->index, log_turn_due_ms(n->store->thread)),
                     w->now_ms + (n->disk.fault == DISK_FULL ? FULL_MS : 0));
@@ -532,7 +567,9 @@ void store_interrupt(struct world_node *n)
     uint64_t pick = world_below(n->world, 3);
 
     if (n->left) {
-        (void)survives(n, log_turn_finish);
+        if (!n->storing || survives(n, run_turn)) {
+            (void)survives(n, log_turn_finish);
+        }
     } else if (n->storing && pick > 0) {
         if (n->disk.fault == DISK_GOOD) {
             n->disk.fault = pick == 1 ? DISK_FAILS_AFTER : DISK_FAILS_BEFORE;

@@ -49,7 +49,8 @@ void store_measure(struct world_node *n);
 /* Plan a turn if the inbox has work. */
 void store_wake(struct world_node *n);
 
-/* A turn takes its work, and completes after the time of a sync. */
+/* A turn takes its work and sends eagerly, and completes after the time of a
+ * sync. */
 void store_take(struct world_node *n);
 void store_complete(struct world_node *n);
 

@@ -148,7 +148,8 @@ struct world_node {
     bool drains;
     uint64_t tick_ms; /* that is planned */
     uint64_t turn_ms;
-    bool storing; /* a turn is not on the disk yet */
+    bool write_stalls; /* a scenario keeps the turn from completing */
+    bool storing;      /* a turn is not on the disk yet */
     struct hub_state state;
     struct order_state order;
     struct hub_state told; /* to the committer */
@@ -166,6 +167,9 @@ struct world_watcher {
     void (*stopped)(void *context, size_t node);
     void (*state)(void *context, size_t node);
     void (*taken)(void *context, const struct list *publishes);
+    void (*offered)(void *context,
+                    size_t node,
+                    const struct order_eager *eager);
     void (*stored)(void *context, size_t node);
     void (*trimmed)(void *context, size_t node);
     void (*batch)(void *context, size_t node, struct batch *batch);

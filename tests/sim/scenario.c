@@ -108,9 +108,12 @@ uint64_t scenario_publish(struct sim *sim, struct sim_client *c, size_t channel)
 const struct check_event *scenario_stored(struct sim *sim, uint64_t number)
 {
     const struct check_fact *fact = &sim->check.facts[number];
+    const struct check_event *e;
 
     AWAIT(fact->name_count > 0);
-    return &sim->check.events[fact->names[0]];
+    e = &sim->check.events[fact->names[0]];
+    AWAIT(e->stored || !e->offered);
+    return e;
 }
 
 const struct check_event *scenario_acknowledged(struct sim *sim,

@@ -368,6 +368,7 @@ TAP_CASE(what_waits_for_copies_is_off_the_intake_until_it_is_visible)
     expect_after(TIMEOUT_MS, "b", "a:unknown b");
     tap_equal(charged(), 0);
     copies_are_there(OWN, had(OWN));
+    (void)commit_begin(w.commit, w.now, &why);
     tap_equal(commit_step(w.commit, w.now, &why), 0);
     tap_check(charged() > 0);
     expect_after(0, "a", "");

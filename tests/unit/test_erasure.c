@@ -357,4 +357,21 @@ TAP_CASE(a_sweep_spares_recent_floors_the_newest_and_those_of_values)
     registry_free(r);
 }
 
+TAP_CASE(a_spare_origin_is_covered_by_its_bound_or_else_by_the_time)
+{
+    const uint64_t spare = event_origin_spare(8);
+    const uint64_t node = htole64(8);
+    const uint64_t bounds[] = {htole64(spare), htole64(5 << 16)};
+    struct buffer room = {.cap = sizeof(bounds)};
+    struct erasure e = {.time_ms = 9, .nodes = bytes_of(&node, sizeof(node))};
+
+    tap_check(erasure_existed(&e, spare, 9 << 16)); /* as 0.18.0 stores it */
+    tap_check(!erasure_existed(&e, spare, 10 << 16));
+    e.bounds = bytes_of(bounds, sizeof(bounds));
+    erasure_shorten(&e, false, &room);
+    tap_check(erasure_existed(&e, spare, 5 << 16));
+    tap_check(!erasure_existed(&e, spare, 6 << 16));
+    buffer_done(&room);
+}
+
 TAP_MAIN()

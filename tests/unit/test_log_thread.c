@@ -3,6 +3,7 @@
  * shard, whatever the log says to it. */
 #include "proto/appsync/client_msg.h"
 #include "src/io/log/log_thread.h"
+#include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/commit/publish.h"
 #include "tests/lib/fault_io.h"
@@ -357,6 +358,29 @@ TAP_CASE(fewer_events_than_wait_for_copies_do_not_gather_for_ever)
         tap_equal(n.metrics.log_transaction_events, 4 + number);
     }
     end();
+}
+
+TAP_CASE(after_slow_writes_a_peers_batch_gathers_while_copies_are_awaited)
+{
+    static struct log_inbox in;
+    struct intake intake = {.bytes_max = SIZE_MAX};
+    uint64_t now_ms = clock_now().mono_ms;
+
+    log_inbox_init(&in);
+    in.cluster.reach = 2;
+    log_inbox_store(&in,
+                    batch_new_skip(&intake, 1, event_origin_of(8, 2), 1, 2));
+    log_inbox_written(&in, now_ms - 20);
+    tap_equal(log_inbox_due_ms(&in, 1), 0);
+    log_inbox_written(&in, now_ms - 20);
+    tap_check(in.hold_until_ms >= now_ms + 15);
+    in.hold_until_ms += 3600000; /* so that it outlasts this test */
+    tap_equal(log_inbox_due_ms(&in, 1), in.hold_until_ms);
+    tap_equal(log_inbox_due_ms(&in, 0), 0);
+    log_inbox_store(&in,
+                    batch_new_skip(&intake, 1, event_origin_of(8, 1), 1, 2));
+    tap_equal(log_inbox_due_ms(&in, 1), 0);
+    log_inbox_done(&in);
 }
 
 TAP_CASE(origins_that_are_gone_are_pruned_and_every_shard_is_told)

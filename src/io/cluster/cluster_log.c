@@ -38,11 +38,25 @@ static void store(void *context, const struct peer_events *events)
     log_inbox_store(l->inbox, batch);
 }
 
-static struct order_request request(void *context)
+static struct order_request request(void *context,
+                                    struct order_eager **ret_eager)
 {
     const struct cluster_log *l = context;
 
-    return log_inbox_request(l->inbox);
+    return log_inbox_request(l->inbox, ret_eager);
+}
+
+/* The inbox is read first, because it forgets what the log has stored. A floor
+ * is no event. */
+static uint64_t received(void *context, uint64_t origin)
+{
+    const struct cluster_log *l = context;
+    uint64_t waiting = log_inbox_received(l->inbox, origin);
+    uint64_t stored = log_seek_last(l->log, origin);
+
+    return stored > waiting && stored != log_seek_last(l->log, VECTOR_FLOOR)
+               ? stored
+               : waiting;
 }
 
 static void find_damaged(void *context, struct peer_gap *gap)
@@ -413,6 +427,7 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
                                         .keeps_values = keeps_values,
                                         .store = store,
                                         .request = request,
+                                        .received = received,
                                         .skip = skip,
                                         .find_damaged = find_damaged,
                                         .note_damaged = note_damaged,

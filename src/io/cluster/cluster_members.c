@@ -267,7 +267,7 @@ static void add_own(const struct vector *due,
     for (size_t i = 0; i < due->count; i++) {
         const struct vector_entry *e = &due->entries[i];
 
-        if (event_origin_node(e->origin) == node) {
+        if (event_same_node(e->origin, node)) {
             (void)vector_raise(have, e->origin, e->sequence);
         }
     }

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "src/io/log/log_scrubber.h"
+#include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "storage/index/index_latest.h"
 
@@ -223,6 +224,9 @@ struct commit *log_commit_new(const struct log_thread_options *options,
     log_stat(log, &stat);
     log_visible_now(log, &visible);
     show_local(log, &visible.vector);
+    if (log_sent_eagerly(log)) {
+        commit.doubted = event_sequence_next(0, clock_now().wall_ms);
+    }
     commit.identity = stat.origin;
     commit.visible = visible.vector;
     commit.visible_place = visible.place;

@@ -4,12 +4,14 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "src/io/os/clock.h"
 
 #include <stdlib.h>
 #include <time.h>
 
 #define GATHER_MS 5
+#define HOLD_MS_MAX 25
 
 /* Of the catalog's keys in the registry. */
 #define CATALOG_KEYS "="
@@ -31,6 +33,7 @@ void log_inbox_init(struct log_inbox *in)
 void log_inbox_done(struct log_inbox *in)
 {
     log_inbox_drop(&in->work);
+    free(in->eager);
     pthread_mutex_destroy(&in->mutex);
     pthread_cond_destroy(&in->wake);
     pthread_cond_destroy(&in->configured);
@@ -99,6 +102,12 @@ void log_inbox_publish(struct log_inbox *in, struct list *publishes)
 void log_inbox_store(struct log_inbox *in, struct batch *batch)
 {
     pthread_mutex_lock(&in->mutex);
+    if (event_origin_copies(batch->origin) == 2 && batch->event_count > 0) {
+        (void)vector_raise(&in->received,
+                           batch->origin,
+                           batch->events[batch->event_count - 1]->sequence);
+    }
+    in->urgent |= event_origin_copies(batch->origin) == 1;
     list_push_back(&in->work.batches, &batch->node);
     unlock_and_wake(in);
 }
@@ -206,23 +215,48 @@ void log_inbox_order(struct log_inbox *in, const struct order_state *order)
     }
 }
 
-struct order_request log_inbox_request(struct log_inbox *in)
+struct order_request log_inbox_request(struct log_inbox *in,
+                                       struct order_eager **ret_eager)
 {
     struct order_request request;
 
     pthread_mutex_lock(&in->mutex);
     request = in->request;
+    *ret_eager = in->eager;
+    in->eager = NULL;
     pthread_mutex_unlock(&in->mutex);
     return request;
 }
 
-void log_inbox_ask(struct log_inbox *in,
-                   struct order_request request,
-                   bool awaits_order)
+uint64_t log_inbox_received(struct log_inbox *in, uint64_t origin)
+{
+    uint64_t sequence;
+
+    pthread_mutex_lock(&in->mutex);
+    sequence = vector_get(&in->received, origin);
+    pthread_mutex_unlock(&in->mutex);
+    return sequence;
+}
+
+void log_inbox_offer(struct log_inbox *in, struct order_eager *eager)
 {
     pthread_mutex_lock(&in->mutex);
-    in->request = request;
-    in->awaits_order = awaits_order;
+    check(in->eager == NULL);
+    in->eager = eager;
+    in->request.writing = eager->sequence;
+    pthread_mutex_unlock(&in->mutex);
+}
+
+void log_inbox_ask(struct log_inbox *in, const struct commit *commit)
+{
+    pthread_mutex_lock(&in->mutex);
+    in->request = commit_request(commit);
+    in->awaits_order = commit_awaits_order(commit);
+    free(in->eager);
+    in->eager = NULL;
+    if (list_empty(&in->work.batches) && !commit_holds_back(commit)) {
+        in->received.count = 0;
+    }
     pthread_mutex_unlock(&in->mutex);
 }
 
@@ -240,37 +274,54 @@ void log_inbox_stop(struct log_inbox *in)
     unlock_and_wake(in);
 }
 
-/* Whether the publishes that have come are left to gather. */
-static bool gathers(const struct log_inbox *in, size_t under_way)
+/* One slow write alone says little about the peers' disks. */
+void log_inbox_written(struct log_inbox *in, uint64_t began_ms)
 {
-    return !in->stopping && in->cluster.reach > 1 && !in->urgent &&
-           in->event_count < under_way &&
-           clock_now().mono_ms < in->gather_until_ms;
+    uint64_t now_ms = clock_now().mono_ms;
+    uint64_t usual_ms = smaller(in->write_ms, now_ms - began_ms);
+
+    in->write_ms = now_ms - began_ms;
+    in->hold_until_ms = now_ms + smaller(usual_ms * 3 / 4, HOLD_MS_MAX);
+    in->gather_until_ms = larger(in->gather_until_ms, in->hold_until_ms);
 }
 
-bool log_inbox_is_idle(const struct log_inbox *in, size_t under_way)
+/* Whether what has come is left to gather. */
+static bool gathers(const struct log_inbox *in,
+                    size_t under_way,
+                    uint64_t until_ms)
+{
+    return !in->stopping && in->cluster.reach > 1 && !in->urgent &&
+           in->event_count < under_way && clock_now().mono_ms < until_ms;
+}
+
+uint64_t log_inbox_due_ms(const struct log_inbox *in, size_t under_way)
 {
     const struct log_work *w = &in->work;
+    uint64_t until_ms =
+        list_empty(&w->batches) ? in->gather_until_ms : in->hold_until_ms;
 
-    return (list_empty(&w->publishes) || gathers(in, under_way)) &&
-           list_empty(&w->batches) && list_empty(&w->mends) &&
-           w->config == NULL && w->nodes == NULL && w->stale == NULL &&
-           !w->cluster_changed && w->shown == NULL &&
-           !(w->order_changed && in->awaits_order) && !in->stopping;
+    if (!list_empty(&w->mends) || w->config != NULL || w->nodes != NULL ||
+        w->stale != NULL || w->cluster_changed || w->shown != NULL ||
+        (w->order_changed && in->awaits_order) || in->stopping) {
+        return 0;
+    }
+    if (gathers(in, under_way, until_ms)) {
+        return until_ms;
+    }
+    return list_empty(&w->publishes) && list_empty(&w->batches) ? MOMENT_NEVER
+                                                                : 0;
 }
 
 static void wait_idle(struct log_inbox *in, size_t under_way, uint64_t until_ms)
 {
-    uint64_t latest_ms = clock_now().mono_ms + LOG_INBOX_WAIT_MS_MAX;
+    uint64_t due_ms = log_inbox_due_ms(in, under_way);
 
-    until_ms = latest_ms < until_ms ? latest_ms : until_ms;
-    in->wake_count = 0;
-    if (gathers(in, under_way)) {
-        in->wake_count = under_way;
+    if (due_ms > 0) {
+        in->wake_count = due_ms == MOMENT_NEVER ? 0 : under_way;
         until_ms =
-            in->gather_until_ms < until_ms ? in->gather_until_ms : until_ms;
+            smaller(until_ms, clock_now().mono_ms + LOG_INBOX_WAIT_MS_MAX);
+        wait_until(in, &in->wake, smaller(until_ms, due_ms));
     }
-    wait_until(in, &in->wake, until_ms);
 }
 
 static void take_cluster(struct log_inbox *in,
@@ -301,17 +352,22 @@ bool log_inbox_take(struct log_inbox *in,
     bool goes_on;
 
     pthread_mutex_lock(&in->mutex);
-    if (until_ms > 0 && log_inbox_is_idle(in, under_way)) {
+    if (until_ms > 0) {
         wait_idle(in, under_way, until_ms);
     }
-    if (!list_empty(&w->publishes) && !gathers(in, under_way)) {
+    if (!list_empty(&w->batches) &&
+        !gathers(in, under_way, in->hold_until_ms)) {
+        list_splice_back(&ret->batches, &w->batches);
+    }
+    if (!list_empty(&w->publishes) &&
+        !gathers(in, under_way, in->gather_until_ms)) {
         list_splice_back(&ret->publishes, &w->publishes);
         in->event_count = 0;
-        in->urgent = false;
+        in->hold_until_ms = 0;
         in->gather_until_ms = clock_now().mono_ms + GATHER_MS;
     }
+    in->urgent = false;
     ret->edition = w->edition;
-    list_splice_back(&ret->batches, &w->batches);
     list_splice_back(&ret->mends, &w->mends);
     if (w->config != NULL) {
         ret->config = w->config;

@@ -7,6 +7,10 @@
  * milliseconds at the most. Else, the publishers that wait in line would be
  * spread over many small transactions.
  *
+ * After a slow write, the peers' events gather too, for at most three quarters
+ * of its time. The copies are then about to be confirmed, and a new write would
+ * delay those acknowledgements by a whole sync.
+ *
  * All functions but log_inbox_take() and what is said to be otherwise are for
  * any thread. */
 #ifndef IO_LOG_LOG_INBOX_H
@@ -18,7 +22,7 @@
 #include "base/event/vector.h"
 #include "cluster/shared/registry.h"
 #include "src/io/log/log_mend.h"
-#include "src/node/commit/batch.h"
+#include "src/node/commit/commit.h"
 #include "src/node/config/config_snapshot.h"
 
 #include <pthread.h>
@@ -53,7 +57,7 @@ struct log_inbox {
     pthread_cond_t wake;
     struct log_work work; /* that has come */
     size_t event_count;   /* in its publishes */
-    bool urgent;          /* one of these needs no other copy */
+    bool urgent;          /* a publish or batch needs no other copy */
     size_t wake_count;    /* so many events are worth waking the thread */
     pthread_cond_t configured;
     bool configuring; /* the log has yet to apply a snapshot */
@@ -61,6 +65,8 @@ struct log_inbox {
     bool stopping;
     bool awaits_order;            /* a new one is worth waking the thread */
     struct order_request request; /* see log_inbox_request() */
+    struct order_eager *eager;    /* likewise */
+    struct vector received;       /* see log_inbox_received() */
 
     atomic_size_t mending;        /* mends that are not done */
     _Atomic uint64_t linked_from; /* see struct log_owed */
@@ -76,7 +82,10 @@ struct log_inbox {
     struct registry *registry; /* NULL: no catalog comes from peers */
     _Atomic uint64_t edition;  /* the last that the log thread has applied */
 
-    uint64_t gather_until_ms; /* the taker's own */
+    /* The taker's own. */
+    uint64_t gather_until_ms; /* of publishes */
+    uint64_t hold_until_ms;   /* of batches; never later */
+    uint64_t write_ms;        /* that the last write took */
 };
 
 void log_inbox_init(struct log_inbox *in);
@@ -131,13 +140,23 @@ void log_inbox_cluster(struct log_inbox *in, const struct log_cluster *cluster);
  * publishes wait for it. */
 void log_inbox_order(struct log_inbox *in, const struct order_state *order);
 
-/* What the committer asks of replication. */
-struct order_request log_inbox_request(struct log_inbox *in);
+/* What the committer asks of replication, and the eager events that nobody has
+ * taken yet. Those may be NULL, and the caller frees them. */
+struct order_request log_inbox_request(struct log_inbox *in,
+                                       struct order_eager **ret_eager);
 
-/* For the log's thread alone, after a step. */
-void log_inbox_ask(struct log_inbox *in,
-                   struct order_request request,
-                   bool awaits_order);
+/* No event of this two-copy origin beyond the result is on its way to the log.
+ */
+uint64_t log_inbox_received(struct log_inbox *in, uint64_t origin);
+
+/* For the log's thread alone, before a step. Takes over `eager`. */
+void log_inbox_offer(struct log_inbox *in, struct order_eager *eager);
+
+/* For the log's thread alone. It withdraws the offer. */
+void log_inbox_ask(struct log_inbox *in, const struct commit *commit);
+
+/* For the log's thread alone: a write has just ended. */
+void log_inbox_written(struct log_inbox *in, uint64_t began_ms);
 
 /* Post MAIL_SHOWN there, once the shards have been sent the events that are on
  * disk by now (log_ready.h). */
@@ -146,10 +165,10 @@ void log_inbox_flush(struct log_inbox *in, struct mailbox *shown);
 /* Nothing more will come: finish what is there. */
 void log_inbox_stop(struct log_inbox *in);
 
-/* For the log's thread alone: add all that has come, but for publishes that
- * gather, to `ret`, and set `ret_cluster` when that has changed. `under_way` is
- * how many events wait for copies. With nothing there, wait until `until_ms`,
- * and no longer than a second. False after log_inbox_stop(). */
+/* For the log's thread alone: add all that has come, but for what
+ * gathers, to `ret`, and set `ret_cluster` when that has changed. `under_way`
+ * is how many events wait for copies. With nothing there, wait until
+ * `until_ms`, and no longer than a second. False after log_inbox_stop(). */
 #define LOG_INBOX_WAIT_MS_MAX 1000
 bool log_inbox_take(struct log_inbox *in,
                     size_t under_way,
@@ -157,7 +176,8 @@ bool log_inbox_take(struct log_inbox *in,
                     struct log_work *ret,
                     struct log_cluster *ret_cluster);
 
-/* Whether log_inbox_take() would wait. The caller excludes other threads. */
-bool log_inbox_is_idle(const struct log_inbox *in, size_t under_way);
+/* Until when log_inbox_take() would wait; 0: not at all; or MOMENT_NEVER. The
+ * caller excludes other threads. */
+uint64_t log_inbox_due_ms(const struct log_inbox *in, size_t under_way);
 
 #endif

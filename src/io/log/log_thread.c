@@ -15,6 +15,7 @@ static void *run(void *argument)
 
     log_trimmer_configure(&t->trimmer);
     while (log_turn_take(t, log_turn_due_ms(t))) {
+        log_turn_begin(t);
         log_turn_run(t);
     }
     log_turn_finish(t);
@@ -46,6 +47,7 @@ struct log_thread *log_thread_new(const struct log_thread_options *options)
     }
     log_inbox_begin(&t->work);
     t->commit = log_commit_new(&t->options, log_turn_answer, t);
+    log_inbox_ask(&t->inbox, t->commit);
     return t;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/larger.h"
 #include "src/io/log/log_scrubber.h"
+#include "src/io/log/peer_batch.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "storage/index/index_latest.h"
@@ -16,6 +17,9 @@
 
 /* Trimming once in so many commits costs less than in each (LIMITS.md, 1d). */
 #define COMMITS_PER_TRIM 16
+
+/* A larger batch waits for the link's bandwidth rather than for a sync. */
+#define EAGER_BYTES_MAX ((size_t)1 << 20)
 
 /* The cluster thread takes a moment to notice a jump of the clock. */
 static void follow_clock(struct log_thread *t)
@@ -174,7 +178,8 @@ static bool ask_cluster(struct log_thread *t)
     bool is_new = request.round != t->round || request.missing != 0;
 
     t->round = request.round;
-    log_inbox_ask(&t->inbox, request, commit_awaits_order(t->commit));
+    log_inbox_ask(&t->inbox, t->commit);
+    metrics_set(t->options.metrics, cluster_spare_origin, request.in_doubt);
     return is_new;
 }
 
@@ -208,23 +213,66 @@ static void prune(struct log_thread *t)
     tell_pruned(t, log_crowd_prune(&t->crowd, &t->work, &why), &why);
 }
 
-/* One turn: what waits goes into the log, what has become visible out to the
- * shards. */
-static void commit(struct log_thread *t, bool appends)
+/* A full log refuses a publish before any peer has it. */
+static void send_eagerly(struct log_thread *t, const struct commit_eager *eager)
 {
-    struct moment now = clock_now();
-    struct why why = {{0}};
-    size_t appended;
-    size_t lost;
+    struct why why;
     int rc;
 
-    log_window_now(t->options.log, now);
-    rc = commit_step(t->commit, now, &why);
-    appended = commit_take_appended(t->commit);
-    if (appends && (rc != 0 || appended > 0)) {
-        note_result(t, rc, &why);
-    } else if (rc == RC_IO) {
+    if (eager->own->record_bytes > EAGER_BYTES_MAX ||
+        !log_append_prepare(t->options.log, eager->events, eager->count)) {
+        return;
+    }
+    rc = log_set_sent_eagerly(t->options.log, true, &why);
+    if (rc == RC_IO) {
         end_process(&why);
+    }
+    if (rc == 0) {
+        commit_sends_eagerly(t->commit);
+        log_inbox_offer(&t->inbox, peer_batch_encode(eager->own, eager->after));
+        wake_cluster(t);
+    }
+}
+
+void log_turn_begin(struct log_thread *t)
+{
+    struct commit_eager eager;
+
+    metrics_set(t->options.metrics, log_since_ms, clock_now().mono_ms);
+    follow_registry(t, false);
+    t->appends = commit_waiting(t->commit);
+    t->now = clock_now();
+    t->why.text[0] = '\0';
+    log_window_now(t->options.log, t->now);
+    if (t->appends && t->work.cluster_changed) {
+        commit_advance(t->commit, t->now);
+        deliver(t);
+    }
+    eager = commit_begin(t->commit, t->now, &t->why);
+    if (t->options.clustered && t->appends &&
+        commit_request(t->commit).round != t->round && ask_cluster(t)) {
+        wake_cluster(t); /* the round runs during the write */
+    }
+    if (eager.own != NULL) {
+        send_eagerly(t, &eager);
+    }
+}
+
+/* One turn: what waits goes into the log, what has become visible out to the
+ * shards. */
+static void commit(struct log_thread *t, struct moment now, bool appends)
+{
+    int rc = commit_step(t->commit, now, &t->why);
+    size_t appended = commit_take_appended(t->commit);
+    size_t lost;
+
+    if (appends && (rc != 0 || appended > 0)) {
+        note_result(t, rc, &t->why);
+    } else if (rc == RC_IO) {
+        end_process(&t->why);
+    }
+    if (appended > 0 && t->options.clustered) {
+        log_inbox_written(&t->inbox, now.mono_ms);
     }
     lost = commit_take_lost(t->commit);
     if (lost >
@@ -393,6 +441,11 @@ void log_turn_finish(struct log_thread *t)
     int rc;
 
     save_visible(t);
+    if (log_set_sent_eagerly(t->options.log,
+                             commit_request(t->commit).in_doubt,
+                             &why) == RC_IO) {
+        end_process(&why);
+    }
     rc = log_finish(t->options.log, &why);
     if (rc == RC_IO) {
         end_process(&why);
@@ -407,11 +460,7 @@ void log_turn_finish(struct log_thread *t)
 
 void log_turn_run(struct log_thread *t)
 {
-    bool appends = commit_waiting(t->commit);
-
-    metrics_set(t->options.metrics, log_since_ms, clock_now().mono_ms);
-    follow_registry(t, false);
-    commit(t, appends);
+    commit(t, t->now, t->appends);
     change_windows(t);
     t->inbox.edition = larger(t->inbox.edition, t->work.edition);
     mend(t);
@@ -425,6 +474,6 @@ void log_turn_run(struct log_thread *t)
     } else if (t->sources.deleting) {
         retire(t);
     }
-    scrub(t, appends);
+    scrub(t, t->appends);
     metrics_set(t->options.metrics, log_since_ms, 0);
 }

@@ -39,6 +39,11 @@ struct log_thread {
     bool clock_is_wrong;
     bool refusing;     /* said so already */
     bool journal_told; /* that it cannot be created */
+
+    /* From log_turn_begin(), for log_turn_run(). */
+    struct moment now;
+    struct why why;
+    bool appends;
 };
 
 /* When the next turn is due if no work arrives, on the monotonic clock. */
@@ -48,6 +53,11 @@ uint64_t log_turn_due_ms(const struct log_thread *t);
  * `until_ms`. False: the inbox was stopped, and no work is left. */
 bool log_turn_take(struct log_thread *t, uint64_t until_ms);
 
+/* What precedes the write: deliver what has become safe, name the new events,
+ * and offer them to the peers. */
+void log_turn_begin(struct log_thread *t);
+
+/* The write, and the rest of the turn. */
 void log_turn_run(struct log_thread *t);
 
 /* After the last turn: save what is visible, and empty the journal. */

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* From records to events. */
+/* From records to events, and back. */
 #include "src/io/log/peer_batch.h"
 
+#include "base/alloc.h"
 #include "storage/log/record.h"
+
+#include <endian.h>
 
 static struct event *event_of(struct bytes bytes, uint64_t origin)
 {
@@ -48,4 +51,31 @@ struct batch *peer_batch_new(struct intake *intake,
         return NULL;
     }
     return batch;
+}
+
+struct order_eager *peer_batch_encode(const struct batch *own,
+                                      const struct vector *after)
+{
+    struct order_eager *eager;
+    size_t total = 0;
+    uint8_t *at;
+
+    for (size_t i = 0; i < own->event_count; i++) {
+        total += sizeof(uint32_t) + record_len(own->events[i]);
+    }
+    eager = alloc_raw(sizeof(*eager) + total);
+    eager->predecessor = own->events[0]->predecessor;
+    eager->sequence = own->events[own->event_count - 1]->sequence;
+    vector_copy(&eager->after, after);
+    eager->len = total;
+    at = eager->records;
+    for (size_t i = 0; i < own->event_count; i++) {
+        size_t len = record_len(own->events[i]);
+        uint32_t little = htole32((uint32_t)len);
+
+        memcpy(at, &little, sizeof(little));
+        record_encode(own->events[i], at + sizeof(little));
+        at += sizeof(little) + len;
+    }
+    return eager;
 }

@@ -3,6 +3,7 @@
 #ifndef IO_LOG_PEER_BATCH_H
 #define IO_LOG_PEER_BATCH_H
 
+#include "base/event/order.h"
 #include "proto/peer/peer_events.h"
 #include "src/node/commit/batch.h"
 
@@ -12,5 +13,9 @@
 struct batch *peer_batch_new(struct intake *intake,
                              uint32_t shard_count,
                              const struct peer_events *events);
+
+/* The other way: encode the eager events of a commit. The caller frees them. */
+struct order_eager *peer_batch_encode(const struct batch *own,
+                                      const struct vector *after);
 
 #endif

@@ -98,7 +98,7 @@ static void print_dates(const struct shard_options *o,
     print_vector("dates", &dates, out);
 }
 
-/* What the node has stored or acknowledged. */
+/* What the node has stored, acknowledged or sent. */
 static void read_existing(const struct shard *shard,
                           bool of_engines,
                           struct vector *ret)
@@ -107,9 +107,14 @@ static void read_existing(const struct shard *shard,
 
     /* First, because the commit that follows takes it into the log. */
     uint64_t acknowledged = o->progress != NULL ? o->progress->acknowledged : 0;
+    uint64_t doubted = o->progress != NULL ? o->progress->doubted : 0;
 
     o->lookup.stored(o->lookup.context, ret);
     (void)vector_raise(ret, o->node, acknowledged);
+    if (doubted > 0) {
+        (void)vector_raise(ret, event_origin_of(o->node, 2), doubted);
+        (void)vector_raise(ret, event_origin_spare(o->node), 0);
+    }
     if (of_engines) {
         vector_merge(ret, &shard->publishes->engine.written);
     }

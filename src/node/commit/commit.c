@@ -31,10 +31,24 @@ struct commit *commit_new(const struct commit_options *options)
     return c;
 }
 
+static void drop_turn(struct commit_turn *turn)
+{
+    for (size_t i = 0; i < OWN_COUNT; i++) {
+        if (turn->own[i] != NULL) {
+            batch_unref(turn->own[i]);
+        }
+    }
+    batch_unref_all(&turn->foreign);
+    free(turn->events);
+}
+
 void commit_free(struct commit *c)
 {
     if (c == NULL) {
         return;
+    }
+    if (c->turn.commit != NULL) {
+        drop_turn(&c->turn);
     }
     for (size_t i = 0; i < OWN_COUNT; i++) {
         gate_remove(&c->gates[i], true, &c->publishes[i]);
@@ -129,9 +143,14 @@ void commit_order(struct commit *c, const struct order_state *order)
     c->gates_due = c->gates_used;
 }
 
+bool commit_holds_back(const struct commit *c)
+{
+    return c->turn.commit != NULL || !holdback_empty(&c->foreign);
+}
+
 bool commit_awaits_order(const struct commit *c)
 {
-    return c->gates_used;
+    return c->gates_used || c->request.in_doubt;
 }
 
 struct order_request commit_request(const struct commit *c)
@@ -219,7 +238,7 @@ static void settle_own(struct commit *c,
         struct batch *batch = turn->own[i];
 
         if (batch != NULL) {
-            sequencer_stored(&c->sequencers[i], batch);
+            sequencer_stored(commit_own_sequencer(c, batch->origin), batch);
             metrics_add(
                 c->options.metrics, events_repeated, batch->repeated_count);
             metrics_add(c->options.metrics, events, batch->event_count);
@@ -233,10 +252,9 @@ static void restore(struct commit *c, const struct batch *batch)
 {
     const struct commit_log *log = &c->options.log;
 
-    if (event_origin_node(batch->origin) == c->options.identity) {
-        sequencer_restore(
-            &c->sequencers[event_origin_copies(batch->origin) - 1],
-            log->last_sequence(log->context, batch->origin));
+    if (event_same_node(batch->origin, c->options.identity)) {
+        sequencer_restore(commit_own_sequencer(c, batch->origin),
+                          log->last_sequence(log->context, batch->origin));
     }
 }
 
@@ -312,9 +330,16 @@ static void refuse(struct commit *c,
                    struct commit_turn *turn,
                    struct moment now)
 {
+    bool sent = c->request.writing != 0;
+
+    if (sent) {
+        commit_own_doubt(c, c->request.writing);
+    }
     for (size_t i = 0; i < OWN_COUNT; i++) {
         if (turn->own[i] != NULL) {
-            batch_fail(turn->own[i], PROBLEM_STORAGE);
+            batch_fail(turn->own[i],
+                       sent && i == EAGER ? PROBLEM_QUORUM_TIMEOUT
+                                          : PROBLEM_STORAGE);
             visibility_add(&c->visibility, turn->own[i], now);
         }
         if (i != LOCAL && !c->options.alone && !list_empty(&c->publishes[i])) {
@@ -389,45 +414,81 @@ static void note_missing(struct commit *c, struct moment now)
     }
 }
 
+void commit_advance(struct commit *c, struct moment now)
+{
+    visibility_advance(&c->visibility, now);
+    show(c);
+}
+
+struct commit_eager commit_begin(struct commit *c,
+                                 struct moment now,
+                                 struct why *why)
+{
+    struct commit_turn *turn = &c->turn;
+    const struct holdback_log stored = {.position = position, .context = turn};
+    const struct batch *own;
+
+    check(turn->commit == NULL);
+    memset(turn, 0, offsetof(struct commit_turn, taken.entries));
+    turn->skip_rc = take_skips(c, now, why);
+    if (turn->skip_rc == RC_IO) {
+        return (struct commit_eager){0};
+    }
+    if (turn->skip_rc != 0) {
+        holdback_clear(&c->foreign);
+    }
+    list_init(&turn->foreign);
+    turn->commit = c;
+    take_foreign(turn, &stored, now);
+    commit_own_take(turn, &stored, now);
+    gather(turn);
+    blank_erased(c, turn->events, turn->event_count);
+    own = turn->own[EAGER];
+    if (own == NULL || own->event_count == 0 || !c->order.takes_eager ||
+        c->request.in_doubt || c->full) {
+        return (struct commit_eager){0};
+    }
+    return (struct commit_eager){
+        own, &turn->taken, turn->events, turn->event_count};
+}
+
+void commit_sends_eagerly(struct commit *c)
+{
+    const struct batch *own = c->turn.own[EAGER];
+
+    check(own->origin == c->sequencers[EAGER].origin);
+    c->request.writing = own->events[own->event_count - 1]->sequence;
+}
+
 int commit_step(struct commit *c, struct moment now, struct why *why)
 {
     const struct commit_log *log = &c->options.log;
-    struct commit_turn turn;
-    const struct holdback_log stored = {.position = position, .context = &turn};
-    int skip_rc = take_skips(c, now, why);
+    struct commit_turn *turn = &c->turn;
     int rc = 0;
 
-    memset(&turn, 0, offsetof(struct commit_turn, taken.entries));
-    if (skip_rc == RC_IO) {
+    if (turn->skip_rc == RC_IO) {
         return RC_IO;
     }
-    if (skip_rc != 0) {
-        holdback_clear(&c->foreign);
-    }
-    list_init(&turn.foreign);
-    turn.commit = c;
-    take_foreign(&turn, &stored, now);
-    commit_own_take(&turn, &stored, now);
-    gather(&turn);
-    if (turn.event_count > 0) {
-        blank_erased(c, turn.events, turn.event_count);
-        rc = log->append(log->context, turn.events, turn.event_count, why);
+    check(turn->commit == c);
+    if (turn->event_count > 0) {
+        rc = log->append(log->context, turn->events, turn->event_count, why);
     }
     if (rc == 0) {
-        erase_copies(&turn, now.wall_ms);
+        erase_copies(turn, now.wall_ms);
     }
     c->refused = rc != 0;
-    free(turn.events);
+    free(turn->events);
     if (rc == 0) {
-        settle(c, &turn, now);
+        settle(c, turn, now);
         rc = move_deferred(c, now, why);
     } else {
-        refuse(c, &turn, now);
+        refuse(c, turn, now);
     }
-    visibility_advance(&c->visibility, now);
-    show(c);
+    turn->commit = NULL;
+    c->request.writing = 0;
+    commit_advance(c, now);
     note_missing(c, now);
-    return rc != 0 ? rc : skip_rc;
+    return rc != 0 ? rc : turn->skip_rc;
 }
 
 uint64_t commit_deadline_ms(const struct commit *c)

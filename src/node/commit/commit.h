@@ -4,9 +4,9 @@
  * transaction, and says which batches have become visible.
  *
  * One turn: hand over all that has come (commit_publish(), commit_store(), what
- * the cluster says), then commit_step() once, then commit_take() until there is
- * no more. What has come is one transaction of the log, up to a bound, so a
- * busy node makes larger batches and not more of them.
+ * the cluster says), then commit_begin() and commit_step() once, then
+ * commit_take() until there is no more. What has come is one transaction of the
+ * log, up to a bound, so a busy node makes larger batches and not more of them.
  *
  * Pure: the log is behind a table of functions, time comes in with each call.
  * All calls come from the log thread. */
@@ -90,6 +90,8 @@ struct commit_options {
     bool alone;             /* there is no cluster: its own disk is enough */
     struct vector visible;  /* at the start: what readers were given, */
     uint64_t visible_place; /* and up to where */
+    uint64_t doubted; /* after a crash: the highest sequence that may have been
+                         sent eagerly (base/event/order.h); else 0 */
     uint64_t quorum_timeout_ms;
     uint64_t seed; /* of hashes that clients must not foresee */
     uint32_t shard_count;
@@ -101,7 +103,7 @@ struct commit_options {
     struct erasure_copies *copies;
     struct erasure_progress *progress;
 
-    /* Called within commit_step(): answers that need not wait for its commit,
+    /* Called within commit_begin(): answers that need not wait for its commit,
      * in a batch without events, whose reference is the callee's. */
     void (*answer)(void *context, struct batch *batch);
     void *answer_context;
@@ -152,7 +154,10 @@ void commit_cluster(struct commit *c, const struct vector *safe, size_t reach);
  * commit_publish(). */
 void commit_order(struct commit *c, const struct order_state *order);
 
-/* Whether publishes wait for commit_order(). */
+/* Whether batches of peers may still wait to be stored. */
+bool commit_holds_back(const struct commit *c);
+
+/* Whether publishes or a doubt wait for commit_order(). */
 bool commit_awaits_order(const struct commit *c);
 
 /* What replication is to do, as of the last step. */
@@ -166,7 +171,27 @@ void commit_clock(struct commit *c, bool is_wrong);
  * while as many as may wait for theirs do. */
 bool commit_waiting(const struct commit *c);
 
-/* Append what waits, in one transaction, and advance the visibility. 0;
+/* Show what has become safe, so that it does not wait for the next sync. */
+void commit_advance(struct commit *c, struct moment now);
+
+/* A transaction whose own two-copy events may be sent before it is written. */
+struct commit_eager {
+    const struct batch *own;     /* NULL: there is nothing to send */
+    const struct vector *after;  /* the peers' events in it */
+    struct event *const *events; /* all of them */
+    size_t count;
+};
+
+/* Choose and name the events of the next transaction. The result is borrowed
+ * until commit_step(), which must follow with the same `why`. */
+struct commit_eager commit_begin(struct commit *c,
+                                 struct moment now,
+                                 struct why *why);
+
+/* Those events are being sent. If the write fails, their outcome is unknown. */
+void commit_sends_eagerly(struct commit *c);
+
+/* Append those events, in one transaction, and advance the visibility. 0;
  * RC_NO_SPACE: own publishes were refused with PROBLEM_STORAGE, what peers sent
  * was dropped, to be asked for again; RC_IO: the log has failed for good, and
  * the process must end. */

@@ -10,6 +10,44 @@
  * wait for the disk; renewed, with a commit, when half of it is gone. */
 #define RESERVE_MS UINT64_C(5000)
 
+struct sequencer *commit_own_sequencer(struct commit *c, uint64_t origin)
+{
+    return origin == c->spare.origin
+               ? &c->spare
+               : &c->sequencers[event_origin_copies(origin) - 1];
+}
+
+static void set_doubted(struct commit *c, uint64_t sequence)
+{
+    c->doubted = sequence;
+    if (c->options.progress != NULL) {
+        c->options.progress->doubted = sequence;
+    }
+}
+
+void commit_own_doubt(struct commit *c, uint64_t sequence)
+{
+    c->request.in_doubt = true;
+    c->doubt_round = ++c->request.round;
+    set_doubted(c, sequence);
+}
+
+/* The two origins share one clock, so their events stay in the order of time.
+ */
+static void review_doubt(struct commit *c, uint64_t wall_ms)
+{
+    struct sequencer *usual = &c->sequencers[EAGER];
+
+    usual->last_given = c->spare.last_given =
+        larger(usual->last_given, c->spare.last_given);
+    c->request.in_doubt = c->order.round_of_members < c->doubt_round;
+    set_doubted(c,
+                c->request.in_doubt
+                    ? smaller(c->doubted,
+                              event_sequence_next(usual->last_given, wall_ms))
+                    : 0);
+}
+
 static enum problem refusal(const struct commit *c, size_t kind)
 {
     if (c->clock_is_wrong) {
@@ -149,11 +187,9 @@ static void pass_gate(struct commit *c,
 /* An erasure covers a node that did not respond up to a time, which this clock
  * may not have reached. Bisection finds the last covered sequence, so events
  * are dated no further ahead than their own channel requires. */
-static void skip_erased(struct commit *c, size_t kind, uint64_t wall_ms)
+static void skip_erased(struct commit *c, struct sequencer *s, uint64_t wall_ms)
 {
-    struct sequencer *s = &c->sequencers[kind];
-
-    list_each(node, &c->publishes[kind])
+    list_each(node, &c->publishes[event_origin_copies(s->origin) - 1])
     {
         const struct publish *p = list_entry(node, struct publish, node);
         uint64_t end = EVENT_ENGINE_BIT / 2; /* leaves room for later events */
@@ -181,7 +217,8 @@ static void take_own(struct commit_turn *turn, struct moment now, size_t kind)
     struct key_lookup lookup = {.turn = turn};
     const struct sequencer_known known = {
         .seed = c->options.seed, .find = find_key, .context = &lookup};
-    struct sequencer *sequencer = &c->sequencers[kind];
+    struct sequencer *sequencer =
+        kind == EAGER && c->request.in_doubt ? &c->spare : &c->sequencers[kind];
     enum problem problem = refusal(c, kind);
 
     if (problem != PROBLEM_NONE) {
@@ -193,7 +230,7 @@ static void take_own(struct commit_turn *turn, struct moment now, size_t kind)
         return;
     }
     if (erasure_table_may_cover(c->options.erasures, now.wall_ms << 16)) {
-        skip_erased(c, kind, now.wall_ms);
+        skip_erased(c, sequencer, now.wall_ms);
     }
     turn->own[kind] = batch_new(c->options.intake, c->options.shard_count);
     turn->own[kind]->origin = sequencer->origin;
@@ -239,6 +276,9 @@ void commit_own_take(struct commit_turn *turn,
                                         .round = &c->request.round};
     bool gates_used = c->gates_used;
 
+    if (c->request.in_doubt) {
+        review_doubt(c, now.wall_ms);
+    }
     c->gates_used = false;
     c->gates_due = false;
     for (size_t kind = LOCAL + 1; gates_used && kind < OWN_COUNT; kind++) {
@@ -277,21 +317,33 @@ static bool is_unused(const struct commit_options *o,
            last == o->log.last_sequence(o->log.context, VECTOR_FLOOR);
 }
 
+static void init_sequencer(const struct commit_options *o,
+                           struct sequencer *s,
+                           uint64_t origin,
+                           uint64_t given)
+{
+    uint64_t last = o->log.last_sequence(o->log.context, origin);
+
+    sequencer_init(
+        s, origin, is_unused(o, origin, last) ? 0 : last, larger(last, given));
+}
+
 void commit_own_init(struct commit *c)
 {
-    const struct commit_options *options = &c->options;
-    const struct commit_log *log = &options->log;
+    const struct commit_options *o = &c->options;
+    uint64_t given[OWN_COUNT] = {[LOCAL] = o->log.reserved(o->log.context)};
 
+    init_sequencer(o, &c->spare, event_origin_spare(o->identity), 0);
+    given[EAGER] = c->spare.last_given;
     for (unsigned i = 0; i < OWN_COUNT; i++) {
-        uint64_t origin = event_origin_of(options->identity, i + 1);
-        uint64_t last = log->last_sequence(log->context, origin);
-        uint64_t reserved = i == LOCAL ? log->reserved(log->context) : 0;
-
         list_init(&c->publishes[i]);
         gate_init(&c->gates[i], i + 1);
-        sequencer_init(&c->sequencers[i],
-                       origin,
-                       is_unused(options, origin, last) ? 0 : last,
-                       larger(last, reserved));
+        init_sequencer(o,
+                       &c->sequencers[i],
+                       event_origin_of(o->identity, i + 1),
+                       given[i]);
+    }
+    if (o->doubted > 0) {
+        commit_own_doubt(c, o->doubted);
     }
 }

@@ -122,10 +122,17 @@ static void add_deferred(struct visibility *f, struct batch *batch)
     list_push_back(&f->pending, &batch->node);
 }
 
+static bool is_own_of_two(const struct visibility *f, const struct batch *b)
+{
+    return event_origin_copies(b->origin) == 2 &&
+           event_same_node(b->origin, f->identity);
+}
+
 void visibility_defer(struct visibility *f, struct batch *batch)
 {
-    if (batch->origin == event_origin_of(f->identity, 2)) {
-        f->restored_sequence = last_sequence(batch);
+    if (is_own_of_two(f, batch)) {
+        f->restored_sequence =
+            larger(f->restored_sequence, last_sequence(batch));
     }
     add_deferred(f, batch);
 }
@@ -228,7 +235,7 @@ static bool repeats_foreign(const struct visibility *f, const struct publish *p)
         uint64_t sequence;
 
         if (is_stored_as(&p->items[i], &origin, &sequence) &&
-            needs_copies(origin) && event_origin_node(origin) != f->identity) {
+            needs_copies(origin) && !event_same_node(origin, f->identity)) {
             return true;
         }
     }
@@ -311,8 +318,8 @@ static bool may_be_acknowledged(const struct visibility *f,
                                 const struct batch *b)
 {
     return b->event_count > 0 &&
-           (is_safe(f, b) || (b->origin == event_origin_of(f->identity, 2) &&
-                              last_sequence(b) <= f->restored_sequence));
+           (is_safe(f, b) ||
+            (is_own_of_two(f, b) && last_sequence(b) <= f->restored_sequence));
 }
 
 void visibility_advance(struct visibility *f, struct moment now)
@@ -352,7 +359,7 @@ size_t visibility_waiting(const struct visibility *f, uint64_t node)
         const struct batch *b = batch_entry(entry);
 
         if (!b->deferred && needs_copies(b->origin) &&
-            event_origin_node(b->origin) == node) {
+            event_same_node(b->origin, node)) {
             event_count += b->event_count;
         }
     }

@@ -69,6 +69,10 @@
       "1 if clock skew makes this node refuse publishes")                      \
     X(cluster_forks, "counter", "Gaps caused by nodes reset to older data")    \
     X(cluster_origins, "gauge", "Event origins that this node tracks")         \
+    X(cluster_spare_origin,                                                    \
+      "gauge",                                                                 \
+      "1 while publishes take two syncs: after a crash, until every node is "  \
+      "linked")                                                                \
     X(cluster_links_foreign,                                                   \
       "counter",                                                               \
       "Cluster connections that used a different protocol")                    \

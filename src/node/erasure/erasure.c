@@ -80,25 +80,39 @@ bool erasure_outlasts(const struct erasure *e,
     return needed;
 }
 
+static bool has_responded(const struct erasure *e, uint64_t node)
+{
+    struct bytes rest = e->nodes;
+    bool found = false;
+
+    for (uint64_t listed; !found && bytes_take_u64(&rest, &listed);) {
+        found = listed == node;
+    }
+    return found;
+}
+
+static bool is_spare_of_responder(const struct erasure *e, uint64_t origin)
+{
+    return has_responded(e, event_origin_node(origin) ^ EVENT_SPARE_BIT);
+}
+
+/* A spare origin without a bound goes by the time, because 0.18.0 takes it for
+ * a silent node and leaves that bound out. */
 bool erasure_existed(const struct erasure *e,
                      uint64_t origin,
                      uint64_t sequence)
 {
     struct bytes rest = e->bounds;
     struct vector_entry bound;
-    uint64_t node;
 
     while (erasure_take_pair(&rest, &bound)) {
-        if (bound.origin == origin && sequence <= bound.sequence) {
-            return true;
+        if (bound.origin == origin &&
+            (sequence <= bound.sequence || is_spare_of_responder(e, origin))) {
+            return sequence <= bound.sequence;
         }
     }
-    for (rest = e->nodes; bytes_take_u64(&rest, &node);) {
-        if (node == event_origin_node(origin)) {
-            return false;
-        }
-    }
-    return !event_is_engine(sequence) &&
+    return !has_responded(e, event_origin_node(origin)) &&
+           !event_is_engine(sequence) &&
            event_sequence_ms(sequence) <= e->time_ms;
 }
 
@@ -184,7 +198,8 @@ bool erasure_reaches_silent(const struct erasure *e,
     struct erasure unbounded = *e;
 
     unbounded.bounds.len = 0;
-    return erasure_reaches(&unbounded, event);
+    return !is_spare_of_responder(e, event->origin) &&
+           erasure_reaches(&unbounded, event);
 }
 
 uint64_t erasure_find_pair(struct bytes pairs,
@@ -225,7 +240,7 @@ void erasure_shorten(struct erasure *e, bool retries_move, struct buffer *room)
 
     e->bounds.len = 0;
     while (erasure_take_pair(&rest, &bound)) {
-        if (bound.sequence == 0 ||
+        if (bound.sequence == 0 || is_spare_of_responder(e, bound.origin) ||
             erasure_find_pair(e->names, bound.origin, 0) != 0 ||
             (event_is_engine(bound.sequence)
                  ? all_partitions

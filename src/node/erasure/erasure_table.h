@@ -32,6 +32,10 @@ struct erasure_progress {
 
     /* The highest sequence that was acknowledged ahead of its commit. */
     _Atomic uint64_t acknowledged;
+
+    /* While the node is in doubt (base/event/order.h): the highest sequence
+     * that only a peer may have. Otherwise 0. */
+    _Atomic uint64_t doubted;
 };
 
 struct erasure_entry {

@@ -11,10 +11,10 @@
 #define ROW_BYTES ((EVENT_COPIES_MAX + 1) * sizeof(uint64_t))
 #define ROWS_BYTES_MAX (64 * ROW_BYTES)
 
-void downtime_note(struct registry *r,
-                   uint64_t wall_ms,
-                   uint64_t node,
-                   const struct vector *have)
+static void note(struct registry *r,
+                 uint64_t wall_ms,
+                 uint64_t node,
+                 const struct vector *have)
 {
     CLEANUP(buffer_done) struct buffer old = {.cap = ROWS_BYTES_MAX};
     CLEANUP(buffer_done) struct buffer rows = {.cap = ROWS_BYTES_MAX};
@@ -32,6 +32,15 @@ void downtime_note(struct registry *r,
     buffer_u64(&rows, event_sequence_next(0, wall_ms));
     buffer_append(&rows, rest);
     registry_put(r, wall_ms, key, buffer_view(&rows));
+}
+
+void downtime_note(struct registry *r,
+                   uint64_t wall_ms,
+                   uint64_t node,
+                   const struct vector *have)
+{
+    note(r, wall_ms, node, have);
+    note(r, wall_ms, event_origin_node(event_origin_spare(node)), have);
 }
 
 static bool was_down(struct registry *r, struct vector_entry e)

@@ -2,7 +2,8 @@
 /* Recognizes the cursors of lost events. A node accepts no event while it is
  * down, so a sequence from that time was lost with a later copy of its data.
  * Each node's key in the registry has its recent downtimes, newest first: the
- * last sequence of each of its origins, and the sequence of the end, as u64. */
+ * last sequence of each of its origins, and the sequence of the end, as u64.
+ * The spare origin has a key of its own, as if it were of another node. */
 #ifndef NODE_SCOPE_DOWNTIME_H
 #define NODE_SCOPE_DOWNTIME_H
 

@@ -130,8 +130,7 @@ static bool has_new_node(const struct cursor_table *old,
         bool is_new = e.sequence > old->entries[old->count - 1].sequence;
 
         for (size_t k = 0; is_new && k < old->count; k++) {
-            is_new = event_origin_node(old->entries[k].origin) !=
-                     event_origin_node(e.origin);
+            is_new = !event_same_node(old->entries[k].origin, e.origin);
         }
         if (is_new) {
             return true;

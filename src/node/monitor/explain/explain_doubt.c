@@ -162,8 +162,7 @@ static enum explain_doubt doubt_of_missing(const struct explain_origin *o,
         !is_true(explain_words_find(
                      json_value_find(o->result, "gone"), "node", node),
                  "before") ||
-        strcmp(node, explain_words_node(event_origin_node(name.origin)).text) ==
-            0) {
+        event_same_node(strtoull(node, NULL, 16), name.origin)) {
         return EXPLAIN_DOUBT_SENT;
     }
     if (json_value_is(reason, "left")) {

@@ -30,9 +30,18 @@ static bool is_engine(const struct explain_origin *o)
     return o->event.named && event_is_engine(o->event.name.sequence);
 }
 
+/* Only the list of nodes tells whether an origin is a spare. */
 static struct explain_text origin_node(const struct explain_origin *o)
 {
-    return explain_words_node(event_origin_node(o->event.name.origin));
+    uint64_t node = event_origin_node(o->event.name.origin);
+    struct explain_text owner = explain_words_node(node ^ EVENT_SPARE_BIT);
+    struct bytes missing = json_value_find(o->result, "missing");
+
+    if (json_value_has(json_value_find(o->result, "responded"), owner.text) ||
+        explain_words_count(missing, "node", owner.text) > 0) {
+        return owner;
+    }
+    return explain_words_node(node);
 }
 
 static bool origin_responded(const struct explain_origin *o)

@@ -195,11 +195,11 @@ static void explain_node_log(const struct shard *shard,
     }
     write_record(location, out);
     if (explain_event_inherited(event, &shard->options)) {
-        json_edit_number(out,
-                         "origin_restarted",
-                         event_is_engine(event->name.sequence) ||
-                             event_origin_node(event->name.origin) ==
-                                 shard->options.node);
+        json_edit_number(
+            out,
+            "origin_restarted",
+            event_is_engine(event->name.sequence) ||
+                event_same_node(event->name.origin, shard->options.node));
     }
 }
 
@@ -214,7 +214,7 @@ static void explain_node_handler(const struct shard *shard,
     struct explain_verdict v;
 
     if (!event->named || event_is_engine(event->name.sequence) ||
-        event_origin_node(event->name.origin) == shard->options.node) {
+        event_same_node(event->name.origin, shard->options.node)) {
         json_edit_number(
             out,
             "handler_forgotten_ms",
