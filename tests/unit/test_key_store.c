@@ -126,6 +126,22 @@ TAP_CASE(a_fetch_that_began_before_a_token_does_not_reject_it)
     end();
 }
 
+TAP_CASE(tokens_with_similar_hashes_are_each_rejected_after_a_fetch)
+{
+    begin(60000);
+    for (uint64_t n = 1; n <= 1000; n++) {
+        tap_equal(miss(n << 32 | 1, NULL), KEY_STORE_TOO_SOON);
+        tap_equal(miss(1, NULL), KEY_STORE_INVALID);
+    }
+    s.now_ms += s.min_ms;
+    tap_check(fetch("one"));
+    for (uint64_t n = 1; n <= 2000; n++) {
+        tap_equal(miss(n << 32 | 1, NULL),
+                  n <= 1000 ? KEY_STORE_INVALID : KEY_STORE_TOO_SOON);
+    }
+    end();
+}
+
 TAP_CASE(a_shard_that_lacks_the_newest_keys_rejects_nothing)
 {
     uint32_t request = 0;

@@ -21,8 +21,8 @@
  * for the next fetch. */
 #define FRUITLESS_MAX 2
 
-/* Lets a client that retries after a 503 get its 401. Another token may take
- * the slot, which only costs one more retry. */
+/* Lets a client that retries after a 503 get its 401. The sightings are a
+ * ring, because two tokens with one slot would displace each other forever. */
 struct key_store_sighting {
     uint64_t token;
     uint32_t fetch; /* the first one after the token was first seen */
@@ -34,6 +34,7 @@ struct key_store {
     uint32_t started; /* the number of the last fetch that began */
     struct list entries;
     struct key_store_sighting sightings[SIGHTINGS];
+    size_t sighted; /* how many were ever added */
 };
 
 struct key_store_entry {
@@ -220,12 +221,16 @@ static uint32_t first_fetch_of(struct key_store_entry *e,
                                uint32_t fetch)
 {
     uint64_t name = token ^ e->source;
-    struct key_store_sighting *s = &e->store->sightings[name % SIGHTINGS];
+    struct key_store *s = e->store;
 
-    if (s->token != name || s->fetch == 0) {
-        *s = (struct key_store_sighting){.token = name, .fetch = fetch};
+    for (size_t i = smaller(s->sighted, SIGHTINGS); i-- > 0;) {
+        if (s->sightings[i].token == name) {
+            return s->sightings[i].fetch;
+        }
     }
-    return s->fetch;
+    s->sightings[s->sighted++ % SIGHTINGS] =
+        (struct key_store_sighting){.token = name, .fetch = fetch};
+    return fetch;
 }
 
 static enum key_store_verdict decide(struct key_store_entry *e,
