@@ -16,6 +16,7 @@ static struct index_space *new_space(struct index *i, struct bytes name)
     struct index_space *s = alloc_zero(sizeof(*s) + name.len);
 
     s->index = i;
+    s->first_engine = UINT64_MAX;
     buffer_init(&s->large, SIZE_MAX / 4);
     s->keeps_sizes = i->keeps_sizes;
     s->window = (struct index_window){.events_max = INDEX_UNLIMITED,
@@ -134,13 +135,17 @@ static struct index_channel *add_channel(struct index *i,
 void index_add(struct index *i,
                struct bytes channel,
                uint64_t place,
-               uint64_t record_bytes)
+               uint64_t record_bytes,
+               bool of_engine)
 {
     INDEX_HOLD(i);
     struct index_channel *c = index_channel_find(i, channel);
 
     if (c == NULL) {
         c = add_channel(i, channel, place);
+    }
+    if (of_engine) {
+        c->space->first_engine = smaller(c->space->first_engine, place);
     }
     index_share_add(i, c, place, record_bytes);
 }

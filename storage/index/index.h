@@ -62,7 +62,8 @@ uint64_t index_expired_before(struct index *i, struct bytes name_space);
 void index_add(struct index *i,
                struct bytes channel,
                uint64_t place,
-               uint64_t record_bytes);
+               uint64_t record_bytes,
+               bool of_engine);
 
 /* Forget `place` and what the channel has before it, which the log no longer
  * holds either; `record_bytes` is the size of the record at `place`. A channel

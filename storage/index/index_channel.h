@@ -39,6 +39,7 @@ struct index_space {
     uint64_t revision;       /* of the index when the window was set */
     uint64_t first_place;    /* like `from`, which passes over values */
     uint64_t last_place;     /* no event of it has a higher place */
+    uint64_t first_engine;   /* see index_window_first_engine() */
     uint64_t last_expired;   /* the last place expired by count or size */
     uint64_t last_trimmed;   /* the last place that a trim deleted */
     uint64_t last_evicted;   /* the last retained one of the current trim */

@@ -107,6 +107,13 @@ void index_window_floors(struct index *i,
     map_each(&i->channels, follow, i);
 }
 
+uint64_t index_window_first_engine(struct index *i, struct bytes name_space)
+{
+    INDEX_HOLD(i);
+
+    return index_channel_space(i, name_space)->first_engine;
+}
+
 static void revise_any(struct map_node *node, void *context)
 {
     (void)revise(context, map_entry(node, struct index_space, node));

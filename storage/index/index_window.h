@@ -22,6 +22,9 @@ void index_window_floors(struct index *i,
                          const struct index_floor *floors,
                          size_t count);
 
+/* No engine's record of the namespace has a lower place. */
+uint64_t index_window_first_engine(struct index *i, struct bytes name_space);
+
 /* Keep the size of each record, or stop doing so where no window needs it. The
  * log keeps them until it knows its windows, so that a limit of bytes expires
  * the same events after a restart. */

@@ -387,9 +387,10 @@ uint64_t log_window_since(const struct log *log,
                           uint64_t sequence);
 
 /* The place of the first record that counts since `ms` or later, or the place
- * behind the last. RC_IO. */
+ * behind the last. With `nodes_only` it passes engines' records. RC_IO. */
 int log_window_first_since(struct log *log,
                            uint64_t ms,
+                           bool nodes_only,
                            uint64_t *ret,
                            struct why *why);
 

@@ -75,7 +75,11 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
         log_loss_note(log,
                       &(struct log_loss){LOG_LOSS_STAND_IN, record, place, 0});
     } else {
-        index_add(log->index, record->channel, place, record_weight(record));
+        index_add(log->index,
+                  record->channel,
+                  place,
+                  record_weight(record),
+                  event_is_engine(record->sequence));
     }
     if (log->spaces.latest) {
         log_table_candidate(log, place, record);

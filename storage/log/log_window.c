@@ -176,6 +176,7 @@ struct aging {
     uint64_t from;
     uint64_t place; /* the first that is not too old, as far as was read */
     uint64_t next_ms;
+    bool nodes_only; /* set by the caller of find_old() */
 };
 
 static bool pass_old(uint64_t place, const struct record *record, void *context)
@@ -184,7 +185,8 @@ static bool pass_old(uint64_t place, const struct record *record, void *context)
     uint64_t ms = log_window_since(a->log, place, record->sequence);
 
     a->place = place;
-    if (ms >= a->before_ms) {
+    if (ms >= a->before_ms &&
+        !(a->nodes_only && event_is_engine(record->sequence))) {
         a->next_ms = ms;
         return false;
     }
@@ -204,18 +206,28 @@ static int find_old(struct log *log,
     struct vector old;
 
     log_seek_vector(log, &old);
-    vector_cap(&old, (before_ms << 16) - 1);
-    *ret = (struct aging){.log = log, .before_ms = before_ms, .from = from};
+    for (size_t i = 0; i < old.count; i++) {
+        struct vector_entry *e = &old.entries[i];
+
+        if (!ret->nodes_only || !event_is_engine(e->sequence)) {
+            e->sequence = smaller(e->sequence, (before_ms << 16) - 1);
+        }
+    }
+    *ret = (struct aging){.log = log,
+                          .before_ms = before_ms,
+                          .from = from,
+                          .nodes_only = ret->nodes_only};
     ret->place = larger(larger(log_seek(log, &old), taken + 1), from);
     return log_read(log, ret->place, LOG_PAGE_BYTES_MAX, pass_old, ret, why);
 }
 
 int log_window_first_since(struct log *log,
                            uint64_t ms,
+                           bool nodes_only,
                            uint64_t *ret,
                            struct why *why)
 {
-    struct aging a = {.from = UINT64_MAX};
+    struct aging a = {.from = UINT64_MAX, .nodes_only = nodes_only};
     int rc = 0;
 
     while (rc == 0 && a.next_ms == 0 && a.place != a.from) {
@@ -277,7 +289,7 @@ int log_window_expire(struct log *log, uint64_t now_ms, struct why *why)
 int log_window_expire_all(struct log *log, uint64_t before_ms, struct why *why)
 {
     uint64_t place;
-    int rc = log_window_first_since(log, before_ms, &place, why);
+    int rc = log_window_first_since(log, before_ms, false, &place, why);
 
     list_each(node, &log->spaces.order)
     {
@@ -310,10 +322,10 @@ static int change(struct log *log,
                   struct why *why)
 {
     uint64_t place = 0;
-    int rc =
-        !log->taken.paused && now_ms > w->age_max_ms
-            ? log_window_first_since(log, now_ms - w->age_max_ms, &place, why)
-            : 0;
+    int rc = !log->taken.paused && now_ms > w->age_max_ms
+                 ? log_window_first_since(
+                       log, now_ms - w->age_max_ms, false, &place, why)
+                 : 0;
 
     index_window_mark_aged(log->index, s->node.key, 0, place);
     s->window = *w;

@@ -300,7 +300,11 @@ static void settle_repaired(struct log *log, const struct record_change *c)
 
     index_erased_forget(log->index, r->channel, c->place);
     if (!index_has(log->index, r->channel, c->place)) {
-        index_add(log->index, r->channel, c->place, record_weight(r));
+        index_add(log->index,
+                  r->channel,
+                  c->place,
+                  record_weight(r),
+                  event_is_engine(r->sequence));
         log_table_candidate(log, c->place, r);
         log_table_show(log, &log->visible);
     }

@@ -5,25 +5,60 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "base/larger.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 
 #include <stdlib.h>
 
+/* The first record that counts since `ms`, and the first such one of a node. */
+struct boundary {
+    uint64_t ms;
+    uint64_t any;
+    uint64_t of_node;
+};
+
+/* One change may delete thousands of namespaces, so `b` keeps the last result.
+ */
 static int locate(struct log *log,
-                  const struct log_floor *floor,
-                  struct index_floor *ret,
+                  uint64_t ms,
+                  struct boundary *b,
                   struct why *why)
 {
-    uint64_t age_ms = floor->window.age_max_ms;
-    int rc =
-        log_window_first_since(log, floor->until_ms, &ret->last_place, why);
+    int rc;
 
-    ret->last_place -= ret->last_place > 0;
-    return rc != 0 || age_ms >= floor->until_ms
-               ? rc
-               : log_window_first_since(
-                     log, floor->until_ms - age_ms, &ret->expired_before, why);
+    if (ms == b->ms) {
+        return 0;
+    }
+    *b = (struct boundary){.ms = ms};
+    if (ms == 0) {
+        return 0;
+    }
+    rc = log_window_first_since(log, ms, false, &b->any, why);
+    return rc != 0 ? rc
+                   : log_window_first_since(log, ms, true, &b->of_node, why);
+}
+
+static uint64_t place_for(struct log *log,
+                          struct bytes name_space,
+                          const struct boundary *b)
+{
+    uint64_t own = index_window_first_engine(log->index, name_space);
+
+    return larger(b->any, smaller(own, b->of_node));
+}
+
+/* An engine's record counts from its arrival, so it extends no floor. */
+static uint64_t last_of_nodes(const struct log *log)
+{
+    uint64_t place = 0;
+
+    for (size_t i = 0; i < log->origin_count; i++) {
+        if (!event_is_engine(log->origins[i].sequence)) {
+            place = larger(place, log->origins[i].last.place);
+        }
+    }
+    return place;
 }
 
 static uint64_t add_to_digest(uint64_t digest, const struct index_floor *f)
@@ -46,29 +81,32 @@ int log_floor_apply(struct log *log,
                     struct why *why)
 {
     AUTO_FREE struct index_floor *located = NULL;
+    struct boundary end = {0};
+    struct boundary aged = {0};
     uint64_t digest = 0;
 
-    if (!changed && (!state->open || state->last_place == log->last_place)) {
+    if (!changed && (!state->open || state->last_place == last_of_nodes(log))) {
         return 0;
     }
     located = alloc_zero((count + 1) * sizeof(*located));
-    state->last_place = log->last_place;
+    state->last_place = last_of_nodes(log);
     state->open = false;
     for (size_t n = 0; n < count; n++) {
-        int rc = 0;
+        const struct log_window *w = &floors[n].window;
+        uint64_t ms = floors[n].until_ms;
+        int rc = locate(log, ms, &end, why);
 
-        /* One change may delete thousands of namespaces. */
-        if (n > 0 && floors[n].until_ms == floors[n - 1].until_ms &&
-            floors[n].window.age_max_ms == floors[n - 1].window.age_max_ms) {
-            located[n] = located[n - 1];
-        } else {
-            rc = locate(log, &floors[n], &located[n], why);
+        if (rc == 0) {
+            rc = locate(log, ms - smaller(ms, w->age_max_ms), &aged, why);
         }
-        located[n].name_space = floors[n].window.name_space;
-        located[n].window = floors[n].window.channel;
         if (rc != 0) {
             return rc;
         }
+        located[n] = (struct index_floor){
+            .name_space = w->name_space,
+            .window = w->channel,
+            .last_place = larger(place_for(log, w->name_space, &end), 1) - 1,
+            .expired_before = place_for(log, w->name_space, &aged)};
         state->open |= located[n].last_place >= log->last_place;
         digest = add_to_digest(digest, &located[n]);
     }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Applies floors (base/event/window.h) to a log. A floor names a time, and the
  * index needs places. Like an age limit, a floor ends before the first record
- * that is too new for it. Only the log thread, or before it runs. */
+ * that is too new for it. An engine's record can seem newer than it is
+ * (storage/log/log_window.h), so a floor passes those that precede the first
+ * one of its own namespace. Only the log thread, or before it runs. */
 #ifndef STORAGE_UPKEEP_LOG_FLOOR_H
 #define STORAGE_UPKEEP_LOG_FLOOR_H
 
@@ -10,7 +12,7 @@
 /* Zeroed, no floor has been applied. */
 struct log_floor_state {
     uint64_t digest;     /* of what the index has */
-    uint64_t last_place; /* of the log at the last call */
+    uint64_t last_place; /* of a node's record, at the last call */
     bool open; /* a floor reaches the end of the log, so it may grow */
 };
 

@@ -28,14 +28,14 @@ static struct bytes channel(unsigned n)
 
 static void add(struct index *i, unsigned n, uint64_t place, uint64_t bytes)
 {
-    index_add(i, channel(n), place, bytes);
+    index_add(i, channel(n), place, bytes, false);
     index_check(i);
 }
 
 static void add_run(struct index *i, uint64_t first, uint64_t last)
 {
     for (uint64_t place = first; place <= last; place++) {
-        index_add(i, channel(1), place, 10);
+        index_add(i, channel(1), place, 10, false);
     }
     index_check(i);
 }
@@ -341,9 +341,9 @@ TAP_CASE(index_window_of_one_event_and_without_limit)
 
     set_window(i, 1, INDEX_UNLIMITED);
     add_run(i, 1, 5);
-    index_add(i, bytes_text("/other/a"), 6, 1);
-    index_add(i, bytes_text("/other/a"), 7, 1);
-    index_add(i, bytes_text("/other"), 8, 1);
+    index_add(i, bytes_text("/other/a"), 6, 1, false);
+    index_add(i, bytes_text("/other/a"), 7, 1, false);
+    index_add(i, bytes_text("/other"), 8, 1, false);
     tap_equal(index_after(i, channel(1), 0, places, 4), 1);
     tap_equal(places[0], 5);
     tap_equal(index_after(i, bytes_text("/other/a"), 0, places, 4), 2);
@@ -523,7 +523,7 @@ TAP_CASE(index_expires_by_place_and_never_takes_it_back)
     uint64_t places[16];
 
     add_run(i, 1, 10);
-    index_add(i, bytes_text("/other/a"), 11, 1);
+    index_add(i, bytes_text("/other/a"), 11, 1, false);
     index_expire_before(i, bytes_text("default"), 5);
     index_expire_before(i, bytes_text("default"), 3);
     tap_equal(index_after(i, channel(1), 0, places, 16), 6);
@@ -719,7 +719,7 @@ TAP_CASE(index_holds_a_channel_of_a_million_events_and_its_window)
 
     set_window(i, 1000, 64 * 1024);
     for (uint64_t place = 1; place <= MILLION; place++) {
-        index_add(i, bytes_text("/default/1"), place, 100);
+        index_add(i, bytes_text("/default/1"), place, 100, false);
         if (place > MILLION / 2) {
             index_drop_first(i, bytes_text("/default/1"), place / 2, 100);
         }
@@ -746,7 +746,7 @@ TAP_CASE(index_holds_a_million_channels_of_one_event)
     set_window(i, 1000, 64 * 1024);
     for (uint64_t n = 0; n < MILLION; n++) {
         (void)snprintf(name, sizeof(name), "/default/%07u", (unsigned)n);
-        index_add(i, bytes_text(name), n + 1, 100);
+        index_add(i, bytes_text(name), n + 1, 100, false);
     }
     tap_equal(index_count(i), MILLION);
     for (uint64_t n = 0; n < MILLION; n += 997) {
@@ -900,7 +900,7 @@ TAP_CASE(index_of_many_channels_with_one_event_costs_under_200_bytes_each)
     size_t after;
 
     for (unsigned n = 0; n < COUNT; n++) {
-        index_add(i, channel(n), n + 1, 100);
+        index_add(i, channel(n), n + 1, 100, false);
     }
     after = heap_bytes();
     tap_check(after >= before && (after - before) / COUNT < 200);
@@ -945,7 +945,7 @@ TAP_CASE(index_can_be_read_while_it_changes)
 
     tap_equal(pthread_create(&reader, NULL, read_while_it_changes, i), 0);
     for (uint64_t place = 1; place <= 20000; place++) {
-        index_add(i, bytes_text("/default/1"), place, 1);
+        index_add(i, bytes_text("/default/1"), place, 1, false);
         if (place > 100) {
             index_drop_first(i, bytes_text("/default/1"), place - 100, 1);
         }

@@ -378,7 +378,7 @@ TAP_CASE(a_million_lost_channels_take_a_bounded_number_of_rows)
         const struct record r = {
             .origin = A, .sequence = n, .channel = name_of(0, n)};
 
-        index_add(log->index, r.channel, n, 1);
+        index_add(log->index, r.channel, n, 1, false);
         log_loss_note(log, &(struct log_loss){LOG_LOSS_DELETED, &r, n, 0});
         index_drop_first(log->index, r.channel, n, 1);
         if (n == 200000) {

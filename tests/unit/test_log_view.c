@@ -942,8 +942,12 @@ static void check_nearest(const struct model *m,
 static void model_set(struct model *m, uint64_t place, bool has)
 {
     if (has != m->has[place]) {
-        (has ? index_add : index_remove)(
-            m->index, bytes_text(m->channels[place]), place, 10);
+        if (has) {
+            index_add(
+                m->index, bytes_text(m->channels[place]), place, 10, false);
+        } else {
+            index_remove(m->index, bytes_text(m->channels[place]), place, 10);
+        }
     }
     m->has[place] = has;
 }

@@ -6,6 +6,7 @@
 #include "storage/log/log_loss.h"
 #include "storage/log/log_state.h"
 #include "storage/upkeep/log_dropped.h"
+#include "storage/upkeep/log_floor.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/index_check.h"
 #include "tests/lib/log_check.h"
@@ -317,6 +318,89 @@ TAP_CASE(a_copy_that_came_late_is_as_old_as_the_event)
     expire_at(log, HOUR_MS);
     tap_equal(held(log), 1);
     tap_equal(fixture_trim_all(log, HOUR_MS - 4000), 1);
+    fixture_close(log);
+}
+
+static void append_from_engine(struct log *log, struct bytes channel)
+{
+    struct event *event = event_new(channel, bytes_text("1"));
+
+    event->origin = OTHER;
+    event->predecessor = log_seek_last(log, OTHER);
+    event->sequence =
+        event_engine_sequence(0, event_number(event->predecessor) + 1);
+    fixture_put(log, event);
+}
+
+/* Ten events of A, from 5000 ms on. An engine's record of another namespace
+ * follows each, and counts from 6000 ms. */
+static struct log *open_beside_engine(const char *dir)
+{
+    struct log *log = fixture_open(dir);
+
+    for (uint64_t ms = 5000; ms < 5010; ms++) {
+        take_at(log, ms, ms);
+        append_from_engine(log, bytes_text("/engine/a"));
+    }
+    return log;
+}
+
+static struct log_floor floor_of(const char *name_space,
+                                 uint64_t events_max,
+                                 uint64_t age_max_ms)
+{
+    const struct index_window channel = {.events_max = events_max,
+                                         .bytes_max = INDEX_UNLIMITED};
+
+    return (struct log_floor){{bytes_text(name_space), channel, age_max_ms},
+                              5020};
+}
+
+TAP_CASE(a_floor_passes_the_engine_records_of_other_namespaces)
+{
+    const struct log_floor by_age = floor_of("default", INDEX_UNLIMITED, 13);
+    const struct log_floor by_count = floor_of("default", 2, INDEX_UNLIMITED);
+    struct log *log = open_beside_engine(fixture_dir());
+    struct log_floor_state state = {0};
+    uint64_t digest;
+
+    tap_equal(log_floor_apply(log, &state, &by_age, 1, true, NULL), 0);
+    tap_equal(held(log), 3);
+    tap_equal(log_floor_apply(log, &state, &by_count, 1, true, NULL), 0);
+    tap_equal(held(log), 2);
+
+    /* A source alone must not have the index recompute its channels. */
+    digest = state.digest;
+    append_from_engine(log, bytes_text("/engine/a"));
+    tap_equal(log_floor_apply(log, &state, &by_count, 1, false, NULL), 0);
+    tap_check(state.digest == digest);
+
+    append_run(log, 5018, 5); /* two of them precede the floor */
+    tap_equal(log_floor_apply(log, &state, &by_count, 1, false, NULL), 0);
+    tap_equal(held(log), 2 + 3);
+    fixture_close(log);
+}
+
+TAP_CASE(a_floor_spares_engine_records_of_its_namespace_that_may_be_newer)
+{
+    const struct log_floor deleted[] = {floor_of("engine", 0, 1),
+                                        floor_of("default", 0, 1)};
+    const char *dir = fixture_dir();
+    struct log *log = open_beside_engine(dir);
+
+    append_from_engine(log, A);
+    for (int round = 0; round < 2; round++) {
+        struct log_floor_state state = {0};
+        uint64_t at[16];
+
+        tap_equal(log_floor_apply(log, &state, deleted, 2, true, NULL), 0);
+        tap_equal(held(log), 1);
+        tap_equal(
+            index_after(log_index(log), bytes_text("/engine/a"), 0, at, 16),
+            10);
+        fixture_close(log);
+        log = fixture_open(dir);
+    }
     fixture_close(log);
 }
 
