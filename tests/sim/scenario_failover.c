@@ -140,7 +140,8 @@ static void move_readers(struct sim *sim, size_t node)
 
 /* All nodes but 1 read three records that are then lost. Node 0 cannot reach
  * the engine, and copies the end of the new history from node 1. Its readers
- * thus pass the three new records that have the same numbers. */
+ * thus pass the three new records that have the same numbers. Afterwards no
+ * node reaches the engine. */
 static void append_to_lost_records(struct sim *sim)
 {
     move_readers(sim, 0);
@@ -157,9 +158,17 @@ static void append_to_lost_records(struct sim *sim)
     sim->source.nodes[2].cut_until_ms = MOMENT_NEVER;
     write_records(sim, 5);
     AWAIT(event_number(last_at(sim, 1)) == RECORDS + 5);
+    sim->source.nodes[1].cut_until_ms = MOMENT_NEVER;
     sim->world.cut[0][1] = sim->world.cut[1][0] = false;
     AWAIT(readers_have_from(sim, RECORDS + 4));
     EXPECT(!readers_have_all(sim) && sim->source.gaps == 0);
+}
+
+static void reconnect_engine(struct sim *sim)
+{
+    for (size_t i = 0; i < sim->world.count; i++) {
+        sim->source.nodes[i].cut_until_ms = 0;
+    }
 }
 
 SCENARIO(records_that_a_peer_has_appended_hide_no_new_ones,
@@ -170,7 +179,21 @@ SCENARIO(records_that_a_peer_has_appended_hide_no_new_ones,
     sim->source.nodes[0].cut_until_ms = 0;
     AWAIT(readers_have_gaps(sim, 1));
     AWAIT(sim_source_client_lacks(sim->source.list, 0, RECORDS + 5) == 0);
-    sim->source.nodes[2].cut_until_ms = 0;
+    reconnect_engine(sim);
+}
+
+SCENARIO(a_peer_finds_the_loss_for_a_node_that_cannot_reach_the_engine,
+         .nodes = 3,
+         .with = WITH_FAILOVER)
+{
+    append_to_lost_records(sim);
+    scenario_idle(sim, 2000);
+    scenario_fault(sim, "replace", 0);
+    scenario_fault(sim, "replace", 2);
+    move_readers(sim, 1);
+    reconnect_engine(sim);
+    AWAIT(readers_have_gaps(sim, 1));
+    AWAIT(readers_have_all(sim));
 }
 
 /* Node 2 has the lost records too, and finds the loss while it is cut off. It
@@ -188,5 +211,5 @@ SCENARIO(a_cursor_that_has_passed_a_loss_gets_a_gap_at_the_node_that_found_it,
     AWAIT(last_at(sim, 2) == event_engine_sequence(1, RECORDS + 5));
     move_readers(sim, 2);
     AWAIT(readers_have_gaps(sim, 1));
-    sim->source.nodes[0].cut_until_ms = 0;
+    reconnect_engine(sim);
 }

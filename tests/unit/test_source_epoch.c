@@ -778,6 +778,50 @@ TAP_CASE(a_node_that_is_behind_keeps_the_later_digest_of_a_peer)
     tap_equal(registry_edition(g.registry), edition);
 }
 
+/* One node reads `before`, loses its engine, and copies a record. The other one
+ * has only ever seen `after`. */
+TAP_CASE(a_node_compares_the_last_record_of_a_peer_without_an_engine)
+{
+    static const char *const cases[][3] = {
+        {"123", "1239", ""},
+        {"123", "12-9", ""}, /* compacted */
+        {"123", "1289", "epoch 2<4;diverged 3;3<2;4<3;"},
+        {"123", "1219", "epoch 2<4;diverged 3;3<2;4<3;"},
+        {"123", "17-9", "epoch 1<4;diverged 2;2<1;4<2;"},
+        {"123", "67-9", "epoch 0<4;diverged 1;1<0;2<1;4<2;"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        CLEANUP(buffer_done) struct buffer news = {.cap = 4096};
+        const char *before = cases[i][0];
+        const char *after = cases[i][1];
+        uint64_t edition;
+        RIG(peer, 0);
+        RIG(g, 0);
+
+        (void)fail_over(&peer, before, before);
+        (void)fail_over(&g, after, after);
+        source_reader_unlinked(peer.reader, "no route");
+        peer.silent = true;
+        append(&peer, '9');
+        pass(&peer, 100);
+        registry_copy(peer.registry, "source-shared/", &news);
+        tap_check(news.len > 0);
+        registry_put_all(g.registry, g.now.wall_ms, buffer_view(&news), false);
+        g.rules.source_age_ms = 1; /* old records must come again too */
+        serve(&g, after);
+        tap_equal_text(stored_since(&g), cases[i][2]);
+        serve(&g, after);
+        tap_equal_text(stored_since(&g), "");
+
+        edition = registry_edition(peer.registry);
+        pass(&peer, 1000);
+        tap_equal(registry_edition(peer.registry), edition);
+        source_reader_retire(peer.reader, peer.now);
+        tap_equal(registry_count(peer.registry, "source-"), 0);
+    }
+}
+
 TAP_CASE(a_cell_adopts_the_epoch_of_another)
 {
     RIG(first, 0);

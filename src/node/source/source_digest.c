@@ -2,7 +2,7 @@
 /* A value in the registry is a stored format, of u64: the record's sequence
  * without EVENT_ENGINE_BIT, and its digest. Since 0.16.0 its time follows, and
  * a sequence of the log with the number up to which no event follows that. The
- * value under START_KEY has the first three. */
+ * values under START_KEY and SHARED_KEY have the first three. */
 #include "src/node/source/source_digest.h"
 
 #include "base/cleanup.h"
@@ -17,6 +17,7 @@
 #define VALUE_BYTES (VALUE_WORDS * sizeof(uint64_t))
 #define LAST_KEY "source-digest/"
 #define START_KEY "source-start/"
+#define SHARED_KEY "source-shared/"
 
 static bool is_same(const struct event *a, const struct event *b)
 {
@@ -108,22 +109,22 @@ static void take_from_log(struct source_reader *r, struct source_part *p)
     event_unref(event);
 }
 
-/* Missing words are 0. */
-static void get(struct registry *registry,
-                const char *kind,
-                uint64_t origin,
-                uint64_t ret[VALUE_WORDS])
+/* Missing words are 0. Returns the value's version. */
+static uint64_t get(struct registry *registry,
+                    const char *kind,
+                    uint64_t origin,
+                    uint64_t ret[VALUE_WORDS])
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = VALUE_BYTES};
     const char *key = REGISTRY_KEY(kind, origin);
-    struct bytes rest;
+    uint64_t version = registry_get(registry, key, &value);
+    struct bytes rest = buffer_view(&value);
 
-    (void)registry_get(registry, key, &value);
-    rest = buffer_view(&value);
     for (size_t i = 0; i < VALUE_WORDS; i++) {
         ret[i] = 0;
         (void)bytes_take_u64(&rest, &ret[i]);
     }
+    return version;
 }
 
 uint64_t source_digest_time(struct registry *registry,
@@ -234,12 +235,74 @@ void source_digest_flush(struct source_reader *r, struct source_part *p)
     }
 }
 
+/* The time of the log's event with that sequence; 0: not known. */
+static uint64_t time_in_log(const struct source_reader *r,
+                            const struct source_part *p,
+                            uint64_t sequence)
+{
+    struct event *e = source_state_record(r, p, sequence);
+    uint64_t ms =
+        e != NULL && e->sequence == sequence && !e->gone ? e->time_ms : 0;
+
+    event_unref(e);
+    return ms;
+}
+
+/* It leaves the digest out, because an erasure changes that. */
+static void share(const struct source_reader *r, struct source_part *p)
+{
+    uint64_t number = p->search.to_share;
+    uint64_t sequence = source_state_sequence(p, number);
+    uint64_t words[] = {sequence & ~EVENT_ENGINE_BIT, 0, 0};
+
+    if (number == 0 || number >= p->stored || p->search.top == 0) {
+        return;
+    }
+    p->search.to_share = 0;
+    words[2] =
+        number == p->digest_of ? p->digest_ms : time_in_log(r, p, sequence);
+    if (words[2] != 0) {
+        put(r, SHARED_KEY, p->origin, words, sizeof(words) / sizeof(words[0]));
+    }
+}
+
+/* Compaction also leaves holes, so a hole counts only after a newer event. */
+uint64_t source_digest_conflict(const struct source_reader *r,
+                                struct source_part *p,
+                                uint64_t epoch,
+                                uint64_t *ret_ms)
+{
+    uint64_t words[VALUE_WORDS];
+    uint64_t version = get(r->options.registry, SHARED_KEY, p->origin, words);
+    uint64_t sequence = EVENT_ENGINE_BIT | words[0];
+    struct event *e;
+    bool differs;
+
+    if (version == p->agreed || words[2] == 0 ||
+        event_epoch(sequence) != epoch ||
+        sequence > source_state_sequence(p, p->stored)) {
+        return 0;
+    }
+    *ret_ms = words[2];
+    e = source_state_record(r, p, sequence);
+    differs =
+        e != NULL && !e->gone &&
+        (e->sequence == sequence ? e->time_ms != *ret_ms
+                                 : time_in_log(r, p, e->predecessor) > *ret_ms);
+    event_unref(e);
+    p->agreed = differs ? 0 : version;
+    return differs ? event_number(sequence) : 0;
+}
+
 void source_digest_tick(struct source_reader *r,
                         struct source_part *p,
                         bool idle)
 {
     bool due = (p->serial != 0 || p->stopped) && r->clock_ms >= p->save_ms;
 
+    if (r->failing) {
+        share(r, p);
+    }
     if (idle || due) {
         take_from_log(r, p);
     }
@@ -261,5 +324,7 @@ void source_digest_retire(const struct source_reader *r, uint64_t wall_ms)
 
         registry_key_remove(registry, wall_ms, REGISTRY_KEY(LAST_KEY, origin));
         registry_key_remove(registry, wall_ms, REGISTRY_KEY(START_KEY, origin));
+        registry_key_remove(
+            registry, wall_ms, REGISTRY_KEY(SHARED_KEY, origin));
     }
 }

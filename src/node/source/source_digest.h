@@ -5,7 +5,11 @@
  * It is normally that of the log's last record. The log trims that record, and
  * a new node may never get it, so the registry keeps a digest too. It also
  * keeps that of the record from which an epoch continues, which the log may
- * never have had. */
+ * never have had.
+ *
+ * A node that copies from its peers while its engine fails cannot compare the
+ * record that the copies follow. It *shares* that record's time through the
+ * registry, so that a peer finds a loss even if the node never returns. */
 #ifndef NODE_SOURCE_SOURCE_DIGEST_H
 #define NODE_SOURCE_SOURCE_DIGEST_H
 
@@ -54,6 +58,13 @@ void source_digest_flush(struct source_reader *r, struct source_part *p);
 void source_digest_tick(struct source_reader *r,
                         struct source_part *p,
                         bool idle);
+
+/* The number of a shared record that is from another history than the log's
+ * `epoch`, with its time in `ret_ms`; otherwise 0. */
+uint64_t source_digest_conflict(const struct source_reader *r,
+                                struct source_part *p,
+                                uint64_t epoch,
+                                uint64_t *ret_ms);
 
 /* Removes the registry's digests of the source. */
 void source_digest_retire(const struct source_reader *r, uint64_t wall_ms);

@@ -54,6 +54,26 @@ void source_epoch_enter(struct source_reader *r,
     }
 }
 
+/* The peer's readers have passed this log's records up to the shared one, so
+ * the next epoch must begin before those, although the engine has them. */
+static void follow_shared(struct source_reader *r, struct source_part *p)
+{
+    uint64_t due = source_state_unverified(p);
+    uint64_t lost_ms = 0;
+    uint64_t lost = source_digest_conflict(r, p, p->epoch, &lost_ms);
+
+    if (lost != 0) {
+        source_read_end(r, p);
+        p->search = (struct source_search){
+            .top = p->stored,
+            .since_ms = r->clock_ms,
+            .diverged = true,
+            .suspect = due != 0 ? smaller(due, lost) : lost,
+            .lost = lost,
+            .lost_ms = lost_ms};
+    }
+}
+
 void source_epoch_follow(struct source_reader *r, struct source_part *p)
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(uint64_t)};
@@ -71,6 +91,10 @@ void source_epoch_follow(struct source_reader *r, struct source_part *p)
             r->options.registry, r->now.wall_ms, key, buffer_view(&value));
     }
     p->announced = source_state_stops(r) ? 0 : smaller(epoch, EVENT_EPOCH_MAX);
+    if (p->search.lost == 0 && p->search.start == 0 && !source_state_stops(r) &&
+        p->epoch < EVENT_EPOCH_MAX) {
+        follow_shared(r, p);
+    }
     if (p->announced > p->epoch && p->search.from == 0) {
         source_state_suspect(r, p, larger(p->stored, 1));
         if (p->serial != 0) {
@@ -371,6 +395,11 @@ static enum source_digest_match compare(const struct source_reader *r,
 
     if (event == NULL) {
         return match;
+    }
+    if (p->search.lost != 0 && (frame->number >= p->search.lost ||
+                                event->time_ms > p->search.lost_ms)) {
+        event_unref(event);
+        return SOURCE_DIGEST_OTHER;
     }
     if (p->search.diverged &&
         (match == SOURCE_DIGEST_UNKNOWN || match == SOURCE_DIGEST_NONE)) {

@@ -32,7 +32,8 @@ void source_epoch_enter(struct source_reader *r,
                         struct source_part *p,
                         uint64_t sequence);
 
-/* Compares the epoch with the registry's, and raises the lower one. */
+/* Compares the epoch with the registry's, and raises the lower one. Also
+ * compares the log with the record that a peer has shared (source_digest.h). */
 void source_epoch_follow(struct source_reader *r, struct source_part *p);
 
 /* Starts the search that is due. The bounds are fresh, and no READ runs. */

@@ -270,6 +270,15 @@ static bool comes_back(const struct source_reader *r,
                source_state_sequence(p, number);
 }
 
+/* Whether a peer had another history in the previous epoch. Its readers then
+ * lack records that this log has, so those must come again. */
+static bool peer_differed(const struct source_reader *r, struct source_part *p)
+{
+    uint64_t lost_ms;
+
+    return source_digest_conflict(r, p, p->epoch - 1, &lost_ms) != 0;
+}
+
 static bool was_erased_in(struct source_reader *r,
                           const struct source_history *h,
                           const struct event *event,
@@ -370,7 +379,8 @@ static void take_record(struct source_reader *r,
         reason = "the channel belongs to another partition: check the "
                  "producer, source.partitions and source.segments";
     }
-    if (event != NULL && comes_back(r, p, event, frame->number)) {
+    if (event != NULL && comes_back(r, p, event, frame->number) &&
+        !peer_differed(r, p)) {
         /* The log has these records from an earlier epoch. Another one begins
          * behind them, so that a peer without them reports a gap. */
         event_unref(event);
@@ -379,7 +389,8 @@ static void take_record(struct source_reader *r,
             .top = EVENT_NUMBER_MAX, .since_ms = r->clock_ms, .diverged = true};
         return;
     }
-    if (event != NULL && is_restored(r, p, event, frame->number)) {
+    if (event != NULL && is_restored(r, p, event, frame->number) &&
+        !peer_differed(r, p)) {
         event_unref(event);
         return;
     }

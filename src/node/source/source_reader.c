@@ -500,12 +500,17 @@ void source_reader_retire(struct source_reader *r, struct moment now)
 /* The engine may come back with another history. */
 static void suspect(struct source_reader *r, struct source_part *p)
 {
+    bool is_first = !r->failing || p->search.top == 0;
+
     p->fresh = false;
     if (p->search.top == 0) {
         sample_part(r, p);
         p->absent = 0;
         source_state_suspect(r, p, p->sent);
         source_digest_flush(r, p);
+    }
+    if (is_first && p->search.to_share == 0 && !p->search.diverged) {
+        p->search.to_share = p->sent;
     }
 }
 

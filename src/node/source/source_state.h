@@ -31,6 +31,11 @@ struct source_search {
     uint64_t start;  /* the sequence of the stand-in that it has led to; or 0 */
     uint64_t copies; /* where it compares what peers appended; 0: not yet */
     uint64_t next;   /* the event after a hole with a newer record; or 0 */
+
+    /* For shared records (source_digest.h). */
+    uint64_t to_share; /* the last one when the engine failed; or 0 */
+    uint64_t lost;     /* a peer has another record with this number; or 0 */
+    uint64_t lost_ms;  /* that record's time */
 };
 
 /* One partition that the node takes. */
@@ -78,6 +83,7 @@ struct source_part {
     uint64_t announced; /* the highest epoch of any node or cell */
     bool followed;      /* that was looked up after the node had joined */
     bool due_saved;     /* source_due.h has a position */
+    uint64_t agreed;    /* the version of the last shared record that fitted */
     uint64_t absent;    /* a `check` that the engine lacks, and was searched */
     uint64_t epoch_ms;  /* until then, a new epoch is on its way to the log */
 
