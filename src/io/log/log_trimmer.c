@@ -150,7 +150,7 @@ bool log_trimmer_drop_stale(struct log_trimmer *t, struct log_work *work)
     if (count > 0) {
         logger_line(LOGGER_CLUSTER_STALE,
                     "values=%d reason=\"the cluster removed them while this "
-                    "node was no member\" action=\"the node has dropped them\"",
+                    "node was absent\" action=\"the node has dropped them\"",
                     count);
     } else if (count < 0) {
         logger_flood(LOGGER_FLOOD_STALE, 1, "reason=\"%s\"", why.text);

@@ -108,7 +108,7 @@
     X(CLUSTER_FULL,                                                            \
       WARN,                                                                    \
       "cluster.full",                                                          \
-      "The cluster has reached its member limit and refused a new node, "      \
+      "The cluster has reached its node limit and refused a new node, "        \
       "which also logs this and is not ready. Stopped nodes do not count. "    \
       "Stop one node, and the new one joins automatically.")                   \
     X(CLUSTER_GAP,                                                             \
@@ -145,7 +145,7 @@
     X(CLUSTER_STALE,                                                           \
       WARN,                                                                    \
       "cluster.stale",                                                         \
-      "A forgotten member or an old backup has joined, and drops the values "  \
+      "A forgotten node or an old backup has joined, and drops the values "    \
       "that were removed meanwhile. If it runs a release before 0.18, "        \
       "restart it with an empty data directory.")                              \
     X(CLUSTER_REFUSES,                                                         \
@@ -174,7 +174,7 @@
     X(CLUSTER_TABLE,                                                           \
       ERROR,                                                                   \
       "cluster.table",                                                         \
-      "The cluster member list could not be written to the data directory. "   \
+      "The list of nodes could not be written to the data directory. "         \
       "The node retries; reason has the disk error.")                          \
     X(CLUSTER_UNLINKED,                                                        \
       INFO,                                                                    \
@@ -630,7 +630,7 @@
     X(UPGRADE_FINAL,                                                           \
       INFO,                                                                    \
       "upgrade.final",                                                         \
-      "All members run this release, and may now write its formats.")          \
+      "All nodes run this release, and may now write its formats.")            \
     X(UPGRADE_NO_ROLLBACK,                                                     \
       WARN,                                                                    \
       "upgrade.no_rollback",                                                   \
@@ -640,7 +640,7 @@
     X(UPGRADE_PENDING,                                                         \
       INFO,                                                                    \
       "upgrade.pending",                                                       \
-      "The nodes keep to the formats of an older release until all members "   \
+      "The nodes keep to the formats of an older release until all of them "   \
       "run this one and none has upgrade.hold.")                               \
     X(USER_NEAR_LIMIT,                                                         \
       WARN,                                                                    \

@@ -299,11 +299,11 @@ static const struct capacity_row rows[] = {
      "Raise log.index_bytes_max, or shorten the retention of a busy namespace",
      "log.index_bytes_max", .evicts = true},
     {"values", CAPACITY_BYTES, measure_values, "The value quota",
-     "Remove values, forget members that are gone for good, or raise "
+     "Remove values, forget nodes that are gone for good, or raise "
      "log.bytes_max",
      "log.bytes_max", "values_full", .in_gauges = true},
     {"value_index", CAPACITY_BYTES, measure_value_index, "The value index",
-     "Remove values, forget members that are gone for good, or raise "
+     "Remove values, forget nodes that are gone for good, or raise "
      "log.index_bytes_max",
      "log.index_bytes_max", "values_full", .in_gauges = true},
     {"retention", CAPACITY_RETENTION, measure_retention, "Namespace",
@@ -349,7 +349,7 @@ static const struct capacity_row rows[] = {
     {"members", CAPACITY_COUNT, measure_members, "The limit on live nodes",
      "Use larger nodes, or divide the cluster into cells", .shared = true},
     {"origins", CAPACITY_COUNT, measure_origins, "The table of event origins",
-     "Keep a node's data_dir when you replace it, forget former members, and "
+     "Keep a node's data_dir when you replace it, forget former nodes, and "
      "publish their values again", .shared = true},
     {"partitions", CAPACITY_COUNT, measure_partitions,
      "The limit on partitions",

@@ -347,7 +347,7 @@ static void check_links(struct health *h, size_t index)
 static const char *unready_cause(struct bytes status)
 {
     if (json_value_is(status, "alone")) {
-        return "it has not reached any member of its cluster";
+        return "it has not reached any other node of its cluster";
     }
     if (json_value_is(status, "directory")) {
         return "its data files were deleted, replaced or made read-only";
