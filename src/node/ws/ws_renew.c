@@ -31,7 +31,7 @@ static bool is_own(const struct lease_holder *h, const struct grant *g)
 bool ws_renew_is_same_user(const struct subscription *s, const struct grant *g)
 {
     char room[GRANT_USER_BYTES_MAX + 1];
-    uint8_t mode;
+    uint8_t mode = AUTH_MODE_COUNT; /* without a lease, no user matches */
     struct bytes user = lease_user(&s->lease, &mode);
 
     return mode == g->terms.mode && bytes_equal(user, grant_user(g, room)) &&
