@@ -100,7 +100,7 @@ bool bytes_split(struct bytes *rest, char separator, struct bytes *ret_head)
     if (end == NULL) {
         return bytes_take(rest, rest->len, ret_head);
     }
-    bytes_take(rest, (size_t)(end - rest->data), ret_head);
+    check(bytes_take(rest, (size_t)(end - rest->data), ret_head));
     *rest = bytes_from(*rest, 1);
     return true;
 }

@@ -7,6 +7,7 @@ libbase_a_SOURCES = \
 	%D%/archive.h \
 	%D%/buffer.c \
 	%D%/buffer.h \
+	%D%/byte_block.h \
 	%D%/bytes.c \
 	%D%/bytes.h \
 	%D%/check.c \
@@ -50,6 +51,7 @@ libbase_a_SOURCES = \
 	%D%/input/plain_text.h \
 	%D%/input/timestamp.c \
 	%D%/input/timestamp.h \
+	%D%/inlining.h \
 	%D%/larger.h \
 	%D%/moment.h \
 	%D%/printable.c \

@@ -2,7 +2,7 @@
 /* Parsers read the whole text or fail; printers write a length known before. */
 #include "base/text.h"
 
-#include <endian.h>
+#include "base/byte_block.h"
 
 #define TEXT_HEX_U64_LEN_MAX 16
 
@@ -235,25 +235,23 @@ size_t text_utf8_encode(uint32_t point, uint8_t out[4])
     return 4;
 }
 
-/* The compiler maps this to SSE2 or NEON, or else to plain words. */
-typedef uint8_t block __attribute__((vector_size(16)));
+/* Unsigned, unlike a byte_block. */
+typedef uint8_t block __attribute__((vector_size(BYTE_BLOCK_BYTES)));
 
 #define UTF8_CONTEXT 3 /* the bytes before one that decide what it may be */
 
 /* Whether each of 16 bytes may follow the three before it (RFC 3629, 4). */
-static inline bool utf8_block_valid(const uint8_t *context)
+static inline __attribute__((always_inline)) bool utf8_block_valid(
+    const uint8_t *context)
 {
     block b[UTF8_CONTEXT + 1];
-    uint64_t any[2];
     block bad;
 
     memcpy(&b[0], context + 3, sizeof(block));
     memcpy(&b[1], context + 2, sizeof(block));
     memcpy(&b[2], context + 1, sizeof(block));
     memcpy(&b[3], context, sizeof(block));
-    bad = (b[0] | b[3]) & 0x80;
-    memcpy(any, &bad, sizeof(any));
-    if ((any[0] | any[1]) == 0) {
+    if (byte_block_marks((byte_block)(b[0] | b[3])) == 0) {
         return true;
     }
     bad = (block)((((b[1] >= 0xc0) | (b[2] >= 0xe0) | (b[3] >= 0xf0)) ^
@@ -263,57 +261,52 @@ static inline bool utf8_block_valid(const uint8_t *context)
                   ((b[1] == 0xed) & (b[0] >= 0xa0)) |
                   ((b[1] == 0xf0) & (b[0] <= 0x8f)) |
                   ((b[1] == 0xf4) & (b[0] >= 0x90)));
-    memcpy(any, &bad, sizeof(any));
-    return (any[0] | any[1]) == 0;
+    return byte_block_marks((byte_block)bad) == 0;
 }
 
-/* Zeros surround the text, so a sequence that its end cuts off is invalid. */
+/* The first or last block. Zeros surround the text, so a sequence that its end
+ * cuts off is invalid. */
+static bool utf8_edge_valid(struct bytes text, size_t at)
+{
+    uint8_t edge[UTF8_CONTEXT + sizeof(block)] = {0};
+    size_t before = at > 0 ? UTF8_CONTEXT : 0;
+
+    memcpy(edge + UTF8_CONTEXT - before,
+           text.data + at - before,
+           before + smaller(text.len - at, sizeof(block)));
+    return utf8_block_valid(edge);
+}
+
 bool text_utf8_valid(struct bytes text)
 {
-    for (size_t at = 0; text.len > 0 && at <= text.len; at += sizeof(block)) {
-        uint8_t edge[UTF8_CONTEXT + sizeof(block)];
-        size_t before = at > 0 ? UTF8_CONTEXT : 0;
-        size_t len =
-            text.len - at < sizeof(block) ? text.len - at : sizeof(block);
-        const uint8_t *from = text.data + at - before;
+    size_t last = text.len - text.len % sizeof(block);
 
-        if (before + len < sizeof(edge)) {
-            memset(edge, 0, sizeof(edge));
-            memcpy(edge + UTF8_CONTEXT - before, from, before + len);
-            from = edge;
-        }
-        if (!utf8_block_valid(from)) {
+    for (size_t at = sizeof(block); at < last; at += sizeof(block)) {
+        if (!utf8_block_valid(text.data + at - UTF8_CONTEXT)) {
             return false;
         }
     }
-    return true;
-}
-
-/* Four bytes as eight hexadecimal digits, each computed in a byte of a word. */
-static inline void put_hex(const uint8_t bytes[4], char out[8])
-{
-    const uint64_t ones = UINT64_C(0x0101010101010101);
-    uint32_t four;
-    uint64_t word;
-
-    memcpy(&four, bytes, sizeof(four));
-    word = le32toh(four);
-    word = (word | word << 16) & UINT64_C(0x0000ffff0000ffff);
-    word = (word | word << 8) & UINT64_C(0x00ff00ff00ff00ff);
-    word = (word >> 4 | word << 8) & ones * 15;
-    word += ones * '0' + ((word + ones * 6) >> 4 & ones) * ('a' - '0' - 10);
-    word = htole64(word);
-    memcpy(out, &word, sizeof(word));
+    return text.len == 0 || (utf8_edge_valid(text, 0) &&
+                             (last == 0 || utf8_edge_valid(text, last)));
 }
 
 void text_uuid(const uint8_t id[16], char out[TEXT_UUID_LEN])
 {
-    put_hex(id, out);
-    put_hex(id + 4, out + 10);
-    put_hex(id + 8, out + 20);
-    put_hex(id + 12, out + 28);
-    memmove(out + 9, out + 10, 4);
-    memmove(out + 19, out + 20, 4);
+    signed char hex[32];
+
+    /* The compiler turns both loops into a few vector instructions. */
+    for (size_t i = 0; i < 16; i++) {
+        hex[2 * i] = (signed char)(id[i] >> 4);
+        hex[2 * i + 1] = (signed char)(id[i] & 15);
+    }
+    for (size_t i = 0; i < sizeof(hex); i++) {
+        hex[i] = (signed char)(hex[i] + (hex[i] > 9 ? 'a' - 10 : '0'));
+    }
+    memcpy(out, hex, 8);
+    memcpy(out + 9, hex + 8, 4);
+    memcpy(out + 14, hex + 12, 4);
+    memcpy(out + 19, hex + 16, 4);
+    memcpy(out + 24, hex + 20, 12);
     out[8] = out[13] = out[18] = out[23] = '-';
 }
 

@@ -90,7 +90,6 @@ libproto_a_SOURCES = \
 	%D%/http/http_rules.h \
 	%D%/json/json.c \
 	%D%/json/json.h \
-	%D%/json/json_block.h \
 	%D%/json/json_edit.c \
 	%D%/json/json_edit.h \
 	%D%/json/json_string.c \

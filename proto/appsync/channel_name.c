@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/event/event.h"
+#include "base/inlining.h"
 #include "base/rc.h"
 
 static bool is_segment_byte(uint8_t byte)
@@ -97,7 +98,7 @@ static int parse(struct bytes path, bool wildcard, struct channel_name *ret)
     return RC_OK;
 }
 
-int channel_name_parse(struct bytes text, struct channel_name *ret)
+INLINE_CALLS int channel_name_parse(struct bytes text, struct channel_name *ret)
 {
     (void)drop_back(&text, "/");
     return parse(text, false, ret);

@@ -3,10 +3,11 @@
  * judged by its type when all of them are known. */
 #include "proto/appsync/client_msg.h"
 
+#include "base/byte_block.h"
 #include "base/check.h"
+#include "base/inlining.h"
 #include "base/text.h"
 #include "proto/json/json.h"
-#include "proto/json/json_block.h"
 
 #include <string.h>
 
@@ -116,37 +117,15 @@ static enum client_msg_type type_of(struct bytes name)
     return CLIENT_MSG_UNKNOWN;
 }
 
-static bool is_id_byte(uint8_t byte)
+static inline byte_block id_bytes(byte_block b)
 {
-    uint8_t letter = byte | 0x20;
-
-    return (letter >= 'a' && letter <= 'z') || (byte >= '0' && byte <= '9') ||
-           byte == '-' || byte == '_' || byte == '+';
+    return byte_block_word(b) | (byte_block)(b == '+');
 }
 
-/* Many clients use a UUID as the id, so whole blocks are checked at once. */
 static bool is_id(struct bytes text)
 {
-    size_t at = 0;
-
-    if (text.len == 0 || text.len > CLIENT_MSG_ID_BYTES_MAX) {
-        return false;
-    }
-    for (; at + JSON_BLOCK_BYTES <= text.len; at += JSON_BLOCK_BYTES) {
-        json_block b = json_block_at(text.data + at);
-        json_block letter = b | 0x20;
-
-        if (json_block_marks((json_block)(((letter >= 'a') & (letter <= 'z')) |
-                                          ((b >= '0') & (b <= '9')) |
-                                          (b == '-') | (b == '_') |
-                                          (b == '+'))) != 0xffff) {
-            return false;
-        }
-    }
-    while (at < text.len && is_id_byte(text.data[at])) {
-        at++;
-    }
-    return at == text.len;
+    return text.len > 0 && text.len <= CLIENT_MSG_ID_BYTES_MAX &&
+           byte_block_skip(text, 0, id_bytes) == text.len;
 }
 
 static struct bytes event_text(struct msg_reading *r, struct json_token event)
@@ -160,7 +139,8 @@ static struct bytes event_text(struct msg_reading *r, struct json_token event)
     return bytes_from(buffer_view(r->scratch), begin);
 }
 
-static void take_events(struct msg_reading *r, struct json_token first)
+static INLINE_CALLS void take_events(struct msg_reading *r,
+                                     struct json_token first)
 {
     if (first.type != JSON_ARRAY_BEGIN) {
         r->mistyped |= MEMBER_EVENTS;

@@ -4,6 +4,7 @@
 #include "proto/appsync/credentials.h"
 
 #include "base/check.h"
+#include "base/inlining.h"
 #include "base/rc.h"
 #include "base/text.h"
 
@@ -43,10 +44,10 @@ static bool keep(struct bytes name,
     return true;
 }
 
-int credentials_read(struct json *reader,
-                     struct json_token first,
-                     struct buffer *scratch,
-                     struct credentials *ret)
+INLINE_CALLS int credentials_read(struct json *reader,
+                                  struct json_token first,
+                                  struct buffer *scratch,
+                                  struct credentials *ret)
 {
     struct credentials pairs = {0};
     size_t begin = reader->offset;

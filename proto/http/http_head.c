@@ -3,10 +3,10 @@
  * raw lines does not depend on how forgiving llhttp was built. */
 #include "proto/http/http_head.h"
 
+#include "base/byte_block.h"
 #include "base/check.h"
 #include "base/larger.h"
 
-#include <endian.h>
 #include <string.h>
 
 #define KEPT_BYTES_MAX 16384 /* between two messages */
@@ -51,13 +51,13 @@ static void index_names(struct http_head *h)
     uint64_t present = 0;
 
     check(count == 0 || h->fields[count - 1].name_end <= h->raw.len);
+    memset(h->first, (int)count, sizeof(h->first));
     for (size_t i = count; i-- > 0;) {
         const struct http_head_field *field = &h->fields[i];
         size_t slot = http_head_slot(
             bytes_of(raw + field->name, field->name_end - field->name));
 
-        h->next[i] =
-            (present >> slot & 1) != 0 ? h->first[slot] : (uint8_t)count;
+        h->next[i] = h->first[slot];
         h->first[slot] = (uint8_t)i;
         present |= UINT64_C(1) << slot;
     }
@@ -241,91 +241,33 @@ bool http_head_has_token(const struct http_head *h,
     return false;
 }
 
-/* The compiler maps this to SSE2 or NEON, or else to plain words. */
-typedef uint8_t block __attribute__((vector_size(16)));
-
-/* How many bytes at the front of the result of a comparison are true. */
-static inline size_t true_len(block result)
+static inline byte_block plain_bytes(byte_block b)
 {
-    uint64_t half[2];
-
-    memcpy(half, &result, sizeof(half));
-    if ((half[0] & half[1]) == UINT64_MAX) {
-        return sizeof(block);
-    }
-    return half[0] != UINT64_MAX
-               ? (size_t)__builtin_ctzll(~le64toh(half[0])) / 8
-               : 8 + (size_t)__builtin_ctzll(~le64toh(half[1])) / 8;
-}
-
-static inline size_t plain_len(const uint8_t *data, size_t len)
-{
-    size_t at = 0;
-
-    for (; len - at >= sizeof(block); at += sizeof(block)) {
-        size_t plain;
-        block b;
-
-        memcpy(&b, data + at, sizeof(b));
-        plain = true_len((block)(b - ' ' <= '~' - ' '));
-        if (plain < sizeof(block)) {
-            return at + plain;
-        }
-    }
-    while (at < len && data[at] >= ' ' && data[at] <= '~') {
-        at++;
-    }
-    return at;
+    return byte_block_within(b, ' ', '~');
 }
 
 size_t http_head_plain_len(struct bytes text)
 {
-    return plain_len(text.data, text.len);
-}
-
-/* Letters, digits, '-' and '_'. */
-static inline size_t name_len(const uint8_t *data, size_t len)
-{
-    size_t at = 0;
-    size_t found;
-
-    do {
-        block b = {0};
-
-        if (len - at >= sizeof(b)) {
-            memcpy(&b, data + at, sizeof(b));
-        } else {
-            memcpy(&b, data + at, len - at);
-        }
-        found = true_len((block)(((b | 0x20) - 'a' <= 25) | (b - '0' <= 9) |
-                                 (b == '-') | (b == '_')));
-        at += found;
-    } while (found == sizeof(block));
-    return at;
+    return byte_block_skip(text, 0, plain_bytes);
 }
 
 bool http_head_scan(struct http_head *h, struct bytes in, size_t offset)
 {
-    size_t len = smaller(in.len, h->raw.cap);
     uint32_t count = 0;
     size_t at = offset;
 
     check(h->raw.len == 0);
-    while (at < len) {
-        size_t end = at + plain_len(in.data + at, len - at);
-        size_t colon;
+    in.len = smaller(in.len, h->raw.cap);
+    for (;;) {
+        size_t colon = byte_block_skip(in, at, byte_block_word);
+        size_t end = byte_block_skip(in, colon, plain_bytes);
 
-        if (len - end < 2 || memcmp(in.data + end, "\r\n", 2) != 0) {
+        if (end + 2 > in.len || memcmp(in.data + end, "\r\n", 2) != 0) {
             return false;
         }
         if (end == at) {
-            buffer_append(&h->raw, bytes_of(in.data, end + 2));
-            h->field_count = count;
-            h->ended = true;
-            index_names(h);
-            return true;
+            break;
         }
-        colon = at + name_len(in.data + at, len - at); /* at most `end` */
         if (colon == at || in.data[colon] != ':' ||
             count == HTTP_HEAD_FIELDS_MAX) {
             return false;
@@ -337,7 +279,11 @@ bool http_head_scan(struct http_head *h, struct bytes in, size_t offset)
             (uint32_t)end};
         at = end + 2;
     }
-    return false;
+    buffer_append(&h->raw, bytes_of(in.data, at + 2));
+    h->field_count = count;
+    h->ended = true;
+    index_names(h);
+    return true;
 }
 
 /* Bytes that are unremarkable after any byte but CR and LF. */
@@ -373,7 +319,7 @@ const char *http_head_lines(uint8_t *last, struct bytes part)
         uint8_t byte = part.data[i];
 
         if (byte_plain(byte) && before != '\r') {
-            i += plain_len(part.data + i, part.len - i) - 1;
+            i = byte_block_skip(part, i, plain_bytes) - 1;
             before = part.data[i];
             continue;
         }

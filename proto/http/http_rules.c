@@ -2,7 +2,9 @@
 /* The first rule that is broken gives the status and the reason. */
 #include "proto/http/http_rules.h"
 
+#include "base/byte_block.h"
 #include "base/check.h"
+#include "base/inlining.h"
 #include "base/text.h"
 
 static void refuse(struct http_rules *rules, int status, const char *reason)
@@ -13,28 +15,25 @@ static void refuse(struct http_rules *rules, int status, const char *reason)
     }
 }
 
-/* The bytes of a name or address (RFC 3986, 3.2.2), and of what stands between
- * brackets. */
-static bool host_byte(uint8_t byte, bool bracketed)
+/* The bytes of a name or address (RFC 3986, 3.2.2). The range is $%&'()*+,-. */
+static inline byte_block host_bytes(byte_block b)
 {
-    uint8_t letter = byte | 0x20;
+    return byte_block_word(b) | byte_block_within(b, '$', '.') |
+           (byte_block)((b == '!') | (b == ';') | (b == '=') | (b == '~'));
+}
 
-    return (letter >= 'a' && letter <= 'z') || (byte >= '0' && byte <= '9') ||
-           byte == '.' ||
-           (byte == ':'
-                ? bracketed
-                : byte != 0 && strchr("-._~%!$&'()*+,;=", byte) != NULL);
+static inline byte_block bracketed_bytes(byte_block b)
+{
+    return host_bytes(b) | (byte_block)(b == ':');
 }
 
 /* RFC 9110, 7.2: a host, which may be empty, and perhaps a port. */
 static bool host_valid(struct bytes host)
 {
     bool bracketed = host.len > 0 && host.data[0] == '[';
-    size_t at = bracketed ? 1 : 0;
+    size_t at = bracketed ? byte_block_skip(host, 1, bracketed_bytes)
+                          : byte_block_skip(host, 0, host_bytes);
 
-    while (at < host.len && host_byte(host.data[at], bracketed)) {
-        at++;
-    }
     if (bracketed) {
         if (at < 3 || at == host.len || host.data[at] != ']') {
             return false;
@@ -208,9 +207,9 @@ static void check_framing(struct http_rules *rules,
     }
 }
 
-static void check_host(struct http_rules *rules,
-                       const struct http_head *head,
-                       unsigned version_minor)
+static INLINE_CALLS void check_host(struct http_rules *rules,
+                                    const struct http_head *head,
+                                    unsigned version_minor)
 {
     struct bytes name = bytes_text("host");
     struct bytes host = {0};
@@ -294,8 +293,8 @@ static size_t read_plain_line(struct bytes in,
 
 /* The fields to which llhttp gives a meaning, but for Upgrade, which is weir's
  * to decide. */
-static bool read_plain_framing(const struct http_head *head,
-                               struct http_rules_plain *plain)
+static INLINE_CALLS bool read_plain_framing(const struct http_head *head,
+                                            struct http_rules_plain *plain)
 {
     struct bytes length = bytes_text("content-length");
     struct bytes value;

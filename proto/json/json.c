@@ -3,6 +3,7 @@
 #include "proto/json/json.h"
 
 #include "base/check.h"
+#include "base/inlining.h"
 #include "proto/json/json_string.h"
 
 /* `state` is about the next token, `is_object` holds a bit for each depth. A
@@ -282,7 +283,7 @@ bool json_next_member(struct json *restrict j, struct json_pair *restrict ret)
 }
 
 /* Read on until the reader has left the bracket that it is in. */
-static bool leave(struct json *j)
+static INLINE_NEVER bool leave(struct json *j)
 {
     struct json copy = *j; /* which can live in registers */
     unsigned inside = copy.depth;

@@ -4,6 +4,7 @@
 #include "proto/json/json_string.h"
 
 #include "base/check.h"
+#include "base/inlining.h"
 #include "base/text.h"
 
 /* What the letter of a two-character escape stands for; 0: no such escape. */
@@ -32,27 +33,15 @@ static inline int byte_at(struct bytes text, size_t at)
     return at < text.len ? text.data[at] : -1;
 }
 
-/* The block at `at`, filled up with zeros where the text ends within it. */
-static inline json_block block_from(struct bytes text, size_t at)
-{
-    json_block block = {0};
-
-    if (at + JSON_BLOCK_BYTES <= text.len) {
-        return json_block_at(text.data + at);
-    }
-    memcpy(&block, text.data + at, text.len - at);
-    return block;
-}
-
 /* Marks quotes, backslashes and control characters. */
-static inline unsigned marks_ascii_special(json_block block)
+static inline unsigned marks_ascii_special(byte_block block)
 {
-    return json_block_special(block) & ~json_block_marks(block);
+    return json_string_special(block) & ~byte_block_marks(block);
 }
 
-static inline unsigned marks_special(json_block block, bool utf8)
+static inline unsigned marks_special(byte_block block, bool utf8)
 {
-    return utf8 ? marks_ascii_special(block) : json_block_special(block);
+    return utf8 ? marks_ascii_special(block) : json_string_special(block);
 }
 
 /* The marks of the block at `at`. The end of the text is marked too. */
@@ -61,15 +50,15 @@ static inline unsigned marks_from(struct bytes text, size_t at, bool utf8)
     size_t left = text.len - at;
     unsigned marks = 0;
 
-    if (left >= JSON_BLOCK_BYTES) {
-        return marks_special(json_block_at(text.data + at), utf8);
+    if (left >= BYTE_BLOCK_BYTES) {
+        return marks_special(byte_block_at(text.data + at), utf8);
     }
-    if (text.len < JSON_BLOCK_BYTES) {
-        return marks_special(block_from(text, at), utf8);
+    if (text.len < BYTE_BLOCK_BYTES) {
+        return marks_special(byte_block_from(text, at), utf8);
     }
     marks = marks_special(
-        json_block_at(text.data + text.len - JSON_BLOCK_BYTES), utf8);
-    return (marks | 1U << JSON_BLOCK_BYTES) >> (JSON_BLOCK_BYTES - left);
+        byte_block_at(text.data + text.len - BYTE_BLOCK_BYTES), utf8);
+    return (marks | 1U << BYTE_BLOCK_BYTES) >> (BYTE_BLOCK_BYTES - left);
 }
 
 /* How many bytes the UTF-8 sequence at `at` takes; 0: malformed. The second
@@ -184,31 +173,31 @@ static inline size_t skip_quotes(struct bytes text,
                                  bool utf8,
                                  bool *ret_escaped)
 {
-    for (; at + JSON_BLOCK_BYTES <= text.len; at += JSON_BLOCK_BYTES) {
-        json_block block = json_block_at(text.data + at);
-        unsigned marks = json_block_special(block);
+    for (; at + BYTE_BLOCK_BYTES <= text.len; at += BYTE_BLOCK_BYTES) {
+        byte_block block = byte_block_at(text.data + at);
+        unsigned marks = json_string_special(block);
         unsigned slashes;
         unsigned quotes;
 
         if (marks == 0) {
             continue;
         }
-        marks &= utf8 ? ~json_block_marks(block) : ~0U;
-        slashes = json_block_marks((json_block)(block == '\\'));
-        quotes = json_block_marks((json_block)(block == '"'));
+        marks &= utf8 ? ~byte_block_marks(block) : ~0U;
+        slashes = byte_block_marks((byte_block)(block == '\\'));
+        quotes = byte_block_marks((byte_block)(block == '"'));
         if (quotes != (uint16_t)(slashes << 1) || marks != (slashes | quotes)) {
             break;
         }
         *ret_escaped |= slashes != 0;
         /* A backslash in the last place begins the next block. */
-        at -= slashes >> (JSON_BLOCK_BYTES - 1);
+        at -= slashes >> (BYTE_BLOCK_BYTES - 1);
     }
     return at;
 }
 
-struct json_string_found json_string_scan(struct bytes text,
-                                          size_t at,
-                                          bool utf8)
+INLINE_NEVER struct json_string_found json_string_scan(struct bytes text,
+                                                       size_t at,
+                                                       bool utf8)
 {
     bool escaped = false;
 
@@ -221,7 +210,7 @@ struct json_string_found json_string_scan(struct bytes text,
             size_t len = 0;
             int c;
 
-            at = base + json_block_first(marks);
+            at = base + byte_block_first(marks);
             c = byte_at(text, at);
             if (c == '\\') {
                 escaped = true;
@@ -237,7 +226,7 @@ struct json_string_found json_string_scan(struct bytes text,
             at += len;
             marks &= ~0U << (at - base);
         }
-        at = at > base + JSON_BLOCK_BYTES ? at : base + JSON_BLOCK_BYTES;
+        at = at > base + BYTE_BLOCK_BYTES ? at : base + BYTE_BLOCK_BYTES;
     }
     return (struct json_string_found){0, false};
 }
@@ -252,34 +241,42 @@ size_t json_string_end(struct bytes text, size_t at, bool *ret_escaped)
     return found.quote;
 }
 
-bool json_string_unescape(struct bytes inside, struct buffer *out)
+INLINE_NEVER bool json_string_unescape(struct bytes inside, struct buffer *out)
 {
     uint8_t *begin = buffer_reserve(out, inside.len);
+    size_t blocks_end = inside.len - smaller(inside.len, BYTE_BLOCK_BYTES - 1);
     uint8_t *to = begin;
     bool paired = true;
     size_t at = 0;
 
-    while (to != NULL && at < inside.len) {
+    if (begin == NULL) {
+        return true;
+    }
+    for (;;) {
         /* A character is never longer than its escape, so there is room for a
          * whole block wherever one can be read. */
-        if (at + JSON_BLOCK_BYTES <= inside.len) {
-            json_block block = json_block_at(inside.data + at);
-            unsigned marks = json_block_marks((json_block)(block == '\\'));
+        if (__builtin_expect(at < blocks_end, 1)) {
+            byte_block block = byte_block_at(inside.data + at);
+            unsigned marks = byte_block_marks((byte_block)(block == '\\'));
 
             memcpy(to, &block, sizeof(block));
             if (marks == 0) {
-                at += JSON_BLOCK_BYTES;
-                to += JSON_BLOCK_BYTES;
+                at += BYTE_BLOCK_BYTES;
+                to += BYTE_BLOCK_BYTES;
                 continue;
             }
-            at += json_block_first(marks);
-            to += json_block_first(marks);
-        } else if (inside.data[at] != '\\') {
-            *to++ = inside.data[at++];
-            continue;
+            at += byte_block_first(marks);
+            to += byte_block_first(marks);
+        } else {
+            while (at < inside.len && inside.data[at] != '\\') {
+                *to++ = inside.data[at++];
+            }
+            if (at >= inside.len) {
+                break;
+            }
         }
         *to = escape_meaning[inside.data[at + 1]];
-        if (*to != 0) {
+        if (__builtin_expect(*to != 0, 1)) {
             to++;
             at += 2;
         } else {
@@ -291,9 +288,7 @@ bool json_string_unescape(struct bytes inside, struct buffer *out)
             at += len;
         }
     }
-    if (to != NULL) {
-        buffer_advance(out, (size_t)(to - begin));
-    }
+    buffer_advance(out, (size_t)(to - begin));
     return paired;
 }
 
@@ -339,7 +334,7 @@ static size_t escape_write(uint8_t byte, uint8_t *to)
 /* Escaping works through a piece on the stack, big enough for the worst that
  * its bytes can become, so that the buffer is asked once a piece. */
 #define PIECE_BYTES 256
-#define PIECE_ESCAPED_BYTES_MAX (6 * PIECE_BYTES + JSON_BLOCK_BYTES)
+#define PIECE_ESCAPED_BYTES_MAX (6 * PIECE_BYTES + BYTE_BLOCK_BYTES)
 
 static size_t escape_piece(struct bytes piece, uint8_t *to)
 {
@@ -349,18 +344,18 @@ static size_t escape_piece(struct bytes piece, uint8_t *to)
     while (at < piece.len) {
         uint8_t byte = piece.data[at];
 
-        if (at + JSON_BLOCK_BYTES <= piece.len) {
-            json_block block = json_block_at(piece.data + at);
+        if (at + BYTE_BLOCK_BYTES <= piece.len) {
+            byte_block block = byte_block_at(piece.data + at);
             unsigned marks = marks_ascii_special(block);
 
             memcpy(to + len, &block, sizeof(block));
             if (marks == 0) {
-                at += JSON_BLOCK_BYTES;
-                len += JSON_BLOCK_BYTES;
+                at += BYTE_BLOCK_BYTES;
+                len += BYTE_BLOCK_BYTES;
                 continue;
             }
-            at += json_block_first(marks);
-            len += json_block_first(marks);
+            at += byte_block_first(marks);
+            len += byte_block_first(marks);
         } else if (byte >= 0x20 && byte != '"' && byte != '\\') {
             to[len++] = piece.data[at++];
             continue;

@@ -5,18 +5,28 @@
 #define PROTO_JSON_JSON_STRING_H
 
 #include "base/buffer.h"
+#include "base/byte_block.h"
 #include "base/bytes.h"
-#include "proto/json/json_block.h"
+
+/* Marks quotes, backslashes, control characters and all that is not ASCII.
+ * Flipping one bit puts the quote next to the control characters, which saves a
+ * comparison. */
+static inline unsigned json_string_special(byte_block block)
+{
+    byte_block plain = (byte_block)((block ^ 2) > ('"' ^ 2));
+
+    return byte_block_marks(plain ^ (byte_block)(block == '\\')) ^ 0xffff;
+}
 
 /* Skip ASCII characters that need no escape. The result is the offset of some
  * other byte, or lies in the text's last block. Most strings end there. */
 static inline size_t json_string_plain_end(struct bytes text, size_t at)
 {
-    for (; at + JSON_BLOCK_BYTES <= text.len; at += JSON_BLOCK_BYTES) {
-        unsigned marks = json_block_special(json_block_at(text.data + at));
+    for (; at + BYTE_BLOCK_BYTES <= text.len; at += BYTE_BLOCK_BYTES) {
+        unsigned marks = json_string_special(byte_block_at(text.data + at));
 
         if (marks != 0) {
-            return at + json_block_first(marks);
+            return at + byte_block_first(marks);
         }
     }
     return at;

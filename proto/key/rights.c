@@ -4,6 +4,7 @@
 #include "proto/key/rights.h"
 
 #include "base/cleanup.h"
+#include "base/inlining.h"
 #include "base/larger.h"
 
 static const char *const names[] = {"publish",
@@ -60,9 +61,9 @@ bool rights_next(struct bytes *rights,
     return bytes_take_blob(rights, ret_pattern);
 }
 
-size_t rights_cover(struct bytes rights,
-                    enum right right,
-                    const struct channel_name *name)
+INLINE_CALLS size_t rights_cover(struct bytes rights,
+                                 enum right right,
+                                 const struct channel_name *name)
 {
     struct bytes pattern;
     size_t longest = 0;

@@ -193,6 +193,22 @@ TAP_CASE(there_is_exactly_one_host)
     tap_equal(refusal("GET / HTTP/1.0\r\n" HOST HOST "\r\n"), 400);
 }
 
+TAP_CASE(each_byte_of_a_host_is_checked_at_any_length)
+{
+    for (int byte = 1; byte < 256; byte++) {
+        bool good = ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z') ||
+                    strchr("0123456789-._~%!$&'()*+,;=", byte) != NULL;
+
+        for (int len = 1; len <= 34; len++) {
+            char text[100];
+
+            snprintf(
+                text, sizeof(text), LINE "Host: %0*d%cz\r\n\r\n", len, 0, byte);
+            tap_equal(refusal(text), good ? 0 : 400);
+        }
+    }
+}
+
 TAP_CASE(a_host_is_a_name_or_an_address_and_perhaps_a_port)
 {
     static const char *const good[] = {

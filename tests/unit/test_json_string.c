@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What escapes stand for, and that what is escaped comes back as it was. */
 #include "proto/json/json_string.h"
+
+#include "base/alloc.h"
 #include "tests/lib/tap.h"
 
 #include <stdlib.h>
@@ -223,33 +225,53 @@ TAP_CASE(json_string_escape_then_unescape_gives_every_text_back)
 
 TAP_MAIN()
 
-TAP_CASE(json_block_marks_each_special_byte_at_each_place)
+TAP_CASE(byte_block_marks_each_special_byte_at_each_place)
 {
     for (unsigned byte = 0; byte < 256; byte++) {
         bool special =
             byte < 0x20 || byte >= 0x80 || byte == '"' || byte == '\\';
 
-        for (unsigned at = 0; at < JSON_BLOCK_BYTES; at++) {
-            uint8_t text[JSON_BLOCK_BYTES];
+        for (unsigned at = 0; at < BYTE_BLOCK_BYTES; at++) {
+            uint8_t text[BYTE_BLOCK_BYTES];
 
             memset(text, 'a', sizeof(text));
             text[at] = (uint8_t)byte;
-            tap_equal(json_block_special(json_block_at(text)),
+            tap_equal(json_string_special(byte_block_at(text)),
                       (unsigned)special << at);
         }
     }
 }
 
-TAP_CASE(json_block_marks_are_the_same_without_vector_instructions)
+/* The memory has the exact size, so that ASan sees a read beyond it. */
+TAP_CASE(byte_block_skip_stops_at_the_first_other_byte_or_the_end)
+{
+    tap_equal(byte_block_skip(bytes_of(NULL, 0), 0, byte_block_word), 0);
+    for (size_t len = 1; len <= 50; len++) {
+        uint8_t *text = alloc_raw(len);
+
+        for (size_t other = 0; other < len; other++) {
+            memset(text, 'a', len);
+            text[other] = ':';
+            for (size_t at = 0; at <= len; at++) {
+                tap_equal(
+                    byte_block_skip(bytes_of(text, len), at, byte_block_word),
+                    at <= other ? other : len);
+            }
+        }
+        free(text);
+    }
+}
+
+TAP_CASE(byte_block_marks_are_the_same_without_vector_instructions)
 {
     for (unsigned marks = 0; marks <= 0xffff; marks++) {
-        uint8_t text[JSON_BLOCK_BYTES];
+        uint8_t text[BYTE_BLOCK_BYTES];
 
-        for (unsigned at = 0; at < JSON_BLOCK_BYTES; at++) {
+        for (unsigned at = 0; at < BYTE_BLOCK_BYTES; at++) {
             text[at] = (marks >> at & 1) != 0 ? 0xff : 0x7f;
         }
-        tap_equal(json_block_marks_portable(json_block_at(text)), marks);
-        tap_equal(json_block_marks(json_block_at(text)), marks);
+        tap_equal(byte_block_marks_portable(byte_block_at(text)), marks);
+        tap_equal(byte_block_marks(byte_block_at(text)), marks);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/inlining.h"
 #include "base/input/plain_text.h"
 #include "base/splitmix.h"
 #include "base/text.h"
@@ -64,7 +65,7 @@ static bool is_of(const struct http_request *request, const char *type)
         type);
 }
 
-bool http_batch_is_cloudevents(const struct http_request *request)
+INLINE_CALLS bool http_batch_is_cloudevents(const struct http_request *request)
 {
     return (http_request_field(request, "content-type").len >=
                 strlen(CLOUDEVENT_TYPE) &&

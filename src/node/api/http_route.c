@@ -161,6 +161,8 @@ static const struct http_route *find_route(const struct client *c, bool post)
 {
     struct bytes path = client_path(c);
 
+    /* Unrolled, each comparison is with a constant and needs no call. */
+#pragma GCC unroll 64
     for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
         const struct http_route *r = &routes[i];
 

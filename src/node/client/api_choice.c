@@ -2,6 +2,7 @@
 /* A node that has only the default API skips every check but the first. */
 #include "src/node/client/api_choice.h"
 
+#include "base/inlining.h"
 #include "proto/auth/imported_key.h"
 #include "proto/http/http_request.h"
 #include "proto/key/api_key.h"
@@ -11,7 +12,7 @@
 #include "src/node/mode/modes.h"
 
 /* RFC 9112, 3.2.2: a host in the request target overrides the Host header. */
-static struct bytes host_of(const struct http_request *request)
+static INLINE_CALLS struct bytes host_of(const struct http_request *request)
 {
     struct bytes authority = http_request_authority(request);
 

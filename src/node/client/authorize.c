@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/container/list.h"
 #include "base/hash.h"
+#include "base/inlining.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/http/http_request.h"
 #include "proto/json/json_value.h"
@@ -36,7 +37,8 @@
 /* One who publishes on and on has a line in so much time. */
 #define AUDITED_MS 60000
 
-struct credentials authorize_shown(const struct http_request *request)
+INLINE_CALLS struct credentials authorize_shown(
+    const struct http_request *request)
 {
     struct credentials shown = {.api_key =
                                     http_request_field(request, "x-api-key")};
@@ -448,12 +450,14 @@ static void note_publisher(const struct client *c, struct intake *intake)
 }
 
 static __attribute__((noinline, cold)) void warn_if_dev_only(
-    const struct shard *shard, struct bytes name)
+    const struct shard *shard,
+    const struct namespace_rules *rules,
+    struct bytes name)
 {
     const struct config_snapshot *config = shard->options.config;
     const struct namespace_table *t = config->apis[0].namespaces;
 
-    if (apis_namespace(config, name) == &t->others ||
+    if (rules == &t->others ||
         (config->dev_default && bytes_equal_text(name, "default"))) {
         AUTO_FREE char *text = texts_string(name);
 
@@ -505,7 +509,8 @@ enum problem authorize_ask(struct client *client,
                         ret)) {
         ret->grant = answer.grant;
         if (ask->channel != NULL && shard_api_of(client)->namespaces->any) {
-            warn_if_dev_only(shard, channel_name_namespace(ask->channel));
+            warn_if_dev_only(
+                shard, ret->rules, channel_name_namespace(ask->channel));
         }
         client->user = shard_user(client, answer.grant->user);
         if (client->user != shard->options.intake->last_user &&

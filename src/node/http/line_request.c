@@ -3,6 +3,7 @@
  * itself paused does not take its sender for idle. */
 #include "src/node/http/line_request.h"
 
+#include "base/inlining.h"
 #include "base/larger.h"
 #include "proto/appsync/api_id.h"
 #include "proto/http/http_request.h"
@@ -28,7 +29,7 @@ static bool is_event_path(struct bytes path)
     return bytes_equal_text(path, "/event");
 }
 
-bool line_request_asked(const struct http_request *request)
+INLINE_CALLS bool line_request_asked(const struct http_request *request)
 {
     return bytes_equal_nocase(http_head_media_type(
                                   http_request_field(request, "content-type")),

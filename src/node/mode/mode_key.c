@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/inlining.h"
 #include "base/larger.h"
 #include "base/rc.h"
 #include "proto/auth/imported_key.h"
@@ -198,7 +199,8 @@ uint64_t mode_key_next_end_ms(const struct modes *m)
     return next_ms;
 }
 
-void mode_key_from_bearer(struct credentials *shown, const struct api *api)
+INLINE_NEVER void mode_key_from_bearer(struct credentials *shown,
+                                       const struct api *api)
 {
     struct bytes text = credentials_bearer(shown->authorization);
 

@@ -25,6 +25,7 @@ void ws_output_send(struct client *client)
     size_t len = ws_frame_header(header, WS_FRAME_TEXT, false, text.len);
 
     check(!client->shard->text.overflowed);
+    (void)buffer_reserve(out, len + text.len); /* one allocation for both */
     buffer_append(out, bytes_of(header, len));
     buffer_append(out, text);
     check(!out->overflowed);
