@@ -5,8 +5,14 @@ AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir) -I$(top_builddir) \
 	$(SSL_CFLAGS) $(CRYPTO_CFLAGS) $(ZLIB_CFLAGS) $(LLHTTP_CFLAGS) \
 	$(CURL_CFLAGS) $(PCRE2_CFLAGS) $(SECCOMP_CFLAGS) $(YAML_CFLAGS) \
 	$(JSC_CFLAGS) $(KAFKA_CFLAGS) $(NATS_CFLAGS) $(POSTGRES_CFLAGS)
-AM_CFLAGS = -std=c11 $(BUILD_CFLAGS) $(WARN_CFLAGS)
+AM_CFLAGS = -std=c11 $(BUILD_CFLAGS) $(TARGET_LTO) $(WARN_CFLAGS)
 AM_LDFLAGS = $(BUILD_LDFLAGS)
+
+# --enable-lto leaves out the tests, whose links would take hours. The programs
+# of `make budget` link weir's code with it. Their own objects stay out, so that
+# the calls which the budget counts are never inlined.
+WITHOUT_LTO = $(filter-out $(BUDGET_TARGETS),$(filter tests/% planted,$@))
+TARGET_LTO = $(if $(WITHOUT_LTO),$(NO_LTO_CFLAGS),$(LTO_CFLAGS))
 
 # Code that is not ours is compiled without our warnings.
 FOREIGN_CFLAGS = -std=c11 $(BUILD_CFLAGS)
@@ -123,6 +129,8 @@ deb: dist
 BUNDLE = $(distdir)-linux-$$(uname -m)
 .PHONY: bundle
 bundle: $(bin_PROGRAMS)
+	@test -n '$(LTO_CFLAGS)' || \
+	  echo 'bundle: for a release, configure with --enable-lto' >&2
 	rm -rf bundle && $(MKDIR_P) bundle
 	CC='$(CC)' $(srcdir)/contrib/bundle/make weir bundle/$(BUNDLE)
 	tar -C bundle --sort=name --owner=0 --group=0 --numeric-owner \

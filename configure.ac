@@ -12,6 +12,9 @@ AM_SILENT_RULES([yes])
 
 AC_ARG_ENABLE([werror],
     [AS_HELP_STRING([--enable-werror], [make warnings errors])])
+AC_ARG_ENABLE([lto],
+    [AS_HELP_STRING([--enable-lto],
+        [optimize across files at link time, as releases do; needs gcc])])
 AC_ARG_ENABLE([sanitizers],
     [AS_HELP_STRING([--enable-sanitizers@<:@=LIST@:>@],
         [build with these sanitizers @<:@address,undefined@:>@])])
@@ -220,6 +223,12 @@ WEIR_FLAG([BUILD_CFLAGS], [-fno-plt])
 WEIR_FLAG([BUILD_LDFLAGS], [-Wl,--as-needed])
 dnl gold links the 300 test programs in a third of the time.
 WEIR_FLAG([TEST_LDFLAGS], [-fuse-ld=gold])
+dnl Fat objects also hold ordinary code, for the test programs and the lints.
+AS_IF([test "x$enable_lto" = xyes], [
+    WEIR_FLAG([LTO_CFLAGS], [-flto=auto -ffat-lto-objects], [],
+        [AC_MSG_ERROR([$CC does not support --enable-lto: configure CC=gcc])])
+    NO_LTO_CFLAGS=-fno-lto
+])
 AS_IF([test "x$enable_coverage" = xyes], [
     WEIR_FLAG([BUILD_CFLAGS], [--coverage], [],
         [AC_MSG_ERROR([$CC cannot count coverage])])
@@ -240,6 +249,8 @@ AC_SUBST([WARN_CFLAGS])
 AC_SUBST([BUILD_CFLAGS])
 AC_SUBST([BUILD_LDFLAGS])
 AC_SUBST([TEST_LDFLAGS])
+AC_SUBST([LTO_CFLAGS])
+AC_SUBST([NO_LTO_CFLAGS])
 AC_SUBST([sanitizers])
 dnl In tests/local.mk, Automake would take each word of this call for a test.
 AC_SUBST([TESTS_E2E], ['$(call up_to_tier,4)'])
@@ -249,7 +260,7 @@ AC_OUTPUT
 
 AC_MSG_NOTICE([
   weir $VERSION
-    compiler    $CC $CFLAGS
+    compiler    $CC $CFLAGS$LTO_CFLAGS
     sanitizers  ${sanitizers:-none}
     weir-js     $javascript
     engines     kafka $kafka, nats $nats, postgres $postgres

@@ -18,7 +18,7 @@ ARG ENGINES
 COPY . /source
 WORKDIR /source
 RUN contrib/setup ${JS:+--js} ${ENGINES:+--engines} && ./autogen.sh
-RUN mkdir /build && cd /build && /source/configure -q && \
+RUN mkdir /build && cd /build && /source/configure -q --enable-lto && \
     make -s -j "$(nproc)" && strip weir*
 # The packages that hold the libraries which these programs load.
 RUN ldd /build/weir* >/build/libraries && \

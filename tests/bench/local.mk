@@ -75,7 +75,8 @@ BUDGET_OPTIONS =
 .PHONY: budget
 budget: $(BUILT_SOURCES)
 	@$(MAKE) $(AM_MAKEFLAGS) -s $(BUDGET_TARGETS)
-	@$(AM_TESTS_ENVIRONMENT) BUDGET_FLAGS='$(BUILD_CFLAGS) $(CFLAGS)' \
+	@$(AM_TESTS_ENVIRONMENT) \
+	  BUDGET_FLAGS='$(BUILD_CFLAGS) $(LTO_CFLAGS) $(CFLAGS)' \
 	  $(srcdir)/%D%/budget $(BUDGET_OPTIONS)
 
 # Built when asked for: make tests/bench/bench_log. bench_json needs the Debian
