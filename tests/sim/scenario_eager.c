@@ -2,7 +2,11 @@
 /* Node 0 sends an event before its write, and then fails to store it
  * (base/event/order.h). The simulator fails any run in which an origin forks.
  */
+#include "tests/sim/cluster_store.h"
 #include "tests/sim/scenario.h"
+
+#define SLOW_SYNC_MS 60
+#define BUSY_EVENTS 9
 
 static bool is_spare(const struct sim *sim, const struct check_event *e)
 {
@@ -129,4 +133,58 @@ SCENARIO(a_clean_restart_needs_no_spare_origin, .nodes = 3)
     scenario_fault(sim, "start", 0);
     EXPECT(
         scenario_commit(sim, scenario_client(sim, 1, 0), ON_QUORUM)->offered);
+}
+
+static bool has_unwritten(const struct sim *sim)
+{
+    for (size_t i = 0; i < sim->world.count; i++) {
+        if (world_runs(&sim->world, i) &&
+            sim->world.nodes[i].store->thread->inbox.request.writing != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Publish on the running nodes until that has given some acknowledgements and,
+ * with all nodes up, an eager write is in progress. */
+static void keep_busy(struct sim *sim, size_t away)
+{
+    size_t enough = sim->check.acknowledged + BUSY_EVENTS;
+    uint64_t last[WORLD_NODES_MAX] = {0};
+
+    for (uint64_t since_ms = sim->world.now_ms;
+         sim->check.acknowledged < enough ||
+         (away == SIZE_MAX && !has_unwritten(sim));) {
+        for (size_t i = 0; i < sim->world.count; i++) {
+            if (i != away && (last[i] == 0 || sim->check.facts[last[i]].fate !=
+                                                  CHECK_PENDING)) {
+                last[i] =
+                    scenario_publish(sim, &sim->clients.clients[i], ON_QUORUM);
+            }
+        }
+        scenario_wait(sim, since_ms, "the nodes are busy");
+    }
+}
+
+/* Each write in progress is lost or kept by chance. The checker then demands
+ * every acknowledged event on every node. */
+SCENARIO(all_nodes_lose_power_during_writes_and_one_returns_late, .nodes = 3)
+{
+    sim->world.faults.sync_max_ms = SLOW_SYNC_MS;
+    for (size_t i = 0; i < sim->world.count; i++) {
+        sim->world.nodes[i].disk.window_max = UINT16_MAX;
+        (void)scenario_client(sim, i, i);
+    }
+    for (size_t late = 0; late < sim->world.count; late++) {
+        keep_busy(sim, SIZE_MAX);
+        for (size_t i = 0; i < sim->world.count; i++) {
+            scenario_fault(sim, "crash", i);
+        }
+        scenario_fault(sim, "start", (late + 1) % sim->world.count);
+        scenario_fault(sim, "start", (late + 2) % sim->world.count);
+        keep_busy(sim, late);
+        scenario_fault(sim, "start", late);
+    }
+    EXPECT(sim->check.gaps == 0);
 }
