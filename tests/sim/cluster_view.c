@@ -134,6 +134,29 @@ static bool may_have_expired(const struct check_view *v,
            later >= gone_least_window(v->check, v->node, channel);
 }
 
+/* Whether eviction has taken the intact events of its namespace before a
+ * damaged one. That record stays on disk, but leaves its window with them. */
+static bool follows_evicted(const struct check_view *v,
+                            const struct check_event *e)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < v->check->event_count; i++) {
+        const struct check_event *other = &v->check->events[i];
+
+        if (world_rules_of(channel_of(v, other)) !=
+            world_rules_of(channel_of(v, e))) {
+            continue;
+        }
+        if (other->origin == e->origin && other->sequence < e->sequence &&
+            holds(v, v->node, other)) {
+            return false;
+        }
+        any |= (other->left >> v->node & 1) != 0;
+    }
+    return any;
+}
+
 /* A subscriber that asked for what is kept, or the last of it, has no right to
  * an earlier event that its own node has expired or damaged, or had replaced
  * before the subscriber began. */
@@ -580,7 +603,8 @@ static void tell_damaged(struct check_view *v, bool corrupt)
             (d->identity != v->asked_identity ||
              !disk_held_at(d, e->origin, e->sequence, v->asked_place)) &&
             excuse_harm(AFTER_DAMAGE,
-                        corrupt || may_have_expired(v, e),
+                        corrupt || may_have_expired(v, e) ||
+                            follows_evicted(v, e),
                         "a gap cannot name a damaged event")) {
             v->seen[i] = TOLD;
         }
