@@ -10,6 +10,7 @@
 #include "proto/json/json_value.h"
 #include "src/node/survey/survey_tally.h"
 #include "tests/sim/cluster_excuse.h"
+#include "tests/sim/cluster_store.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -126,6 +127,12 @@ void gone_surveyed(struct check *c, size_t node, const struct survey_tally *t)
         erasure_decode(bytes_text(r->known.key), buffer_view(&value)).time_ms;
     r->surveyed_at = ++c->clock;
     r->surveyed_ms = c->world->now_ms;
+    for (size_t i = 0; i < c->world->count; i++) {
+        const struct world_node *n = &c->world->nodes[i];
+
+        r->writing[i] =
+            (struct vector_entry){n->identity, store_acknowledging(n)};
+    }
     for (size_t i = 0; i < t->count; i++) {
         if (t->nodes[i].outcome == PEER_OUTCOME_RESPONDED) {
             r->responded[r->responded_count++] = t->nodes[i].node;
@@ -254,6 +261,17 @@ static size_t find_named(const struct gone_erasure *r,
     return i;
 }
 
+static bool existed(const struct gone_erasure *r, const struct check_event *e)
+{
+    bool found = e->met_at < r->surveyed_at;
+
+    for (size_t i = 0; !found && i < WORLD_NODES_MAX; i++) {
+        found = e->origin == r->writing[i].origin &&
+                e->sequence <= r->writing[i].sequence;
+    }
+    return found;
+}
+
 static bool may_cover(const struct check *c,
                       const struct gone_erasure *r,
                       const struct check_event *e)
@@ -262,9 +280,8 @@ static bool may_cover(const struct check *c,
 
     return r->matches[c->facts[e->number].channel] &&
            (count == 0 || find_named(r, e) < count) &&
-           (e->met_at < r->surveyed_at ||
-            (!has_responded(r, e->origin) &&
-             event_sequence_ms(e->sequence) <= r->time_ms));
+           (existed(r, e) || (!has_responded(r, e->origin) &&
+                              event_sequence_ms(e->sequence) <= r->time_ms));
 }
 
 static bool must_cover(const struct check *c,

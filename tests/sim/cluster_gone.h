@@ -58,6 +58,9 @@ struct gone_erasure {
     uint64_t time_ms;
     uint64_t responded[WORLD_NODES_MAX + WORLD_LOST_MAX];
     size_t responded_count;
+
+    /* These events existed at the survey, but the check meets them later. */
+    struct vector_entry writing[WORLD_NODES_MAX];
 };
 
 struct gone_window {

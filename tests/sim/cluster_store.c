@@ -562,6 +562,16 @@ void store_complete(struct world_node *n)
     plan_turn(n, smaller(due_ms, w->now_ms + LOG_INBOX_WAIT_MS_MAX));
 }
 
+uint64_t store_acknowledging(const struct world_node *n)
+{
+    const struct commit *c =
+        n->run != 0 && n->storing ? n->store->thread->commit : NULL;
+
+    return c != NULL && c->turn.commit != NULL && c->turn.answered > 0
+               ? c->sequencers[LOCAL].last_given
+               : 0;
+}
+
 void store_interrupt(struct world_node *n)
 {
     uint64_t pick = world_below(n->world, 3);

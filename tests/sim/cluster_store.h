@@ -54,6 +54,10 @@ void store_wake(struct world_node *n);
 void store_take(struct world_node *n);
 void store_complete(struct world_node *n);
 
+/* The last one-copy event of the write in progress, if the node has
+ * acknowledged a part of that write already; otherwise 0. */
+uint64_t store_acknowledging(const struct world_node *n);
+
 /* The process is about to end, which may be at any write of a turn. */
 void store_interrupt(struct world_node *n);
 
