@@ -24,8 +24,8 @@ struct ended_state {
     uint64_t stamp;     /* later ones are higher */
     uint64_t forgotten; /* the highest of a value that has left the log */
     uint64_t opened_ms; /* when the stamps began */
-    uint64_t keep_ms;   /* the two limits above, as they apply to this log */
-    uint64_t lag_ms;
+    uint64_t prior_ms;  /* what earlier processes deleted had ended by then */
+    uint64_t lag_ms;    /* the limit above, as it applies to this log */
 
     /* Since when the node may lack a member's erasures: 1 if since before its
      * start, and 0 if it has them all. */

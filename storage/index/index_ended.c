@@ -10,6 +10,7 @@
 
 #define ENTRY_HINT 1
 #define KEEP_MS_MIN 2000 /* shards look twice a second */
+#define TICK_MS_MAX 5000 /* a longer step is a correction of the clock */
 
 static struct index_ended *ended_of(const struct index_channel *c)
 {
@@ -74,6 +75,7 @@ void index_ended_drop(struct index_channel *c, bool forgotten)
         marks->ended_ms = larger(
             marks->ended_ms,
             smaller(entry->settled_ms, event_sequence_ms(e->state.stamp)));
+        e->forgotten_ms = larger(e->forgotten_ms, marks->ended_ms);
     }
     entry->channel = NULL;
     c->winner->ended = false;
@@ -97,6 +99,7 @@ void index_ended_tick(struct index *i, struct index_ended_time time)
     INDEX_HOLD(i);
     struct index_ended *e = &i->latest.ended;
     struct ended_state *s = &e->state;
+    uint64_t keep_ms = larger(time.keep_ms, KEEP_MS_MIN);
     uint64_t now_ms;
 
     if (time.complete) {
@@ -108,19 +111,34 @@ void index_ended_tick(struct index *i, struct index_ended_time time)
     /* After the clock was set back, the stamps still follow its pace. */
     if (event_sequence_ms(s->stamp) > time.wall_ms &&
         time.wall_ms > e->wall_ms) {
-        s->stamp += (time.wall_ms - e->wall_ms) << 16;
+        s->stamp += smaller(time.wall_ms - e->wall_ms, TICK_MS_MAX) << 16;
     }
     e->wall_ms = time.wall_ms;
     s->stamp = larger(s->stamp, time.wall_ms << 16);
     now_ms = event_sequence_ms(s->stamp);
-    s->opened_ms = s->opened_ms > 0 ? s->opened_ms : now_ms;
-    s->keep_ms = larger(time.keep_ms, KEEP_MS_MIN);
-    s->lag_ms = smaller(s->keep_ms / 2, ENDED_LAG_MS);
+    if (s->opened_ms == 0) {
+        /* A clock that was far ahead must not reset readers for as long. Older
+         * releases save no time. */
+        e->forgotten_ms = smaller(e->forgotten_ms, now_ms + keep_ms);
+        s->prior_ms =
+            larger(e->forgotten_ms, now_ms - smaller(now_ms, keep_ms));
+        s->opened_ms = now_ms;
+    }
+    s->lag_ms = smaller(keep_ms / 2, ENDED_LAG_MS);
     e->held_after_ms =
-        now_ms - smaller(now_ms, time.crowded ? KEEP_MS_MIN : s->keep_ms);
+        now_ms - smaller(now_ms, time.crowded ? KEEP_MS_MIN : keep_ms);
     while ((time.complete || time.crowded) && e->settled_count < e->count) {
         e->entries[e->settled_count++].settled_ms = now_ms;
     }
+}
+
+uint64_t index_ended_forgotten(struct index *i, uint64_t at_least_ms)
+{
+    INDEX_HOLD(i);
+    struct index_ended *e = &i->latest.ended;
+
+    e->forgotten_ms = larger(e->forgotten_ms, at_least_ms);
+    return e->forgotten_ms;
 }
 
 static bool visit(const struct index_ended_entry *entry,

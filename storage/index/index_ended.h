@@ -30,6 +30,7 @@ struct index_ended {
     size_t settled_count;
     uint64_t wall_ms;       /* at the last tick */
     uint64_t held_after_ms; /* records of entries settled later must stay */
+    uint64_t forgotten_ms;  /* see index_ended_forgotten() */
     struct ended_state state;
 };
 
@@ -43,6 +44,11 @@ struct index_ended_time {
 /* Call it about once a second, in the log thread. Before the first call, no
  * record has to stay. */
 void index_ended_tick(struct index *i, struct index_ended_time time);
+
+/* Raise the latest time at which a forgotten entry was settled, and return it.
+ * The log saves it for the next process, because a crowded log or a clock that
+ * jumps forgets entries before `keep_ms` has passed. */
+uint64_t index_ended_forgotten(struct index *i, uint64_t at_least_ms);
 
 /* For any thread. It leaves `state.damage` at 0. */
 void index_ended_find(struct index *i, struct ended_query *query);

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "storage/hold.h"
+#include "storage/index/index_ended.h"
 #include "storage/log/log_loss.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
@@ -252,8 +253,13 @@ static void print_forgotten(struct log *log, struct buffer *out)
 int log_loss_store_forgotten(struct log *log, MDB_txn *txn)
 {
     CLEANUP(buffer_done) struct buffer b = {.cap = SIZE_MAX / 4};
+    uint64_t ended_ms = index_ended_forgotten(log->index, 0);
 
     print_forgotten(log, &b);
+    if (ended_ms > 0) {
+        buffer_u64(&b, 0); /* 0.18.0 stops here */
+        buffer_u64(&b, ended_ms);
+    }
     return b.len > 0 ? put(log, txn, KEY_FORGOTTEN, &b)
                      : delete_key(log, txn, KEY_FORGOTTEN);
 }
@@ -345,7 +351,8 @@ static bool load_names(struct log *log, MDB_txn *txn, struct vector *complete)
     return true;
 }
 
-void log_loss_store_load(struct log *log, MDB_txn *txn)
+/* Returns the time for index_ended_forgotten(). */
+static uint64_t load_record(struct log *log, MDB_txn *txn)
 {
     HOLD(&log->known_lock);
     struct bytes forgotten = get(log, txn, KEY_FORGOTTEN);
@@ -371,4 +378,10 @@ void log_loss_store_load(struct log *log, MDB_txn *txn)
         o->loss.forgotten = words[1];
         o->loss.values = words[2];
     }
+    return take(&forgotten, words, 2) && words[0] == 0 ? words[1] : 0;
+}
+
+void log_loss_store_load(struct log *log, MDB_txn *txn)
+{
+    (void)index_ended_forgotten(log->index, load_record(log, txn));
 }

@@ -307,6 +307,37 @@ SCENARIO(a_reader_that_has_missed_a_forgotten_removal_is_reset,
     EXPECT(!r->map.entries[ON_STATE].has_value);
 }
 
+/* The node's clock is ahead for a while, so it deletes the value too soon. */
+SCENARIO(a_reader_loses_an_erased_value_that_was_deleted_before_a_restart,
+         .nodes = 1,
+         .with = FAULTS_BIT(VALUES) | FAULTS_BIT(ERASE))
+{
+    struct world_node *n = &sim->world.nodes[0];
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *e = scenario_commit(sim, c, ON_STATE);
+    const struct check_event *other = scenario_commit(sim, c, ON_STATE + 2);
+    uint64_t place = disk_place(&n->disk, e->origin, e->sequence);
+    struct sim_map *r;
+
+    /* Cursors have stamps once a value has ended. */
+    erase(sim, (struct gone_request){.pattern = world_channels[ON_STATE + 2]});
+    AWAIT(is_blank(&n->disk, other));
+    r = reader_with(sim, e);
+    drop_reader(r);
+    erase(sim, (struct gone_request){.pattern = world_channels[ON_STATE]});
+    AWAIT(is_blank(&n->disk, e));
+    scenario_trim(sim, c, ON_LIVE, 0, e);
+    scenario_idle(sim, FLUSH_MS);
+    n->wall_offset_ms = ENDED_KEEP_MS;
+    await_forgotten(sim, c, place);
+    scenario_fault(sim, "crash", 0);
+    n->wall_offset_ms = 0;
+    scenario_fault(sim, "start", 0);
+    EXPECT(r->map.entries[ON_STATE].has_value);
+    move_reader(sim, r, 0);
+    EXPECT(!r->map.entries[ON_STATE].has_value);
+}
+
 SCENARIO(a_reader_does_not_keep_the_value_before_an_erased_one,
          .nodes = 1,
          .with = FAULTS_BIT(VALUES) | FAULTS_BIT(ERASE))

@@ -790,6 +790,32 @@ TAP_CASE(an_ended_value_is_listed_and_kept_until_all_members_can_have_told_it)
     free(m);
 }
 
+static struct ended_state tick_at(struct index *index, uint64_t wall_ms)
+{
+    struct ended_query query = {0};
+
+    index_ended_tick(index,
+                     (struct index_ended_time){.wall_ms = wall_ms,
+                                               .keep_ms = ENDED_KEEP_MS});
+    index_ended_find(index, &query);
+    return query.state;
+}
+
+TAP_CASE(a_clock_that_was_wrong_has_no_lasting_effect_on_ended_values)
+{
+    const uint64_t now_ms = 10 * ENDED_KEEP_MS;
+    struct model *m = new_model(9);
+    struct index *index = log_index(m->log);
+
+    (void)index_ended_forgotten(index, 100 * now_ms);
+    tap_equal(tick_at(index, now_ms).prior_ms, now_ms + ENDED_KEEP_MS);
+    (void)tick_at(index, 1000);
+    tap_equal(event_sequence_ms(tick_at(index, 2000).stamp), now_ms + 1000);
+    tap_equal(event_sequence_ms(tick_at(index, now_ms).stamp), now_ms + 6000);
+    fixture_close(m->log);
+    free(m);
+}
+
 TAP_CASE(a_list_of_spans_finds_what_a_plain_search_finds)
 {
     enum { COUNT = 6000 };

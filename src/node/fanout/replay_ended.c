@@ -242,7 +242,7 @@ static struct ended_query query_of(const struct shard *shard,
 }
 
 /* An earlier process may have deleted values that ended after the reader was
- * last told. They had been kept for `keep_ms`. */
+ * last told. */
 static bool predates_process(const struct shard *shard,
                              const struct replay_page *page,
                              const struct latest_marks *marks)
@@ -254,8 +254,7 @@ static bool predates_process(const struct shard *shard,
         subscription_channel(page->representative->subscription);
 
     return l->from_cursor && l->ended == 0 &&
-           (log->opened_ms == 0 ||
-            l->told_ms + log->keep_ms < log->opened_ms + log->lag_ms) &&
+           (log->opened_ms == 0 || l->told_ms < log->prior_ms + log->lag_ms) &&
            (marks->expired_before > 0 ||
             (channel.len > 0 ? erasure_table_concerns(t, channel)
                              : t != NULL && t->any));
