@@ -3,17 +3,16 @@
  * canonical form is the text between the optional slashes with one in front. */
 #include "proto/appsync/channel_name.h"
 
+#include "base/byte_block.h"
 #include "base/check.h"
 #include "base/event/event.h"
 #include "base/inlining.h"
 #include "base/rc.h"
 
-static bool is_segment_byte(uint8_t byte)
+static inline byte_block segment_bytes(byte_block b)
 {
-    uint8_t letter = byte | 0x20;
-
-    return (letter >= 'a' && letter <= 'z') || (byte >= '0' && byte <= '9') ||
-           byte == '-';
+    return byte_block_within(b | 0x20, 'a', 'z') |
+           byte_block_within(b, '0', '9') | (byte_block)(b == '-');
 }
 
 /* Whether `path` is 1 to 5 good segments with single slashes between them. */
@@ -24,9 +23,7 @@ static bool is_path(struct bytes path, size_t *ret_namespace_len)
     for (size_t count = 0; count < CHANNEL_NAME_SEGMENTS_MAX; count++) {
         size_t begin = at;
 
-        while (at < path.len && is_segment_byte(path.data[at])) {
-            at++;
-        }
+        at = byte_block_skip(path, at, segment_bytes);
         if (at == begin || at - begin > CHANNEL_NAME_SEGMENT_BYTES_MAX ||
             path.data[begin] == '-' || path.data[at - 1] == '-') {
             return false;
