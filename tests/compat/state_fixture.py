@@ -20,7 +20,7 @@ VALUES = DEFAULT + 'namespace "v" { keep = latest }\n'
 INBOX = DEFAULT + 'namespace "inbox" {}\n'
 RESUMING = 'namespace "default" { resume = 1h }\n'
 AGED = "log.age_max = 1s\n"
-MEMBER_PORTS = [15272, 15274]
+MEMBER_PORTS = [15272, 15274, 15276]
 
 
 class Receiver(fixture.Receiver):
@@ -62,10 +62,11 @@ def node(root: Path, name: str, config: str) -> Node:
     return control.administered(share_keys(Node(config, path=root / name)))
 
 
-def member(root: Path, name: str, index: int, config: str) -> Member:
-    """One of two, which takes publishes without the other."""
-    one = Member(root / "secret", config="copies = 1", namespaces=config,
-                 path=root / f"{name}{index}")
+def member(root: Path, name: str, index: int, config: str,
+           copies: int = 1) -> Member:
+    """One of up to three. With one copy, it takes publishes alone."""
+    one = Member(root / "secret", config=f"copies = {copies}",
+                 namespaces=config, path=root / f"{name}{index}")
     one.fixed[2] = [fixture.own(port) for port in MEMBER_PORTS][index]
     return share_keys(one)
 
