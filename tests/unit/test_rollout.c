@@ -26,6 +26,34 @@ TAP_CASE(an_older_member_lowers_the_formats_but_not_the_level)
     registry_free(r);
 }
 
+TAP_CASE(a_member_of_0_18_lowers_the_formats_and_never_raises_them)
+{
+    struct registry *r = registry_new(8, (struct guard){0});
+
+    rollout_announce(r, 1, 16, false);
+    rollout_note_member(r, 2, 16);
+    rollout_note_member(r, 2, 24); /* its announcement has yet to arrive */
+    tap_equal(rollout_formats(r), RELEASE_CURRENT);
+    registry_put(r, 3, "upgrade/member/0000000000000010", STORED("\x12\0\0"));
+    rollout_note_member(r, 4, 16);
+    tap_equal(rollout_formats(r), RELEASE_0_18);
+    tap_check(!rollout_agrees(r, 16));
+    rollout_note_silent(r, 5, 24, RELEASE_0_17);
+    rollout_note_member(r, 6, 16);
+    tap_equal(rollout_formats(r), RELEASE_0_17);
+    registry_free(r);
+}
+
+TAP_CASE(a_backup_without_its_release_is_from_0_18)
+{
+    struct registry *r = registry_new(8, (struct guard){0});
+
+    registry_put(r, 1, "upgrade/origin", STORED("\x12\0\0"));
+    rollout_open(r, 2, &(struct rollout_directory){.node = 8});
+    tap_equal(rollout_formats(r), RELEASE_0_18);
+    registry_free(r);
+}
+
 TAP_CASE(a_node_that_has_lost_its_registry_takes_the_level_of_its_cluster)
 {
     CLEANUP(buffer_done) struct buffer news = {.cap = REGISTRY_NEWS_BYTES_MAX};

@@ -94,6 +94,8 @@ static bool note_releases(const struct hub *hub, struct registry *registry)
                                 clock_now().wall_ms,
                                 at->id,
                                 stat.latest ? RELEASE_0_17 : RELEASE_0_9);
+        } else if (at->state != GOSSIP_FORGOTTEN) {
+            rollout_note_member(registry, clock_now().wall_ms, at->id);
         }
         agreed &= at->state == GOSSIP_FORGOTTEN ||
                   ((stat.release || at->id == hub_identity(hub)) &&

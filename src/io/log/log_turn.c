@@ -7,6 +7,7 @@
 #include "src/io/log/peer_batch.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
+#include "src/node/config/rollout.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_usage.h"
 #include "storage/log/log_budget.h"
@@ -213,13 +214,23 @@ static void prune(struct log_thread *t)
     tell_pruned(t, log_crowd_prune(&t->crowd, &t->work, &why), &why);
 }
 
+/* 0.18.0 ignores the log's mark, so it could fork the origin after a crash. A
+ * log that has the mark runs that risk already, and skips the lookup. */
+static bool may_send_eagerly(const struct log_thread *t)
+{
+    struct registry *registry = log_scrubber_registry(t->options.scrubber);
+
+    return log_sent_eagerly(t->options.log) || registry == NULL ||
+           rollout_formats(registry) >= RELEASE_0_19;
+}
+
 /* A full log refuses a publish before any peer has it. */
 static void send_eagerly(struct log_thread *t, const struct commit_eager *eager)
 {
     struct why why;
     int rc;
 
-    if (eager->own->record_bytes > EAGER_BYTES_MAX ||
+    if (eager->own->record_bytes > EAGER_BYTES_MAX || !may_send_eagerly(t) ||
         !log_append_prepare(t->options.log, eager->events, eager->count)) {
         return;
     }

@@ -143,6 +143,8 @@ void rollout_open(struct registry *r,
     } else if (!registry_reaches(r, "upgrade/", 1) &&
                (d->had_events || registry_edition(r) > 0)) {
         note(r, wall_ms, has_traces_of_0_17(r, d) ? RELEASE_0_17 : RELEASE_0_9);
+    } else if (release == 0 && registry_reaches(r, "upgrade/", 1)) {
+        note(r, wall_ms, RELEASE_0_18); /* its backups lack OWN_KEY */
     }
     /* 0.17.0 left traces on every cluster member. 0.18.0 marked no guess. */
     if (get(r, ORIGIN_KEY).release == RELEASE_0_9 && !is_guess(r) &&
@@ -176,6 +178,15 @@ void rollout_note_setting(struct registry *r,
     if (put(r, wall_ms, OWN_KEY, v) && setting != COMPATIBILITY_AUTO &&
         is_guess(r) && rollout_formats(r) <= RELEASE_0_17) {
         (void)put_release(r, wall_ms, FORMATS_KEY, kept);
+    }
+}
+
+void rollout_note_member(struct registry *r, uint64_t wall_ms, uint64_t node)
+{
+    uint16_t release = get(r, REGISTRY_KEY(MEMBER_PREFIX, node)).release;
+
+    if (release > 0 && release < RELEASE_CURRENT) {
+        note(r, wall_ms, release);
     }
 }
 

@@ -29,7 +29,8 @@ enum release {
     RELEASE_0_9 = 9, /* or earlier */
     RELEASE_0_17 = 17,
     RELEASE_0_18 = 18,
-    RELEASE_CURRENT = RELEASE_0_18,
+    RELEASE_0_19 = 19,
+    RELEASE_CURRENT = RELEASE_0_19,
 };
 
 /* Only the setting `compatibility` can be AUTO. The numbers are stored. */
@@ -60,7 +61,7 @@ void rollout_open(struct registry *r,
                   uint64_t wall_ms,
                   const struct rollout_directory *d);
 
-/* These five write only what has changed. */
+/* These six write only what has changed. */
 
 /* Announce this node's own release. */
 void rollout_announce(struct registry *r,
@@ -73,6 +74,9 @@ void rollout_announce(struct registry *r,
 void rollout_note_setting(struct registry *r,
                           uint64_t wall_ms,
                           enum compatibility setting);
+
+/* Keep the formats of the release that a member has announced. */
+void rollout_note_member(struct registry *r, uint64_t wall_ms, uint64_t node);
 
 /* A linked member runs a release that announces nothing. */
 void rollout_note_silent(struct registry *r,
