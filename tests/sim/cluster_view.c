@@ -9,6 +9,7 @@
 #include "tests/sim/cluster_fold.h"
 #include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_order.h"
+#include "tests/sim/cluster_store.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -732,6 +733,16 @@ static bool is_early_part(const struct check_view *v,
     return false;
 }
 
+/* An eviction notes its losses before its commit, which a full disk fails. The
+ * notes stay until the process ends. */
+static bool eviction_may_have_failed(const struct check_view *v)
+{
+    const struct world *w = v->check->world;
+    const struct world_node *n = &w->nodes[v->node];
+
+    return w->evicts && n->run != 0 && n->store->was_full;
+}
+
 /* A gap covers one of the reader's own events, or one of its namespace whose
  * channel the node does not know. */
 static void check_cause(const struct check_view *v,
@@ -742,7 +753,8 @@ static void check_cause(const struct check_view *v,
     struct lacked l = find_lacked(v, from, to);
 
     if (!l.own &&
-        !(l.sibling && (l.unseen || names_overflow(v->asked_identity))) &&
+        !(l.sibling && (l.unseen || names_overflow(v->asked_identity) ||
+                        eviction_may_have_failed(v))) &&
         !(strchr(v->pattern, '*') != NULL && is_early_part(v, from, to)) &&
         !excuse_caution()) {
         check_wrong(v->check,
