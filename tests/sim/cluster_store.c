@@ -446,6 +446,9 @@ static void begin_turn(struct log_thread *t)
     const struct world_watcher *w = &n->world->watcher;
 
     log_turn_begin(t);
+    if (t->commit->appended > 0) { /* a skip is on disk already */
+        watch_commit(n);
+    }
     disk_refresh(&n->disk, on_change, n);
     if (t->inbox.eager != NULL) {
         w->offered(w->context, n->index, t->inbox.eager);
