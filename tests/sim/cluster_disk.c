@@ -166,7 +166,7 @@ static void add(struct refresh *f,
     }
     *r = identify(f, bytes);
     r->place = w->place;
-    r->stored_ms = old != NULL ? old->stored_ms : d->wall_ms;
+    r->stored_ms = old != NULL ? old->stored_ms : d->turn_ms;
     if (old != NULL) {
         r->mended_after = old->damaged ? d->log->last_place : old->mended_after;
     }

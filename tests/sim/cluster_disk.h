@@ -24,7 +24,7 @@ struct disk_record {
     uint64_t predecessor;
     size_t len;
     uint8_t *bytes;
-    uint64_t stored_ms;    /* the `wall_ms` at which its place was first seen */
+    uint64_t stored_ms;    /* the `turn_ms` at which its place was first seen */
     uint64_t mended_after; /* the disk's last place when it was mended; or 0 */
     uint64_t key_digest;   /* 0: it has no key */
     bool damaged;
@@ -62,6 +62,7 @@ struct disk {
     size_t capacity; /* with the base */
     struct disk_base base;
     uint64_t wall_ms;     /* the caller sets it */
+    uint64_t turn_ms;     /* likewise: `wall_ms` when the last turn began */
     uint64_t transaction; /* LMDB's last */
     uint64_t last_place;
     uint64_t reserved;

@@ -307,6 +307,7 @@ void store_begin(struct world_node *n)
     struct log *log;
 
     store_enter(n);
+    n->disk.turn_ms = n->disk.wall_ms;
     /* A source compares its records after a failover, so they must last. */
     if (n->world->ages && !n->world->fails_over) {
         options.age_max_ms = WORLD_LOG_AGE_MS;
@@ -445,6 +446,7 @@ static void begin_turn(struct log_thread *t)
     struct world_node *n = current;
     const struct world_watcher *w = &n->world->watcher;
 
+    n->disk.turn_ms = n->disk.wall_ms;
     log_turn_begin(t);
     if (t->commit->appended > 0) { /* a skip is on disk already */
         watch_commit(n);
