@@ -415,7 +415,7 @@ TAP_CASE(old_changes_of_a_cell_that_was_away_count_after_many_removals)
 static void add_archive(struct node *n, const char *name)
 {
     static struct erasure_progress done = {
-        UINT64_MAX, UINT64_MAX, UINT64_MAX, 0};
+        .blanked = UINT64_MAX, .wiped = UINT64_MAX, .swept = UINT64_MAX};
     const struct archive_file_options file = {
         tap_temp_dir(), name, .describe = erasure_archive_describe};
     struct archive *items = NULL;
