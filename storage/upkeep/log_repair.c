@@ -83,6 +83,17 @@ static bool is_guess(const struct repairing *r,
     return value_bytes > 0 || record->blank != EVENT_NOT_BLANK;
 }
 
+/* After a failover, a peer can have another record at the same offset. The
+ * index would then give it to the readers of the damaged record's channel. */
+static bool has_other_channel(const struct repairing *r,
+                              uint64_t place,
+                              const struct record *record)
+{
+    return event_is_engine(record->sequence) &&
+           log_corrupt_next(r->log, place, true) != place &&
+           !index_has(r->log->index, record->channel, place);
+}
+
 static size_t apart(MDB_val value, const struct record *record)
 {
     size_t len =
@@ -113,6 +124,7 @@ static uint64_t find_place(const struct repairing *r,
             !record_may_replace(bytes_of(value.mv_data, value.mv_size),
                                 record) ||
             log_read_record(value, &whole) == 0 ||
+            has_other_channel(r, place, record) ||
             is_guess(r, place, value, record)) {
             continue;
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The log with events of an engine, whose sequences are not times. */
 #include "storage/index/duplicates.h"
+#include "storage/log/log_state.h"
 #include "storage/upkeep/log_partition.h"
 #include "storage/upkeep/log_repair.h"
 #include "tests/lib/damage.h"
@@ -416,6 +417,40 @@ TAP_CASE(a_damaged_record_of_an_engine_is_repaired_with_its_time)
     tap_equal(fixture_stat(log).corrupt_count, 0);
     tap_equal(fixture_stat(log).event_count, 18);
     tap_equal(since(log, PARTITION, NOW_MS + 2), 1);
+    event_unref(event);
+    fixture_close(log);
+}
+
+TAP_CASE(a_repair_refuses_another_channels_record_at_a_reused_offset)
+{
+    const char *dir = damaged_log("\"5002:");
+    struct event *event = marked_event(2);
+    struct event *other = event_new(fixture_channel(5003), event->content);
+    struct log_hole_walk walk = {0};
+    uint8_t bytes[256];
+    struct bytes record = bytes_of(bytes, record_len(event));
+    struct hole hole;
+    size_t count = 0;
+    struct log *log;
+
+    /* The record is intact while the log opens, so the index lists it. */
+    tap_check(damage_flip(dir, "\"5002:", 8) > 0);
+    log = fixture_open(dir);
+    tap_check(damage_flip(dir, "\"5002:", 8) > 0);
+    log_corrupt_note(log, 12);
+    while (count == 0 && log_hole_find(log, &walk, &hole, 1, &count, NULL)) {
+    }
+    tap_equal(count, 1);
+    other->origin = event->origin;
+    other->sequence = event->sequence;
+    other->predecessor = event->predecessor;
+    other->time_ms = event->time_ms;
+    tap_equal(record_len(other), record.len);
+    record_encode(other, bytes);
+    tap_equal(log_repair(log, &hole, &record, 1, NULL), 0);
+    record_encode(event, bytes);
+    tap_equal(log_repair(log, &hole, &record, 1, NULL), 1);
+    event_unref(other);
     event_unref(event);
     fixture_close(log);
 }
