@@ -761,7 +761,7 @@ TAP_CASE(an_own_event_from_before_the_start_is_not_passed)
     end();
 }
 
-static void retry_an_event_of_the_peer(void)
+static void retry_an_event_of_the_peer(enum promise promise)
 {
     struct batch *b = batch_new(&w.intake, 1);
 
@@ -774,14 +774,26 @@ static void retry_an_event_of_the_peer(void)
     b->events[0]->sequence = 10;
     commit_store(w.commit, b);
     copies_are_there(PEER, 10);
-    publish_keyed("again", COPIES_2, "k");
+    publish_keyed("again", promise, "k");
     expect_after(0, "a", "");
+}
+
+TAP_CASE(a_memory_retry_of_an_eager_event_is_not_acknowledged_early)
+{
+    begin_clustered(3);
+    publish("first", EARLY);
+    expect_after(0, "first", "first");
+    retry_an_event_of_the_peer(EARLY);
+    expect_after(ORDER_PROMISE_MS, "", "again");
+    publish("next", EARLY);
+    expect_after(0, "next", "next:early");
+    end();
 }
 
 TAP_CASE(a_retry_of_another_nodes_event_is_acknowledged_when_leases_are_over)
 {
     begin_clustered(3);
-    retry_an_event_of_the_peer();
+    retry_an_event_of_the_peer(COPIES_2);
     expect_after(ORDER_PROMISE_MS, "", "again");
     tap_equal(had(OWN), 0);
     end();
@@ -790,7 +802,7 @@ TAP_CASE(a_retry_of_another_nodes_event_is_acknowledged_when_leases_are_over)
 TAP_CASE(a_retry_waits_for_long_leases_also_if_they_begin_during_the_wait)
 {
     begin_clustered(3);
-    retry_an_event_of_the_peer();
+    retry_an_event_of_the_peer(COPIES_2);
     distant_round_is(0);
     expect_after(ORDER_PROMISE_MS_MAX - 1, "", "");
     expect_after(1, "", "again");

@@ -83,6 +83,7 @@ struct key_lookup {
     const struct commit_turn *turn;
     struct repeats foreign;
     bool filled;
+    bool found_eager; /* an event that may be on no disk yet */
 };
 
 static const struct event *find_foreign(struct key_lookup *l,
@@ -124,6 +125,7 @@ static int find_key(void *context,
         (event = find_foreign(lookup, channel, key)) != NULL) {
         *ret_origin = event->origin;
         *ret_sequence = event->sequence;
+        lookup->found_eager |= event_origin_copies(event->origin) == 2;
         rc = 0;
     }
     /* The first one's own publisher was told that its outcome is unknown, and
@@ -238,6 +240,9 @@ static void take_own(struct commit_turn *turn, struct moment now, size_t kind)
     sequencer_fill(
         sequencer, now, &c->publishes[kind], &known, turn->own[kind]);
     repeats_done(&lookup.foreign);
+    if (lookup.found_eager) { /* no reservation protects its name */
+        turn->own[kind]->early_count = 0;
+    }
 }
 
 /* Those whose namespace says memory have their answers now, unless the log is
