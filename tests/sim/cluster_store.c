@@ -449,6 +449,7 @@ static void begin_turn(struct log_thread *t)
     n->disk.turn_ms = n->disk.wall_ms;
     log_turn_begin(t);
     if (t->commit->appended > 0) { /* a skip is on disk already */
+        n->store->watched = false;
         watch_commit(n);
     }
     disk_refresh(&n->disk, on_change, n);
