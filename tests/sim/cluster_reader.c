@@ -160,30 +160,49 @@ static void take_live(struct sim_reader *r, const struct message *m)
     }
 }
 
+/* The number of the channel's last stored event in that range, or 0. */
+static uint64_t last_between(const struct sim_reader *r,
+                             uint64_t origin,
+                             uint64_t after,
+                             uint64_t until)
+{
+    struct check *c = r->view.check;
+    size_t first;
+    size_t end;
+    const struct check_origin *o =
+        check_between(c, origin, after, until, &first, &end);
+
+    while (end-- > first) {
+        const struct check_event *e = &c->events[o->events[end]];
+
+        if (e->had != 0 && r->view.matches[c->facts[e->number].channel]) {
+            return e->number;
+        }
+    }
+    return 0;
+}
+
 /* The first cursor may pass only streams that have ended, and with `complete`
- * no event at all. The end is the channel's last event of some origin. */
+ * no event at all. The end is the channel's last event of some origin. It lies
+ * beyond the cursor if it was trimmed while it waited for copies. */
 static void check_start(struct sim_reader *r)
 {
     struct check *c = r->view.check;
+    const struct world_node *n = &c->world->nodes[r->client.node];
     uint64_t passed = 0;
     bool ended = false;
 
     for (size_t i = 0; i < r->view.at.count; i++) {
         const struct vector_entry *at = &r->view.at.entries[i];
-        size_t first;
-        size_t end;
-        const struct check_origin *o =
-            check_between(c, at->origin, 0, at->sequence, &first, &end);
+        uint64_t last = last_between(r, at->origin, 0, at->sequence);
+        uint64_t hidden = last_between(r,
+                                       at->origin,
+                                       vector_get(&n->walked, at->origin),
+                                       vector_get(&n->disk.low, at->origin));
 
-        while (end-- > first) {
-            const struct check_event *e = &c->events[o->events[end]];
-
-            if (e->had != 0 && r->view.matches[c->facts[e->number].channel]) {
-                passed = e->number;
-                ended |= c->facts[e->number].end;
-                break;
-            }
-        }
+        passed = last != 0 ? last : passed;
+        ended |= (last != 0 && c->facts[last].end) ||
+                 (hidden != 0 && c->facts[hidden].end);
     }
     if (passed != 0 && (r->complete || !ended)) {
         check_wrong(c,
