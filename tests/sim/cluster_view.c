@@ -343,6 +343,7 @@ void view_on(struct check_view *v, size_t node, struct bytes cursor)
                v->begun ? "goes on" : "begins");
     v->node = node;
     v->on = true;
+    v->replayed = false;
     v->resumes =
         v->begin == VIEW_PLAIN && v->begun && v->check->world->rechecks;
     if (v->begin == VIEW_PLAIN) {
@@ -435,6 +436,22 @@ static uint32_t which(const struct check_view *v,
     return best;
 }
 
+/* An event from before its request proves that the node has resumed it, perhaps
+ * from a subscription whose response it never got. That replay passes what the
+ * log has trimmed meanwhile. */
+static void follow_resume(struct check_view *v, const struct check_event *e)
+{
+    const struct check *c = v->check;
+
+    v->replayed |= v->begin == VIEW_PLAIN && c->world->rechecks &&
+                   e->shown_ms[v->node] != 0 &&
+                   e->shown_ms[v->node] < v->asked_ms;
+    for (size_t i = 0; v->replayed && i < c->event_count; i++) {
+        v->spared[i] |=
+            is_wanted(v, i) && check_has_left(c, v->node, &c->events[i]);
+    }
+}
+
 void view_data(struct check_view *v,
                struct bytes content,
                struct bytes channel,
@@ -492,6 +509,7 @@ void view_data(struct check_view *v,
                    number,
                    v->begin == VIEW_PLAIN ? NULL : &c->events[index],
                    v->asked_ms);
+    follow_resume(v, &c->events[index]);
     check_order(v, number);
     order_seen(v, &c->events[index]);
     v->seen[index] = SEEN;

@@ -43,6 +43,7 @@ struct check_view {
     /* With rechecks it has a user, so its node resumes it without cursors. It
      * then continues with the events that are left (cluster_resume.c). */
     bool resumes;
+    bool replayed; /* this connection got an event from before its request */
 };
 
 void view_init(struct check_view *v, struct check *c, size_t index);
