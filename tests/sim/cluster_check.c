@@ -258,6 +258,17 @@ static struct check_event *meet(struct check *c,
         check_wrong(c, "event %" PRIu64 " was never published", number);
         return NULL;
     }
+    /* A clock that is behind can repeat a name that no disk or client got. */
+    if (e != NULL && e->number != number && e->offered && !e->stored &&
+        !e->safe) {
+        struct check_origin *o = origin_of(c, origin);
+        size_t at = behind(c, o, sequence) - 1;
+        uint32_t *slot = o->events + at;
+
+        memmove(slot, slot + 1, (--o->count - at) * sizeof(*slot));
+        e->sequence = EVENT_ENGINE_BIT - 1; /* no cursor covers it */
+        e = NULL;
+    }
     if (e == NULL) {
         e = add(c, number, origin, sequence);
     }
