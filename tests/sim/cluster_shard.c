@@ -95,6 +95,16 @@ void world_shards_save(struct world_node *n)
     }
 }
 
+uint64_t world_shards_resumes_lost(const struct world_node *n)
+{
+    uint64_t count = 0;
+
+    for (size_t i = 0; i < WORLD_SHARDS; i++) {
+        count += n->shards[i].metrics.resumes_lost;
+    }
+    return count;
+}
+
 void world_shards_begin(struct world *w, struct world_node *n)
 {
     n->config =

@@ -199,6 +199,18 @@ static bool is_wanted(const struct check_view *v, size_t index)
            is_for(v, e);
 }
 
+/* With rechecks a plain subscriber has a user, so its node resumes it. It then
+ * continues with the events that are left, and the node must count the loss. */
+static bool is_lost_to_resume(const struct check_view *v,
+                              const struct check_event *e)
+{
+    const struct world *w = v->check->world;
+
+    return v->begin == VIEW_PLAIN && w->rechecks &&
+           world_shards_resumes_lost(&w->nodes[v->node]) > v->asked_lost &&
+           (may_have_expired(v, e) || check_has_left(v->check, v->node, e));
+}
+
 /* Whether it may get neither from its present node. */
 static bool may_miss(const struct check_view *v, size_t index)
 {
@@ -206,7 +218,7 @@ static bool may_miss(const struct check_view *v, size_t index)
 
     return is_replaced(v, index) ||
            (v->begin == VIEW_PLAIN && gone_may_lack(v->check, e->number)) ||
-           is_past(v, index, e) || (v->resumes && may_have_expired(v, e)) ||
+           is_past(v, index, e) || is_lost_to_resume(v, e) ||
            excuse_harm(
                AFTER_LOST_DISK, e->had == 0, "every copy of an event was lost");
 }
@@ -343,9 +355,6 @@ void view_on(struct check_view *v, size_t node, struct bytes cursor)
                v->begun ? "goes on" : "begins");
     v->node = node;
     v->on = true;
-    v->replayed = false;
-    v->resumes =
-        v->begin == VIEW_PLAIN && v->begun && v->check->world->rechecks;
     if (v->begin == VIEW_PLAIN) {
         forget(v);
     } else if (!parse(v, cursor, &at)) {
@@ -436,22 +445,6 @@ static uint32_t which(const struct check_view *v,
     return best;
 }
 
-/* An event from before its request proves that the node has resumed it, perhaps
- * from a subscription whose response it never got. That replay passes what the
- * log has trimmed meanwhile. */
-static void follow_resume(struct check_view *v, const struct check_event *e)
-{
-    const struct check *c = v->check;
-
-    v->replayed |= v->begin == VIEW_PLAIN && c->world->rechecks &&
-                   e->shown_ms[v->node] != 0 &&
-                   e->shown_ms[v->node] < v->asked_ms;
-    for (size_t i = 0; v->replayed && i < c->event_count; i++) {
-        v->spared[i] |=
-            is_wanted(v, i) && check_has_left(c, v->node, &c->events[i]);
-    }
-}
-
 void view_data(struct check_view *v,
                struct bytes content,
                struct bytes channel,
@@ -509,7 +502,6 @@ void view_data(struct check_view *v,
                    number,
                    v->begin == VIEW_PLAIN ? NULL : &c->events[index],
                    v->asked_ms);
-    follow_resume(v, &c->events[index]);
     check_order(v, number);
     order_seen(v, &c->events[index]);
     v->seen[index] = SEEN;

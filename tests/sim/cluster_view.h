@@ -29,6 +29,7 @@ struct check_view {
     uint64_t asked_ms;
     uint64_t asked_place;    /* the last of that node when it was asked */
     uint64_t asked_identity; /* of that disk */
+    uint64_t asked_lost;     /* that node's count of lost resumes */
     size_t event_then;       /* so many events were known when it began */
     uint64_t fact_then;
     struct vector start;
@@ -39,11 +40,6 @@ struct check_view {
     uint8_t *seen;  /* by event: seen, or told that it is gone */
     bool *spared;   /* by event: passed without either, under an excuse */
     uint32_t *last; /* by connection and channel: the last number */
-
-    /* With rechecks it has a user, so its node resumes it without cursors. It
-     * then continues with the events that are left (cluster_resume.c). */
-    bool resumes;
-    bool replayed; /* this connection got an event from before its request */
 };
 
 void view_init(struct check_view *v, struct check *c, size_t index);

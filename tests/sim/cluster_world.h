@@ -292,6 +292,7 @@ void world_node_keep(struct world_node *n); /* its registry */
 /* cluster_shard.c */
 void world_shards_begin(struct world *w, struct world_node *n);
 void world_shards_end(struct world_node *n);
+uint64_t world_shards_resumes_lost(const struct world_node *n);
 void world_shards_save(struct world_node *n); /* their resume state */
 void world_shards_drain(struct world *w, struct world_node *n);
 void world_shard_mail(struct world *w,
