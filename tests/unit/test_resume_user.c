@@ -2,7 +2,9 @@
 /* resume_by = user on one shard, with a clock that the test moves. */
 #include "src/node/resume/resume_user.h"
 
+#include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
+#include "src/node/resume/resume_state.h"
 #include "tests/lib/auth_world.h"
 #include "tests/lib/resume_talk.h"
 #include "tests/lib/user_token.h"
@@ -146,6 +148,33 @@ USER_CASE(each_of_two_lost_tabs_gets_what_either_missed)
     heard(ann(w, "d"), SUBSCRIBED("d") DATA("d", "1") DATA("d", "2"));
     listen_for(later, 2 * ROUND_MS + 100);
     tap_equal(w->metrics.resumes, 2);
+}
+
+/* Cut it, and ask as if its lookup had not finished. */
+static void cut_in_lookup(struct shard_peer *p)
+{
+    struct list *first = p->client->resume->entries.next;
+
+    resume_user_ask(p->client->shard,
+                    list_entry(first, struct resume_entry, node)->record.key,
+                    0,
+                    true);
+    cut(p);
+}
+
+USER_CASE(two_tabs_that_end_in_their_lookups_leave_a_place)
+{
+    struct shard_peer *first = ann(w, "a");
+    struct shard_peer *second = ann(w, "b");
+
+    listen_for(first, WAIT_MS);
+    publish(w, "1");
+    listen_for(second, 2 * ROUND_MS);
+    cut_in_lookup(first);
+    cut_in_lookup(second);
+    publish(w, "2");
+    shard_world_wait(w, 2 * ROUND_MS);
+    heard(ann(w, "c"), SUBSCRIBED("c") DATA("c", "1") DATA("c", "2"));
 }
 
 USER_CASE(a_connection_that_broke_unnoticed_is_resumed_and_then_forgotten)

@@ -109,6 +109,8 @@ static bool survey(const struct shard *shard,
         record.state == RESUME_RECORD_ENDED) {
         cursor_flatten(&at, true);
         add_lost(ret, &record, &at);
+    } else if (asker != NULL && asker->provisional) {
+        return false; /* it has no place that would remain instead */
     }
     return ret->lost_count == 1 ||
            (ret->lost_count > 1 && vector_covers(&ret->best_at, &ret->others));
