@@ -111,14 +111,20 @@ SCENARIO(a_write_fails_after_its_event_has_left, .nodes = 3)
 {
     struct sim_client *c = scenario_client(sim, 1, 0);
     const struct check_event *lost = send_to_node_1(sim, false);
+    const struct disk *d = &sim->world.nodes[0].disk;
+    const struct check_event *next;
 
     scenario_fault(sim, "full-disk", 0);
     scenario_fault(sim, "crash", 1);
     scenario_fault(sim, "start", 2);
     AWAIT(sim->world.nodes[2].ready);
     scenario_fault(sim, "full-disk", 0);
-    EXPECT(is_spare(sim, scenario_commit(sim, c, ON_QUORUM)));
     EXPECT(!scenario_holds(sim, 0, lost));
+    next = scenario_commit(sim, c, ON_QUORUM);
+    EXPECT(is_spare(sim, next));
+    EXPECT(scenario_holds(sim, 0, lost));
+    EXPECT(disk_place(d, lost->origin, lost->sequence) <
+           disk_place(d, next->origin, next->sequence));
     scenario_fault(sim, "start", 1);
     expect_recovery(sim, c, lost);
 }

@@ -50,6 +50,7 @@ void commit_free(struct commit *c)
     if (c->turn.commit != NULL) {
         drop_turn(&c->turn);
     }
+    batch_unref(c->unwritten);
     for (size_t i = 0; i < OWN_COUNT; i++) {
         gate_remove(&c->gates[i], true, &c->publishes[i]);
         publish_free_all(&c->publishes[i], c->options.intake);
@@ -333,6 +334,8 @@ static void refuse(struct commit *c,
     bool sent = c->request.writing != 0;
 
     if (sent) {
+        check(c->unwritten == NULL);
+        c->unwritten = batch_split(turn->own[EAGER], c->request.writing);
         commit_own_doubt(c, c->request.writing);
     }
     for (size_t i = 0; i < OWN_COUNT; i++) {

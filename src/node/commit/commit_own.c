@@ -36,6 +36,7 @@ void commit_own_doubt(struct commit *c, uint64_t sequence)
  */
 static void review_doubt(struct commit *c, uint64_t wall_ms)
 {
+    const struct commit_log *log = &c->options.log;
     struct sequencer *usual = &c->sequencers[EAGER];
 
     usual->last_given = c->spare.last_given =
@@ -46,6 +47,37 @@ static void review_doubt(struct commit *c, uint64_t wall_ms)
                     ? smaller(c->doubted,
                               event_sequence_next(usual->last_given, wall_ms))
                     : 0);
+    if (c->unwritten != NULL &&
+        (!c->request.in_doubt ||
+         !batch_begin_after(c->unwritten,
+                            log->last_sequence(log->context, usual->origin)))) {
+        batch_unref(c->unwritten);
+        c->unwritten = NULL;
+    }
+}
+
+/* A peer may publish the events of a failed write, so they must precede the
+ * later ones of their connections. They enter the turn like a peer's copy,
+ * after the gate, when the log has all that was acknowledged before them. */
+static void take_unwritten(struct commit_turn *turn)
+{
+    const struct batch *kept = turn->commit->unwritten;
+    struct batch *copy = batch_new(kept->intake, kept->shard_count);
+
+    copy->origin = kept->origin;
+    for (size_t i = 0; i < kept->event_count; i++) {
+        if (kept->events[i]->sequence >
+            vector_get(&turn->taken, kept->origin)) {
+            batch_add_event(copy, event_ref(kept->events[i]));
+            (void)vector_raise(
+                &turn->taken, kept->origin, kept->events[i]->sequence);
+        }
+    }
+    if (copy->event_count > 0) {
+        list_push_back(&turn->foreign, &copy->node);
+    } else {
+        batch_unref(copy);
+    }
 }
 
 static enum problem refusal(const struct commit *c, size_t kind)
@@ -230,6 +262,9 @@ static void take_own(struct commit_turn *turn, struct moment now, size_t kind)
     /* A node that was set back first stores what it gets back from a peer. */
     if (vector_knows(&turn->taken, sequencer->origin)) {
         return;
+    }
+    if (kind == EAGER && c->unwritten != NULL) {
+        take_unwritten(turn);
     }
     if (erasure_table_may_cover(c->options.erasures, now.wall_ms << 16)) {
         skip_erased(c, sequencer, now.wall_ms);

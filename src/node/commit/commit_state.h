@@ -26,10 +26,11 @@ struct commit {
     struct commit_options options;
     struct visibility visibility;
     struct sequencer sequencers[OWN_COUNT];
-    struct sequencer spare;       /* replaces that of EAGER during a doubt */
-    uint64_t doubt_round;         /* the first that can end it */
-    uint64_t doubted;             /* as in struct erasure_progress */
-    struct gate gates[OWN_COUNT]; /* that of LOCAL is not used */
+    struct sequencer spare;  /* replaces that of EAGER during a doubt */
+    uint64_t doubt_round;    /* the first that can end it */
+    uint64_t doubted;        /* as in struct erasure_progress */
+    struct batch *unwritten; /* the eager events of a failed write; or NULL */
+    struct gate gates[OWN_COUNT];     /* that of LOCAL is not used */
     struct list publishes[OWN_COUNT]; /* that may be named */
     struct holdback foreign;
     struct order_request request;
