@@ -393,7 +393,8 @@ static void take_success(struct sim_resume_client *c)
 }
 
 /* Events count as confirmed once the client has responded to pings for
- * REPEAT_MS more, while all nodes were in contact. */
+ * REPEAT_MS more, while all nodes were in contact. A node cannot confirm what
+ * the client got elsewhere until it has those events too. */
 static void note_confirmed(struct sim_resume_client *c)
 {
     const struct world *w = c->client.all->world;
@@ -401,6 +402,7 @@ static void note_confirmed(struct sim_resume_client *c)
     if (!c->subscribed || c->client.state == SIM_CLIENT_AWAY || c->swallows ||
         c->unsubscribed || c->client.slow_until_ms > w->now_ms ||
         c->run != w->nodes[c->client.node].run ||
+        !vector_covers(&w->nodes[c->client.node].walked, &c->at) ||
         c->all->contact != (1u << w->count) - 1) {
         c->steady_ms = w->now_ms;
     } else if (w->now_ms >= c->steady_ms + REPEAT_MS) {
