@@ -27,7 +27,7 @@
 
 #define RETRY_APPENDS 4096
 
-#define STATE_WORDS_MAX (4 + 2 * VECTOR_ORIGINS_MAX)
+#define STATE_WORDS_MAX (4 + LOG_SHOWN_WORDS_MAX)
 
 static void note_error(struct log *log, int error)
 {
@@ -53,7 +53,6 @@ static bool is_whole(struct bytes bytes)
 static void take_state(void *context, uint64_t first_place, struct bytes state)
 {
     struct log *log = context;
-    struct vector_entry e;
     uint64_t taken_ms;
     uint64_t reserved;
     uint64_t shown;
@@ -67,11 +66,7 @@ static void take_state(void *context, uint64_t first_place, struct bytes state)
     log_taken_replay(&log->taken, first_place - 1, taken_ms);
     log->reservation.stored = larger(log->reservation.stored, reserved);
     log->visible.all = shown == 0;
-    log->visible.vector.count = 0;
-    while (bytes_take_u64(&state, &e.origin) &&
-           bytes_take_u64(&state, &e.sequence)) {
-        (void)vector_set(&log->visible.vector, e.origin, e.sequence);
-    }
+    (void)log_meta_decode_shown(log, state);
 }
 
 /* A node beside this reader may have created the file since it was loaded. */
@@ -161,8 +156,9 @@ void log_journal_remove(struct log *log)
     journal_remove(&log->journal, log->suspended ? "" : path);
 }
 
-static struct bytes encode_state(const struct log *log,
-                                 const struct vector *shown,
+static struct bytes encode_state(struct log *log,
+                                 struct event *const *events,
+                                 size_t event_count,
                                  uint64_t node_place,
                                  uint64_t words[STATE_WORDS_MAX])
 {
@@ -173,9 +169,8 @@ static struct bytes encode_state(const struct log *log,
         htole64(larger(log->reservation.stored, log->reservation.next));
     words[count++] = htole64(node_place);
     words[count++] = htole64(log->visible.all ? 0 : 1);
-    for (size_t n = 0; n < shown->count; n++) {
-        words[count++] = htole64(shown->entries[n].origin);
-        words[count++] = htole64(shown->entries[n].sequence);
+    if (!log->visible.all) {
+        count += log_meta_encode_shown(log, events, event_count, words + count);
     }
     return bytes_of(words, count * sizeof(words[0]));
 }
@@ -187,7 +182,6 @@ int log_journal_write(struct log *log,
 {
     uint64_t node_place = log->journaling.node_place;
     uint64_t words[STATE_WORDS_MAX];
-    struct vector shown;
     int error;
 
     for (size_t n = 0; n < count; n++) {
@@ -197,13 +191,9 @@ int log_journal_write(struct log *log,
             return MDB_MAP_FULL; /* only a transaction changes the format */
         }
     }
-    shown.count = 0;
-    if (!log->visible.all) {
-        log_seek_to_show(log, events, count, &shown);
-    }
     if (record_bytes > log->journal.bytes / BATCH_PART ||
         !journal_begin(&log->journal,
-                       encode_state(log, &shown, node_place, words),
+                       encode_state(log, events, count, node_place, words),
                        count,
                        record_bytes)) {
         return MDB_MAP_FULL;

@@ -156,20 +156,34 @@ static int save_forked(struct log *log, MDB_txn *txn)
     return put_entries(log, txn, KEY_FORKED, forked->entries, forked->count);
 }
 
+bool log_meta_decode_shown(struct log *log, struct bytes value)
+{
+    struct vector_entry previous = {0};
+    struct vector_entry e;
+
+    log->visible.vector.count = 0;
+    while (take_entry(&value, &e)) {
+        /* The origin may have been pruned since this was saved. */
+        if (e.origin == previous.origin &&
+            previous.sequence > log_seek_last(log, e.origin)) {
+            log_origin_raise(log, e.origin, previous.sequence);
+        }
+        (void)vector_set(&log->visible.vector, e.origin, e.sequence);
+        previous = e;
+    }
+    return value.len == 0;
+}
+
 /* Without the key, everything is visible. */
 static bool load_visible(struct log *log, MDB_txn *txn)
 {
-    struct vector_entry e;
     struct bytes value;
 
     if (!log_txn_get_key(txn, log->meta, KEY_SHOWN, &value)) {
         return true;
     }
     log->visible.all = false;
-    while (take_entry(&value, &e)) {
-        (void)vector_set(&log->visible.vector, e.origin, e.sequence);
-    }
-    return value.len == 0;
+    return log_meta_decode_shown(log, value);
 }
 
 /* Without the key, all that is there counts as taken by the next append. */
@@ -466,21 +480,85 @@ int log_meta_save_origins(struct log *log,
     return error;
 }
 
+/* Nothing else may prove that an origin's damaged last record has existed. A
+ * start shows the node's own events that need no copies. Those that need copies
+ * stay hidden, but may be acknowledged before the next write. */
+static void note_stored(const struct log *log,
+                        uint64_t origin,
+                        uint64_t sequence,
+                        struct vector *shown,
+                        struct vector *hidden)
+{
+    uint64_t visible;
+
+    if (event_is_engine(sequence)) {
+        return;
+    }
+    visible = vector_get(shown, origin);
+    if (origin == log->origin && sequence > 0) {
+        (void)vector_raise(shown, origin, sequence);
+    } else if (event_origin_copies(origin) > 1 && sequence > visible) {
+        (void)vector_set(shown, origin, visible);
+        (void)vector_raise(hidden, origin, sequence);
+    }
+}
+
+size_t log_meta_encode_shown(struct log *log,
+                             struct event *const *events,
+                             size_t count,
+                             uint64_t ret[LOG_SHOWN_WORDS_MAX])
+{
+    HOLD(&log->known_lock);
+    struct vector shown;
+    struct vector hidden;
+    size_t words = 0;
+
+    vector_copy(&shown, &log->visible.vector);
+    vector_remove_partitions(&shown);
+    hidden.count = 0;
+    for (size_t n = 0; n < log->origin_count; n++) {
+        const struct log_origin *o = &log->origins[n];
+
+        note_stored(log, o->origin, o->sequence, &shown, &hidden);
+    }
+    for (size_t n = 0; n < count; n++) {
+        const struct event *e = events[n];
+
+        if (n + 1 == count || e->origin != events[n + 1]->origin) {
+            note_stored(log, e->origin, e->sequence, &shown, &hidden);
+        }
+    }
+    for (size_t n = 0; n < shown.count; n++) {
+        const struct vector_entry *e = &shown.entries[n];
+        uint64_t stored = vector_get(&hidden, e->origin);
+
+        /* Releases before 0.19 keep only an origin's last pair. */
+        if (stored > 0) {
+            ret[words++] = htole64(e->origin);
+            ret[words++] = htole64(stored);
+        }
+        ret[words++] = htole64(e->origin);
+        ret[words++] = htole64(e->sequence);
+    }
+    return words;
+}
+
 int log_meta_save_visible(struct log *log,
                           MDB_txn *txn,
                           struct event *const *events,
                           size_t count)
 {
     MDB_val key = log_txn_key(KEY_SHOWN);
-    struct vector shown;
+    uint64_t words[LOG_SHOWN_WORDS_MAX];
+    size_t len;
     int error;
 
     if (log->visible.all) {
         error = mdb_del(txn, log->meta, &key, NULL);
         return error == MDB_NOTFOUND ? 0 : error;
     }
-    log_seek_to_show(log, events, count, &shown);
-    return put_entries(log, txn, KEY_SHOWN, shown.entries, shown.count);
+    len = log_meta_encode_shown(log, events, count, words) * sizeof(words[0]);
+    return log_txn_put_key(txn, log->meta, KEY_SHOWN, words, len);
 }
 
 int log_meta_create(struct log *log, MDB_txn *txn, uint64_t new_origin)

@@ -451,26 +451,3 @@ int log_seek_since(struct log *log,
     }
     return 0;
 }
-
-/* A start shows the node's own events that need no copies. They count at once,
- * because nothing else may prove that a damaged last one has existed. */
-void log_seek_to_show(struct log *log,
-                      struct event *const *events,
-                      size_t count,
-                      struct vector *ret)
-{
-    HOLD(&log->known_lock);
-    const struct log_origin *own = log_origin_find(log, log->origin);
-
-    vector_copy(ret, &log->visible.vector);
-    if (own != NULL && own->sequence > 0) {
-        (void)vector_raise(ret, log->origin, own->sequence);
-    }
-    for (size_t n = count; n-- > 0;) {
-        if (events[n]->origin == log->origin) {
-            (void)vector_raise(ret, log->origin, events[n]->sequence);
-            break;
-        }
-    }
-    vector_remove_partitions(ret);
-}

@@ -212,14 +212,18 @@ int log_meta_save_eager(struct log *log, MDB_txn *txn, bool sent);
 /* Write what log_reserve() is about. */
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence);
 
-/* What a start shows, once `events` are appended. Partitions are left out:
- * their events need no copies. */
-void log_seek_to_show(struct log *log,
-                      struct event *const *events,
-                      size_t count,
-                      struct vector *ret);
+/* The value of `shown` (doc/internals/log-format.md) once `events` are
+ * appended. Returns the number of little-endian words. */
+#define LOG_SHOWN_WORDS_MAX (4 * VECTOR_ORIGINS_MAX)
+size_t log_meta_encode_shown(struct log *log,
+                             struct event *const *events,
+                             size_t count,
+                             uint64_t ret[LOG_SHOWN_WORDS_MAX]);
 
-/* Write that vector, unless everything is visible. */
+/* Read such a value while the log opens. False: it is malformed. */
+bool log_meta_decode_shown(struct log *log, struct bytes value);
+
+/* Write that value, unless everything is visible. */
 int log_meta_save_visible(struct log *log,
                           MDB_txn *txn,
                           struct event *const *events,

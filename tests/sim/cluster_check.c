@@ -499,16 +499,6 @@ static void scan(struct check *c, size_t node)
 
 void check_started(struct check *c, size_t node)
 {
-    const struct disk *d = &c->world->nodes[node].disk;
-
-    /* A log that opens cannot name a damaged record that no other follows. */
-    for (size_t i = 0; c->damages > 0 && i < c->event_count; i++) {
-        struct check_event *e = &c->events[i];
-
-        if (!e->safe && e->sequence > vector_get(&d->have, e->origin)) {
-            e->had &= ~(e->damaged & 1u << node);
-        }
-    }
     c->safe[node] = (struct vector){0};
     c->scanned_place[node] = 0;
     scan(c, node);

@@ -223,17 +223,14 @@ static bool may_miss(const struct check_view *v, size_t index)
                AFTER_LOST_DISK, e->had == 0, "every copy of an event was lost");
 }
 
-/* Its only copy was damaged while it waited for the others. If that was its
- * origin's last record, no later event names it, so other nodes cannot know. */
+/* Its only copy was damaged while it waited for the others. */
 static bool was_never_safe(const struct check_view *v, size_t index)
 {
     const struct check_event *e = &v->check->events[index];
     bool here = e->had == 1u << v->node && (e->damaged & e->had) != 0;
-    bool was_last = e->had == 0 && __builtin_popcount(e->damaged) == 1;
 
     return excuse_harm(AFTER_DAMAGE,
-                       !e->safe && event_origin_copies(e->origin) > 1 &&
-                           (here || was_last),
+                       !e->safe && event_origin_copies(e->origin) > 1 && here,
                        "every copy of an event was lost");
 }
 

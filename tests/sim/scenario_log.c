@@ -87,7 +87,32 @@ SCENARIO(a_damaged_last_event_without_a_copy_is_a_gap_after_a_crash, .nodes = 2)
     AWAIT(scenario_got_gap(reader, e));
 }
 
-/* No publisher or reader has heard of the event, so it needs no gap. */
+/* No node has saved that the event is visible. In every other seed, it is the
+ * log's first event and bypasses the journal. */
+SCENARIO(a_last_event_whose_copies_are_damaged_is_a_gap_after_a_crash,
+         .nodes = 2)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader = scenario_client(sim, 1, 1);
+    const struct check_event *e;
+
+    if (sim->seed % 2 == 0) {
+        e = scenario_commit(sim, c, ON_QUORUM);
+        AWAIT(scenario_got(reader, e));
+    }
+    scenario_drop(reader);
+    e = scenario_commit(sim, c, ON_QUORUM);
+    for (size_t node = 0; node < 2; node++) {
+        scenario_fault(sim, "crash", node);
+        scenario_damage(sim, node, e);
+    }
+    scenario_fault(sim, "start", 0);
+    scenario_fault(sim, "start", 1);
+    (void)scenario_client(sim, 1, 1);
+    (void)scenario_commit(sim, scenario_client(sim, 0, 0), ON_QUORUM);
+    AWAIT(scenario_got_gap(reader, e));
+}
+
 SCENARIO(readers_continue_past_a_damaged_event_that_was_never_safe, .nodes = 2)
 {
     struct sim_client *c = scenario_client(sim, 0, 0);
@@ -103,10 +128,10 @@ SCENARIO(readers_continue_past_a_damaged_event_that_was_never_safe, .nodes = 2)
     scenario_damage(sim, 0, lost);
     scenario_fault(sim, "start", 0);
     AWAIT(sim->world.nodes[0].ready && sim->world.nodes[0].told.reach == 2);
-    check_damaged(&sim->check, 0);
     scenario_fault(sim, "full-disk", 1); /* it has room again */
+    AWAIT(scenario_got_gap(reader, lost));
     e = scenario_commit(sim, scenario_client(sim, 2, 0), ON_QUORUM);
-    EXPECT(!lost->safe && e->predecessor == lost->predecessor);
+    EXPECT(!lost->safe && e->predecessor == lost->sequence);
     AWAIT(scenario_got(reader, e));
 }
 
