@@ -62,6 +62,9 @@ struct check_event {
     unsigned had; /* of disks, a bit each: have had it, or have it */
     unsigned holders; /* had it when it was safe, and have not lost it since */
 
+    /* A holder was forgotten while the event's own node lacked it. */
+    bool abandoned;
+
     /* The nodes, a bit each, on whose disks it has ever been: */
     unsigned damaged;
     unsigned left;     /* below the low-water mark */

@@ -245,6 +245,23 @@ static void strike_leave(struct faults *f, size_t node)
     }
 }
 
+static void abandon_eager(struct faults *f, size_t holder)
+{
+    const struct world *w = f->world;
+
+    for (size_t i = 0; i < f->check->event_count; i++) {
+        struct check_event *e = &f->check->events[i];
+
+        for (size_t k = 0; e->offered && k < w->count; k++) {
+            e->abandoned |=
+                event_same_node(e->origin, w->nodes[k].identity) &&
+                vector_get(&w->nodes[k].disk.have, e->origin) < e->sequence &&
+                vector_get(&w->nodes[holder].disk.have, e->origin) >=
+                    e->sequence;
+        }
+    }
+}
+
 /* As by `weir cluster forget`: one that is down, as far as this node knows. It
  * may come back all the same. */
 static void strike_forget(struct faults *f, size_t node)
@@ -261,6 +278,7 @@ static void strike_forget(struct faults *f, size_t node)
         if (world_forget(w, node, w->nodes[other].identity)) {
             tell(f, node, "is told to forget %" PRIu64, other);
             f->check->unowed[other] = true;
+            abandon_eager(f, other);
             return;
         }
     }

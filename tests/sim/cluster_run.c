@@ -47,6 +47,31 @@ static void on_wrong(void *context, size_t node, const char *text)
     check_wrong(&sim->check, "node %zu: %s", node, text);
 }
 
+static uint64_t hex_after(const char *text, const char *name)
+{
+    const char *at = strstr(text, name);
+
+    check(at != NULL);
+    return strtoull(at + strlen(name), NULL, 16);
+}
+
+/* No node that is set back publishes before it has met the others. So an origin
+ * may fork only if a forgotten member returns with an eager event. */
+static void on_forked(void *context, size_t node, const char *text)
+{
+    struct sim *sim = context;
+    const struct check_event *e = check_find(
+        &sim->check, hex_after(text, " origin="), hex_after(text, " to="));
+
+    if (excuse_harm(AFTER_OUTAGE,
+                    e != NULL && e->abandoned && !e->safe,
+                    "a forgotten node returns with an eager event")) {
+        on_told(context, node, text);
+    } else {
+        on_wrong(context, node, text);
+    }
+}
+
 static void on_started(void *context, size_t node)
 {
     struct sim *sim = context;
@@ -377,6 +402,7 @@ struct sim *sim_new(uint64_t seed, const struct sim_options *options)
                                     .forgot = on_forgot,
                                     .surveyed = on_surveyed,
                                     .told = on_told,
+                                    .forked = on_forked,
                                     .wrong = on_wrong};
     size_t count;
     uint64_t world_seed;

@@ -57,8 +57,7 @@ bool clock_has_jumped(void)
     return false;
 }
 
-/* No node that is set back publishes before it has met the others, so no origin
- * may fork. The network damages no event. */
+/* The network damages no event. */
 void logger_line(enum logger_event event, const char *format, ...)
 {
     static const char *const names[] = {
@@ -70,14 +69,18 @@ void logger_line(enum logger_event event, const char *format, ...)
     char text[TEXT_BYTES];
     size_t len = (size_t)snprintf(text, sizeof(text), "%s ", names[event]);
     bool wrong =
-        event == LOGGER_CLUSTER_FORKED || event == LOGGER_CLUSTER_EVENTS ||
+        event == LOGGER_CLUSTER_EVENTS ||
         (event == LOGGER_LOG_FAILED && current->disk.fault == DISK_GOOD);
     va_list arguments;
 
     va_start(arguments, format);
     vsnprintf(text + len, sizeof(text) - len, format, arguments);
     va_end(arguments);
-    (wrong ? w->wrong : w->told)(w->context, current->index, text);
+    if (event == LOGGER_CLUSTER_FORKED) {
+        w->forked(w->context, current->index, text);
+    } else {
+        (wrong ? w->wrong : w->told)(w->context, current->index, text);
+    }
     if (event == LOGGER_LOG_FAILED) {
         longjmp(process_exit, 1);
     }

@@ -186,6 +186,7 @@ struct world_watcher {
     void (*forgot)(void *context, size_t node, const struct disk_record *r);
     void (*surveyed)(void *context, size_t node, const struct survey_tally *t);
     void (*told)(void *context, size_t node, const char *text);
+    void (*forked)(void *context, size_t node, const char *text);
     void (*wrong)(void *context, size_t node, const char *text);
 };
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Node 0 sends an event before its write, and then fails to store it
- * (base/event/order.h). The simulator fails any run in which an origin forks.
- */
+ * (base/event/order.h). These runs fail if an origin forks. */
 #include "tests/sim/cluster_store.h"
 #include "tests/sim/scenario.h"
 
