@@ -223,7 +223,8 @@ static bool may_miss(const struct check_view *v, size_t index)
                AFTER_LOST_DISK, e->had == 0, "every copy of an event was lost");
 }
 
-/* Its only copy was damaged while it waited for the others. */
+/* Its only copy was damaged, or on a node that was forgotten, while it waited
+ * for the others. */
 static bool was_never_safe(const struct check_view *v, size_t index)
 {
     const struct check_event *e = &v->check->events[index];
@@ -231,6 +232,11 @@ static bool was_never_safe(const struct check_view *v, size_t index)
 
     return excuse_harm(AFTER_DAMAGE,
                        !e->safe && event_origin_copies(e->origin) > 1 && here,
+                       "every copy of an event was lost") ||
+           excuse_harm(AFTER_OUTAGE,
+                       !e->safe && e->abandoned &&
+                           __builtin_popcount(e->had) == 1 &&
+                           (e->had >> v->node & 1) == 0,
                        "every copy of an event was lost");
 }
 
