@@ -50,8 +50,19 @@ static bool members_agree(struct check *c, char ret[CHECK_TEXT_BYTES])
     return true;
 }
 
+/* Its origin has continued without it, so no other node can store it. */
+static bool is_abandoned(struct check *c, const struct disk_record *r)
+{
+    const struct check_event *e = check_find(c, r->origin, r->sequence);
+
+    return excuse_harm(AFTER_OUTAGE,
+                       e != NULL && e->abandoned && !e->safe,
+                       "a forgotten node returns with an eager event");
+}
+
 /* The first record of `a` that is not on `b` and has not left it; NULL. */
-static const struct disk_record *missing(const struct disk *a,
+static const struct disk_record *missing(struct check *c,
+                                         const struct disk *a,
                                          const struct disk *b)
 {
     size_t k = 0;
@@ -73,6 +84,7 @@ static const struct disk_record *missing(const struct disk *a,
             tried++;
         }
         if (tried == b->count && !disk_stands_in(b, r->origin, r->sequence) &&
+            !is_abandoned(c, r) &&
             !(event_is_engine(r->sequence) &&
               event_epoch(vector_get(&b->have, r->origin)) > 0 &&
               excuse_caution()) &&
@@ -199,7 +211,7 @@ static bool records_agree(struct check *c, char ret[CHECK_TEXT_BYTES])
     for (size_t i = 0; i < c->world->count; i++) {
         for (size_t k = 0; k < c->world->count; k++) {
             const struct disk_record *r =
-                missing(&nodes[i].disk, &nodes[k].disk);
+                missing(c, &nodes[i].disk, &nodes[k].disk);
 
             if (r != NULL) {
                 return UNSETTLED("node %zu has %" PRIx64 "/%" PRIx64
