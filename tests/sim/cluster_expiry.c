@@ -192,6 +192,19 @@ static uint64_t shortest_window(const struct check *c,
     return window;
 }
 
+/* An eviction passes a damaged record, which then expires with its repair. */
+static bool precedes_evicted(const struct disk *d, const struct disk_record *r)
+{
+    bool found = false;
+
+    for (size_t i = 0; i < d->count; i++) {
+        const struct disk_record *o = &d->records[i];
+
+        found |= o->gone && o->place > r->place && event_is_engine(o->sequence);
+    }
+    return found && r->mended_after != 0 && r->blank == EVENT_BLANK_EXPIRED;
+}
+
 void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
 {
     const struct disk *d = &c->world->nodes[node].disk;
@@ -199,7 +212,9 @@ void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
     uint64_t later = 0;
 
     if (e == NULL) {
-        check_wrong(c, "node %zu scrubs a record of the source", node);
+        if (!precedes_evicted(d, r)) {
+            check_wrong(c, "node %zu scrubs a record of the source", node);
+        }
         return;
     }
     gone_blank(c, node, e, r->blank);
