@@ -156,7 +156,7 @@ void gone_check_window(struct check *c,
 }
 
 /* A repair can bring back a record that has left the log, which then expires.
- */
+ * So does one that lies before all intact events of its namespace. */
 void gone_blank(struct check *c,
                 size_t node,
                 const struct check_event *e,
@@ -167,7 +167,8 @@ void gone_blank(struct check *c,
     if (blank == EVENT_BLANK_ERASED
             ? !gone_may_be_erased(c, e)
             : world_rules_of(channel)->window_max == INDEX_UNLIMITED &&
-                  !check_has_aged(c, e, WORLD_LOG_AGE_MS) && e->left == 0) {
+                  !check_has_aged(c, e, WORLD_LOG_AGE_MS) && e->left == 0 &&
+                  !(e->damaged != 0 && excuse_caution())) {
         check_wrong(c,
                     "node %zu has lost the content of event %" PRIu64,
                     node,
@@ -192,19 +193,6 @@ static uint64_t shortest_window(const struct check *c,
     return window;
 }
 
-/* An eviction passes a damaged record, which then expires with its repair. */
-static bool precedes_evicted(const struct disk *d, const struct disk_record *r)
-{
-    bool found = false;
-
-    for (size_t i = 0; i < d->count; i++) {
-        const struct disk_record *o = &d->records[i];
-
-        found |= o->gone && o->place > r->place && event_is_engine(o->sequence);
-    }
-    return found && r->mended_after != 0 && r->blank == EVENT_BLANK_EXPIRED;
-}
-
 void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
 {
     const struct disk *d = &c->world->nodes[node].disk;
@@ -212,7 +200,8 @@ void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
     uint64_t later = 0;
 
     if (e == NULL) {
-        if (!precedes_evicted(d, r)) {
+        if (r->mended_after == 0 || r->blank != EVENT_BLANK_EXPIRED ||
+            !excuse_caution()) {
             check_wrong(c, "node %zu scrubs a record of the source", node);
         }
         return;
