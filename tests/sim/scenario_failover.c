@@ -213,3 +213,38 @@ SCENARIO(a_cursor_that_has_passed_a_loss_gets_a_gap_at_the_node_that_found_it,
     AWAIT(readers_have_gaps(sim, 1));
     reconnect_engine(sim);
 }
+
+/* Node 0 has only copies, so it cannot tell its peers where the histories meet.
+ * Node 1 never had the lost records, and begins an epoch after a later loss. */
+SCENARIO(a_peers_epoch_hides_no_earlier_loss, .nodes = 3, .with = WITH_FAILOVER)
+{
+    move_readers(sim, 0);
+    read_first_records(sim);
+    sim->source.nodes[0].cut_until_ms = MOMENT_NEVER;
+    sim->source.nodes[1].cut_until_ms = MOMENT_NEVER;
+    scenario_fault(sim, "isolate", 1);
+    scenario_idle(sim, 5000);
+    write_records(sim, 3);
+    if (sim->seed % 2 == 0) {
+        partition(sim)->records[RECORDS + 1] = MODEL_HOLE;
+    }
+    AWAIT(readers_have_from(sim, RECORDS + 2));
+    scenario_fault(sim, "crash", 2);
+    lose_records(sim, 3);
+    sim->source.nodes[0].cut_until_ms = MOMENT_NEVER;
+    write_records(sim, 7);
+    AWAIT(event_number(last_at(sim, 1)) == RECORDS + 7);
+    sim->world.cut[0][1] = sim->world.cut[1][0] = false;
+    AWAIT(readers_have_from(sim, RECORDS + 4));
+    lose_records(sim, 1);
+    sim->source.nodes[0].cut_until_ms = MOMENT_NEVER;
+    AWAIT(last_at(sim, 0) == event_engine_sequence(1, RECORDS + 6));
+    scenario_idle(sim, 1000);
+    if (sim->seed % 3 == 0) {
+        scenario_fault(sim, "crash", 0);
+        scenario_fault(sim, "start", 0);
+    }
+    EXPECT(sim_source_client_lacks(sim->source.list, 0, RECORDS + 6) != 0);
+    reconnect_engine(sim);
+    AWAIT(sim_source_client_lacks(sim->source.list, 0, RECORDS + 6) == 0);
+}

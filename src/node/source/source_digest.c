@@ -60,7 +60,7 @@ enum source_digest_match source_digest_compare(const struct source_reader *r,
         if (same) {
             return SOURCE_DIGEST_SAME;
         }
-        if (found && back == 0) {
+        if (found && (back == 0 || (back == 1 && number < p->start))) {
             match = SOURCE_DIGEST_OTHER;
         }
     }

@@ -25,7 +25,8 @@ enum source_digest_match {
 };
 
 /* Compares the engine's record `number` with the log's. An event of an earlier
- * epoch counts only if it is the same. `event` is NULL for a bad record. */
+ * epoch counts only if it is the same, or if the present epoch continues it.
+ * `event` is NULL for a bad record. */
 enum source_digest_match source_digest_compare(const struct source_reader *r,
                                                const struct source_part *p,
                                                const struct event *event,

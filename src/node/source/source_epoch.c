@@ -32,11 +32,72 @@ static void save_start(const struct source_reader *r,
     event_unref(had);
 }
 
+/* Whether the log still has the record from which the epoch continues. */
+static bool has_start(const struct source_reader *r,
+                      const struct source_part *p)
+{
+    uint64_t sequence;
+    struct event *had;
+    bool has;
+
+    if (p->start == 0) {
+        return false;
+    }
+    sequence = event_engine_sequence(p->epoch - 1, p->start);
+    had = source_state_record(r, p, sequence);
+    has = had != NULL && had->sequence == sequence && !had->gone;
+    event_unref(had);
+    return has;
+}
+
+/* The node that began the epoch can crash before it saves the start in the
+ * registry. The stand-in has the start's number, and an earlier epoch has its
+ * time. If that event is unreadable, the next one gives an upper bound. */
+static void recover_start(const struct source_reader *r, struct source_part *p)
+{
+    uint64_t sequence = source_state_sequence(p, 0);
+    struct event *e = source_state_record(r, p, sequence);
+    uint64_t number = 0;
+
+    if (e != NULL && e->gone && event_epoch(e->sequence) == p->epoch &&
+        event_epoch(e->predecessor) < p->epoch) {
+        number = event_number(e->sequence);
+    }
+    event_unref(e);
+    for (uint64_t back = 1; number != 0 && p->start == 0 &&
+                            back <= smaller(p->epoch, SOURCE_DIGEST_EPOCHS_MAX);
+         back++) {
+        sequence = event_engine_sequence(p->epoch - back, number);
+        e = source_state_record(r, p, sequence);
+        if (e != NULL && !e->gone) {
+            p->start = number;
+            p->start_ms = e->time_ms;
+            p->digest_ms = p->digest_of != 0 ? p->digest_ms : e->time_ms;
+        }
+        event_unref(e);
+    }
+}
+
+/* The peer that began the epoch has compared only its own log, so this one can
+ * have lost records before the start. A search from 1 begins at the start. */
+void source_epoch_inherit(struct source_reader *r,
+                          struct source_part *p,
+                          uint64_t due)
+{
+    due = larger(due, 2);
+    if (p->start == 0) {
+        recover_start(r, p);
+    }
+    source_state_suspect(
+        r, p, smaller(p->stored, due < p->start && has_start(r, p) ? due : 1));
+}
+
 void source_epoch_enter(struct source_reader *r,
                         struct source_part *p,
                         uint64_t sequence)
 {
-    bool was_due = p->search.top != 0;
+    uint64_t due = source_state_unverified(p);
+    bool own = p->search.start != 0;
 
     save_start(r, p);
     source_read_end(r, p);
@@ -49,8 +110,10 @@ void source_epoch_enter(struct source_reader *r,
     p->stopped = false;
     p->stored_ms = p->moved_ms = r->clock_ms;
     source_digest_find(r, p);
-    if (was_due) { /* the engine may have failed over again */
+    if (own) { /* the engine may have failed over again */
         source_state_suspect(r, p, smaller(p->stored, 1));
+    } else if (due != 0) {
+        source_epoch_inherit(r, p, due);
     }
 }
 
@@ -168,13 +231,17 @@ static void read_copies(struct source_reader *r,
 
     from = larger(from, end - smaller(end, COPIES_MAX / r->count));
     from = larger(from, p->first);
-    next = source_state_record(r, p, source_state_sequence(p, from));
+    next = source_state_record(
+        r, p, event_engine_sequence(p->epoch - (from <= p->start), from));
     if (next == NULL) {
         from = end + 1;
     } else { /* the engine can have much that has left the log */
         uint64_t before = next->gone ? next->sequence : next->predecessor;
 
         from = larger(from, event_number(before) + 1);
+        if (event_epoch(next->sequence) < p->epoch) {
+            from = smaller(from, p->start + 1);
+        }
     }
     event_unref(next);
     if (from > end) {
@@ -253,52 +320,6 @@ static void read_back(struct source_reader *r, struct source_part *p)
     source_read_from(r, p, s->from);
 }
 
-/* Whether the log still has the record from which the epoch continues. */
-static bool has_start(const struct source_reader *r,
-                      const struct source_part *p)
-{
-    uint64_t sequence;
-    struct event *had;
-    bool has;
-
-    if (p->start == 0) {
-        return false;
-    }
-    sequence = event_engine_sequence(p->epoch - 1, p->start);
-    had = source_state_record(r, p, sequence);
-    has = had != NULL && had->sequence == sequence && !had->gone;
-    event_unref(had);
-    return has;
-}
-
-/* The node that began the epoch can crash before it saves the start in the
- * registry. The stand-in has the start's number, and an earlier epoch has its
- * time. If that event is unreadable, the next one gives an upper bound. */
-static void recover_start(const struct source_reader *r, struct source_part *p)
-{
-    uint64_t sequence = source_state_sequence(p, 0);
-    struct event *e = source_state_record(r, p, sequence);
-    uint64_t number = 0;
-
-    if (e != NULL && e->gone && event_epoch(e->sequence) == p->epoch &&
-        event_epoch(e->predecessor) < p->epoch) {
-        number = event_number(e->sequence);
-    }
-    event_unref(e);
-    for (uint64_t back = 1; number != 0 && p->start == 0 &&
-                            back <= smaller(p->epoch, SOURCE_DIGEST_EPOCHS_MAX);
-         back++) {
-        sequence = event_engine_sequence(p->epoch - back, number);
-        e = source_state_record(r, p, sequence);
-        if (e != NULL && !e->gone) {
-            p->start = number;
-            p->start_ms = e->time_ms;
-            p->digest_ms = p->digest_of != 0 ? p->digest_ms : e->time_ms;
-        }
-        event_unref(e);
-    }
-}
-
 void source_epoch_search(struct source_reader *r, struct source_part *p)
 {
     struct source_search *s = &p->search;
@@ -350,8 +371,8 @@ static bool was_read(const struct source_reader *r,
 {
     if (source_state_unverified(p) < p->stored &&
         !source_record_misplaced(r->source, event, p->index) &&
-        (number <= p->start ? event->time_ms > p->start_ms
-                            : match == SOURCE_DIGEST_NONE)) {
+        (match == SOURCE_DIGEST_NONE ||
+         (number <= p->start && event->time_ms > p->start_ms))) {
         return false;
     }
     return is_old(r, p, event);

@@ -32,6 +32,11 @@ void source_epoch_enter(struct source_reader *r,
                         struct source_part *p,
                         uint64_t sequence);
 
+/* Continues a comparison that was due from that number in an earlier epoch. */
+void source_epoch_inherit(struct source_reader *r,
+                          struct source_part *p,
+                          uint64_t due);
+
 /* Compares the epoch with the registry's, and raises the lower one. Also
  * compares the log with the record that a peer has shared (source_digest.h). */
 void source_epoch_follow(struct source_reader *r, struct source_part *p);

@@ -616,7 +616,9 @@ static void add_part(struct source_reader *r, uint32_t index)
     sample_part(r, p);
     due = source_due_get(r->options.registry, p->origin);
     p->due_saved = due != 0;
-    if (due != 0) {
+    if (due != 0 && event_epoch(due) < p->epoch) {
+        source_epoch_inherit(r, p, event_number(due));
+    } else if (due != 0) {
         due = event_epoch(due) == p->epoch ? event_number(due) : 1;
         source_state_suspect(r, p, smaller(larger(due, 1), p->stored));
     }
