@@ -130,6 +130,28 @@ static uint64_t last_common(const struct model_partition *p, uint64_t number)
     return number;
 }
 
+/* The lowest start of the epochs that lie wholly between two positions in the
+ * log of the client's node; UINT64_MAX: there is none. */
+static uint64_t start_between(const struct sim_source_client *c,
+                              uint64_t origin,
+                              uint64_t begin,
+                              uint64_t end)
+{
+    const struct disk *d = &c->client.all->world->nodes[c->client.node].disk;
+    uint64_t start = UINT64_MAX;
+
+    for (size_t i = 0; i < d->count; i++) {
+        const struct disk_record *r = &d->records[i];
+
+        if (r->origin == origin &&
+            event_epoch(r->sequence) > event_epoch(begin) &&
+            event_epoch(r->sequence) < event_epoch(end)) {
+            start = smaller(start, event_number(r->sequence));
+        }
+    }
+    return start;
+}
+
 /* With failovers, numbers do not say which records a cursor has passed. So the
  * records are ticked off, and those that are left are looked for at the end.
  * A gap covers the records after its `from`. If that may be in a lost history,
@@ -167,6 +189,7 @@ static void cover(struct sim_source_client *c,
             check != (p->times[n] & CHECK_MASK)) {
             n = last_common(p, n);
         }
+        n = smaller(n, start_between(c, origin, begin, end));
         c->gaps[i]++;
         c->at_gap[i] = true;
         while (++n <= event_number(end)) {
