@@ -103,7 +103,8 @@ static void forked(void *context, uint64_t origin, uint64_t from, uint64_t to)
         LOGGER_CLUSTER_FORKED,
         "origin=%016llx from=%016llx to=%016llx reason=\"the origin node was "
         "reset to an older copy of its data and accepted events before it "
-        "caught up\" action=\"these events are missing on this node and "
+        "caught up, or a forgotten node has returned with events that their "
+        "origin lost\" action=\"these events are missing on this node and "
         "subscribers are told of the gap; to recover them, restart this node "
         "with an empty data directory\"",
         (unsigned long long)origin,
