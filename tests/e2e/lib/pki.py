@@ -9,8 +9,9 @@ from lib.node import directory
 class Authority:
     def __init__(self, name=None, days=30, parent=None):
         signer = ("-CA", parent.file, "-CAkey", parent.key) if parent else ()
-        self.file, self.key = self._create(name or f"ca-{id(self)}",
-                                           "-days", str(days), *signer)
+        self.file, self.key = self._create(
+            name or f"ca-{id(self)}", "-days", str(days), *signer,
+            "-addext", "keyUsage=keyCertSign")  # Python 3.13 requires it
 
     @staticmethod
     def _create(name, *more):
