@@ -366,8 +366,8 @@ void replication_lease_grant(struct replication *r,
     frame.lease = (struct peer_lease){.number = l->wanted.number,
                                       .links = links_digest(r),
                                       .lease_ms = length_to_grant(r, peer)};
-    frame.lease.received =
-        r->options.received(r->options.context, event_origin_of(peer->node, 2));
+    frame.lease.received = r->options.received(
+        r->options.context, event_origin_of(event_origin_node(peer->node), 2));
     if (link_send(peer->link, &frame) != 0) {
         return;
     }

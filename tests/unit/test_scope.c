@@ -13,6 +13,7 @@
 #include "src/node/config/source_rules.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/resume/resume_round.h"
+#include "src/node/scope/downtime.h"
 #include "src/node/source/source_digest.h"
 #include "tests/lib/no_log.h"
 #include "tests/lib/replay_told.h"
@@ -845,6 +846,18 @@ CELL_CASE(a_resume_across_a_new_source_is_counted_as_lost)
     record(c, feed_origin(c, 0), "/feed/a", 0);
     replay_tells(lines_of(join(w, "/feed/a")), ID, "0");
     tap_equal(w->metrics.resumes_lost, 1);
+}
+
+TAP_CASE(a_member_with_an_id_of_the_first_release_has_no_downtime)
+{
+    static const struct vector have;
+    struct registry *r = registry_new(8, (struct guard){0});
+
+    downtime_note(r, 1, 18, &have);
+    tap_equal(registry_count(r, DOWNTIME_PREFIX), 0);
+    downtime_note(r, 1, 16, &have);
+    tap_equal(registry_count(r, DOWNTIME_PREFIX), 2);
+    registry_free(r);
 }
 
 TAP_MAIN()

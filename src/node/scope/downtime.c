@@ -39,6 +39,9 @@ void downtime_note(struct registry *r,
                    uint64_t node,
                    const struct vector *have)
 {
+    if (event_origin_node(node) != node) {
+        return; /* the ID that an upgraded member had in 0.1.0 */
+    }
     note(r, wall_ms, node, have);
     note(r, wall_ms, event_origin_node(event_origin_spare(node)), have);
 }
