@@ -16,7 +16,8 @@ static inline int child_status(void (*body)(void), char *ret_said, size_t size)
 {
     int ends[2];
     int status = 0;
-    ssize_t len;
+    size_t len = 0;
+    ssize_t got;
     pid_t child;
 
     tap_equal(pipe(ends), 0);
@@ -31,8 +32,10 @@ static inline int child_status(void (*body)(void), char *ret_said, size_t size)
         _exit(0);
     }
     close(ends[1]);
-    len = read(ends[0], ret_said, size - 1);
-    ret_said[len > 0 ? len : 0] = '\0';
+    while ((got = read(ends[0], ret_said + len, size - 1 - len)) > 0) {
+        len += (size_t)got;
+    }
+    ret_said[len] = '\0';
     close(ends[0]);
     tap_equal(waitpid(child, &status, 0), child);
     return status;
