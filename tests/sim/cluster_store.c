@@ -151,6 +151,13 @@ static bool is_pending(const struct disk *d, const struct disk_record *r)
     return !log_visible_covers(&d->visible, r->place, r->origin, r->sequence);
 }
 
+/* An eviction cannot delete a damaged record, but it expires the record's event
+ * by passing it. The deletion after a repair is no second eviction. */
+static bool was_evicted(const struct world_node *n, const struct disk_record *r)
+{
+    return r->mended_after != 0 && r->place < n->store->evicted_until;
+}
+
 static void on_change(void *context,
                       const struct disk_record *before,
                       const struct disk_record *now)
@@ -159,6 +166,11 @@ static void on_change(void *context,
     const struct world_watcher *w = &n->world->watcher;
 
     n->store->edited = true;
+    if (now != NULL && now->gone && now->blank == EVENT_NOT_BLANK &&
+        event_gone_of(bytes_text(now->channel),
+                      bytes_text(world_channels[1]))) {
+        n->store->evicted_until = larger(n->store->evicted_until, now->place);
+    }
     if (before->damaged || before->gone) {
         n->store->flood_shielded |= before->damaged;
         n->world->mended += before->damaged && now != NULL;
@@ -172,8 +184,9 @@ static void on_change(void *context,
         if (n->world->evicts) {
             if (strcmp(before->channel, world_channels[1]) == 0) {
                 n->store->quiet_bytes += weight_of(before);
-                n->store->quiet_evicted |=
-                    before->blank == EVENT_NOT_BLANK && !may_delete(n, before);
+                n->store->quiet_evicted |= before->blank == EVENT_NOT_BLANK &&
+                                           !was_evicted(n, before) &&
+                                           !may_delete(n, before);
             } else if (strcmp(before->channel, world_channels[0]) == 0) {
                 n->store->flood_shielded |= is_pending(&n->disk, before);
             }
