@@ -176,18 +176,20 @@ static void keep_busy(struct sim *sim, size_t away)
  * every acknowledged event on every node. */
 SCENARIO(all_nodes_lose_power_during_writes_and_one_returns_late, .nodes = 3)
 {
+    const size_t count = sim->world.count;
+
     sim->world.faults.sync_max_ms = SLOW_SYNC_MS;
-    for (size_t i = 0; i < sim->world.count; i++) {
+    for (size_t i = 0; i < count; i++) {
         sim->world.nodes[i].disk.window_max = UINT16_MAX;
         (void)scenario_client(sim, i, i);
     }
-    for (size_t late = 0; late < sim->world.count; late++) {
+    for (size_t late = 0; late < count; late++) {
         keep_busy(sim, SIZE_MAX);
-        for (size_t i = 0; i < sim->world.count; i++) {
+        for (size_t i = 0; i < count; i++) {
             scenario_fault(sim, "crash", i);
         }
-        scenario_fault(sim, "start", (late + 1) % sim->world.count);
-        scenario_fault(sim, "start", (late + 2) % sim->world.count);
+        scenario_fault(sim, "start", (late + 1) % count);
+        scenario_fault(sim, "start", (late + 2) % count);
         keep_busy(sim, late);
         scenario_fault(sim, "start", late);
     }
