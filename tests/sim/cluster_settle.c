@@ -98,6 +98,13 @@ static const struct disk_record *missing(struct check *c,
     return NULL;
 }
 
+/* Whether `o` begins an epoch that continues from a record before `r`. */
+static bool bypasses(const struct disk_record *o, const struct disk_record *r)
+{
+    return event_is_engine(r->sequence) && o->predecessor < r->sequence &&
+           event_epoch(o->sequence) > event_epoch(r->sequence);
+}
+
 /* Whether a damaged event is still in the log's window, and at a place in its
  * origin's order. A move of the events around it can leave it behind. */
 static bool has_place(const struct disk *d, const struct disk_record *r)
@@ -109,7 +116,8 @@ static bool has_place(const struct disk *d, const struct disk_record *r)
          fits && o < d->records + d->count;
          o++) {
         fits = o == r || o->origin != r->origin ||
-               (o < r ? o->sequence < r->sequence : o->sequence > r->sequence);
+               (o < r ? o->sequence < r->sequence
+                      : o->sequence > r->sequence && !bypasses(o, r));
     }
     return fits;
 }
