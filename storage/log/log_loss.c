@@ -118,7 +118,8 @@ static void note_event(struct log *log, const struct log_loss *l)
         o->loss.forgotten = larger(o->loss.forgotten, r->sequence);
         o->loss.reach = larger(o->loss.reach, r->sequence);
     } else if (cuts) {
-        loss_table_cut(&log->losses.table, r->channel, r->end);
+        /* A move can bring back a pending end, with a part of its stream. */
+        loss_table_cut(&log->losses.table, r->channel, r->end && !pending);
     }
     add(log, &loss, channel, pending);
 }

@@ -160,17 +160,16 @@ static void take_live(struct sim_reader *r, const struct message *m)
     }
 }
 
-/* The number of the channel's last stored event in that range, or 0. */
-static uint64_t last_between(const struct sim_reader *r,
-                             uint64_t origin,
-                             uint64_t after,
-                             uint64_t until)
+/* The number of the channel's last stored event up to `until`, or 0. */
+static uint64_t last_until(const struct sim_reader *r,
+                           uint64_t origin,
+                           uint64_t until)
 {
     struct check *c = r->view.check;
     size_t first;
     size_t end;
     const struct check_origin *o =
-        check_between(c, origin, after, until, &first, &end);
+        check_between(c, origin, 0, until, &first, &end);
 
     while (end-- > first) {
         const struct check_event *e = &c->events[o->events[end]];
@@ -183,26 +182,19 @@ static uint64_t last_between(const struct sim_reader *r,
 }
 
 /* The first cursor may pass only streams that have ended, and with `complete`
- * no event at all. The end is the channel's last event of some origin. It lies
- * beyond the cursor if it was trimmed while it waited for copies. */
+ * no event at all. The end is the channel's last event of some origin. */
 static void check_start(struct sim_reader *r)
 {
     struct check *c = r->view.check;
-    const struct world_node *n = &c->world->nodes[r->client.node];
     uint64_t passed = 0;
     bool ended = false;
 
     for (size_t i = 0; i < r->view.at.count; i++) {
         const struct vector_entry *at = &r->view.at.entries[i];
-        uint64_t last = last_between(r, at->origin, 0, at->sequence);
-        uint64_t hidden = last_between(r,
-                                       at->origin,
-                                       vector_get(&n->walked, at->origin),
-                                       vector_get(&n->disk.low, at->origin));
+        uint64_t last = last_until(r, at->origin, at->sequence);
 
         passed = last != 0 ? last : passed;
-        ended |= (last != 0 && c->facts[last].end) ||
-                 (hidden != 0 && c->facts[hidden].end);
+        ended |= last != 0 && c->facts[last].end;
     }
     if (passed != 0 && (r->complete || !ended)) {
         check_wrong(c,

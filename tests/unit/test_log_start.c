@@ -2,6 +2,7 @@
 /* What the log knows of the time before a channel's first retained event. */
 #include "storage/log/log_parts.h"
 #include "storage/log/log_start.h"
+#include "storage/log/log_visible.h"
 #include "tests/lib/log_meta.h"
 #include "tests/lib/log_scrubbing.h"
 
@@ -148,6 +149,29 @@ TAP_CASE(trimmed_beginnings_are_known_after_a_restart)
     expect_each(log);
     log = reopen(log, &options);
     expect_each(log);
+    fixture_close(log);
+}
+
+TAP_CASE(a_pending_end_that_returns_still_lacks_its_beginning)
+{
+    const uint64_t origin = event_origin_of(PEER, 2);
+    struct log_visible visible = {
+        .place = 1, .vector = {.count = 1, .entries = {{origin, 1 << 16}}}};
+    struct log *log = fixture_open(fixture_dir());
+    struct event *events[] = {event_at(1, "/a/cut", false),
+                              event_at(2, "/a/cut", true)};
+
+    events[0]->origin = events[1]->origin = origin;
+    tap_equal(log_append(log, events, 2, NULL), 0);
+    log_visible_set(log, &visible);
+    trim_before(log, UINT64_MAX);
+    tap_equal(log_move(log, events + 1, 1, NULL), 0);
+    visible.place = 3;
+    tap_check(vector_raise(&visible.vector, origin, events[1]->sequence));
+    log_visible_set(log, &visible);
+    expect(log, "/a/cut", true, true);
+    event_unref(events[0]);
+    event_unref(events[1]);
     fixture_close(log);
 }
 
