@@ -27,6 +27,7 @@ static void find_lacking(struct log *log,
 
 struct extension {
     struct vector_entry at;
+    uint64_t until;
     uint64_t next_place;
     bool ended;
 };
@@ -38,19 +39,23 @@ static bool extend(uint64_t place, const struct record *record, void *context)
     x->next_place = place + 1;
     x->ended =
         record->origin == x->at.origin && record->sequence > x->at.sequence;
-    if (x->ended && record->gone && record->blank != EVENT_NOT_BLANK) {
-        x->at.sequence = record->sequence;
+    if (x->ended) {
+        x->until = record->gone && record->blank != EVENT_NOT_BLANK
+                       ? record->sequence
+                       : smaller(x->until, record->predecessor);
     }
     return !x->ended;
 }
 
 /* A stand-in has the place of its last event, so one that lies further on can
- * cover events from before `at`. Move `at` past it. */
+ * cover events from before `at`. Move `at` past it. A damaged stand-in may
+ * cover all that precedes the origin's next intact record, up to `dropped`. */
 static int pass_stand_in(struct log *log,
                          struct vector_entry *at,
+                         uint64_t dropped,
                          struct why *why)
 {
-    struct extension x = {.at = *at};
+    struct extension x = {.at = *at, .until = dropped};
     struct vector before = {0};
     uint64_t from = 0;
     int rc = 0;
@@ -62,7 +67,7 @@ static int pass_stand_in(struct log *log,
         from = x.next_place;
         rc = log_read(log, from, LOG_PAGE_BYTES_MAX, extend, &x, why);
     }
-    *at = x.at;
+    at->sequence = larger(at->sequence, x.until);
     return rc;
 }
 
@@ -86,7 +91,7 @@ int log_dropped_missed(struct log *log,
         struct vector_entry end = {e.origin, vector_get(&at, e.origin)};
 
         if (end.sequence < e.sequence) {
-            rc = pass_stand_in(log, &end, why);
+            rc = pass_stand_in(log, &end, e.sequence, why);
         }
         end.sequence =
             smaller(end.sequence, vector_get(&visible.vector, e.origin));

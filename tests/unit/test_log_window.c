@@ -638,18 +638,18 @@ TAP_CASE(a_count_is_not_exact_if_it_may_include_pending_events)
     fixture_close(log);
 }
 
-TAP_CASE(dropped_events_are_found_where_their_stand_in_has_moved)
+/* Events 2 and 3 are dropped, and have one stand-in at place 3. */
+static struct log *open_dropped(struct log_options *ret)
 {
     static const char *const names[] = {"/k/a", "/x/a", "/y/a", "/x/a", "/y/a"};
     const struct index_window one = {.events_max = 1,
                                      .bytes_max = INDEX_UNLIMITED};
-    const struct log_window windows[] = {
-        {bytes_text("x"), one, INDEX_UNLIMITED},
-        {bytes_text("y"), one, INDEX_UNLIMITED}};
+    static struct log_window windows[2];
     struct log_options options = fixture_options(fixture_dir());
     struct log *log;
-    const struct vector none = {0};
 
+    windows[0] = (struct log_window){bytes_text("x"), one, INDEX_UNLIMITED};
+    windows[1] = (struct log_window){bytes_text("y"), one, INDEX_UNLIMITED};
     options.windows = windows;
     options.window_count = 2;
     log = fixture_open_with(&options);
@@ -669,6 +669,31 @@ TAP_CASE(dropped_events_are_found_where_their_stand_in_has_moved)
         log->budget.bytes_max = 1;
         tap_equal(log_trim(log, 0, 1, NULL), 1);
     }
+    *ret = options;
+    return log;
+}
+
+TAP_CASE(the_gap_for_dropped_events_covers_their_damaged_stand_in)
+{
+    struct log_options options;
+    struct log *log = open_dropped(&options);
+    const struct vector after = {.count = 1, .entries = {{FIXTURE_ORIGIN, 1}}};
+    const struct log_reader reader = {bytes_text("/x/a"), 1, &after};
+    struct vector to = {0};
+
+    tap_check(damage_flip(options.dir, "/x/y", 1) > 0);
+    tap_equal(log_dropped_missed(log, &reader, 2, &to, NULL), 1);
+    tap_check(vector_get(&to, FIXTURE_ORIGIN) >= 2);
+    tap_check(vector_get(&to, FIXTURE_ORIGIN) < 4);
+    fixture_close(log);
+}
+
+TAP_CASE(dropped_events_are_found_where_their_stand_in_has_moved)
+{
+    struct log_options options;
+    struct log *log = open_dropped(&options);
+    const struct vector none = {0};
+
     tap_equal(log_loss_report(log, bytes_text("/x/a"), &none).dropped_place, 3);
     for (int round = 0; round < 2; round++) {
         struct log_reader reader = {bytes_text("/x/a"), 1, &none};
