@@ -104,7 +104,7 @@ uint64_t hash_checksum(struct bytes bytes)
 
 uint64_t hash_name(struct bytes bytes)
 {
-    uint8_t hash[crypto_generichash_BYTES_MIN];
+    uint8_t hash[crypto_generichash_BYTES_MIN] = {0};
     struct bytes all = bytes_of(hash, sizeof(hash));
     uint64_t name = 0;
 

@@ -59,7 +59,7 @@ static int assign(const struct settings_entry *entry,
                   void *target,
                   struct why *why)
 {
-    struct bytes values[SETTINGS_LIST_MAX + 1];
+    struct bytes values[SETTINGS_LIST_MAX + 1] = {0};
     CLEANUP(texts_done) struct texts words = {0};
     struct json j;
     bool list = settings_table_is_list(entry) &&

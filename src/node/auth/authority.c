@@ -150,7 +150,7 @@ static int believe(struct authority *a,
                    struct authority_cost *cost,
                    struct api_key *ret)
 {
-    uint8_t hash[crypto_generichash_BYTES];
+    uint8_t hash[crypto_generichash_BYTES] = {0};
     struct bytes name = bytes_of(hash, sizeof(hash));
     struct api_key_signed parts;
     int rc;

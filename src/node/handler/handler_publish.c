@@ -285,11 +285,12 @@ static struct handler_lane *lane_of(const struct client *client,
 {
     struct map *lanes = &client->shard->handlers->lanes;
     uint8_t text[sizeof(client->id) + CHANNEL_NAME_BYTES_MAX];
-    struct bytes key = bytes_of(text, sizeof(client->id) + name->len);
+    struct bytes key;
     struct handler_lane *lane;
 
     memcpy(text, &client->id, sizeof(client->id));
     memcpy(text + sizeof(client->id), name->text, name->len);
+    key = bytes_of(text, sizeof(client->id) + name->len);
     lane = (void *)map_find(lanes, key);
     if (lane == NULL && make) {
         lane = map_add(lanes, sizeof(*lane), key);

@@ -171,7 +171,7 @@ bool resume_id_is_random(struct bytes id,
                          struct bytes channel,
                          uint64_t wall_ms)
 {
-    uint8_t text[CLIENT_MSG_ID_BYTES_MAX];
+    uint8_t text[CLIENT_MSG_ID_BYTES_MAX] = {0};
     struct bytes rest = bytes_of(text, id.len);
     struct bytes part;
     bool has_time = false;
