@@ -158,6 +158,8 @@ struct resume_copy *resume_copy_set(struct resume_store *s,
     c->at = vector_compact(at);
     c->mark = mark;
     count(s, c, 1);
+    c->principal->claimed_ms =
+        larger(c->principal->claimed_ms, resume_record_claim_ms(&v->record));
     if (resume_ended_bytes(c->principal) > resume_ended_bytes(s->largest)) {
         s->largest = c->principal;
     }

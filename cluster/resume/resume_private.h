@@ -56,6 +56,7 @@ struct resume_principal {
     size_t records;
     size_t bytes;
     size_t open_bytes;
+    uint64_t claimed_ms; /* the time of its latest claim */
 };
 
 #define RESUME_NOTIFY_ALL UINT64_MAX

@@ -3,7 +3,6 @@
 #include "cluster/resume/resume_record.h"
 
 #include "base/container/share.h"
-#include "base/event/event.h"
 #include "base/larger.h"
 #include "cluster/resume/resume_private.h"
 
@@ -140,6 +139,25 @@ uint64_t resume_record_asker(struct resume_store *s, struct resume_key key)
     return asker;
 }
 
+static const struct resume_principal *find_principal(
+    const struct resume_store *s, uint64_t principal)
+{
+    return (const struct resume_principal *)map_find(
+        &s->principals, bytes_of(&principal, sizeof(principal)));
+}
+
+uint64_t resume_record_claimed_ms(struct resume_store *s, uint64_t principal)
+{
+    const struct resume_principal *p;
+    uint64_t ms;
+
+    resume_lock(s);
+    p = find_principal(s, principal);
+    ms = p != NULL ? p->claimed_ms : 0;
+    resume_unlock(s);
+    return ms;
+}
+
 /* Ended records take no room from open ones, because the tick evicts them. They
  * count only in a flood that outruns it. */
 const char *resume_record_limit(struct resume_store *s,
@@ -151,8 +169,7 @@ const char *resume_record_limit(struct resume_store *s,
     const char *limit = NULL;
 
     resume_lock(s);
-    p = (const struct resume_principal *)map_find(
-        &s->principals, bytes_of(&principal, sizeof(principal)));
+    p = find_principal(s, principal);
     if (s->stat.open_bytes >= max || s->stat.bytes / 3 >= max) {
         limit = "limits.resume_bytes_max is reached";
     } else if (p != NULL &&

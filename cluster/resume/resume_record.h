@@ -20,11 +20,6 @@
 
 #include "cluster/resume/resume_types.h"
 
-/* A subscribe that finds no record may only have failed to reach it. So its
- * claim is *weak*: this number less the time. An earlier weak claim beats it,
- * and so does every other claim, which is a hybrid logical clock's. */
-#define RESUME_RECORD_WEAK (UINT64_C(1) << 48)
-
 enum resume_record_age {
     RESUME_RECORD_MISSING, /* or removed */
     RESUME_RECORD_VALID,
@@ -72,6 +67,9 @@ void resume_record_answer(struct resume_store *s, struct resume_key key);
 
 /* The asker that has no answer; UINT64_MAX if there is none. */
 uint64_t resume_record_asker(struct resume_store *s, struct resume_key key);
+
+/* The time of the principal's latest claim that this node knows, or 0. */
+uint64_t resume_record_claimed_ms(struct resume_store *s, uint64_t principal);
 
 /* The limit that leaves a principal no room for another record, or NULL. A
  * `principal_max` of 0 does not limit the number of its records. */

@@ -4,6 +4,7 @@
 #ifndef CLUSTER_RESUME_RESUME_TYPES_H
 #define CLUSTER_RESUME_RESUME_TYPES_H
 
+#include "base/event/event.h"
 #include "base/event/vector.h"
 
 struct resume_store;
@@ -23,6 +24,11 @@ struct resume_store;
 
 /* A larger group loses its oldest removals, and then its oldest ended ones. */
 #define RESUME_RECORD_GROUP_MAX 128
+
+/* A subscribe that finds no record may only have failed to reach it. So its
+ * claim is *weak*: this number less the time. An earlier weak claim beats it,
+ * and so does every other claim, which is a hybrid logical clock's. */
+#define RESUME_RECORD_WEAK (UINT64_C(1) << 48)
 
 struct resume_key {
     uint64_t principal;    /* a hash of the API and of who subscribed */
@@ -49,6 +55,12 @@ struct resume_record {
 static inline bool resume_record_is_open(const struct resume_record *r)
 {
     return r->state == RESUME_RECORD_FOLLOWS || r->state == RESUME_RECORD_LAGS;
+}
+
+static inline uint64_t resume_record_claim_ms(const struct resume_record *r)
+{
+    return r->claim < RESUME_RECORD_WEAK ? RESUME_RECORD_WEAK - r->claim
+                                         : event_sequence_ms(r->claim);
 }
 
 struct resume_store_stat {

@@ -5,6 +5,7 @@
 #define CHANCE_MS 300 /* for a node to deliver what it must not */
 #define OUTAGE_MS 2000
 #define BAN_MS 2000
+#define SET_BACK_MS 20000
 
 static struct sim_ban *ban_from(struct sim *sim,
                                 const struct sim_client *c,
@@ -77,12 +78,11 @@ SCENARIO(a_node_applies_a_recheck_after_a_partition,
     EXPECT(sim->access.denials > 0);
 }
 
-SCENARIO(a_readmitted_user_resumes_only_after_its_ban,
-         .nodes = 3,
-         .with = FAULTS_BIT(RECHECK))
+static void ban_and_readmit(struct sim *sim, size_t client, int64_t jump_ms)
 {
     struct sim_client *publisher = scenario_client(sim, 0, 0);
-    struct sim_resume_client *r = &sim->resume.list[sim->seed % 3];
+    struct sim_resume_client *r = &sim->resume.list[client];
+    struct sim_resume_client *other = &sim->resume.list[3]; /* may be a tab */
     size_t channel = 0;
     struct sim_ban *ban;
     uint64_t during;
@@ -93,9 +93,14 @@ SCENARIO(a_readmitted_user_resumes_only_after_its_ban,
         channel++;
     }
     /* A tab that leaves in its first subscribe makes both another user. */
-    AWAIT(r->subscribed && sim->resume.list[3].subscribed);
-    scenario_drop(&sim->resume.list[3].client); /* it may be another tab */
+    AWAIT(r->subscribed && other->subscribed);
+    sim_client_disconnect(&other->client, false); /* so that its record ends */
+    other->client.held = true;
+    scenario_idle(sim, CHANCE_MS);
     r->client.held = true;
+    for (size_t i = 0; i < sim->world.count; i++) {
+        sim->world.nodes[i].wall_offset_ms += jump_ms;
+    }
     ban = ban_from(sim, &r->client, channel);
     AWAIT(sim->access.denials > 0);
     during = scenario_commit(sim, publisher, channel)->number;
@@ -108,6 +113,26 @@ SCENARIO(a_readmitted_user_resumes_only_after_its_ban,
     r->client.held = false;
     AWAIT(r->seen[after] != 0);
     EXPECT(r->seen[during] == 0);
+    if (r->tab != NULL) {
+        r->tab->client.held = false;
+        AWAIT(r->tab->subscribed);
+        scenario_idle(sim, CHANCE_MS);
+        EXPECT(r->tab->seen[during] == 0);
+    }
+}
+
+SCENARIO(a_readmitted_user_resumes_only_after_its_ban,
+         .nodes = 3,
+         .with = FAULTS_BIT(RECHECK))
+{
+    ban_and_readmit(sim, sim->seed % 3, 0);
+}
+
+SCENARIO(a_ban_covers_another_tab_after_the_clock_is_set_back,
+         .nodes = 1,
+         .with = FAULTS_BIT(RECHECK))
+{
+    ban_and_readmit(sim, 2, -SET_BACK_MS);
 }
 
 SCENARIO(a_member_gets_nothing_from_before_it_joined,

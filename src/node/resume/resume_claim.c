@@ -16,9 +16,6 @@
 
 #define NAME_BYTES_MAX 1024
 
-/* A record can end this long after a recheck, such as that of a dead node. */
-#define DENIAL_MS_MAX 600000
-
 /* An authorizer's token is opaque, and a renewed one is a different token. The
  * context in the authorizer's response is all that identifies its user. */
 static uint64_t user_of(const struct grant *g)
@@ -126,10 +123,10 @@ bool resume_claim_init(struct resume_claim *ret,
     ret->stamp = resume_entry_next_claim(shard, 0);
     ret->keys[0] =
         key_of(c, auth->grant, value.len > 0 ? value : msg->id, pattern);
-    ret->follows_recheck =
-        shard->rechecked_ms != 0 && shard->now.wall_ms < shard->rechecked_ms +
-                                                             rules->resume_ms +
-                                                             DENIAL_MS_MAX;
+    ret->follows_recheck = shard->rechecked_ms != 0 &&
+                           shard->now.wall_ms < shard->rechecked_ms +
+                                                    rules->resume_ms +
+                                                    RESUME_CLAIM_DENIAL_MS_MAX;
     if (ret->follows_recheck && resume_claim_names_user(auth->grant)) {
         ret->barrier = resume_claim_barrier(ret->keys[0].principal, pattern);
     }

@@ -5,6 +5,9 @@
 
 #include "src/node/resume/resume_state.h"
 
+/* A record can end this long after a recheck, such as that of a dead node. */
+#define RESUME_CLAIM_DENIAL_MS_MAX 600000
+
 struct authorization;
 struct channel_name;
 struct client_msg;

@@ -2,15 +2,31 @@
 /* resume_claim reads the barriers. */
 #include "src/node/resume/resume_denial.h"
 
+#include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/resume/resume_session.h"
+
+/* A claim passes a barrier only while subscribes look for one, so the clock
+ * must reach the barrier well before they stop. */
+#define AHEAD_MS_MAX (RESUME_CLAIM_DENIAL_MS_MAX / 2)
 
 uint64_t resume_denial_principal(const struct client *c,
                                  const struct grant *grant)
 {
     return resume_claim_names_user(grant) ? resume_claim_principal(c, grant)
                                           : 0;
+}
+
+/* The user's claims can be later than the clock, if that was set back or if
+ * another node's clock is ahead. */
+static uint64_t barrier_ms(const struct shard *shard, uint64_t principal)
+{
+    uint64_t now_ms = shard->now.wall_ms;
+    uint64_t claimed_ms =
+        resume_record_claimed_ms(shard->options.resumes, principal);
+
+    return smaller(larger(now_ms, claimed_ms + 1), now_ms + AHEAD_MS_MAX);
 }
 
 static void put(struct shard *shard,
@@ -24,6 +40,9 @@ static void put(struct shard *shard,
                                    .window_ms = window_ms,
                                    .state = state};
 
+    if (state == RESUME_RECORD_ENDED) {
+        record.written_ms = barrier_ms(shard, key.principal);
+    }
     resume_entry_claim(shard, &record, 0);
     resume_record_put(shard->options.resumes, &record, &nowhere);
 }

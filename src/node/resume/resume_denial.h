@@ -6,6 +6,7 @@
  * keys that the node cannot know, so it also writes a *barrier*: an ended
  * record for that user and channel, which invalidates those with earlier
  * claims. A credential that names no user may be shared, and gets no barrier.
+ * For a claim that this node has not seen, the nodes' clocks decide the order.
  *
  * This happens only while a record from before the last recheck can be valid.
  * At other times, a subscribe needs no lookup of a barrier. */

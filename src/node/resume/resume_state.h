@@ -54,9 +54,7 @@ static inline uint64_t resume_weak_claim(const struct resume_claim *claim)
 static inline bool resume_is_barred(const struct resume_record *r,
                                     uint64_t denied_ms)
 {
-    return denied_ms > (r->claim < RESUME_RECORD_WEAK
-                            ? RESUME_RECORD_WEAK - r->claim
-                            : event_sequence_ms(r->claim));
+    return denied_ms > resume_record_claim_ms(r);
 }
 
 /* A connection that has had a resumable subscription. */
