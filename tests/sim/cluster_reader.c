@@ -181,6 +181,27 @@ static uint64_t last_until(const struct sim_reader *r,
     return 0;
 }
 
+/* Evicted events count at the place of their stand-in, which can follow the
+ * next stream's first event. Their end is then beyond the first cursor. */
+static bool has_evicted_end(const struct sim_reader *r,
+                            const struct vector_entry *at)
+{
+    struct check *c = r->view.check;
+    const struct disk *d = &c->world->nodes[r->client.node].disk;
+
+    for (size_t i = 0; i < d->count; i++) {
+        const struct disk_record *s = &d->records[i];
+        uint64_t last;
+
+        if (s->origin != at->origin || s->sequence <= at->sequence) {
+            continue;
+        }
+        last = last_until(r, s->origin, s->sequence);
+        return s->gone && last != 0 && c->facts[last].end;
+    }
+    return false;
+}
+
 /* The first cursor may pass only streams that have ended, and with `complete`
  * no event at all. The end is the channel's last event of some origin. */
 static void check_start(struct sim_reader *r)
@@ -194,7 +215,7 @@ static void check_start(struct sim_reader *r)
         uint64_t last = last_until(r, at->origin, at->sequence);
 
         passed = last != 0 ? last : passed;
-        ended |= last != 0 && c->facts[last].end;
+        ended |= (last != 0 && c->facts[last].end) || has_evicted_end(r, at);
     }
     if (passed != 0 && (r->complete || !ended)) {
         check_wrong(c,
