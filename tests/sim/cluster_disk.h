@@ -70,7 +70,8 @@ struct disk {
     struct vector low;
     struct vector damaged; /* up to there, records have left damaged */
     struct log_visible visible;
-    bool any_gone; /* it has had a stand-in */
+    bool any_gone;          /* it has had a stand-in */
+    uint64_t evicted_until; /* the flooded namespace's last evicted place */
 
     /* The node's other files. */
     struct buffer registry; /* its news */

@@ -155,7 +155,7 @@ static bool is_pending(const struct disk *d, const struct disk_record *r)
  * by passing it. The deletion after a repair is no second eviction. */
 static bool was_evicted(const struct world_node *n, const struct disk_record *r)
 {
-    return r->mended_after != 0 && r->place < n->store->evicted_until;
+    return r->mended_after != 0 && r->place < n->disk.evicted_until;
 }
 
 static void on_change(void *context,
@@ -169,7 +169,7 @@ static void on_change(void *context,
     if (now != NULL && now->gone && now->blank == EVENT_NOT_BLANK &&
         event_gone_of(bytes_text(now->channel),
                       bytes_text(world_channels[1]))) {
-        n->store->evicted_until = larger(n->store->evicted_until, now->place);
+        n->disk.evicted_until = larger(n->disk.evicted_until, now->place);
     }
     if (before->damaged || before->gone) {
         n->store->flood_shielded |= before->damaged;

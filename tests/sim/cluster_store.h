@@ -32,8 +32,6 @@ struct store {
     size_t quiet_bytes;  /* deleted beside the flooded channel */
     bool quiet_evicted;  /* some of them had content, and left for room */
     bool flood_shielded; /* by a damaged or pending record that has changed */
-
-    uint64_t evicted_until; /* the last place evicted from their namespace */
 };
 
 /* Make it the node that owns the clock and the files. */
