@@ -27,7 +27,8 @@ int log_start_find(struct log *log,
 
 /* The place of the channel's last visible event that is no hidden duplicate,
  * retained or not, and whether it has the end mark. The place is 0 if there is
- * none; the mark is then that of its last deleted event. Any thread. RC_IO. */
+ * none; the mark is then that of its last deleted event, unless that was
+ * pending. Any thread. RC_IO. */
 int log_start_newest(struct log *log,
                      struct bytes channel,
                      uint64_t *ret_place,

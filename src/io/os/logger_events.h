@@ -102,7 +102,8 @@
       ERROR,                                                                   \
       "cluster.forked",                                                        \
       "A node was reset to an older copy of its data and accepted events "     \
-      "before it caught up. Some of its events are missing on this node, and " \
+      "before it caught up, or a forgotten node has returned with events "     \
+      "that their origin lost. Some events are missing on this node, and "     \
       "subscribers are told of the gap. To recover them, restart this node "   \
       "with an empty data directory.")                                         \
     X(CLUSTER_FULL,                                                            \
