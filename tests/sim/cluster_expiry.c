@@ -81,6 +81,20 @@ static size_t floor_end(const struct disk *d, uint64_t until_ms)
     return end;
 }
 
+/* The first of `end` records that was published since `ms`. An older event that
+ * follows it was still in transit then, and had displaced nothing here. */
+static size_t first_since(const struct disk *d, size_t end, uint64_t ms)
+{
+    size_t i = 0;
+
+    while (i < end && (event_is_engine(d->records[i].sequence) ||
+                       event_sequence_ms(d->records[i].sequence) < ms ||
+                       d->records[i].stored_ms < ms)) {
+        i++;
+    }
+    return i;
+}
+
 /* How many events of the first `end` records follow `r` in its channel, and
  * are older than `until_ms`. The index may not count one that is or was
  * damaged. */
@@ -112,15 +126,17 @@ static void check_retained(struct check *c,
     for (size_t i = 0; followed && i < c->gone->change_count; i++) {
         const struct gone_window *k = &c->gone->changes[i];
 
-        expired |= k->change.before < k->change.after &&
-                   gone_known_ms(c, &k->known, n->index) != 0 &&
-                   count_later(d, r, end, k->wall_ms) >= k->change.before &&
-                   !excuse_harm(
-                       AFTER_OUTAGE,
-                       count_later(d, r, floor_end(d, k->wall_ms), k->wall_ms) <
-                           k->change.before,
-                       "a node was away while a window changed") &&
-                   !k->contested;
+        expired |=
+            k->change.before < k->change.after &&
+            gone_known_ms(c, &k->known, n->index) != 0 &&
+            count_later(d, r, first_since(d, end, k->wall_ms), k->wall_ms) >=
+                k->change.before &&
+            !excuse_harm(
+                AFTER_OUTAGE,
+                count_later(d, r, floor_end(d, k->wall_ms), k->wall_ms) <
+                    k->change.before,
+                "a node was away while a window changed") &&
+            !k->contested;
     }
     if (expired) {
         check_wrong(c,
