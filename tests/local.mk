@@ -24,6 +24,7 @@ libtap_a_SOURCES = \
 	%D%/lib/tap.c \
 	%D%/lib/tap.h \
 	%D%/lib/log_fixture.h \
+	%D%/lib/log_holes.h \
 	%D%/lib/log_meta.h \
 	%D%/lib/child.h \
 	%D%/lib/commit_world.h \

@@ -129,6 +129,30 @@ static void add_misnamed(struct finding *f, uint64_t place, MDB_val value)
     }
 }
 
+/* An origin's last record cannot show a hole before it once it is damaged too.
+ * That hole must not wait for it, because no peer may have an intact copy. */
+static void add_before_last(struct finding *f, uint64_t place)
+{
+    HOLD(&f->log->known_lock);
+
+    for (size_t n = 0; n < f->log->origin_count; n++) {
+        const struct log_origin *o = &f->log->origins[n];
+        struct hole hole = {.origin = o->origin,
+                            .until = o->sequence,
+                            .until_place = UINT64_MAX};
+
+        if (o->last.place != place) {
+            continue;
+        }
+        hole.after = vector_get(&f->walk->after, o->origin);
+        hole.after_place = after_place(f->walk, o->origin);
+        if (o->last.predecessor > hole.after &&
+            log_corrupt_between(f->log, hole.after_place, place)) {
+            add(f, &hole);
+        }
+    }
+}
+
 static void pass_damaged(struct finding *f, uint64_t place, MDB_val value)
 {
     struct log_hole_walk *w = f->walk;
@@ -144,6 +168,7 @@ static void pass_damaged(struct finding *f, uint64_t place, MDB_val value)
         add_values(f, place, named);
         return;
     }
+    add_before_last(f, place);
     if (f->values && named.origin != 0) {
         add_misnamed(f, place, value);
     }

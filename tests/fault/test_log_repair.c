@@ -12,6 +12,7 @@
 #include "storage/upkeep/log_repair.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/log_fixture.h"
+#include "tests/lib/log_holes.h"
 #include "tests/lib/log_scrubbing.h"
 #include "tests/lib/tap.h"
 
@@ -20,7 +21,6 @@
 #include <sys/stat.h>
 
 #define OTHER_ORIGIN UINT64_C(0x2468)
-#define HOLES_MAX 8
 
 static void flip_near(const char *dir, const char *needle, int offset)
 {
@@ -42,59 +42,6 @@ static void flip_name(const char *dir, uint64_t sequence)
 
     snprintf(needle, sizeof(needle), "\"%llu:", (unsigned long long)sequence);
     flip_near(dir, needle, -(int)fixture_channel(sequence).len - 16);
-}
-
-struct holes {
-    size_t count;
-    struct hole all[HOLES_MAX];
-};
-
-static struct holes find_holes(struct log *log)
-{
-    struct log_hole_walk walk = {0};
-    struct holes holes = {0};
-    struct why why = {0};
-    size_t count;
-    int rc;
-
-    do {
-        rc = log_hole_find(log,
-                           &walk,
-                           holes.all + holes.count,
-                           HOLES_MAX - holes.count,
-                           &count,
-                           &why);
-        tap_check(rc >= 0);
-        holes.count += count;
-    } while (rc == 1 && holes.count < HOLES_MAX);
-    return holes;
-}
-
-/* Repair with the events [first, first + count), each of `len` bytes. */
-static int repair_with(struct log *log,
-                       const struct hole *hole,
-                       uint64_t first,
-                       size_t count,
-                       size_t len)
-{
-    struct bytes records[FIXTURE_BATCH_MAX] = {{0}};
-    struct why why = {0};
-    int repaired;
-
-    for (size_t n = 0; n < count; n++) {
-        struct event *event = fixture_event(first + n, len);
-        uint8_t *bytes = alloc_raw(record_len(event));
-
-        event->origin = hole->origin;
-        record_encode(event, bytes);
-        records[n] = bytes_of(bytes, record_len(event));
-        event_unref(event);
-    }
-    repaired = log_repair(log, hole, records, count, &why);
-    for (size_t n = 0; n < count; n++) {
-        free((void *)(uintptr_t)records[n].data);
-    }
-    return repaired;
 }
 
 /* All ten are there, in order, and every table knows them. */
@@ -806,6 +753,24 @@ TAP_CASE(a_last_record_that_goes_bad_does_not_wait_for_the_next)
 
     flip(dir, 1010);
     tap_equal(fixture_read_all(log).count, 9);
+    holes = find_holes(log);
+    tap_equal(holes.count, 1);
+    tap_equal(repair_with(log, &holes.all[0], 1010, 1, 100), 1);
+    expect_whole(log, 10);
+    fixture_close(log);
+}
+
+TAP_CASE(a_repair_does_not_wait_for_a_last_record_that_no_peer_has)
+{
+    const char *dir = fixture_of_ten();
+    struct log *log = fixture_open(dir);
+    struct holes holes;
+
+    flip(dir, 1009);
+    flip(dir, 1010);
+    tap_equal(fixture_read_all(log).count, 8);
+    holes = find_holes(log);
+    tap_equal(repair_with(log, &holes.all[0], 1009, 1, 100), 1);
     holes = find_holes(log);
     tap_equal(holes.count, 1);
     tap_equal(repair_with(log, &holes.all[0], 1010, 1, 100), 1);
