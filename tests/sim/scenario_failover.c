@@ -214,9 +214,9 @@ SCENARIO(a_cursor_that_has_passed_a_loss_gets_a_gap_at_the_node_that_found_it,
     reconnect_engine(sim);
 }
 
-/* Node 0 has only copies, so it cannot tell its peers where the histories meet.
- * Node 1 never had the lost records, and begins an epoch after a later loss. */
-SCENARIO(a_peers_epoch_hides_no_earlier_loss, .nodes = 3, .with = WITH_FAILOVER)
+/* As append_to_lost_records(), but node 0 has only copies, so it cannot tell
+ * its peers where the histories meet. */
+static void append_to_lost_copies(struct sim *sim)
 {
     move_readers(sim, 0);
     read_first_records(sim);
@@ -236,6 +236,12 @@ SCENARIO(a_peers_epoch_hides_no_earlier_loss, .nodes = 3, .with = WITH_FAILOVER)
     AWAIT(event_number(last_at(sim, 1)) == RECORDS + 7);
     sim->world.cut[0][1] = sim->world.cut[1][0] = false;
     AWAIT(readers_have_from(sim, RECORDS + 4));
+}
+
+/* Node 1 never had the lost records, and begins an epoch after a later loss. */
+SCENARIO(a_peers_epoch_hides_no_earlier_loss, .nodes = 3, .with = WITH_FAILOVER)
+{
+    append_to_lost_copies(sim);
     lose_records(sim, 1);
     sim->source.nodes[0].cut_until_ms = MOMENT_NEVER;
     AWAIT(last_at(sim, 0) == event_engine_sequence(1, RECORDS + 6));
@@ -247,4 +253,37 @@ SCENARIO(a_peers_epoch_hides_no_earlier_loss, .nodes = 3, .with = WITH_FAILOVER)
     EXPECT(sim_source_client_lacks(sim->source.list, 0, RECORDS + 6) != 0);
     reconnect_engine(sim);
     AWAIT(sim_source_client_lacks(sim->source.list, 0, RECORDS + 6) == 0);
+}
+
+/* The readers move to node 1. Node 0 is cut off, and begins epoch 1 at the loss
+ * that they have passed. Node 1 begins it after a later loss. */
+static void begin_one_epoch_twice(struct sim *sim, size_t first_node)
+{
+    scenario_fault(sim, "isolate", 0);
+    scenario_fault(sim, "replace", 2);
+    move_readers(sim, 1);
+    lose_records(sim, 1);
+    sim->source.nodes[1 - first_node].cut_until_ms = MOMENT_NEVER;
+    sim->source.nodes[2].cut_until_ms = MOMENT_NEVER;
+    AWAIT(event_epoch(last_at(sim, first_node)) > 0);
+    scenario_idle(sim, 1000);
+    reconnect_engine(sim);
+    AWAIT(event_epoch(last_at(sim, 1 - first_node)) > 0);
+    AWAIT(readers_have_gaps(sim, 1));
+    for (size_t i = 0; i < sim->world.count; i++) {
+        scenario_fault(sim, "mend", i);
+    }
+    AWAIT(sim_source_client_lacks(sim->source.list, 0, RECORDS + 4) == 0);
+}
+
+SCENARIO(two_starts_of_one_epoch_hide_no_loss,
+         .nodes = 3,
+         .with = WITH_FAILOVER)
+{
+    if (sim->seed / 4 % 2 == 0) {
+        append_to_lost_copies(sim);
+    } else {
+        append_to_lost_records(sim);
+    }
+    begin_one_epoch_twice(sim, sim->seed / 2 % 2);
 }

@@ -141,6 +141,22 @@ uint64_t source_digest_time(struct registry *registry,
     return 0;
 }
 
+static uint64_t number_in_epoch(const struct source_part *p, uint64_t word)
+{
+    uint64_t sequence = EVENT_ENGINE_BIT | word;
+
+    return event_epoch(sequence) == p->epoch ? event_number(sequence) : 0;
+}
+
+uint64_t source_digest_saved_start(const struct source_reader *r,
+                                   const struct source_part *p)
+{
+    uint64_t words[VALUE_WORDS];
+
+    get(r->options.registry, START_KEY, p->origin, words);
+    return number_in_epoch(p, words[0]);
+}
+
 static void take_from_registry(const struct source_reader *r,
                                struct source_part *p,
                                const char *kind)
@@ -149,9 +165,7 @@ static void take_from_registry(const struct source_reader *r,
     uint64_t number;
 
     get(r->options.registry, kind, p->origin, words);
-    number = event_epoch(EVENT_ENGINE_BIT | words[0]) == p->epoch
-                 ? event_number(EVENT_ENGINE_BIT | words[0])
-                 : 0;
+    number = number_in_epoch(p, words[0]);
     if (number > p->digest_of && number <= p->stored && !is_awaited(p)) {
         p->digest_of = p->saved = number;
         p->digest = words[1];

@@ -48,6 +48,10 @@ void source_digest_start(const struct source_reader *r,
                          uint64_t digest,
                          uint64_t time_ms);
 
+/* The number from which the present epoch continues in the registry, or 0. */
+uint64_t source_digest_saved_start(const struct source_reader *r,
+                                   const struct source_part *p);
+
 /* Writes the log's digest to the registry now, unless that has a later one.
  * Call it when reading is interrupted: the record may be trimmed or damaged
  * before the engine is back to compare it. */

@@ -117,6 +117,18 @@ void source_epoch_enter(struct source_reader *r,
     }
 }
 
+/* Nodes that were apart can begin one epoch at different records, and the gap
+ * at the later start omits those between. Returns the first of them, or 0. */
+static uint64_t first_disputed(const struct source_reader *r,
+                               const struct source_part *p)
+{
+    uint64_t saved = p->start != 0 ? source_digest_saved_start(r, p) : 0;
+    uint64_t common = smaller(saved, p->start);
+
+    return saved != p->start && common != 0 && common <= p->stored ? common + 1
+                                                                   : 0;
+}
+
 /* The peer's readers have passed this log's records up to the shared one, so
  * the next epoch must begin before those, although the engine has them. */
 static void follow_shared(struct source_reader *r, struct source_part *p)
@@ -125,6 +137,10 @@ static void follow_shared(struct source_reader *r, struct source_part *p)
     uint64_t lost_ms = 0;
     uint64_t lost = source_digest_conflict(r, p, p->epoch, &lost_ms);
 
+    if (lost == 0) {
+        lost = first_disputed(r, p);
+        lost_ms = UINT64_MAX;
+    }
     if (lost != 0) {
         source_read_end(r, p);
         p->search = (struct source_search){

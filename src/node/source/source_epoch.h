@@ -18,7 +18,8 @@
  *
  * The registry has the highest epoch of each partition. A cell that learns of a
  * higher one adopts it, so that its readers get the gap too, and all cells name
- * later events alike.
+ * later events alike. If two nodes have begun one epoch at different records,
+ * the next epoch begins at the earlier one.
  *
  * Comparing records works with every engine. Debian 12's librdkafka exposes
  * neither leader epochs nor topic IDs. */
