@@ -341,7 +341,7 @@ static void check_repeat(struct check *c,
 {
     const struct check_fact *fact = &c->facts[e->number];
     const struct disk *d = &c->world->nodes[node].disk;
-    uint64_t before = c->scanned_place[node];
+    uint64_t before = e->offered ? e->offered_after : c->scanned_place[node];
 
     if (!event_same_node(e->origin, d->identity)) {
         return;
@@ -428,6 +428,7 @@ void check_offered(struct check *c,
             return;
         }
         e->offered = true;
+        e->offered_after = c->scanned_place[node];
         e->predecessor = record.predecessor;
         check_taken(c, node, e);
         order_named(c, node, &have, e);

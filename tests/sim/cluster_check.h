@@ -54,6 +54,7 @@ struct check_event {
     uint64_t predecessor;
     uint64_t met_at;                    /* by `clock` of the check */
     uint64_t shown_ms[WORLD_NODES_MAX]; /* when each node showed it */
+    uint64_t offered_after;             /* its node's last place, if offered */
     bool offered; /* its node sent it eagerly, so a peer may store it first */
     bool stored;  /* it has been on a disk */
     size_t scan;  /* that found it there first */
