@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The committer on a log of its own: what becomes visible when, and what
  * publishers are told. */
+#include "src/node/commit/commit_state.h"
 #include "tests/lib/commit_world.h"
 
 TAP_CASE(alone_an_event_is_visible_with_its_commit)
@@ -48,6 +49,30 @@ TAP_CASE(without_copies_in_time_others_go_on_and_its_event_comes_last)
     expect_after(TIMEOUT_MS - 10, "c", "a:unknown b:unknown c");
     copies_are_there(OWN, had(OWN));
     expect_after(0, "a b", "");
+    end();
+}
+
+TAP_CASE(no_event_overtakes_a_deferred_one_of_the_spare_origin)
+{
+    static const struct order_state settled = {.lease_until_ms = MOMENT_NEVER,
+                                               .round_of_members = UINT64_MAX,
+                                               .peers = 1};
+    const uint64_t spare = event_origin_spare(IDENTITY);
+
+    begin_clustered(2);
+    commit_own_doubt(w.commit, 1);
+    publish("a", COPIES_2);
+    expect_after(0, "", "");
+    expect_after(TIMEOUT_MS, "", "a:unknown");
+    commit_order(w.commit, &settled);
+    publish("b", COPIES_2);
+    step_after(0);
+    copies_are_there(OWN, had(OWN));
+    expect_after(0, "", "");
+    copies_are_there(spare, had(spare));
+    expect_after(0, "a b", "");
+    step_after(0);
+    tap_check(!commit_request(w.commit).in_doubt);
     end();
 }
 

@@ -33,7 +33,7 @@ void commit_own_doubt(struct commit *c, uint64_t sequence)
 }
 
 /* The two origins share one clock, so their events stay in the order of time.
- */
+ * The usual origin would overtake deferred events of the spare one. */
 static void review_doubt(struct commit *c, uint64_t wall_ms)
 {
     const struct commit_log *log = &c->options.log;
@@ -41,7 +41,8 @@ static void review_doubt(struct commit *c, uint64_t wall_ms)
 
     usual->last_given = c->spare.last_given =
         larger(usual->last_given, c->spare.last_given);
-    c->request.in_doubt = c->order.round_of_members < c->doubt_round;
+    c->request.in_doubt = c->order.round_of_members < c->doubt_round ||
+                          visibility_defers(&c->visibility, c->spare.origin);
     set_doubted(c,
                 c->request.in_doubt
                     ? smaller(c->doubted,

@@ -79,7 +79,7 @@ static void count(struct visibility *f, struct batch *b, bool more)
     }
 }
 
-static bool is_deferred(const struct visibility *f, uint64_t origin)
+bool visibility_defers(const struct visibility *f, uint64_t origin)
 {
     for (struct list *node = f->pending.next;
          f->deferred_count > 0 && node != &f->pending;
@@ -117,8 +117,9 @@ static void add_deferred(struct visibility *f, struct batch *batch)
 {
     count(f, batch, true);
     /* A skip with nothing before it needs no new place. */
-    set_deferred(
-        f, batch, batch->event_count > 0 || is_deferred(f, batch->origin));
+    set_deferred(f,
+                 batch,
+                 batch->event_count > 0 || visibility_defers(f, batch->origin));
     list_push_back(&f->pending, &batch->node);
 }
 
@@ -163,7 +164,7 @@ void visibility_add(struct visibility *f,
                     struct batch *batch,
                     struct moment now)
 {
-    if (has_content(batch) && is_deferred(f, batch->origin)) {
+    if (has_content(batch) && visibility_defers(f, batch->origin)) {
         fail_answers(f, batch);
         add_deferred(f, batch);
         return;

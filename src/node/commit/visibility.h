@@ -107,6 +107,9 @@ void visibility_moved(struct visibility *f, struct moment now);
 /* The next to deliver, whose reference is the caller's; NULL. */
 struct batch *visibility_take(struct visibility *f);
 
+/* Whether the origin has deferred events. */
+bool visibility_defers(const struct visibility *f, uint64_t origin);
+
 /* Whether an event of this name, which is on disk, is not visible yet. */
 bool visibility_hides(const struct visibility *f,
                       uint64_t origin,
