@@ -234,7 +234,7 @@ static void take_event(struct sim_bridge *b, size_t node, size_t index)
             b->check, "the sink has event %" PRIu64 " twice", e->number);
     }
     if (b->unconfirmed && b->once_from > 0 && e->number >= b->once_from &&
-        b->check->facts[e->number].prompt) {
+        b->check->facts[e->number].prompt != 0) {
         check_wrong(b->check,
                     "the sink has event %" PRIu64 ", which was received",
                     e->number);

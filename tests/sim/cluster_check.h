@@ -36,7 +36,7 @@ struct check_fact {
     bool cut_off;    /* a node named it without an earlier acknowledged one */
     bool end;        /* it ends its stream */
     bool received;   /* by a WebSocket subscriber of exactly its channel */
-    bool prompt;     /* one that stays connected has received it at once */
+    unsigned prompt; /* those, a bit each, that got it at once and stayed */
     enum check_fate fate;
     uint64_t sent_ms;
     uint64_t sent_at;         /* by `clock` of the check, as is the next */

@@ -367,8 +367,10 @@ void sim_client_received(struct sim_client *c,
         struct check_fact *fact = &c->all->check->facts[number];
 
         fact->received = true;
-        fact->prompt |= c->way == &sim_way_ws && c->all->calm &&
-                        c->all->world->now_ms < fact->sent_ms + PROMPT_MS;
+        if (c->way == &sim_way_ws && c->all->calm &&
+            c->all->world->now_ms < fact->sent_ms + PROMPT_MS) {
+            fact->prompt |= 1u << c->index;
+        }
     }
 }
 

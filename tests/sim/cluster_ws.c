@@ -283,6 +283,10 @@ static void take_close(struct sim_client *c, struct bytes reason)
         sim_client_wrong(
             c, "is closed", bytes_from(reason, reason.len < 2 ? 0 : 2));
     }
+    /* The close can precede the pong that would confirm its last events. */
+    for (uint64_t n = 1; n <= c->all->check->fact_count; n++) {
+        c->all->check->facts[n].prompt &= ~(1u << c->index);
+    }
     sim_client_disconnect(c, false);
 }
 
