@@ -187,7 +187,7 @@ static void on_change(void *context,
                 n->store->quiet_evicted |= before->blank == EVENT_NOT_BLANK &&
                                            !was_evicted(n, before) &&
                                            !may_delete(n, before);
-            } else if (strcmp(before->channel, world_channels[0]) == 0) {
+            } else { /* any namespace can be the heaviest */
                 n->store->flood_shielded |= is_pending(&n->disk, before);
             }
         } else if (!may_delete(n, before)) {
