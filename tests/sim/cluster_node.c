@@ -213,6 +213,7 @@ static void take_events(struct world *w, struct world_node *n)
             snprintf(text, sizeof(text), "has said goodbye");
             break;
         case HUB_READY:
+            n->ready_ms = w->now_ms;
             store_measure(n);
             log_inbox_flush(n->store->peers.inbox, n->store->thread->shards[0]);
             continue;
@@ -336,7 +337,6 @@ void world_node_settle(struct world *w, size_t node)
     take_events(w, n);
     take_state(w, n);
     take_changes(w, n);
-    n->ready_ms = n->ready ? n->ready_ms : w->now_ms;
     n->ready = hub_ready(n->hub, world_moment(w, node)) && n->store->shown;
     hub_check(n->hub);
     save_table(n);

@@ -156,7 +156,7 @@ struct world_node {
     struct vector walked;  /* what the shards have been given */
     uint64_t walked_place;
     bool ready;
-    uint64_t ready_ms; /* since when */
+    uint64_t ready_ms; /* since when its hub is */
     bool gone;         /* it has said goodbye */
 };
 
