@@ -2,6 +2,7 @@
 /* resume_by = user on one shard, with a clock that the test moves. */
 #include "src/node/resume/resume_user.h"
 
+#include "cluster/resume/resume_link.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
 #include "src/node/resume/resume_state.h"
@@ -381,6 +382,24 @@ USER_CASE(takeovers_keep_to_the_limit_of_the_principal)
         cut(p);
     }
     tap_check(resume_store_stat(w->resumes).records <= 3);
+}
+
+USER_CASE(a_tab_that_joins_during_a_long_lookup_costs_the_first_no_event)
+{
+    struct resume_peer *home = resume_link_open(w->resumes, 16, true);
+    struct shard_peer *first;
+
+    w->shard->options.clustered = true;
+    (void)resume_link_open(w->resumes, 24, true); /* neither peer responds */
+    first = ann(w, "a");
+    shard_world_wait(w, 1000);
+    heard(first, SUBSCRIBED("a"));
+    publish(w, "1");
+    (void)ann(w, "b");
+    shard_world_wait(w, 800);
+    resume_link_close(w->resumes, home);
+    shard_world_wait(w, 1000);
+    receives(first, DATA("a", "1") "ping\n");
 }
 
 TAP_MAIN()

@@ -42,7 +42,7 @@ struct resume_claim {
     /* With resume_by = user (resume_user.h). */
     bool takes_sibling; /* `earlier` is one */
     bool waits;         /* to see whether an open sibling is lost */
-    bool may_be_new;    /* it waits, and no sibling has ended */
+    bool may_be_new;    /* so it is due the events since its own start */
 };
 
 static inline uint64_t resume_weak_claim(const struct resume_claim *claim)

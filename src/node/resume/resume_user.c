@@ -132,7 +132,8 @@ bool resume_user_find(const struct shard *shard,
         claim->earlier = s.expired;
     }
     claim->waits = s.lost_is_open;
-    claim->may_be_new = claim->waits && s.ended_count == 0;
+    /* After its acknowledgement, a sibling may have started later than it. */
+    claim->may_be_new = claim->provided || (claim->waits && s.ended_count == 0);
     if (s.valid_count > 0) {
         vector_copy(ret_at, &s.earliest);
     }
