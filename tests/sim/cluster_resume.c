@@ -458,6 +458,9 @@ static void take_event(struct sim_resume_client *c, const struct message *m)
                "client %zu sees event %" PRIu64,
                c->client.index,
                number);
+    if (again) { /* its node has yet to reach what it got earlier */
+        c->steady_ms = check->world->now_ms;
+    }
     c->all->repeated += again;
     c->seen[number] = check->world->now_ms;
     if (check->facts[number].name_count == 1) {
