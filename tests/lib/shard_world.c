@@ -867,9 +867,11 @@ void shard_world_wait(struct shard_world *w, uint64_t ms)
             w->now.mono_ms = next_ms;
         }
         shard_world_step(w, &in);
+        next_ms = shard_deadline_ms(w->shard);
         shard_world_turn(w);
-        /* What is due now was done now. */
-        tap_check(shard_deadline_ms(w->shard) > w->now.mono_ms);
+        /* What was due is done. The turn can make new work due at once. */
+        tap_check(next_ms > w->now.mono_ms ||
+                  shard_deadline_ms(w->shard) > w->now.mono_ms);
     }
     w->now.wall_ms += until_ms - w->now.mono_ms;
     w->now.mono_ms = until_ms;
