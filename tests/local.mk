@@ -429,6 +429,7 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_ws_stream
 
 LINT_TESTS = \
+	%D%/lint/ci.test \
 	%D%/lint/circles.test \
 	%D%/lint/cleanup.test \
 	%D%/lint/file_names.test \
