@@ -463,9 +463,9 @@ bool client_wants_read(const struct client *c)
         return !c->held && c->in.len == 0 &&
                c->out.len <= limits->send_buffer_max && !client_is_paused(c) &&
                !c->ws.postponed &&
-               (c->windowed ? client_delayed_bytes(c) <= CLIENT_WINDOW_BYTES ||
-                                  c->rare->delayed.next == c->rare->delayed.prev
-                            : c->publishes_in_flight < shard_in_flight_max(c));
+               (client_delayed_bytes(c) <= CLIENT_WINDOW_BYTES ||
+                c->rare->delayed.next == c->rare->delayed.prev) &&
+               (c->windowed || c->publishes_in_flight < shard_in_flight_max(c));
     case CLIENT_CLOSING:
         return true; /* to notice the peer's end; the bytes are dropped */
     }

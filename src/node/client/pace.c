@@ -9,6 +9,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/limit.h"
+#include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 
 #include <stdlib.h>
@@ -25,15 +26,20 @@ static struct list *keep(struct client *c, struct bytes message)
 
     d->message = bytes_keep(&behind, message);
     c->rare->delayed_bytes += (uint32_t)message.len;
-    c->ws.defers_close = c->windowed;
+    c->ws.defers_close = c->websocket;
     return &d->node;
 }
 
-void pace_postpone(struct client *client, struct bytes message, uint64_t due_ms)
+void pace_put_back(struct client *client, struct bytes message)
 {
     struct list *delayed = &client_rare(client)->delayed;
 
     list_push_back(delayed->next, keep(client, message)); /* to the front */
+}
+
+void pace_postpone(struct client *client, struct bytes message, uint64_t due_ms)
+{
+    pace_put_back(client, message);
     client->resting = true;
     if (!client->windowed) {
         client_pause(client);
@@ -111,7 +117,8 @@ bool pace_enqueue(struct client *client, struct bytes message)
 
 void pace_advance(struct client *client)
 {
-    while (client_delayed_bytes(client) > 0 && may_start(client)) {
+    while (client_delayed_bytes(client) > 0 && may_start(client) &&
+           !pending_is_followed(client)) {
         start_first(client);
     }
 }

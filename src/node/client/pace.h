@@ -7,7 +7,10 @@
  * A WebSocket with a publish window (`windowed`) is still read meanwhile. Its
  * further publishes queue up, to CLIENT_WINDOW_BYTES, and its other messages
  * overtake them, except for a close. Waiting publishes are charged to the
- * budget of unfinished.h. */
+ * budget of unfinished.h.
+ *
+ * Any WebSocket uses that queue in the same way while its oldest publish waits
+ * for a subscribe (pending.h). */
 #ifndef NODE_CLIENT_PACE_H
 #define NODE_CLIENT_PACE_H
 
@@ -37,11 +40,14 @@ void pace_postpone(struct client *client,
                    struct bytes message,
                    uint64_t due_ms);
 
+/* Keep a copy of the current publish as the next one to start. */
+void pace_put_back(struct client *client, struct bytes message);
+
 /* Give the delayed publish to the protocol's `judged` again. */
 void pace_retry(struct client *client);
 
-/* For a windowed client: queue a copy of a new publish unless it can start now
- * (false), and give those whose turn has come to `judged`. */
+/* Queue a copy of a WebSocket's new publish unless it can start now (false),
+ * and give those whose turn has come to `judged`. */
 bool pace_enqueue(struct client *client, struct bytes message);
 void pace_advance(struct client *client);
 

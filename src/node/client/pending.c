@@ -24,8 +24,9 @@ static size_t weight_of(const struct pending_request *p)
 /* A long message gets only a stranger's share of the budget. */
 static struct pending_request *add(struct client *c,
                                    struct bytes id,
-                                   struct bytes text)
+                                   const struct client_msg *msg)
 {
+    struct bytes text = msg != NULL ? msg->text : bytes_of(NULL, 0);
     struct intake *budget = c->shard->options.unfinished;
     size_t max =
         budget->bytes_max / (text.len > UNFINISHED_SMALL_BYTES ? 4 : 1);
@@ -42,6 +43,10 @@ static struct pending_request *add(struct client *c,
     p->charged_user = c->user;
     p->id = bytes_keep(&behind, id);
     p->message = bytes_keep(&behind, text);
+    if (id.len > 0 && msg->type == CLIENT_MSG_SUBSCRIBE &&
+        client_channel(c, msg->channel, true, &p->channel) != PROBLEM_NONE) {
+        p->channel.len = 0;
+    }
     list_push_back(&client_rare(c)->pending, &p->client_node);
     c->rare->pending_bytes += weight_of(p);
     return p;
@@ -60,7 +65,6 @@ static void release(struct pending_request *p)
                            p->charged_user,
                            sizeof(*p) + p->message.len);
         free(p->call.words);
-        free(p->overtaken_at);
         free(p);
     }
 }
@@ -69,13 +73,12 @@ struct pending_request *pending_wait(struct client *c,
                                      const struct client_msg *msg,
                                      struct list *waiters)
 {
-    const struct bytes none = {0};
     struct pending_request *p = pending_running(c);
 
     if (p == NULL || p->waits) {
         bool blocks = !c->websocket || msg->type != CLIENT_MSG_SUBSCRIBE;
 
-        p = add(c, blocks ? none : msg->id, msg != NULL ? msg->text : none);
+        p = add(c, blocks ? bytes_of(NULL, 0) : msg->id, msg);
         if (p == NULL) {
             return NULL;
         }
@@ -105,12 +108,14 @@ static bool has_earlier(const struct client *c,
     return false;
 }
 
-bool pending_follow(struct client *c, struct bytes id, struct bytes message)
+bool pending_follow(struct client *c,
+                    struct bytes id,
+                    const struct client_msg *msg)
 {
     if (c->rare == NULL || !has_earlier(c, &c->rare->pending, id)) {
         return false;
     }
-    if (add(c, id, message) == NULL) {
+    if (add(c, id, msg) == NULL) {
         c->protocol->refuse(c, c->shard->now);
     }
     return true;
@@ -151,20 +156,28 @@ void pending_continue(struct pending_request *p)
     }
 }
 
-void pending_overtake(struct client *c)
+bool pending_delays(struct client *c, struct bytes channel)
 {
-    const struct shard_lookup *lookup = &c->shard->options.lookup;
-    struct vector at;
-
     list_each(node, &c->rare->pending)
     {
         struct pending_request *p = pending_of(node);
 
-        if (!p->blocks && p->overtaken_at == NULL) {
-            p->overtaken_place = lookup->vector(lookup->context, &at);
-            p->overtaken_at = vector_compact(&at);
+        p->followed =
+            p->channel.len > 0 &&
+            channel_name_covers(channel_name_view(&p->channel), channel);
+    }
+    return pending_is_followed(c);
+}
+
+bool pending_is_followed(const struct client *c)
+{
+    list_each(node, &c->rare->pending)
+    {
+        if (pending_of(node)->followed) {
+            return true;
         }
     }
+    return false;
 }
 
 const struct problem_words *pending_words(const struct client *c,
@@ -193,6 +206,7 @@ void pending_check(const struct client *c)
         check(p->client == c && (p->waits || p->call.awaited == 0));
         check(p->blocks ? p->waits && c->waiting
                         : p->waits != has_earlier(c, node, p->id));
+        check(!p->followed || !p->blocks);
         bytes += weight_of(p);
     }
     check(bytes == c->rare->pending_bytes && c->rare->running == NULL);

@@ -3,8 +3,10 @@
  * its protocol (`judged`) runs it again from the beginning, because keys and
  * settings may have changed.
  *
- * A subscribe delays only the later messages with its id, which queue behind
- * it. While any other request waits, the node does not read its client. */
+ * A subscribe delays the later messages with its id, which queue behind it, and
+ * a publish to one of its channels, which waits with the client's other
+ * publishes (pace.h). While any other request waits, the node does not read its
+ * client. */
 #ifndef NODE_CLIENT_PENDING_H
 #define NODE_CLIENT_PENDING_H
 
@@ -30,19 +32,20 @@ struct pending_request {
     struct client *client; /* NULL: it has gone */
     bool waits;            /* otherwise it runs, or is queued */
     bool blocks;           /* its client is not read */
+    bool followed;         /* by a publish: see pending_delays() */
     uint8_t pauses;        /* these three are the client's while it runs */
     uint32_t verdicts;
     uint32_t key_fetch;
     uint32_t charged_user;
 
-    /* For access_call.c. */
-    uint8_t calls;               /* since it last waited for authorization */
-    bool voided;                 /* by a recheck, during the last of them */
-    uint32_t user;               /* access_scope_user() */
-    struct channel_name channel; /* len 0: there are several */
+    /* What it subscribes to. Its len is 0 for nothing, or several patterns. */
+    struct channel_name channel;
 
-    struct vector *overtaken_at; /* see pending_overtake(); may be NULL */
-    uint64_t overtaken_place;
+    /* For access_call.c. */
+    uint8_t calls; /* since it last waited for authorization */
+    bool voided;   /* by a recheck, during the last of them */
+    uint32_t user; /* access_scope_user() */
+
     struct bytes id; /* in the same allocation, as is the message */
     struct bytes message;
 };
@@ -56,12 +59,15 @@ void pending_continue(struct pending_request *p);
 
 /* Queue a WebSocket message behind the subscribes with that id, or behind all
  * if `id` is empty. False: there are none. Without room, the client closes. */
-bool pending_follow(struct client *c, struct bytes id, struct bytes message);
+bool pending_follow(struct client *c,
+                    struct bytes id,
+                    const struct client_msg *msg);
 
-/* The client publishes, and may expect its earlier subscribes to see the event
- * or a reply. Those that wait therefore remember where the log ends now. The
- * client must have a pending request. */
-void pending_overtake(struct client *c);
+/* Whether a publish to `channel` must wait, because a pending subscribe may be
+ * meant to see it or a reply. pending_is_followed() is then true until those
+ * subscribes have had their responses. The client must have a `rare`. */
+bool pending_delays(struct client *c, struct bytes channel);
+bool pending_is_followed(const struct client *c);
 
 /* The request that is running again, or NULL. */
 static inline struct pending_request *pending_running(const struct client *c)

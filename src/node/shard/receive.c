@@ -134,9 +134,7 @@ void receive_waiting(struct shard *shard, struct moment now)
         if (c->duplex && c->state != CLIENT_CLOSING) {
             c->protocol->duplex->resume(c, now);
         }
-        if (c->windowed) {
-            pace_advance(c);
-        }
+        pace_advance(c);
         resume(c, now);
         unfinished_settle(c, now);
     }

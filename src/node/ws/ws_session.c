@@ -73,6 +73,11 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     if (problem != PROBLEM_NONE) {
         return client_record_channel(c, RIGHT_PUBLISH, msg->channel, problem);
     }
+    if (client_pending_bytes(c) > 0 &&
+        pending_delays(c, channel_name_view(&name))) {
+        pace_put_back(c, msg->text);
+        return PROBLEM_PENDING;
+    }
     if (c->has_waiters) {
         uint64_t due_ms = delivery_pause_await(c, channel_name_view(&name));
 
@@ -91,9 +96,6 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     }
     if (msg->idempotency.count > 0 || msg->end) {
         c->extended = true;
-    }
-    if (client_pending_bytes(c) > 0) {
-        pending_overtake(c);
     }
     problem = c->windowed && follows_refusal(c, msg)
                   ? PROBLEM_CHAIN_BROKEN
@@ -160,7 +162,7 @@ static enum problem connection_init(struct client *c,
         ws_renew_connection(c, auth.grant, msg);
         c->extended = true;
         /* A copy renews the subscriptions that have yet to open. */
-        if (pending_follow(c, bytes_of(NULL, 0), msg->text) &&
+        if (pending_follow(c, bytes_of(NULL, 0), msg) &&
             c->state == CLIENT_CLOSING) {
             return PROBLEM_NONE;
         }
@@ -271,9 +273,10 @@ static bool enqueue(struct client *c, const struct client_msg *msg)
 {
     if (msg->type == CLIENT_MSG_SUBSCRIBE ||
         msg->type == CLIENT_MSG_UNSUBSCRIBE) {
-        return msg->id.len > 0 && pending_follow(c, msg->id, msg->text);
+        return msg->id.len > 0 && pending_follow(c, msg->id, msg);
     }
-    return c->windowed && msg->type == CLIENT_MSG_PUBLISH &&
+    return msg->type == CLIENT_MSG_PUBLISH &&
+           (c->windowed || client_delayed_bytes(c) > 0) &&
            pace_enqueue(c, msg->text);
 }
 
@@ -437,8 +440,8 @@ static void timeout(struct client *client, struct moment now)
         refuse(client, now);
     } else if (client->ws.postponed) {
         read_postponed(client, now);
-    } else if (client->windowed && client->waiting) {
-        /* A queued publish awaits its authorizer, so the rest was not read. */
+    } else if (client->waiting) {
+        /* A queued publish has paused the client, so the rest was not read. */
         client_wait_stop(client);
         client_wait_start(client, CLIENT_WAIT_MESSAGE, now);
     } else {
@@ -463,7 +466,7 @@ static void answer(struct client *client,
         client->shard, publishes_refused, publish->problem != PROBLEM_NONE);
     publish_print(publish, publish_id(publish), ws_output_begin(client));
     ws_output_send(client);
-    if (client->windowed) {
+    if (client->windowed || client_delayed_bytes(client) > 0) {
         /* The rest of a broken chain need not pay rates or run a handler. */
         chain_refused(publish->chain, CHAIN_ADMISSION, publish->problem);
         client_resume(client); /* for pace_advance() */

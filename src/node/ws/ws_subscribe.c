@@ -3,7 +3,6 @@
 #include "src/node/ws/ws_subscribe.h"
 
 #include "base/cleanup.h"
-#include "base/larger.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
@@ -88,28 +87,6 @@ static const struct format *format_of(const struct client_msg *msg)
     return msg->stream.batch ? &ws_format_batches : &ws_format_cursors;
 }
 
-/* Begin before the client's publishes that have overtaken this subscribe. A
- * cursor, and a snapshot of values, include them anyway. True: it has moved. */
-static bool rewind_start(const struct client *c,
-                         const struct namespace_rules *rules,
-                         struct replay_start *start)
-{
-    const struct pending_request *p = pending_running(c);
-    struct replay_position *position = &start->position;
-
-    if (p == NULL || p->overtaken_at == NULL || rules->window.channel.latest) {
-        return false;
-    }
-    position->since_place = smaller(position->since_place, p->overtaken_place);
-    if (start->ended != NULL || position->mode != REPLAY_MODE_FORWARD ||
-        position->place <= p->overtaken_place + 1) {
-        return false;
-    }
-    position->place = p->overtaken_place + 1;
-    vector_limit(&start->at, p->overtaken_at);
-    return true;
-}
-
 /* Make it, say that it is there, and give it its first events. */
 static enum problem begin(struct client *c,
                           const struct authorization *auth,
@@ -138,7 +115,6 @@ static enum problem begin(struct client *c,
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    replays = rewind_start(c, auth->rules, &start);
     s = subscriber_add(
         c,
         auth->grant,
@@ -166,8 +142,8 @@ static enum problem begin(struct client *c,
     if (msg->stream.until_end) {
         stream_end_begin(s);
     }
-    replays |= request->kind != REPLAY_NONE || start.tells_live ||
-               s->until_end || s->latest;
+    replays = request->kind != REPLAY_NONE || start.tells_live ||
+              s->until_end || s->latest;
     if (plain && resume_claim_init(&claim, c, auth, msg, pattern)) {
         claim.replays = replays;
         resume_begin(s, &claim, &start);
