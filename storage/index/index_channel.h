@@ -46,7 +46,6 @@ struct index_space {
     uint64_t evicted_ms;     /* see struct usage_namespace */
     struct index_values *values; /* index_winner.h; NULL: it keeps none */
     struct buffer large;         /* names of channels; see index_share.c */
-    uint64_t large_from;         /* where their last eviction began */
     bool keeps_sizes;            /* its channels have a width of 2 */
     char name[];
 };

@@ -8,11 +8,25 @@
 #include "storage/index/index.h"
 #include "storage/index/index_winner.h"
 
-/* A large channel holds more than this part of its namespace. */
-#define LARGE_PART 1024
+/* A large channel holds more than this percentage of its namespace. */
+#define LARGE_PERCENT 5
 
-/* A cap must free this part, which pays for a walk through the whole log. */
-#define CAPPED_PART 16
+/* Large channels give way when they hold more than this together. It is below
+ * half because a trim decides only between its steps. */
+#define FLOOD_PERCENT 45
+
+/* Busy rooms may hold more, one alone and all together. To evict them from
+ * between other events would rewrite those, and leave pages partly empty. */
+#define BUSY_ROOM_PERCENT 55
+#define BUSY_ROOMS_PERCENT 75
+
+/* A channel is about as large as another if it lacks less than this part. */
+#define ALIKE_PART 8
+
+/* One walk ends after this part of the largest channel. */
+#define WALK_PART 16
+
+#define LARGE_MAX (100 / LARGE_PERCENT)
 
 /* So many appended bytes for each channel pay for a visit to all channels. */
 #define VISIT_BYTES 64
@@ -187,22 +201,21 @@ void index_share_walked(struct index *i,
     }
 }
 
-static uint64_t event_weight(const struct index_channel *c, bool in_memory)
+static uint64_t weight_of(const struct index_channel *c, bool in_memory)
 {
-    return in_memory ? c->width * sizeof(uint32_t)
-                     : larger(c->bytes / larger(c->count, 1), 1);
+    return in_memory && c->count > 0 ? index_channel_memory(c, c->capacity)
+                                     : c->bytes;
 }
 
-/* How many events the channel loses. It always keeps its newest. */
-static uint32_t count_over(const struct index_channel *c,
-                           const struct index_cap *cap)
+/* A large channel whose events are mostly older than those of the largest has
+ * no part in the flood. It gives way only when it is about as large. */
+static bool gives_way(struct index_channel *c, const struct index_cap *cap)
 {
-    return c == NULL
-               ? 0
-               : c->count -
-                     (uint32_t)smaller(
-                         c->count,
-                         cap->bytes / event_weight(c, cap->in_memory) + 1);
+    uint64_t weight = c != NULL ? weight_of(c, cap->in_memory) : 0;
+
+    return weight > cap->bytes &&
+           (weight > cap->largest - cap->largest / ALIKE_PART ||
+            index_channel_place(c, c->count / 2) >= cap->last);
 }
 
 static void clear_large(struct map_node *node, void *context)
@@ -217,8 +230,8 @@ static void list_large(struct map_node *node, void *context)
     struct index_space *s = c->space;
 
     (void)context;
-    if (s->values == NULL && (c->bytes > s->bytes / LARGE_PART ||
-                              c->count > s->count / LARGE_PART)) {
+    if (s->values == NULL && (c->bytes > s->bytes * LARGE_PERCENT / 100 ||
+                              c->count > s->count * LARGE_PERCENT / 100)) {
         buffer_blob(&s->large, node->key);
     }
 }
@@ -242,66 +255,81 @@ static struct index_space *review_large(struct index *i, struct bytes name)
     return map_entry(node, struct index_space, node);
 }
 
-/* Evictions continue towards the end of the log before they return to the
- * channels that they have passed. */
-struct index_cap index_share_cap(struct index *i,
-                                 struct bytes name_space,
-                                 bool in_memory)
+/* The large channels of a namespace. */
+struct large {
+    struct index_channel *channels[LARGE_MAX];
+    size_t count;
+    struct index_channel *largest;
+    uint64_t weight;
+    uint64_t event_count;
+};
+
+/* Also sets `cap->largest`. */
+static struct large find_large(struct index *i,
+                               struct bytes names,
+                               struct index_cap *cap)
 {
-    struct index_space *s = review_large(i, name_space);
-    const uint64_t all = in_memory ? s->memory : s->bytes;
-    struct index_cap cap = {in_memory, all, UINT64_MAX, 0};
-    struct index_channel *large[2 * LARGE_PART];
-    struct bytes names = buffer_view(&s->large);
-    uint64_t ahead = UINT64_MAX;
-    uint64_t spared = s->channel_count;
-    size_t count = 0;
+    struct large l = {0};
 
     for (struct bytes name; bytes_take_blob(&names, &name);) {
-        check(count < (size_t)2 * LARGE_PART);
-        large[count] = (void *)map_find(&i->channels, name);
-        count += large[count] != NULL;
-    }
-    /* The cap ends one step lower, to treat similar channels alike. */
-    for (uint64_t freed = 0; freed <= all / CAPPED_PART;
-         cap.bytes = cap.bytes * 3 / 4) {
-        if (cap.bytes <= all / LARGE_PART || s->values != NULL) {
-            return (struct index_cap){0};
-        }
-        freed = 0;
-        for (size_t n = 0; n < count; n++) {
-            freed +=
-                count_over(large[n], &cap) * event_weight(large[n], in_memory);
+        struct index_channel *c = (void *)map_find(&i->channels, name);
+        uint64_t weight = c != NULL ? weight_of(c, cap->in_memory) : 0;
+
+        if (weight > cap->bytes) {
+            check(l.count < LARGE_MAX);
+            l.channels[l.count++] = c;
+            l.largest = weight > cap->largest ? c : l.largest;
+            cap->largest = larger(cap->largest, weight);
+            l.weight += weight;
+            l.event_count += c->count;
         }
     }
-    for (size_t n = 0; n < count; n++) {
-        uint32_t over = count_over(large[n], &cap);
+    return l;
+}
 
-        if (over > 0) {
-            uint64_t first = index_channel_place(large[n], 0);
+struct index_cap index_share_cap(struct index *i,
+                                 struct bytes name_space,
+                                 uint64_t head,
+                                 bool in_memory)
+{
+    const struct index_space *s = review_large(i, name_space);
+    const uint64_t all = in_memory ? s->memory : s->bytes;
+    struct index_cap cap = {.in_memory = in_memory,
+                            .bytes = larger(all * LARGE_PERCENT / 100, 1),
+                            .from = UINT64_MAX};
+    const struct large l = find_large(i, buffer_view(&s->large), &cap);
+    uint64_t spared = s->channel_count;
 
+    if (l.weight <= all * FLOOD_PERCENT / 100 || s->values != NULL) {
+        return (struct index_cap){0};
+    }
+    cap.last = index_channel_place(l.largest, l.largest->count / WALK_PART);
+    if (cap.largest > all * BUSY_ROOM_PERCENT / 100) {
+        cap.bytes = all * BUSY_ROOM_PERCENT / 100; /* it gives way alone */
+    } else if (l.weight <= all * BUSY_ROOMS_PERCENT / 100 &&
+               cap.last <
+                   larger(s->from, head) + (s->count - l.event_count) / 2) {
+        /* A flood begins behind most other events. A busy room's are among the
+         * oldest, so it loses its share when the head goes. */
+        return (struct index_cap){0};
+    }
+    for (size_t n = 0; n < l.count; n++) {
+        if (gives_way(l.channels[n], &cap)) {
             spared--;
-            ahead = first >= s->large_from ? smaller(ahead, first) : ahead;
-            cap.from = smaller(cap.from, first);
-            cap.last =
-                larger(cap.last, index_channel_place(large[n], over - 1));
+            cap.from = smaller(cap.from, index_channel_place(l.channels[n], 0));
         }
     }
-    s->large_from = cap.from = ahead < UINT64_MAX ? ahead : cap.from;
     return spared > 0 ? cap : (struct index_cap){0};
 }
 
 bool index_share_exceeds(struct index *i,
                          const struct index_cap *cap,
-                         struct bytes channel,
-                         uint64_t place)
+                         struct bytes channel)
 {
     INDEX_HOLD(i);
     struct index_channel *c = index_channel_find(i, channel);
-    uint32_t over = count_over(c, cap);
 
-    return over > 0 && index_channel_place(c, 0) >= cap->from &&
-           place <= index_channel_place(c, over - 1);
+    return gives_way(c, cap) && index_channel_place(c, 0) >= cap->from;
 }
 
 uint64_t index_share_held(struct index *i,

@@ -70,24 +70,27 @@ bool index_window_is_latest(struct index *i, struct bytes channel);
  * array; the names live as long as the index. Any thread may call this. */
 struct bytes *index_window_names(struct index *i, size_t *ret_count);
 
-/* The window that a full log gives to the largest channels of a namespace, for
- * one step of a trim (index_share.c). Only the log thread. */
+/* Which channels of a namespace give way in one transaction of a trim. The
+ * oldest events go first, unless a few large channels hold more than about half
+ * of the namespace (index_share.c). Only the log thread. */
 struct index_cap {
     bool in_memory;
-    uint64_t bytes; /* that a channel keeps; 0: all channels give way */
-    uint64_t from;  /* the first event to evict, */
-    uint64_t last;  /* and the last */
+    uint64_t bytes;   /* smaller channels are spared; 0: all give way */
+    uint64_t largest; /* what the largest channel holds */
+    uint64_t from;    /* the first event to evict */
+    uint64_t last;    /* where a walk ends */
 };
 
+/* `head` is the first place that a trim may delete. */
 struct index_cap index_share_cap(struct index *i,
                                  struct bytes name_space,
+                                 uint64_t head,
                                  bool in_memory);
 
-/* Whether the event is outside the window, and its channel has none before
+/* Whether the channel gives way. It does not if it has an event before
  * `cap->from`: a channel must lose its oldest events first. */
 bool index_share_exceeds(struct index *i,
                          const struct index_cap *cap,
-                         struct bytes channel,
-                         uint64_t place);
+                         struct bytes channel);
 
 #endif

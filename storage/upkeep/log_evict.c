@@ -153,14 +153,12 @@ bool log_evict_may_cap(struct log *log)
 
 bool log_evict_spares(struct log *log,
                       const struct log_evict *e,
-                      uint64_t place,
                       const struct record *record)
 {
     return !record->gone &&
            (!is_of(e->heavy.name_space, record) ||
             (e->cap.bytes > 0 &&
-             !index_share_exceeds(
-                 log->index, &e->cap, record->channel, place)));
+             !index_share_exceeds(log->index, &e->cap, record->channel)));
 }
 
 /* False: it is enough for one walk. */
@@ -221,17 +219,16 @@ static bool pass(struct log_edit *edit,
     struct log *log = edit->log;
     bool drops = e->expired_until != 0;
     uint64_t since = log->last_place + 1; /* every reader so far misses it */
-    bool evicted =
-        !record->gone && (drops ? has_expired(log, place, record, &since)
-                                : !log_evict_spares(log, e, place, record));
+    bool spared = !drops && log_evict_spares(log, e, record);
+    bool evicted = !record->gone &&
+                   (drops ? has_expired(log, place, record, &since) : !spared);
 
     if (evicted && log->spaces.latest) {
         evicted = log_latest_review(log, place, record) == LOG_LATEST_NONE;
     }
-    /* Another namespace's deferred event must not shield the heaviest. */
-    if (!drops && place <= visible->place && !record->gone &&
-        (!e->capped || place <= e->cap.last) &&
-        !is_of(e->heavy.name_space, record)) {
+    /* A deferred event that stays anyway must not shield those behind it. */
+    if (spared && place <= visible->place &&
+        (!e->capped || place <= e->cap.last)) {
         close_run(e, open_run(e, record->origin));
         return note_kept(e, record->whole.len);
     }

@@ -10,7 +10,7 @@
  * Expired events go first, except the newest and those that a sink or a linked
  * peer still needs. Events that await copies are never evicted.
  *
- * Under a cap, only the namespace's largest channels lose events. Their
+ * Under a cap, only the channels that flood a namespace lose events. Their
  * stand-ins are blank, because the other kind hides all earlier events of the
  * namespace on a node that catches up.
  *
@@ -77,10 +77,10 @@ void log_evict_done(struct log_evict *e);
  * its channel, where a blank stand-in gives readers no gap (log_dropped.c). */
 bool log_evict_may_cap(struct log *log);
 
-/* Whether the record is another namespace's event, or within the cap. */
+/* Whether the record is another namespace's event, or one that the cap spares.
+ */
 bool log_evict_spares(struct log *log,
                       const struct log_evict *e,
-                      uint64_t place,
                       const struct record *record);
 
 /* Walk and delete. Errors are LMDB's. */

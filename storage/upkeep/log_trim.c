@@ -109,7 +109,7 @@ static bool is_spared(const struct step *step,
                       log,
                       record,
                       index_state(log->index, record->channel, place, 0))
-                : log_evict_spares(log, &step->evict, place, record)) &&
+                : log_evict_spares(log, &step->evict, record)) &&
            log_window_since(log, place, record->sequence) >=
                step->older_than_ms;
 }
@@ -238,6 +238,8 @@ static int choose(struct log_edit *edit, void *context)
 {
     struct step *step = context;
     struct log *log = edit->log;
+    uint64_t head;
+    MDB_val value;
     int error;
 
     step->edit = edit;
@@ -247,9 +249,9 @@ static int choose(struct log_edit *edit, void *context)
     if (!log->expiry.owed.keeps_format &&
         step->evict.heavy.name_space.data != step->uncapped &&
         step->evict.heavy.from < UINT64_MAX && lacks_room(step) &&
-        log_evict_may_cap(log)) {
+        log_evict_may_cap(log) && get_head(step, &head, &value) == 0) {
         step->evict.cap = index_share_cap(
-            log->index, step->evict.heavy.name_space, step->quota > 0);
+            log->index, step->evict.heavy.name_space, head, step->quota > 0);
     }
     error = delete_heads(step);
     if (error == 0 && step->spared) {

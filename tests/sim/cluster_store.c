@@ -29,7 +29,7 @@
 #define INTERRUPT_SYNCS_MAX 4
 #define DRIFT_MS (WORLD_LOG_AGE_MS / 100) /* of the fastest monotonic clock */
 #define TEXT_BYTES 200
-#define FLOOD_FACTOR 3
+#define FLOOD_FACTOR 2
 #define FLOOD_BYTES_MIN 1024
 
 static struct world_node *current;
@@ -428,8 +428,9 @@ static void trim(struct disk *d)
     }
 }
 
-/* The first two channels share a namespace, and clients flood the first. A
- * pending or damaged record cannot be evicted, so the head of the log goes. */
+/* The first two channels share a namespace, and clients flood the first. It
+ * must give way alone if it holds clearly more than half. A pending or damaged
+ * record cannot be evicted, so the head of the log goes. */
 static void check_fair(struct world_node *n)
 {
     const struct world_watcher *w = &n->world->watcher;

@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Shares of the log: what is trimmed of whom when it is full, what stands in
  * the place of it, and what readers are told. */
+#include "base/splitmix.h"
+#include "storage/index/index_usage.h"
 #include "storage/log/log_loss.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/log_fixture.h"
 
 #define ORIGINS 3
 #define SMALL LOG_BYTES_MIN
+#define QUIET_ROOMS 1000
+#define RECORD_BYTES 50 /* of a record without its content, about */
 
 static const char *const names[] = {"/loud/a", "/quiet/a", "/mid/a"};
 enum { LOUD, QUIET, MID, NAMES };
@@ -358,15 +362,25 @@ TAP_CASE(a_deferred_event_of_another_namespace_does_not_shield_the_heaviest)
 }
 
 /* The index still lists the damaged record, so every walk begins there. */
-TAP_CASE(a_deferred_event_of_another_namespace_does_not_shield_a_channel)
+static void flood_after_a_damaged_record(const char *channel)
 {
     const char *dir = fixture_dir();
     struct story s = story_new(dir, 0);
 
-    story_add_to(&s, "/quiet/flood", LOUD, 0, 1000);
+    story_add_to(&s, channel, LOUD, 0, 1000);
     story_trim(&s);
-    tap_check(damage_flip(dir, "/quiet/flood", 100) > 0);
-    flood_around_a_deferred_event(s, "/quiet/flood");
+    tap_check(damage_flip(dir, channel, 100) > 0);
+    flood_around_a_deferred_event(s, channel);
+}
+
+TAP_CASE(a_deferred_event_of_another_namespace_does_not_shield_a_channel)
+{
+    flood_after_a_damaged_record("/quiet/flood");
+}
+
+TAP_CASE(a_deferred_event_of_a_quiet_channel_does_not_shield_a_flood)
+{
+    flood_after_a_damaged_record("/mid/flood");
 }
 
 TAP_CASE(memory_for_channels_is_bounded_by_its_budget)
@@ -484,9 +498,10 @@ TAP_CASE(a_flood_of_large_or_small_events_costs_a_quiet_channel_nothing)
     keeps_the_room((struct flood){.channels = 1, .count = 40000, .len = 1});
 }
 
-TAP_CASE(a_flood_on_many_channels_costs_a_smaller_one_nothing)
+TAP_CASE(a_flood_on_several_channels_costs_a_smaller_one_nothing)
 {
-    keeps_the_room((struct flood){.channels = 60, .count = 8000, .len = 400});
+    keeps_the_room((struct flood){.channels = 16, .count = 8000, .len = 400});
+    keeps_the_room((struct flood){.channels = 3, .count = 120, .len = 30000});
 }
 
 TAP_CASE(a_flood_that_fills_the_index_costs_a_quiet_channel_nothing)
@@ -509,18 +524,18 @@ TAP_CASE(a_cap_that_frees_nothing_leaves_other_namespaces_theirs)
     struct log_visible visible;
 
     story_add(&s, QUIET, 0, 10);
-    for (unsigned n = 0; n < 600; n++) {
+    for (unsigned n = 0; n < 480; n++) {
         char name[32];
 
         snprintf(name, sizeof(name), "/mid/c%u", n % 100);
-        story_add_to(&s, name, MID, 0, 1000);
+        story_add_to(&s, name, MID, 0, 340);
         story_add_to(&s, "/quiet/c", LOUD, 0, 1000);
     }
     story_append(&s);
     log_visible_now(s.log, &visible);
     visible.all = false;
     log_visible_set(s.log, &visible);
-    for (unsigned n = 0; n < 80; n++) {
+    for (unsigned n = 0; n < 330; n++) {
         story_add(&s, MID, 1, 1000);
     }
     story_append(&s);
@@ -547,7 +562,8 @@ TAP_CASE(the_largest_channel_gives_way_before_an_older_large_one)
 
 TAP_CASE(similar_channels_lose_their_oldest_events_without_stand_ins)
 {
-    for (unsigned channels = 20; channels <= 2000; channels *= 100) {
+    /* All are large, or none is. */
+    for (unsigned channels = 15; channels <= 2000; channels *= 5) {
         struct story s = story_new(fixture_dir(), 0);
 
         for (unsigned n = 0; n < 5000; n++) {
@@ -563,6 +579,156 @@ TAP_CASE(similar_channels_lose_their_oldest_events_without_stand_ins)
         tap_equal(fixture_stat(s.log).evicted_count, 0);
         story_done(&s);
     }
+}
+
+/* The traffic of one namespace: the percentages of its large rooms, which end
+ * with 0. The rest goes to a thousand quiet rooms. */
+struct traffic {
+    const char *prefix;
+    const unsigned *percents;
+    size_t len;
+    uint64_t bytes;
+};
+
+static void story_send(struct story *s, struct traffic t)
+{
+    uint64_t random = s->count;
+    size_t untrimmed = 0;
+
+    for (uint64_t sent = 0; sent < t.bytes; sent += t.len + RECORD_BYTES) {
+        uint64_t draw = splitmix_below(&random, 100);
+        unsigned room = 0;
+        char name[32];
+
+        for (; t.percents[room] > 0 && draw >= t.percents[room]; room++) {
+            draw -= t.percents[room];
+        }
+        snprintf(name,
+                 sizeof(name),
+                 "/chat/%s%03u",
+                 t.percents[room] > 0 ? t.prefix : "q",
+                 t.percents[room] > 0
+                     ? room
+                     : (unsigned)splitmix_below(&random, QUIET_ROOMS));
+        story_add_to(s, name, LOUD, 0, t.len);
+        untrimmed += t.len + RECORD_BYTES;
+        if (untrimmed > SMALL / 32) {
+            story_trim(s);
+            untrimmed = 0;
+        }
+    }
+    story_trim(s);
+}
+
+/* The bytes that the rooms with this prefix hold. */
+static uint64_t story_held(const struct story *s, const char *prefix)
+{
+    uint64_t bytes = 0;
+
+    for (unsigned room = 0; room < QUIET_ROOMS; room++) {
+        char name[32];
+
+        snprintf(name, sizeof(name), "/chat/%s%03u", prefix, room);
+        bytes += index_usage_channel(log_index(s->log), bytes_text(name), 0)
+                     .disk_bytes;
+    }
+    return bytes;
+}
+
+#define PERCENTS(...) ((const unsigned[]){__VA_ARGS__, 0})
+
+/* Without evictions, the log keeps exactly its newest events. */
+static void is_no_flood(const unsigned *percents)
+{
+    struct story s = story_new(fixture_dir(), 0);
+
+    story_send(&s, (struct traffic){"b", percents, 200, 2 * SMALL});
+    tap_check(fixture_stat(s.log).first_place > 1);
+    tap_equal(fixture_stat(s.log).evicted_count, 0);
+    story_done(&s);
+}
+
+TAP_CASE(a_lobby_with_half_of_the_traffic_is_no_flood)
+{
+    is_no_flood(PERCENTS(50));
+    is_no_flood(PERCENTS(50, 10, 6, 3, 2));
+    is_no_flood(PERCENTS(50, 20, 10, 10, 10));
+}
+
+TAP_CASE(twenty_rooms_with_most_of_the_traffic_are_no_flood)
+{
+    unsigned percents[21] = {0};
+
+    for (unsigned room = 0; room < 20; room++) {
+        percents[room] = 4;
+    }
+    is_no_flood(percents);
+    is_no_flood(
+        PERCENTS(22, 11, 7, 6, 4, 4, 3, 3, 2, 2, 2, 2, 2, 2, 2, 2, 1, 1, 1, 1));
+}
+
+TAP_CASE(a_lobby_is_spared_again_once_its_flood_has_left_the_log)
+{
+    struct story s = story_new(fixture_dir(), 0);
+    const struct traffic ordinary = {"b", PERCENTS(50), 200, 2 * SMALL};
+    uint64_t evicted;
+
+    story_send(&s, ordinary);
+    story_send(&s, (struct traffic){"b", PERCENTS(100), 200, SMALL});
+    story_send(&s, ordinary);
+    evicted = fixture_stat(s.log).evicted_count;
+    tap_check(evicted > 0);
+    story_send(&s, ordinary);
+    tap_equal(fixture_stat(s.log).evicted_count, evicted);
+    story_done(&s);
+}
+
+/* The percentage of a history that a flood leaves. */
+static uint64_t left_after(struct traffic history, struct traffic flood)
+{
+    struct story s = story_new(fixture_dir(), 0);
+    uint64_t before;
+    uint64_t after;
+
+    story_send(&s, history);
+    before = story_held(&s, "q") + story_held(&s, history.prefix);
+    story_send(&s, flood);
+    after = story_held(&s, "q") + story_held(&s, history.prefix);
+    story_done(&s);
+    return 100 * after / before;
+}
+
+static const struct traffic floods[] = {
+    {"f", PERCENTS(100), 400, 2 * SMALL},
+    {"f", PERCENTS(100), 20, SMALL},
+    {"f", PERCENTS(60, 30, 10), 20000, 2 * SMALL},
+    {"f", PERCENTS(17, 17, 17, 17, 16, 16), 400, 2 * SMALL},
+};
+
+TAP_CASE(a_flood_costs_quiet_rooms_at_most_half_of_a_log_that_they_had_filled)
+{
+    const struct traffic full = {"b", PERCENTS(0), 400, SMALL};
+
+    for (size_t n = 0; n < sizeof(floods) / sizeof(floods[0]); n++) {
+        uint64_t left = left_after(full, floods[n]);
+
+        tap_check(left >= 50 && left < 60);
+    }
+}
+
+TAP_CASE(a_flood_costs_a_smaller_history_nothing)
+{
+    const struct traffic rooms = {"b", PERCENTS(0), 400, SMALL * 2 / 5};
+    const struct traffic one_room = {"b", PERCENTS(100), 400, SMALL / 4};
+
+    for (size_t n = 0; n < sizeof(floods) / sizeof(floods[0]); n++) {
+        tap_equal(left_after(rooms, floods[n]), 100);
+    }
+    tap_equal(left_after(one_room, floods[0]), 100);
+    tap_equal(
+        left_after(one_room,
+                   (struct traffic){"f", PERCENTS(50, 50), 400, 2 * SMALL}),
+        100);
 }
 
 TAP_MAIN()
