@@ -4,6 +4,7 @@
 
 #include "tests/lib/resume_world.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #define CLIENTS 5000
@@ -41,6 +42,25 @@ TAP_CASE(a_torn_save_has_no_mark_without_its_records)
     tap_equal(truncate(file.path, (off_t)(file.bytes / 4 * 3)), 0);
     tap_equal(reopen(dir), CLIENTS);
     tap_equal(homes_held(&h, 0, 0), 6);
+    tap_equal(homes_held(&h, 0, CLIENTS - 1), 5);
+    tap_equal(unlink(file.path), 0);
+}
+
+TAP_CASE(a_save_that_has_lost_its_first_page_is_passed_over)
+{
+    static const uint8_t zeros[4096];
+    const char *dir = tap_temp_dir();
+    size_t at;
+    int fd;
+
+    tap_equal(reopen(dir), 0);
+    save_all(RESUME_RECORD_LAGS, 5);
+    at = file.bytes;
+    save_all(RESUME_RECORD_LAGS, 6);
+    fd = open(file.path, O_WRONLY | O_CLOEXEC);
+    tap_check(pwrite(fd, zeros, 4096 - at % 4096, (off_t)at) > 0);
+    tap_equal(close(fd), 0);
+    tap_equal(reopen(dir), CLIENTS);
     tap_equal(homes_held(&h, 0, CLIENTS - 1), 5);
     tap_equal(unlink(file.path), 0);
 }

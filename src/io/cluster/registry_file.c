@@ -6,15 +6,20 @@
 #include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "base/larger.h"
 #include "base/rc.h"
 #include "cluster/shared/registry.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <unistd.h>
 
 #define FILE_BYTES_MAX (SIZE_MAX / 4)
 #define MANIFEST_KEY ".manifest"
+#define MANIFEST_PIECE_BYTES \
+    (2 * 8 + 2 * 4 + sizeof(MANIFEST_KEY) - 1 + MANIFEST_WORDS * 8)
+#define SECTOR_BYTES 512
 #define READ_BYTES ((size_t)256 << 10)
 #define SLACK_BYTES ((size_t)1 << 20)
 
@@ -39,22 +44,57 @@ static int take_piece(struct bytes *rest, struct bytes *ret_news)
     return sum == hash_checksum(*ret_news) ? 0 : RC_CORRUPT;
 }
 
-/* Some file systems grow a file before its bytes are there, which read as zeros
- * then. */
-static bool is_torn(struct bytes rest)
+/* The number of the write that `piece` ends, or 0. */
+static uint64_t write_ended_by(struct bytes piece)
 {
+    uint64_t stamp;
+
+    return piece.len == MANIFEST_PIECE_BYTES &&
+                   bytes_contain_text(piece, MANIFEST_KEY) &&
+                   bytes_take_u64(&piece, &stamp)
+               ? stamp
+               : 0;
+}
+
+/* Whether nothing in `rest` shows a later write than the one with that number.
+ */
+static bool is_last_write(struct bytes rest, uint64_t number)
+{
+    for (struct bytes piece; rest.len > 0; rest = bytes_from(rest, 1)) {
+        struct bytes after = rest;
+
+        if (take_piece(&after, &piece) == 0 && write_ended_by(piece) != 0) {
+            return write_ended_by(piece) == number && after.len == 0;
+        }
+    }
+    return true;
+}
+
+/* Some file systems grow a file before its bytes are there, and any sector of
+ * the append may then read as zeros. `rest` begins with the first bad piece,
+ * and `written` is the last complete write. It is 0 within the first one, which
+ * a rename has made atomic, and for a release that wrote no manifests. */
+static bool is_torn(struct bytes rest, uint64_t written)
+{
+    static const uint8_t zeros[SECTOR_BYTES];
+    struct bytes start = rest;
     struct bytes news;
 
-    while (rest.len > 0 && rest.data[rest.len - 1] == 0) {
-        rest.len--;
+    while (start.len > 0 && start.data[start.len - 1] == 0) {
+        start.len--;
     }
-    return take_piece(&rest, &news) == RC_AGAIN;
+    return take_piece(&start, &news) == RC_AGAIN ||
+           (written > 0 &&
+            (rest.data[0] == 0 ||
+             memmem(rest.data, rest.len, zeros, sizeof(zeros)) != NULL) &&
+            is_last_write(rest, written + 1));
 }
 
 /* Give `take` the whole pieces at the start of `in`, and remove those. */
 static bool take_pieces(struct buffer *in,
                         int (*take)(void *context, struct bytes piece),
-                        void *context)
+                        void *context,
+                        uint64_t *written)
 {
     struct bytes rest = buffer_view(in);
     struct bytes news;
@@ -64,6 +104,7 @@ static bool take_pieces(struct buffer *in,
         if (take(context, news) != 0) {
             return false;
         }
+        *written = larger(*written, write_ended_by(news));
         used = in->len - rest.len;
     }
     buffer_consume(in, used);
@@ -92,18 +133,19 @@ int registry_file_read(const char *path,
     CLEANUP(file_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t n = fd >= 0 ? read_more(fd, &in) : -1;
     bool good = bytes_starts_with(buffer_view(&in), first_line);
+    uint64_t written = 0;
 
     if (file_names_newer_version(buffer_view(&in), "weir registry ", 1)) {
         return file_too_new(why, path);
     }
     buffer_consume(&in, good ? first_line.len : 0);
     for (; good && n > 0; n = read_more(fd, &in)) {
-        good = take_pieces(&in, take, context);
+        good = take_pieces(&in, take, context, &written);
     }
     if (n < 0) {
         return file_failed(why, fd < 0 ? "open" : "read", path);
     }
-    return good && is_torn(buffer_view(&in))
+    return good && is_torn(buffer_view(&in), written)
                ? 0
                : why_set(why, RC_CORRUPT, "'%s', %s", path, damaged);
 }

@@ -8,10 +8,12 @@
  *          registry_news()
  *     u64  hash_checksum() of those
  *
- * A piece that a crash has cut short was never said to be kept, and is passed
- * over; so are those that wait for it (registry_hear()).
+ * A node ends each write with a piece that has only the key ".manifest".
  *
- * A node ends each write with a piece that has only the key ".manifest". */
+ * An append that a crash has torn was never said to be kept. It is cut short,
+ * or some of its sectors read as zeros. Its first bad piece and all later ones
+ * are passed over; so are those that wait for it (registry_hear()). Zeros count
+ * as damage if the manifests show that they precede the last append. */
 #ifndef IO_CLUSTER_REGISTRY_FILE_H
 #define IO_CLUSTER_REGISTRY_FILE_H
 

@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "src/io/cluster/cluster_issuers.h"
 #include "src/io/cluster/cluster_table.h"
 #include "src/io/cluster/registry_file.h"
 #include "src/io/server/resume_file.h"
@@ -128,15 +129,54 @@ static int read_manifest(const struct data_dir *d,
                : read_archive(d, ret, why);
 }
 
-/* A new log beside the files of an old one would hide the loss. */
+/* A running node writes a file again when its content changes, also into a
+ * directory that was emptied. These two rarely both change before it stops. A
+ * member that knows that it has no peers cannot catch up. */
+static bool is_emptied_member(const struct data_dir *d)
+{
+    return d->use == DATA_DIR_MEMBER &&
+           !(data_dir_has(d, CLUSTER_ISSUERS_FILE) &&
+             data_dir_has(d, REGISTRY_FILE_NAME)) &&
+           (!data_dir_has(d, CLUSTER_TABLE_FILE) || has_peers(d));
+}
+
+/* A new log beside the files of an old one would hide the loss. Whoever empties
+ * a member accepts it, and that must outlast a start that fails. */
 static int check_unused(const struct data_dir *d, struct why *why)
 {
+    char accept[FILE_PATH_BYTES_MAX];
+
     for (size_t i = MANIFEST_LOG + 1; i <= JOURNAL; i++) {
         if (data_dir_has(d, files[i].name)) {
-            return report(d, MANIFEST_LOG, "is missing or empty", false, why);
+            int rc = file_join(d->path, DATA_DIR_ACCEPT_NAME, accept, why);
+
+            if (rc == 0 && is_emptied_member(d)) {
+                rc = file_write(accept, 0600, bytes_text(""), why);
+            }
+            return rc != 0 ? rc
+                           : report(d,
+                                    MANIFEST_LOG,
+                                    "is missing or empty",
+                                    false,
+                                    why);
         }
     }
     return 0;
+}
+
+/* Whether a file with the manifest `own` was written beside that log.
+ *
+ * A log keeps an earlier node's manifest, or none, until a start has written
+ * all other files. If that fails, the node runs on, and its files name the same
+ * write to the log. Only that number ties them to the log after a restore. */
+static bool belongs(const struct data_dir *d,
+                    const struct manifest *own,
+                    const struct manifest *log)
+{
+    return own->node == 0 || own->node == log->node ||
+           (own->node == d->manifest.node && !d->is_backup) ||
+           (log->node != d->manifest.node &&
+            own->writes[MANIFEST_LOG] == log->writes[MANIFEST_LOG]);
 }
 
 static int check_file(struct data_dir *d,
@@ -153,8 +193,7 @@ static int check_file(struct data_dir *d,
     uint64_t needed = file == MANIFEST_REGISTRY && copied_from != 0;
     int rc = 0;
 
-    if (own.node != 0 && own.node != copied_from &&
-        own.node != d->manifest.node) {
+    if (!belongs(d, &own, &all[MANIFEST_LOG])) {
         /* A new log may inherit the files of a lost one. */
         return copied_from == 0 ? report(d, file, FOREIGN, false, why)
                                 : why_set(why,

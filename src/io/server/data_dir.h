@@ -12,7 +12,8 @@
 
 #include "storage/log/log.h"
 
-/* The operator creates this file to start once with an incomplete set. */
+/* The operator creates this file to start once with an incomplete set. So does
+ * data_dir_check() for a member whose directory was emptied while it ran. */
 #define DATA_DIR_ACCEPT_NAME "accept-loss"
 
 enum data_dir_use {
