@@ -5,6 +5,7 @@
 #define BASE_EVENT_WINDOW_H
 
 #include "base/bytes.h"
+#include "base/event/vector.h"
 
 #define INDEX_UNLIMITED UINT64_MAX
 
@@ -58,11 +59,38 @@ static inline const char *window_shortened_by(const struct log_window *now,
                                                 : NULL;
 }
 
+/* Where a floor ends in the partitions of engines, whose records have no time
+ * that all nodes and all starts agree on. Each field is empty, or has:
+ *
+ *     u64 ms, then u64 origin and u64 sequence of each partition
+ *
+ * The engine dated those records before `ms`. That tells them from the records
+ * of a topic that was created again, which have the same names. */
+struct log_floor_ends {
+    struct bytes last; /* what the node that made the change had by then */
+    struct bytes aged; /* of that, what was too old for the window */
+};
+
+/* Raise `ret` to the partitions of such a field, and return its time. */
+static inline uint64_t window_read_end(struct bytes end, struct vector *ret)
+{
+    struct vector_entry e;
+    uint64_t ms = 0;
+
+    (void)bytes_take_u64(&end, &ms);
+    while (bytes_take_u64(&end, &e.origin) &&
+           bytes_take_u64(&end, &e.sequence)) {
+        (void)vector_raise(ret, e.origin, e.sequence);
+    }
+    return ms;
+}
+
 /* A window that a namespace had until it was lengthened or the namespace was
  * deleted. What had left that window by then stays expired. */
 struct log_floor {
     struct log_window window;
     uint64_t until_ms; /* Unix time */
+    struct log_floor_ends ends;
 };
 
 #endif

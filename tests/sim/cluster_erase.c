@@ -172,7 +172,12 @@ void sim_erase_set_window(struct sim_erase *e,
 
     after.channel.events_max = events_max;
     buffer_u64(&value, after.channel.events_max);
-    floor_put(n->registry, wall_ms, version, &before, &after);
+    floor_put(n->registry,
+              wall_ms,
+              version,
+              &before,
+              (struct log_floor_ends){0},
+              &after);
     registry_put(n->registry, wall_ms, SCRUB_WINDOW_KEY, buffer_view(&value));
     gone_changed(e->client.all->check,
                  &(struct gone_change){.node = n->index,

@@ -304,7 +304,7 @@ static size_t floors_after(struct registry *r,
     struct floor_list list = {0};
     size_t count;
 
-    floor_put(r, wall_ms, wall_ms, &before, &after);
+    floor_put(r, wall_ms, wall_ms, &before, (struct log_floor_ends){0}, &after);
     floor_list_read(&list, r);
     count = list.count;
     floor_list_done(&list);
@@ -322,10 +322,65 @@ TAP_CASE(only_a_window_that_grows_leaves_a_floor_and_floors_do_not_pile_up)
     registry_free(r);
 }
 
+/* Lengthen a window at a node that has so many records of one partition. */
+static void lengthen_at(struct registry *r, uint64_t wall_ms, uint64_t number)
+{
+    CLEANUP(buffer_done) struct buffer end = {.cap = 64};
+    struct log_window before = {.name_space = bytes_text("a"),
+                                .channel.events_max = 2};
+    struct log_window after = {.channel.events_max = 9};
+
+    buffer_u64(&end, wall_ms);
+    buffer_u64(&end, FAR);
+    buffer_u64(&end, event_engine_sequence(0, number));
+    floor_put(r,
+              wall_ms,
+              wall_ms,
+              &before,
+              (struct log_floor_ends){buffer_view(&end), buffer_view(&end)},
+              &after);
+}
+
+TAP_CASE(a_floor_outdoes_no_floor_that_has_more_of_a_partition)
+{
+    struct registry *r = registry_new(NEAR, (struct guard){0});
+
+    lengthen_at(r, 10, 7);
+    lengthen_at(r, 20, 6);
+    tap_equal(registry_count(r, FLOOR_PREFIX), 2);
+    lengthen_at(r, 30, 7);
+    tap_equal(registry_count(r, FLOOR_PREFIX), 1);
+    registry_free(r);
+}
+
+TAP_CASE(a_backdated_floor_keeps_its_last_records_but_not_their_ages)
+{
+    CLEANUP(floor_list_done) struct floor_list list = {0};
+    struct registry *r = registry_new(NEAR, (struct guard){0});
+    struct vector last = {0};
+    uint64_t edition;
+
+    registry_put(r, 1, "other", bytes_text("1"));
+    edition = registry_edition(r);
+    lengthen_at(r, 500, 7);
+    floor_backdate(r, edition, 100, true);
+    floor_list_read(&list, r);
+    tap_equal(list.count, 1);
+    tap_equal(list.items[0].until_ms, 101);
+    tap_equal(window_read_end(list.items[0].ends.last, &last), 500);
+    tap_equal(event_number(vector_get(&last, FAR)), 7);
+    tap_equal(list.items[0].ends.aged.len, 0);
+    registry_free(r);
+}
+
 static void delete_namespace(struct registry *r, const char *name, uint64_t ms)
 {
-    floor_put(
-        r, ms, ms, &(struct log_window){.name_space = bytes_text(name)}, NULL);
+    floor_put(r,
+              ms,
+              ms,
+              &(struct log_window){.name_space = bytes_text(name)},
+              (struct log_floor_ends){0},
+              NULL);
 }
 
 static bool is_named(const void *name, struct bytes name_space)

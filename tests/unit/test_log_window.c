@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Windows of a log: by count, bytes and age, also when opened again; what has
  * left them, and who misses it. */
+#include "base/cleanup.h"
 #include "base/larger.h"
 #include "base/splitmix.h"
 #include "storage/log/log_loss.h"
@@ -352,8 +353,9 @@ static struct log_floor floor_of(const char *name_space,
     const struct index_window channel = {.events_max = events_max,
                                          .bytes_max = INDEX_UNLIMITED};
 
-    return (struct log_floor){{bytes_text(name_space), channel, age_max_ms},
-                              5020};
+    return (struct log_floor){
+        .window = {bytes_text(name_space), channel, age_max_ms},
+        .until_ms = 5020};
 }
 
 TAP_CASE(a_floor_passes_the_engine_records_of_other_namespaces)
@@ -402,6 +404,114 @@ TAP_CASE(a_floor_spares_engine_records_of_its_namespace_that_may_be_newer)
         log = fixture_open(dir);
     }
     fixture_close(log);
+}
+
+#define ENGINE bytes_text("/engine/a")
+
+/* The log takes the next record of a partition at `now_ms`. */
+static void take_record(struct log *log,
+                        uint64_t origin,
+                        struct bytes channel,
+                        uint64_t now_ms)
+{
+    struct event *event = event_new(channel, bytes_text("1"));
+
+    log_window_now(
+        log, (struct moment){.mono_ms = 70000 + now_ms, .wall_ms = now_ms});
+    event->origin = origin;
+    event->time_ms = now_ms;
+    event->predecessor = log_seek_last(log, origin);
+    event->sequence =
+        event_engine_sequence(0, event_number(event->predecessor) + 1);
+    fixture_put(log, event);
+}
+
+static size_t records_held(struct log *log, struct bytes channel)
+{
+    uint64_t places[64];
+
+    return index_after(log_index(log), channel, 0, places, 64);
+}
+
+/* Ten records, 2 s apart, and a floor from right after the last one. */
+static struct log *open_with_floor(const char *dir,
+                                   struct log_floor *floor,
+                                   struct buffer *room)
+{
+    struct log *log = fixture_open(dir);
+
+    for (uint64_t ms = 2000; ms <= 20000; ms += 2000) {
+        take_record(log, OTHER, ENGINE, ms);
+    }
+    floor->until_ms = 20001;
+    floor->ends = log_floor_find_ends(log, &floor->window, 20000, room);
+    return log;
+}
+
+static void check_floor_lasts(struct log_floor floor, size_t kept)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
+    const char *dir = fixture_dir();
+    struct log *log = open_with_floor(dir, &floor, &room);
+
+    /* The first of these shares its mark with the last record of the floor. */
+    take_record(log, OTHER, ENGINE, 20002);
+    take_record(log, OTHER, ENGINE, HOUR_MS);
+    for (int round = 0; round < 2; round++) {
+        struct log_floor_state state = {0};
+
+        tap_equal(log_floor_apply(log, &state, &floor, 1, true, NULL), 0);
+        tap_equal(records_held(log, ENGINE), kept + 2);
+        fixture_close(log);
+        log = fixture_open(dir);
+    }
+    fixture_close(log);
+}
+
+TAP_CASE(a_floor_ends_at_the_same_record_of_a_source_after_an_hour)
+{
+    check_floor_lasts(floor_of("engine", 2, INDEX_UNLIMITED), 2);
+    check_floor_lasts(floor_of("engine", INDEX_UNLIMITED, 6500), 4);
+    check_floor_lasts(floor_of("engine", 0, INDEX_UNLIMITED), 0);
+}
+
+TAP_CASE(a_floor_grows_in_a_log_that_gets_its_records_later)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
+    struct log_floor floor = floor_of("engine", 2, INDEX_UNLIMITED);
+    struct log_floor_state state = {0};
+    struct log *log;
+
+    fixture_close(open_with_floor(fixture_dir(), &floor, &room));
+    log = fixture_open(fixture_dir());
+    log_window_now(log, (struct moment){.mono_ms = 1, .wall_ms = HOUR_MS});
+    tap_equal(log_floor_apply(log, &state, &floor, 1, true, NULL), 0);
+    for (uint64_t n = 1; n <= 13; n++) {
+        take_record(log, OTHER + 8, bytes_text("/another/a"), 2000 * n);
+        take_record(log, OTHER, ENGINE, 2000 * n);
+        tap_equal(log_floor_apply(log, &state, &floor, 1, false, NULL), 0);
+    }
+    tap_equal(records_held(log, ENGINE), 2 + 3);
+    fixture_close(log);
+}
+
+/* Both have records before the floor's last one, in a log that began later. */
+TAP_CASE(a_floor_spares_a_new_partition_and_a_topic_that_was_created_again)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
+    struct log_floor floor = floor_of("engine", 0, INDEX_UNLIMITED);
+
+    fixture_close(open_with_floor(fixture_dir(), &floor, &room));
+    for (int again = 0; again < 2; again++) {
+        struct log *log = fixture_open(fixture_dir());
+        struct log_floor_state state = {0};
+
+        take_record(log, again ? OTHER : OTHER + 8, ENGINE, HOUR_MS);
+        take_record(log, OTHER, ENGINE, again ? HOUR_MS : 2000);
+        tap_equal(log_floor_apply(log, &state, &floor, 1, true, NULL), 0);
+        tap_equal(records_held(log, ENGINE), 2);
+        fixture_close(log);
+    }
 }
 
 TAP_CASE(age_is_found_far_behind_the_last_mark)

@@ -265,6 +265,7 @@ static void end_work(struct plane_work *w)
 static struct plane_floors floors_of(const struct plane_work *w)
 {
     return (struct plane_floors){
+        .log = w->plane->log,
         .registry = w->plane->registry,
         .draft = &w->change.catalog,
         .before = w->plane->config,
@@ -489,6 +490,7 @@ void plane_ready(struct plane *p, const struct address at[SERVER_PORTS])
 
 /* All nodes of a cluster derive the same issuer. */
 static int open_plane(void *context,
+                      struct log *log,
                       struct registry *registry,
                       const uint8_t *token_secret,
                       unsigned shard_count,
@@ -499,6 +501,7 @@ static int open_plane(void *context,
     uint8_t seed[crypto_sign_SEEDBYTES];
     struct plane *p = context;
 
+    p->log = log;
     p->registry = registry;
     p->node.shard_count = shard_count;
     p->issuer = alloc_secret(crypto_sign_SECRETKEYBYTES);

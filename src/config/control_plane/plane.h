@@ -20,6 +20,7 @@ struct plane {
     struct config_node node;  /* from that file */
     const char *members_file; /* NULL: the node has no cluster */
     struct registry *registry;
+    struct log *log;
     uint8_t *issuer;        /* of listed keys: alloc_secret() */
     struct address clients; /* where they come in */
     struct catalog catalog; /* follows the registry */

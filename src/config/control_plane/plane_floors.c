@@ -10,6 +10,7 @@
 #include "src/node/config/source_rules.h"
 #include "src/node/config/undeclared.h"
 #include "src/node/erasure/floor.h"
+#include "storage/upkeep/log_floor.h"
 
 #include <stdio.h>
 
@@ -143,16 +144,19 @@ static void put_floor(const struct plane_floors *f,
         .age_max_ms = UINT64_MAX};
     const struct log_window *next =
         item->next != NULL ? item->next : &unbounded;
+    CLEANUP(buffer_done) struct buffer room = {.cap = SIZE_MAX / 4};
     struct log_window ended = *item->old;
+    struct log_floor_ends ends;
 
     /* Values outlive log.age_max, which has bounded this window so far. */
     if (next->channel.latest && !ended.channel.latest) {
         ended.age_max_ms = smaller(ended.age_max_ms, f->log_age_max_ms);
     }
+    ends = log_floor_find_ends(f->log, &ended, now_ms, &room);
     if (item->outcome == FLOORS_DELETED) {
-        floor_put(f->registry, now_ms, version, &ended, NULL);
+        floor_put(f->registry, now_ms, version, &ended, ends, NULL);
     } else if (!f->regains || next->channel.latest || ended.channel.latest) {
-        floor_put(f->registry, now_ms, version, &ended, next);
+        floor_put(f->registry, now_ms, version, &ended, ends, next);
     }
 }
 

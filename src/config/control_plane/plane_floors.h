@@ -9,7 +9,10 @@
 #include "src/config/catalog/catalog.h"
 #include "src/node/config/config_snapshot.h"
 
+struct log;
+
 struct plane_floors {
+    struct log *log;           /* only plane_floors_put() needs it */
     struct registry *registry; /* does not have the change yet */
     const struct catalog *draft;
     const struct config_snapshot *before;

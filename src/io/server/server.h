@@ -51,6 +51,7 @@ struct server_plane {
     /* Once, before the others. The pointers are valid until the server's end.
      */
     int (*open)(void *context,
+                struct log *log,
                 struct registry *registry,
                 const uint8_t *token_secret,
                 unsigned shard_count,

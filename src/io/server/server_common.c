@@ -275,6 +275,7 @@ static int open_catalog(struct server_common *c, struct why *why)
     size_t shortened;
     uint64_t edition = registry_edition(c->shared.registry);
     int rc = plane->open(plane->context,
+                         c->log,
                          c->shared.registry,
                          c->token_secret,
                          c->shard_count,

@@ -31,6 +31,8 @@ static bool take(struct bytes *copy,
             bytes_take_u64(&value, &w->age_max_ms) &&
             bytes_take_u64(&value, &w->channel.events_max) &&
             bytes_take_u64(&value, &w->channel.bytes_max)) {
+            (void)bytes_take_blob(&value, &ret->ends.last);
+            (void)bytes_take_blob(&value, &ret->ends.aged);
             return true;
         }
     }
@@ -79,11 +81,22 @@ static void remove_floor(struct registry *r, uint64_t wall_ms, struct bytes key)
     registry_put(r, wall_ms, text, bytes_of(NULL, 0));
 }
 
-/* Remove the floors below `prefix`, up to `wall_ms`, that `w` lies within. */
+/* A later change can come from a node that is behind with a source. */
+static bool reaches(struct bytes end, struct bytes earlier)
+{
+    struct vector a = {0};
+    struct vector b = {0};
+
+    (void)window_read_end(end, &a);
+    (void)window_read_end(earlier, &b);
+    return vector_covers(&a, &b);
+}
+
+/* Remove the floors below `prefix`, up to `wall_ms`, that `f` lies within. */
 static void remove_outdone(struct registry *r,
                            uint64_t wall_ms,
                            const char *prefix,
-                           const struct log_window *w)
+                           const struct log_floor *f)
 {
     CLEANUP(buffer_done) struct buffer copy = {.cap = SIZE_MAX / 4};
     struct log_floor old;
@@ -91,7 +104,8 @@ static void remove_outdone(struct registry *r,
 
     registry_copy(r, prefix, &copy);
     for (struct bytes rest = buffer_view(&copy); take(&rest, &key, &old);) {
-        if (old.until_ms <= wall_ms && is_within(w, &old.window) &&
+        if (old.until_ms <= wall_ms && is_within(&f->window, &old.window) &&
+            reaches(f->ends.last, old.ends.last) &&
             !bytes_ends_with(key, bytes_text(VERSION_LATEST_TEXT))) {
             remove_floor(r, wall_ms, key);
         }
@@ -114,38 +128,41 @@ static int print_key(struct bytes name_space,
 static void write_floor(struct registry *r,
                         uint64_t wall_ms,
                         struct bytes key,
-                        const struct log_window *w)
+                        const struct log_floor *f)
 {
+    CLEANUP(buffer_done) struct buffer entry = {.cap = SIZE_MAX / 4};
     CLEANUP(buffer_done) struct buffer change = {.cap = SIZE_MAX / 4};
 
-    buffer_blob(&change, key);
-    buffer_u32(&change, 4 * sizeof(uint64_t));
     buffer_u64(&change, wall_ms + 1);
-    buffer_u64(&change, w->age_max_ms);
-    buffer_u64(&change, w->channel.events_max);
-    buffer_u64(&change, w->channel.bytes_max);
-    registry_put_all(r, wall_ms, buffer_view(&change), true);
+    buffer_u64(&change, f->window.age_max_ms);
+    buffer_u64(&change, f->window.channel.events_max);
+    buffer_u64(&change, f->window.channel.bytes_max);
+    buffer_blob(&change, f->ends.last);
+    buffer_blob(&change, f->ends.aged);
+    buffer_blob(&entry, key);
+    buffer_blob(&entry, buffer_view(&change));
+    registry_put_all(r, wall_ms, buffer_view(&entry), true);
 }
 
 /* False: the key has a value already, or was removed. */
 static bool store(struct registry *r,
                   uint64_t wall_ms,
                   uint64_t version,
-                  const struct log_window *w)
+                  const struct log_floor *f)
 {
     char key[REGISTRY_KEY_BYTES_MAX];
-    int len = print_key(w->name_space, version, key);
+    int len = print_key(f->window.name_space, version, key);
 
     if (registry_get(r, key, NULL) != 0) {
         return false;
     }
-    write_floor(r, wall_ms, bytes_text(key), w);
+    write_floor(r, wall_ms, bytes_text(key), f);
     if (registry_get(r, key, NULL) == 0) {
         return false;
     }
     if (version != VERSION_LATEST) {
         key[len - 16] = '\0';
-        remove_outdone(r, wall_ms, key, w);
+        remove_outdone(r, wall_ms, key, f);
     }
     return true;
 }
@@ -154,18 +171,20 @@ void floor_put(struct registry *r,
                uint64_t wall_ms,
                uint64_t version,
                const struct log_window *before,
+               struct log_floor_ends ends,
                const struct log_window *after)
 {
     bool begins =
         after != NULL && after->channel.latest && !before->channel.latest;
-    struct log_window w = *before;
+    struct log_floor f = {.window = *before, .ends = ends};
 
     if (after != NULL && is_within(after, before)) {
         return;
     }
-    w.channel.events_max = after != NULL ? w.channel.events_max : 0;
-    if (!begins || !store(r, wall_ms, VERSION_LATEST, &w)) {
-        (void)store(r, wall_ms, version, &w);
+    f.window.channel.events_max =
+        after != NULL ? before->channel.events_max : 0;
+    if (!begins || !store(r, wall_ms, VERSION_LATEST, &f)) {
+        (void)store(r, wall_ms, version, &f);
     }
 }
 
@@ -201,7 +220,8 @@ void floor_backdate(struct registry *r,
 
         (void)print_key(floor.window.name_space, floor.until_ms - 1, implicit);
         if (all || bytes_equal_text(key, implicit)) {
-            write_floor(r, wall_ms, key, &floor.window);
+            floor.ends.aged.len = 0; /* it followed from the doubted clock */
+            write_floor(r, wall_ms, key, &floor);
         }
     }
 }
@@ -215,7 +235,7 @@ void floor_note_latest(struct registry *r,
         .channel = {.events_max = UINT32_MAX, .bytes_max = INDEX_UNLIMITED},
         .age_max_ms = INDEX_UNLIMITED};
 
-    (void)store(r, wall_ms, VERSION_LATEST, &w);
+    (void)store(r, wall_ms, VERSION_LATEST, &(struct log_floor){.window = w});
 }
 
 static int newest_first(const void *a, const void *b)

@@ -4,7 +4,10 @@
  * of windows that it has never had:
  *
  *     "floor/NAMESPACE/VERSION"     u64 until_ms, age_max_ms, events_max and
- *                                   bytes_max
+ *                                   bytes_max; blobs last and aged
+ *
+ * The blobs are a struct log_floor_ends. Releases before 0.20.0 neither write
+ * nor read them, and end a floor by its time alone.
  *
  * VERSION names the definition that was replaced. A node that repeats a change
  * before it has heard of it writes the same key, and the earlier time wins.
@@ -39,6 +42,7 @@ void floor_put(struct registry *r,
                uint64_t wall_ms,
                uint64_t version,
                const struct log_window *before,
+               struct log_floor_ends ends,
                const struct log_window *after);
 
 /* After floor_put(): if `version` got no floor, it can get none later. A node
