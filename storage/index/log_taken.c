@@ -34,6 +34,8 @@ static void thin(struct log_taken *t)
 
     for (size_t n = 0; n < t->count; n++) {
         if (kept > 0 && n + 1 < t->count &&
+            (t->marks[n].held_ms < t->clock_ms ||
+             t->count == LOG_TAKEN_MARKS_MAX) &&
             (t->marks[n + 1].ms - t->marks[kept - 1].ms) * LOG_TAKEN_AGE_PART <=
                 t->clock_ms - t->marks[n + 1].ms) {
             continue;
@@ -69,13 +71,17 @@ static void end_last(struct log_taken *t, uint64_t last_place)
 
 bool log_taken_now(struct log_taken *t, struct moment now, uint64_t last_place)
 {
+    bool ran = t->runs;
     bool was_set = run_clock(t, now);
 
     if (t->count > 0 && t->clock_ms < t->marks[t->count - 1].ms) {
         return was_set;
     }
     end_last(t, last_place);
-    thin(t);
+    /* At a start, log_taken_hold() has yet to be called. */
+    if (ran || t->count == LOG_TAKEN_MARKS_MAX) {
+        thin(t);
+    }
     add(t,
         (struct log_taken_mark){.place = UINT64_MAX,
                                 .ms = t->clock_ms + LOG_TAKEN_STEP_MS});
@@ -106,6 +112,18 @@ uint64_t log_taken_before(const struct log_taken *t, uint64_t ms)
     return count == 0 ? 0 : t->marks[count - 1].place;
 }
 
+void log_taken_hold(struct log_taken *t, uint64_t ms)
+{
+    size_t young = RANK_OF(t->marks, t->count, ms, ms + t->ahead_ms);
+
+    if (young > 0 && young < t->count) {
+        struct log_taken_mark *m = &t->marks[young - 1];
+        uint64_t rest_ms = on_wall(t, m[1].ms) - ms + LOG_TAKEN_STEP_MS;
+
+        m->held_ms = larger(m->held_ms, t->clock_ms + rest_ms);
+    }
+}
+
 uint64_t log_taken_last_ms(const struct log_taken *t)
 {
     return t->count == 0 ? 0 : t->marks[t->count - 1].ms;
@@ -131,7 +149,7 @@ bool log_taken_load(struct log_taken *t, struct log_taken_mark mark)
         mark.ms < LOG_TAKEN_STEP_MS) {
         return false;
     }
-    add(t, mark);
+    add(t, (struct log_taken_mark){.place = mark.place, .ms = mark.ms});
     t->clock_ms = mark.ms - LOG_TAKEN_STEP_MS;
     t->saved = true;
     return true;

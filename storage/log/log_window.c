@@ -205,6 +205,7 @@ static int find_old(struct log *log,
     uint64_t taken = log_window_taken_before(log, before_ms);
     struct vector old;
 
+    log_taken_hold(&log->taken, before_ms);
     log_seek_vector(log, &old);
     for (size_t i = 0; i < old.count; i++) {
         struct vector_entry *e = &old.entries[i];

@@ -184,12 +184,18 @@ TAP_CASE(time_in_which_nothing_comes_leaves_no_marks)
 TAP_CASE(marks_that_cannot_be_are_refused)
 {
     begin();
-    tap_check(!log_taken_load(&taken, (struct log_taken_mark){0, NOON}));
-    tap_check(!log_taken_load(&taken, (struct log_taken_mark){5, SECOND - 1}));
-    tap_check(log_taken_load(&taken, (struct log_taken_mark){5, NOON}));
-    tap_check(!log_taken_load(&taken, (struct log_taken_mark){5, NOON + 1}));
-    tap_check(!log_taken_load(&taken, (struct log_taken_mark){6, NOON - 1}));
-    tap_check(log_taken_load(&taken, (struct log_taken_mark){6, NOON}));
+    tap_check(!log_taken_load(&taken,
+                              (struct log_taken_mark){.place = 0, .ms = NOON}));
+    tap_check(!log_taken_load(
+        &taken, (struct log_taken_mark){.place = 5, .ms = SECOND - 1}));
+    tap_check(log_taken_load(&taken,
+                             (struct log_taken_mark){.place = 5, .ms = NOON}));
+    tap_check(!log_taken_load(
+        &taken, (struct log_taken_mark){.place = 5, .ms = NOON + 1}));
+    tap_check(!log_taken_load(
+        &taken, (struct log_taken_mark){.place = 6, .ms = NOON - 1}));
+    tap_check(log_taken_load(&taken,
+                             (struct log_taken_mark){.place = 6, .ms = NOON}));
 }
 
 TAP_CASE(there_are_never_more_marks_than_there_is_room_for)
