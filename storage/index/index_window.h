@@ -22,7 +22,7 @@ void index_window_floors(struct index *i,
                          const struct index_floor *floors,
                          size_t count);
 
-/* No engine's record of the namespace has a lower place. */
+/* No engine's record of the namespace has a lower place. Any thread. */
 uint64_t index_window_first_engine(struct index *i, struct bytes name_space);
 
 /* Keep the size of each record, or stop doing so where no window needs it. The

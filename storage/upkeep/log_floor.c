@@ -63,7 +63,7 @@ struct boundary {
     uint64_t place; /* the first that is too new for the last floor */
 };
 
-struct search {
+struct floor_search {
     struct bytes name_space;
     struct vector passed; /* records that do not end the floor */
     uint64_t next;        /* the first place that was not read */
@@ -73,7 +73,7 @@ struct search {
 /* A partition belongs to one namespace, which a stand-in may not name. */
 static bool pass(uint64_t place, const struct record *record, void *context)
 {
-    struct search *s = context;
+    struct floor_search *s = context;
 
     s->next = place + 1;
     if (record->sequence <= vector_get(&s->passed, record->origin)) {
@@ -118,7 +118,7 @@ static int locate(struct log *log,
                   struct why *why)
 {
     int rc = locate_time(log, ms, b, why);
-    struct search s = {.name_space = name_space, .found = b->of_node};
+    struct floor_search s = {.name_space = name_space, .found = b->of_node};
 
     s.next = index_window_first_engine(log->index, name_space);
     if (rc == 0 && s.next < s.found) {
