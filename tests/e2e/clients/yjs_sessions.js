@@ -4,6 +4,7 @@
 'use strict';
 
 const assert = require('assert/strict');
+const fs = require('fs');
 const tap = require('./tap');
 const {Weir: Node, stopAll} = require('./weir');
 const cluster = require('./yjs_cluster');
@@ -11,6 +12,7 @@ const {Editor, SETTINGS, backUp, closeAll, fail, issuer, lib, load, loadOld,
     tolerate} = require('./yjs_world');
 
 const DAY_MS = 24 * 3600000;
+const FIXTURES = `${__dirname}/../../compat/fixtures/yjs`;
 const LONG = 'é'.repeat(600);
 const node = new Node(`${SETTINGS}
     namespace "crowd" { keep = latest; presence = true
@@ -289,6 +291,33 @@ test('a listener of the awareness cannot break a disconnect', async () => {
     bob.provider.disconnect();
     assert(!bob.provider.synced);
 });
+
+// tests/compat/make_yjs_fixture says what a fixture holds.
+for (const file of fs.readdirSync(FIXTURES)) {
+    const {values, text} = require(`${FIXTURES}/${file}`);
+
+    test(`the drafts and copies in ${file} are read and kept`, async () => {
+        const names = Object.keys(values);
+        const isCopy = (name) => name.replace(/-0$/, '-d-0') in values;
+        const {weir} = new Editor([node], room, {connect: false});
+        const store = (some) => Promise.all(
+            some.map((name) => weir.publish(`${room}/${name}`, values[name])));
+        const first = room;
+
+        for (const [i, some] of [names.filter((it) => !isCopy(it)),
+            names.filter((it) => !it.endsWith('-d-0')), names].entries()) {
+            room = `${first}-${i}`;
+            await store(some);
+            await assertStored({text});
+        }
+        const ann = await join();
+
+        await ann.type('z', 80);
+        ann.provider.destroy();
+        await assertStored({text: text + 'z'.repeat(80)});
+        assert.deepEqual(ann.errors, []);
+    });
+}
 
 test('0.18.0: each provider opens what the other has stored', async () => {
     const old = await join({old: true});
