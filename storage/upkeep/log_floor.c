@@ -31,6 +31,7 @@ static void put_end(struct log *log,
 
 struct log_floor_ends log_floor_find_ends(struct log *log,
                                           const struct log_window *w,
+                                          bool has_source,
                                           uint64_t now_ms,
                                           struct buffer *room)
 {
@@ -38,7 +39,8 @@ struct log_floor_ends log_floor_find_ends(struct log *log,
     struct vector v;
     size_t len;
 
-    if (index_window_first_engine(log->index, w->name_space) == UINT64_MAX) {
+    if (!has_source &&
+        index_window_first_engine(log->index, w->name_space) == UINT64_MAX) {
         return (struct log_floor_ends){0};
     }
     log_seek_vector(log, &v);

@@ -21,9 +21,11 @@ struct log_floor_state {
 };
 
 /* The ends for a floor of that window, which the namespace has until `now_ms`.
- * They are views into the empty buffer `room`. Any thread. */
+ * They are views into the empty buffer `room`, and are empty if the namespace
+ * has neither a source nor an engine's records. Any thread. */
 struct log_floor_ends log_floor_find_ends(struct log *log,
                                           const struct log_window *w,
+                                          bool has_source,
                                           uint64_t now_ms,
                                           struct buffer *room);
 

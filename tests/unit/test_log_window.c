@@ -444,7 +444,7 @@ static struct log *open_with_floor(const char *dir,
         take_record(log, OTHER, ENGINE, ms);
     }
     floor->until_ms = 20001;
-    floor->ends = log_floor_find_ends(log, &floor->window, 20000, room);
+    floor->ends = log_floor_find_ends(log, &floor->window, false, 20000, room);
     return log;
 }
 
@@ -492,6 +492,27 @@ TAP_CASE(a_floor_grows_in_a_log_that_gets_its_records_later)
         tap_equal(log_floor_apply(log, &state, &floor, 1, false, NULL), 0);
     }
     tap_equal(records_held(log, ENGINE), 2 + 3);
+    fixture_close(log);
+}
+
+TAP_CASE(a_log_that_has_trimmed_a_source_still_gives_its_end_to_a_floor)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
+    struct log_floor floor = floor_of("engine", 2, INDEX_UNLIMITED);
+    const char *dir = fixture_dir();
+    struct log *log = open_with_floor(dir, &floor, &room);
+    struct vector last = {0};
+
+    expire_at(log, HOUR_MS);
+    tap_equal(fixture_trim_all(log, HOUR_MS), 10);
+    fixture_close(log);
+    log = fixture_open(dir);
+    buffer_clear(&room);
+    floor.ends = log_floor_find_ends(log, &floor.window, false, HOUR_MS, &room);
+    tap_equal(floor.ends.last.len, 0);
+    floor.ends = log_floor_find_ends(log, &floor.window, true, HOUR_MS, &room);
+    (void)window_read_end(floor.ends.last, &last);
+    tap_equal(event_number(vector_get(&last, OTHER)), 10);
     fixture_close(log);
 }
 

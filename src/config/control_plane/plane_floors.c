@@ -146,13 +146,16 @@ static void put_floor(const struct plane_floors *f,
         item->next != NULL ? item->next : &unbounded;
     CLEANUP(buffer_done) struct buffer room = {.cap = SIZE_MAX / 4};
     struct log_window ended = *item->old;
+    const struct namespace_rules *rules =
+        apis_namespace(f->before, ended.name_space);
     struct log_floor_ends ends;
 
     /* Values outlive log.age_max, which has bounded this window so far. */
     if (next->channel.latest && !ended.channel.latest) {
         ended.age_max_ms = smaller(ended.age_max_ms, f->log_age_max_ms);
     }
-    ends = log_floor_find_ends(f->log, &ended, now_ms, &room);
+    ends = log_floor_find_ends(
+        f->log, &ended, rules != NULL && rules->source != NULL, now_ms, &room);
     if (item->outcome == FLOORS_DELETED) {
         floor_put(f->registry, now_ms, version, &ended, ends, NULL);
     } else if (!f->regains || next->channel.latest || ended.channel.latest) {
