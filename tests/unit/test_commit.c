@@ -208,6 +208,50 @@ TAP_CASE(a_peers_event_is_visible_when_its_copies_are_there)
     end();
 }
 
+TAP_CASE(a_peers_unsafe_event_soon_gives_way_to_one_that_needs_no_copy)
+{
+    begin_clustered(2);
+    from_peer("one", 0, 10);
+    publish("a", DISK);
+    expect_after(0, "", "");
+    tap_equal(commit_deadline_ms(w.commit), w.now.mono_ms + VISIBILITY_PEER_MS);
+    expect_after(VISIBILITY_PEER_MS - 1, "", "");
+    expect_after(1, "a", "a");
+    copies_are_there(PEER, 10);
+    expect_after(0, "one", "");
+    end();
+}
+
+TAP_CASE(a_peers_unsafe_event_keeps_its_place_before_those_that_need_copies)
+{
+    begin_clustered(2);
+    from_peer("one", 0, 10);
+    publish("a", COPIES_2);
+    expect_after(0, "", "");
+    expect_after(TIMEOUT_MS - 1, "", "");
+    copies_are_there(PEER, 10);
+    copies_are_there(OWN, had(OWN));
+    expect_after(0, "one a", "a");
+    tap_equal(w.last_place, 2);
+    end();
+}
+
+TAP_CASE(a_full_backlog_refuses_nothing_while_own_events_have_time)
+{
+    begin_clustered(2);
+    from_peer("one", 0, 10);
+    publish("a", DISK);
+    expect_after(0, "", "");
+    publish("b", COPIES_2);
+    expect_after(VISIBILITY_PEER_MS, "a", "a");
+    w.commit->visibility.unsafe_bytes += VISIBILITY_BYTES_MAX;
+    publish("c", COPIES_2);
+    expect_after(0, "", "");
+    expect_after(TIMEOUT_MS, "", "b:unknown");
+    expect_after(0, "", "c:unreachable");
+    end();
+}
+
 TAP_CASE(what_is_lost_is_skipped_and_told)
 {
     begin();

@@ -323,6 +323,21 @@ static bool may_be_acknowledged(const struct visibility *f,
             (is_own_of_two(f, b) && last_sequence(b) <= f->restored_sequence));
 }
 
+/* When a batch that cannot be shown is deferred. That costs a move, so a peer's
+ * batch gives way early only to one that needs no copies. */
+static uint64_t deferral_ms(const struct visibility *f, const struct batch *b)
+{
+    bool eager = event_origin_copies(b->origin) == 2 && !is_own_of_two(f, b);
+
+    for (struct list *node = b->node.next; eager && node != &f->pending;
+         node = node->next) {
+        if (!needs_copies(batch_entry(node)->origin)) {
+            return b->added_ms + smaller(f->timeout_ms, VISIBILITY_PEER_MS);
+        }
+    }
+    return b->added_ms + f->timeout_ms;
+}
+
 void visibility_advance(struct visibility *f, struct moment now)
 {
     unsigned unmoved = 0;
@@ -342,7 +357,7 @@ void visibility_advance(struct visibility *f, struct moment now)
             continue;
         }
         if (!b->deferred) {
-            if (now.mono_ms - b->added_ms < f->timeout_ms) {
+            if (now.mono_ms < deferral_ms(f, b)) {
                 return;
             }
             defer_origin(f, b->origin);
@@ -376,7 +391,7 @@ uint64_t visibility_deadline_ms(const struct visibility *f)
     list_each(node, &f->pending)
     {
         if (!batch_entry(node)->deferred) {
-            return smaller(due_ms, batch_entry(node)->added_ms + f->timeout_ms);
+            return smaller(due_ms, deferral_ms(f, batch_entry(node)));
         }
     }
     return due_ms;
@@ -482,7 +497,8 @@ bool visibility_full(const struct visibility *f)
 
 bool visibility_stuck(const struct visibility *f)
 {
-    return visibility_full(f) && f->deferred_count > 0;
+    return visibility_full(f) && f->deferred_count > 0 &&
+           visibility_waiting(f, f->identity) == 0;
 }
 
 /* Once its origin is deferred, a batch is as well, safe or not. */

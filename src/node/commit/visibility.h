@@ -30,6 +30,10 @@
 #define VISIBILITY_EVENTS_MAX BATCH_EVENTS_MAX
 #define VISIBILITY_BYTES_MAX BATCH_BYTES_MAX
 
+/* A peer sends its two-copy events before its own sync, which may hang. Events
+ * that need no copies wait at most this long behind them. */
+#define VISIBILITY_PEER_MS 100
+
 struct visibility {
     struct list pending;   /* batches on disk, in the order of their places */
     size_t deferred_count; /* of those: passed, and in need of new places */
@@ -119,7 +123,8 @@ bool visibility_hides(const struct visibility *f,
  * need some are held back, or refused. */
 bool visibility_full(const struct visibility *f);
 
-/* Whether it is, and copies have not come in time. */
+/* Whether it is, some events are deferred, and no own one still has time to get
+ * its copies. */
 bool visibility_stuck(const struct visibility *f);
 
 /* Whether a peer's batch may be taken: of its origin there would not be more
