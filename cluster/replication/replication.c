@@ -415,7 +415,8 @@ bool replication_caught_up(const struct replication *r)
     return !r->stale.active;
 }
 
-/* It has events of ours that we lack: we were set back to an older log. */
+/* It has events of ours that we lack: we were set back to an older log. During
+ * a doubt that is expected of the eager origin, which then gets no events. */
 static bool has_more_of_ours(const struct replication *r,
                              const struct replication_peer *peer)
 {
@@ -423,7 +424,8 @@ static bool has_more_of_ours(const struct replication *r,
         const struct vector_entry *e = &peer->have.entries[i];
 
         if (event_same_node(e->origin, r->options.identity) &&
-            e->sequence > replication_own_last(r, e->origin)) {
+            e->sequence > replication_own_last(r, e->origin) &&
+            !(r->in_doubt && e->origin == replication_eager_origin(r))) {
             return true;
         }
     }

@@ -285,8 +285,8 @@ void replication_check_values(struct replication *r,
 bool replication_caught_up(const struct replication *r);
 
 /* How many peers can have our next event on disk: all whose link is open, but
- * those who have events of ours that we lack, which we must take first, and
- * those who know so many origins that they do not take another. */
+ * those who have events that we lack of an origin that we use, which we must
+ * take first, and those who know so many origins that they take no other. */
 size_t replication_takers(const struct replication *r);
 
 /* Whether there are peers and none of them takes events of ours, as all know so

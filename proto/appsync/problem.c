@@ -254,6 +254,11 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_STORAGE] = ALIKE(500,
                               "InternalFailure",
                               "The event could not be stored: try again later"),
+    [PROBLEM_STORAGE_SENT] =
+        ALIKE(503,
+              "ServiceUnavailable",
+              "This node's disk write failed: the event may or may not be "
+              "published later"),
     [PROBLEM_STORAGE_READ] = ALIKE(
         500, "InternalFailure", "The log cannot be read: try again later"),
     [PROBLEM_DISK_STALLED] =

@@ -83,6 +83,7 @@ enum problem {
     PROBLEM_METHOD,
     PROBLEM_BUSY,    /* a bound was met: try again later */
     PROBLEM_STORAGE, /* the log cannot take it: full, failing */
+    PROBLEM_STORAGE_SENT, /* likewise, but the peers may have it */
     PROBLEM_STORAGE_READ,
     PROBLEM_DISK_STALLED,
     PROBLEM_QUORUM,         /* too few nodes in reach: not taken */

@@ -438,7 +438,8 @@ void sim_client_answered(struct sim_client *c,
 {
     uint64_t number = s->number;
     bool unknown =
-        bytes_starts_with(m->sentence, bytes_text("Too few cluster nodes c"));
+        bytes_starts_with(m->sentence, bytes_text("Too few cluster nodes c")) ||
+        bytes_starts_with(m->sentence, bytes_text("This node's disk write"));
 
     if (good) {
         take_identifiers(c, s, m);

@@ -341,7 +341,7 @@ static void refuse(struct commit *c,
     for (size_t i = 0; i < OWN_COUNT; i++) {
         if (turn->own[i] != NULL) {
             batch_fail(turn->own[i],
-                       sent && i == EAGER ? PROBLEM_QUORUM_TIMEOUT
+                       sent && i == EAGER ? PROBLEM_STORAGE_SENT
                                           : PROBLEM_STORAGE);
             visibility_add(&c->visibility, turn->own[i], now);
         }

@@ -188,7 +188,8 @@ struct commit_eager commit_begin(struct commit *c,
                                  struct moment now,
                                  struct why *why);
 
-/* Those events are being sent. If the write fails, their outcome is unknown. */
+/* Those events are being sent. If the write fails, their outcome is unknown
+ * (PROBLEM_STORAGE_SENT). */
 void commit_sends_eagerly(struct commit *c);
 
 /* Append those events, in one transaction, and advance the visibility. 0;
