@@ -209,6 +209,7 @@ static inline void say_answers(const struct batch *batch, const char *well)
 {
     static const char *const badly[PROBLEM_COUNT] = {
         [PROBLEM_STORAGE] = ":refused",
+        [PROBLEM_STORAGE_SENT] = ":unwritten",
         [PROBLEM_QUORUM] = ":unreachable",
         [PROBLEM_CLOCK] = ":untimely",
         [PROBLEM_BEHIND] = ":behind",
@@ -231,6 +232,14 @@ static inline void answer(void *context, struct batch *batch)
     tap_equal(batch->event_count, 0);
     say_answers(batch, ":early");
     batch_unref(batch);
+}
+
+static inline void continues(void *context,
+                             struct vector_entry last,
+                             uint64_t next)
+{
+    (void)context;
+    tap_check(last.sequence == had(last.origin) && next > last.sequence);
 }
 
 /* `reserved_before`: names that were given away in an earlier life. */
@@ -256,6 +265,7 @@ static inline void begin_as(bool alone, uint64_t reserved_before)
         .intake = &w.intake,
         .metrics = &w.metrics,
         .answer = answer,
+        .continues = continues,
     };
 
     w = (struct world){.intake = {.bytes_max = SIZE_MAX},

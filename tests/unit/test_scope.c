@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "cluster/shared/registry.h"
+#include "cluster/shared/registry_key.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/source_rules.h"
@@ -857,6 +858,37 @@ TAP_CASE(a_member_with_an_id_of_the_first_release_has_no_downtime)
     tap_equal(registry_count(r, DOWNTIME_PREFIX), 0);
     downtime_note(r, 1, 16, &have);
     tap_equal(registry_count(r, DOWNTIME_PREFIX), 2);
+    registry_free(r);
+}
+
+/* Node 16 has a downtime from `last` of its origin 17 to the time `end_ms`. */
+static void expect_downtime(struct registry *r, uint64_t last, uint64_t end_ms)
+{
+    uint64_t row[EVENT_COPIES_MAX + 1];
+    struct buffer value = {.cap = sizeof(row)};
+    struct bytes rest;
+
+    (void)registry_get(r, REGISTRY_KEY(DOWNTIME_PREFIX, UINT64_C(16)), &value);
+    rest = buffer_view(&value);
+    tap_check(bytes_take_copy(&rest, sizeof(row), row));
+    tap_equal(le64toh(row[1]), last);
+    tap_equal(le64toh(row[EVENT_COPIES_MAX]), end_ms << 16);
+    buffer_done(&value);
+}
+
+TAP_CASE(a_downtime_gets_its_unknown_start_once_and_ends_at_an_earlier_event)
+{
+    static const struct vector have = {.count = 1,
+                                       .entries = {{17, DOWNTIME_UNKNOWN}}};
+    struct registry *r = registry_new(8, (struct guard){0});
+
+    downtime_note(r, 900, 16, &have);
+    downtime_correct(r, 950, (struct vector_entry){16, 0}, 950 << 16);
+    expect_downtime(r, DOWNTIME_UNKNOWN, 900);
+    downtime_correct(r, 950, (struct vector_entry){17, 5}, UINT64_MAX);
+    expect_downtime(r, 5, 900);
+    downtime_correct(r, 100, (struct vector_entry){17, 6}, 100 << 16);
+    expect_downtime(r, 5, 100);
     registry_free(r);
 }
 

@@ -6,6 +6,7 @@
 #include "src/io/log/log_scrubber.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
+#include "src/node/scope/downtime.h"
 #include "storage/index/index_latest.h"
 
 static uint64_t last_place(void *context)
@@ -112,6 +113,13 @@ static void reserve(void *context, uint64_t sequence)
     log_reserve(context, sequence);
 }
 
+static void continues(void *registry, struct vector_entry last, uint64_t next)
+{
+    if (registry != NULL) {
+        downtime_correct(registry, clock_now().wall_ms, last, next);
+    }
+}
+
 /* What needs no other copy was safe with its commit, visible or not. */
 static void show_local(struct log *log, struct vector *visible)
 {
@@ -215,6 +223,8 @@ struct commit *log_commit_new(const struct log_thread_options *options,
         .progress = options->progress,
         .answer = answer,
         .answer_context = answer_context,
+        .continues = continues,
+        .continues_context = log_scrubber_registry(options->scrubber),
     };
     struct pending pending = {.options = options, .visible = &visible};
 

@@ -268,6 +268,7 @@ void server_shared_begin(struct server_shared *s)
 int server_shared_ready(struct server_shared *s, struct why *why)
 {
     uint64_t wall_ms = clock_now().wall_ms;
+    bool in_doubt = s->progress->doubted > 0; /* before `have` is read */
     struct vector have;
 
     if (s->file.manifest == NULL &&
@@ -276,6 +277,10 @@ int server_shared_ready(struct server_shared *s, struct why *why)
     }
     s->file.manifest = &s->dir.manifest;
     log_seek_vector(s->log, &have);
+    if (in_doubt) {
+        (void)vector_set(
+            &have, event_origin_of(s->dir.manifest.node, 2), DOWNTIME_UNKNOWN);
+    }
     downtime_note(s->registry, wall_ms, s->dir.manifest.node, &have);
     return 0;
 }

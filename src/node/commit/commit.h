@@ -107,6 +107,12 @@ struct commit_options {
      * in a batch without events, whose reference is the callee's. */
     void (*answer)(void *context, struct batch *batch);
     void *answer_context;
+
+    /* Called within commit_begin(): an own origin continues after `last`.
+     * `next` is its first event since the start, or UINT64_MAX at the end of a
+     * doubt. */
+    void (*continues)(void *context, struct vector_entry last, uint64_t next);
+    void *continues_context;
 };
 
 struct commit;

@@ -38,6 +38,8 @@ static void review_doubt(struct commit *c, uint64_t wall_ms)
 {
     const struct commit_log *log = &c->options.log;
     struct sequencer *usual = &c->sequencers[EAGER];
+    struct vector_entry last = {
+        usual->origin, log->last_sequence(log->context, usual->origin)};
 
     usual->last_given = c->spare.last_given =
         larger(usual->last_given, c->spare.last_given);
@@ -48,10 +50,12 @@ static void review_doubt(struct commit *c, uint64_t wall_ms)
                     ? smaller(c->doubted,
                               event_sequence_next(usual->last_given, wall_ms))
                     : 0);
+    if (!c->request.in_doubt) {
+        c->options.continues(c->options.continues_context, last, UINT64_MAX);
+    }
     if (c->unwritten != NULL &&
         (!c->request.in_doubt ||
-         !batch_begin_after(c->unwritten,
-                            log->last_sequence(log->context, usual->origin)))) {
+         !batch_begin_after(c->unwritten, last.sequence))) {
         batch_unref(c->unwritten);
         c->unwritten = NULL;
     }
@@ -276,6 +280,13 @@ static void take_own(struct commit_turn *turn, struct moment now, size_t kind)
     sequencer_fill(
         sequencer, now, &c->publishes[kind], &known, turn->own[kind]);
     repeats_done(&lookup.foreign);
+    if (!sequencer->used && turn->own[kind]->event_count > 0) {
+        sequencer->used = true;
+        c->options.continues(
+            c->options.continues_context,
+            (struct vector_entry){sequencer->origin, sequencer->last_stored},
+            turn->own[kind]->events[0]->sequence);
+    }
     if (lookup.found_eager) { /* no reservation protects its name */
         turn->own[kind]->early_count = 0;
     }

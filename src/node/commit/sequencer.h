@@ -17,6 +17,7 @@ struct sequencer {
     uint64_t origin;      /* this node's, for its number of copies */
     uint64_t last_given;  /* never given again, even if the log refuses */
     uint64_t last_stored; /* the predecessor of the next */
+    bool used;            /* the committer has named an event with it */
 };
 
 /* What is on disk, as the log knows it. */

@@ -46,6 +46,34 @@ void downtime_note(struct registry *r,
     note(r, wall_ms, event_origin_node(event_origin_spare(node)), have);
 }
 
+void downtime_correct(struct registry *r,
+                      uint64_t wall_ms,
+                      struct vector_entry last,
+                      uint64_t next)
+{
+    CLEANUP(buffer_done) struct buffer old = {.cap = ROWS_BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer rows = {.cap = ROWS_BYTES_MAX};
+    uint64_t node = event_origin_node(last.origin);
+    uint64_t row[EVENT_COPIES_MAX + 1];
+    uint64_t *from = &row[last.origin - node];
+
+    (void)registry_get(r, REGISTRY_KEY(DOWNTIME_PREFIX, node), &old);
+    for (struct bytes rest = buffer_view(&old);
+         bytes_take_copy(&rest, sizeof(row), row);) {
+        *from = *from == DOWNTIME_UNKNOWN ? htole64(last.sequence) : *from;
+        if (next > le64toh(*from) && next < le64toh(row[EVENT_COPIES_MAX])) {
+            row[EVENT_COPIES_MAX] = htole64(next);
+        }
+        buffer_append(&rows, bytes_of(row, sizeof(row)));
+    }
+    if (!bytes_equal(buffer_view(&rows), buffer_view(&old))) {
+        registry_put(r,
+                     wall_ms,
+                     REGISTRY_KEY(DOWNTIME_PREFIX, node),
+                     buffer_view(&rows));
+    }
+}
+
 static bool was_down(struct registry *r, struct vector_entry e)
 {
     CLEANUP(buffer_done) struct buffer rows = {.cap = ROWS_BYTES_MAX};
