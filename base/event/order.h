@@ -13,8 +13,13 @@
  * A node sends its two-copy events *eagerly*, before it writes them, so that
  * all syncs overlap. After a crash or a failed write it is *in doubt*: a peer
  * may have events that it lacks, and a further event would fork the origin. It
- * then uses its spare origin, which it never sends eagerly. A round ends the
- * doubt if every member responds and this log has all that they have received.
+ * then uses its spare origin, which it never sends eagerly.
+ *
+ * Only *holders* get eager events: the peers that the log has recorded before.
+ * Any other node copies such an event from a holder's disk. So a round ends the
+ * doubt if every holder responds, and this log has all that the linked peers
+ * have received. If a holder was forgotten, or the log does not know its
+ * holders, every member must respond.
  */
 #ifndef BASE_EVENT_ORDER_H
 #define BASE_EVENT_ORDER_H
@@ -46,10 +51,10 @@ struct order_state {
     uint64_t round;            /* the last that is complete */
     uint64_t round_of_all;     /* the same for events that need all `peers` */
     uint64_t round_of_members; /* the last that can end a doubt; 0: none */
-    bool takes_eager;          /* a peer accepts eager events */
     size_t peers;              /* linked, and not cut off */
     bool distant; /* rounds may overlap, and peers may hold long leases */
     struct vector needed;
+    struct vector takers; /* the peers that accept eager events, each with 1 */
 };
 
 /* From the committer. */
@@ -62,9 +67,10 @@ struct order_request {
 
 /* The eager events of one commit, in one allocation. */
 struct order_eager {
-    uint64_t predecessor; /* of the first */
-    uint64_t sequence;    /* of the last */
-    struct vector after;  /* the peers' events in that commit */
+    uint64_t predecessor;  /* of the first */
+    uint64_t sequence;     /* of the last */
+    struct vector after;   /* the peers' events in that commit */
+    struct vector holders; /* no other peer may get them */
     size_t len;
     uint8_t records[]; /* for bytes_take_blob() */
 };
@@ -90,10 +96,10 @@ static inline void order_state_copy(struct order_state *to,
     to->round = from->round;
     to->round_of_all = from->round_of_all;
     to->round_of_members = from->round_of_members;
-    to->takes_eager = from->takes_eager;
     to->peers = from->peers;
     to->distant = from->distant;
     vector_copy(&to->needed, &from->needed);
+    vector_copy(&to->takers, &from->takers);
 }
 
 #endif

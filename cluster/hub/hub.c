@@ -411,34 +411,55 @@ bool hub_next_state(struct hub *h, struct hub_state *ret)
     return true;
 }
 
-/* A member whose address another node has taken may still return elsewhere. */
-static bool has_every_member(const struct hub *h)
+/* Any member may have copied from a holder that was forgotten since. A member
+ * whose address another node has taken may still return elsewhere. */
+static bool find_awaited(struct hub *h)
 {
+    const struct replication_options *o = &h->options.replication;
     const struct gossip_member *m;
+    struct vector holders;
 
+    if (!o->holders(o->context, &holders)) {
+        return false; /* the committer has ended the doubt */
+    }
+    for (size_t i = 0; i < holders.count; i++) {
+        m = membership_find(h->membership, holders.entries[i].origin);
+        if (m == NULL || m->state == GOSSIP_FORGOTTEN) {
+            holders.count = 0;
+        }
+    }
     for (size_t i = 0; (m = membership_at(h->membership, i)) != NULL; i++) {
         const struct hub_link *l = hub_links_find(h, m->id);
 
         if (m->id != h->options.identity && m->state != GOSSIP_FORGOTTEN &&
+            (holders.count == 0 || vector_knows(&holders, m->id)) &&
             (l == NULL || l->peer == NULL || !l->told_members)) {
-            return false;
+            (void)vector_set(&h->awaited, m->id, 1);
         }
     }
-    return true;
+    return h->awaited.count > 0;
+}
+
+uint64_t hub_awaited(const struct hub *h, size_t index)
+{
+    return h->ready && index < h->awaited.count
+               ? h->awaited.entries[index].origin
+               : 0;
 }
 
 bool hub_next_order(struct hub *h, struct order_state *ret)
 {
     replication_lease_state(
         h->replication, membership_size(h->membership), ret);
-    if (ret->round_of_members != 0 && !has_every_member(h)) {
+    h->awaited.count = 0;
+    if (ret->round_of_members != 0 && find_awaited(h)) {
         ret->round_of_members = 0;
     }
     if (h->order_told && ret->lease_until_ms == h->order.lease_until_ms &&
         ret->round == h->order.round && ret->distant == h->order.distant &&
         ret->round_of_all == h->order.round_of_all &&
         ret->round_of_members == h->order.round_of_members &&
-        ret->takes_eager == h->order.takes_eager &&
+        vector_equal(&ret->takers, &h->order.takers) &&
         ret->peers == h->order.peers &&
         vector_equal(&ret->needed, &h->order.needed)) {
         return false;

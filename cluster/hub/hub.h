@@ -198,6 +198,10 @@ bool hub_next_state(struct hub *h, struct hub_state *ret);
 /* The same for commit_order(). */
 bool hub_next_order(struct hub *h, struct order_state *ret);
 
+/* As of that call, the members without a link that are all that keeps a ready
+ * node in doubt (base/event/order.h); 0 after the last. */
+uint64_t hub_awaited(const struct hub *h, size_t index);
+
 /* Wait until `settings.copies` nodes have on disk what the registry holds now,
  * which includes `change`. The caller has saved it on this node, and a step
  * must follow. */

@@ -128,7 +128,8 @@ struct hub {
     bool state_told;
     struct order_state order; /* likewise */
     bool order_told;
-    bool dirty; /* it may have changed */
+    struct vector awaited; /* see hub_awaited() */
+    bool dirty;            /* it may have changed */
     bool clock_is_wrong;
     bool ready;
     bool met;      /* see hub_met() */

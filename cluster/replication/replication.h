@@ -131,6 +131,9 @@ struct replication_options {
     struct order_request (*request)(void *context,
                                     struct order_eager **ret_eager);
 
+    /* As log_holders(); called only during a doubt. */
+    bool (*holders)(void *context, struct vector *ret);
+
     /* The last event of a two-copy origin that the log has, or may still get
      * from an earlier call of `store`. */
     uint64_t (*received)(void *context, uint64_t origin);

@@ -669,13 +669,14 @@ void replication_lease_state(const struct replication *r,
     find_rounds(r, members, ret);
     ret->distant = r->has_distant || r->now_ms < r->long_until_ms;
     ret->round_of_members = r->in_doubt ? round_without_doubt(r) : 0;
-    ret->takes_eager = false;
-    ret->needed.count = 0;
+    ret->needed.count = ret->takers.count = 0;
     list_each(entry, &r->peers)
     {
         const struct replication_peer *peer = replication_peer_of(entry);
 
-        ret->takes_eager |= peer->eager;
+        if (peer->eager) {
+            (void)vector_set(&ret->takers, peer->node, 1);
+        }
         if (peer->lease.supported && (leased || !is_silent(r, &peer->lease))) {
             add_needed(r, peer, leased, ret);
         }

@@ -379,7 +379,8 @@ void replication_stream_eager(struct replication *r,
     struct vector passed;
     struct vector after;
 
-    if (!peer->eager || !peer->at_end || !vector_knows(&peer->sent, origin) ||
+    if (!peer->eager || !vector_knows(&eager->holders, peer->node) ||
+        !peer->at_end || !vector_knows(&peer->sent, origin) ||
         vector_get(&peer->sent, origin) != eager->predecessor ||
         eager->len > link_events_room(peer->link) || !may_stream(&w)) {
         return;

@@ -81,8 +81,8 @@ enum problem {
     PROBLEM_ROUTE_UNKNOWN,
     PROBLEM_CONDITION, /* If-Match */
     PROBLEM_METHOD,
-    PROBLEM_BUSY,    /* a bound was met: try again later */
-    PROBLEM_STORAGE, /* the log cannot take it: full, failing */
+    PROBLEM_BUSY,         /* a bound was met: try again later */
+    PROBLEM_STORAGE,      /* the log cannot take it: full, failing */
     PROBLEM_STORAGE_SENT, /* likewise, but the peers may have it */
     PROBLEM_STORAGE_READ,
     PROBLEM_DISK_STALLED,

@@ -76,12 +76,23 @@ bool log_sent_eagerly(const struct log *log)
     return log->sent_eagerly;
 }
 
-int log_set_sent_eagerly(struct log *log, bool sent, struct why *why)
+bool log_holders(struct log *log, struct vector *ret)
 {
+    HOLD(&log->known_lock);
+
+    vector_copy(ret, &log->holders);
+    return log->sent_eagerly;
+}
+
+int log_set_holders(struct log *log,
+                    const struct vector *holders,
+                    struct why *why)
+{
+    bool sent = holders->count > 0;
     MDB_txn *txn;
     int error;
 
-    if (log->sent_eagerly == sent) {
+    if (log->sent_eagerly == sent && vector_equal(&log->holders, holders)) {
         return 0;
     }
     if (log->failed) {
@@ -89,12 +100,15 @@ int log_set_sent_eagerly(struct log *log, bool sent, struct why *why)
     }
     error = log_flush_begin(log, &txn);
     if (error == 0) {
-        error = log_txn_end(txn, log_meta_save_eager(log, txn, sent));
+        error = log_txn_end(txn, log_meta_save_eager(log, txn, sent, holders));
     }
     if (error != 0) {
         return log_error_end(log, error, "cannot write to the log", why);
     }
+    HOLD(&log->known_lock);
+
     log->sent_eagerly = sent;
+    vector_copy(&log->holders, holders);
     return 0;
 }
 

@@ -184,7 +184,15 @@ bool log_append_prepare(struct log *log,
 
 /* A stored mark: peers may have events of this node that the log lacks. */
 bool log_sent_eagerly(const struct log *log);
-int log_set_sent_eagerly(struct log *log, bool sent, struct why *why);
+
+/* The same for any thread, with those peers (base/event/order.h). A mark
+ * without any means that they are unknown, as 0.19.0 has written the log. */
+bool log_holders(struct log *log, struct vector *ret);
+
+/* Store the mark for these peers, each with sequence 1. None removes it. */
+int log_set_holders(struct log *log,
+                    const struct vector *holders,
+                    struct why *why);
 
 /* Whether the log has LOG_FORMAT_BLANK or a later format. */
 bool log_is_raised(const struct log *log);

@@ -166,6 +166,9 @@ static int begin_write(struct log *log, MDB_txn **ret_txn)
     } else if (log->manifest != NULL) {
         error = log_meta_save_manifest(log, *ret_txn);
     }
+    if (error == 0 && log->sent_eagerly) {
+        error = log_meta_save_eager(log, *ret_txn, true, &log->holders);
+    }
     return error != 0 ? log_txn_end(*ret_txn, error) : 0;
 }
 

@@ -20,6 +20,7 @@
 #define KEY_SHOWN "shown"
 #define KEY_RESERVED "reserved"
 #define KEY_EAGER "eager"
+#define KEY_HOLDERS "holders"
 #define KEY_PRUNED "pruned"
 #define KEY_FORKED "forked"
 #define KEY_TAKEN "taken"
@@ -94,18 +95,40 @@ static bool load_vector(struct log *log, MDB_txn *txn)
     return true;
 }
 
-/* The mark is the node's identity, so a restored log does not have it. */
+/* The mark is the node's identity, so a restored log does not have it. 0.19.0
+ * sends to other peers without changing the holders, so they count only if the
+ * last transaction has written them. */
 static void load_eager(struct log *log, MDB_txn *txn)
 {
+    struct vector_entry e;
+    struct bytes value;
     uint64_t node;
 
     log->sent_eagerly =
         get_u64(log, txn, KEY_EAGER, &node) && node == log->origin;
+    if (log->sent_eagerly &&
+        log_txn_get_key(txn, log->meta, KEY_HOLDERS, &value)) {
+        while (take_entry(&value, &e) && e.sequence == mdb_txn_id(txn)) {
+            (void)vector_set(&log->holders, e.origin, 1);
+        }
+    }
 }
 
-int log_meta_save_eager(struct log *log, MDB_txn *txn, bool sent)
+int log_meta_save_eager(struct log *log,
+                        MDB_txn *txn,
+                        bool sent,
+                        const struct vector *holders)
 {
-    return put_u64(log, txn, KEY_EAGER, sent ? log->origin : 0);
+    struct vector_entry entries[VECTOR_ORIGINS_MAX];
+    int error = put_u64(log, txn, KEY_EAGER, sent ? log->origin : 0);
+
+    for (size_t n = 0; n < holders->count; n++) {
+        entries[n] =
+            (struct vector_entry){holders->entries[n].origin, mdb_txn_id(txn)};
+    }
+    return error != 0
+               ? error
+               : put_entries(log, txn, KEY_HOLDERS, entries, holders->count);
 }
 
 /* Without the key, none ever was. */

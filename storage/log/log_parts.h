@@ -211,7 +211,8 @@ struct log {
     struct log_journaling journaling;
     struct log_formats format;
     struct log_reservation reservation;
-    bool sent_eagerly; /* see log_sent_eagerly() */
+    bool sent_eagerly;     /* see log_sent_eagerly() */
+    struct vector holders; /* the writer changes it under known_lock */
     struct log_keys keys;
     struct log_spaces spaces;
     struct log_room room;

@@ -207,7 +207,12 @@ bool log_meta_format(struct log *log,
 /* In LOG_FORMAT_ENGINE: write where the last event of a node is. */
 int log_meta_save_node_place(struct log *log, MDB_txn *txn, uint64_t place);
 
-int log_meta_save_eager(struct log *log, MDB_txn *txn, bool sent);
+/* Write the mark of log_set_holders(). The holders count only until the next
+ * transaction, so each one writes them again. */
+int log_meta_save_eager(struct log *log,
+                        MDB_txn *txn,
+                        bool sent,
+                        const struct vector *holders);
 
 /* Write what log_reserve() is about. */
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence);

@@ -51,6 +51,7 @@ tests_sim_weir_sim_SOURCES = %D%/weir_sim.c \
 	%D%/cluster_ws.c \
 	%D%/scenario.c %D%/scenario.h \
 	%D%/scenario_access.c \
+	%D%/scenario_crash.c \
 	%D%/scenario_eager.c \
 	%D%/scenario_failover.c \
 	%D%/scenario_log.c \

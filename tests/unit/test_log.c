@@ -5,6 +5,7 @@
 
 #include "storage/log/log_state.h"
 #include "tests/lib/log_fixture.h"
+#include "tests/lib/log_meta.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -85,6 +86,40 @@ TAP_CASE(log_keeps_events_and_identity_when_it_is_reopened)
     tap_equal(places[0], 1);
     tap_equal(places[1], 4);
     fixture_close(log);
+}
+
+static struct log *open_with_holders(const char *dir, bool marked, size_t count)
+{
+    struct log *log = fixture_open(dir);
+    struct vector holders;
+
+    tap_equal(log_holders(log, &holders), marked);
+    tap_equal(holders.count, count);
+    tap_check(count == 0 || vector_knows(&holders, 16));
+    return log;
+}
+
+TAP_CASE(log_knows_its_holders_until_an_earlier_release_has_written_to_it)
+{
+    static const struct vector holders = {.count = 2,
+                                          .entries = {{8, 1}, {16, 1}}};
+    static const struct vector none;
+    const char *dir = fixture_dir();
+    struct log *log = open_with_holders(dir, false, 0);
+
+    tap_equal(log_set_holders(log, &holders, NULL), 0);
+    for (uint64_t sequence = 1; sequence <= 2; sequence++) {
+        fixture_append(log, sequence, 1, 10);
+        tap_equal(log_finish(log, NULL), 0);
+        fixture_close(log);
+        log = open_with_holders(dir, true, 2);
+    }
+    fixture_close(log);
+    set_meta(dir, "reserved", &(uint64_t){0}, sizeof(uint64_t));
+    log = open_with_holders(dir, true, 0);
+    tap_equal(log_set_holders(log, &none, NULL), 0);
+    fixture_close(log);
+    fixture_close(open_with_holders(dir, false, 0));
 }
 
 TAP_CASE(log_holds_records_of_every_size_around_a_page)

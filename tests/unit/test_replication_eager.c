@@ -10,7 +10,7 @@ static void write_event(struct world *w, uint64_t sequence)
     run(w);
 }
 
-static void offer(struct world *w, uint64_t sequence)
+static void offer_to(struct world *w, uint64_t sequence, uint64_t holder)
 {
     const struct body body = {.sequence = sequence,
                               .predecessor = sequence - 1};
@@ -22,10 +22,16 @@ static void offer(struct world *w, uint64_t sequence)
     n->eager->predecessor = sequence - 1;
     n->eager->sequence = n->request.writing = sequence;
     n->eager->len = blob.len;
+    (void)vector_set(&n->eager->holders, holder, 1);
     memcpy(n->eager->records, blob.data, blob.len);
     buffer_done(&blob);
     replication_committed(n->replication, w->now_ms);
     run(w);
+}
+
+static void offer(struct world *w, uint64_t sequence)
+{
+    offer_to(w, sequence, event_origin_node(origin_of(1)));
 }
 
 /* Both nodes have event 1. */
@@ -88,6 +94,18 @@ TAP_CASE(an_older_peer_gets_an_event_only_after_its_write)
 
     begin_with(&w, 0);
     offer(&w, 2);
+    tap_equal(stored(&w, 1), 1);
+    write_event(&w, 2);
+    tap_equal(stored(&w, 1), 2);
+    end(&w);
+}
+
+TAP_CASE(so_does_a_peer_that_the_log_has_not_recorded)
+{
+    static struct world w;
+
+    begin_with(&w, PEER_FEATURE_EAGER);
+    offer_to(&w, 2, event_origin_node(origin_of(2)));
     tap_equal(stored(&w, 1), 1);
     write_event(&w, 2);
     tap_equal(stored(&w, 1), 2);

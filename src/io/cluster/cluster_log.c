@@ -46,6 +46,11 @@ static struct order_request request(void *context,
     return log_inbox_request(l->inbox, ret_eager);
 }
 
+static bool holders(void *context, struct vector *ret)
+{
+    return log_holders(((struct cluster_log *)context)->log, ret);
+}
+
 /* The inbox is read first, because it forgets what the log has stored. A floor
  * is no event. */
 static uint64_t received(void *context, uint64_t origin)
@@ -428,6 +433,7 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
                                         .keeps_values = keeps_values,
                                         .store = store,
                                         .request = request,
+                                        .holders = holders,
                                         .received = received,
                                         .skip = skip,
                                         .find_damaged = find_damaged,

@@ -14,6 +14,7 @@
 #include "src/io/cluster/status_table.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/issuer.h"
+#include "src/io/os/logger.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -40,6 +41,10 @@ void cluster_status_done(struct cluster_status *s)
 }
 
 #define NODE_TEXT_BYTES 17
+
+#define AWAITED_TEXT                                                          \
+    "Publishes on this node take two syncs until node %016" PRIx64 ", which " \
+    "may hold its last events, returns or is forgotten"
 
 /* One member, as it is told. */
 struct line {
@@ -244,6 +249,24 @@ static void add_partitions(struct vector *all, const struct vector *have)
     }
 }
 
+/* The log gets each member once, for as long as any is awaited. */
+static void write_awaited(struct cluster_status *s, const struct hub *hub)
+{
+    uint64_t node;
+
+    s->awaited.count = hub_awaited(hub, 0) != 0 ? s->awaited.count : 0;
+    for (size_t i = 0; (node = hub_awaited(hub, i)) != 0; i++) {
+        buffer_printf(&s->forms[SHARD_CLUSTER_TEXT], AWAITED_TEXT ".\n", node);
+        if (!vector_knows(&s->awaited, node)) {
+            (void)vector_set(&s->awaited, node, 1);
+            logger_line(LOGGER_CLUSTER_TWO_SYNCS,
+                        "node=%016" PRIx64 " reason=\"" AWAITED_TEXT "\"",
+                        node,
+                        node);
+        }
+    }
+}
+
 void cluster_status_write(struct cluster_status *s,
                           const struct hub *hub,
                           struct cluster_members *lags)
@@ -292,6 +315,7 @@ void cluster_status_write(struct cluster_status *s,
                     "This node's clock differs too much from the other nodes. "
                     "It refuses publishes until the clock is corrected.\n");
     }
+    write_awaited(s, hub);
     end(s, hub_issuers(hub), &states);
     pthread_mutex_unlock(&s->lock);
 }

@@ -21,6 +21,7 @@ struct cluster_status {
     struct buffer forms[SHARD_CLUSTER_FORMS];
     struct buffer backlogs; /* the samples of one metric, while writing */
     struct source_members members;
+    struct vector awaited; /* those of hub_awaited() that the log has named */
     size_t issuer_count;
     size_t live_count; /* of members */
     _Atomic enum shard_readiness readiness;

@@ -2,6 +2,7 @@
 /* What a turn of the log's thread does. */
 #include "src/io/log/log_turn.h"
 
+#include "base/check.h"
 #include "base/larger.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/log/peer_batch.h"
@@ -224,23 +225,33 @@ static bool may_send_eagerly(const struct log_thread *t)
            rollout_formats(registry) >= RELEASE_0_19;
 }
 
-/* A full log refuses a publish before any peer has it. */
-static void send_eagerly(struct log_thread *t, const struct commit_eager *eager)
+/* Without a doubt, the log has every eager event of the earlier turns, so only
+ * the peers that will get further ones are holders. False: the log refused. */
+static bool set_holders(struct log_thread *t, bool sends)
 {
+    static const struct vector none;
     struct why why;
-    int rc;
+    int rc = log_set_holders(
+        t->options.log, sends ? &t->work.order.takers : &none, &why);
 
-    if (eager->own->record_bytes > EAGER_BYTES_MAX || !may_send_eagerly(t) ||
-        !log_append_prepare(t->options.log, eager->events, eager->count)) {
-        return;
-    }
-    rc = log_set_sent_eagerly(t->options.log, true, &why);
+    check(!commit_request(t->commit).in_doubt);
     if (rc == RC_IO) {
         end_process(&why);
     }
-    if (rc == 0) {
+    return rc == 0;
+}
+
+/* A full log refuses a publish before any peer has it. */
+static void send_eagerly(struct log_thread *t, const struct commit_eager *eager)
+{
+    if (eager->own->record_bytes <= EAGER_BYTES_MAX && may_send_eagerly(t) &&
+        log_append_prepare(t->options.log, eager->events, eager->count) &&
+        set_holders(t, true)) {
+        t->sent_eagerly = true;
         commit_sends_eagerly(t->commit);
-        log_inbox_offer(&t->inbox, peer_batch_encode(eager->own, eager->after));
+        log_inbox_offer(
+            &t->inbox,
+            peer_batch_encode(eager->own, eager->after, &t->work.order.takers));
         wake_cluster(t);
     }
 }
@@ -266,6 +277,9 @@ void log_turn_begin(struct log_thread *t)
     }
     if (eager.own != NULL) {
         send_eagerly(t, &eager);
+    } else if (log_sent_eagerly(t->options.log) && !t->refusing &&
+               !commit_request(t->commit).in_doubt) {
+        (void)set_holders(t, t->sent_eagerly);
     }
 }
 
@@ -452,10 +466,8 @@ void log_turn_finish(struct log_thread *t)
     int rc;
 
     save_visible(t);
-    if (log_set_sent_eagerly(t->options.log,
-                             commit_request(t->commit).in_doubt,
-                             &why) == RC_IO) {
-        end_process(&why);
+    if (!commit_request(t->commit).in_doubt) {
+        (void)set_holders(t, false);
     }
     rc = log_finish(t->options.log, &why);
     if (rc == RC_IO) {

@@ -37,6 +37,7 @@ struct log_thread {
     size_t appended;        /* events, since then */
     uint64_t round;         /* the last that replication was woken for */
     bool clock_is_wrong;
+    bool sent_eagerly; /* since the start */
     bool refusing;     /* said so already */
     bool journal_told; /* that it cannot be created */
 

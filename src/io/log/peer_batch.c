@@ -54,7 +54,8 @@ struct batch *peer_batch_new(struct intake *intake,
 }
 
 struct order_eager *peer_batch_encode(const struct batch *own,
-                                      const struct vector *after)
+                                      const struct vector *after,
+                                      const struct vector *holders)
 {
     struct order_eager *eager;
     size_t total = 0;
@@ -67,6 +68,7 @@ struct order_eager *peer_batch_encode(const struct batch *own,
     eager->predecessor = own->events[0]->predecessor;
     eager->sequence = own->events[own->event_count - 1]->sequence;
     vector_copy(&eager->after, after);
+    vector_copy(&eager->holders, holders);
     eager->len = total;
     at = eager->records;
     for (size_t i = 0; i < own->event_count; i++) {

@@ -16,6 +16,7 @@ struct batch *peer_batch_new(struct intake *intake,
 
 /* The other way: encode the eager events of a commit. The caller frees them. */
 struct order_eager *peer_batch_encode(const struct batch *own,
-                                      const struct vector *after);
+                                      const struct vector *after,
+                                      const struct vector *holders);
 
 #endif

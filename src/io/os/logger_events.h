@@ -177,6 +177,12 @@
       "cluster.table",                                                         \
       "The list of nodes could not be written to the data directory. "         \
       "The node retries; reason has the disk error.")                          \
+    X(CLUSTER_TWO_SYNCS,                                                       \
+      WARN,                                                                    \
+      "cluster.two_syncs",                                                     \
+      "After a crash or a failed write, this node waits for a member that "    \
+      "may hold its last events. Its publishes take two syncs until that "     \
+      "member returns or is forgotten.")                                       \
     X(CLUSTER_UNLINKED,                                                        \
       INFO,                                                                    \
       "cluster.unlinked",                                                      \

@@ -447,7 +447,7 @@ struct commit_eager commit_begin(struct commit *c,
     gather(turn);
     blank_erased(c, turn->events, turn->event_count);
     own = turn->own[EAGER];
-    if (own == NULL || own->event_count == 0 || !c->order.takes_eager ||
+    if (own == NULL || own->event_count == 0 || c->order.takers.count == 0 ||
         c->request.in_doubt || c->full) {
         return (struct commit_eager){0};
     }

@@ -71,8 +71,8 @@
     X(cluster_origins, "gauge", "Event origins that this node tracks")         \
     X(cluster_spare_origin,                                                    \
       "gauge",                                                                 \
-      "1 while publishes take two syncs: after a crash, until every node is "  \
-      "linked")                                                                \
+      "1 while publishes take two syncs: after a crash, until the nodes that " \
+      "may hold its last events are linked")                                   \
     X(cluster_links_foreign,                                                   \
       "counter",                                                               \
       "Cluster connections that used a different protocol")                    \
