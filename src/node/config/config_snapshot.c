@@ -51,7 +51,9 @@ void config_snapshot_warnings(const struct config_snapshot *s,
             const struct handler *h = t->items[k]->handler;
             CLEANUP(buffer_done) struct buffer text = {.cap = 1024};
 
-            if (h != NULL && h->warning != NULL) {
+            if (h != NULL && h->warning != NULL &&
+                (list->count < max / 2 ||
+                 handler_warning_restricts(bytes_text(h->warning)))) {
                 buffer_printf(&text, "namespace %s %s", h->name, h->warning);
                 texts_add(list, buffer_view(&text));
             }

@@ -99,3 +99,9 @@ char *handler_code_warning(const char *code)
     }
     return text.len == 0 ? NULL : texts_string(buffer_view(&text));
 }
+
+bool handler_warning_restricts(struct bytes warning)
+{
+    return bytes_contain_text(warning, " extensions.setSubscription") ||
+           bytes_contain_text(warning, " extensions.invalidateSubscriptions");
+}

@@ -78,4 +78,8 @@ char *handler_code_use(const char *name,
  * text, because stored code reaches no worker before its first call. */
 char *handler_code_warning(const char *code);
 
+/* Whether a text with such a warning names a function that would have filtered
+ * or ended subscriptions. Only those affect the health. */
+bool handler_warning_restricts(struct bytes warning);
+
 #endif

@@ -9,6 +9,7 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/common/metrics.h"
+#include "src/node/config/handler.h"
 #include "src/node/config/source_rules.h"
 #include "src/node/monitor/health/capacity.h"
 #include "src/node/monitor/health/capacity_table.h"
@@ -886,6 +887,9 @@ static void check_config(struct health *h, struct bytes stats)
     }
     json_value_items(&j, json_value_find(stats, "code_warnings"));
     for (struct bytes warning; json_value_item(&j, &warning);) {
+        if (!handler_warning_restricts(warning)) {
+            continue;
+        }
         health_list_add(&h->list,
                         HEALTH_WARNING,
                         "code_ignored",
