@@ -46,6 +46,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_append.c \
 	%D%/log/log_base.c \
 	%D%/log/log_base.h \
+	%D%/log/log_break.c \
+	%D%/log/log_break.h \
 	%D%/log/log_budget.c \
 	%D%/log/log_budget.h \
 	%D%/log/log_corrupt.c \

@@ -145,6 +145,7 @@ UNIT_STORAGE = \
 	%D%/unit/test_block_set \
 	%D%/unit/test_key_table \
 	%D%/unit/test_log \
+	%D%/unit/test_log_break \
 	%D%/unit/test_log_check \
 	%D%/unit/test_log_copy \
 	%D%/unit/test_log_engine \

@@ -30,6 +30,9 @@ enum event_location_state {
 struct event_location {
     enum event_location_state state;
 
+    /* If trimmed: the end of the lost range, which a gap's cursor names. */
+    uint64_t lost_until;
+
     /* The rest is set only if the log has its record. */
     uint64_t place;
     uint64_t time_ms;    /* see event_time_ms() */

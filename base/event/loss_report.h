@@ -10,6 +10,7 @@ struct loss_report {
     bool any;
     bool trimmed; /* events up to the low water */
     bool evicted; /* later ones, with all earlier events of their channels */
+    bool between; /* evicted ones, whose earlier events may still be there */
     bool removal; /* the removal of a value in the reader's namespace */
 
     /* The expired events of that namespace that a full log has dropped. */

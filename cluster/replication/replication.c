@@ -81,6 +81,7 @@ struct replication_peer *replication_open(struct replication *r,
     (void)vector_raise(&have, VECTOR_FLOOR, hello->floor);
     r->options.opened(r->options.context, peer->node, &have);
     r->now_ms = now_ms;
+    replication_safe_open(r, peer);
     replication_lease_open(r, peer, hello);
     list_push_back(&r->peers, &peer->entry);
     (void)replication_stale_tell(r, peer);
@@ -370,6 +371,7 @@ void replication_tick(struct replication *r, uint64_t now_ms)
      * our own log stood still. */
     r->now_ms = now_ms;
     replication_lease_tick(r);
+    replication_safe_look(r);
     r->stale.due = true;
     list_each(node, &r->peers)
     {

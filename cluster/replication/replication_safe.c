@@ -18,6 +18,44 @@ static void note(uint64_t *most, size_t count, uint64_t sequence)
     }
 }
 
+void replication_safe_open(const struct replication *r,
+                           struct replication_peer *peer)
+{
+    struct vector visible;
+
+    r->options.visible(r->options.context, &visible);
+    for (size_t i = 0; i < r->have.count; i++) {
+        const struct vector_entry *e = &r->have.entries[i];
+
+        if (event_origin_copies(e->origin) == 2 &&
+            vector_get(&visible, e->origin) < e->sequence &&
+            vector_get(&r->safe, e->origin) < e->sequence &&
+            vector_get(&peer->had, e->origin) > e->sequence) {
+            (void)vector_set(&peer->unproven, e->origin, e->sequence);
+        }
+    }
+    peer->unproven_until_ms = r->now_ms + REPLICATION_RETRY_MS;
+}
+
+/* A peer that is ahead of our last hidden event need not have that event: its
+ * origin may have continued without it. The origin's next event shows that, and
+ * log_move() then drops ours. Until the log has stored it, none of the peer's
+ * copies count, so that no later event becomes visible first. */
+static bool is_unproven(const struct replication *r,
+                        const struct replication_peer *peer)
+{
+    bool any = false;
+
+    for (size_t i = 0;
+         r->now_ms < peer->unproven_until_ms && i < peer->unproven.count;
+         i++) {
+        const struct vector_entry *e = &peer->unproven.entries[i];
+
+        any |= vector_get(&r->have, e->origin) == e->sequence;
+    }
+    return any;
+}
+
 /* HELLO says what a peer has but not what it knows to be safe, which comes
  * before its first GRANT. Counting its copies earlier could make an event safe
  * here before one that was acknowledged first. It could also acknowledge an own
@@ -51,7 +89,8 @@ static uint64_t find(const struct replication *r, uint64_t origin)
         const struct replication_peer *peer = replication_peer_of(entry);
 
         if (counts(peer, origin, own) &&
-            (two || !event_same_node(peer->node, origin))) {
+            (two ? !is_unproven(r, peer)
+                 : !event_same_node(peer->node, origin))) {
             note(most, others, vector_get(&peer->have, origin));
         }
     }

@@ -135,6 +135,8 @@ struct replication_peer {
     struct vector had;       /* when its link opened */
     struct vector told;      /* what we announced to it */
     struct vector told_safe; /* and to be safe */
+    struct vector unproven;  /* our hidden events that it was ahead of then */
+    uint64_t unproven_until_ms;
     struct replication_gap gaps[REPLICATION_GAPS_MAX]; /* not behind us */
     size_t gap_count;
     bool blanks;          /* it has PEER_FEATURE_BLANKS */
@@ -326,6 +328,10 @@ void replication_prune_wants(struct replication *r);
 
 /* Count what is already visible as safe. */
 void replication_safe_start(struct replication *r);
+
+/* A link has opened. Call it before the peer's copies are counted. */
+void replication_safe_open(const struct replication *r,
+                           struct replication_peer *peer);
 
 /* Our log has grown, or a peer's. */
 void replication_safe_look(struct replication *r);

@@ -23,6 +23,7 @@
 #ifndef STORAGE_LOG_LOG_H
 #define STORAGE_LOG_LOG_H
 
+#include "base/event/hole.h"
 #include "storage/log/log_seek.h"
 #include "storage/log/log_visible.h"
 #include "storage/log/log_window.h"
@@ -203,26 +204,23 @@ bool log_append_waits(const struct log *log);
 
 /* Give events new places at the end, because others became visible before them;
  * in one transaction. They are in the log at their places, and the newest of
- * their origins. */
+ * their origins. An event that its origin has continued without is deleted
+ * instead, becomes a fork (log_break.h), and gets the place 0. */
 int log_move(struct log *log,
              struct event *const *events,
              size_t count,
              struct why *why);
 
 /* Have `origin` up to `sequence` without its events, which are no longer to be
- * had from anyone: they count as gone. */
+ * had from anyone: they count as gone. Its earlier events stay readable. */
 int log_append_skip(struct log *log,
                     uint64_t origin,
                     uint64_t sequence,
                     struct why *why);
 
-/* Have events of `origin` up to `sequence` count as missing, also after a
- * start: it forked, its later events do not follow from them. RC_NO_SPACE also
- * when too many did. */
-int log_append_fork(struct log *log,
-                    uint64_t origin,
-                    uint64_t sequence,
-                    struct why *why);
+/* Record a fork (log_break.h): a peer has events in the range, but the origin's
+ * next event in this log follows the start of the range. */
+int log_append_fork(struct log *log, const struct hole *range, struct why *why);
 
 /* Trim: up to `count_max` events go, as long as the log is over a budget, or
  * they are older than `older_than_ms` (Unix time, as log_window.h has it; 0: no

@@ -299,16 +299,43 @@ int log_append(struct log *log,
     return 0;
 }
 
-static void settle_skip(struct log *log, uint64_t origin, uint64_t sequence)
+/* The low-water mark may pass values and stand-ins, because it does not hide
+ * values, and the record of losses has the events of stand-ins. */
+static void begin_skip(struct log *log, uint64_t origin, uint64_t sequence)
 {
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, origin);
 
-    o->loss.noted = larger(o->loss.noted, sequence);
-    log_origin_miss(log, o, sequence);
-    o->sequence = larger(o->sequence, sequence);
+    log_loss_peer_skip(log, o, sequence);
+    if (o->ordinary > o->low) {
+        (void)log_break_add(log,
+                            o,
+                            &(struct log_break){.origin = origin,
+                                                .after = o->last.sequence,
+                                                .until = sequence,
+                                                .place = log->last_place});
+    }
+}
+
+static void end_skip(struct log *log, struct vector_entry skip, bool stored)
+{
+    HOLD(&log->known_lock);
+    struct log_origin *o = log_origin_get(log, skip.origin);
+
+    if (!stored) {
+        log_break_remove(log, o, skip.sequence);
+        return;
+    }
+    o->sequence = larger(o->sequence, skip.sequence);
+    if (log_break_find(o, skip.sequence) > 0) {
+        log_loss_break(log, o, skip.sequence, true);
+    } else {
+        o->loss.noted = larger(o->loss.noted, skip.sequence);
+        log_origin_miss(log, o, skip.sequence);
+    }
+    log_break_settle(log, o);
     if (log->visible.all) {
-        (void)vector_raise(&log->visible.vector, origin, sequence);
+        (void)vector_raise(&log->visible.vector, skip.origin, skip.sequence);
     }
 }
 
@@ -324,39 +351,66 @@ int log_append_skip(struct log *log,
     if (log->failed) {
         return log_error_before(log, why);
     }
-    log_loss_peer_skip(log, origin, sequence);
+    begin_skip(log, origin, sequence);
     log_table_missed(log, sequence); /* first, so that it is saved too */
     error = log_placeholder_store(log, &skip);
-    if (error != 0) {
-        return log_append_failed(log, error, 0, why);
-    }
-    settle_skip(log, origin, sequence);
-    return 0;
+    end_skip(log, skip, error == 0);
+    return error == 0 ? 0 : log_append_failed(log, error, 0, why);
 }
 
-int log_append_fork(struct log *log,
-                    uint64_t origin,
-                    uint64_t sequence,
-                    struct why *why)
+struct fork_search {
+    struct log_break fork;
+    uint64_t next_place;
+    bool found;
+};
+
+/* The break precedes the origin's first record after the missing events. */
+static bool pass_earlier(uint64_t place, const struct record *r, void *context)
 {
-    const struct vector before = log->forked;
+    struct fork_search *s = context;
+
+    s->found = r->origin == s->fork.origin && r->sequence > s->fork.until;
+    s->fork.place = s->found ? place - 1 : place;
+    s->next_place = place + 1;
+    return !s->found;
+}
+
+static bool add_fork(struct log *log, const struct log_break *fork)
+{
+    HOLD(&log->known_lock);
+    struct log_origin *o = log_origin_get(log, fork->origin);
+    bool added = log_break_add_fork(log, o, fork);
+
+    log_break_settle(log, o);
+    return added;
+}
+
+int log_append_fork(struct log *log, const struct hole *range, struct why *why)
+{
+    struct fork_search s = {.fork = {.origin = range->origin,
+                                     .after = range->after,
+                                     .until = range->until,
+                                     .fork = true}};
+    struct vector before = {0};
+    uint64_t from = 0;
+    int rc = 0;
     int error;
 
     check(!log->read_only);
     if (log->failed) {
         return log_error_before(log, why);
     }
-    if (!vector_raise(&log->forked, origin, sequence)) {
-        return why_set(why,
-                       RC_NO_SPACE,
-                       "the log '%s' has too many forked origins",
-                       log->dir);
+    (void)vector_set(&before, VECTOR_FLOOR, UINT64_MAX);
+    (void)vector_set(&before, range->origin, range->after);
+    s.next_place = log_seek(log, &before);
+    while (rc == 0 && !s.found && s.next_place > from) {
+        from = s.next_place;
+        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, pass_earlier, &s, why);
     }
+    if (rc != 0 || !s.found || !add_fork(log, &s.fork)) {
+        return rc;
+    }
+    /* If there is no room, a later transaction stores the break. */
     error = log_flush_origins(log, NULL);
-    if (error != 0) {
-        log->forked = before;
-        return log_append_failed(log, error, 0, why);
-    }
-    log_seek_skip(log, origin, sequence);
-    return 0;
+    return error == 0 ? 0 : log_append_failed(log, error, 0, why);
 }

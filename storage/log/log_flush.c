@@ -52,6 +52,19 @@ static int put_carried(MDB_cursor *cursor, uint64_t place, struct log_carried c)
     return error != 0 ? error : log_txn_put(cursor, place, &c.copy, MDB_APPEND);
 }
 
+static int delete_events(MDB_cursor *cursor,
+                         struct event *const *events,
+                         size_t count)
+{
+    int error = 0;
+
+    for (size_t n = 0; error == 0 && n < count; n++) {
+        error = log_txn_delete(cursor, events[n]->place);
+        error = error == MDB_NOTFOUND ? 0 : error; /* it was trimmed */
+    }
+    return error;
+}
+
 static int put_records(struct log *log, MDB_txn *txn, const struct log_flush *f)
 {
     MDB_cursor *cursor;
@@ -61,9 +74,11 @@ static int put_records(struct log *log, MDB_txn *txn, const struct log_flush *f)
         error = put_journal(log, cursor);
     }
     log->residue.any |= f->moves;
-    for (size_t n = 0; error == 0 && f->moves && n < f->count; n++) {
-        error = log_txn_delete(cursor, f->events[n]->place);
-        error = error == MDB_NOTFOUND ? 0 : error; /* it was trimmed */
+    if (error == 0 && f->moves) {
+        error = delete_events(cursor, f->events, f->count);
+    }
+    if (error == 0) {
+        error = delete_events(cursor, f->abandoned, f->abandoned_count);
     }
     for (size_t n = 0, k = 0;
          error == 0 && n + k < f->count + f->carried_count;) {
@@ -187,7 +202,7 @@ static int commit_all(struct log *log,
         !log_grow_keeps_reserve(log, txn)) {
         error = MDB_MAP_FULL;
     }
-    if (error == 0 && f->skip != NULL) {
+    if (error == 0 && (f->skip != NULL || f->abandoned_count > 0)) {
         bool engine; /* put_state() saves the format again */
 
         error = log_meta_save_origins(log, txn, f->skip, &engine);

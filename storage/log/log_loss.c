@@ -72,6 +72,18 @@ void log_loss_unread(struct log *log, struct log_origin *o, uint64_t sequence)
     }
 }
 
+void log_loss_break(struct log *log,
+                    struct log_origin *o,
+                    uint64_t until,
+                    bool describes)
+{
+    o->loss.reach = larger(o->loss.reach, until);
+    if (!describes) {
+        log_loss_unread(log, o, until);
+        log_loss_unknown(log, 0, (struct vector_entry){o->origin, until});
+    }
+}
+
 /* Events come in runs of one namespace, which then need one hash. */
 static uint64_t key_of(struct log *log, struct bytes name, uint64_t origin)
 {
@@ -127,16 +139,18 @@ static void note_event(struct log *log, const struct log_loss *l)
 /* A full list first loses what the log has trimmed. */
 static void add_hole(struct log_origin *o,
                      uint64_t key,
+                     bool evicted,
                      struct log_base_entry hole)
 {
     struct log_loss_holes *h = o->loss.holes;
 
-    while (h != NULL && h->key != key) {
+    while (h != NULL && (h->key != key || h->evicted != evicted)) {
         h = h->next;
     }
     if (h == NULL) {
         h = alloc_raw(sizeof(*h));
-        *h = (struct log_loss_holes){.next = o->loss.holes, .key = key};
+        *h = (struct log_loss_holes){
+            .next = o->loss.holes, .key = key, .evicted = evicted};
         o->loss.holes = h;
     }
     /* Pending stand-ins come again at later places. */
@@ -161,18 +175,21 @@ static void note_stand_in(struct log *log, const struct log_loss *l)
     HOLD(&log->known_lock);
     const struct record *r = l->record;
     struct log_origin *o = log_origin_find(log, r->origin);
-    bool found = l->kind == LOG_LOSS_STAND_IN;
+    bool found = l->kind != LOG_LOSS_REPLACED;
+    bool between = l->kind == LOG_LOSS_BETWEEN;
     bool unread = found && l->place > log->losses.saved_place;
     bool blank = r->blank != EVENT_NOT_BLANK;
     bool by_engine = blank && bytes_contain_text(r->channel, EVENT_GONE_UNREAD);
     struct bytes rest = bytes_from(r->channel, 1);
     struct loss_bounds loss = {.origin = r->origin,
-                               .evicted = blank ? 0 : r->sequence,
+                               .evicted = blank || between ? 0 : r->sequence,
                                .dropped = blank && !by_engine ? r->sequence : 0,
                                .dropped_place = blank ? l->place : 0};
 
     check(o != NULL && r->gone && l->place > 0);
     o->loss.reach = larger(o->loss.reach, r->sequence);
+    o->loss.between = larger(o->loss.between, between ? r->sequence : 0);
+    o->loss.has_evicted |= !blank;
     log_loss_unread(log, o, unread ? r->sequence : 0);
     if (unread || (found && !log->losses.loaded)) {
         loss.last = loss.unknown = loss.removal = r->sequence;
@@ -183,9 +200,12 @@ static void note_stand_in(struct log *log, const struct log_loss *l)
         (void)bytes_split(&rest, '/', &name_space);
         loss.key = key_of(log, name_space, r->origin);
         add(log, &loss, bytes_of(NULL, 0), false);
-        if (found && blank && (by_engine || r->sequence <= o->loss.unread)) {
-            add_hole(
-                o, loss.key, (struct log_base_entry){r->sequence, l->place});
+        if (between ||
+            (found && blank && (by_engine || r->sequence <= o->loss.unread))) {
+            add_hole(o,
+                     loss.key,
+                     between,
+                     (struct log_base_entry){r->sequence, l->place});
         }
     } while (rest.len > 0);
 }
@@ -246,6 +266,8 @@ static struct loss_report report_origins(struct log *log,
                 r.trimmed |= had < o->low;
             }
             r.evicted |= larger(had, o->low) < loss.evicted;
+            r.between |=
+                larger(had, o->low) < smaller(o->loss.between, loss.last);
             r.removal |= had < loss.removal;
 
             /* A removal may have been among the values that were lost. */
@@ -334,7 +356,14 @@ void log_loss_check(struct log *log)
                 check(h->entries[k - 1].place < h->entries[k].place);
             }
         }
-        /* Some row accounts for the last lost event. */
+        for (size_t k = 0; k < o->break_count; k++) {
+            const struct log_break *b = &o->breaks[k];
+
+            check(b->after < b->until && b->until <= o->loss.reach);
+            check(k == 0 || b[-1].until < b->until);
+            last = larger(last, b->until);
+        }
+        /* Some row or break accounts for the last lost event. */
         check(larger(o->low, o->loss.reach) <= larger(last, o->loss.noted));
     }
 }

@@ -35,6 +35,7 @@ enum log_loss_kind {
     LOG_LOSS_BASE,     /* a value joins the base, which scans do not read */
     LOG_LOSS_REPLACED, /* the log writes a stand-in for noted events */
     LOG_LOSS_STAND_IN, /* one is appended, or found at the start */
+    LOG_LOSS_BETWEEN,  /* the same, after events of one of its namespaces */
     LOG_LOSS_VALUES,   /* any value so far may be lost; it has no record */
 };
 
@@ -92,11 +93,13 @@ void log_loss_peer_narrow(struct log *log,
 
 /* The rest is for storage/, and for the log thread unless it names a lock. */
 
-/* A namespace's blank stand-ins for unread events, by place. They can lie
- * between the retained events of a channel. */
+/* A namespace's stand-ins that can lie between the retained events of a
+ * channel, by place. They are blank and for unread events, or a peer has
+ * `evicted` events that follow those which this log still has. */
 struct log_loss_holes {
     struct log_loss_holes *next;
     uint64_t key; /* as in struct loss_bounds */
+    bool evicted;
     struct log_base_entry *entries;
     size_t count;
     size_t capacity;
@@ -112,6 +115,8 @@ struct log_loss_origin {
     uint64_t unread;        /* the last such event */
     uint64_t unread_ms;     /* of a partition: no such event is later */
     uint64_t earlier_ms;    /* the same for the loss before that */
+    uint64_t between;       /* the last stand-in among the `evicted` holes */
+    bool has_evicted;       /* it has had a stand-in that is not blank */
     struct log_loss_holes *holes;
 };
 
@@ -131,11 +136,22 @@ struct loss_bounds log_loss_of(const struct log *log,
 void log_loss_unknown(struct log *log, uint64_t key, struct vector_entry last);
 void log_loss_unread(struct log *log, struct log_origin *o, uint64_t sequence);
 
-/* The origin's events up to `sequence` are about to be skipped. */
-void log_loss_peer_skip(struct log *log, uint64_t origin, uint64_t sequence);
+/* The origin has a break up to `until`. It counts for all channels, unless the
+ * record already `describes` its events. Under known_lock. */
+void log_loss_break(struct log *log,
+                    struct log_origin *o,
+                    uint64_t until,
+                    bool describes);
+
+/* The origin's events after its last, up to `sequence`, are about to be
+ * skipped. Under known_lock. */
+void log_loss_peer_skip(struct log *log,
+                        struct log_origin *o,
+                        uint64_t sequence);
 
 /* Call both after the keys `place` and `vector` were read or written. The
- * stored low water includes `skip`, which may be NULL. Errors are LMDB's. */
+ * stored low water includes `skip`, unless that is NULL or a break. Errors are
+ * LMDB's. */
 void log_loss_store_load(struct log *log, struct MDB_txn *txn);
 int log_loss_store_save(struct log *log,
                         struct MDB_txn *txn,

@@ -3,7 +3,6 @@
  * never called under known_lock. */
 #include "base/alloc.h"
 #include "base/check.h"
-#include "base/cleanup.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_window.h"
@@ -30,7 +29,12 @@ void log_loss_peer_describe(struct log *log,
 
     ret->count = 0;
     ret->others = 0;
-    if (o == NULL || range->until > o->low || log_origin_is_partition(o)) {
+    if (o == NULL || log_origin_is_partition(o)) {
+        return;
+    }
+    /* The record of losses does not have the events of damaged records. */
+    if (range->until > o->low &&
+        (log_break_find(o, range->until) == 0 || log->damage.count > 0)) {
         return;
     }
     ret->others = o->loss.all.last;
@@ -196,19 +200,17 @@ void log_loss_peer_expect(struct log *log,
     }
 }
 
-/* Note the described events that the log never had. Returns the place of the
- * origin's last event if the stored ones have yet to be noted, or else 0. */
-static uint64_t note_told(struct log *log, uint64_t origin, uint64_t sequence)
+void log_loss_peer_skip(struct log *log,
+                        struct log_origin *o,
+                        uint64_t sequence)
 {
-    HOLD(&log->known_lock);
-    struct log_origin *o = log_origin_get(log, origin);
-    const struct log_loss_told *told = told_of(log, origin);
-    struct vector_entry last = {origin, sequence};
+    const struct log_loss_told *told = told_of(log, o->origin);
+    struct vector_entry last = {o->origin, sequence};
 
     log_loss_unread(log, o, sequence);
     if (sequence > told->until) {
         log_loss_unknown(log, 0, last);
-        return 0;
+        return;
     }
     for (size_t n = 0; n <= told->spaces.count; n++) {
         bool others = n == told->spaces.count;
@@ -219,115 +221,9 @@ static uint64_t note_told(struct log *log, uint64_t origin, uint64_t sequence)
             log_loss_unknown(log, others ? 0 : told->spaces.keys[n], last);
         }
     }
-    if (o->low < o->sequence && (o->last.sequence < o->sequence ||
-                                 log_corrupt_between(log, 0, UINT64_MAX))) {
-        log_loss_unknown(log, 0, (struct vector_entry){origin, o->sequence});
+    /* A reader that passes the skip also passes the origin's damaged records.
+     */
+    if (o->low < o->sequence && log_corrupt_between(log, 0, UINT64_MAX)) {
+        log_loss_unknown(log, 0, (struct vector_entry){o->origin, o->sequence});
     }
-    return larger(o->low, o->loss.all.last) < o->sequence ? o->last.place : 0;
-}
-
-/* The last place up to `end` that may have an event of the namespace, or 0. A
- * search backwards would pass over expired events. */
-static uint64_t last_place(struct log *log, struct bytes name, uint64_t end)
-{
-    CLEANUP(buffer_done) struct buffer b = {.cap = SIZE_MAX / 4};
-    uint64_t found = 0;
-
-    buffer_printf(&b, "/%.*s/", (int)name.len, (const char *)name.data);
-    while (found < end) {
-        uint64_t from = end - (end - found) / 2;
-        uint64_t next = smaller(
-            index_prefix_nearest(log->index, buffer_view(&b), from, false),
-            index_prefix_nearest(
-                log->index, bytes_of(b.data, b.len - 1), from, false));
-
-        if (next <= end) {
-            found = next;
-        } else {
-            end = from - 1;
-        }
-    }
-    return found;
-}
-
-static void note_stored(struct log *log,
-                        uint64_t origin,
-                        struct bytes name,
-                        uint64_t place)
-{
-    struct vector at;
-    struct why why;
-    bool known = log_seek_vector_at(log, place, &at, &why) == 0;
-    HOLD(&log->known_lock);
-    const struct log_origin *o = log_origin_get(log, origin);
-    const struct vector_entry last = {origin,
-                                      known && log->damage.count == 0
-                                          ? vector_get(&at, origin)
-                                          : o->sequence};
-
-    if (last.sequence > o->low) {
-        log_loss_unknown(log, loss_table_key(name, origin), last);
-    }
-}
-
-struct recent {
-    struct log *log;
-    uint64_t origin;
-    uint64_t oldest; /* the last place that was read */
-};
-
-static bool note_recent(uint64_t place, const struct record *r, void *context)
-{
-    struct recent *recent = context;
-    struct log *log = recent->log;
-    HOLD(&log->known_lock);
-
-    recent->oldest = place;
-    if (r->origin == recent->origin && !r->gone &&
-        r->sequence > log_origin_get(log, r->origin)->low) {
-        log_loss_unknown(log,
-                         loss_table_key(event_namespace(r->channel), r->origin),
-                         (struct vector_entry){r->origin, r->sequence});
-    }
-    return true;
-}
-
-/* Note the origin's events in the page that ends at `end`. Returns the last
- * place that has yet to be noted. */
-static uint64_t note_page(struct log *log, uint64_t origin, uint64_t end)
-{
-    struct recent recent = {log, origin, end + 1};
-    struct why why;
-
-    return end > 0 &&
-                   log_read_back(log,
-                                 end,
-                                 LOG_PAGE_BYTES_MAX,
-                                 note_recent,
-                                 &recent,
-                                 &why) == 0 &&
-                   log_corrupt_next(log, 1, false) == UINT64_MAX
-               ? recent.oldest - 1
-               : end;
-}
-
-/* The low water also passes the origin's stored events. After a fork the
- * peer does not know those, and reading them all would take too long. So the
- * log reads the newest, which live readers may still lack, and the index tells
- * how far each namespace reaches before them. */
-void log_loss_peer_skip(struct log *log, uint64_t origin, uint64_t sequence)
-{
-    uint64_t end = note_page(log, origin, note_told(log, origin, sequence));
-    size_t count = 0;
-    struct bytes *names =
-        end > 0 ? index_window_names(log->index, &count) : NULL;
-
-    for (size_t n = 0; n < count; n++) {
-        uint64_t place = last_place(log, names[n], end);
-
-        if (place > 0) {
-            note_stored(log, origin, names[n], place);
-        }
-    }
-    free(names);
 }

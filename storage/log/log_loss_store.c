@@ -16,6 +16,8 @@
 #define KEY_NAMES "gone"
 #define KEY_STREAMS "removed"
 #define KEY_FORGOTTEN "forgotten"
+#define KEY_FORKS "forked"
+#define KEY_BREAKS "breaks"
 #define KEY_VECTOR "vector"
 #define KEY_BYTES_MAX 32
 #define ENTRY_BYTES (2 * sizeof(uint64_t))
@@ -197,7 +199,8 @@ static void print_heads(struct log *log,
     buffer_u64(of_names, t->names.hand);
     for (size_t n = 0; n < log->origin_count; n++) {
         const struct log_origin *o = &log->origins[n];
-        bool skips = skip != NULL && skip->origin == o->origin;
+        bool skips = skip != NULL && skip->origin == o->origin &&
+                     log_break_find(o, skip->sequence) == 0;
         uint64_t low = larger(o->low, skips ? skip->sequence : 0);
 
         buffer_u64(of_streams, o->origin);
@@ -210,6 +213,22 @@ static void print_heads(struct log *log,
         buffer_u64(of_names, o->loss.all.unknown);
     }
     buffer_u64(of_names, 0); /* 0.18.0 omits this, and ignores the removals */
+}
+
+static void print_breaks(struct log *log, bool forks, struct buffer *out)
+{
+    HOLD(&log->known_lock);
+
+    log_break_print(log, forks, out);
+}
+
+static int save_breaks(struct log *log, MDB_txn *txn, bool forks)
+{
+    CLEANUP(buffer_done) struct buffer b = {.cap = SIZE_MAX / 4};
+    const char *key = forks ? KEY_FORKS : KEY_BREAKS;
+
+    print_breaks(log, forks, &b);
+    return b.len > 0 ? put(log, txn, key, &b) : delete_key(log, txn, key);
 }
 
 int log_loss_store_save(struct log *log,
@@ -226,6 +245,8 @@ int log_loss_store_save(struct log *log,
         return error;
     }
     print_heads(log, skip, &of_streams, &of_names);
+    error = error != 0 ? error : save_breaks(log, txn, true);
+    error = error != 0 ? error : save_breaks(log, txn, false);
     error = error != 0 ? error : put(log, txn, KEY_STREAMS, &of_streams);
     error = error != 0 ? error : put(log, txn, KEY_NAMES, &of_names);
     error = error != 0 ? error : save_rows(log, txn, &streams, &t->streams);
@@ -371,6 +392,8 @@ static uint64_t load_record(struct log *log, MDB_txn *txn)
             log_loss_unknown(log, 0, low);
         }
     }
+    log_break_load(log, true, get(log, txn, KEY_FORKS));
+    log_break_load(log, false, get(log, txn, KEY_BREAKS));
     while (take(&forgotten, words, 3) && words[0] != 0 &&
            words[0] <= EVENT_ORIGIN_MAX) {
         struct log_origin *o = log_origin_get(log, words[0]);

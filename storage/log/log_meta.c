@@ -22,7 +22,6 @@
 #define KEY_EAGER "eager"
 #define KEY_HOLDERS "holders"
 #define KEY_PRUNED "pruned"
-#define KEY_FORKED "forked"
 #define KEY_TAKEN "taken"
 #define KEY_NODE_PLACE "node_place"
 #define KEY_BASE_FORMAT "base_format"
@@ -149,34 +148,6 @@ static int save_pruned(struct log *log, MDB_txn *txn)
     }
     log_pruned_write(&log->pruned, &value);
     return log_txn_put_key(txn, log->meta, KEY_PRUNED, value.data, value.len);
-}
-
-/* Without the key, none did. An origin that was pruned since is done with. */
-static bool load_forked(struct log *log, MDB_txn *txn)
-{
-    struct vector_entry e;
-    struct bytes value;
-
-    if (!log_txn_get_key(txn, log->meta, KEY_FORKED, &value)) {
-        return true;
-    }
-    while (take_entry(&value, &e)) {
-        if (log_origin_find(log, e.origin) != NULL) {
-            (void)vector_set(&log->forked, e.origin, e.sequence);
-            log_seek_skip(log, e.origin, e.sequence);
-        }
-    }
-    return value.len == 0;
-}
-
-static int save_forked(struct log *log, MDB_txn *txn)
-{
-    const struct vector *forked = &log->forked;
-
-    if (forked->count == 0) {
-        return 0;
-    }
-    return put_entries(log, txn, KEY_FORKED, forked->entries, forked->count);
 }
 
 bool log_meta_decode_shown(struct log *log, struct bytes value)
@@ -322,8 +293,7 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
     if (!load_identity(log, txn) ||
         !get_u64(log, txn, KEY_PLACE, &log->last_place) ||
         !load_vector(log, txn) || !load_pruned(log, txn) ||
-        !load_forked(log, txn) || !load_visible(log, txn) ||
-        !load_taken(log, txn)) {
+        !load_visible(log, txn) || !load_taken(log, txn)) {
         return why_set(why,
                        RC_CORRUPT,
                        "'%s/data.mdb' has no identity record; " LOG_TRAP_REMEDY,
@@ -491,7 +461,6 @@ int log_meta_save_origins(struct log *log,
     int error = save(log, txn, skip);
 
     error = error == 0 ? save_pruned(log, txn) : error;
-    error = error == 0 ? save_forked(log, txn) : error;
     if (error == 0 && engine != log->format.engine) {
         error = log_meta_save_format(
             log, txn, engine, log->format.journal ? &log->journal.start : NULL);

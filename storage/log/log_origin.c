@@ -42,6 +42,7 @@ void log_origin_free(struct log_origin *o)
         o->loss.holes = h->next;
         free(h->entries);
     }
+    free(o->breaks);
     free(o->marks);
     log_base_done(&o->base);
 }
@@ -50,6 +51,9 @@ void log_origin_remove(struct log *log, struct log_origin *o)
 {
     struct log_origin *end = log->origins + --log->origin_count;
 
+    while (o->break_count > 0) {
+        log_break_remove(log, o, o->breaks[0].until);
+    }
     loss_table_forget(&log->losses.table, o->origin);
     log_origin_free(o);
     memmove(o, o + 1, (size_t)(end - o) * sizeof(*o));
@@ -189,19 +193,40 @@ static void settle_break(struct log *log,
         log_corrupt_between(log, before->place, behind->place)) {
         gone = smaller(gone, o->loss.noted);
     }
-    if (!o->low_known || gone > before->sequence) {
-        log_origin_miss(log, o, gone);
+    if (o->low_known && (gone <= before->sequence || log_break_find(o, gone))) {
+        return;
     }
+    /* The scan cannot tell values from other events. Stand-ins suggest that a
+     * skip has passed only those and values, as on a new node. */
+    if (!o->low_known || before->sequence <= o->low ||
+        (!log->scanned && gone <= o->loss.noted && o->loss.has_evicted)) {
+        log_origin_miss(log, o, gone);
+        return;
+    }
+    (void)log_break_add(log,
+                        o,
+                        &(struct log_break){.origin = o->origin,
+                                            .after = before->sequence,
+                                            .until = gone,
+                                            .place = before->place});
+    log_loss_break(log, o, gone, gone <= o->loss.noted);
 }
 
 void log_origin_add(struct log *log,
                     uint64_t origin,
-                    const struct log_mark *event)
+                    const struct log_mark *event,
+                    bool ordinary)
 {
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, origin);
 
     settle_break(log, o, &o->last, event);
+    if (o->break_count > 0) {
+        log_break_follow(o, event->sequence, event->place);
+    }
+    if (ordinary) {
+        o->ordinary = event->sequence;
+    }
     if (event->latest_ms > 0 && event->predecessor == o->loss.unread) {
         o->loss.unread_ms = smaller(o->loss.unread_ms, event->latest_ms);
     }
@@ -226,6 +251,7 @@ void log_origin_settle(struct log *log)
             }
         }
         settle_break(log, o, &o->last, &next);
+        log_break_settle(log, o);
     }
 }
 
@@ -287,6 +313,16 @@ static void insert_mark(struct log_origin *o, struct log_mark event)
     o->marks[at] = event;
 }
 
+/* The low-water mark has passed damaged records that precede the origin's first
+ * intact one. What is still missing after `event` then counts as a break. */
+static void lower_low(struct log_origin *o, const struct log_mark *event)
+{
+    for (size_t at = o->mark_begin; at < o->mark_end; at++) {
+        o->marks[at].adjacent |= o->marks[at].predecessor == o->low;
+    }
+    o->low = event->predecessor;
+}
+
 /* Where the oldest event of an origin was missing, it is no longer gone. A mark
  * of its own keeps the way from one mark to the next as short as it was. */
 void log_origin_insert(struct log *log,
@@ -296,9 +332,10 @@ void log_origin_insert(struct log *log,
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, origin);
 
-    if (o->low == event->sequence) {
-        o->low = event->predecessor;
+    if (event->sequence <= o->low) {
+        lower_low(o, event);
     }
+    log_break_follow(o, event->sequence, event->place);
     if (event->sequence > o->last.sequence) {
         mark(o, *event);
     } else {
@@ -345,7 +382,7 @@ void log_origin_join(struct log *log,
 }
 
 /* Moved events that were trimmed are in the log again. The losses up to `noted`
- * stay, because a skip among the events raises the low water again. */
+ * stay, because a skip among the events becomes a break. */
 static void rewind_low(struct log *log,
                        struct log_origin *o,
                        const struct event *first)
@@ -386,6 +423,7 @@ static void lose(struct log *log, struct log_origin *o, uint64_t sequence)
 {
     if (!o->low_known || o->low < sequence) {
         log_origin_miss(log, o, sequence);
+        log_break_settle(log, o);
     }
 }
 
@@ -444,6 +482,9 @@ void log_origin_leave(struct log *log, struct bytes left)
         o = log_origin_get(log, event.origin);
         lose(log, o, event.predecessor);
         o->low = larger(o->low, event.sequence);
+        if (o->break_count > 0) {
+            log_break_settle(log, o);
+        }
     }
 }
 

@@ -18,6 +18,7 @@
 #include "base/event/event.h"
 #include "base/event/vector.h"
 #include "storage/log/log_base.h"
+#include "storage/log/log_break.h"
 #include "storage/log/log_loss.h"
 
 struct log;
@@ -35,6 +36,7 @@ struct log_origin {
     uint64_t origin;
     uint64_t sequence;  /* the highest that the log ever held */
     uint64_t low;       /* up to here its events may have gone */
+    uint64_t ordinary;  /* its last event that is no value and no stand-in */
     uint64_t latest_ms; /* of an engine's times; never goes back */
     uint64_t dated_ms;  /* the same, with those that are dated ahead */
     bool admitted;      /* by log_partition_admit() */
@@ -45,6 +47,8 @@ struct log_origin {
     size_t mark_begin;
     size_t mark_end;
     size_t mark_capacity;
+    struct log_break *breaks; /* ascending, and above `low` */
+    size_t break_count;
     struct log_base base;
     struct log_loss_origin loss;
 };
@@ -84,10 +88,12 @@ void log_origin_raise(struct log *log, uint64_t origin, uint64_t sequence);
 
 /* An event has come at the end of the log. Where it does not follow the one
  * before it, and nothing damaged is between the two, what is missing counts as
- * gone. So does the part of it below the stored low-water mark. */
+ * gone. So does the part of it below the stored low-water mark. An `ordinary`
+ * event is neither a value nor a stand-in. */
 void log_origin_add(struct log *log,
                     uint64_t origin,
-                    const struct log_mark *event);
+                    const struct log_mark *event,
+                    bool ordinary);
 
 /* What is missing in a break or behind an origin's last event, with nothing
  * damaged there that a reader would come by, counts as gone: it was skipped, or

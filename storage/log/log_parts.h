@@ -236,7 +236,7 @@ struct log {
     size_t configured_count;
     struct duplicates duplicates;
     struct log_pruned pruned;
-    struct vector forked;   /* of origins that forked, up to where they did */
+    struct log_forks forks;
     struct log_taken taken; /* the log thread's to write */
     struct log_evictions evictions;
     struct log_losses losses;

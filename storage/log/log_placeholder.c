@@ -126,7 +126,8 @@ static void begin_search(struct log *log, struct log_placeholder_search *s)
     const struct log_origin *o = log_origin_find(log, s->range->origin);
 
     s->visible = vector_get(&log->visible.vector, s->range->origin);
-    s->end_known = o == NULL || !o->low_known || o->low >= s->range->until;
+    s->end_known =
+        o == NULL || !o->low_known || log_break_find(o, s->range->until) > 0;
 }
 
 void log_placeholder_find(struct log *log,

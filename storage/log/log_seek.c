@@ -221,14 +221,6 @@ bool log_seek_knows(struct log *log, uint64_t origin)
            log_pruned_knows(&log->pruned, origin);
 }
 
-void log_seek_skip(struct log *log, uint64_t origin, uint64_t sequence)
-{
-    HOLD(&log->known_lock);
-
-    log_origin_miss(log, log_origin_get(log, origin), sequence);
-    log_loss_unknown(log, 0, (struct vector_entry){origin, sequence});
-}
-
 void log_seek_alone(struct log *log)
 {
     HOLD(&log->known_lock);
@@ -312,8 +304,9 @@ static uint64_t raise_by_marks(struct log *log,
 
         (void)vector_raise(ret,
                            o->origin,
-                           with_gone ? o->low
-                                     : log_base_sequence(&o->base, place));
+                           with_gone
+                               ? larger(o->low, log_break_passed(o, place))
+                               : log_base_sequence(&o->base, place));
         from = smaller(from, raise_by_marks_of(o, place, ret));
     }
     if (with_gone) {

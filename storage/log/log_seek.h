@@ -29,7 +29,8 @@ uint64_t log_seek(struct log *log, const struct vector *after);
 uint64_t log_seek_covered(struct log *log, const struct vector *before);
 
 /* Of each origin the highest sequence at or before `place`, or up to where its
- * events are gone. RC_IO. */
+ * events are gone. That includes a break (log_break.h) right after `place`.
+ * RC_IO. */
 int log_seek_vector_at(struct log *log,
                        uint64_t place,
                        struct vector *ret,
@@ -83,10 +84,6 @@ bool log_seek_knows(struct log *log, uint64_t origin);
 
 /* Know a node of which no event has come yet. */
 void log_seek_expect(struct log *log, uint64_t node);
-
-/* Count events of `origin` up to `sequence` as missing until the log is closed;
- * log_append_fork() does so for good. */
-void log_seek_skip(struct log *log, uint64_t origin, uint64_t sequence);
 
 /* No peer will send again what the last record was, should it be damaged: count
  * it as an own event with the least sequence that it can have had, so that

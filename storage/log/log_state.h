@@ -178,9 +178,9 @@ int log_meta_save(struct log *log, MDB_txn *txn);
 /* Write where the base ends (storage/upkeep/log_latest.h). */
 int log_meta_save_base(struct log *log, MDB_txn *txn, uint64_t end);
 
-/* log_meta_save() with the origins that were pruned and those that forked, and
- * up to where one is to be skipped; NULL: none is. `ret_engine`: whether the
- * log then has LOG_FORMAT_ENGINE. */
+/* log_meta_save() with the origins that were pruned, and up to where one is to
+ * be skipped; NULL: none is. `ret_engine`: whether the log then has
+ * LOG_FORMAT_ENGINE. */
 int log_meta_save_origins(struct log *log,
                           MDB_txn *txn,
                           const struct vector_entry *skip,
@@ -315,6 +315,8 @@ struct log_flush {
     size_t count;
     struct log_carried *carried; /* by place */
     size_t carried_count;
+    struct event *const *abandoned; /* a move only deletes these */
+    size_t abandoned_count;
     const struct vector_entry *skip; /* is saved too; may be NULL */
     bool moves;                      /* the events leave their old places */
     bool closes;                     /* the log gives up its journal */

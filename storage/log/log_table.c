@@ -55,6 +55,51 @@ static void note_date(struct log *log, uint64_t place, const struct record *r)
     }
 }
 
+/* It also makes the origin known. */
+static bool has_ordinary(struct log *log, uint64_t origin)
+{
+    HOLD(&log->known_lock);
+    const struct log_origin *o = log_origin_get(log, origin);
+
+    return o->ordinary > o->low;
+}
+
+/* An eviction takes the oldest events of a namespace, so its stand-in ends the
+ * history before it. But a peer's stand-in must not hide what this log has. */
+static bool follows_events(struct log *log,
+                           uint64_t place,
+                           const struct record *stand_in)
+{
+    struct bytes rest = bytes_from(stand_in->channel, 1);
+    bool any = rest.len == 0;
+    struct bytes name;
+
+    if (!has_ordinary(log, stand_in->origin) ||
+        stand_in->blank != EVENT_NOT_BLANK) {
+        return false;
+    }
+    while (!any && bytes_split(&rest, '/', &name)) {
+        char prefix[UINT8_MAX + 2] = "/";
+
+        memcpy(prefix + 1, name.data, name.len);
+        prefix[name.len + 1] = '/';
+
+        /* The namespace's name alone is a channel too. */
+        for (size_t len = name.len + 1; len <= name.len + 2; len++) {
+            any |= index_prefix_nearest(
+                       log->index, bytes_of(prefix, len), place, true) > 0;
+        }
+    }
+    return any;
+}
+
+static bool is_ordinary(struct log *log, uint64_t place, const struct record *r)
+{
+    return !r->gone &&
+           (!log->spaces.latest ||
+            index_latest_role(log->index, r->channel, place) == INDEX_ORDINARY);
+}
+
 void log_table_add(struct log *log, uint64_t place, const struct record *record)
 {
     struct log_mark event = {.sequence = record->sequence,
@@ -70,10 +115,12 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
         note_date(log, place, record);
     }
     if (record->gone) {
+        enum log_loss_kind kind = follows_events(log, place, record)
+                                      ? LOG_LOSS_BETWEEN
+                                      : LOG_LOSS_STAND_IN;
+
         log_table_missed(log, record->sequence);
-        log_origin_raise(log, record->origin, 0);
-        log_loss_note(log,
-                      &(struct log_loss){LOG_LOSS_STAND_IN, record, place, 0});
+        log_loss_note(log, &(struct log_loss){kind, record, place, 0});
     } else {
         index_add(log->index,
                   record->channel,
@@ -87,7 +134,8 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
     if (place < log->base_end) {
         log_origin_base(log, record->origin, record->sequence, place);
     } else {
-        log_origin_add(log, record->origin, &event);
+        log_origin_add(
+            log, record->origin, &event, is_ordinary(log, place, record));
     }
     log_find_add(log, record_key_digest(record), place);
 }

@@ -128,6 +128,7 @@ static struct log_dropped_unread find_around(const struct log *log,
 
 void log_dropped_unread(struct log *log,
                         const struct log_reader *reader,
+                        uint64_t evicted_from,
                         uint64_t place,
                         void (*visit)(void *context,
                                       const struct log_dropped_unread *unread),
@@ -148,8 +149,8 @@ void log_dropped_unread(struct log *log,
         key = loss_table_key(event_namespace(reader->channel), o->origin);
         for (; h != NULL; h = h->next) {
             if (h->key == 0 || h->key == key) {
-                const struct log_dropped_unread u =
-                    find_around(log, o, h, reader->from, place);
+                const struct log_dropped_unread u = find_around(
+                    log, o, h, h->evicted ? evicted_from : reader->from, place);
 
                 visit(context, &u);
             }

@@ -18,7 +18,7 @@ int log_dropped_missed(struct log *log,
 
 /* The stand-ins of one origin around a place, for events that this log never
  * had: an engine deleted them unread (EVENT_GONE_UNREAD), or a peer dropped
- * them. They can lie between a channel's retained events. */
+ * or evicted them. They can lie between a channel's retained events. */
 struct log_dropped_unread {
     uint64_t origin;
     bool engine;
@@ -28,9 +28,11 @@ struct log_dropped_unread {
 };
 
 /* Visit each origin of the reader's namespace that has such stand-ins, and
- * count those from the reader's `from` on. `visit` must not use the log. */
+ * count those from the reader's `from` on, or for evicted events from
+ * `evicted_from` on. `visit` must not use the log. */
 void log_dropped_unread(struct log *log,
                         const struct log_reader *reader,
+                        uint64_t evicted_from,
                         uint64_t place,
                         void (*visit)(void *context,
                                       const struct log_dropped_unread *unread),

@@ -2,6 +2,7 @@
 /* Events that take a new place, because others were visible before them. */
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "storage/hold.h"
 #include "storage/log/log.h"
 #include "storage/log/log_origin.h"
@@ -127,6 +128,61 @@ static void take_places(struct log *log, const struct log_flush *f)
     log_append_settle(log, f->events + done, f->count - done);
 }
 
+/* Whether the origin has continued without `events[n]`: its next event has an
+ * earlier predecessor. That happens to an eager event if the origin loses it in
+ * a crash, and the cluster forgets the node that holds it. Other events are
+ * sent from their origin's disk, and may have been acknowledged. */
+static bool is_abandoned(const struct event *e, struct vector *predecessors)
+{
+    if (event_origin_copies(e->origin) != 2 || e->gone) {
+        return false;
+    }
+    if (vector_knows(predecessors, e->origin) &&
+        e->sequence > vector_get(predecessors, e->origin)) {
+        return true;
+    }
+    (void)vector_set(predecessors, e->origin, e->predecessor);
+    return false;
+}
+
+/* Sort the events into `sorted`, the abandoned ones first. Each run of those
+ * becomes a break, which the move's transaction stores. */
+static void sort_out(struct log *log,
+                     struct log_flush *f,
+                     struct event **sorted)
+{
+    struct vector predecessors;
+    size_t first_kept = f->count;
+
+    predecessors.count = 0;
+    for (size_t n = f->count; n-- > 0;) {
+        struct event *e = f->events[n];
+
+        if (!is_abandoned(e, &predecessors)) {
+            sorted[--first_kept] = e;
+            continue;
+        }
+        HOLD(&log->known_lock);
+        struct log_origin *o = log_origin_get(log, e->origin);
+
+        sorted[f->abandoned_count++] = e;
+        if (log_break_find(o, e->sequence) == 0) {
+            (void)log_break_add_fork(
+                log,
+                o,
+                &(struct log_break){.origin = e->origin,
+                                    .after =
+                                        vector_get(&predecessors, e->origin),
+                                    .until = e->sequence,
+                                    .place = e->place,
+                                    .fork = true});
+        }
+    }
+    f->abandoned = sorted;
+    f->events = sorted + first_kept;
+    f->count -= first_kept;
+}
+
 int log_move(struct log *log,
              struct event *const *events,
              size_t count,
@@ -134,12 +190,14 @@ int log_move(struct log *log,
 {
     bool any_damaged = log_corrupt_next(log, 0, false) != UINT64_MAX;
     struct log_flush f = {.events = events, .count = count, .moves = true};
+    AUTO_FREE struct event **sorted = alloc_raw(count * sizeof(struct event *));
     int rc;
 
     check(!log->read_only && count > 0);
     if (log->failed) {
         return log_error_before(log, why);
     }
+    sort_out(log, &f, sorted);
     if (any_damaged) { /* a record that cannot be read stays behind */
         (void)log_read_events(log, find_carried, &f);
     }
@@ -148,7 +206,10 @@ int log_move(struct log *log,
         leave_places(log, events, count);
         take_places(log, &f);
     }
-    if (rc == 0 && any_damaged) {
+    for (size_t n = 0; rc == 0 && n < f.abandoned_count; n++) {
+        f.abandoned[n]->place = 0;
+    }
+    if (rc == 0 && (any_damaged || f.abandoned_count > 0)) {
         log_origin_settle(log);
     }
     for (size_t n = 0; n < f.carried_count; n++) {

@@ -11,8 +11,8 @@
  * In the base (log_latest.h), trimming has broken the chains. A damaged record
  * may there be any event that lies between its origin's neighboring values.
  *
- * A skip raises the low-water mark above the origin's stored records. Values
- * among them still count, so a log with values also has holes below that mark.
+ * A skip can raise the low-water mark above the origin's stored values. They
+ * still count, so a log with values also has holes below that mark.
  *
  * What is missing at an origin's end is a hole where the log knows that it had
  * it. Else it comes again as what is new comes. Then a damaged record may name

@@ -223,6 +223,7 @@ static void read_pages(struct storm *p,
     struct subscription_table table;
     struct subscription *s;
     struct log_page page;
+    struct vector at = reader->at;
     struct log_page_request q = {
         .position = {.mode = reader->values ? REPLAY_MODE_VALUES
                                             : REPLAY_MODE_FORWARD,
@@ -230,7 +231,7 @@ static void read_pages(struct storm *p,
                      .since_place = p->disk.visible.place},
         .until = p->disk.visible.place,
         .until_at = &p->visible,
-        .at = &reader->at,
+        .at = &at,
         .known = &reader->at,
         .count_max = UINT64_MAX,
         .bytes_max = SIZE_MAX};
@@ -239,13 +240,22 @@ static void read_pages(struct storm *p,
     q.subscription = s = subscription_new(
         &table, NULL, bytes_of(NULL, 0), &reader->pattern, 1, 0);
     log_page_init(&page);
-    for (; q.position.place <= q.until;
-         q.position.place = page.covered_place + 1) {
+    do {
+        const struct log_page_break *b = &page.next_break;
+
         log_view_read_within(p->log, LOG_VIEW_LIMITS(JUMP_MIN), &q, &page);
-        storm_expect(
-            p, page.covered_place >= q.position.place, "a reader gets stuck");
         add_page(p, &page, ret);
-    }
+        if (b->to.sequence > 0 && page.covered_place >= b->place) {
+            ret->gap |= b->is_gap;
+            tap_check(vector_raise(&at, b->to.origin, b->to.sequence));
+        } else {
+            storm_expect(p,
+                         page.covered_place >=
+                             smaller(q.position.place, q.until),
+                         "a reader gets stuck");
+        }
+        q.position.place = larger(q.position.place, page.covered_place + 1);
+    } while (q.position.place <= q.until || page.next_break.to.sequence > 0);
     log_page_done(&page);
     subscription_end(&table, s);
     subscription_free(s);
@@ -255,10 +265,9 @@ static void read_pages(struct storm *p,
 static bool is_told_gone(struct storm *p, const struct reader *reader)
 {
     struct bytes name = channel_name_prefix(&reader->pattern);
+    struct loss_report lost = log_loss_report(p->log, name, &reader->at);
 
-    return reader->pattern.wildcard
-               ? log_loss_report(p->log, name, &reader->at).trimmed
-               : log_check_lacks(p->log, name, &reader->at);
+    return lost.trimmed || (lost.evicted && !reader->pattern.wildcard);
 }
 
 static void check_pages(struct storm *p, const struct reader *reader)

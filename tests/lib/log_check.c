@@ -32,7 +32,7 @@ static void check_chain(const struct log *log,
     check(event->sequence > before->sequence);
     check(event->sequence <= o->sequence);
     check(event->predecessor <= before->sequence ||
-          event->predecessor <= o->low ||
+          log_break_find(o, event->predecessor) > 0 ||
           log_corrupt_between(log, before->place, event->place));
     check(event->predecessor >= before->sequence || o->set_back);
 }
@@ -184,8 +184,12 @@ bool log_check_lacks(struct log *log,
                      const struct vector *after)
 {
     struct loss_report lost = log_loss_report(log, name, after);
+    const struct vector all = {.count = 1,
+                               .entries = {{VECTOR_FLOOR, UINT64_MAX}}};
+    struct log_break b;
 
-    return lost.trimmed || lost.evicted;
+    return lost.trimmed || lost.evicted || lost.between ||
+           (lost.any && log_break_next(log, after, &all, &b));
 }
 
 void log_check(struct log *log)

@@ -11,7 +11,7 @@
  * all counts are right. Reads everything. Only the log thread. */
 void log_check(struct log *log);
 
-/* Whether a reader of `name` gets a gap before its first page. */
+/* Whether a reader of `name` gets a gap for events that are not there. */
 bool log_check_lacks(struct log *log,
                      struct bytes name,
                      const struct vector *after);

@@ -505,79 +505,6 @@ void check_started(struct check *c, size_t node)
     scan(c, node);
 }
 
-static void raise_left(struct check *c, size_t node, const struct vector *low)
-{
-    size_t at = 0;
-
-    for (size_t i = 0; i < low->count; i++) {
-        const struct vector_entry *to = &low->entries[i];
-        size_t first;
-        size_t end;
-        const struct check_origin *o =
-            check_between(c,
-                          to->origin,
-                          vector_get_next(&c->left[node], &at, to->origin),
-                          to->sequence,
-                          &first,
-                          &end);
-
-        for (; first < end; first++) {
-            struct check_event *e = &c->events[o->events[first]];
-
-            e->left |= 1u << node;
-            e->skipped |= ~e->had & 1u << node;
-        }
-    }
-    vector_merge(&c->left[node], low);
-}
-
-/* A blank stand-in says nothing about the events before it. */
-static void mark_replaced(struct check *c, size_t node)
-{
-    const struct disk *d = &c->world->nodes[node].disk;
-
-    for (size_t i = 0; d->any_gone && i < d->count; i++) {
-        const struct disk_record *r = &d->records[i];
-        const struct check_origin *o;
-        size_t first;
-        size_t end;
-
-        if (!r->gone || r->blank == EVENT_NOT_BLANK) {
-            continue;
-        }
-        o = check_between(
-            c, r->origin, r->predecessor, r->sequence, &first, &end);
-        for (; first < end; first++) {
-            struct check_event *e = &c->events[o->events[first]];
-
-            e->left |= 1u << node;
-            e->skipped |= ~e->had & 1u << node;
-            if (e->replaced_at[node] == 0) {
-                e->replaced_at[node] = (uint32_t)c->event_count;
-            }
-        }
-    }
-}
-
-/* What leaves a log while it is pending may be there again once it is safe; who
- * was told in between was told the truth. */
-void check_trimmed(struct check *c, size_t node)
-{
-    raise_left(c, node, &c->world->nodes[node].disk.low);
-    raise_left(c, node, &c->world->nodes[node].disk.base.evicted);
-    mark_replaced(c, node);
-    vector_merge(&c->left_ever, &c->left[node]);
-}
-
-bool check_has_left(const struct check *c,
-                    size_t node,
-                    const struct check_event *e)
-{
-    return (e->left >> node & 1) != 0 ||
-           e->sequence <=
-               vector_get(&c->world->nodes[node].disk.low, e->origin);
-}
-
 bool check_has_aged(const struct check *c,
                     const struct check_event *e,
                     uint64_t age_ms)
@@ -921,7 +848,7 @@ void check_damaged(struct check *c, size_t node)
     for (size_t i = 0; i < c->event_count; i++) {
         struct check_event *e = &c->events[i];
         bool back = e->sequence > vector_get(&d->have, e->origin);
-        bool kept = (e->sequence > vector_get(&d->low, e->origin) &&
+        bool kept = (!disk_counts_lost(d, e->origin, e->sequence) &&
                      !disk_stands_in(d, e->origin, e->sequence)) ||
                     disk_place(d, e->origin, e->sequence) != 0;
 
@@ -951,15 +878,18 @@ void check_replaced(struct check *c, size_t node)
     c->replaced_ms[node] = c->world->now_ms;
 }
 
-/* Whether `node` has the event, or must not be asked for it any more. */
+/* Whether `node` has the event, or must not be asked for it any more. Its own
+ * word that the event is lost counts only if a disk that had the event has
+ * deleted or damaged it. cluster_store.c checks the reason of each deletion. */
 static bool has(const struct check *c, size_t node, const struct check_event *e)
 {
     const struct disk *d = &c->world->nodes[node].disk;
 
-    return vector_get(&d->low, e->origin) >= e->sequence ||
-           vector_get(&d->damaged, e->origin) >= e->sequence ||
-           disk_place(d, e->origin, e->sequence) != 0 ||
-           disk_stands_in(d, e->origin, e->sequence);
+    return disk_place(d, e->origin, e->sequence) != 0 ||
+           ((e->broken || e->deleted) &&
+            (disk_counts_lost(d, e->origin, e->sequence) ||
+             vector_get(&d->damaged, e->origin) >= e->sequence ||
+             disk_stands_in(d, e->origin, e->sequence)));
 }
 
 void check_nothing_lost(struct check *c)

@@ -60,6 +60,7 @@ struct check_event {
     size_t scan;  /* that found it there first */
     bool safe;    /* its publisher's answer was under way */
     bool broken;  /* a disk has lost it, but not by its window */
+    bool deleted; /* a disk that had it counts it as lost */
     unsigned had; /* of disks, a bit each: have had it, or have it */
     unsigned holders; /* had it when it was safe, and have not lost it since */
 
@@ -68,7 +69,8 @@ struct check_event {
 
     /* The nodes, a bit each, on whose disks it has ever been: */
     unsigned damaged;
-    unsigned left;     /* below the low-water mark */
+    unsigned left;     /* below the low-water mark, or in a break */
+    unsigned absent;   /* that, and without an intact record */
     unsigned skipped;  /* that, without having been stored there */
     unsigned skipping; /* given up while the disk was too full to store that */
 
@@ -191,7 +193,7 @@ struct check_event *check_find(struct check *c,
                                uint64_t origin,
                                uint64_t sequence);
 
-/* Whether the node's low-water mark has ever passed the event. */
+/* Whether the node has ever counted the event as lost. */
 bool check_has_left(const struct check *c,
                     size_t node,
                     const struct check_event *e);

@@ -47,6 +47,7 @@ void disk_done(struct disk *d)
         free(d->base.records[i].bytes);
     }
     free(d->base.records);
+    free(d->breaks);
     buffer_done(&d->registry);
     volume_done(&d->volume);
     *d = (struct disk){0};
@@ -56,6 +57,10 @@ void disk_copy(struct disk *to, const struct disk *from)
 {
     *to = *from;
     to->log = NULL;
+    to->breaks = alloc_raw(from->break_count * sizeof(*to->breaks) + 1);
+    for (size_t i = 0; i < from->break_count; i++) {
+        to->breaks[i] = from->breaks[i];
+    }
     volume_copy(&to->volume, &from->volume);
     buffer_init(&to->registry, SIZE_MAX / 4);
     buffer_append(&to->registry, buffer_view(&from->registry));
@@ -231,6 +236,33 @@ static void report(struct refresh *f, disk_change *changed, void *context)
     free(f->old);
 }
 
+static void copy_breaks(struct disk *d)
+{
+    d->break_count = 0;
+    for (size_t i = 0; i < d->log->origin_count; i++) {
+        const struct log_origin *o = &d->log->origins[i];
+
+        for (size_t k = 0; k < o->break_count; k++) {
+            d->breaks = alloc_resize(d->breaks,
+                                     (d->break_count + 1) * sizeof(*d->breaks));
+            d->breaks[d->break_count++] = o->breaks[k];
+        }
+    }
+}
+
+bool disk_counts_lost(const struct disk *d, uint64_t origin, uint64_t sequence)
+{
+    bool lost = sequence <= vector_get(&d->low, origin);
+
+    for (size_t i = 0; i < d->break_count; i++) {
+        const struct log_break *b = &d->breaks[i];
+
+        lost |=
+            b->origin == origin && b->after < sequence && sequence <= b->until;
+    }
+    return lost;
+}
+
 void disk_refresh(struct disk *d, disk_change *changed, void *context)
 {
     static const struct vector none;
@@ -255,6 +287,7 @@ void disk_refresh(struct disk *d, disk_change *changed, void *context)
         log_seek_vector(d->log, &d->have);
     }
     log_seek_low_water(d->log, bytes_of(NULL, 0), &d->low);
+    copy_breaks(d);
     log_loss_forgotten(d->log, &none, &d->base.removed);
     log_visible_now(d->log, &d->visible);
     /* An eviction counts from before its commit, which a full disk delays. */

@@ -12,6 +12,7 @@
 #include "cluster/issuers/issuer_set.h"
 #include "cluster/replication/replication.h"
 #include "storage/log/log.h"
+#include "storage/log/log_break.h"
 #include "tests/sim/cluster_volume.h"
 
 #define DISK_CHANNEL_BYTES_MAX 64
@@ -68,6 +69,8 @@ struct disk {
     uint64_t reserved;
     struct vector have;
     struct vector low;
+    struct log_break *breaks;
+    size_t break_count;
     struct vector damaged; /* up to there, records have left damaged */
     struct log_visible visible;
     bool any_gone;          /* it has had a stand-in */
@@ -132,6 +135,9 @@ uint64_t disk_place(const struct disk *d, uint64_t origin, uint64_t sequence);
 
 /* Whether a whole record of that name is there. */
 bool disk_holds(const struct disk *d, uint64_t origin, uint64_t sequence);
+
+/* Whether the low-water mark or a break covers that event. */
+bool disk_counts_lost(const struct disk *d, uint64_t origin, uint64_t sequence);
 
 /* Whether a stand-in has taken that event's place. */
 bool disk_stands_in(const struct disk *d, uint64_t origin, uint64_t sequence);

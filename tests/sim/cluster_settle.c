@@ -71,7 +71,7 @@ static const struct disk_record *missing(struct check *c,
         const struct disk_record *r = &a->records[i];
         size_t tried = 0;
 
-        if (vector_get(&b->low, r->origin) >= r->sequence ||
+        if (disk_counts_lost(b, r->origin, r->sequence) ||
             vector_get(&b->damaged, r->origin) >= r->sequence || r->damaged ||
             r->gone) {
             continue;
@@ -109,7 +109,7 @@ static bool bypasses(const struct disk_record *o, const struct disk_record *r)
  * origin's order. A move of the events around it can leave it behind. */
 static bool has_place(const struct disk *d, const struct disk_record *r)
 {
-    bool fits = !r->gone && (r->sequence > vector_get(&d->low, r->origin) ||
+    bool fits = !r->gone && (!disk_counts_lost(d, r->origin, r->sequence) ||
                              record_is_placeholder(bytes_of(r->bytes, r->len)));
 
     for (const struct disk_record *o = d->records;

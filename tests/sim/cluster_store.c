@@ -158,6 +158,21 @@ static bool was_evicted(const struct world_node *n, const struct disk_record *r)
     return r->mended_after != 0 && r->place < n->disk.evicted_until;
 }
 
+/* Whether a later record of its origin has an earlier predecessor. */
+static bool is_forked(const struct disk *d, const struct disk_record *r)
+{
+    for (size_t i = 0; i < d->count; i++) {
+        const struct disk_record *later = &d->records[i];
+
+        if (later->origin == r->origin && !later->gone &&
+            !event_is_engine(r->sequence) && later->predecessor < r->sequence &&
+            r->sequence < later->sequence) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void on_change(void *context,
                       const struct disk_record *before,
                       const struct disk_record *now)
@@ -180,6 +195,8 @@ static void on_change(void *context,
             (now->blank == EVENT_BLANK_ERASED || !is_value(now))) {
             w->scrubbed(w->context, n->index, now);
         }
+    } else if (now == NULL && is_forked(&n->disk, before)) {
+        return; /* the watcher judges the fork when the node logs it */
     } else if (!is_value(before)) {
         if (n->world->evicts) {
             if (strcmp(before->channel, world_channels[1]) == 0) {

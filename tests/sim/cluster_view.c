@@ -512,12 +512,19 @@ void view_data(struct check_view *v,
     c->seen++;
 }
 
-/* Whether the node has the event intact and within its window. */
+/* Whether the node has the event intact and within its window. A stand-in for
+ * later events is no reason to hide it. But a move can bring back a deleted
+ * event, and an eviction counts from before its commit, which a full disk
+ * fails. */
 static bool is_there(const struct check_view *v, const struct check_event *e)
 {
+    const struct world_node *n = &v->check->world->nodes[v->node];
+
     return holds(v, v->node, e) && !is_damaged(v, e) &&
            !may_have_expired(v, e) && !gone_may_lack(v->check, e->number) &&
-           !check_has_left(v->check, v->node, e);
+           (e->absent >> v->node & 1) == 0 &&
+           !((n->run == 0 || n->store->was_full) &&
+             check_has_left(v->check, v->node, e));
 }
 
 bool view_is_owed(const struct check_view *v, const struct check_event *e)
@@ -685,6 +692,7 @@ struct lacked {
     bool own;     /* an event for it, within the gap */
     bool sibling; /* one of its namespace that some node has deleted */
     bool unseen;  /* one that its node never had */
+    bool forked;  /* within the gap, one that its origin continued without */
 };
 
 static struct lacked find_lacked(const struct check_view *v,
@@ -702,6 +710,8 @@ static struct lacked find_lacked(const struct check_view *v,
             continue;
         }
         l.own = is_for(v, e) && e->sequence <= vector_get(to, e->origin);
+        l.forked |= e->abandoned && (e->left >> v->node & 1) != 0 &&
+                    e->sequence <= vector_get(to, e->origin);
         l.sibling |= e->left != 0 && world_rules_of(channel_of(v, e)) == space;
         l.unseen |= ((e->skipped | e->skipping) >> v->node & 1) != 0;
     }
@@ -757,7 +767,7 @@ static bool eviction_may_have_failed(const struct check_view *v)
 }
 
 /* A gap covers one of the reader's own events, or one of its namespace whose
- * channel the node does not know. */
+ * channel the node does not know. Of a fork it does not know the namespace. */
 static void check_cause(const struct check_view *v,
                         const struct vector *from,
                         const struct vector *to,
@@ -765,7 +775,7 @@ static void check_cause(const struct check_view *v,
 {
     struct lacked l = find_lacked(v, from, to);
 
-    if (!l.own &&
+    if (!l.own && !l.forked &&
         !(l.sibling && (l.unseen || names_overflow(v->asked_identity) ||
                         eviction_may_have_failed(v))) &&
         !(strchr(v->pattern, '*') != NULL && is_early_part(v, from, to)) &&

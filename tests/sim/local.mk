@@ -32,6 +32,7 @@ tests_sim_weir_sim_SOURCES = %D%/weir_sim.c \
 	%D%/cluster_http.c \
 	%D%/cluster_issuers.c \
 	%D%/cluster_latest.c %D%/cluster_latest.h \
+	%D%/cluster_left.c \
 	%D%/cluster_map.c %D%/cluster_map.h \
 	%D%/cluster_message.c %D%/cluster_message.h \
 	%D%/cluster_net.c %D%/cluster_net.h \

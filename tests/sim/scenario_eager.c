@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Node 0 sends an event before its write, and then fails to store it
- * (base/event/order.h). These runs fail if an origin forks. */
+ * (base/event/order.h). These runs fail if an origin forks, unless the holder
+ * was forgotten. */
 #include "tests/sim/cluster_store.h"
 #include "tests/sim/scenario.h"
 
@@ -75,6 +76,33 @@ SCENARIO(a_node_crashes_before_its_write_and_the_holder_is_away, .nodes = 3)
     (void)scenario_commit(sim, c, ON_QUORUM);
     scenario_fault(sim, "start", 1);
     expect_recovery(sim, c, lost);
+}
+
+SCENARIO(a_forgotten_holder_gives_up_an_event_that_its_origin_lost, .nodes = 3)
+{
+    struct sim_client *reader = scenario_client(sim, 2, 1);
+    const struct check_event *lost;
+    const struct check_event *next;
+    struct sim_client *c;
+
+    scenario_drop(reader);
+    lost = send_to_node_1(sim, false);
+    lose_write(sim, lost);
+    scenario_fault(sim, "crash", 1);
+    scenario_fault(sim, "start", 0);
+    scenario_fault(sim, "start", 2);
+    c = scenario_client(sim, 1, 0);
+    while (!lost->abandoned) {
+        scenario_idle(sim, WORLD_QUORUM_TIMEOUT_MS);
+        scenario_fault(sim, "forget", 0);
+    }
+    AWAIT(!sim->world.nodes[0].metrics.cluster_spare_origin);
+    next = scenario_commit(sim, c, ON_QUORUM);
+    EXPECT(next->predecessor == lost->predecessor);
+    scenario_fault(sim, "start", 1);
+    (void)scenario_client(sim, 2, 1);
+    AWAIT(scenario_got(reader, next));
+    EXPECT(scenario_got_gap(reader, lost) && !scenario_holds(sim, 1, lost));
 }
 
 SCENARIO(an_eager_event_is_hidden_until_it_has_two_copies, .nodes = 3)

@@ -222,9 +222,35 @@ SCENARIO(a_skip_beside_a_damaged_record_stays_a_gap, .nodes = 3)
     scenario_fault(sim, "crash", 2);
     scenario_damage(sim, 2, damaged);
     scenario_fault(sim, "start", 2);
-    EXPECT(vector_get(&sim->world.nodes[2].disk.low, e->origin) >= e->sequence);
+    EXPECT(disk_counts_lost(&sim->world.nodes[2].disk, e->origin, e->sequence));
     (void)scenario_client(sim, 1, 2);
     AWAIT(scenario_got_gap(reader, e));
+}
+
+/* In every other seed, the reader has a channel instead of a wildcard. */
+SCENARIO(a_skip_hides_no_earlier_event_of_its_origin, .nodes = 3)
+{
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    struct sim_client *reader = sim->seed % 2 == 0
+                                    ? channel_reader(sim, ON_QUORUM, 2)
+                                    : scenario_client(sim, 1, 2);
+    const struct check_event *earlier;
+    const struct check_event *missing;
+
+    scenario_drop(reader);
+    sim->world.nodes[2].disk.window_max = UINT16_MAX;
+    earlier = scenario_commit(sim, c, ON_QUORUM);
+    AWAIT(scenario_holds(sim, 2, earlier));
+    unlink_node_2(sim);
+    missing = scenario_commit(sim, c, ON_QUORUM);
+    scenario_trim(sim, c, ON_QUORUM, 0, missing);
+    scenario_trim(sim, c, ON_QUORUM, 1, missing);
+    scenario_fault(sim, "mend", 2);
+    AWAIT(vector_get(&sim->world.nodes[2].disk.have, missing->origin) >
+          missing->sequence);
+    (void)scenario_client(sim, 1, 2);
+    AWAIT(scenario_got_gap(reader, missing));
+    EXPECT(scenario_got(reader, earlier));
 }
 
 /* Node 1 restarts with three pending events, of which one is damaged. A reader

@@ -228,12 +228,25 @@ static struct log *copy_during(struct beside *b, uint8_t command)
     return log;
 }
 
-static uint64_t low_water(struct log *log, const char *channel, uint64_t origin)
+/* Whether a reader of the channel lacks events of the origin after `sequence`.
+ */
+static bool lacks(struct log *log,
+                  const char *channel,
+                  uint64_t origin,
+                  uint64_t sequence)
 {
-    struct vector low;
+    struct vector after = {.count = 1, .entries = {{VECTOR_FLOOR, UINT64_MAX}}};
 
-    log_seek_low_water(log, bytes_text(channel), &low);
-    return vector_get(&low, origin);
+    tap_check(vector_set(&after, origin, sequence));
+    return log_check_lacks(log, bytes_text(channel), &after);
+}
+
+static void expect_only_last_of_other(struct log *log)
+{
+    uint64_t missing = log_origin_find(log, OTHER)->last.predecessor;
+
+    tap_check(lacks(log, "/busy/a", OTHER, missing - 1));
+    tap_check(!lacks(log, "/busy/a", OTHER, missing));
 }
 
 TAP_CASE(a_copy_has_what_there_was_when_it_began_even_if_it_is_detached)
@@ -243,7 +256,7 @@ TAP_CASE(a_copy_has_what_there_was_when_it_began_even_if_it_is_detached)
 
     tap_equal(count_of(log, "/busy/a"), ROUNDS);
     tap_equal(b.copy.missed_count, 0);
-    tap_equal(low_water(log, "/busy/a", OTHER), 0);
+    tap_check(!lacks(log, "/busy/a", OTHER, 0));
     fixture_close(log);
 }
 
@@ -255,11 +268,10 @@ TAP_CASE(events_that_are_evicted_meanwhile_are_a_gap_only_in_their_namespace)
     tap_check(count_of(log, "/busy/a") < ROUNDS / 2);
     tap_equal(b.copy.missed_count, ROUNDS - count_of(log, "/busy/a"));
     tap_equal(count_of(log, "/quiet/a"), 1 + ROUNDS / 10);
-    tap_equal(low_water(log, "/busy/a", OTHER),
-              log_origin_find(log, OTHER)->last.predecessor);
-    tap_check(low_water(log, "/busy/a", FIXTURE_ORIGIN) > 2 * ROUNDS);
-    tap_equal(low_water(log, "/quiet/a", OTHER), 0);
-    tap_equal(low_water(log, "/quiet/a", FIXTURE_ORIGIN), 0);
+    expect_only_last_of_other(log);
+    tap_check(lacks(log, "/busy/a", FIXTURE_ORIGIN, 2 * ROUNDS));
+    tap_check(!lacks(log, "/quiet/a", OTHER, 0));
+    tap_check(!lacks(log, "/quiet/a", FIXTURE_ORIGIN, 0));
     fixture_close(log);
 }
 
@@ -269,9 +281,8 @@ TAP_CASE(events_that_are_trimmed_meanwhile_are_a_gap_but_values_stay)
     struct log *log = copy_during(&b, MOVE | EVICT | TRIM);
 
     tap_check(b.copy.missed_count > ROUNDS / 2);
-    tap_check(low_water(log, "/quiet/a", FIXTURE_ORIGIN) > 2 * ROUNDS);
-    tap_equal(low_water(log, "/busy/a", OTHER),
-              log_origin_find(log, OTHER)->last.predecessor);
+    tap_check(lacks(log, "/quiet/a", FIXTURE_ORIGIN, 2 * ROUNDS));
+    expect_only_last_of_other(log);
     fixture_close(log);
 }
 

@@ -189,43 +189,6 @@ TAP_CASE(a_later_description_also_serves_an_earlier_skip)
     fixture_close(peer);
 }
 
-/* The peer has never had these events, as after a fork. */
-TAP_CASE(stored_events_before_a_skip_count_only_for_their_namespaces)
-{
-    const struct hole range = {.origin = B, .after = 4, .until = 9};
-    const struct gone_spaces spaces = {
-        .count = 1,
-        .keys = {loss_table_key(bytes_text("busy"), B)},
-        .lasts = {9}};
-    const char *dir = fixture_dir();
-    struct log *log = fixture_open(dir);
-    struct why why;
-
-    put(log, B, "/expired/a");
-    put(log, B, "/bare");
-    /* The skip reads only the records after this one. */
-    fixture_put_of(log, A, 0, 1, LOG_PAGE_BYTES_MAX);
-    put(log, B, "/busy/a");
-    put(log, A, "/between/a");
-    put(log, B, "/recent/a");
-    put(log, A, "/later/a");
-    index_expire_before(log->index, bytes_text("expired"), 2);
-    log_loss_peer_expect(log, &range, &spaces);
-    tap_equal(log_append_skip(log, B, 9, &why), 0);
-    for (int n = 0; n < 2; n++) {
-        tap_check(lacks(log, "/expired/", 0, 0));
-        tap_check(!lacks(log, "/expired/", 0, 1));
-        tap_check(lacks(log, "/bare", 0, 1) && !lacks(log, "/bare", 0, 2));
-        tap_check(lacks(log, "/busy/b", 0, 8));
-        tap_check(lacks(log, "/recent/", 0, 3) &&
-                  !lacks(log, "/recent/", 0, 4));
-        tap_check(!lacks(log, "/between/", 0, 0));
-        tap_check(!lacks(log, "/later/", 0, 0) && !lacks(log, "/never/", 0, 0));
-        log = reopen(log, dir);
-    }
-    fixture_close(log);
-}
-
 /* Whether the stand-in for A's events in (after, 3] ends at `until`, and has
  * one of the two channels. */
 static bool is_named(struct log *log,
@@ -467,9 +430,9 @@ TAP_CASE(a_skip_between_moved_events_keeps_its_namespaces)
         tap_equal(log_append_skip(log, origin, range.until, NULL), 0);
         tap_equal(log_append(log, events + 1, 1, NULL), 0);
         tap_equal(log_move(log, events, 2, NULL), 0);
-        tap_check(lacks(log, "/busy/", 0, 0));
-        tap_check(lacks(log, "/moved/", 0, 0));
-        tap_check(!lacks(log, "/never/", 0, 0));
+        tap_equal(log_origin_low(log, origin), 0);
+        tap_check(lacks(log, "/busy/a", 0, 0));
+        tap_check(!lacks(log, "/never/a", 0, 0));
         event_unref(events[0]);
         event_unref(events[1]);
         fixture_close(log);

@@ -159,6 +159,7 @@ TAP_CASE(what_needs_attention_is_a_warning)
     expect(EXPIRY(2002592000), "degraded certificate_expiring");
     expect(EXPIRY(2000000000), "unhealthy certificate_expiring");
     expect(GAUGES("'log_corrupt_records':1"), "degraded log_corrupt");
+    expect(GAUGES("'log_forks':1"), "degraded forked");
     expect(GAUGES("'catalog_faults':1"), "degraded catalog_fault");
     expect(TWO(",'version':'1'", ",'version':'1'"), "healthy");
     expect(TWO(",'version':'1'", ",'version':'2'"), "degraded versions_differ");

@@ -7,6 +7,7 @@
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index_latest.h"
+#include "storage/log/log_break.h"
 #include "storage/log/log_loss.h"
 #include "storage/log/log_placeholder.h"
 #include "storage/upkeep/log_latest.h"
@@ -98,27 +99,12 @@ static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)
 static void forked(void *context, uint64_t origin, uint64_t from, uint64_t to)
 {
     struct cluster_log *l = context;
-    struct vector low;
 
-    log_seek_low_water(l->log, bytes_of(NULL, 0), &low);
-    if (vector_get(&low, origin) >= to) {
-        return; /* it is known */
+    if (log_break_lost_until(l->log, (struct vector_entry){origin, to}) == 0) {
+        log_inbox_store(
+            l->inbox,
+            batch_new_fork(l->intake, l->shard_count, origin, from, to));
     }
-    logger_line(
-        LOGGER_CLUSTER_FORKED,
-        "origin=%016llx from=%016llx to=%016llx reason=\"the origin node was "
-        "reset to an older copy of its data and accepted events before it "
-        "caught up, or a forgotten node has returned with events that their "
-        "origin lost\" action=\"these events are missing on this node and "
-        "subscribers are told of the gap; to recover them, restart this node "
-        "with an empty data directory\"",
-        (unsigned long long)origin,
-        (unsigned long long)from,
-        (unsigned long long)to);
-    metrics_add(l->metrics, cluster_forks, 1);
-    log_seek_skip(l->log, origin, to);
-    log_inbox_store(
-        l->inbox, batch_new_fork(l->intake, l->shard_count, origin, from, to));
 }
 
 static bool wants_partition(void *context, uint64_t origin)

@@ -40,8 +40,11 @@ static int move(void *context,
 
 static int skip(void *context, const struct batch *skip, struct why *why)
 {
+    const struct hole range = {.origin = skip->origin,
+                               .after = skip->skip_from,
+                               .until = skip->skip_to};
     int rc = skip->forked
-                 ? log_append_fork(context, skip->origin, skip->skip_to, why)
+                 ? log_append_fork(context, &range, why)
                  : log_append_skip(context, skip->origin, skip->skip_to, why);
 
     if (rc == 0 && skip->warns) {

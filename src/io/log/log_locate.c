@@ -3,9 +3,11 @@
  * decides: it is the event, stands in for it, or names another predecessor. */
 #include "src/io/log/log_locate.h"
 
+#include "base/larger.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index_latest.h"
 #include "storage/log/log.h"
+#include "storage/log/log_break.h"
 
 /* log_seek() leads nearer than this, unless records are damaged. */
 #define RECORDS_MAX ((size_t)4 * LOG_SEEK_SLACK)
@@ -186,7 +188,9 @@ void log_locate(void *context,
     } else {
         /* Asked after the read, so it covers what left meanwhile. */
         log_seek_low_water(log, bytes_of(NULL, 0), &low);
-        if (name.sequence <= vector_get(&low, name.origin)) {
+        ret->lost_until = larger(vector_get(&low, name.origin),
+                                 log_break_lost_until(log, name));
+        if (name.sequence <= ret->lost_until) {
             ret->state = EVENT_LOCATION_TRIMMED;
         }
     }

@@ -11,6 +11,7 @@
 #include "src/node/config/rollout.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_usage.h"
+#include "storage/log/log_break.h"
 #include "storage/log/log_budget.h"
 
 #include <stdlib.h>
@@ -339,6 +340,27 @@ static void warn_no_journal(bool *told, int error)
     *told = error != 0;
 }
 
+static void count_forks(struct log_thread *t)
+{
+    const struct log_forks forks = log_break_forks(t->options.log);
+
+    metrics_set(t->options.metrics, log_forks, forks.count);
+    metrics_set(t->options.metrics, cluster_forks, forks.found_count);
+    if (forks.found_count > t->forks_told) {
+        t->forks_told = forks.found_count;
+        logger_line(
+            LOGGER_CLUSTER_FORKED,
+            "origin=%016llx from=%016llx to=%016llx reason=\"the origin's node "
+            "continued without these events, after it lost them in a crash or "
+            "was reset to an older copy of its data\" action=\"readers get a "
+            "gap for them; if other nodes have them, restart this node with an "
+            "empty data directory to copy them\"",
+            (unsigned long long)forks.last.origin,
+            (unsigned long long)forks.last.after,
+            (unsigned long long)forks.last.until);
+    }
+}
+
 static void count_log(struct log_thread *t)
 {
     struct metrics *metrics = t->options.metrics;
@@ -347,6 +369,7 @@ static void count_log(struct log_thread *t)
         index_latest_usage(log_index(log), bytes_of(NULL, 0), NULL);
     struct log_stat stat;
 
+    count_forks(t);
     log_stat(log, &stat);
     metrics_set(metrics, log_corrupt_records, stat.corrupt_count);
     metrics_set(metrics, log_record_bytes, stat.record_bytes);

@@ -36,6 +36,7 @@ struct log_thread {
     unsigned commits;       /* since the last trim */
     size_t appended;        /* events, since then */
     uint64_t round;         /* the last that replication was woken for */
+    uint64_t forks_told;
     bool clock_is_wrong;
     bool sent_eagerly; /* since the start */
     bool refusing;     /* said so already */

@@ -11,6 +11,7 @@
 #include "storage/index/index.h"
 #include "storage/index/index_ended.h"
 #include "storage/index/index_latest.h"
+#include "storage/log/log_break.h"
 #include "storage/log/log_loss.h"
 #include "storage/log/log_start.h"
 #include "storage/upkeep/log_dropped.h"
@@ -146,12 +147,15 @@ static int channel_lacks(struct log *log,
                               request->until + 1);
     int rc = add_dropped(log, &reader, before, missed, why);
 
-    /* A seek can pass the place of a stand-in that has joined a later one. */
+    /* A seek can pass the place of a stand-in that has joined a later one. A
+     * reader of only retained events misses what a peer has evicted between
+     * those, but not what had expired. */
     reader.from = request->position.only_retained
                       ? larger(reader.from, request->position.since_place + 1)
                       : 0;
     log_dropped_unread(log,
                        &reader,
+                       reader.from > 0 ? request->position.place : 0,
                        before,
                        add_unread,
                        &(struct unread_reading){request, places, missed});
@@ -612,10 +616,10 @@ static int page_vector_at(void *context, uint64_t place, struct vector *ret)
     return read_failed(log_seek_vector_at(source->log, place, ret, &why), &why);
 }
 
-void log_view_read_within(struct log *log,
-                          struct log_view_limits limits,
-                          const struct log_page_request *request,
-                          struct log_page *page)
+static void read_page(struct log *log,
+                      struct log_view_limits limits,
+                      const struct log_page_request *request,
+                      struct log_page *page)
 {
     struct source source; /* an initializer would clear the vector's 8 KB */
 
@@ -650,6 +654,85 @@ void log_view_read_within(struct log *log,
                                   .vector_at = page_vector_at},
         request,
         page);
+}
+
+/* Whether the reader gets a gap for the break. One that asked only for retained
+ * events gets none before its first event, and none without cursors, because a
+ * gap would close its connection again after each reconnect. */
+static bool misses_break(struct log *log,
+                         const struct log_page_request *q,
+                         const struct log_break *b)
+{
+    const struct replay_position *p = &q->position;
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = subscription_patterns(q->subscription, patterns);
+    bool past = p->only_retained && b->place < p->since_place + !q->cursors;
+
+    /* The reader may not have met a damaged record before the break. */
+    bool misses = log_corrupt_next(log, 1, false) != UINT64_MAX;
+    bool has_earlier = false;
+    struct vector after;
+
+    after.count = 0;
+    (void)vector_set(&after, VECTOR_FLOOR, UINT64_MAX);
+    (void)vector_set(
+        &after, b->origin, larger(b->after, vector_get(q->at, b->origin)));
+    for (size_t i = 0; i < count; i++) {
+        struct bytes name = channel_name_prefix(&patterns[i]);
+
+        misses |= log_loss_report(log, name, &after).any;
+        has_earlier |=
+            index_prefix_nearest(log_index(log), name, b->place, true) > 0;
+    }
+    return misses && (!past || (q->cursors && has_earlier));
+}
+
+/* Read the part of the page that precedes the break. */
+static void read_until_break(struct log *log,
+                             struct log_view_limits limits,
+                             const struct log_page_request *request,
+                             const struct log_break *b,
+                             struct log_page *page)
+{
+    struct log_page_request part = *request;
+    struct vector until_at;
+
+    part.until =
+        smaller(request->until, larger(b->place, request->position.place - 1));
+    part.until_at = &until_at;
+    if (vector_at(log, part.until, &until_at) != 0) {
+        page->failed = true;
+        return;
+    }
+    vector_limit(&until_at, request->until_at);
+    log_break_limit(log, request->at, &until_at);
+    read_page(log, limits, &part, page);
+    if (page->missed.count > 0) {
+        /* What lies behind the break is a gap of a later page. */
+        log_break_limit(log, request->at, &page->missed.to);
+        if (vector_covers(request->at, &page->missed.to)) {
+            page->missed.count = 0;
+        }
+    }
+    page->next_break =
+        (struct log_page_break){.to = {b->origin, b->until},
+                                .place = part.until,
+                                .is_gap = misses_break(log, request, b)};
+}
+
+void log_view_read_within(struct log *log,
+                          struct log_view_limits limits,
+                          const struct log_page_request *request,
+                          struct log_page *page)
+{
+    struct log_break b;
+
+    if (request->position.mode == REPLAY_MODE_FORWARD &&
+        log_break_next(log, request->at, request->until_at, &b)) {
+        read_until_break(log, limits, request, &b, page);
+    } else {
+        read_page(log, limits, request, page);
+    }
 }
 
 /* A shorter jump would read as many records for its vectors as it saves. */

@@ -60,6 +60,7 @@ static void limit(struct erased_skip *s, const struct vector *wanted)
                        log_corrupt_next(s->log, q->position.place, false) - 1);
     log_dropped_unread(s->log,
                        &(struct log_reader){.channel = s->pattern},
+                       0,
                        s->from,
                        end_at_unread,
                        s);

@@ -101,11 +101,11 @@
     X(CLUSTER_FORKED,                                                          \
       ERROR,                                                                   \
       "cluster.forked",                                                        \
-      "A node was reset to an older copy of its data and accepted events "     \
-      "before it caught up, or a forgotten node has returned with events "     \
-      "that their origin lost. Some events are missing on this node, and "     \
-      "subscribers are told of the gap. To recover them, restart this node "   \
-      "with an empty data directory.")                                         \
+      "A node has continued without some of its own events. It had lost them " \
+      "in a crash and their only holder was forgotten, or it was reset to an " \
+      "older copy of its data. This node lacks those events, and readers get " \
+      "a gap for them. If other nodes have them, restart this node with an "   \
+      "empty data directory to copy them.")                                    \
     X(CLUSTER_FULL,                                                            \
       WARN,                                                                    \
       "cluster.full",                                                          \

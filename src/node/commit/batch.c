@@ -179,6 +179,23 @@ void batch_drop_until(struct batch *batch, uint64_t sequence)
     }
 }
 
+void batch_drop_placeless(struct batch *batch)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < batch->event_count; i++) {
+        struct event *event = batch->events[i];
+
+        if (event->place != 0) {
+            batch->events[kept++] = event;
+        } else {
+            batch->record_bytes -= record_bytes_of(event);
+            event_unref(event);
+        }
+    }
+    batch->event_count = kept;
+}
+
 bool batch_begin_after(struct batch *batch, uint64_t last)
 {
     batch_drop_until(batch, last);

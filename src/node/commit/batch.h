@@ -124,6 +124,9 @@ void batch_add_event(struct batch *batch, struct event *event);
  * (event.h) the part up to there. */
 void batch_drop_until(struct batch *batch, uint64_t sequence);
 
+/* Drop the stored events that log_move() has deleted. */
+void batch_drop_placeless(struct batch *batch);
+
 /* The same with a peer's batch, where `last` is the sequence up to which its
  * origin is had. False: nothing is left, or something is missing in between. An
  * origin that was set back names an older predecessor, and that follows. */

@@ -444,6 +444,14 @@ size_t visibility_to_move(const struct visibility *f,
     return event_count;
 }
 
+/* The move has deleted the events that have no place. */
+static void drop_abandoned(struct visibility *f, struct batch *b)
+{
+    count(f, b, false);
+    batch_drop_placeless(b);
+    count(f, b, true);
+}
+
 /* An origin with deferred events before the first that moved stays deferred. */
 void visibility_moved(struct visibility *f, struct moment now)
 {
@@ -461,6 +469,7 @@ void visibility_moved(struct visibility *f, struct moment now)
         if (copies_bit(b) == bit) {
             list_remove(&b->node);
             list_push_back(&moved, &b->node);
+            drop_abandoned(f, b);
         }
     }
     behind.count = 0;

@@ -105,7 +105,8 @@ uint64_t visibility_deadline_ms(const struct visibility *f);
 size_t visibility_to_move(const struct visibility *f,
                           struct event ***ret_events);
 
-/* They have their new places, and wait at the end again. */
+/* They have their new places, and wait at the end again. One with the place 0
+ * has left the log, and is dropped. */
 void visibility_moved(struct visibility *f, struct moment now);
 
 /* The next to deliver, whose reference is the caller's; NULL. */

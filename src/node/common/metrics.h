@@ -67,7 +67,7 @@
     X(cluster_clock_wrong,                                                     \
       "gauge",                                                                 \
       "1 if clock skew makes this node refuse publishes")                      \
-    X(cluster_forks, "counter", "Gaps caused by nodes reset to older data")    \
+    X(cluster_forks, "counter", "Forks that this node has found")              \
     X(cluster_origins, "gauge", "Event origins that this node tracks")         \
     X(cluster_spare_origin,                                                    \
       "gauge",                                                                 \
@@ -234,6 +234,7 @@
       "counter",                                                               \
       "Erased or expired events that lost their content")                      \
     X(log_wipes, "counter", "Passes that overwrote deleted content on disk")   \
+    X(log_forks, "gauge", "Gaps in the log that forks have caused")            \
     X(log_corrupt_records, "gauge", "Log records with a bad checksum")         \
     X(records_repaired, "counter", "Corrupt log records that were repaired")   \
     X(repairs_wanted,                                                          \

@@ -36,8 +36,8 @@ bool fanout_pass(struct fanout *fanout,
 
 /* Events of `origin` up to `sequence` are missing. Every live subscription that
  * can meet the origin replays, and so gets a gap. If the log's low-water mark
- * does not cover the events, they were damaged while they were pending, and
- * replays go back to those records. */
+ * does not cover the events, they may have been damaged while they were
+ * pending, and replays go back to those records. */
 void fanout_skip(struct shard *shard, uint64_t origin, uint64_t sequence);
 
 /* The log has forgotten the origins that `have` does not list.

@@ -77,9 +77,18 @@ struct log_page_missed {
     struct vector to; /* covers them */
 };
 
+/* Events of one origin that the log lacks between others that it holds
+ * (storage/log/log_break.h). The page ends before them. */
+struct log_page_break {
+    struct vector_entry to; /* covers them; sequence 0: there are none */
+    uint64_t place;         /* they follow it */
+    bool is_gap;            /* otherwise none of them is due to the reader */
+};
+
 struct log_page {
     bool failed; /* the log cannot be read; nothing else is said */
     struct log_page_missed missed;
+    struct log_page_break next_break;
     struct log_page_record *records;
     size_t count;
     size_t capacity;

@@ -11,6 +11,7 @@ void log_page_memory_clear(struct log_page *page)
     page->bytes = 0;
     page->missed.count = 0;
     page->missed.earlier = page->missed.erased = false;
+    page->next_break = (struct log_page_break){0};
     page->count = 0;
     page->run_place = UINT64_MAX;
     page->read_count = 0;

@@ -78,8 +78,8 @@ bool log_page_state_lost(const struct log_page_source *source,
         const struct loss_report lost = source->lost(
             source->context, channel_name_prefix(&patterns[i]), request->at);
 
-        any =
-            lost.evicted || misses_dropped(&request->position, &lost, from, to);
+        any = lost.evicted || lost.between ||
+              misses_dropped(&request->position, &lost, from, to);
     }
     return any;
 }

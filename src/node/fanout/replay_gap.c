@@ -91,6 +91,26 @@ void replay_gap_check(const struct shard *shard, struct replay_page *page)
         smaller(page->next.place, lookup->seek(lookup->context, &wide));
 }
 
+/* A break has no place of its own. The next page therefore reads the last place
+ * again, so that a break at the end of the log precedes the live events. */
+void replay_gap_break(struct replay_page *page, const struct log_page_break *b)
+{
+    struct vector to;
+
+    if (b->to.sequence == 0 || page->next.place <= b->place || page->finished) {
+        return;
+    }
+    page->next.place = smaller(page->next.place, page->until_place);
+    page->ended = true;
+    to.count = 1;
+    to.entries[0] = b->to;
+    if (!b->is_gap) {
+        replay_gap_pass(page, &to);
+    } else if (replay_gap_fits(page)) {
+        replay_gap_add(page, &to, "retention");
+    }
+}
+
 /* A reader without cursors would be closed, for a loss before it began. */
 static bool began_later(const struct replay *replay, struct vector_entry to)
 {

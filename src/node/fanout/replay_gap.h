@@ -23,6 +23,7 @@
 
 #include <stdbool.h>
 
+struct log_page_break;
 struct replay_page;
 struct shard;
 
@@ -56,6 +57,9 @@ bool replay_gap_epoch(struct replay_page *page, struct vector_entry to);
 
 /* It has met the present: the same for epochs without an event for it. */
 void replay_gap_epochs(struct replay_page *page);
+
+/* If the page has reached the break, pass it or leave it to the next page. */
+void replay_gap_break(struct replay_page *page, const struct log_page_break *b);
 
 /* It has met the present, and lacks the last events of an origin. */
 void replay_gap_present(struct replay_page *page);

@@ -542,6 +542,7 @@ bool replay_page_take(struct shard *shard,
     if (!page->ended && read->covered_place >= page->next.place) {
         page->next.place = read->covered_place + 1;
     }
+    replay_gap_break(page, &read->next_break);
     replay_gap_epochs(page);
     if (page->representative->before == NULL || read->damaged) {
         replay_gap_present(page);

@@ -95,7 +95,6 @@ bool downtime_covers(const struct shard_options *o,
                      const struct vector *cursor)
 {
     struct event_location found;
-    struct vector low;
     bool lost = false;
 
     for (size_t i = 0; o->registry != NULL && !lost && i < cursor->count; i++) {
@@ -108,8 +107,7 @@ bool downtime_covers(const struct shard_options *o,
             e.sequence > vector_get(cursor, VECTOR_FLOOR) &&
             (uint16_t)e.sequence != UINT16_MAX && was_down(o->registry, e)) {
             o->lookup.locate(o->lookup.context, e, &found);
-            o->lookup.low_water(o->lookup.context, bytes_of(NULL, 0), &low);
-            lost = found.place == 0 && e.sequence != vector_get(&low, e.origin);
+            lost = found.place == 0 && e.sequence != found.lost_until;
         }
     }
     return lost;

@@ -435,6 +435,16 @@ static void check_disk(struct health *h, const struct health_node *n)
                         n->name,
                         corrupt);
     }
+    if (gauge(n, "log_forks") > 0) {
+        health_list_add(&h->list,
+                        HEALTH_WARNING,
+                        "forked",
+                        about_node(n),
+                        "Node %s reports a gap for events that their origin "
+                        "lost and continued without. See cluster.forked in its "
+                        "log.",
+                        n->name);
+    }
 }
 
 /* The problems that follow from the nodes' capacity entries.

@@ -59,6 +59,7 @@ static const struct stats_metric gauges[] = {
     METRIC(log_value_index_bytes),
     METRIC(log_write_failing),
     METRIC(log_corrupt_records),
+    METRIC(log_forks),
     METRIC(disk_free_bytes),
     METRIC(disk_size_bytes),
     METRIC(repairs_wanted),
