@@ -131,6 +131,15 @@ groups:
             No reachable node has an intact copy. List the events with
             `weir log --check`, and check the disk.
 
+      - alert: WeirForked
+        expr: weir_log_forks > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} lacks events after a fork'
+          description: >-
+            A node has continued without some of its own events, and readers
+            get a gap for them. See cluster.forked in the log.
+
       - alert: WeirPublishesSlow
         expr: >-
           histogram_quantile(0.99, rate(weir_publish_seconds_bucket[5m])) > 1
