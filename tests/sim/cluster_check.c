@@ -509,9 +509,18 @@ bool check_has_aged(const struct check *c,
                     const struct check_event *e,
                     uint64_t age_ms)
 {
-    return c->world->ages &&
-           (c->world->now_ms >= c->facts[e->number].sent_ms + age_ms ||
-            excuse_harm(AFTER_CLOCK_JUMP, true, "events expire by the clocks"));
+    const struct world *w = c->world;
+    uint64_t sent_ms = c->facts[e->number].sent_ms;
+    bool aged = w->ages && w->now_ms >= sent_ms + age_ms;
+
+    for (size_t i = 0; w->ages && !aged && i < w->count; i++) {
+        aged = excuse_harm(
+            AFTER_CLOCK_JUMP,
+            world_seems_aged(
+                w, i, sent_ms, event_sequence_ms(e->sequence), age_ms),
+            "events expire by the clocks");
+    }
+    return aged;
 }
 
 /* The most that any user is charged. */

@@ -266,7 +266,8 @@ void sim_client_asks(struct sim_client *c, struct sim_subscription *s)
     s->view->asked_place = c->all->world->nodes[c->node].disk.last_place;
     s->view->asked_identity = c->all->world->nodes[c->node].disk.identity;
     s->view->asked_lost =
-        world_shards_resumes_lost(&c->all->world->nodes[c->node]);
+        c->all->world->nodes[c->node]
+            .resumes_lost[world_pattern_slot(s->view->pattern)];
     s->known = view_knows(s->view, c->node);
     for (size_t i = 0; s->view->begin == VIEW_PLAIN && i < WORLD_CHANNELS;
          i++) {

@@ -172,6 +172,7 @@ static void add(struct refresh *f,
     *r = identify(f, bytes);
     r->place = w->place;
     r->stored_ms = old != NULL ? old->stored_ms : d->turn_ms;
+    r->stored_at_ms = old != NULL ? old->stored_at_ms : d->turn_at_ms;
     if (old != NULL) {
         r->mended_after = old->damaged ? d->log->last_place : old->mended_after;
     }

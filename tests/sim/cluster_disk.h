@@ -26,6 +26,7 @@ struct disk_record {
     size_t len;
     uint8_t *bytes;
     uint64_t stored_ms;    /* the `turn_ms` at which its place was first seen */
+    uint64_t stored_at_ms; /* likewise, its `turn_at_ms` */
     uint64_t mended_after; /* the disk's last place when it was mended; or 0 */
     uint64_t key_digest;   /* 0: it has no key */
     bool damaged;
@@ -64,6 +65,7 @@ struct disk {
     struct disk_base base;
     uint64_t wall_ms;     /* the caller sets it */
     uint64_t turn_ms;     /* likewise: `wall_ms` when the last turn began */
+    uint64_t turn_at_ms;  /* likewise: the world's time then */
     uint64_t transaction; /* LMDB's last */
     uint64_t last_place;
     uint64_t reserved;

@@ -5,8 +5,10 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "base/text.h"
+#include "storage/upkeep/log_floor.h"
 #include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_latest.h"
+#include "tests/sim/cluster_store.h"
 #include "tests/sim/cluster_survey.h"
 
 #include <stdio.h>
@@ -162,39 +164,61 @@ static void erase(struct sim_erase *e)
 /* As the control plane does: the floor first, and then the change. */
 void sim_erase_set_window(struct sim_erase *e,
                           struct world_node *n,
+                          bool of_source,
                           uint64_t events_max)
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(uint64_t)};
+    CLEANUP(buffer_done) struct buffer room = {.cap = SIZE_MAX / 4};
+    const char *key = SCRUB_WINDOW_KEY(of_source);
     uint64_t wall_ms = world_moment(n->world, n->index).wall_ms;
-    uint64_t version = registry_get(n->registry, SCRUB_WINDOW_KEY, NULL);
-    const struct log_window before = scrub_window(n->registry);
+    uint64_t version = registry_get(n->registry, key, NULL);
+    const struct log_window before = scrub_window(n->registry, of_source);
     struct log_window after = before;
 
     after.channel.events_max = events_max;
     buffer_u64(&value, after.channel.events_max);
-    floor_put(n->registry,
-              wall_ms,
-              version,
-              &before,
-              (struct log_floor_ends){0},
-              &after);
-    registry_put(n->registry, wall_ms, SCRUB_WINDOW_KEY, buffer_view(&value));
+    store_enter(n);
+    floor_put(
+        n->registry,
+        wall_ms,
+        version,
+        &before,
+        log_floor_find_ends(n->disk.log, &before, of_source, wall_ms, &room),
+        &after);
+    registry_put(n->registry, wall_ms, key, buffer_view(&value));
     gone_changed(e->client.all->check,
                  &(struct gone_change){.node = n->index,
+                                       .of_source = of_source,
                                        .version = version,
                                        .before = before.channel.events_max,
                                        .after = after.channel.events_max});
 }
 
-static void step_node(struct sim_erase *e, struct world_node *n)
+static void may_change(struct sim_erase *e,
+                       struct world_node *n,
+                       bool of_source)
 {
     static const uint64_t windows[] = {1, 4, 12, 40, INDEX_UNLIMITED};
 
-    survey_step(n);
     if (n->world->erases && n->ready && !e->client.all->calm &&
         below(e, CHANGE_ONE_IN * n->world->count) == 0) {
         sim_erase_set_window(
-            e, n, windows[below(e, sizeof(windows) / sizeof(windows[0]))]);
+            e,
+            n,
+            of_source,
+            windows[below(e, sizeof(windows) / sizeof(windows[0]))]);
+    }
+}
+
+static void step_node(struct sim_erase *e, struct world_node *n)
+{
+    survey_step(n);
+    may_change(e, n, false);
+
+    /* The checks of a source assume that a client's first replay has every
+     * record, and that a log can compare its records after a failover. */
+    if (n->world->source_is_read && !n->world->fails_over) {
+        may_change(e, n, true);
     }
     if (below(e, KEEP_ONE_IN) == 0) {
         world_node_keep(n);

@@ -30,9 +30,10 @@ void sim_erase_request(struct sim_erase *e, const struct gone_request *r);
 /* As check_settled(). */
 bool sim_erase_settled(struct sim_erase *e, char ret[CHECK_TEXT_BYTES]);
 
-/* The node changes the window of SCRUB_NAMESPACE. */
+/* The node changes the window of SCRUB_NAMESPACE, or of the source. */
 void sim_erase_set_window(struct sim_erase *e,
                           struct world_node *n,
+                          bool of_source,
                           uint64_t events_max);
 
 #endif

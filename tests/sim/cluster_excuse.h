@@ -4,7 +4,9 @@
  * *Harm* is an event that is lost or skipped without a gap, an erased or
  * expired event that returns, a wrong order or value, or a delivery to a denied
  * reader. Its excuse names the injected faults that make it unavoidable, and
- * applies only in a run that has had them all. Any other harm needs a repair.
+ * applies only in a run that has had them all. Its condition must also show
+ * that they struck this event, this node or each copy, because nearly every run
+ * has had an outage somewhere. Any other harm needs a repair.
  *
  * *Caution* is a needless gap, reset or repeat. It is correct after damage, a
  * lost disk or an engine's failover, and an error in any other run.
@@ -30,7 +32,7 @@ enum {
     AFTER_CLOCK_JUMP = 32,
 };
 
-/* Records that the run has injected these faults. */
+/* Records that these faults have taken effect; 0 records nothing. */
 void excuse_note(unsigned faults);
 
 /* Whether the excuse `applies` and the run has had all `faults`, which must not

@@ -19,10 +19,32 @@ uint64_t gone_least_window(const struct check *c,
 
     if (c->gone != NULL && strcmp(channel, WINDOW_CHANNEL) == 0) {
         for (size_t i = 0; i < c->gone->change_count; i++) {
-            window = smaller(window, c->gone->changes[i].change.after);
+            const struct gone_change *k = &c->gone->changes[i].change;
+
+            window = k->of_source ? window : smaller(window, k->after);
         }
     }
     return window;
+}
+
+/* Whether the event's name says that it came after the change. */
+static bool is_new(const struct gone_window *k,
+                   uint64_t origin,
+                   uint64_t sequence)
+{
+    return event_is_engine(sequence)
+               ? k->change.of_source && sequence > vector_get(&k->have, origin)
+               : event_sequence_ms(sequence) >= k->wall_ms;
+}
+
+static bool has_new(const struct gone_window *k, const struct vector *v)
+{
+    for (size_t i = 0; i < v->count; i++) {
+        if (is_new(k, v->entries[i].origin, v->entries[i].sequence)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Its key follows the floor and the window, so a node with it has those. */
@@ -36,10 +58,13 @@ void gone_changed(struct check *c, const struct gone_change *change)
         .change = *change,
         .at_ms = c->world->now_ms,
         .wall_ms = world_moment(c->world, change->node).wall_ms};
-    for (struct gone_window *other = g->changes; other < added; other++) {
-        if (other->change.version == change->version) {
-            other->contested = added->contested = true;
-        }
+    added->have = c->world->nodes[change->node].disk.have;
+    for (size_t i = 0; i < c->event_count; i++) {
+        added->misdated |=
+            is_new(added, c->events[i].origin, c->events[i].sequence);
+    }
+    for (size_t i = 0; change->of_source && i < c->world->count; i++) {
+        added->behind |= has_new(added, &c->world->nodes[i].disk.have);
     }
     snprintf(
         added->known.key, REGISTRY_KEY_BYTES_MAX, "%zu", g->change_count++);
@@ -47,69 +72,135 @@ void gone_changed(struct check *c, const struct gone_change *change)
                  added->wall_ms,
                  added->known.key,
                  bytes_text("changed"));
-    check_tell(c, change->node, "sets the window to %" PRIu64, change->after);
+    check_tell(c,
+               change->node,
+               "sets the %s to %" PRIu64,
+               SCRUB_WINDOW_KEY(change->of_source),
+               change->after);
 }
 
 static bool has_window(const struct disk_record *r)
 {
-    return bytes_equal_text(bytes_of(r->channel, r->channel_len),
-                            WINDOW_CHANNEL);
+    return !r->gone && (event_is_engine(r->sequence) ||
+                        strcmp(r->channel, WINDOW_CHANNEL) == 0);
 }
 
-static bool may_be_from(uint64_t sequence, uint64_t ms)
+static uint64_t window_of(const struct world_node *n,
+                          const struct disk_record *r)
 {
-    return event_is_engine(sequence) || event_sequence_ms(sequence) >= ms;
+    return event_is_engine(r->sequence) ? n->scrub.source_window_max
+                                        : n->scrub.window_max;
 }
 
 /* A floor ends before the first record that is too new for it (log_floor.h).
  * That record may have been trimmed or moved since. */
-static size_t floor_end(const struct disk *d, uint64_t until_ms)
+static size_t floor_end(const struct disk *d, const struct gone_window *k)
 {
     size_t end = 0;
 
-    for (size_t i = 0; i < d->low.count; i++) {
-        if (may_be_from(d->low.entries[i].sequence, until_ms) ||
-            may_be_from(vector_get(&d->damaged, d->low.entries[i].origin),
-                        until_ms)) {
-            return 0;
-        }
+    if (has_new(k, &d->low) || has_new(k, &d->damaged)) {
+        return 0;
     }
-    while (end < d->count && !may_be_from(d->records[end].sequence, until_ms) &&
+    while (end < d->count &&
+           !is_new(k, d->records[end].origin, d->records[end].sequence) &&
            d->records[end].place == d->records[0].place + end) {
         end++;
     }
     return end;
 }
 
-/* The first of `end` records that was published since `ms`. An older event that
+/* The first of `end` records that came after the change. An older event that
  * follows it was still in transit then, and had displaced nothing here. */
-static size_t first_since(const struct disk *d, size_t end, uint64_t ms)
+static size_t first_since(const struct disk *d,
+                          size_t end,
+                          const struct gone_window *k)
+{
+    for (size_t i = 0; i < end; i++) {
+        const struct disk_record *r = &d->records[i];
+
+        if (is_new(k, r->origin, r->sequence) &&
+            (event_is_engine(r->sequence) || r->stored_ms >= k->wall_ms)) {
+            return i;
+        }
+    }
+    return end;
+}
+
+/* How many records the disk had when the change was made. */
+static size_t stored_before(const struct disk *d, const struct gone_window *k)
 {
     size_t i = 0;
 
-    while (i < end && (event_is_engine(d->records[i].sequence) ||
-                       event_sequence_ms(d->records[i].sequence) < ms ||
-                       d->records[i].stored_ms < ms)) {
+    while (i < d->count && d->records[i].stored_at_ms < k->at_ms) {
         i++;
     }
     return i;
 }
 
-/* How many events of the first `end` records follow `r` in its channel, and
- * are older than `until_ms`. The index may not count one that is or was
- * damaged. */
+/* How many events of the first `end` records follow `r` in its channel, and are
+ * older than `k`, unless that is NULL. The index may not count one that is or
+ * was damaged. */
 static uint64_t count_later(const struct disk *d,
                             const struct disk_record *r,
                             size_t end,
-                            uint64_t until_ms)
+                            const struct gone_window *k)
 {
     uint64_t count = 0;
 
-    while (++r < d->records + end) {
-        count += has_window(r) && !r->damaged && r->mended_after == 0 &&
-                 !may_be_from(r->sequence, until_ms);
+    for (const struct disk_record *at = r + 1; at < d->records + end; at++) {
+        count += has_window(at) && strcmp(at->channel, r->channel) == 0 &&
+                 !at->damaged && at->mended_after == 0 &&
+                 (k == NULL || !is_new(k, at->origin, at->sequence));
     }
     return count;
+}
+
+static bool lengthens(const struct gone_window *k, const struct disk_record *r)
+{
+    return k->change.of_source == event_is_engine(r->sequence) &&
+           k->change.before < k->change.after;
+}
+
+/* Whether `r` had left the window that `k` replaced, and must stay expired. */
+static bool is_floored(const struct disk *d,
+                       const struct disk_record *r,
+                       size_t end,
+                       const struct gone_window *k)
+{
+    uint64_t window = k->change.before;
+
+    if (count_later(d, r, first_since(d, end, k), k) < window) {
+        return false;
+    }
+    return count_later(d, r, floor_end(d, k), k) >= window ||
+           !(excuse_harm(AFTER_OUTAGE,
+                         count_later(d, r, stored_before(d, k), k) < window,
+                         "a node got events only after a window had changed") ||
+             excuse_harm(AFTER_CLOCK_JUMP,
+                         k->misdated,
+                         "a wrong clock has dated the change of a window") ||
+             excuse_harm(AFTER_OUTAGE,
+                         k->misdated || k->behind,
+                         "a node that was behind has changed a window"));
+}
+
+/* Whether another node has made the change too, before `r` had expired. Only
+ * one of their floors stays. */
+static bool has_earlier_twin(const struct check *c,
+                             const struct disk *d,
+                             const struct disk_record *r,
+                             size_t end,
+                             const struct gone_window *k)
+{
+    for (size_t i = 0; i < c->gone->change_count; i++) {
+        const struct gone_window *twin = &c->gone->changes[i];
+
+        if (twin != k && twin->change.version == k->change.version &&
+            lengthens(twin, r) && !is_floored(d, r, end, twin)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* A reader that the node has made wait gets the window as it was then. */
@@ -121,22 +212,17 @@ static void check_retained(struct check *c,
     const struct disk *d = &n->disk;
     bool followed = n->scrub.floors_edition == registry_edition(n->registry);
     size_t end = wait.from != 0 ? disk_find_place(d, wait.place + 1) : d->count;
-    bool expired = count_later(d, r, end, UINT64_MAX) >= n->scrub.window_max;
+    bool expired = count_later(d, r, end, NULL) >= window_of(n, r);
 
     for (size_t i = 0; followed && i < c->gone->change_count; i++) {
         const struct gone_window *k = &c->gone->changes[i];
 
         expired |=
-            k->change.before < k->change.after &&
-            gone_known_ms(c, &k->known, n->index) != 0 &&
-            count_later(d, r, first_since(d, end, k->wall_ms), k->wall_ms) >=
-                k->change.before &&
-            !excuse_harm(
-                AFTER_OUTAGE,
-                count_later(d, r, floor_end(d, k->wall_ms), k->wall_ms) <
-                    k->change.before,
-                "a node was away while a window changed") &&
-            !k->contested;
+            lengthens(k, r) && gone_known_ms(c, &k->known, n->index) != 0 &&
+            is_floored(d, r, end, k) &&
+            !excuse_harm(AFTER_OUTAGE,
+                         has_earlier_twin(c, d, r, end, k),
+                         "a node repeats a change that it has not heard of");
     }
     if (expired) {
         check_wrong(c,
@@ -148,26 +234,25 @@ static void check_retained(struct check *c,
     }
 }
 
-/* The page's oldest event is the first to expire. */
+/* The page's oldest event of a channel is the first to expire. */
 void gone_check_window(struct check *c,
                        size_t node,
                        const struct log_page_request *request,
                        const struct log_page *page)
 {
     const struct world_node *n = &c->world->nodes[node];
-    const struct disk_record *oldest = NULL;
+    const struct disk_record *checked = NULL;
 
     for (size_t i = 0; i < page->count; i++) {
         const struct disk_record *r =
             &n->disk.records[disk_find_place(&n->disk, page->records[i].place)];
 
         if (page->records[i].state == EVENT_RETAINED && has_window(r) &&
-            (oldest == NULL || r < oldest)) {
-            oldest = r;
+            (checked == NULL || r < checked ||
+             strcmp(r->channel, checked->channel) != 0)) {
+            check_retained(c, n, request->position.wait, r);
+            checked = r;
         }
-    }
-    if (oldest != NULL) {
-        check_retained(c, n, request->position.wait, oldest);
     }
 }
 
@@ -192,32 +277,58 @@ void gone_blank(struct check *c,
     }
 }
 
-/* The shortest window that the channel has had since that time. */
+/* The shortest window that may have held the record, which existed from
+ * `since_ms` on. `by_clocks` includes the changes that only seem later. */
 static uint64_t shortest_window(const struct check *c,
                                 size_t node,
-                                uint64_t since_ms)
+                                const struct disk_record *r,
+                                uint64_t since_ms,
+                                bool by_clocks)
 {
-    uint64_t window = c->world->nodes[node].scrub.window_max;
+    uint64_t window = window_of(&c->world->nodes[node], r);
+    uint64_t date_ms = world_earliest_date(c->world, node, since_ms);
+    bool of_source = event_is_engine(r->sequence);
 
     for (size_t i = 0; i < c->gone->change_count; i++) {
         const struct gone_window *k = &c->gone->changes[i];
+        bool named_before = !is_new(k, r->origin, r->sequence);
 
-        if (since_ms <= k->at_ms) {
+        if (k->change.of_source == of_source &&
+            (since_ms <= k->at_ms || (of_source && named_before) ||
+             (by_clocks && (date_ms <= k->wall_ms ||
+                            event_sequence_ms(r->sequence) <= k->wall_ms)))) {
             window = smaller(window, k->change.before);
         }
     }
     return window;
 }
 
-void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
+static bool may_have_left_window(const struct check *c,
+                                 size_t node,
+                                 const struct disk_record *r,
+                                 uint64_t since_ms)
 {
     const struct disk *d = &c->world->nodes[node].disk;
-    const struct check_event *e = check_find(c, r->origin, r->sequence);
     uint64_t later = 0;
 
+    for (const struct disk_record *at = r + 1; at < d->records + d->count;
+         at++) {
+        later += has_window(at) && strcmp(at->channel, r->channel) == 0;
+    }
+    return later >= shortest_window(c, node, r, since_ms, false) ||
+           excuse_harm(AFTER_CLOCK_JUMP,
+                       later >= shortest_window(c, node, r, since_ms, true),
+                       "a wrong clock has dated the change of a window");
+}
+
+void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
+{
+    const struct check_event *e = check_find(c, r->origin, r->sequence);
+
     if (e == NULL) {
-        if (r->mended_after == 0 || r->blank != EVENT_BLANK_EXPIRED ||
-            !excuse_caution()) {
+        if (r->blank != EVENT_BLANK_EXPIRED ||
+            !(may_have_left_window(c, node, r, r->stored_at_ms) ||
+              (r->mended_after != 0 && excuse_caution()))) {
             check_wrong(c, "node %zu scrubs a record of the source", node);
         }
         return;
@@ -226,18 +337,9 @@ void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
     if (r->blank == EVENT_BLANK_ERASED) {
         gone_erased(c, node, e);
     }
-    if (r->blank != EVENT_BLANK_EXPIRED || !has_window(r) ||
-        check_has_aged(c, e, WORLD_LOG_AGE_MS)) {
-        return;
-    }
-    for (const struct disk_record *at = r + 1; at < d->records + d->count;
-         at++) {
-        later += has_window(at);
-    }
-    if (later < shortest_window(c, node, c->facts[e->number].sent_ms) &&
-        !excuse_harm(AFTER_CLOCK_JUMP,
-                     later >= shortest_window(c, node, 0),
-                     "a wrong clock has dated the change of a window")) {
+    if (r->blank == EVENT_BLANK_EXPIRED && has_window(r) &&
+        !check_has_aged(c, e, WORLD_LOG_AGE_MS) &&
+        !may_have_left_window(c, node, r, c->facts[e->number].sent_ms)) {
         check_wrong(c,
                     "node %zu scrubs event %" PRIu64 ", which is in its window",
                     node,

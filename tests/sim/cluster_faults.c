@@ -5,12 +5,14 @@
 #include "base/check.h"
 #include "base/splitmix.h"
 #include "tests/sim/cluster_excuse.h"
+#include "tests/sim/cluster_order.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
 #define REPLACE_MS_MAX 5000 /* between two nodes that are replaced */
+#define STALL_MS 50         /* a slower sync can outlast an ordering lease */
 #define QUIET_MS 12000 /* for a node that was set back to find the others */
 
 static uint64_t below(struct faults *f, uint64_t bound)
@@ -38,6 +40,7 @@ static void strike_crash(struct faults *f, size_t node)
 
     if (world_runs(f->world, node)) {
         tell(f, node, power ? "loses its power" : "is killed");
+        excuse_note(AFTER_OUTAGE);
         world_crash(f->world, node, power);
     }
 }
@@ -58,6 +61,7 @@ static void strike_pause(struct faults *f, size_t node)
 
     if (world_runs(f->world, node)) {
         tell(f, node, "is stopped for %" PRIu64 " ms", ms);
+        excuse_note(AFTER_OUTAGE);
         world_pause(f->world, node, ms);
     }
 }
@@ -68,6 +72,7 @@ static void strike_cut(struct faults *f, size_t node)
     bool both = below(f, 2) == 0;
 
     tell(f, node, "%s cut to %zu", both ? "is" : "is one way", other);
+    excuse_note(node != other ? AFTER_OUTAGE : 0);
     f->world->cut[node][other] = node != other;
     if (both) {
         f->world->cut[other][node] = node != other;
@@ -77,6 +82,7 @@ static void strike_cut(struct faults *f, size_t node)
 static void strike_isolate(struct faults *f, size_t node)
 {
     tell(f, node, "is cut off");
+    excuse_note(f->world->count > 1 ? AFTER_OUTAGE : 0);
     for (size_t i = 0; i < f->world->count; i++) {
         f->world->cut[node][i] = i != node;
         f->world->cut[i][node] = i != node;
@@ -93,6 +99,7 @@ static void strike_reset(struct faults *f, size_t node)
 {
     if (world_runs(f->world, node)) {
         tell(f, node, "has its connections reset");
+        excuse_note(AFTER_OUTAGE);
         world_reset_sockets(f->world, node);
     }
 }
@@ -105,6 +112,9 @@ static void strike_network(struct faults *f, size_t node)
     n->double_permille = (unsigned)below(f, 2) * (unsigned)below(f, 200);
     n->delay_max_ms = 1 + below(f, below(f, 2) == 0 ? 5 : 300);
     n->socket_bytes_max = 64u << below(f, 11);
+    excuse_note(n->loss_permille > 0 || order_network_is_slow(f->world)
+                    ? AFTER_OUTAGE
+                    : 0);
     tell(f,
          node,
          "network: loss %u, doubles %u, delay %" PRIu64 " ms, buffers %zu",
@@ -117,6 +127,7 @@ static void strike_network(struct faults *f, size_t node)
 static void strike_slow_disk(struct faults *f, size_t node)
 {
     f->world->faults.sync_max_ms = 1 + below(f, below(f, 2) == 0 ? 5 : 700);
+    excuse_note(f->world->faults.sync_max_ms > STALL_MS ? AFTER_OUTAGE : 0);
     tell(f,
          node,
          "disks take up to %" PRIu64 " ms",
@@ -128,6 +139,7 @@ static void strike_full_disk(struct faults *f, size_t node)
     struct disk *d = &f->world->nodes[node].disk;
 
     if (world_runs(f->world, node)) {
+        excuse_note(AFTER_OUTAGE);
         d->fault = d->fault == DISK_FULL ? DISK_GOOD : DISK_FULL;
         tell(f, node, d->fault == DISK_FULL ? "disk full" : "disk has room");
     }
@@ -138,6 +150,7 @@ static void strike_sync(struct faults *f, size_t node)
     struct disk *d = &f->world->nodes[node].disk;
 
     if (world_runs(f->world, node)) {
+        excuse_note(AFTER_OUTAGE);
         d->fault = below(f, 2) == 0 ? DISK_FAILS_BEFORE : DISK_FAILS_AFTER;
         tell(f,
              node,
@@ -229,6 +242,7 @@ static void strike_set_back(struct faults *f, size_t node)
     } while (start_others(w, node));
     disk_done(&w->nodes[node].disk);
     disk_copy(&w->nodes[node].disk, &f->copies[node]);
+    w->nodes[node].lost_ms = w->now_ms;
     f->check->unowed[node] = true;
     check_damaged(f->check, node);
     if (!world_runs(w, node)) {
@@ -241,6 +255,7 @@ static void strike_leave(struct faults *f, size_t node)
 {
     if (world_runs(f->world, node)) {
         tell(f, node, "leaves");
+        excuse_note(AFTER_OUTAGE);
         world_leave(f->world, node);
     }
 }
@@ -288,7 +303,8 @@ static void strike_clock(struct faults *f, size_t node)
 {
     int64_t ms = (int64_t)below(f, 240000) - 120000;
 
-    f->world->nodes[node].wall_offset_ms += ms;
+    excuse_note(AFTER_CLOCK_JUMP);
+    world_set_clock(f->world, node, f->world->nodes[node].wall_offset_ms + ms);
     tell(f, node, "its clock jumps by %" PRId64 " ms", ms);
 }
 
@@ -316,26 +332,25 @@ static const struct {
     void (*strike)(struct faults *f, size_t node);
     unsigned weight;
     unsigned storm_weight;
-    bool always;      /* in each seed */
-    unsigned injects; /* 0: nothing, or `strike` notes it */
+    bool always; /* in each seed */
 } kinds[] = {
-    {"start", strike_start, 8, 8, true, 0},
-    {"mend", strike_mend, 4, 4, true, 0},
-    {"crash", strike_crash, 4, 4, false, AFTER_OUTAGE},
-    {"pause", strike_pause, 2, 2, false, AFTER_OUTAGE},
-    {"cut", strike_cut, 3, 3, false, AFTER_OUTAGE},
-    {"isolate", strike_isolate, 2, 2, false, AFTER_OUTAGE},
-    {"reset", strike_reset, 2, 2, false, AFTER_OUTAGE},
-    {"network", strike_network, 3, 3, false, AFTER_OUTAGE},
-    {"slow-disk", strike_slow_disk, 1, 2, false, AFTER_OUTAGE},
-    {"full-disk", strike_full_disk, 2, 2, false, AFTER_OUTAGE},
-    {"sync", strike_sync, 2, 2, false, AFTER_OUTAGE},
-    {"flip", strike_flip, 1, 10, false, 0},
-    {"copy", strike_copy, 2, 2, false, 0},
-    {"set-back", strike_set_back, 1, 3, false, 0},
-    {"leave", strike_leave, 1, 3, false, AFTER_OUTAGE},
-    {"clock", strike_clock, 1, 2, false, AFTER_CLOCK_JUMP},
-    {"forget", strike_forget, 4, 4, false, 0},
+    {"start", strike_start, 8, 8, true},
+    {"mend", strike_mend, 4, 4, true},
+    {"crash", strike_crash, 4, 4, false},
+    {"pause", strike_pause, 2, 2, false},
+    {"cut", strike_cut, 3, 3, false},
+    {"isolate", strike_isolate, 2, 2, false},
+    {"reset", strike_reset, 2, 2, false},
+    {"network", strike_network, 3, 3, false},
+    {"slow-disk", strike_slow_disk, 1, 2, false},
+    {"full-disk", strike_full_disk, 2, 2, false},
+    {"sync", strike_sync, 2, 2, false},
+    {"flip", strike_flip, 1, 10, false},
+    {"copy", strike_copy, 2, 2, false},
+    {"set-back", strike_set_back, 1, 3, false},
+    {"leave", strike_leave, 1, 3, false},
+    {"clock", strike_clock, 1, 2, false},
+    {"forget", strike_forget, 4, 4, false},
 };
 
 #define KIND_COUNT (sizeof(kinds) / sizeof(kinds[0]))
@@ -447,7 +462,6 @@ static void strike(struct faults *f, size_t kind)
     uint64_t later = splitmix_next(&f->random);
 
     if ((f->without >> kind & 1) == 0) {
-        excuse_note(kinds[kind].injects);
         kinds[kind].strike(f, node);
     }
     f->random = later;
@@ -511,6 +525,5 @@ void faults_inject(struct faults *f, const char *name, size_t node)
     while (strcmp(kinds[i].name, name) != 0) {
         check(++i < KIND_COUNT);
     }
-    excuse_note(kinds[i].injects);
     kinds[i].strike(f, node);
 }

@@ -310,14 +310,40 @@ bool gone_may_be_erased(const struct check *c, const struct check_event *e)
     return gone_may_lack(c, e->number);
 }
 
-bool gone_may_lack(const struct check *c, uint64_t number)
+static bool is_named(const struct check *c, uint64_t number)
 {
-    const struct check_fact *fact = &c->facts[number];
-
     for (size_t i = 0; c->gone != NULL && i < c->gone->named_count; i++) {
         if (c->gone->named[i] == number) {
             return true;
         }
+    }
+    return false;
+}
+
+/* The check does not follow the erasures that precede a survey, nor those that
+ * nodes add for a retry's copy. */
+bool gone_may_be_lost(const struct check *c, const struct check_event *e)
+{
+    bool lost = is_named(c, e->number) || (c->facts[e->number].name_count > 1 &&
+                                           gone_may_be_erased(c, e));
+
+    for (size_t i = 0; !lost && i < gone_erasure_count(c); i++) {
+        const struct gone_erasure *r = &c->gone->erasures[i];
+
+        lost = may_cover(c, r, e);
+        for (size_t node = 0; node < c->world->count; node++) {
+            lost &= gone_known_ms(c, &r->known, node) == 0;
+        }
+    }
+    return lost;
+}
+
+bool gone_may_lack(const struct check *c, uint64_t number)
+{
+    const struct check_fact *fact = &c->facts[number];
+
+    if (is_named(c, number)) {
+        return true;
     }
     for (size_t i = 0; i < gone_erasure_count(c); i++) {
         for (size_t k = 0; k < fact->name_count; k++) {
@@ -436,9 +462,27 @@ void gone_erased(struct check *c, size_t node, const struct check_event *e)
             gone_known_ms(c, &r->known, node) != 0 &&
             e == &c->events[c->facts[e->number].acknowledged_as] &&
             may_cover(c, r, e)) {
-            r->met_key[at] = true;
+            r->met_ms[at][node] = c->world->now_ms;
         }
     }
+}
+
+/* Whether a node has added the key of that named event to the erasure, and has
+ * kept its disk since. */
+static bool has_met_key(const struct world *w,
+                        const struct gone_erasure *r,
+                        size_t at)
+{
+    bool met = false;
+    bool kept = false;
+
+    for (size_t i = 0; i < w->count; i++) {
+        met |= r->met_ms[at][i] != 0;
+        kept |= r->met_ms[at][i] > w->nodes[i].lost_ms;
+    }
+    return met && !excuse_harm(AFTER_LOST_DISK,
+                               !kept,
+                               "every copy of an erasure was lost");
 }
 
 /* Whether an erasure by identifier finds this copy by its key. */
@@ -453,11 +497,7 @@ static bool is_keyed(const struct check *c,
         if (at < r->request.named_count &&
             gone_known_ms(c, &r->known, node) != 0 &&
             (e->met_at < r->sent_at || !has_responded(r, e->origin)) &&
-            (r->had_key[at] ||
-             (r->met_key[at] &&
-              !excuse_harm(AFTER_LOST_DISK,
-                           true,
-                           "every copy of an erasure was lost")))) {
+            (r->had_key[at] || has_met_key(c->world, r, at))) {
             return true;
         }
     }

@@ -31,9 +31,10 @@ struct gone_request {
     size_t named_count;             /* 0: all events */
 };
 
-/* Of the window of SCRUB_NAMESPACE, in events. */
+/* Of the window of SCRUB_NAMESPACE or of the source, in events. */
 struct gone_change {
     size_t node;
+    bool of_source;
     uint64_t version; /* of the window that it replaces */
     uint64_t before;
     uint64_t after;
@@ -50,7 +51,6 @@ struct gone_erasure {
     struct gone_key known;
     bool matches[WORLD_ALL_CHANNELS];
     bool had_key[GONE_NAMED_MAX];   /* the node that was asked had the event */
-    bool met_key[GONE_NAMED_MAX];   /* some node had both it and the erasure */
     uint64_t runs[WORLD_NODES_MAX]; /* when it was sent */
     uint64_t sent_at;               /* by the check's clock, as is the next */
     uint64_t surveyed_at;
@@ -58,6 +58,9 @@ struct gone_erasure {
     uint64_t time_ms;
     uint64_t responded[WORLD_NODES_MAX + WORLD_LOST_MAX];
     size_t responded_count;
+
+    /* When each node last had both a named event and the erasure; or 0. */
+    uint64_t met_ms[GONE_NAMED_MAX][WORLD_NODES_MAX];
 
     /* These events existed at the survey, but the check meets them later. */
     struct vector_entry writing[WORLD_NODES_MAX];
@@ -68,7 +71,9 @@ struct gone_window {
     struct gone_key known;
     uint64_t at_ms;
     uint64_t wall_ms;
-    bool contested; /* another change replaces the same version */
+    struct vector have; /* of its node */
+    bool misdated;      /* an earlier event has a later time */
+    bool behind;        /* another node had more of the source */
 };
 
 struct gone {
@@ -108,6 +113,9 @@ void gone_step(struct check *c);
 /* Whether an erasure may cover the event, or any name of that number. */
 bool gone_may_be_erased(const struct check *c, const struct check_event *e);
 bool gone_may_lack(const struct check *c, uint64_t number);
+
+/* Whether an erasure that may have covered the event can have been lost. */
+bool gone_may_be_lost(const struct check *c, const struct check_event *e);
 
 /* A reader gets the event from `node`, which it asked at `asked_ms`. Without
  * `e`, it is not known under which name. */

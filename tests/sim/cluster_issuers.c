@@ -68,31 +68,30 @@ void world_issuers_save(struct world *w, struct world_node *n)
     *saved = *heard;
 }
 
-static bool is_withdrawn(const struct world *w)
+/* What the present disks say of the stolen issuer, by their own configurations
+ * or by what they have heard. */
+static enum issuer_set_state stolen_state(const struct world *w)
 {
+    bool distrusted = false;
+    bool withdrawn = false;
+    bool known = false;
+
     for (size_t i = 0; i < w->count; i++) {
-        if (w->nodes[i].disk.withdrew_stolen) {
-            return true;
-        }
+        const struct disk *d = &w->nodes[i].disk;
+        enum issuer_set_state saved =
+            issuer_set_state(&d->issuers, key_of(STOLEN));
+
+        distrusted |= w->nodes[i].distrusts;
+        withdrawn |= d->withdrew_stolen || saved == ISSUER_SET_WITHDRAWN;
+        known |= d->names_stolen || saved != ISSUER_SET_UNKNOWN;
     }
-    return false;
-}
-
-/* What all have to say of `issuer`. Once machines were lost, perhaps nobody
- * knows any more who withdrew or named the stolen one: then it is the same. */
-static enum issuer_set_state right_state(const struct world *w, size_t issuer)
-{
-    enum issuer_set_state right = issuer == STOLEN && is_withdrawn(w)
-                                      ? ISSUER_SET_WITHDRAWN
-                                      : ISSUER_SET_BELIEVED;
-    enum issuer_set_state first =
-        issuer_set_state(hub_issuers(w->nodes[0].hub), key_of(issuer));
-
-    return first != right && excuse_harm(AFTER_LOST_DISK,
-                                         issuer == STOLEN && w->lost_count > 0,
-                                         "every copy of a change was lost")
-               ? first
-               : right;
+    /* world_issuers_save() checks that no disk forgets a withdrawal. */
+    if (distrusted && !excuse_harm(AFTER_LOST_DISK,
+                                   !withdrawn,
+                                   "every copy of a change was lost")) {
+        return ISSUER_SET_WITHDRAWN;
+    }
+    return known ? ISSUER_SET_BELIEVED : ISSUER_SET_UNKNOWN;
 }
 
 bool world_issuers_agree(const struct world *w, char *ret, size_t ret_bytes)
@@ -102,7 +101,7 @@ bool world_issuers_agree(const struct world *w, char *ret, size_t ret_bytes)
 
         for (size_t issuer = 0; issuer < OWN + w->count; issuer++) {
             if (issuer_set_state(set, key_of(issuer)) !=
-                right_state(w, issuer)) {
+                (issuer == STOLEN ? stolen_state(w) : ISSUER_SET_BELIEVED)) {
                 (void)snprintf(ret,
                                ret_bytes,
                                "node %zu is wrong about issuer %zu",

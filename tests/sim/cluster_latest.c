@@ -509,7 +509,7 @@ bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
         if (has != due && matches(m, i) &&
             !(due == 0 && may_keep(m, entry, e, erased)) &&
             !excuse_harm(AFTER_LOST_DISK,
-                         has == 0 && e != NULL && gone_may_be_erased(c, e),
+                         has == 0 && e != NULL && gone_may_be_lost(c, e),
                          "every copy of an erasure was lost") &&
             !is_excused(c, e)) {
             snprintf(ret,

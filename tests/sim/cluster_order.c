@@ -16,12 +16,16 @@
 /* A lost machine's last lease is over after this time. */
 #define LEASE_MS 1000
 
-static bool is_disturbed(const struct world *w, size_t node, size_t peer)
+bool order_network_is_slow(const struct world *w)
 {
     return w->faults.delay_max_ms > SLOW_DELAY_MS ||
-           w->faults.socket_bytes_max < SLOW_SOCKET_BYTES ||
-           w->cut[node][peer] || w->cut[peer][node] ||
-           w->nodes[peer].paused_until_ms > w->now_ms;
+           w->faults.socket_bytes_max < SLOW_SOCKET_BYTES;
+}
+
+static bool is_disturbed(const struct world *w, size_t node, size_t peer)
+{
+    return order_network_is_slow(w) || w->cut[node][peer] ||
+           w->cut[peer][node] || w->nodes[peer].paused_until_ms > w->now_ms;
 }
 
 /* After a loss of power, a link to the peer's former process stays open. */

@@ -28,4 +28,7 @@ void order_named(struct check *c,
 /* The reader gets `e`. */
 void order_seen(struct check_view *v, const struct check_event *e);
 
+/* Whether the network is so slow that peers can seem cut off. */
+bool order_network_is_slow(const struct world *w);
+
 #endif

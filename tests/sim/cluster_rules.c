@@ -189,15 +189,21 @@ static void put_namespace(const struct world *w,
                                          .spec = buffer_view(&spec)});
 }
 
-static void put_source(const struct world *w, struct catalog *catalog)
+static void put_source(const struct world *w,
+                       uint64_t window_max,
+                       struct catalog *catalog)
 {
     CLEANUP(buffer_done) struct buffer spec = {.cap = 1024};
 
     buffer_printf(&spec,
                   "{\"name\":\"engine\",\"settings\":{"
                   "\"source.engine\":\"model\",\"source.topic\":\"t\","
-                  "\"source.channel\":\"/engine/{key}\"%s}}",
+                  "\"source.channel\":\"/engine/{key}\"%s",
                   w->rechecks ? HANDLER : "");
+    if (window_max != INDEX_UNLIMITED) {
+        buffer_printf(&spec, ",\"events_max\":%" PRIu64, window_max);
+    }
+    buffer_text(&spec, "}}");
     (void)catalog_put(catalog,
                       &(struct resource){.kind = RESOURCE_NAMESPACE,
                                          .api = API_ID_DEFAULT,
@@ -210,6 +216,7 @@ static void put_source(const struct world *w, struct catalog *catalog)
 static struct config_snapshot *compile_rules(
     const struct world *w,
     const struct world_namespace *namespaces,
+    uint64_t source_window_max,
     struct config_snapshot *previous)
 {
     const struct resource api = {
@@ -228,7 +235,7 @@ static struct config_snapshot *compile_rules(
         put_namespace(w, &namespaces[i], i >= WORLD_NAMESPACES, &catalog);
     }
     if (w->config_node.engine_count > 0) {
-        put_source(w, &catalog);
+        put_source(w, source_window_max, &catalog);
     }
     (void)catalog_put(&catalog, &api);
     compiled = config_compile(&catalog, &w->config_node, previous);
@@ -240,20 +247,23 @@ static void compile(struct world *w, struct world_node *n)
 {
     struct config_snapshot *previous = n->compiled;
 
-    n->compiled = compile_rules(w, n->namespaces, previous);
+    n->compiled = compile_rules(w, n->namespaces, INDEX_UNLIMITED, previous);
     config_snapshot_unref(previous);
 }
 
-struct log_window scrub_window(struct registry *r)
+struct log_window scrub_window(struct registry *r, bool of_source)
 {
-    const struct world_namespace *space = &world_namespaces[SCRUB_NAMESPACE];
+    static const struct world_namespace source = {
+        .name = "engine", .window_max = INDEX_UNLIMITED};
+    const struct world_namespace *space =
+        of_source ? &source : &world_namespaces[SCRUB_NAMESPACE];
     CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(uint64_t)};
     struct log_window w = {.name_space = bytes_text(space->name),
                            .channel = {.events_max = space->window_max,
                                        .bytes_max = INDEX_UNLIMITED},
                            .age_max_ms = INDEX_UNLIMITED};
 
-    if (registry_get(r, SCRUB_WINDOW_KEY, &value) != 0) {
+    if (registry_get(r, SCRUB_WINDOW_KEY(of_source), &value) != 0) {
         struct bytes rest = buffer_view(&value);
 
         check(bytes_take_u64(&rest, &w.channel.events_max));
@@ -268,10 +278,13 @@ struct config_snapshot *world_rules_for_log(struct world_node *n)
     memcpy(namespaces, n->namespaces, sizeof(namespaces));
     if (n->world->erases) {
         namespaces[SCRUB_NAMESPACE].window_max =
-            scrub_window(n->registry).channel.events_max;
+            scrub_window(n->registry, false).channel.events_max;
     }
     n->scrub.window_max = namespaces[SCRUB_NAMESPACE].window_max;
-    return compile_rules(n->world, namespaces, n->compiled);
+    n->scrub.source_window_max =
+        scrub_window(n->registry, true).channel.events_max;
+    return compile_rules(
+        n->world, namespaces, n->scrub.source_window_max, n->compiled);
 }
 
 void world_rules_add_source(struct world *w)

@@ -6,6 +6,7 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "base/splitmix.h"
 #include "src/io/log/log_view.h"
 #include "src/node/access/access.h"
@@ -95,14 +96,21 @@ void world_shards_save(struct world_node *n)
     }
 }
 
-uint64_t world_shards_resumes_lost(const struct world_node *n)
+size_t world_pattern_slot(const char *pattern)
 {
-    uint64_t count = 0;
+    return hash_checksum(bytes_of(pattern, strcspn(pattern, "*"))) %
+           WORLD_PATTERN_SLOTS;
+}
 
-    for (size_t i = 0; i < WORLD_SHARDS; i++) {
-        count += n->shards[i].metrics.resumes_lost;
+/* The node whose shard runs; its callback has no context. */
+static struct world_node *running;
+
+static void on_news(enum shard_news news, const char *name, const char *reason)
+{
+    (void)reason;
+    if (news == SHARD_RESUME_LOST) {
+        running->resumes_lost[world_pattern_slot(name)]++;
     }
-    return count;
 }
 
 void world_shards_begin(struct world *w, struct world_node *n)
@@ -127,6 +135,7 @@ void world_shards_begin(struct world *w, struct world_node *n)
                         .show = show_cluster,
                         .forget = forget_member,
                         .readiness = readiness},
+            .told = on_news,
             .config = &n->config,
             .node = n->identity,
             .registry = n->registry,
@@ -192,6 +201,7 @@ void world_shard_step(struct world *w,
                       size_t shard,
                       struct shard_input *in)
 {
+    running = n;
     shard_step(n->shards[shard].shard, world_moment(w, n->index), in);
     plan_turn(w, n, shard, w->now_ms);
 }
@@ -334,6 +344,7 @@ void world_shard_turn(struct world *w, struct world_node *n, size_t shard)
     struct shard *core = n->shards[shard].shard;
     struct list publishes;
 
+    running = n;
     take_mail(w, n, shard);
     shard_acknowledge(core, world_moment(w, n->index));
     send_owed(w, n, core);

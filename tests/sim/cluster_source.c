@@ -445,8 +445,10 @@ void sim_source_step(struct sim_source *s)
         step_node(s, &s->nodes[i]);
     }
     s->damages = s->clients->check->damages;
+    s->clients->world->source_is_read = true;
     for (size_t i = 0; i < SIM_SOURCE_CLIENTS; i++) {
         sim_source_client_step(&s->list[i]);
+        s->clients->world->source_is_read &= s->list[i].caught_up;
     }
 }
 

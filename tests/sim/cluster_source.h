@@ -41,6 +41,7 @@ struct sim_source_client {
     struct sim_client client; /* first, so that a way finds the rest */
     struct sim_source *all;
     bool only_a;       /* its channel is /engine/a, not the wildcard */
+    bool caught_up;    /* it has once lacked no record */
     bool told_corrupt; /* and it got a gap that may end before the damage */
     uint64_t at[MODEL_PARTITIONS];       /* no record up to here is due */
     uint64_t position[MODEL_PARTITIONS]; /* with failovers: its cursor's */

@@ -365,11 +365,22 @@ static void note_unverified(struct sim_source_client *c, size_t partition)
     }
 }
 
+static bool has_all(const struct sim_source_client *c)
+{
+    for (size_t i = 0; i < MODEL_PARTITIONS; i++) {
+        if (sim_source_client_lacks(c, i, c->all->topic[i].last) != 0) {
+            return false;
+        }
+    }
+    return c->cursor_len > 0;
+}
+
 void sim_source_client_step(struct sim_source_client *c)
 {
     struct sim_client *client = &c->client;
     uint64_t now_ms = client->all->world->now_ms;
 
+    c->caught_up = c->caught_up || has_all(c);
     for (size_t i = 0; i < MODEL_PARTITIONS && c->all->has_epochs; i++) {
         if (!c->checked[i] || c->at_gap[i]) {
             note_unverified(c, i);

@@ -134,7 +134,10 @@ static bool may_delete(const struct world_node *n, const struct disk_record *r)
            (w->ages &&
             (since_ms + WORLD_LOG_AGE_MS <= n->disk.wall_ms + DRIFT_MS ||
              excuse_harm(
-                 AFTER_CLOCK_JUMP, true, "events expire by the clocks")));
+                 AFTER_CLOCK_JUMP,
+                 world_seems_aged(
+                     w, n->index, r->stored_at_ms, since_ms, WORLD_LOG_AGE_MS),
+                 "events expire by the clocks")));
 }
 
 /* The log counts a blank record with its former length. */
@@ -341,6 +344,7 @@ void store_begin(struct world_node *n)
 
     store_enter(n);
     n->disk.turn_ms = n->disk.wall_ms;
+    n->disk.turn_at_ms = n->world->now_ms;
     /* A source compares its records after a failover, so they must last. */
     if (n->world->ages && !n->world->fails_over) {
         options.age_max_ms = WORLD_LOG_AGE_MS;
@@ -481,6 +485,7 @@ static void begin_turn(struct log_thread *t)
     const struct world_watcher *w = &n->world->watcher;
 
     n->disk.turn_ms = n->disk.wall_ms;
+    n->disk.turn_at_ms = n->world->now_ms;
     log_turn_begin(t);
     if (t->commit->appended > 0) { /* a skip is on disk already */
         n->store->watched = false;
@@ -500,7 +505,10 @@ static void run_turn(struct log_thread *t)
 
     t->work.edition = registry_edition(n->registry);
     if (t->work.edition != n->scrub.floors_edition && n->world->erases &&
-        scrub_window(n->registry).channel.events_max != n->scrub.window_max) {
+        (scrub_window(n->registry, false).channel.events_max !=
+             n->scrub.window_max ||
+         scrub_window(n->registry, true).channel.events_max !=
+             n->scrub.source_window_max)) {
         t->work.config = world_rules_for_log(n);
     }
     n->scrub.floors_edition = t->work.edition;

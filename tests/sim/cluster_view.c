@@ -200,15 +200,17 @@ static bool is_wanted(const struct check_view *v, size_t index)
 }
 
 /* With rechecks a plain subscriber has a user, so its node resumes it. It then
- * continues with the events that are left, and the node must count the loss. */
+ * continues with the events that are left. The disk must show that the event is
+ * not among those, and the node must also report the loss for this pattern. */
 static bool is_lost_to_resume(const struct check_view *v,
                               const struct check_event *e)
 {
     const struct world *w = v->check->world;
 
     return v->begin == VIEW_PLAIN && w->rechecks &&
-           world_shards_resumes_lost(&w->nodes[v->node]) > v->asked_lost &&
-           (may_have_expired(v, e) || check_has_left(v->check, v->node, e));
+           (may_have_expired(v, e) || check_has_left(v->check, v->node, e)) &&
+           w->nodes[v->node].resumes_lost[world_pattern_slot(v->pattern)] >
+               v->asked_lost;
 }
 
 /* Whether it may get neither from its present node. */

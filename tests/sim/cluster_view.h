@@ -29,7 +29,7 @@ struct check_view {
     uint64_t asked_ms;
     uint64_t asked_place;    /* the last of that node when it was asked */
     uint64_t asked_identity; /* of that disk */
-    uint64_t asked_lost;     /* that node's count of lost resumes */
+    uint64_t asked_lost;     /* its reports of a lost resume of `pattern` */
     size_t event_then;       /* so many events were known when it began */
     uint64_t fact_then;
     struct vector start;

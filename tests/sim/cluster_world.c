@@ -179,6 +179,7 @@ void world_done(struct world *w)
         }
         buffer_done(&w->nodes[i].table);
     }
+    free(w->clocks);
     net_done(&w->queue);
     log_page_done(&w->page);
     net_sockets_free(&w->sockets);
@@ -267,6 +268,7 @@ void world_replace(struct world *w, size_t node)
 
     check(!world_runs(w, node) && w->lost_count < WORLD_LOST_MAX);
     w->lost[w->lost_count++] = n->identity;
+    n->lost_ms = w->now_ms;
     if (n->has_disk) {
         disk_done(&n->disk);
     }
@@ -358,8 +360,10 @@ void world_heal(struct world *w)
         .delay_max_ms = 3, .sync_max_ms = 5, .socket_bytes_max = 64 * 1024};
     for (size_t i = 0; i < w->count; i++) {
         /* Near enough for all to be right. */
-        w->nodes[i].wall_offset_ms %=
-            (int64_t)w->settings.clock_apart_ms_max / 4;
+        world_set_clock(w,
+                        i,
+                        w->nodes[i].wall_offset_ms %
+                            ((int64_t)w->settings.clock_apart_ms_max / 4));
         w->nodes[i].paused_until_ms = 0;
         w->nodes[i].disk.fault = DISK_GOOD;
         disk_reveal(&w->nodes[i].disk);

@@ -76,16 +76,27 @@ struct world_distance {
     bool whole_writes; /* a short one blocks its link for a one-way trip */
 };
 
-/* In a world that `erases`, the window of this namespace is the cluster's. The
- * registry has it under this key, as a u64, in place of a catalog. */
+/* In a world that `erases`, the windows of this namespace and of the source are
+ * the cluster's. The registry has each under its key, as a u64, in place of a
+ * catalog. */
 #define SCRUB_NAMESPACE 3
-#define SCRUB_WINDOW_KEY "window"
+#define SCRUB_WINDOW_KEY(of_source) ((of_source) ? "source-window" : "window")
+
+#define WORLD_PATTERN_SLOTS 256
 
 /* What a process's log has applied. */
 struct scrub {
     struct erasure_progress progress;
     uint64_t floors_edition; /* of the registry */
     uint64_t window_max;     /* of SCRUB_NAMESPACE */
+    uint64_t source_window_max;
+};
+
+/* A node's wall clock had that offset until it was set. */
+struct world_clock {
+    size_t node;
+    int64_t offset_ms;
+    uint64_t until_ms;
 };
 
 struct survey_tally;
@@ -116,6 +127,7 @@ struct world_node {
     uint64_t resumes_identity; /* of the machine that has that file */
     uint64_t table_digest;
     int64_t wall_offset_ms;
+    uint64_t lost_ms; /* when its disk was last replaced or set back; or 0 */
     int64_t drift_permille; /* of its monotonic clock */
 
     /* Of a process. */
@@ -144,6 +156,7 @@ struct world_node {
     struct intake unfinished;
     struct metrics metrics;
     struct world_shard shards[WORLD_SHARDS];
+    unsigned resumes_lost[WORLD_PATTERN_SLOTS]; /* by world_pattern_slot() */
     size_t links_ended; /* since its intake was last within its bound */
     bool drains;
     uint64_t tick_ms; /* that is planned */
@@ -214,15 +227,16 @@ struct world {
     struct log_page page; /* that a shard reads */
     struct world_watcher watcher;
     struct world_clients clients;
-    bool erases;       /* and changes a window: cluster_erase.h */
-    bool rechecks;     /* cluster_access.h */
-    bool surveys;      /* a feature needs cluster_survey.h */
-    bool fails_over;   /* the engine of cluster_source.h */
-    bool keeps_values; /* cluster_latest.h */
-    bool evicts;       /* a budget limits each log, instead of a count */
-    bool ages;         /* WORLD_LOG_AGE_MS and WORLD_VALUE_AGE_MS apply */
-    bool old_peers;    /* a node that starts may be one */
-    bool rules_change; /* when a node starts */
+    bool erases;         /* and changes a window: cluster_erase.h */
+    bool rechecks;       /* cluster_access.h */
+    bool surveys;        /* a feature needs cluster_survey.h */
+    bool fails_over;     /* the engine of cluster_source.h */
+    bool keeps_values;   /* cluster_latest.h */
+    bool evicts;         /* a budget limits each log, instead of a count */
+    bool ages;           /* WORLD_LOG_AGE_MS and WORLD_VALUE_AGE_MS apply */
+    bool old_peers;      /* a node that starts may be one */
+    bool source_is_read; /* each of its clients has once caught up */
+    bool rules_change;   /* when a node starts */
     uint64_t rules_random;
     struct config_sink
         *sink; /* of all nodes, or NULL; presence comes with it */
@@ -235,6 +249,8 @@ struct world {
     struct hub_settings settings;
     uint64_t lost[WORLD_LOST_MAX]; /* identities that never come back */
     size_t lost_count;
+    struct world_clock *clocks; /* oldest first */
+    size_t clock_count;
     size_t connections;
     size_t blocked; /* times that a socket had no room */
     size_t mended;  /* records */
@@ -282,6 +298,23 @@ void world_run(struct world *w, uint64_t until_ms);
 
 struct moment world_moment(const struct world *w, size_t node);
 
+/* cluster_clock.c: set a node's wall clock. */
+void world_set_clock(struct world *w, size_t node, int64_t offset_ms);
+
+/* The earliest time, by its own clock at any moment since, at which the node
+ * may believe that it stored what it got after `since_ms`. */
+uint64_t world_earliest_date(const struct world *w,
+                             size_t node,
+                             uint64_t since_ms);
+
+/* Whether the node's clock may have made an event `age_ms`
+ * old. The node got it after `since_ms`, and it has the time `date_ms`. */
+bool world_seems_aged(const struct world *w,
+                      size_t node,
+                      uint64_t since_ms,
+                      uint64_t date_ms,
+                      uint64_t age_ms);
+
 /* cluster_node.c: one node's hub. `in` is stepped, and all that
  * the hub then wants is done. */
 void world_node_step(struct world *w, size_t node, struct hub_input *in);
@@ -293,8 +326,8 @@ void world_node_keep(struct world_node *n); /* its registry */
 /* cluster_shard.c */
 void world_shards_begin(struct world *w, struct world_node *n);
 void world_shards_end(struct world_node *n);
-uint64_t world_shards_resumes_lost(const struct world_node *n);
-void world_shards_save(struct world_node *n); /* their resume state */
+size_t world_pattern_slot(const char *pattern); /* a hash */
+void world_shards_save(struct world_node *n);   /* their resume state */
 void world_shards_drain(struct world *w, struct world_node *n);
 void world_shard_mail(struct world *w,
                       struct world_node *n,
@@ -331,10 +364,10 @@ void world_rules_begin(struct world *w, struct world_node *n);
 const struct world_namespace *world_rules_at(const struct world_node *n,
                                              const char *channel);
 
-/* The window that a registry has for SCRUB_NAMESPACE. */
-struct log_window scrub_window(struct registry *r);
+/* The window that a registry has for SCRUB_NAMESPACE, or for the source. */
+struct log_window scrub_window(struct registry *r, bool of_source);
 
-/* A reference to the node's rules with that window, which is noted as applied.
+/* A reference to the node's rules with those windows, which count as applied.
  */
 struct config_snapshot *world_rules_for_log(struct world_node *n);
 

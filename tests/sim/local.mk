@@ -14,6 +14,7 @@ tests_sim_weir_sim_SOURCES = %D%/weir_sim.c \
 	%D%/cluster_access.c %D%/cluster_access.h \
 	%D%/cluster_bridge.c %D%/cluster_bridge.h \
 	%D%/cluster_catalog.c %D%/cluster_catalog.h \
+	%D%/cluster_clock.c \
 	%D%/cluster_copies.c %D%/cluster_copies.h \
 	%D%/cluster_distance.c %D%/cluster_distance.h \
 	%D%/cluster_check.c %D%/cluster_check.h \

@@ -591,6 +591,42 @@ SCENARIO(an_erasure_by_a_node_without_the_event_covers_its_retry,
     AWAIT(is_blank(&w->nodes[0].disk, original));
 }
 
+static size_t retained_of_source(const struct world_node *n)
+{
+    uint64_t places[16];
+
+    return index_after(
+        log_index(n->disk.log), bytes_text("/engine/a"), 0, places, 16);
+}
+
+SCENARIO(a_longer_window_revives_no_record_of_a_source_at_a_restart,
+         .nodes = 2,
+         .with = FAULTS_BIT(ERASE) | FAULTS_BIT(SOURCE))
+{
+    struct world_node *nodes = sim->world.nodes;
+    uint64_t origin = sim->source.origins[0];
+
+    AWAIT(sim->world.source_is_read);
+    sim_erase_set_window(&sim->erase, &nodes[0], true, 2);
+    AWAIT(nodes[1].scrub.source_window_max == 2);
+    for (size_t i = 0; i < 10; i++) {
+        sim_source_write(&sim->source, &sim->source.topic[0]);
+    }
+    AWAIT(event_number(vector_get(&nodes[0].walked, origin)) == 10);
+    sim_erase_set_window(&sim->erase, &nodes[0], true, INDEX_UNLIMITED);
+    sim_source_write(&sim->source, &sim->source.topic[0]);
+    for (size_t i = 0; i < 2; i++) {
+        AWAIT(nodes[i].scrub.source_window_max == INDEX_UNLIMITED &&
+              event_number(vector_get(&nodes[i].walked, origin)) == 11);
+        EXPECT(retained_of_source(&nodes[i]) == 3);
+        world_node_keep(&nodes[i]);
+        scenario_fault(sim, "crash", i);
+        scenario_fault(sim, "start", i);
+        AWAIT(nodes[i].ready);
+        EXPECT(retained_of_source(&nodes[i]) == 3);
+    }
+}
+
 SCENARIO(a_longer_window_revives_nothing_at_a_node_that_catches_up,
          .nodes = 4,
          .with = FAULTS_BIT(ERASE))
@@ -607,7 +643,7 @@ SCENARIO(a_longer_window_revives_nothing_at_a_node_that_catches_up,
         last = scenario_commit(sim, c, ON_SHORT);
     }
     scenario_idle(sim, 2000);
-    sim_erase_set_window(&sim->erase, late, INDEX_UNLIMITED);
+    sim_erase_set_window(&sim->erase, late, false, INDEX_UNLIMITED);
     AWAIT(late->scrub.window_max == INDEX_UNLIMITED);
     scenario_fault(sim, "mend", 3);
     AWAIT(vector_get(&late->walked, last->origin) >= last->sequence);
