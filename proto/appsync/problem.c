@@ -144,6 +144,11 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "UnknownCursorError",
               "The cursor is from another cluster, or from before this cluster "
               "lost its data: start again without it"),
+    [PROBLEM_CURSOR_UNDECIDED] =
+        ALIKE(503,
+              "ServiceUnavailable",
+              "This node does not know the cursor, and reaches none of its "
+              "peers: try again, or ask another node"),
     [PROBLEM_CURSOR_SOURCE] =
         ALIKE(400,
               "UnknownCursorError",

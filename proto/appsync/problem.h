@@ -64,6 +64,7 @@ enum problem {
     PROBLEM_BEFORE_BEHIND,
     PROBLEM_CURSOR_MALFORMED,
     PROBLEM_CURSOR_UNKNOWN, /* foreign, or from the future */
+    PROBLEM_CURSOR_UNDECIDED,
     PROBLEM_CURSOR_SOURCE,  /* made for other partitions */
     PROBLEM_WRONG_CELL,     /* source.take lacks a partition of the channel */
     PROBLEM_SOURCE_CHANGED, /* while a subscription was open */

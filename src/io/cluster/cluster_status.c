@@ -335,6 +335,7 @@ void cluster_status_write_readiness(struct cluster_status *s,
         readiness = SHARD_STALE;
     }
     atomic_store(&s->readiness, readiness);
+    atomic_store(&s->has_peers, membership_size(hub_membership(hub)) > 1);
 }
 
 void cluster_status_write_alone(struct cluster_status *s,

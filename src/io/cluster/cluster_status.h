@@ -25,6 +25,7 @@ struct cluster_status {
     size_t issuer_count;
     size_t live_count; /* of members */
     _Atomic enum shard_readiness readiness;
+    _Atomic bool has_peers; /* the cluster has other members */
 };
 
 struct cluster_members;
@@ -40,8 +41,9 @@ void cluster_status_write(struct cluster_status *s,
                           const struct hub *hub,
                           struct cluster_members *lags);
 
-/* Update `readiness`, from the cluster's thread. Publishes need `copies` nodes
- * by default; `must_join`: the node is not ready before it has met another. */
+/* Update `readiness` and `has_peers`, from the cluster's thread. Publishes need
+ * `copies` nodes by default; `must_join`: the node is not ready before it has
+ * met another. */
 void cluster_status_write_readiness(struct cluster_status *s,
                                     const struct hub *hub,
                                     unsigned copies,

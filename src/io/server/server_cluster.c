@@ -249,6 +249,14 @@ static enum problem forget(void *context, uint64_t node)
                : cluster_loop_forget(threads->cluster, node);
 }
 
+static bool is_cut_off(void *context)
+{
+    const struct server_common *c = ((struct server_threads *)context)->common;
+
+    return atomic_load(&c->status.has_peers) &&
+           METRICS_SUM(&c->cluster_metrics, 1, copies_in_reach) == 1;
+}
+
 static enum shard_readiness readiness(void *context)
 {
     const struct server_threads *threads = context;
@@ -279,6 +287,7 @@ struct shard_cluster server_cluster_view(struct server_threads *threads)
                                   .show = show,
                                   .forget = forget,
                                   .readiness = readiness,
+                                  .is_cut_off = is_cut_off,
                                   .stopped = stopped,
                                   .ends_before = ends_before};
 }

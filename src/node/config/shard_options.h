@@ -163,6 +163,9 @@ struct shard_cluster {
     enum problem (*forget)(void *context, uint64_t node);
     enum shard_readiness (*readiness)(void *context);
 
+    /* Whether there are other members, and none is in reach. May be NULL. */
+    bool (*is_cut_off)(void *context);
+
     /* Whether this node has stopped reading the partition with this origin,
      * because the engine has or may have replaced its records. May be NULL. */
     bool (*stopped)(void *context, uint64_t origin);

@@ -378,6 +378,12 @@ enum problem replay_find_scoped(struct shard *shard,
         scope_check_read(options, scope, &have, &request->after, &ret->at);
         problem = place_cursor(shard, scope, &have, latest > 0, ret);
     }
+    /* Its peers may know a node, a table or a later time that it does not. */
+    if (problem == PROBLEM_CURSOR_UNKNOWN &&
+        options->cluster.is_cut_off != NULL &&
+        options->cluster.is_cut_off(options->cluster.context)) {
+        problem = PROBLEM_CURSOR_UNDECIDED;
+    }
     scope_narrow(scope, &have, &ret->at, &ret->at);
     scope_unref(scope);
     if (ret->ended != NULL && downtime_covers(options, &have, &ret->at)) {
