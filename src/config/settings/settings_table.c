@@ -16,9 +16,9 @@
 #define OWNER struct settings
 static const struct settings_entry node_entries[] = {
     BOOL("search_working_directory", search_working_directory, "true",
-         "Prefer the working directory for a relative path that works from "
-         "there. With false, which must precede the paths, they always start "
-         "at the directory of this file.", AGAIN),
+         "Look for a relative path in the working directory first, and then "
+         "beside this file. To look only beside this file, set it to false "
+         "before any path.", AGAIN),
     MADE("data_dir", server.log.dir, "/var/lib/weir",
          "Directory for the event log, the node ID and the token secret. "
          "Created if missing."),
