@@ -2,8 +2,8 @@
 """MkDocs hooks that build the site from pages that are written for a git host.
 
 The site has README.md and every file that links lead to from there, in the
-layout of the source tree, so relative links need no change. The table under
-the README's heading "Manual" is the navigation."""
+layout of the source tree, so relative links need no change. doc/README.md is
+the navigation, and moved.txt lists the old addresses of merged pages."""
 import atexit
 import html
 import json
@@ -23,6 +23,12 @@ IMAGES = (".png", ".svg")
 # The pages whose tables of three columns describe one name in each row.
 LISTS = ("settings", "metrics", "log-events")
 ROW = re.compile(r"<tr>\n(<td><code>[\w.]+</code></td>\n(?:<td>.*\n){2})</tr>")
+REDIRECT = """<!doctype html>
+<meta charset="utf-8">
+<meta http-equiv="refresh" content="0; url={url}">
+<title>Moved</title>
+<a href="{url}">This page has moved.</a>
+"""
 ROWS: dict[str, dict[str, str]] = {}  # the search entries of this build, by URL
 
 
@@ -69,12 +75,13 @@ def rewrite(match: re.Match[str], folder: Path, stage: Path) -> str:
 
 
 def navigation() -> list[dict[str, Any]]:
-    table = (TOP / "README.md").read_text().partition("\n## Manual\n")[2]
-    parts: list[dict[str, Any]] = [{"Overview": "README.md"}]
-    for part, links in re.findall(r"^\| (.+?) \| (\[.*) \|$", table, re.M):
-        parts.append({part: [
-            {title: page} for title, page in
-            re.findall(r"\[([^]]+)\]\(([^)#]+)\)", links)]})
+    """A part for each heading of doc/README.md, with the links below it."""
+    parts: list[dict[str, Any]] = [{"Overview": "README.md"},
+                                   {"Contents": "doc/README.md"}]
+    for part in (TOP / "doc/README.md").read_text().split("\n## ")[1:]:
+        parts.append({part.partition("\n")[0]: [
+            {title: os.path.normpath(f"doc/{page}")} for title, page in
+            re.findall(r"\[([^]]+)\]\(([^)#]+)\)", part)]})
     return parts
 
 
@@ -87,6 +94,7 @@ def on_config(config: dict[str, Any]) -> None:
     stage = Path(tempfile.mkdtemp(prefix="weir-site-"))
     atexit.register(shutil.rmtree, stage)
     copy(TOP / "README.md", stage)
+    copy(TOP / "doc/README.md", stage)
     shutil.copy(TOP / "contrib/site/site.css", stage)
     (stage / "code.css").write_bytes(subprocess.check_output(
         [sys.executable, "-m", "pygments", "-S", "default", "-f", "html",
@@ -121,8 +129,19 @@ def improve_search(file: Path) -> None:
     file.write_text(json.dumps(index))
 
 
+def write_redirects(site: Path) -> None:
+    for line in (TOP / "contrib/site/moved.txt").read_text().splitlines():
+        if line and not line.startswith("#"):
+            old, new = line.replace(".md", ".html").split()
+            url = os.path.relpath(new, os.path.dirname(old))
+            (site / old).parent.mkdir(parents=True, exist_ok=True)
+            with open(site / old, "x") as file:  # never replaces a page
+                file.write(REDIRECT.format(url=url))
+
+
 def on_post_build(config: dict[str, Any]) -> None:
     site = Path(config["site_dir"])
+    write_redirects(site)
     improve_search(site / "search/search_index.json")
     # MkDocs has no option that ranks a match in a heading above one in a text.
     worker = site / "search/worker.js"

@@ -4,7 +4,8 @@
 #     mkdocs build -f contrib/site/mkdocs.yml    # writes b/site
 #     mkdocs serve -f contrib/site/mkdocs.yml    # serves it on 127.0.0.1:8000
 #
-# hooks.py supplies the pages and the navigation.
+# hooks.py supplies the pages, the navigation (doc/README.md) and the redirects
+# (moved.txt).
 site_name: weir
 docs_dir: ../../doc
 site_dir: ../../b/site
