@@ -13,10 +13,7 @@ from pathlib import Path
 
 # Each man page that has a Markdown page, with that page's file and title.
 PAGES = {"weir.1": ("commands.md", "Commands"),
-         "weir.conf.5": ("settings.md", "Settings"),
-         "weir-kafka.1": ("weir-kafka.md", "weir-kafka"),
-         "weir-nats.1": ("weir-nats.md", "weir-nats"),
-         "weir-postgres.1": ("weir-postgres.md", "weir-postgres")}
+         "weir.conf.5": ("settings.md", "Settings")}
 CODE = {"Ar", "Cm", "Dv", "Ev", "Fl", "Ic", "Li", "Nm", "Pa", "Ql"}
 ENCLOSURES = {"Op": ("[", "]"), "Pq": ("(", ")"), "Dq": ('"', '"'),
               "Qq": ('"', '"'), "Sq": ("`", "`")}

@@ -186,8 +186,9 @@ static const struct settings_entry namespace_entries[] = {
     LIST("source.columns", source.columns, "", SETTINGS_LIST_MAX,
          "Columns of a PostgreSQL outbox that have other names, each as a "
          "quoted FIELD=COLUMN. FIELD is order, channel, payload, key, headers, "
-         "partition or header:NAME; see weir-postgres(1). weir deletes the "
-         "table's rows once it has copied these columns.", AGAIN, OPTIONAL),
+         "partition or header:NAME; see doc/operate/postgresql.md. weir "
+         "deletes the table's rows once it has copied these columns.",
+         AGAIN, OPTIONAL),
     BOOL("source.publish", source.publish, "false",
          "Let clients publish, through the engine. It needs partitions and "
          "excludes channel.", AGAIN),
