@@ -94,17 +94,33 @@ async function testExample() {
     await example.stop();
 }
 
+// The named blocks of a guide. Of two with one name, the first counts.
+function blocks(guide, site, port) {
+    const text = fs.readFileSync(`${TOP}/doc/build/${guide}.md`, 'utf8')
+        .replace(/8000|8080/g, (it) => it === '8000' ? site : port)
+        .replaceAll('/tmp/weir', 'data');
+
+    return Object.fromEntries([...text.matchAll(/^```\w+ (\S+)\n(.*?)^```$/gms)]
+        .map((match) => match.slice(1)).reverse());
+}
+
+function patched(text, diff) {
+    const [before, after] = [/^\+.*\n|^./gm, /^-.*\n|^./gm]
+        .map((marks) => diff.replace(marks, ''));
+
+    equal(text.split(before).length, 2, 'the diff applies in one place');
+    return text.replace(before, () => after);
+}
+
 // Follows the guide, with the pinned packages and free ports. Returns its URL.
 async function startGuide() {
     const [site, port] = [await freePort(), await freePort()];
-    const text = fs.readFileSync(`${TOP}/doc/build/ai-sdk.md`, 'utf8')
-        .replace(/8000|8080/g, (it) => it === '8000' ? site : port)
-        .replaceAll('/tmp/weir', 'data');
-    const {prepare, serve, backend, ...files} = Object.fromEntries(
-        [...text.matchAll(/^```\w+ (\S+)\n(.*?)^```$/gms)]
-            .map((match) => match.slice(1)));
-    const cwd = project(['weir-client', ...prepare.match(/install (.*) \\/)[1]
-        .replace(/@\d+/g, '').split(' ')], SDK_7);
+    const tokens = blocks('tokens', site, port);
+    const {prepare, backend, ...files} = blocks('ai-sdk', site, port);
+    const packages = (script) => script.match(/install ([^\\\n]*)/)[1]
+        .replace(/@\d+/g, '').trim().split(' ');
+    const cwd = project(
+        ['weir-client', ...[tokens.prepare, prepare].flatMap(packages)], SDK_7);
     const options = {cwd, env: {...process.env, WEIR_DOC: TOP}};
     const shell = (script) => ['-ec', `npm() { :; }
         npx() { "$clients/node_modules/.bin/$@" --log-level=error; }
@@ -113,13 +129,17 @@ async function startGuide() {
             --listen 127.0.0.1:${port} --tls-listen 127.0.0.1:0; }
         ${script}`];
 
-    equal(Object.keys(files), ['weir.conf', 'server.mjs', 'page.jsx']);
+    equal(Object.keys(files), ['page.jsx', 'ai.mjs', 'weir.conf']);
+    files['weir.conf'] = patched(tokens['weir.conf'], files['weir.conf']);
+    files['token.mjs'] = tokens['token.mjs'];
+    files['server.mjs'] = tokens['server.mjs'];
     files['page.jsx'] +=
         'window.remount = () => root.render(<Chat key="new" id="first" />);';
     Object.entries(files).forEach(
         ([name, content]) => fs.writeFileSync(path.join(cwd, name), content));
-    execFileSync('bash', shell(prepare), options);
-    for (const [script, at] of [[serve, port], [backend, site]]) {
+    execFileSync('bash', shell(tokens.prepare + prepare), options);
+    for (const [script, at] of [
+        [tokens.serve, port], [tokens.variables + backend, site]]) {
         const child = spawn('bash', shell(script),
             {...options, stdio: ['ignore', 'ignore', 'inherit']});
 
@@ -127,7 +147,7 @@ async function startGuide() {
         await tap.until(
             () => fetch(`http://127.0.0.1:${at}/`).catch(() => false), script);
     }
-    return `http://127.0.0.1:${site}/`;
+    return `http://127.0.0.1:${site}/ai.html`;
 }
 
 async function main() {

@@ -112,6 +112,19 @@ class Project(Place, contextlib.ExitStack):
         equal(text.count(old), 1, f"the count of {old!r} in {example.name}")
         file.write_text(text.replace(old, new))
 
+    def follow(self, *examples):
+        """Installs packages, saves files and applies diffs. A second weir.conf
+        that is no diff is added to the first."""
+        for example in examples:
+            if example.name == "prepare":
+                self.run(example)
+            elif example.language == "diff":
+                self.patch(example)
+            elif example.name == "weir.conf":
+                self.append(example)
+            elif "." in example.name:
+                self.save(example)
+
     @contextlib.contextmanager
     def backend(self, example):
         """Its output, once it serves the site."""
