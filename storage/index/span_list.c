@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/event/rank.h"
 #include "base/larger.h"
 
 #include <stdlib.h>
@@ -96,16 +97,8 @@ size_t span_list_rank(const struct span_list *l, uint64_t from)
     }
     low = high - 1 - smaller(high - 1, l->places[high - 1] - from);
     high = smaller(high - 1, from - l->places[0]);
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (l->places[middle] < from) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return low +
+           rank_find(l->places + low, high - low, sizeof(*l->places), 0, from);
 }
 
 uint64_t span_list_end(const struct span_list *l, uint64_t place)

@@ -300,6 +300,14 @@ int log_read_back(struct log *log,
                   void *context,
                   struct why *why);
 
+/* Call log_read() page after page, until the visitor has enough or the log
+ * ends. Each page has a transaction of its own. */
+int log_read_all(struct log *log,
+                 uint64_t from,
+                 log_visit *visit,
+                 void *context,
+                 struct why *why);
+
 /* Visit the records at `places` that are still there, in that order, until the
  * visitor has enough; `count` keeps it short. */
 int log_read_places(struct log *log,

@@ -360,7 +360,6 @@ int log_append_skip(struct log *log,
 
 struct fork_search {
     struct log_break fork;
-    uint64_t next_place;
     bool found;
 };
 
@@ -371,7 +370,6 @@ static bool pass_earlier(uint64_t place, const struct record *r, void *context)
 
     s->found = r->origin == s->fork.origin && r->sequence > s->fork.until;
     s->fork.place = s->found ? place - 1 : place;
-    s->next_place = place + 1;
     return !s->found;
 }
 
@@ -391,22 +389,16 @@ int log_append_fork(struct log *log, const struct hole *range, struct why *why)
                                      .after = range->after,
                                      .until = range->until,
                                      .fork = true}};
-    struct vector before = {0};
-    uint64_t from = 0;
-    int rc = 0;
+    uint64_t from;
+    int rc;
     int error;
 
     check(!log->read_only);
     if (log->failed) {
         return log_error_before(log, why);
     }
-    (void)vector_set(&before, VECTOR_FLOOR, UINT64_MAX);
-    (void)vector_set(&before, range->origin, range->after);
-    s.next_place = log_seek(log, &before);
-    while (rc == 0 && !s.found && s.next_place > from) {
-        from = s.next_place;
-        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, pass_earlier, &s, why);
-    }
+    from = log_seek_after(log, range->origin, range->after);
+    rc = log_read_all(log, from, pass_earlier, &s, why);
     if (rc != 0 || !s.found || !add_fork(log, &s.fork)) {
         return rc;
     }

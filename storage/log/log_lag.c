@@ -57,8 +57,7 @@ static bool find_after(struct log *log,
 struct lag_search {
     const struct vector *due;
     const struct vector *after;
-    uint64_t from; /* the places in [from, until) are still to be read */
-    uint64_t until;
+    uint64_t until; /* the search ends before this place */
     struct log_lag *lag;
 };
 
@@ -66,14 +65,13 @@ static bool visit(uint64_t place, const struct record *record, void *context)
 {
     struct lag_search *s = context;
 
-    s->from = place + 1;
     if (record->sequence > vector_get(s->after, record->origin) &&
         record->predecessor < vector_get(s->due, record->origin)) {
         s->lag->event = (struct vector_entry){record->origin, record->sequence};
         s->lag->place = place;
-        s->until = 0;
+        return false;
     }
-    return s->from < s->until;
+    return place + 1 < s->until;
 }
 
 static uint64_t since_ms(struct log *log, const struct log_lag *lag)
@@ -85,23 +83,15 @@ static uint64_t since_ms(struct log *log, const struct log_lag *lag)
 
 static int find_first(struct log *log, struct lag_search *s, struct why *why)
 {
-    uint64_t from = 0;
+    uint64_t from = log_seek(log, s->after);
+    int rc;
 
-    s->from = log_seek(log, s->after);
-    s->until = s->from + (uint64_t)2 * LOG_SEEK_SLACK;
-    while (s->from > from && s->from < s->until) {
-        int rc;
-
-        from = s->from;
-        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, visit, s, why);
-        if (rc != 0) {
-            return rc;
-        }
-    }
-    if (s->lag->place != 0) {
+    s->until = from + (uint64_t)2 * LOG_SEEK_SLACK;
+    rc = log_read_all(log, from, visit, s, why);
+    if (rc == 0 && s->lag->place != 0) {
         s->lag->since_ms = since_ms(log, s->lag);
     }
-    return 0;
+    return rc;
 }
 
 int log_lag_update(struct log *log,

@@ -313,6 +313,36 @@ int log_read(struct log *log,
         log, walk_on, page_from(from, bytes_max, visit, context), why);
 }
 
+struct whole_visit {
+    log_visit *visit;
+    void *context;
+    uint64_t next; /* the place to go on from; 0: the visitor has enough */
+};
+
+static bool visit_on(uint64_t place, const struct record *record, void *context)
+{
+    struct whole_visit *w = context;
+
+    w->next = w->visit(place, record, w->context) ? place + 1 : 0;
+    return w->next > 0;
+}
+
+int log_read_all(struct log *log,
+                 uint64_t from,
+                 log_visit *visit,
+                 void *context,
+                 struct why *why)
+{
+    struct whole_visit w = {.visit = visit, .context = context, .next = from};
+    int rc;
+
+    do { /* a page without a record leaves `next` as it was */
+        from = w.next;
+        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, visit_on, &w, why);
+    } while (rc == 0 && w.next > from);
+    return rc;
+}
+
 int log_read_back(struct log *log,
                   uint64_t from,
                   size_t bytes_max,

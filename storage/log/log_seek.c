@@ -59,6 +59,15 @@ uint64_t log_seek(struct log *log, const struct vector *after)
     return place;
 }
 
+uint64_t log_seek_after(struct log *log, uint64_t origin, uint64_t sequence)
+{
+    struct vector after = {0};
+
+    (void)vector_set(&after, VECTOR_FLOOR, UINT64_MAX);
+    (void)vector_set(&after, origin, sequence);
+    return log_seek(log, &after);
+}
+
 /* Where an origin's events are beyond `sequence`: at its next mark. */
 static uint64_t uncovered(const struct log_origin *o, uint64_t sequence)
 {
@@ -256,7 +265,6 @@ void log_seek_low_water(struct log *log,
 struct vector_visit {
     struct vector *vector;
     uint64_t last_place; /* that counts */
-    uint64_t next_place;
 };
 
 static bool raise(uint64_t place, const struct record *record, void *context)
@@ -267,7 +275,6 @@ static bool raise(uint64_t place, const struct record *record, void *context)
         return false;
     }
     (void)vector_raise(r->vector, record->origin, record->sequence);
-    r->next_place = place + 1;
     return true;
 }
 
@@ -324,18 +331,12 @@ static int vector_at(struct log *log,
     struct vector vector = {0};
     struct vector_visit r = {.vector = &vector, .last_place = place};
     uint64_t from = raise_by_marks(log, place, with_gone, &vector);
-    int rc;
+    int rc = log_read_all(log, from, raise, &r, why);
 
-    do {
-        r.next_place = from;
-        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, raise, &r, why);
-        if (rc != 0) {
-            return rc;
-        }
-        from = r.next_place > from ? r.next_place : place + 1;
-    } while (from <= place);
-    *ret = vector;
-    return 0;
+    if (rc == 0) {
+        *ret = vector;
+    }
+    return rc;
 }
 
 int log_seek_vector_at(struct log *log,
@@ -359,7 +360,7 @@ struct since {
     uint64_t ms;
     uint64_t origin;
     uint64_t sequence; /* all events up to here are older */
-    uint64_t from;     /* the places in [from, until) are still to be read */
+    uint64_t from;     /* the places in [from, until) are to be read */
     uint64_t until;
 };
 
@@ -404,13 +405,11 @@ static bool pass_older(uint64_t place,
         record->gone || (record->time_ms > 0 && record->time_ms < s->ms);
 
     if (place >= s->until || (record->origin == s->origin && !older)) {
-        s->until = 0;
         return false;
     }
     if (record->origin == s->origin) {
         s->sequence = larger(s->sequence, record->sequence);
     }
-    s->from = place + 1;
     return true;
 }
 
@@ -422,17 +421,14 @@ int log_seek_since(struct log *log,
     for (size_t i = at->count; i-- > 0;) {
         struct vector_entry *e = &at->entries[i];
         struct since s = {.ms = ms, .origin = e->origin};
-        uint64_t from = 0;
 
         if (!event_is_engine(e->sequence)) {
             continue;
         }
         since_by_marks(log, &s);
-        while (s.from > from && s.from < s.until) {
-            int rc;
+        if (s.from < s.until) {
+            int rc = log_read_all(log, s.from, pass_older, &s, why);
 
-            from = s.from;
-            rc = log_read(log, from, LOG_PAGE_BYTES_MAX, pass_older, &s, why);
             if (rc != 0) {
                 return rc;
             }

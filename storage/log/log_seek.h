@@ -24,6 +24,9 @@ struct log;
  * past the last place when it covers all. */
 uint64_t log_seek(struct log *log, const struct vector *after);
 
+/* The same for the events of one origin after `sequence`. */
+uint64_t log_seek_after(struct log *log, uint64_t origin, uint64_t sequence);
+
 /* A place, at least 1, after which no event is covered by `before`. It is at
  * most twice LOG_SEEK_SLACK after the last such event, if that is whole. */
 uint64_t log_seek_covered(struct log *log, const struct vector *before);

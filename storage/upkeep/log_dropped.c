@@ -28,23 +28,20 @@ static void find_lacking(struct log *log,
 struct extension {
     struct vector_entry at;
     uint64_t until;
-    uint64_t next_place;
-    bool ended;
 };
 
 static bool extend(uint64_t place, const struct record *record, void *context)
 {
     struct extension *x = context;
 
-    x->next_place = place + 1;
-    x->ended =
-        record->origin == x->at.origin && record->sequence > x->at.sequence;
-    if (x->ended) {
-        x->until = record->gone && record->blank != EVENT_NOT_BLANK
-                       ? record->sequence
-                       : smaller(x->until, record->predecessor);
+    (void)place;
+    if (record->origin != x->at.origin || record->sequence <= x->at.sequence) {
+        return true;
     }
-    return !x->ended;
+    x->until = record->gone && record->blank != EVENT_NOT_BLANK
+                   ? record->sequence
+                   : smaller(x->until, record->predecessor);
+    return false;
 }
 
 /* A stand-in has the place of its last event, so one that lies further on can
@@ -56,17 +53,9 @@ static int pass_stand_in(struct log *log,
                          struct why *why)
 {
     struct extension x = {.at = *at, .until = dropped};
-    struct vector before = {0};
-    uint64_t from = 0;
-    int rc = 0;
+    uint64_t from = log_seek_after(log, at->origin, at->sequence);
+    int rc = log_read_all(log, from, extend, &x, why);
 
-    (void)vector_set(&before, VECTOR_FLOOR, UINT64_MAX);
-    (void)vector_set(&before, at->origin, at->sequence);
-    x.next_place = log_seek(log, &before);
-    while (rc == 0 && !x.ended && x.next_place > from) {
-        from = x.next_place;
-        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, extend, &x, why);
-    }
     at->sequence = larger(at->sequence, x.until);
     return rc;
 }

@@ -145,7 +145,6 @@ static int find_start(const struct log_walk *w, uint64_t *ret, struct why *why)
 {
     struct log_stat stat;
     struct skip s;
-    uint64_t from = 0;
     int rc = 0;
 
     log_stat(w->log, &stat);
@@ -156,9 +155,8 @@ static int find_start(const struct log_walk *w, uint64_t *ret, struct why *why)
     }
     s = (struct skip){stat.event_count - smaller(w->left, stat.event_count),
                       stat.first_place};
-    while (rc == 0 && s.left > 0 && s.place > from) {
-        from = s.place;
-        rc = log_read(w->log, from, LOG_PAGE_BYTES_MAX, skip_one, &s, why);
+    if (s.left > 0) {
+        rc = log_read_all(w->log, s.place, skip_one, &s, why);
     }
     *ret = smaller(*ret, s.place);
     return rc;

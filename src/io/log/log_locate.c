@@ -16,9 +16,7 @@ struct locating {
     struct vector_entry name;
     struct event_location *location; /* NULL: `copy` is wanted instead */
     struct event *copy;
-    uint64_t next_place;
     size_t visited;
-    bool ended;
     uint8_t blank;
 };
 
@@ -42,11 +40,9 @@ static bool visit(uint64_t place, const struct record *record, void *context)
 {
     struct locating *s = context;
 
-    s->next_place = place + 1;
     if (record->origin != s->name.origin ||
         record->sequence < s->name.sequence) {
-        s->ended = ++s->visited == RECORDS_MAX;
-        return !s->ended;
+        return ++s->visited < RECORDS_MAX;
     }
     if (s->location == NULL) {
         s->copy = record_event_new(record);
@@ -58,24 +54,14 @@ static bool visit(uint64_t place, const struct record *record, void *context)
                                  ? EVENT_LOCATION_DROPPED
                                  : EVENT_LOCATION_EVICTED;
     }
-    s->ended = true;
     return false;
 }
 
 static int search(struct log *log, struct locating *s, struct why *why)
 {
-    struct vector before = {0};
-    uint64_t from = 0;
-    int rc = 0;
+    uint64_t from = log_seek_after(log, s->name.origin, s->name.sequence - 1);
 
-    (void)vector_set(&before, VECTOR_FLOOR, UINT64_MAX);
-    (void)vector_set(&before, s->name.origin, s->name.sequence - 1);
-    s->next_place = log_seek(log, &before);
-    while (rc == 0 && !s->ended && s->next_place > from) {
-        from = s->next_place;
-        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, visit, s, why);
-    }
-    return rc;
+    return log_read_all(log, from, visit, s, why);
 }
 
 struct event *log_locate_record(void *context, struct vector_entry name)

@@ -479,7 +479,6 @@ struct targets {
     struct log_stat stat;
     struct map patterns;
     size_t search_count;
-    uint64_t next_place;
 };
 
 /* False: the name may cover a record that it has not marked. */
@@ -571,21 +570,17 @@ static bool target_erased(uint64_t place, const struct record *r, void *context)
     if (log_scrubber_is_erased(t->table, r)) {
         index_window_mark(log_index(t->log), INDEX_TO_ERASE, place);
     }
-    t->next_place = place + 1;
     return true;
 }
 
 int log_scrubber_erase_archived(struct log_scrubber *s, struct why *why)
 {
-    struct targets t = {
-        .log = s->options.log, .table = s->erasures, .next_place = 1};
-    uint64_t from = 0;
+    struct targets t = {.log = s->options.log, .table = s->erasures};
     int rc = 0;
 
     check(s->stage == STAGE_IDLE && s->erasing.from == 0);
-    while (rc == 0 && t.table->archive != NULL && from < t.next_place) {
-        from = t.next_place;
-        rc = log_read(t.log, from, LOG_PAGE_BYTES_MAX, target_erased, &t, why);
+    if (t.table->archive != NULL) {
+        rc = log_read_all(t.log, 1, target_erased, &t, why);
     }
     s->applies_archive = true;
     while (rc == 0 && s->erasing.from != UINT64_MAX) {
