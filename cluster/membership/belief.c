@@ -111,21 +111,6 @@ void belief_begin(struct membership *m)
     set(m, m->self, &record);
 }
 
-void belief_announce(struct membership *m,
-                     const struct gossip_address *address,
-                     const char *urls)
-{
-    struct gossip_member record = m->self->record;
-
-    check(strlen(urls) <= GOSSIP_URLS_BYTES_MAX);
-    record.address = *address;
-    memset(record.urls, 0, sizeof(record.urls));
-    memcpy(record.urls, urls, strlen(urls));
-    if (differs(&record, &m->self->record)) {
-        raise(m, &record, record.incarnation);
-    }
-}
-
 void belief_leave(struct membership *m)
 {
     struct gossip_member record = m->self->record;

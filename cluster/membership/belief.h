@@ -27,11 +27,6 @@ void belief_suspect(struct membership *m, struct member *member);
 /* We are what the options say: the first record, and news. */
 void belief_begin(struct membership *m);
 
-/* We have moved: a new incarnation, unless all is as it was. */
-void belief_announce(struct membership *m,
-                     const struct gossip_address *address,
-                     const char *urls);
-
 /* We leave: from now on we count as gone, here as well. */
 void belief_leave(struct membership *m);
 

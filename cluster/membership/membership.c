@@ -266,9 +266,6 @@ void membership_step(struct membership *m,
     case MEMBERSHIP_INPUT_SEEDS:
         reach_seeds(m, in->seeds.addresses, in->seeds.count);
         break;
-    case MEMBERSHIP_INPUT_ANNOUNCE:
-        belief_announce(m, &in->announce.address, in->announce.urls);
-        break;
     case MEMBERSHIP_INPUT_LEAVE:
         leave(m);
         break;

@@ -82,7 +82,6 @@ enum membership_input_kind {
     MEMBERSHIP_INPUT_TICK,
     MEMBERSHIP_INPUT_DATAGRAM, /* one that has been opened */
     MEMBERSHIP_INPUT_SEEDS,    /* in place of those before */
-    MEMBERSHIP_INPUT_ANNOUNCE, /* we have another address or other URLs */
     MEMBERSHIP_INPUT_LEAVE,    /* say goodbye; GONE follows */
 };
 
@@ -97,10 +96,6 @@ struct membership_input {
             const struct gossip_address *addresses; /* borrowed */
             size_t count; /* those over MEMBERSHIP_SEEDS_MAX are not tried */
         } seeds;
-        struct {
-            struct gossip_address address;
-            const char *urls;
-        } announce;
     };
 };
 

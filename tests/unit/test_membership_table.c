@@ -331,26 +331,6 @@ TAP_CASE(membership_tells_a_younger_with_its_id_that_it_is_seen)
     membership_free(b->m);
 }
 
-TAP_CASE(membership_announces_another_address_of_its_own)
-{
-    struct bench *b = bench();
-    uint64_t incarnation = membership_find(b->m, BENCH_ID)->incarnation;
-    struct membership_input in = {.kind = MEMBERSHIP_INPUT_ANNOUNCE};
-
-    join(b, 1);
-    in.announce.address = address_of(BENCH_ID);
-    in.announce.urls = "http://us.example";
-    step(b, &in);
-    tap_equal(membership_find(b->m, BENCH_ID)->incarnation, incarnation);
-    in.announce.address = address_of(41);
-    in.announce.urls = "";
-    step(b, &in);
-    pass(b, 300);
-    tap_equal(carries(sent(b, GOSSIP_NEWS, 1), BENCH_ID)->address.port, 1041);
-    tap_equal(membership_find(b->m, BENCH_ID)->incarnation, incarnation + 1);
-    membership_free(b->m);
-}
-
 TAP_CASE(membership_tells_a_member_that_is_suspected_at_first_sight_in_order)
 {
     struct bench *b = bench();
