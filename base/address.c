@@ -11,16 +11,6 @@ static const char host_bytes[] = "abcdefghijklmnopqrstuvwxyz"
                                  "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
 static const char ipv6_bytes[] = "abcdefABCDEF0123456789:.";
 
-static bool made_of(struct bytes text, const char *allowed)
-{
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] == 0 || strchr(allowed, text.data[i]) == NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* Split "host:port" or "[host]:port"; false: no colon where it must be. */
 static bool split(struct bytes text,
                   struct bytes *ret_host,
@@ -45,7 +35,7 @@ static bool split(struct bytes text,
     }
     *ret_host = host;
     *ret_port = text;
-    return made_of(host, bracket ? ipv6_bytes : host_bytes);
+    return text_is_made_of(host, bracket ? ipv6_bytes : host_bytes);
 }
 
 int address_parse(struct bytes text, struct address *ret, struct why *why)

@@ -59,6 +59,20 @@ bool text_hex_u64(struct bytes text, uint64_t *ret)
     return true;
 }
 
+void text_hex_digits(uint64_t value, size_t count, char *out)
+{
+    for (; count > 0; value >>= 4) {
+        out[--count] = "0123456789abcdef"[value & 15];
+    }
+}
+
+void text_hex(struct bytes bytes, char *out)
+{
+    for (size_t i = 0; i < bytes.len; i++) {
+        text_hex_digits(bytes.data[i], 2, out + 2 * i);
+    }
+}
+
 bool text_is_word(struct bytes text, const char *others)
 {
     for (size_t i = 0; i < text.len; i++) {
@@ -71,6 +85,32 @@ bool text_is_word(struct bytes text, const char *others)
         }
     }
     return text.len > 0;
+}
+
+bool text_is_made_of(struct bytes text, const char *allowed)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.data[i] == 0 || strchr(allowed, text.data[i]) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool text_starts_nocase(struct bytes text, const char *prefix)
+{
+    struct bytes head;
+
+    return bytes_take(&text, strlen(prefix), &head) &&
+           bytes_equal_nocase(head, prefix);
+}
+
+bool text_take_prefix(struct bytes *rest, const char *prefix)
+{
+    struct bytes head;
+
+    return bytes_starts_with(*rest, bytes_text(prefix)) &&
+           bytes_take(rest, strlen(prefix), &head);
 }
 
 size_t text_base64url_len(size_t byte_count)

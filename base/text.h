@@ -13,8 +13,22 @@ bool text_decimal(struct bytes text, uint64_t *ret);
 /* 1 to 16 hexadecimal digits of either case, no prefix. */
 bool text_hex_u64(struct bytes text, uint64_t *ret);
 
+/* The last `count` hexadecimal digits of `value`, and two digits for each of
+ * `bytes`. Both write lower case and no NUL. */
+void text_hex_digits(uint64_t value, size_t count, char *out);
+void text_hex(struct bytes bytes, char *out);
+
 /* Whether it is not empty, and has only ASCII letters, digits and `others`. */
 bool text_is_word(struct bytes text, const char *others);
+
+/* Whether it has only characters of `allowed`. An empty text has. */
+bool text_is_made_of(struct bytes text, const char *allowed);
+
+/* Whether it starts with `prefix`, with ASCII letters in either case. */
+bool text_starts_nocase(struct bytes text, const char *prefix);
+
+/* If `rest` starts with exactly `prefix`, remove that and return true. */
+bool text_take_prefix(struct bytes *rest, const char *prefix);
 
 /* How many characters of base64url, without padding, so many bytes make. */
 size_t text_base64url_len(size_t byte_count);

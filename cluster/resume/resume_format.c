@@ -44,10 +44,7 @@ static void print_key(struct buffer *out,
 
     check(2 + count * HEX_LEN <= sizeof(key));
     for (size_t i = 0; i < count; i++) {
-        for (size_t k = 0; k < HEX_LEN; k++) {
-            key[2 + i * HEX_LEN + k] =
-                "0123456789abcdef"[numbers[i] >> (60 - 4 * k) & 15];
-        }
+        text_hex_digits(numbers[i], HEX_LEN, key + 2 + i * HEX_LEN);
     }
     buffer_blob(out, bytes_of(key, 2 + count * HEX_LEN));
 }

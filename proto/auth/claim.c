@@ -4,6 +4,7 @@
 
 #include "base/buffer.h"
 #include "base/cleanup.h"
+#include "base/text.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 
@@ -95,14 +96,10 @@ bool claim_has(struct bytes value, const char *wanted, bool split)
 
 void claim_segment(struct bytes text, char ret[CLAIM_SEGMENT_LEN])
 {
-    static const char digits[] = "0123456789abcdef";
     uint8_t digest[crypto_hash_sha256_BYTES];
 
     crypto_hash_sha256(digest, text.data, text.len);
-    for (size_t i = 0; i < CLAIM_SEGMENT_LEN / 2; i++) {
-        ret[2 * i] = digits[digest[i] >> 4];
-        ret[2 * i + 1] = digits[digest[i] & 0xf];
-    }
+    text_hex(bytes_of(digest, CLAIM_SEGMENT_LEN / 2), ret);
 }
 
 /* People write it as in template languages too: ${sub | segment}. */

@@ -275,12 +275,7 @@ static bool print_field(const struct sigv4_request *r,
 
 void sigv4_hex(const uint8_t bytes[SIGV4_BYTES], char ret[2 * SIGV4_BYTES])
 {
-    static const char digits[] = "0123456789abcdef";
-
-    for (size_t i = 0; i < SIGV4_BYTES; i++) {
-        ret[2 * i] = digits[bytes[i] >> 4];
-        ret[2 * i + 1] = digits[bytes[i] & 15];
-    }
+    text_hex(bytes_of(bytes, SIGV4_BYTES), ret);
 }
 
 /* Both texts end so. */

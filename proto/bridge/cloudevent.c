@@ -60,14 +60,6 @@ static bool is_json_type(struct bytes content_type)
             bytes_equal_nocase(bytes_from(type, type.len - 5), "+json"));
 }
 
-static bool has_prefix(struct bytes text, const char *prefix)
-{
-    struct bytes head;
-
-    return bytes_take(&text, strlen(prefix), &head) &&
-           bytes_equal_nocase(head, prefix);
-}
-
 /* Without its quotes; len 0: the type has none. */
 static struct bytes charset_of(struct bytes content_type)
 {
@@ -76,7 +68,7 @@ static struct bytes charset_of(struct bytes content_type)
 
         more = bytes_split(&content_type, ';', &part);
         part = bytes_trim(part);
-        if (has_prefix(part, "charset=")) {
+        if (text_starts_nocase(part, "charset=")) {
             part = bytes_from(part, strlen("charset="));
             return part.len > 2 && part.data[0] == '"'
                        ? bytes_of(part.data + 1, part.len - 2)
@@ -100,7 +92,7 @@ static bool reads_as_utf8(struct bytes content_type, struct bytes text)
             return false;
         }
     }
-    return !has_prefix(charset, "utf-");
+    return !text_starts_nocase(charset, "utf-");
 }
 
 /* The members that make up a body in binary mode, as JSON values. */
@@ -222,7 +214,7 @@ static enum problem add_data(struct bytes type,
                : json_too_deep(body) ? PROBLEM_EVENT_TOO_DEEP
                                      : PROBLEM_CLOUDEVENT_DATA;
     }
-    if (has_prefix(type, "text/") && reads_as_utf8(type, body)) {
+    if (text_starts_nocase(type, "text/") && reads_as_utf8(type, body)) {
         buffer_text(out, ",\"data\":");
         json_value_quote(body, out);
     } else {
@@ -242,7 +234,7 @@ static enum problem add_attribute(const struct http_head *head,
     struct bytes first;
     size_t next = 0;
 
-    if (!has_prefix(name, "ce-")) {
+    if (!text_starts_nocase(name, "ce-")) {
         return PROBLEM_NONE;
     }
     if (http_head_next(head, name, &next, &first) && next <= index) {
@@ -306,7 +298,8 @@ static bool has_field(struct bytes fields, struct bytes name)
     struct bytes other;
 
     while (bytes_split(&fields, '\n', &line)) {
-        if (has_prefix(line, "ce-") && bytes_split(&line, ':', &other) &&
+        if (text_starts_nocase(line, "ce-") &&
+            bytes_split(&line, ':', &other) &&
             bytes_equal(bytes_from(other, strlen("ce-")), name)) {
             return true;
         }
@@ -379,7 +372,7 @@ static bool add_content(struct bytes json,
     if (!consistent ||
         (d.type.len > 0 && (given == NULL || bytes_trim(type).len == 0)) ||
         !http_head_value_valid(type) ||
-        has_prefix(bytes_trim(type), "application/cloudevents")) {
+        text_starts_nocase(bytes_trim(type), "application/cloudevents")) {
         return false;
     }
     if (type.len > 0) {

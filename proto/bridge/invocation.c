@@ -19,12 +19,9 @@
 /* Cookies are hidden, as by AWS; the others are weir's to say. */
 static bool is_withheld(struct bytes name)
 {
-    struct bytes prefix;
-
     return bytes_equal_nocase(name, "cookie") ||
            bytes_equal_nocase(name, FORWARDED) ||
-           (bytes_take(&name, strlen("x-weir-"), &prefix) &&
-            bytes_equal_nocase(prefix, "x-weir-"));
+           text_starts_nocase(name, "x-weir-");
 }
 
 static void print_name(struct bytes name, struct buffer *out)

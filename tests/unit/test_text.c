@@ -386,4 +386,33 @@ TAP_CASE(a_word_has_letters_digits_and_the_listed_others)
     }
 }
 
+TAP_CASE(text_writes_hexadecimal_digits_in_lower_case_and_no_more)
+{
+    char out[] = "......";
+
+    text_hex_digits(0xab0c, 3, out);
+    tap_equal_text(bytes_text(out), "b0c...");
+    text_hex(bytes_of("\x01\xfe", 2), out);
+    tap_equal_text(bytes_text(out), "01fe..");
+}
+
+TAP_CASE(text_is_made_of_the_allowed_characters_and_never_of_a_nul)
+{
+    tap_check(text_is_made_of(bytes_text("abba"), "ab"));
+    tap_check(text_is_made_of(bytes_text(""), "ab"));
+    tap_check(!text_is_made_of(bytes_text("abc"), "ab"));
+    tap_check(!text_is_made_of(bytes_of("a", 2), "ab"));
+}
+
+TAP_CASE(text_takes_only_an_exact_prefix)
+{
+    struct bytes rest = bytes_text("Key:value");
+
+    tap_check(text_starts_nocase(rest, "kEY:"));
+    tap_check(!text_starts_nocase(rest, "key:values"));
+    tap_check(!text_take_prefix(&rest, "key:"));
+    tap_check(text_take_prefix(&rest, "Key:"));
+    tap_equal_text(rest, "value");
+}
+
 TAP_MAIN()

@@ -25,10 +25,7 @@ static bool fail(struct toml_reading *r, const char *problem)
 
 static bool take(struct toml_reading *r, const char *text)
 {
-    struct bytes taken;
-
-    return bytes_starts_with(r->rest, bytes_text(text)) &&
-           bytes_take(&r->rest, strlen(text), &taken);
+    return text_take_prefix(&r->rest, text);
 }
 
 static bool take_any(struct toml_reading *r, const char *set)

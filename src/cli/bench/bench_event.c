@@ -3,19 +3,12 @@
 #include "src/cli/bench/bench_event.h"
 
 #include "base/check.h"
+#include "base/text.h"
 
 #define MARKER "weir"
 #define MARKER_LEN 4
 #define PLAIN_GAP 3   /* `":"` between marker and digits */
 #define ESCAPED_GAP 5 /* `\":\"` */
-
-static void hex_write(uint64_t value, unsigned digit_count, uint8_t *out)
-{
-    for (unsigned i = digit_count; i > 0; i--) {
-        out[i - 1] = (uint8_t) "0123456789abcdef"[value & 15];
-        value >>= 4;
-    }
-}
 
 static bool hex_read(const uint8_t *digits, unsigned digit_count, uint64_t *ret)
 {
@@ -63,9 +56,9 @@ void bench_event_write(const struct bench_event *event,
                        uint8_t digits[BENCH_EVENT_DIGITS])
 {
     check(event->sequence >> 48 == 0);
-    hex_write(event->publisher, 8, digits);
-    hex_write(event->sequence, 12, digits + 8);
-    hex_write(event->sent_ns, 16, digits + 20);
+    text_hex_digits(event->publisher, 8, (char *)digits);
+    text_hex_digits(event->sequence, 12, (char *)digits + 8);
+    text_hex_digits(event->sent_ns, 16, (char *)digits + 20);
 }
 
 static bool digits_read(const uint8_t *digits, struct bench_event *ret)

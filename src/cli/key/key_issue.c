@@ -7,6 +7,7 @@
 #include "base/input/plain_text.h"
 #include "base/input/timestamp.h"
 #include "base/rc.h"
+#include "base/text.h"
 #include "base/why.h"
 #include "proto/appsync/channel_error.h"
 #include "proto/key/api_key.h"
@@ -194,12 +195,8 @@ static int take_times(const struct options *o,
 
 static bool is_id(const char *id)
 {
-    size_t len = strlen(id);
-
-    return len > 0 && len <= API_KEY_ID_BYTES_MAX &&
-           strspn(id,
-                  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                  "0123456789._-") == len;
+    return strlen(id) <= API_KEY_ID_BYTES_MAX &&
+           text_is_word(bytes_text(id), "._-");
 }
 
 static int take_id(const struct options *o, struct api_key *key)

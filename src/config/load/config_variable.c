@@ -53,14 +53,12 @@ static int put_variable(struct bytes name, struct buffer *out, struct why *why)
 
 static int replace(struct bytes value, struct buffer *out, struct why *why)
 {
-    static const struct bytes escaped = BYTES_LITERAL("$${");
     static const struct bytes variable = BYTES_LITERAL("${");
 
     while (value.len > 0) {
         struct bytes taken;
 
-        if (bytes_starts_with(value, escaped)) {
-            value = bytes_from(value, escaped.len);
+        if (text_take_prefix(&value, "$${")) {
             buffer_append(out, variable);
         } else if (bytes_starts_with(value, variable)) {
             const uint8_t *end = memchr(value.data, '}', value.len);

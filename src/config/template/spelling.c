@@ -3,6 +3,7 @@
 #include "src/config/template/spelling.h"
 
 #include "base/input/meant.h"
+#include "base/text.h"
 #include "proto/json/json_walk.h"
 #include "src/config/catalog/resource.h"
 
@@ -51,12 +52,10 @@ static bool check_metadata(struct template *t, struct bytes metadata)
 
     for (JSON_WALK(m, metadata); json_walk_next(&m);) {
         struct bytes rest = bytes_text(m.name);
-        struct bytes start;
 
         if (meant_is_near(rest, "Weir.Settings") ||
-            (bytes_take(&rest, strlen("weir."), &start) &&
-             (bytes_equal_nocase(start, "weir.") ||
-              bytes_equal_nocase(start, "weir:")))) {
+            text_starts_nocase(rest, "weir.") ||
+            text_starts_nocase(rest, "weir:")) {
             return template_fail(
                 t,
                 m.value,

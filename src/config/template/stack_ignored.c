@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/input/meant.h"
+#include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/config/catalog/grounds.h"
@@ -15,14 +16,6 @@
 #include "src/node/config/auth_rules.h"
 
 #include <stdio.h>
-
-static bool begins(const char *text, const char *prefix)
-{
-    size_t len = strlen(prefix);
-
-    return strlen(text) >= len &&
-           bytes_equal_nocase(bytes_of(text, len), prefix);
-}
 
 bool stack_ignored_by_flag(struct stack_scope *s,
                            const struct template_entry *e)
@@ -58,7 +51,8 @@ bool stack_ignored_skip(struct stack_scope *s,
                              before->resource.name,
                              e->id);
     }
-    if (!certain && (begins(type, "AWS::AppSync::") || begins(type, "Weir::") ||
+    if (!certain && (text_starts_nocase(bytes_text(type), "AWS::AppSync::") ||
+                     text_starts_nocase(bytes_text(type), "Weir::") ||
                      meant_is_near(bytes_text(type), STACK_NESTED_TYPE) ||
                      meant_is_near(bytes_text(type), STACK_APPLICATION_TYPE))) {
         return template_fail(

@@ -41,12 +41,8 @@ static uint16_t crc_of(const uint8_t *data, size_t len)
 
 static bool is_user_seed(struct bytes text)
 {
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] == 0 || strchr(digits, text.data[i]) == NULL) {
-            return false;
-        }
-    }
-    return text.len == SEED_LEN && bytes_starts_with(text, bytes_text("SU"));
+    return text.len == SEED_LEN && bytes_starts_with(text, bytes_text("SU")) &&
+           text_is_made_of(text, digits);
 }
 
 /* False: the checksum is wrong. */

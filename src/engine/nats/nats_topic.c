@@ -322,11 +322,9 @@ static void conclude(struct topic_listing *t)
 static void note_name(struct topic_listing *t, struct bytes quoted)
 {
     struct bytes rest = bytes_of(quoted.data + 1, quoted.len - 2);
-    struct bytes start;
     uint64_t partition;
 
-    if (!bytes_take(&rest, strlen(t->name), &start) ||
-        !bytes_equal_text(start, t->name)) {
+    if (!text_take_prefix(&rest, t->name)) {
         return;
     }
     if (rest.len == 0) {

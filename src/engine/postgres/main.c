@@ -15,10 +15,7 @@
 /* "/NAME", which goes into a regular expression. */
 static bool is_name_space(const char *text)
 {
-    return text[0] == '/' && text[1] != '\0' &&
-           text[1 + strspn(text + 1,
-                           "abcdefghijklmnopqrstuvwxyz"
-                           "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-")] == '\0';
+    return text[0] == '/' && text_is_word(bytes_text(text + 1), "-");
 }
 
 static int print_sql(int argc, char **argv)

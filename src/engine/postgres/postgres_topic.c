@@ -126,14 +126,6 @@ void postgres_topic_done(struct postgres_topic *topic)
     postgres_columns_done(&topic->columns);
 }
 
-static bool take_mark(struct bytes *rest, const char *mark)
-{
-    struct bytes taken;
-
-    return bytes_starts_with(*rest, bytes_text(mark)) &&
-           bytes_take(rest, strlen(mark), &taken);
-}
-
 /* One pass, because a name may itself contain a mark. */
 static char *expand(const struct postgres_topic *topic,
                     const struct postgres_shape *shape,
@@ -151,34 +143,35 @@ static char *expand(const struct postgres_topic *topic,
         size_t i = 0;
 
         buffer_append(&out, plain);
-        while (i < POSTGRES_TABLES && !take_mark(&rest, tables[i].mark)) {
+        while (i < POSTGRES_TABLES &&
+               !text_take_prefix(&rest, tables[i].mark)) {
             i++;
         }
         if (i < POSTGRES_TABLES) {
             buffer_text(&out, topic->names[i]);
-        } else if (take_mark(&rest, "@only")) {
+        } else if (text_take_prefix(&rest, "@only")) {
             buffer_text(&out, topic->partitioned ? "" : "ONLY");
-        } else if (take_mark(&rest, "@fields")) {
+        } else if (text_take_prefix(&rest, "@fields")) {
             buffer_text(&out, topic->columns.fields);
-        } else if (take_mark(&rest, "@identity")) {
+        } else if (text_take_prefix(&rest, "@identity")) {
             buffer_text(&out, topic->columns.identity);
-        } else if (take_mark(&rest, "@bytes")) {
+        } else if (text_take_prefix(&rest, "@bytes")) {
             buffer_text(&out, topic->columns.bytes);
-        } else if (take_mark(&rest, "@order")) {
+        } else if (text_take_prefix(&rest, "@order")) {
             buffer_text(&out, topic->columns.order);
-        } else if (take_mark(&rest, "@constraints")) {
+        } else if (text_take_prefix(&rest, "@constraints")) {
             if (shape->unconstrained) {
                 rest = bytes_text(strstr((const char *)rest.data, "@end"));
             }
-        } else if (take_mark(&rest, "@end")) {
+        } else if (text_take_prefix(&rest, "@end")) {
             continue;
-        } else if (take_mark(&rest, "@channel")) {
+        } else if (text_take_prefix(&rest, "@channel")) {
             postgres_columns_put_check(&out, outbox);
-        } else if (take_mark(&rest, "@removals")) {
+        } else if (text_take_prefix(&rest, "@removals")) {
             buffer_text(&out, outbox->latest ? "true" : "false");
-        } else if (take_mark(&rest, "@partitions")) {
+        } else if (text_take_prefix(&rest, "@partitions")) {
             buffer_decimal(&out, larger(shape->partition_count, 1));
-        } else if (!take_mark(&rest, "@retention")) {
+        } else if (!text_take_prefix(&rest, "@retention")) {
             break;
         } else if (shape->retention_ms == 0) {
             buffer_text(&out, "NULL");

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/text.h"
 #include "proto/proxy/ip.h"
 #include "src/io/tls/tls_context.h"
 
@@ -148,13 +149,9 @@ static const char *without_star(const char *host)
 /* Letters, digits, '-' and '.': as a name may stand in a certificate. */
 static bool is_dns_name(const char *name)
 {
-    const char *host = without_star(name);
-    size_t len = strlen(host);
+    struct bytes host = bytes_text(without_star(name));
 
-    return len > 0 && len <= 253 && host[0] != '.' &&
-           strspn(host,
-                  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                  "0123456789-._") == len;
+    return text_is_word(host, "-._") && host.len <= 253 && host.data[0] != '.';
 }
 
 static bool is_address(const char *host)

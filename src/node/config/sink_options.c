@@ -75,15 +75,7 @@ int sink_options_name(struct sink_options *o,
                       struct bytes name,
                       struct why *why)
 {
-    bool good = name.len > 0 && name.len <= SINK_NAME_BYTES_MAX;
-
-    for (size_t i = 0; good && i < name.len; i++) {
-        uint8_t c = name.data[i];
-
-        good = ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') ||
-               (c >= '0' && c <= '9') || c == '-' || c == '_';
-    }
-    if (!good) {
+    if (name.len > SINK_NAME_BYTES_MAX || !text_is_word(name, "-_")) {
         return why_set(
             why,
             RC_MALFORMED,
@@ -186,11 +178,7 @@ static const char *webhook_setting(const struct sink_options *o)
 /* An engine may be stricter about its topics. */
 static bool is_name(const char *text, size_t len_max)
 {
-    size_t len = strspn(text,
-                        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                        "0123456789_-.");
-
-    return len > 0 && len <= len_max && text[len] == '\0';
+    return strlen(text) <= len_max && text_is_word(bytes_text(text), "_-.");
 }
 
 static int check_target(const struct sink_options *o, struct why *why)

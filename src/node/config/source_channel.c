@@ -51,14 +51,6 @@ static bool parse(const struct draft *d, struct channel_name *ret)
            channel_name_parse(bytes_of(d->text, d->len), ret) == 0;
 }
 
-static bool take_prefix(struct bytes *text, const char *prefix)
-{
-    struct bytes head;
-
-    return bytes_starts_with(*text, bytes_text(prefix)) &&
-           bytes_take(text, strlen(prefix), &head);
-}
-
 static bool is_pointer(struct bytes text)
 {
     for (size_t i = 0; i < text.len; i++) {
@@ -94,11 +86,11 @@ static struct part placeholder(struct bytes text)
         part.kind = PART_KEY;
     } else if (bytes_equal_text(text, "subject")) {
         part.kind = PART_SUBJECT;
-    } else if (take_prefix(&text, "subject:")) {
+    } else if (text_take_prefix(&text, "subject:")) {
         part.kind = parse_tokens(text, &part) ? PART_SUBJECT : PART_INVALID;
-    } else if (take_prefix(&text, "header:")) {
+    } else if (text_take_prefix(&text, "header:")) {
         part.kind = text.len > 0 ? PART_HEADER : PART_INVALID;
-    } else if (take_prefix(&text, "json:") && is_pointer(text)) {
+    } else if (text_take_prefix(&text, "json:") && is_pointer(text)) {
         part.kind = PART_JSON;
     }
     part.kind = text.len <= NAME_BYTES_MAX ? part.kind : PART_INVALID;

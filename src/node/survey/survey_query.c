@@ -66,16 +66,6 @@ void survey_query_add(struct buffer *question,
     buffer_u8(question, '}');
 }
 
-static bool is_hex(struct bytes text)
-{
-    for (size_t i = 0; i < text.len; i++) {
-        if (memchr(HEX_DIGITS, text.data[i], sizeof(HEX_DIGITS) - 1) == NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool is_valid(const struct survey_query_parameter *p, struct bytes value)
 {
     struct channel_name channel;
@@ -86,7 +76,7 @@ static bool is_valid(const struct survey_query_parameter *p, struct bytes value)
         return text_decimal(value, &number) && number >= p->min &&
                number <= p->max;
     case SURVEY_QUERY_HEX:
-        return value.len == p->max && is_hex(value);
+        return value.len == p->max && text_is_made_of(value, HEX_DIGITS);
     case SURVEY_QUERY_UUID:
         return text_is_uuid(value);
     case SURVEY_QUERY_CHANNEL:

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/larger.h"
+#include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
@@ -11,13 +12,6 @@
 
 #define TIME_DIGITS 12
 #define HASH_DIGITS 12
-
-static void put_hex(uint64_t value, size_t digits, char *out)
-{
-    for (; digits > 0; value >>= 4) {
-        out[--digits] = "0123456789abcdef"[value & 15];
-    }
-}
 
 /* The time, a hash that differs between shards and kinds, and a number that
  * keeps the records of one millisecond in their order. */
@@ -28,13 +22,15 @@ void connection_row_order(const struct shard *shard,
     bool open = record->kind == CLIENT_RECORD_OPEN;
     uint64_t which[] = {record->kind, open ? record->client_id : 0};
 
-    put_hex(~(open ? record->opened_ms : record->ended_ms), TIME_DIGITS, ret);
-    put_hex(hash_seeded(bytes_of(which, sizeof(which)), shard->options.seed),
-            HASH_DIGITS,
-            ret + TIME_DIGITS);
-    put_hex(open ? 0 : ~record->number,
-            CONNECTION_ROW_ORDER_LEN - TIME_DIGITS - HASH_DIGITS,
-            ret + TIME_DIGITS + HASH_DIGITS);
+    text_hex_digits(
+        ~(open ? record->opened_ms : record->ended_ms), TIME_DIGITS, ret);
+    text_hex_digits(
+        hash_seeded(bytes_of(which, sizeof(which)), shard->options.seed),
+        HASH_DIGITS,
+        ret + TIME_DIGITS);
+    text_hex_digits(open ? 0 : ~record->number,
+                    CONNECTION_ROW_ORDER_LEN - TIME_DIGITS - HASH_DIGITS,
+                    ret + TIME_DIGITS + HASH_DIGITS);
 }
 
 static void print_text(const char *name, struct bytes text, struct buffer *out)
@@ -161,7 +157,7 @@ void connection_row_print(const struct shard *shard,
 
     client_uuid_of(shard, r->client_id, id);
     ip_print(&r->address, address);
-    put_hex(shard->options.node, sizeof(node), node);
+    text_hex_digits(shard->options.node, sizeof(node), node);
     buffer_u8(out, '{');
     print_text("order", bytes_of(order, CONNECTION_ROW_ORDER_LEN), out);
     buffer_text(out, ",\"id\":\"");
