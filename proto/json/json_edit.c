@@ -17,10 +17,33 @@ void json_edit_next(struct buffer *out)
     }
 }
 
-void json_edit_name(struct buffer *out, struct bytes name)
+void json_edit_item(struct buffer *out, struct bytes value)
 {
     json_edit_next(out);
-    json_value_quote(name, out);
+    buffer_append(out, value);
+}
+
+void json_edit_item_string(struct buffer *out, struct bytes text)
+{
+    json_edit_next(out);
+    json_value_quote(text, out);
+}
+
+void json_edit_item_hex(struct buffer *out, uint64_t number)
+{
+    json_edit_next(out);
+    buffer_printf(out, "\"%016" PRIx64 "\"", number);
+}
+
+void json_edit_item_object(struct buffer *out)
+{
+    json_edit_next(out);
+    buffer_u8(out, '{');
+}
+
+void json_edit_name(struct buffer *out, struct bytes name)
+{
+    json_edit_item_string(out, name);
     buffer_u8(out, ':');
 }
 
@@ -70,8 +93,7 @@ void json_edit_texts(struct buffer *out, const struct texts *list)
 {
     buffer_u8(out, '[');
     for (size_t i = 0; i < list->count; i++) {
-        json_edit_next(out);
-        json_value_quote(bytes_text(list->items[i]), out);
+        json_edit_item_string(out, bytes_text(list->items[i]));
     }
     buffer_u8(out, ']');
 }

@@ -25,6 +25,13 @@ void json_edit_hex(struct buffer *out, const char *name, uint64_t number);
 /* Begin a member that is an object or an array, with '{' or '['. */
 void json_edit_open(struct buffer *out, const char *name, char bracket);
 
+/* Items of an array: JSON as it is, a string, a string as json_edit_hex()
+ * writes it, and the beginning of an object. */
+void json_edit_item(struct buffer *out, struct bytes value);
+void json_edit_item_string(struct buffer *out, struct bytes text);
+void json_edit_item_hex(struct buffer *out, uint64_t number);
+void json_edit_item_object(struct buffer *out);
+
 /* A list of texts, as a value. */
 void json_edit_texts(struct buffer *out, const struct texts *list);
 

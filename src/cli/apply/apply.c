@@ -144,8 +144,7 @@ static bool add_options(const struct options *o, struct buffer *out)
 
     json_edit_value(out, "ignore", bytes_text("["));
     for (size_t i = 0; (id = options_value_at(o, "ignore", i)) != NULL; i++) {
-        json_edit_next(out);
-        json_value_quote(bytes_text(id), out);
+        json_edit_item_string(out, bytes_text(id));
     }
     buffer_u8(out, ']');
     json_edit_open(out, "endpoints", '{');

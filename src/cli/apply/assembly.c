@@ -252,8 +252,7 @@ static void print_dependents(const struct assembly *a,
     json_edit_open(out, "neededBy", '[');
     for (size_t i = 0; i < a->count; i++) {
         if (depends_on(&a->stacks[i], s)) {
-            json_edit_next(out);
-            json_value_quote(bytes_text(a->stacks[i].name), out);
+            json_edit_item_string(out, bytes_text(a->stacks[i].name));
         }
     }
     buffer_u8(out, ']');
@@ -280,8 +279,7 @@ static int add_in_order(struct assembly *a,
         }
     }
     if (a->last != NULL) {
-        json_edit_next(out);
-        buffer_append(out, buffer_view(&a->last->members));
+        json_edit_item(out, buffer_view(&a->last->members));
         print_dependents(a, a->last, out);
         buffer_u8(out, '}');
     }

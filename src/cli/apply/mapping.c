@@ -63,8 +63,7 @@ static bool can_merge(struct bytes value)
 static void add_items(struct bytes array, struct buffer *out)
 {
     if (array.len > 2) {
-        json_edit_next(out);
-        buffer_append(out, bytes_of(array.data + 1, array.len - 2));
+        json_edit_item(out, bytes_of(array.data + 1, array.len - 2));
     }
 }
 

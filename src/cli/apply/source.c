@@ -167,8 +167,7 @@ static int add_asset(struct apply_source *s,
     if (rc == 0 && !text_utf8_valid(buffer_view(&code))) {
         rc = why_set(why, RC_MALFORMED, "'%s' is not UTF-8 text", path);
     }
-    json_edit_name(&s->assets, bytes_text(name));
-    json_value_quote(buffer_view(&code), &s->assets);
+    json_edit_string(&s->assets, name, buffer_view(&code));
     return rc;
 }
 

@@ -136,13 +136,12 @@ static void add_credentials(const struct serve_options *o, struct buffer *out)
     if (file_read_text(o->dev.api_key, &key, &why) != 0) {
         say_line(dev_run_command.name, "%s", why.text);
     }
-    json_edit_name(out,
-                   bytes_text(environment_entries[ENVIRONMENT_API_KEY].name));
-    json_value_quote(bytes_chomp(buffer_view(&key)), out);
+    json_edit_string(out,
+                     environment_entries[ENVIRONMENT_API_KEY].name,
+                     bytes_chomp(buffer_view(&key)));
     if (keys->count > 0) {
         json_edit_text(out, "AWS_ACCESS_KEY_ID", keys->items[0].id);
-        json_edit_name(out, bytes_text("AWS_SECRET_ACCESS_KEY"));
-        json_value_quote(keys->items[0].secret, out);
+        json_edit_string(out, "AWS_SECRET_ACCESS_KEY", keys->items[0].secret);
     }
 }
 

@@ -96,8 +96,7 @@ static size_t gather(struct bytes response, struct buffer *out)
 
     json_value_items(&j, json_value_find(connection, "subscriptions"));
     for (; json_value_item(&j, &item); count++) {
-        json_edit_next(out);
-        buffer_append(out, item);
+        json_edit_item(out, item);
     }
     return json_value_number_at(connection, "subscriptions_omitted") > 0 ? count
                                                                          : 0;

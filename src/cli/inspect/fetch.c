@@ -124,8 +124,7 @@ static bool add_page(struct fetch_pages *pages, struct bytes page)
     }
     for (json_value_items(&j, json_value_find(page, "items"));
          json_value_item(&j, &item);) {
-        json_edit_next(&pages->items);
-        buffer_append(&pages->items, item);
+        json_edit_item(&pages->items, item);
         pages->count++;
     }
     for (json_value_items(&j, json_value_find(page, "missing"));
@@ -134,8 +133,7 @@ static bool add_page(struct fetch_pages *pages, struct bytes page)
 
         if (node == NULL ||
             !bytes_contain_text(buffer_view(&pages->missing), node)) {
-            json_edit_next(&pages->missing);
-            buffer_append(&pages->missing, item);
+            json_edit_item(&pages->missing, item);
         }
     }
     pages->next = json_value_string(json_value_find(page, "next"));

@@ -82,8 +82,7 @@ static void join_member(struct bytes member,
     struct bytes node =
         status_nodes_find(nodes, "node", json_value_find(member, "node"));
 
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     json_edit_others(out, member, none);
     if (json_value_given(json_value_find(node, "gauges"))) {
         json_edit_value(out, "host", json_value_find(node, "host"));

@@ -299,8 +299,7 @@ static void write_nodes(struct top_sample *s,
 
     json_edit_open(out, "nodes", '[');
     for (json_value_items(&j, now); json_value_item(&j, &node);) {
-        json_edit_next(out);
-        buffer_u8(out, '{');
+        json_edit_item_object(out);
         write_node(
             s,
             status_nodes_find(before, "node", json_value_find(node, "node")),
@@ -320,8 +319,7 @@ static void write_sources(const struct top_sample *s, struct buffer *out)
          at++) {
         struct bytes name = json_value_find(at->worst, "name");
 
-        json_edit_next(out);
-        buffer_u8(out, '{');
+        json_edit_item_object(out);
         json_edit_value(out, "namespace", name.len > 0 ? name : at->name_space);
         json_edit_value(out, "api", json_value_find(at->worst, "api"));
         json_edit_value(out, "state", json_value_find(at->worst, "state"));
@@ -353,8 +351,7 @@ static void write_sinks(struct bytes before,
         struct bytes earlier =
             status_nodes_find(sinks, "name", json_value_find(sink, "name"));
 
-        json_edit_next(out);
-        buffer_u8(out, '{');
+        json_edit_item_object(out);
         json_edit_others(out, sink, none);
         if (span_ms > 0 && earlier.len > 0) {
             write_rate(out,

@@ -457,8 +457,7 @@ static void print_json(const struct shown *s, struct bytes sink)
     json_edit_open(&out, "parked_events", '[');
     for (json_value_items(&j, member(&s->parked, "parked"));
          json_value_item(&j, &event);) {
-        json_edit_next(&out);
-        buffer_u8(&out, '{');
+        json_edit_item_object(&out);
         json_edit_others(&out, event, content);
         buffer_u8(&out, '}');
     }

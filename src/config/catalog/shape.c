@@ -224,8 +224,7 @@ static int read_tags(struct bytes value,
     while (json_value_item(&j, &value)) {
         AUTO_FREE char *key = json_value_string(json_value_find(value, "key"));
 
-        json_edit_next(out);
-        buffer_append(out, json_value_find(value, "key"));
+        json_edit_item(out, json_value_find(value, "key"));
         buffer_u8(out, ':');
         settings_json_normalize(
             settings_json_tag_name(key), json_value_find(value, "value"), out);

@@ -46,8 +46,7 @@ static void print_modes(struct buffer *out, const char *name, unsigned modes)
     json_edit_open(out, name, '[');
     for (enum auth_mode mode = 0; mode < AUTH_MODE_COUNT; mode++) {
         if ((modes & AUTH_BIT(mode)) != 0) {
-            json_edit_next(out);
-            json_value_quote(bytes_text(auth_rules_mode_name(mode)), out);
+            json_edit_item_string(out, bytes_text(auth_rules_mode_name(mode)));
         }
     }
     buffer_u8(out, ']');
@@ -55,8 +54,7 @@ static void print_modes(struct buffer *out, const char *name, unsigned modes)
 
 static void begin_item(struct buffer *out)
 {
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
 }
 
 static const char *kind_of(const struct handler *h, enum handler_operation op)
@@ -254,8 +252,7 @@ static void print_issuers(struct bytes issuers, struct buffer *out)
     json_edit_open(out, "issuers", '[');
     for (struct bytes key; bytes_take(&issuers, ISSUER_PUBLIC_BYTES, &key);) {
         issuer_print(key.data, text);
-        json_edit_next(out);
-        json_value_quote(bytes_text(text), out);
+        json_edit_item_string(out, bytes_text(text));
     }
     buffer_u8(out, ']');
 }

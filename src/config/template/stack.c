@@ -72,8 +72,7 @@ static void print_answer(const struct stack_run *run,
     json_edit_open(out, "stacks", '[');
     for (size_t i = 0; i < run->stack_count; i++) {
         if (!run->stacks[i].skipped) {
-            json_edit_next(out);
-            json_value_quote(bytes_text(run->stacks[i].name), out);
+            json_edit_item_string(out, bytes_text(run->stacks[i].name));
         }
     }
     buffer_text(out, "]}");

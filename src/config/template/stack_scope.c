@@ -23,8 +23,7 @@ static void tell(const char *action,
                  const struct resource *before,
                  struct buffer *out)
 {
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     json_edit_text(out, "action", action);
     json_edit_text(out, "logicalId", m->logical_id);
     json_edit_text(out, "type", resource_types[m->resource.kind].type);

@@ -97,8 +97,7 @@ static void add_note(struct template *t,
     struct buffer *out =
         action ? &t->host.notes->actions : &t->host.notes->others;
 
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     if (t->current != NULL) {
         json_edit_text(out, "logicalId", t->current->id);
     }

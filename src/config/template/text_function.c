@@ -86,8 +86,7 @@ bool text_function_split(const struct text_call *c, struct buffer *out)
             memmem(rest.data, rest.len, c->first, strlen(c->first));
         size_t len = end != NULL ? (size_t)(end - rest.data) : rest.len;
 
-        json_edit_next(out);
-        json_value_quote(bytes_of(rest.data, len), out);
+        json_edit_item_string(out, bytes_of(rest.data, len));
         if (end == NULL) {
             break;
         }

@@ -73,8 +73,7 @@ static void write_urls(struct buffer *out, const char *urls)
 
     while (bytes_split(&rest, ' ', &url)) {
         if (url.len > 0) {
-            json_edit_next(out);
-            json_value_quote(url, out);
+            json_edit_item_string(out, url);
         }
     }
 }

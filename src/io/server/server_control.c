@@ -251,8 +251,7 @@ static void answer_reload(struct server_control *c, struct call *call)
     buffer_text(&call->answer, "{\"restart\":[");
     for (struct bytes rest = buffer_view(&restart);
          bytes_split(&rest, ' ', &name);) {
-        json_edit_next(&call->answer);
-        json_value_quote(name, &call->answer);
+        json_edit_item_string(&call->answer, name);
     }
     buffer_text(&call->answer, "]}");
 }

@@ -409,8 +409,7 @@ static void print_not_found(struct bytes result, struct buffer *out)
     json_value_items(&j, bytes_text(identifiers));
     while (json_value_item(&j, &item)) {
         if (memmem(found.data, found.len, item.data, item.len) == NULL) {
-            json_edit_next(out);
-            buffer_append(out, item);
+            json_edit_item(out, item);
         }
     }
     buffer_u8(out, ']');
@@ -720,8 +719,7 @@ enum problem erasure_api_list(struct client *client, struct moment now)
             e = find_erasure(shard, id, &room);
         }
         if (e.pattern.len > 0) {
-            json_edit_next(&out);
-            buffer_u8(&out, '{');
+            json_edit_item_object(&out);
             erasure_text_print(&e, true, &out);
             buffer_u8(&out, '}');
         }

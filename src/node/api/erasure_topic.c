@@ -34,12 +34,6 @@ static void print_vector(const char *name,
     buffer_u8(out, '"');
 }
 
-static void print_key(uint64_t digest, struct buffer *out)
-{
-    json_edit_next(out);
-    buffer_printf(out, "\"%016" PRIx64 "\"", digest);
-}
-
 /* Raises `dates` to the times of the identified records. */
 static void print_keys(const struct shard_lookup *lookup,
                        struct bytes question,
@@ -57,11 +51,12 @@ static void print_keys(const struct shard_lookup *lookup,
            erasure_text_identifier(json_value_inside(item), &name)) {
         lookup->locate(lookup->context, name, &location);
         if (location.key_digest != 0) {
-            print_key(location.key_digest, out);
+            json_edit_item_hex(out, location.key_digest);
         }
         if (event_is_engine(name.sequence) && location.time_ms != 0) {
-            print_key(erasure_record_digest(name, 0), out);
-            print_key(erasure_record_digest(name, location.time_ms), out);
+            json_edit_item_hex(out, erasure_record_digest(name, 0));
+            json_edit_item_hex(out,
+                               erasure_record_digest(name, location.time_ms));
             (void)vector_raise(dates, name.origin, location.time_ms);
         }
     }
@@ -276,8 +271,7 @@ static void merge_lists(const char *name,
             if (memmem(
                     out->data + begin, out->len - begin, item.data, item.len) ==
                 NULL) {
-                json_edit_next(out);
-                buffer_append(out, item);
+                json_edit_item(out, item);
             }
         }
     }

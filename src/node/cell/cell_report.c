@@ -69,8 +69,7 @@ static void print_source(const struct cell_source *s, struct buffer *out)
     } else {
         print_ranges(s, &take);
     }
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     json_edit_string(out, "namespace", s->name_space);
     json_edit_string(out, "take", buffer_view(&take));
     json_edit_open(out, "settings", '{');
@@ -88,8 +87,7 @@ static void print_cell(const struct cell *c,
     struct cell_source source;
     struct bytes url;
 
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     json_edit_string(out, "name", c->name);
     json_edit_text(out, "state", c->live ? "live" : "silent");
     json_edit_number(out, "age_ms", wall_ms - smaller(wall_ms, c->time_ms));
@@ -97,8 +95,7 @@ static void print_cell(const struct cell *c,
     json_edit_open(out, "urls", '[');
     for (struct bytes rest = c->urls;
          rest.len > 0 && bytes_split(&rest, ' ', &url);) {
-        json_edit_next(out);
-        json_value_quote(url, out);
+        json_edit_item_string(out, url);
     }
     buffer_u8(out, ']');
     json_edit_open(out, "sources", '[');
@@ -114,8 +111,7 @@ static void add_problem(const char *code,
                         struct buffer *text,
                         struct buffer *out)
 {
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     json_edit_text(out, "code", code);
     json_edit_string(out, "message", buffer_view(text));
     buffer_u8(out, '}');

@@ -266,9 +266,8 @@ static void print_member(const struct sink_member *m,
         json_edit_value(
             out, guarded ? GUARDED_CHANNELS : m->name, bytes_text("["));
         for (size_t i = 0; i < list->count; i++) {
-            json_edit_next(out);
-            json_value_quote(bytes_text(hidden ? "(hidden)" : list->items[i]),
-                             out);
+            json_edit_item_string(
+                out, bytes_text(hidden ? "(hidden)" : list->items[i]));
         }
         buffer_u8(out, ']');
     } else if (*(const char *const *)field != NULL) {

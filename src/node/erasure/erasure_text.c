@@ -14,12 +14,6 @@
 
 #define ROOM_BYTES ((size_t)32 << 10)
 
-static void print_hex(uint64_t number, struct buffer *out)
-{
-    json_edit_next(out);
-    buffer_printf(out, "\"%016" PRIx64 "\"", number);
-}
-
 static void print_names(struct bytes names, bool keys, struct buffer *out)
 {
     struct vector_entry name;
@@ -30,12 +24,11 @@ static void print_names(struct bytes names, bool keys, struct buffer *out)
         uint8_t id[16];
 
         if (name.origin == ERASURE_NAME_KEY && keys) {
-            print_hex(name.sequence, out);
+            json_edit_item_hex(out, name.sequence);
         } else if (name.origin != ERASURE_NAME_KEY && !keys) {
             event_uuid(name.origin & EVENT_ORIGIN_MAX, name.sequence, id);
             text_uuid(id, text);
-            json_edit_next(out);
-            json_value_quote(bytes_of(text, sizeof(text)), out);
+            json_edit_item_string(out, bytes_of(text, sizeof(text)));
         }
     }
     buffer_u8(out, ']');
@@ -64,7 +57,7 @@ static void print_scope(const struct erasure *e, struct buffer *out)
     print_names(e->names, true, out);
     json_edit_open(out, "nodes", '[');
     while (bytes_take_u64(&rest, &node)) {
-        print_hex(node, out);
+        json_edit_item_hex(out, node);
     }
     buffer_u8(out, ']');
     print_pairs("cursor", e->bounds, out);

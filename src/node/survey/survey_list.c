@@ -174,8 +174,7 @@ void survey_list_write(struct survey_list *list, struct buffer *out)
     settle(list);
     json_edit_open(out, "items", '[');
     for (size_t i = 0; i < list->count; i++) {
-        json_edit_next(out);
-        buffer_append(out, list->items[i].json);
+        json_edit_item(out, list->items[i].json);
     }
     buffer_u8(out, ']');
     if (list->more) {

@@ -47,8 +47,7 @@ static void write_member(const struct explain_subject *s,
     if (json_value_is(state, "alive") || json_value_is(state, "suspect")) {
         return;
     }
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     json_edit_value(out, "node", json_value_find(member, "node"));
     json_edit_flag(out, "linked", linked);
     json_edit_flag(out, "before", !linked && came_after(s, now_ms - age_ms));
@@ -131,8 +130,7 @@ void explain_doubt_merge(const struct bytes *arrays,
     }
     buffer_u8(out, '[');
     for (size_t i = 0; i < kept; i++) {
-        json_edit_next(out);
-        buffer_append(out, items[i]);
+        json_edit_item(out, items[i]);
     }
     buffer_u8(out, ']');
 }

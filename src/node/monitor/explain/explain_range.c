@@ -146,8 +146,7 @@ static enum problem on_verdict(struct client *client,
     explain_origin_judge(&o);
     explain_report(&o, json_value_find(kept, "question"), &report);
     buffer_append(&more, bytes_of(kept.data, kept.len - strlen("]}")));
-    json_edit_next(&more);
-    buffer_u8(&more, '{');
+    json_edit_item_object(&more);
     for (size_t i = 0; i < sizeof(shown) / sizeof(shown[0]); i++) {
         json_edit_value(
             &more, shown[i], json_value_find(buffer_view(&report), shown[i]));

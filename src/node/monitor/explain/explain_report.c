@@ -48,10 +48,7 @@ static bool judge_sinks(struct bytes result,
     struct bytes sink;
     struct json j;
 
-    if (!json_value_open(
-            &j, json_value_find(result, "sinks"), JSON_ARRAY_BEGIN)) {
-        return false;
-    }
+    json_value_items(&j, json_value_find(result, "sinks"));
     while (json_value_item(&j, &sink)) {
         if (level_of_sink(sink) == level) {
             struct bytes name = explain_words_plain(sink, "name");
@@ -84,8 +81,7 @@ static void write_list(struct bytes result,
 
     json_edit_open(out, name, '[');
     while (any && json_value_item(&j, &item)) {
-        json_edit_next(out);
-        buffer_u8(out, '{');
+        json_edit_item_object(out);
         json_edit_others(out, item, internal);
         if (sinks) {
             json_edit_value(out, "code", json_value_find(item, "state"));

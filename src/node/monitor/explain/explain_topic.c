@@ -339,12 +339,9 @@ static void join(const struct bytes *arrays, size_t count, struct buffer *out)
         struct bytes item;
         struct json j;
 
-        if (!json_value_open(&j, arrays[i], JSON_ARRAY_BEGIN)) {
-            continue;
-        }
+        json_value_items(&j, arrays[i]);
         while (json_value_item(&j, &item) && joined++ < ITEMS_MAX) {
-            json_edit_next(out);
-            buffer_append(out, item);
+            json_edit_item(out, item);
         }
     }
     buffer_u8(out, ']');

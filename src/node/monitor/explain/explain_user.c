@@ -66,8 +66,7 @@ static void write_list(const struct explain_user_list *list, struct buffer *out)
         if (bytes > LIST_BYTES_MAX) {
             break;
         }
-        json_edit_next(out);
-        buffer_append(out, buffer_view(&list->items[i].json));
+        json_edit_item(out, buffer_view(&list->items[i].json));
     }
     buffer_u8(out, ']');
 }
@@ -229,8 +228,7 @@ static void write_subscriptions(const struct explain_subject *subject,
         }
         listed++;
         explain_subscription(subject, item->record, s, &f);
-        json_edit_next(out);
-        buffer_u8(out, '{');
+        json_edit_item_object(out);
         if (s->id.len > 0) {
             json_edit_string(out, "id", s->id);
         }

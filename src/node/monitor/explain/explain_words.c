@@ -113,9 +113,7 @@ static size_t scan(struct bytes array,
     struct json j;
 
     *ret_first = bytes_of(NULL, 0);
-    if (!json_value_open(&j, array, JSON_ARRAY_BEGIN)) {
-        return 0;
-    }
+    json_value_items(&j, array);
     while (json_value_item(&j, &item)) {
         if (json_value_is(json_value_find(item, name), text) && count++ == 0) {
             *ret_first = item;

@@ -202,8 +202,7 @@ static void write_entries(const struct capacity_list *list,
         if (capacity_warns(e) != warning) {
             continue;
         }
-        json_edit_next(out);
-        buffer_u8(out, '{');
+        json_edit_item_object(out);
         json_edit_text(out, "resource", e->row->resource);
         if (e->name[0] != '\0') {
             json_edit_text(out, "name", e->name);

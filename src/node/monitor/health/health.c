@@ -151,8 +151,7 @@ static void health_list_end(struct health_list *list, struct buffer *out)
     buffer_text(out, ",\"problems\":[");
     for (size_t i = 0; i < HEALTH_SEVERITIES; i++) {
         if (list->counts[i] > 0) {
-            json_edit_next(out);
-            buffer_append(out, buffer_view(&list->problems[i]));
+            json_edit_item(out, buffer_view(&list->problems[i]));
         }
         omitted += list->counts[i] - smaller(list->counts[i], HEALTH_LIST_MAX);
         buffer_done(&list->problems[i]);

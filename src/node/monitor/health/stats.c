@@ -117,8 +117,7 @@ static void copy_item(struct bytes object,
                       const char *const *names,
                       struct buffer *out)
 {
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     copy_members(object, names, out);
     buffer_u8(out, '}');
 }
@@ -215,8 +214,7 @@ static uint64_t write_sources(struct bytes sources,
         if (out->len + source.len + TAIL_BYTES > bytes_max) {
             omitted++;
         } else {
-            json_edit_next(out);
-            buffer_append(out, source);
+            json_edit_item(out, source);
         }
     }
     return omitted;
@@ -235,8 +233,7 @@ static void write_capacity(struct bytes array, size_t max, struct buffer *out)
         if (omitted > 0 || out->len + entry.len > end) {
             omitted++;
         } else {
-            json_edit_next(out);
-            buffer_append(out, entry);
+            json_edit_item(out, entry);
         }
     }
     buffer_u8(out, ']');
@@ -325,8 +322,7 @@ static void merge(struct bytes question,
     for (size_t i = 0; i < count; i++) {
         for (json_value_items(&j, json_value_find(parts[i], "nodes"));
              json_value_item(&j, &node);) {
-            json_edit_next(out);
-            buffer_append(out, node);
+            json_edit_item(out, node);
         }
     }
     buffer_text(out, "]}");
@@ -371,8 +367,7 @@ static void write_node(struct bytes member,
             own = responses->list[i].json;
         }
     }
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     json_edit_others(out, member, none);
     json_edit_flag(out, "responded", own.len > 0);
     json_edit_others(out, own, repeated);
@@ -407,8 +402,7 @@ static void write_sinks(struct bytes sinks, struct buffer *out)
     json_edit_open(out, "sinks", '[');
     for (json_value_items(&j, json_value_find(sinks, "sinks"));
          json_value_item(&j, &sink);) {
-        json_edit_next(out);
-        buffer_u8(out, '{');
+        json_edit_item_object(out);
         copy_members(sink, names, out);
         json_edit_flag(out,
                        "has_reason",

@@ -369,8 +369,7 @@ static uint64_t show_rows(struct bytes after,
         if (channel_row_read(item, &row) &&
             (row.subscribers > 0 || row.usage.disk_events > 0)) {
             cover(&covering, &row);
-            json_edit_next(out);
-            buffer_u8(out, '{');
+            json_edit_item_object(out);
             channel_row_show(&row, out);
             buffer_u8(out, '}');
             count++;

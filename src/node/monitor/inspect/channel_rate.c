@@ -366,8 +366,7 @@ static void show_rate(const struct rate *rate,
             break;
         }
     }
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     channel_row_show(&row, out);
     buffer_printf(out,
                   ",\"events_per_second\":%" PRIu64 ".%u"

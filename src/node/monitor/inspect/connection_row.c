@@ -59,8 +59,7 @@ static void print_channel(struct bytes pattern, struct buffer *out)
 static void print_subscription(const struct connection_subscription *s,
                                struct buffer *out)
 {
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     print_text("id", s->id, out);
     print_channel(s->pattern, out);
     print_user(s->user, s->mode, out);

@@ -57,8 +57,7 @@ static void print_merged(const struct merged *m, struct buffer *out)
     static const char *const own[] = {
         "attempt_count", "attempts", "reason", NULL};
 
-    json_edit_next(out);
-    buffer_u8(out, '{');
+    json_edit_item_object(out);
     json_edit_others(out, m->best, own);
     if (out->len < SINK_FATE_DETAIL_BYTES_MAX) {
         json_edit_value(out, "reason", json_value_find(m->best, "reason"));
@@ -67,8 +66,7 @@ static void print_merged(const struct merged *m, struct buffer *out)
     buffer_text(out, ",\"attempts\":[");
     for (size_t i = 0; i < m->listed && out->len < SINK_FATE_DETAIL_BYTES_MAX;
          i++) {
-        json_edit_next(out);
-        buffer_append(out, m->attempts[i]);
+        json_edit_item(out, m->attempts[i]);
     }
     buffer_text(out, "]}");
 }
