@@ -13,6 +13,8 @@ libbase_a_SOURCES = \
 	%D%/check.c \
 	%D%/check.h \
 	%D%/cleanup.h \
+	%D%/container/array.c \
+	%D%/container/array.h \
 	%D%/container/heap.c \
 	%D%/container/heap.h \
 	%D%/container/list.h \

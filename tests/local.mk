@@ -67,6 +67,7 @@ UNIT_BASE = \
 	%D%/unit/test_cleanup \
 	%D%/unit/test_event \
 	%D%/unit/test_hash \
+	%D%/unit/test_array \
 	%D%/unit/test_heap \
 	%D%/unit/test_histogram \
 	%D%/unit/test_list \

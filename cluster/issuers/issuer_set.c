@@ -4,6 +4,7 @@
 #include "cluster/issuers/issuer_set.h"
 
 #include "base/check.h"
+#include "base/container/array.h"
 
 static bool is_believed(const struct issuer_set_entry *e)
 {
@@ -56,10 +57,7 @@ static bool goes_before(const struct issuer_set_entry *a,
 
 static void take_out(struct issuer_set *s, size_t slot)
 {
-    s->count--;
-    memmove(&s->entries[slot],
-            &s->entries[slot + 1],
-            (s->count - slot) * sizeof(s->entries[0]));
+    ARRAY_REMOVE(s->entries, s->count--, slot);
     s->edition++;
 }
 
@@ -98,11 +96,8 @@ static void put_in(struct issuer_set *s, const struct issuer_set_entry *e)
         return;
     }
     slot = slot_of(s, e->key);
-    memmove(&s->entries[slot + 1],
-            &s->entries[slot],
-            (s->count - slot) * sizeof(s->entries[0]));
+    ARRAY_OPEN(s->entries, s->count++, slot);
     s->entries[slot] = *e;
-    s->count++;
     s->edition++;
 }
 

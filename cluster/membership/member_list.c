@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/container/array.h"
 #include "base/splitmix.h"
 
 #include <stdlib.h>
@@ -69,16 +70,8 @@ static void insert(struct member **array,
                    size_t place,
                    struct member *member)
 {
-    memmove(
-        &array[place + 1], &array[place], (count - place) * sizeof(array[0]));
+    ARRAY_OPEN(array, count, place);
     array[place] = member;
-}
-
-static void take_out(struct member **array, size_t count, size_t place)
-{
-    memmove(&array[place],
-            &array[place + 1],
-            (count - place - 1) * sizeof(array[0]));
 }
 
 struct member *member_list_add(struct member_list *list,
@@ -114,8 +107,8 @@ void member_list_remove(struct member_list *list, struct member *member)
     while (list->round[turn] != member) {
         turn++;
     }
-    take_out(list->by_id, list->count, place);
-    take_out(list->round, list->count, turn);
+    ARRAY_REMOVE(list->by_id, list->count, place);
+    ARRAY_REMOVE(list->round, list->count, turn);
     list->round_next -= turn < list->round_next;
     list->count--;
     list_remove(&member->suspects);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the log has forgotten is forgotten here: else vectors would fill with
  * the origins that others have not forgotten yet. */
+#include "base/container/array.h"
 #include "cluster/replication/replication_state.h"
 
 static bool is_linked(const struct replication *r, uint64_t origin)
@@ -80,10 +81,7 @@ static void drop_want(struct replication *r, size_t at)
 {
     check(at < r->want_count);
     replication_want_stop(&r->wants[at]);
-    r->want_count--;
-    memmove(&r->wants[at],
-            &r->wants[at + 1],
-            (r->want_count - at) * sizeof(r->wants[0]));
+    ARRAY_REMOVE(r->wants, r->want_count--, at);
 }
 
 void replication_prune_withdrawn(struct replication *r,

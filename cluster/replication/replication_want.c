@@ -10,6 +10,7 @@
  * from another only when that one alone has more. The stream thus follows a new
  * reader without a timer. A node withdraws a forgotten partition with a HAVE of
  * 0, and requests none that is neither configured nor in its log. */
+#include "base/container/array.h"
 #include "cluster/replication/replication_state.h"
 
 #include "base/event/rank.h"
@@ -38,10 +39,7 @@ static struct replication_want *add(struct replication *r, uint64_t origin)
 
     check(r->want_count < VECTOR_ORIGINS_MAX);
     check(at == r->want_count || r->wants[at].origin > origin);
-    memmove(&r->wants[at + 1],
-            &r->wants[at],
-            (r->want_count - at) * sizeof(r->wants[0]));
-    r->want_count++;
+    ARRAY_OPEN(r->wants, r->want_count++, at);
     r->wants[at] = (struct replication_want){.origin = origin};
     return &r->wants[at];
 }

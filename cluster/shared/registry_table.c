@@ -3,6 +3,7 @@
 #include "cluster/shared/registry_table.h"
 
 #include "base/alloc.h"
+#include "base/container/array.h"
 #include "base/hash.h"
 #include "base/larger.h"
 #include "base/splitmix.h"
@@ -183,10 +184,7 @@ void registry_table_delete(struct registry *r, struct registry_entry *e)
     size_t at = registry_table_rank(r, e->key);
 
     r->deleted_edition = larger(r->deleted_edition, e->edition);
-    r->count--;
-    memmove(r->entries + at,
-            r->entries + at + 1,
-            (r->count - at) * sizeof(struct registry_entry *));
+    ARRAY_REMOVE(r->entries, r->count--, at);
     release(r, e);
 }
 
@@ -226,10 +224,7 @@ void registry_table_replace(struct registry *r,
             r->entries = alloc_resize(
                 r->entries, r->capacity * sizeof(struct registry_entry *));
         }
-        memmove(r->entries + at + 1,
-                r->entries + at,
-                (r->count - at) * sizeof(struct registry_entry *));
-        r->count++;
+        ARRAY_OPEN(r->entries, r->count++, at);
     }
     r->entries[at] = e;
     account(r, e, 1);

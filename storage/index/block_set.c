@@ -3,6 +3,7 @@
 #include "storage/index/block_set.h"
 
 #include "base/alloc.h"
+#include "base/container/array.h"
 #include "base/event/rank.h"
 
 #include <stdlib.h>
@@ -42,9 +43,7 @@ void block_set_add(struct block_set *s, uint64_t place)
             s->capacity = 2 * s->capacity + 16;
             s->words = alloc_resize(s->words, s->capacity * sizeof(*s->words));
         }
-        memmove(s->words + at + 1,
-                s->words + at,
-                (s->count++ - at) * sizeof(*s->words));
+        ARRAY_OPEN(s->words, s->count++, at);
         s->words[at] = (struct block_set_word){.number = number};
     }
     s->words[at].bits |= UINT64_C(1) << block % WORD_BLOCKS;

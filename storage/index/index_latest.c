@@ -5,6 +5,7 @@
 #include "storage/index/index_latest.h"
 
 #include "base/alloc.h"
+#include "base/container/array.h"
 #include "base/larger.h"
 #include "storage/index/index_winner.h"
 
@@ -424,9 +425,7 @@ static bool offer(struct winner_search *s, uint64_t place)
     }
     if (place >= s->query->from && (at == 0 || s->places[at - 1] != place)) {
         s->count += s->count < s->max;
-        memmove(s->places + at + 1,
-                s->places + at,
-                (s->count - 1 - at) * sizeof(place));
+        ARRAY_OPEN(s->places, s->count - 1, at);
         s->places[at] = place;
     }
     return true;

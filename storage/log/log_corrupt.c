@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where the records stand that do not pass their checks. */
 #include "base/alloc.h"
+#include "base/container/array.h"
 #include "base/event/rank.h"
 #include "base/larger.h"
 #include "storage/hold.h"
@@ -29,9 +30,7 @@ void log_corrupt_note(struct log *log, uint64_t place)
     log->damage.records =
         alloc_resize(log->damage.records,
                      (log->damage.count + 1) * sizeof(*log->damage.records));
-    memmove(log->damage.records + rank + 1,
-            log->damage.records + rank,
-            (log->damage.count - rank) * sizeof(*log->damage.records));
+    ARRAY_OPEN(log->damage.records, log->damage.count, rank);
     log->damage.records[rank] =
         (struct log_corrupt){.place = place, .nameless = !log->scanned};
     log->damage.count++;
@@ -43,10 +42,7 @@ void log_corrupt_forget(struct log *log, uint64_t place)
     size_t rank = rank_of(log, place);
 
     if (is_at(log, rank, place)) {
-        log->damage.count--;
-        memmove(log->damage.records + rank,
-                log->damage.records + rank + 1,
-                (log->damage.count - rank) * sizeof(*log->damage.records));
+        ARRAY_REMOVE(log->damage.records, log->damage.count--, rank);
     }
 }
 

@@ -3,6 +3,7 @@
  * replaces, and that is given up like any damaged value. */
 #include "storage/log/log_placeholder.h"
 
+#include "base/container/array.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
@@ -34,9 +35,7 @@ static void add(struct hole_values *v, uint64_t sequence)
     }
     if (v->count < HOLE_VALUES_MAX &&
         (at == 0 || v->sequences[at - 1] != sequence)) {
-        memmove(v->sequences + at + 1,
-                v->sequences + at,
-                (v->count++ - at) * sizeof(sequence));
+        ARRAY_OPEN(v->sequences, v->count++, at);
         v->sequences[at] = sequence;
     }
 }

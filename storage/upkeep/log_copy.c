@@ -9,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/container/array.h"
 #include "base/event/rank.h"
 #include "base/hash.h"
 #include "base/larger.h"
@@ -97,7 +98,7 @@ static void insert(struct wanted_list *l, size_t at, struct wanted item)
         l->capacity = 2 * l->capacity + 16;
         l->items = alloc_resize(l->items, l->capacity * sizeof(item));
     }
-    memmove(l->items + at + 1, l->items + at, (l->count++ - at) * sizeof(item));
+    ARRAY_OPEN(l->items, l->count++, at);
     l->items[at] = item;
 }
 
@@ -527,9 +528,7 @@ static struct chain *chain_of(struct copier *c, uint64_t origin)
 
         c->chains =
             alloc_resize(c->chains, (c->chain_count + 1) * sizeof(chain));
-        memmove(c->chains + at + 1,
-                c->chains + at,
-                (c->chain_count++ - at) * sizeof(chain));
+        ARRAY_OPEN(c->chains, c->chain_count++, at);
         c->chains[at] = chain;
     }
     return &c->chains[at];

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/container/array.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
@@ -16,14 +17,6 @@
 #define STEP_PAGES 16
 #define STEP_RECORDS 4096
 
-static int compare(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a;
-    uint64_t y = *(const uint64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 void log_partition_set(struct log *log, const uint64_t *origins, size_t count)
 {
     uint64_t *sorted = alloc_raw((count + 1) * sizeof(sorted[0]));
@@ -31,7 +24,7 @@ void log_partition_set(struct log *log, const uint64_t *origins, size_t count)
     for (size_t n = 0; n < count; n++) {
         sorted[n] = origins[n];
     }
-    qsort(sorted, count, sizeof(sorted[0]), compare);
+    array_sort_u64(sorted, count);
     HOLD(&log->known_lock);
     free(log->configured);
     log->configured = sorted;

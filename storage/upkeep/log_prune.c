@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/container/array.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
@@ -201,14 +202,6 @@ bool log_prune_export(struct log *log, struct log_pruned *shared)
     return added;
 }
 
-static int compare(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a;
-    uint64_t y = *(const uint64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 /* Those that had their last event first go first. */
 uint64_t log_prune_crowd_ms(struct log *log,
                             const struct log_nodes *nodes,
@@ -228,7 +221,7 @@ uint64_t log_prune_crowd_ms(struct log *log,
             last[count++] = log->origins[n].sequence;
         }
     }
-    qsort(last, count, sizeof(last[0]), compare);
+    array_sort_u64(last, count);
     over = over < count ? over : count;
     if (over > 0 && last[over - 1] > 0) {
         crowd_ms = event_sequence_ms(last[over - 1]) + 1;

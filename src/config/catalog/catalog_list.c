@@ -3,6 +3,7 @@
 #include "src/config/catalog/catalog_list.h"
 
 #include "base/alloc.h"
+#include "base/container/array.h"
 
 #include <stdlib.h>
 
@@ -12,11 +13,8 @@ static void insert(struct catalog_list *list, size_t at, struct resource *r)
         list->items = alloc_resize(
             list->items, (2 * list->count + 1) * sizeof(struct resource *));
     }
-    memmove(list->items + at + 1,
-            list->items + at,
-            (list->count - at) * sizeof(struct resource *));
+    ARRAY_OPEN(list->items, list->count++, at);
     list->items[at] = r;
-    list->count++;
 }
 
 /* The number of items that sort before `r`. */
@@ -65,10 +63,7 @@ struct resource *catalog_list_take(struct catalog_list *list,
     if (found != NULL) {
         size_t at = rank(list, r);
 
-        list->count--;
-        memmove(list->items + at,
-                list->items + at + 1,
-                (list->count - at) * sizeof(struct resource *));
+        ARRAY_REMOVE(list->items, list->count--, at);
     }
     return found;
 }

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/container/array.h"
 #include "base/event/rank.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/config/apis.h"
@@ -116,14 +117,6 @@ bool scope_served_by(const struct config_snapshot *config,
     return count > 0 && cell_list_serves(cell, span.source, partitions, count);
 }
 
-static int compare(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a;
-    uint64_t y = *(const uint64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
 /* Write the origins of the spans, ascending and each once. Returns how many. */
 static size_t list_origins(const struct span *spans,
                            size_t span_count,
@@ -141,7 +134,7 @@ static size_t list_origins(const struct span *spans,
             }
         }
     }
-    qsort(ret, count, sizeof(ret[0]), compare);
+    array_sort_u64(ret, count);
     for (size_t i = 0; i < count; i++) {
         if (kept == 0 || ret[i] != ret[kept - 1]) {
             ret[kept++] = ret[i];

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/container/array.h"
 #include "base/hash.h"
 #include "base/larger.h"
 #include "proto/appsync/cursor.h"
@@ -197,10 +198,7 @@ static size_t find_parked(const struct sink_ledger *l, struct vector_entry e)
 
 static void remove_parked(struct sink_ledger *l, size_t i)
 {
-    l->parked_count--;
-    memmove(l->parked + i,
-            l->parked + i + 1,
-            (l->parked_count - i) * sizeof(l->parked[0]));
+    ARRAY_REMOVE(l->parked, l->parked_count--, i);
     l->changed = true;
 }
 

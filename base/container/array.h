@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Operations on plain arrays. The caller owns the memory and the count. */
+#ifndef BASE_CONTAINER_ARRAY_H
+#define BASE_CONTAINER_ARRAY_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* Make room at index `at` among `count` elements, by moving the later ones up.
+ * The array must have room for one more. */
+#define ARRAY_OPEN(array, count, at) \
+    array_open((array), (count), (at), sizeof((array)[0]))
+
+/* Remove the element at index `at` from `count` elements, and keep their order.
+ */
+#define ARRAY_REMOVE(array, count, at) \
+    array_remove((array), (count), (at), sizeof((array)[0]))
+
+void array_open(void *array, size_t count, size_t at, size_t element_bytes);
+void array_remove(void *array, size_t count, size_t at, size_t element_bytes);
+
+/* Sort in ascending order. */
+void array_sort_u64(uint64_t *array, size_t count);
+
+#endif
