@@ -203,14 +203,3 @@ bool engine_settings_parse_open(struct bytes body, struct engine_open *ret)
            (body.len == 0 ||
             take_constraints(&body, &ret->settings.constraints));
 }
-
-void engine_settings_open_done(struct engine_open *open)
-{
-    engine_settings_done(&open->settings);
-    free_text(open->topic);
-    open->topic = NULL;
-    free_text(open->outbox.name_space);
-    free_text(open->outbox.channel);
-    texts_done(&open->outbox.columns);
-    open->outbox = (struct engine_outbox){0};
-}

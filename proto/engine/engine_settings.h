@@ -72,8 +72,7 @@ void engine_settings_put_open(struct buffer *out,
                               const struct engine_open *open);
 
 /* False: the body is not an OPEN of this version. Either way `ret` owns its
- * texts until engine_settings_open_done(). */
+ * texts, which an engine program keeps until it exits. */
 bool engine_settings_parse_open(struct bytes body, struct engine_open *ret);
-void engine_settings_open_done(struct engine_open *open);
 
 #endif

@@ -136,6 +136,15 @@ TAP_CASE(results_of_another_count_or_an_unknown_outcome_are_refused)
     tap_check(!engine_write_parse_results(buffer_view(&out), &reason, got, 1));
 }
 
+static void open_done(struct engine_open *open)
+{
+    engine_settings_done(&open->settings);
+    free((void *)(uintptr_t)open->topic);
+    free((void *)(uintptr_t)open->outbox.name_space);
+    free((void *)(uintptr_t)open->outbox.channel);
+    texts_done(&open->outbox.columns);
+}
+
 TAP_CASE(settings_arrive_whole_and_only_in_this_version)
 {
     char server[] = "127.0.0.1:1";
@@ -161,10 +170,10 @@ TAP_CASE(settings_arrive_whole_and_only_in_this_version)
     tap_equal_text(bytes_text(got.outbox.name_space), "n");
     sent.settings.password = "new";
     tap_check(!engine_settings_equal(&got.settings, &sent.settings));
-    engine_settings_open_done(&got);
+    open_done(&got);
     out.data[0]++;
     tap_check(!engine_settings_parse_open(buffer_view(&out), &got));
-    engine_settings_open_done(&got);
+    open_done(&got);
 }
 
 TAP_MAIN()
