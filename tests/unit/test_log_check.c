@@ -76,7 +76,7 @@ static void claim_that_nothing_is_gone(struct log *log)
 
 TAP_CASE(log_check_finds_events_that_are_missing_and_not_known_to_be_gone)
 {
-    finds(claim_that_nothing_is_gone, "event->predecessor <= o->low");
+    finds(claim_that_nothing_is_gone, "log_break_find(o, event->predecessor)");
 }
 
 static void forget_marks(struct log *log)
