@@ -236,6 +236,32 @@ TAP_CASE(a_peers_unsafe_event_keeps_its_place_before_those_that_need_copies)
     end();
 }
 
+/* The peer may have acknowledged its event, and only the news is late. */
+TAP_CASE(it_also_does_after_it_has_let_one_without_copies_pass)
+{
+    for (int arrives = 0; arrives < 2; arrives++) {
+        begin_clustered(2);
+        from_peer("one", 0, 10);
+        publish("a", DISK);
+        expect_after(0, "", "");
+        expect_after(VISIBILITY_PEER_MS, "a", "a");
+        publish("b", COPIES_2);
+        expect_after(0, "", "");
+        copies_are_there(OWN, had(OWN));
+        expect_after(0, "", "");
+        if (arrives) {
+            copies_are_there(PEER, 10);
+            expect_after(0, "one b", "b");
+        } else {
+            uint64_t left_ms = TIMEOUT_MS - VISIBILITY_PEER_MS;
+
+            tap_equal(commit_deadline_ms(w.commit), w.now.mono_ms + left_ms);
+            expect_after(left_ms, "b", "b");
+        }
+        end();
+    }
+}
+
 TAP_CASE(a_full_backlog_refuses_nothing_while_own_events_have_time)
 {
     begin_clustered(2);

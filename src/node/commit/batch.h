@@ -43,6 +43,7 @@ struct batch {
     uint64_t exempt_to;      /* events up to there need not wait for `after` */
     struct vector *expected; /* other events on their way here; or NULL */
     bool deferred;           /* see visibility.h */
+    bool keeps_turn;         /* deferred, but only for events without copies */
     uint64_t added_ms;       /* to the visibility */
     uint64_t safe_ms;        /* when it was handed to the shards */
     uint32_t shard_count;

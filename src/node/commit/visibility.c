@@ -96,6 +96,7 @@ static void set_deferred(struct visibility *f, struct batch *b, bool deferred)
 {
     f->deferred_count += (size_t)deferred - (size_t)b->deferred;
     b->deferred = deferred;
+    b->keeps_turn = false;
 }
 
 void visibility_answer(struct visibility *f, struct batch *answers)
@@ -295,15 +296,17 @@ static void show(struct visibility *f, struct batch *b, struct moment now)
     list_push_back(&f->ready, &b->node);
 }
 
-static void defer_origin(struct visibility *f, uint64_t origin)
+static void defer_origin(struct visibility *f, uint64_t origin, bool keeps_turn)
 {
     list_each(node, &f->pending)
     {
         struct batch *b = batch_entry(node);
 
-        if (b->origin == origin && has_content(b) && !b->deferred) {
+        if (b->origin == origin && has_content(b) &&
+            (!b->deferred || b->keeps_turn)) {
             fail_answers(f, b);
             set_deferred(f, b, true);
+            b->keeps_turn = keeps_turn;
         }
     }
 }
@@ -314,20 +317,23 @@ static unsigned copies_bit(const struct batch *b)
 }
 
 /* Events that need as many copies must not pass such a deferred batch. A safe
- * one stays deferred when the disk is too full to move it. */
+ * one stays deferred when the disk is too full to move it. Of one that keeps
+ * its turn, only the news of its copies may be late. */
 static bool may_be_acknowledged(const struct visibility *f,
                                 const struct batch *b)
 {
     return b->event_count > 0 &&
-           (is_safe(f, b) ||
+           (is_safe(f, b) || b->keeps_turn ||
             (is_own_of_two(f, b) && last_sequence(b) <= f->restored_sequence));
 }
 
-/* When a batch that cannot be shown is deferred. That costs a move, so a peer's
- * batch gives way early only to one that needs no copies. */
+/* When a batch that cannot be shown is deferred, or loses its turn. A deferral
+ * costs a move, so a peer's batch gives way early only to one that needs no
+ * copies. */
 static uint64_t deferral_ms(const struct visibility *f, const struct batch *b)
 {
-    bool eager = event_origin_copies(b->origin) == 2 && !is_own_of_two(f, b);
+    bool eager = event_origin_copies(b->origin) == 2 && !is_own_of_two(f, b) &&
+                 !b->deferred;
 
     for (struct list *node = b->node.next; eager && node != &f->pending;
          node = node->next) {
@@ -356,11 +362,13 @@ void visibility_advance(struct visibility *f, struct moment now)
             show(f, b, now);
             continue;
         }
+        if ((!b->deferred || b->keeps_turn) &&
+            now.mono_ms >= deferral_ms(f, b)) {
+            defer_origin(
+                f, b->origin, now.mono_ms - b->added_ms < f->timeout_ms);
+        }
         if (!b->deferred) {
-            if (now.mono_ms < deferral_ms(f, b)) {
-                return;
-            }
-            defer_origin(f, b->origin);
+            return;
         }
         unmoved |= may_be_acknowledged(f, b) ? copies_bit(b) : 0;
     }
@@ -390,8 +398,13 @@ uint64_t visibility_deadline_ms(const struct visibility *f)
 
     list_each(node, &f->pending)
     {
-        if (!batch_entry(node)->deferred) {
-            return smaller(due_ms, deferral_ms(f, batch_entry(node)));
+        const struct batch *b = batch_entry(node);
+
+        if (!b->deferred || b->keeps_turn) {
+            due_ms = smaller(due_ms, deferral_ms(f, b));
+        }
+        if (!b->deferred) {
+            break;
         }
     }
     return due_ms;

@@ -31,7 +31,8 @@
 #define VISIBILITY_BYTES_MAX BATCH_BYTES_MAX
 
 /* A peer sends its two-copy events before its own sync, which may hang. Events
- * that need no copies wait at most this long behind them. */
+ * that need no copies wait at most this long behind them. Other events still
+ * wait for the whole timeout. */
 #define VISIBILITY_PEER_MS 100
 
 struct visibility {
