@@ -135,6 +135,10 @@ void receive_waiting(struct shard *shard, struct moment now)
             c->protocol->duplex->resume(c, now);
         }
         pace_advance(c);
+        if (c->peer_done && c->websocket && client_delayed_bytes(c) == 0 &&
+            !c->waiting) {
+            client_abort(c);
+        }
         resume(c, now);
         unfinished_settle(c, now);
     }

@@ -177,6 +177,9 @@ static void end_step(struct shard *shard, struct moment now)
 static void end_of_input(struct client *c, bool reset)
 {
     c->peer_done = true;
+    if (!reset && c->websocket && !c->windowed && client_delayed_bytes(c) > 0) {
+        return; /* receive_waiting() ends it when its publishes have started */
+    }
     if (reset || c->websocket || c->state == CLIENT_STREAM) {
         client_abort(c);
     } else if (c->duplex && c->state != CLIENT_CLOSING) {
