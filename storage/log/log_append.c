@@ -333,7 +333,7 @@ static void end_skip(struct log *log, struct vector_entry skip, bool stored)
         o->loss.noted = larger(o->loss.noted, skip.sequence);
         log_origin_miss(log, o, skip.sequence);
     }
-    log_break_settle(log, o);
+    log_break_tidy(log, o);
     if (log->visible.all) {
         (void)vector_raise(&log->visible.vector, skip.origin, skip.sequence);
     }

@@ -18,12 +18,10 @@ static size_t rank_of(const struct log_origin *o, uint64_t sequence)
 static const struct log_break *next_of(const struct log_origin *o,
                                        const struct vector *at)
 {
-    for (size_t n = 0; n < o->break_count; n++) {
-        if (o->breaks[n].until > vector_get(at, o->origin)) {
-            return &o->breaks[n];
-        }
-    }
-    return NULL;
+    uint64_t had = o->break_count > 0 ? vector_get(at, o->origin) : UINT64_MAX;
+    size_t n = had < UINT64_MAX ? rank_of(o, had + 1) : o->break_count;
+
+    return n < o->break_count ? &o->breaks[n] : NULL;
 }
 
 bool log_break_next(struct log *log,
@@ -85,11 +83,8 @@ uint64_t log_break_lost_until(struct log *log, struct vector_entry event)
 
 uint64_t log_break_passed(const struct log_origin *o, uint64_t place)
 {
-    size_t n = 0;
+    size_t n = RANK_OF(o->breaks, o->break_count, place, place + 1);
 
-    while (n < o->break_count && o->breaks[n].place <= place) {
-        n++;
-    }
     return n > 0 ? o->breaks[n - 1].until : 0;
 }
 
@@ -162,7 +157,7 @@ static void pass_first(struct log *log, struct log_origin *o)
 {
     uint64_t until = o->breaks[0].until;
 
-    if (log->damage.count > 0 || o->break_count > LOG_BREAKS_MAX) {
+    if (log->damage.count > 0) {
         log_loss_unknown(log, 0, (struct vector_entry){o->origin, until});
     }
     o->low = larger(o->low, until);
@@ -172,15 +167,22 @@ static void pass_first(struct log *log, struct log_origin *o)
 
 void log_break_settle(struct log *log, struct log_origin *o)
 {
-    for (size_t n = o->break_count; n-- > 0;) {
-        if (o->breaks[n].after == o->breaks[n].until) {
-            log_break_remove(log, o, o->breaks[n].until);
-        }
-    }
-    while (o->break_count > LOG_BREAKS_MAX ||
-           (o->break_count > 0 && o->breaks[0].after <= o->low)) {
+    while (o->break_count > 0 && o->breaks[0].after <= o->low) {
         pass_first(log, o);
     }
+}
+
+void log_break_tidy(struct log *log, struct log_origin *o)
+{
+    for (size_t n = o->break_count; n-- > 0;) {
+        const struct log_break *b = &o->breaks[n];
+
+        if (b->after == b->until ||
+            (!b->fork && n + 1 < o->break_count && b[1].after == b->after)) {
+            log_break_remove(log, o, b->until);
+        }
+    }
+    log_break_settle(log, o);
 }
 
 void log_break_print(const struct log *log, bool forks, struct buffer *out)
@@ -189,7 +191,8 @@ void log_break_print(const struct log *log, bool forks, struct buffer *out)
         const struct log_origin *o = &log->origins[n];
 
         for (size_t k = 0; k < o->break_count; k++) {
-            if (o->breaks[k].fork == forks) {
+            if (o->breaks[k].fork == forks &&
+                (forks || k + LOG_BREAKS_STORED_MAX >= o->break_count)) {
                 buffer_u64(out, o->origin);
                 buffer_u64(out, o->breaks[k].until);
             }

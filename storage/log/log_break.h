@@ -22,8 +22,10 @@
 struct log;
 struct log_origin;
 
-/* For each origin. With more, the low-water mark passes the oldest. */
-#define LOG_BREAKS_MAX 256
+/* A record separates any two breaks except forks, so the log's budget bounds
+ * their number. The log stores all forks, and each origin's newest breaks up to
+ * this number. The scan finds the others again, for all namespaces. */
+#define LOG_BREAKS_STORED_MAX 256
 
 struct log_break {
     uint64_t origin;
@@ -85,9 +87,13 @@ uint64_t log_break_passed(const struct log_origin *o, uint64_t place);
  * moved or repaired the record. */
 void log_break_follow(struct log_origin *o, uint64_t sequence, uint64_t place);
 
-/* Let the low-water mark take over the breaks that no record precedes any more,
- * and remove those that a repair has filled. */
+/* Let the low-water mark take over the breaks that no record precedes any more.
+ */
 void log_break_settle(struct log *log, struct log_origin *o);
+
+/* The same after it has joined adjacent breaks, and has removed those that a
+ * repair has filled. It visits all of the origin's breaks. */
+void log_break_tidy(struct log *log, struct log_origin *o);
 
 /* Append the origin and `until` of each fork, or of each other break. */
 void log_break_print(const struct log *log, bool forks, struct buffer *out);

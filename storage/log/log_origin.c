@@ -251,7 +251,7 @@ void log_origin_settle(struct log *log)
             }
         }
         settle_break(log, o, &o->last, &next);
-        log_break_settle(log, o);
+        log_break_tidy(log, o);
     }
 }
 

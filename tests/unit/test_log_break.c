@@ -230,17 +230,34 @@ TAP_CASE(a_move_deletes_the_events_that_their_origin_continued_without)
     fixture_close(log);
 }
 
-TAP_CASE(beyond_the_limit_the_low_water_mark_passes_the_oldest_break)
+TAP_CASE(adjacent_skips_are_one_break)
 {
     struct log *log = fixture_open(fixture_dir());
 
-    for (uint64_t n = 0; n <= LOG_BREAKS_MAX; n++) {
-        tap_equal(log_origin_low(log, B), 0);
+    put(log, 0, 10);
+    skip(log, 20);
+    skip(log, 30);
+    tap_check(is_break(next_break(log, B, 0), 10, 30));
+    fixture_close(log);
+}
+
+TAP_CASE(more_breaks_than_the_log_stores_hide_nothing)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+
+    for (uint64_t n = 0; n <= LOG_BREAKS_STORED_MAX; n++) {
         put(log, 2 * n, 2 * n + 1);
         skip(log, 2 * n + 2);
     }
-    tap_equal(log_origin_low(log, B), 2);
-    tap_check(lacks(log, "/chat/a", 0));
+    for (int round = 0; round < 2; round++) {
+        tap_equal(log_origin_low(log, B), 0);
+        for (uint64_t n = 0; n <= LOG_BREAKS_STORED_MAX; n++) {
+            tap_check(
+                is_break(next_break(log, B, 2 * n), 2 * n + 1, 2 * n + 2));
+        }
+        log = reopen(log, dir);
+    }
     fixture_close(log);
 }
 
