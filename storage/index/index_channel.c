@@ -395,6 +395,23 @@ static void widen(struct index_channel *c)
     c->total = (uint32_t)c->bytes;
 }
 
+void index_channel_expire_floored(struct index_channel *c)
+{
+    uint32_t low = 0;
+
+    for (uint32_t high = c->space->floor_count > 0 ? c->count : 0;
+         low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+
+        if (index_channel_is_floored(c, index_channel_place(c, middle))) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    index_channel_expire_to(c, low);
+}
+
 void index_channel_follow(struct index_channel *c)
 {
     struct index_channel before = *c;

@@ -27,6 +27,7 @@ struct index_space {
     struct index_window window;
     const struct index_floor *floors; /* among the index's */
     size_t floor_count;
+    uint64_t floors_end;     /* the last place that any of them covers */
     uint64_t expired_before; /* lower places are too old */
     uint64_t bytes;          /* of its records on disk */
     uint64_t count;          /* of those records */
@@ -214,6 +215,9 @@ static inline void index_channel_expire(struct index_channel *c)
 {
     index_channel_expire_to(c, c->expired);
 }
+
+/* The same for the positions that a floor keeps expired. */
+void index_channel_expire_floored(struct index_channel *c);
 
 /* Its namespace has another window: what is on disk is in that or not. */
 void index_channel_follow(struct index_channel *c);

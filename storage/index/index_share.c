@@ -92,6 +92,9 @@ void index_share_add(struct index *i,
         c->bytes - c->expired_bytes > c->space->window.bytes_max) {
         index_channel_expire(c);
     }
+    if (place <= c->space->floors_end) { /* a repaired record */
+        index_channel_expire_floored(c);
+    }
     if (c->capacity != capacity) {
         count_ring(i, c, capacity);
     }

@@ -13,7 +13,6 @@ static void follow(struct map_node *node, void *context)
 {
     struct index *i = context;
     struct index_channel *c = map_entry(node, struct index_channel, node);
-    uint32_t low = 0;
 
     if (c->space->revision != i->revision) {
         return;
@@ -21,17 +20,7 @@ static void follow(struct map_node *node, void *context)
     index_share_channel(i, c, false);
     index_channel_follow(c);
     index_share_channel(i, c, true);
-    for (uint32_t high = c->space->floor_count > 0 ? c->count : 0;
-         low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-
-        if (index_channel_is_floored(c, index_channel_place(c, middle))) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    index_channel_expire_to(c, low);
+    index_channel_expire_floored(c);
 }
 
 /* Have the next follow() visit the channels of `s`. True: it has any. */
@@ -81,7 +70,7 @@ static void clear_floors(struct map_node *node, void *context)
     struct index_space *s = map_entry(node, struct index_space, node);
 
     if (s->floor_count > 0) {
-        s->floor_count = 0;
+        s->floor_count = s->floors_end = 0;
         (void)revise(context, s);
     }
 }
@@ -102,6 +91,7 @@ void index_window_floors(struct index *i,
         i->floors[n].name_space = s->node.key;
         s->floors = &i->floors[n - s->floor_count];
         s->floor_count++;
+        s->floors_end = larger(s->floors_end, floors[n].last_place);
         (void)revise(i, s);
     }
     map_each(&i->channels, follow, i);

@@ -447,6 +447,26 @@ TAP_CASE(an_event_below_a_floor_had_not_left_before_it_came)
     done(i);
 }
 
+TAP_CASE(a_floor_covers_an_event_that_is_repaired_later)
+{
+    for (uint64_t repaired = 1; repaired <= 5; repaired++) {
+        struct index *i = index_new(SEED);
+        const struct index_floor floor = {
+            .name_space = bytes_text("default"),
+            .window = {.events_max = 4, .bytes_max = INDEX_UNLIMITED},
+            .last_place = 5};
+
+        set_window(i, 100, INDEX_UNLIMITED);
+        add_run(i, 1, repaired - 1);
+        add_run(i, repaired + 1, 5);
+        index_window_floors(i, &floor, 1);
+        add_run(i, repaired, repaired);
+        tap_equal(index_state(i, channel(1), 1, 0), EVENT_EXPIRED);
+        tap_equal(index_state(i, channel(1), 2, 0), EVENT_RETAINED);
+        done(i);
+    }
+}
+
 TAP_CASE(index_state_knows_the_same_of_a_window_in_bytes)
 {
     for (uint64_t shift = 0; shift < 3; shift++) {
