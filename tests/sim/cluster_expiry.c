@@ -203,6 +203,27 @@ static bool has_earlier_twin(const struct check *c,
     return false;
 }
 
+/* The longest window that the node may have had since its first `end` records
+ * were stored. */
+static uint64_t window_since(const struct check *c,
+                             const struct world_node *n,
+                             const struct disk_record *r,
+                             size_t end)
+{
+    uint64_t since_ms = n->disk.records[larger(end, 1) - 1].stored_at_ms;
+    uint64_t window = window_of(n, r);
+
+    for (size_t i = 0; i < c->gone->change_count; i++) {
+        const struct gone_window *k = &c->gone->changes[i];
+
+        if (k->change.of_source == event_is_engine(r->sequence) &&
+            gone_known_ms(c, &k->known, n->index) >= since_ms) {
+            window = larger(window, k->change.before);
+        }
+    }
+    return window;
+}
+
 /* A reader that the node has made wait gets the window as it was then. */
 static void check_retained(struct check *c,
                            const struct world_node *n,
@@ -212,7 +233,9 @@ static void check_retained(struct check *c,
     const struct disk *d = &n->disk;
     bool followed = n->scrub.floors_edition == registry_edition(n->registry);
     size_t end = wait.from != 0 ? disk_find_place(d, wait.place + 1) : d->count;
-    bool expired = count_later(d, r, end, NULL) >= window_of(n, r);
+    uint64_t window =
+        wait.from != 0 ? window_since(c, n, r, end) : window_of(n, r);
+    bool expired = count_later(d, r, end, NULL) >= window;
 
     for (size_t i = 0; followed && i < c->gone->change_count; i++) {
         const struct gone_window *k = &c->gone->changes[i];

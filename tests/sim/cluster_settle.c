@@ -98,11 +98,13 @@ static const struct disk_record *missing(struct check *c,
     return NULL;
 }
 
-/* Whether `o` begins an epoch that continues from a record before `r`. */
+/* Whether `o` continues from a record before `r`: it begins an epoch, or stands
+ * in for an evicted second copy of `r`. */
 static bool bypasses(const struct disk_record *o, const struct disk_record *r)
 {
-    return event_is_engine(r->sequence) && o->predecessor < r->sequence &&
-           event_epoch(o->sequence) > event_epoch(r->sequence);
+    return o->predecessor < r->sequence &&
+           (o->gone || (event_is_engine(r->sequence) &&
+                        event_epoch(o->sequence) > event_epoch(r->sequence)));
 }
 
 /* Whether a damaged event is still in the log's window, and at a place in its

@@ -11,6 +11,7 @@
 #include "src/io/os/logger_flood.h"
 #include "src/node/commit/commit_state.h"
 #include "storage/log/log_loss.h"
+#include "storage/log/log_state.h"
 #include "storage/upkeep/log_edit.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_world.h"
@@ -461,6 +462,12 @@ static void check_fair(struct world_node *n)
                        : 0;
     size_t flood = 0;
 
+    for (size_t i = 0; quiet > 0 && i < d->base.count; i++) {
+        const struct disk_record *r = &d->base.records[i];
+
+        quiet = r->damaged && r->place >= n->store->base_end ? 0 : quiet;
+    }
+    n->store->base_end = d->log->base_end;
     n->store->quiet_bytes = 0;
     n->store->quiet_evicted = n->store->flood_shielded = false;
     for (size_t i = 0; quiet > 0 && i < d->count; i++) {

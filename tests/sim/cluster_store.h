@@ -32,6 +32,7 @@ struct store {
     size_t quiet_bytes;  /* deleted beside the flooded channel */
     bool quiet_evicted;  /* some of them had content, and left for room */
     bool flood_shielded; /* by a damaged or pending record that has changed */
+    uint64_t base_end;   /* of the log, when the turn began */
 };
 
 /* Make it the node that owns the clock and the files. */
