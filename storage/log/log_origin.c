@@ -332,6 +332,8 @@ void log_origin_insert(struct log *log,
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, origin);
 
+    /* If it is a value, a skip becomes a needless but harmless break. */
+    o->ordinary = larger(o->ordinary, event->sequence);
     if (event->sequence <= o->low) {
         lower_low(o, event);
     }

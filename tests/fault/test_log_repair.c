@@ -701,6 +701,27 @@ TAP_CASE(a_damaged_record_after_a_skip_is_repaired_after_a_restart)
     fixture_close(log);
 }
 
+TAP_CASE(a_skip_does_not_hide_an_event_that_was_repaired)
+{
+    const char *dir = fixture_of_ten();
+    struct log *log = fixture_open(dir);
+    struct vector_entry event = {OTHER_ORIGIN, 2000};
+    struct holes holes;
+
+    fixture_put_of(log, OTHER_ORIGIN, 0, 2000, 100);
+    tap_equal(log_trim(log, 1000, 1, NULL), 1); /* notes what came last */
+    fixture_close(log);
+    flip(dir, 2000);
+    log = fixture_open(dir);
+    holes = find_holes(log);
+    tap_equal(repair_with(log, &holes.all[0], 2000, 1, 100), 1);
+    tap_equal(log_append_skip(log, OTHER_ORIGIN, 2005, NULL), 0);
+    tap_equal(log_break_lost_until(log, event), 0);
+    event.sequence++;
+    tap_equal(log_break_lost_until(log, event), 2005);
+    fixture_close(log);
+}
+
 TAP_CASE(a_damaged_event_is_gone_only_if_an_earlier_one_moves_past_it)
 {
     for (size_t count = 1; count <= 2; count++) {
