@@ -450,6 +450,21 @@ static void trim(struct disk *d)
     }
 }
 
+/* Whether the oldest event of the heaviest namespace is pending. */
+static bool heaviest_is_pending(const struct disk *d)
+{
+    struct bytes name = index_share_heaviest(d->log->index, false).name_space;
+
+    for (const struct disk_record *r = d->records; r < d->records + d->count;
+         r++) {
+        if (!r->gone &&
+            bytes_equal(event_namespace(bytes_text(r->channel)), name)) {
+            return is_pending(d, r);
+        }
+    }
+    return false;
+}
+
 /* The first two channels share a namespace, and clients flood the first. It
  * must give way alone if it holds clearly more than half. A pending or damaged
  * record cannot be evicted, so the head of the log goes. */
@@ -481,7 +496,8 @@ static void check_fair(struct world_node *n)
         quiet += is_quiet ? weight_of(r) : 0;
         flood += is_flood ? r->len : 0;
     }
-    if (flood > FLOOD_FACTOR * quiet + FLOOD_BYTES_MIN) {
+    if (flood > FLOOD_FACTOR * quiet + FLOOD_BYTES_MIN &&
+        !heaviest_is_pending(d)) {
         w->wrong(w->context, n->index, "evicts a quiet channel before a flood");
     }
 }

@@ -762,10 +762,9 @@ static bool is_early_part(const struct check_view *v,
  * notes stay until the process ends. */
 static bool eviction_may_have_failed(const struct check_view *v)
 {
-    const struct world *w = v->check->world;
-    const struct world_node *n = &w->nodes[v->node];
+    const struct world_node *n = &v->check->world->nodes[v->node];
 
-    return w->evicts && n->run != 0 && n->store->was_full;
+    return n->run != 0 && n->store->was_full;
 }
 
 /* A gap covers one of the reader's own events, or one of its namespace whose
