@@ -135,9 +135,9 @@ void receive_waiting(struct shard *shard, struct moment now)
             c->protocol->duplex->resume(c, now);
         }
         pace_advance(c);
-        if (c->peer_done && c->websocket && client_delayed_bytes(c) == 0 &&
-            !c->waiting) {
-            client_abort(c);
+        if (c->peer_done && c->websocket && !c->aborted && !c->waiting &&
+            client_delayed_bytes(c) == 0) {
+            client_abort(c); /* which puts it into this queue once more */
         }
         resume(c, now);
         unfinished_settle(c, now);
