@@ -9,12 +9,12 @@
 /* Make room at index `at` among `count` elements, by moving the later ones up.
  * The array must have room for one more. */
 #define ARRAY_OPEN(array, count, at) \
-    array_open((array), (count), (at), sizeof((array)[0]))
+    array_open((array), (count), (at), sizeof(__typeof__((array)[0])))
 
 /* Remove the element at index `at` from `count` elements, and keep their order.
  */
 #define ARRAY_REMOVE(array, count, at) \
-    array_remove((array), (count), (at), sizeof((array)[0]))
+    array_remove((array), (count), (at), sizeof(__typeof__((array)[0])))
 
 void array_open(void *array, size_t count, size_t at, size_t element_bytes);
 void array_remove(void *array, size_t count, size_t at, size_t element_bytes);

@@ -43,7 +43,7 @@ static struct pending_request *add(struct client *c,
     p->charged_user = c->user;
     p->id = bytes_keep(&behind, id);
     p->message = bytes_keep(&behind, text);
-    if (id.len > 0 && msg->type == CLIENT_MSG_SUBSCRIBE &&
+    if (msg != NULL && id.len > 0 && msg->type == CLIENT_MSG_SUBSCRIBE &&
         client_channel(c, msg->channel, true, &p->channel) != PROBLEM_NONE) {
         p->channel.len = 0;
     }
