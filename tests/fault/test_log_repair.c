@@ -661,12 +661,17 @@ TAP_CASE(what_was_skipped_is_gone_again_when_damage_beside_it_is_repaired)
 
 TAP_CASE(a_skip_beside_a_damaged_record_is_a_gap_after_a_restart)
 {
-    for (int followed = 0; followed < 2; followed++) {
+    for (int round = 0; round < 4; round++) {
+        const bool followed = round % 2 == 1;
         const char *dir = fixture_dir();
         struct log *log = fixture_open(dir);
         struct vector has = {0};
+        struct event *first = event_new(bytes_text("/other"), bytes_text(""));
 
-        fixture_put_of(log, OTHER_ORIGIN, 0, 1, 50);
+        first->origin = OTHER_ORIGIN;
+        first->sequence = 1;
+        first->gone = round >= 2; /* then the skip raises the low-water mark */
+        fixture_put(log, first);
         fixture_append(log, 1001, 3, 100);
         tap_equal(log_append_skip(log, OTHER_ORIGIN, 5, NULL), 0);
         if (followed) {

@@ -346,16 +346,17 @@ SCENARIO(a_damaged_value_before_a_skip_is_repaired,
     const struct check_event *value;
     const struct check_event *e;
 
-    (void)scenario_commit(sim, c, ON_DISK);
+    (void)scenario_commit(sim, c, ON_STATE + 2);
     value = scenario_commit(sim, c, ON_STATE);
     AWAIT(scenario_holds(sim, 1, value));
-    scenario_fault(sim, "crash", 1);
+    scenario_fault(sim, "isolate", 1);
+    AWAIT(world_links(&sim->world, 0) == 0);
     e = scenario_commit(sim, c, ON_DISK);
     scenario_damage(sim, 0, e);
     if (sim->seed % 2 == 0) {
         e = scenario_commit(sim, c, ON_DISK);
     }
-    scenario_fault(sim, "start", 1);
+    scenario_fault(sim, "mend", 1);
     AWAIT(vector_get(&sim->world.nodes[1].walked, e->origin) == e->sequence);
     scenario_damage(sim, 1, value);
     AWAIT(scenario_holds(sim, 1, value));
@@ -423,7 +424,7 @@ SCENARIO(a_restored_node_gets_its_own_events_back_before_it_serves, .nodes = 3)
     scenario_fault(sim, "full-disk", 0);
     AWAIT(world_links(&sim->world, 0) == 2);
     scenario_idle(sim, sim->world.settings.join_timeout_ms / 2);
-    EXPECT(!sim->world.nodes[0].ready);
+    EXPECT(!hub_ready(sim->world.nodes[0].hub, world_moment(&sim->world, 0)));
     scenario_fault(sim, "full-disk", 0); /* it has room again */
     AWAIT(sim->world.nodes[0].ready);
     EXPECT(scenario_holds(sim, 0, e));

@@ -432,6 +432,7 @@ TAP_CASE(a_skip_between_moved_events_keeps_its_namespaces)
         tap_equal(log_move(log, events, 2, NULL), 0);
         tap_equal(log_origin_low(log, origin), 0);
         tap_check(lacks(log, "/busy/a", 0, 0));
+        tap_equal(lacks(log, "/moved/a", 0, 0), round == 1);
         tap_check(!lacks(log, "/never/a", 0, 0));
         event_unref(events[0]);
         event_unref(events[1]);
