@@ -347,6 +347,14 @@ void client_abort(struct client *c)
     client_close_socket(c);
 }
 
+void client_end_if_done(struct client *c)
+{
+    if (c->peer_done && c->websocket && !c->aborted && !c->waiting &&
+        client_delayed_bytes(c) == 0) {
+        client_abort(c);
+    }
+}
+
 void client_wait_start(struct client *c,
                        enum client_wait wait,
                        struct moment now)

@@ -398,6 +398,9 @@ void client_read_past(struct client *c, struct bytes in);
  * us a drained buffer or waits for an answer. */
 bool client_wants_read(const struct client *c);
 
+/* Abort a WebSocket whose input has ended, once its publishes have started. */
+void client_end_if_done(struct client *c);
+
 /* Read no more, until the caller clears `waiting`. */
 void client_pause(struct client *c);
 

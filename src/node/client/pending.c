@@ -154,6 +154,7 @@ void pending_continue(struct pending_request *p)
             run(c, p);
         }
     }
+    client_end_if_done(c);
 }
 
 bool pending_delays(struct client *c, struct bytes channel)

@@ -135,10 +135,7 @@ void receive_waiting(struct shard *shard, struct moment now)
             c->protocol->duplex->resume(c, now);
         }
         pace_advance(c);
-        if (c->peer_done && c->websocket && !c->aborted && !c->waiting &&
-            client_delayed_bytes(c) == 0) {
-            client_abort(c); /* which puts it into this queue once more */
-        }
+        client_end_if_done(c);
         resume(c, now);
         unfinished_settle(c, now);
     }

@@ -178,7 +178,7 @@ static void end_of_input(struct client *c, bool reset)
 {
     c->peer_done = true;
     if (!reset && c->websocket && !c->windowed && client_delayed_bytes(c) > 0) {
-        return; /* receive_waiting() ends it when its publishes have started */
+        return; /* client_end_if_done() ends it later */
     }
     if (reset || c->websocket || c->state == CLIENT_STREAM) {
         client_abort(c);
