@@ -21,10 +21,10 @@ void text_hex(struct bytes bytes, char *out);
 /* Whether it is not empty, and has only ASCII letters, digits and `others`. */
 bool text_is_word(struct bytes text, const char *others);
 
-/* Whether it has only characters of `allowed`. An empty text has. */
+/* Whether `text` is empty or has only characters of `allowed`. */
 bool text_is_made_of(struct bytes text, const char *allowed);
 
-/* Whether it starts with `prefix`, with ASCII letters in either case. */
+/* Whether `text` starts with `prefix`, with ASCII letters in either case. */
 bool text_starts_nocase(struct bytes text, const char *prefix);
 
 /* If `rest` starts with exactly `prefix`, remove that and return true. */

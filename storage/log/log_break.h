@@ -24,7 +24,8 @@ struct log_origin;
 
 /* A record separates any two breaks except forks, so the log's budget bounds
  * their number. The log stores all forks, and each origin's newest breaks up to
- * this number. The scan finds the others again, for all namespaces. */
+ * this number. The scan finds the others again, for all namespaces, unless a
+ * damaged record lies between their neighbors and may explain them. */
 #define LOG_BREAKS_STORED_MAX 256
 
 struct log_break {

@@ -36,7 +36,7 @@ struct log_origin {
     uint64_t origin;
     uint64_t sequence;  /* the highest that the log ever held */
     uint64_t low;       /* up to here its events may have gone */
-    uint64_t ordinary;  /* its last event that is no value and no stand-in */
+    uint64_t ordinary;  /* no later event is ordinary; see log_origin_add() */
     uint64_t latest_ms; /* of an engine's times; never goes back */
     uint64_t dated_ms;  /* the same, with those that are dated ahead */
     bool admitted;      /* by log_partition_admit() */
