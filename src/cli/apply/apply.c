@@ -452,8 +452,7 @@ static int ask(const struct options *o,
         status = endpoint_ask(o, "/control/apply", buffer_view(asked), ret);
     }
     if (status == 0 && options_has(o, "json")) {
-        say_json(stdout, buffer_view(ret));
-        printf("\n");
+        say_json_line(buffer_view(ret));
     } else if (status == 0) {
         apply_print(
             buffer_view(asked), buffer_view(ret), options_has(o, "notes"));

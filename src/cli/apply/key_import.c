@@ -142,8 +142,7 @@ static int run(const struct options *o)
     }
     status = endpoint_ask(o, "/control/keys", buffer_view(&body), &result);
     if (status == 0 && options_has(o, "json")) {
-        say_json(stdout, buffer_view(&result));
-        printf("\n");
+        say_json_line(buffer_view(&result));
     } else if (status == 0) {
         print_result(buffer_view(&result));
     }

@@ -49,6 +49,12 @@ void say_json(FILE *to, struct bytes json)
     (void)fwrite(out.data, 1, out.len, to);
 }
 
+void say_json_line(struct bytes json)
+{
+    say_json(stdout, json);
+    (void)putchar('\n');
+}
+
 void say_quote(struct bytes text, struct buffer *out)
 {
     CLEANUP(buffer_done) struct buffer escaped = {.cap = out->cap};

@@ -18,6 +18,9 @@ void say_text(FILE *to, struct bytes text);
 /* JSON, on one line, as JSON; what is none, as text. */
 void say_json(FILE *to, struct bytes json);
 
+/* The same on standard output, with a line end. */
+void say_json_line(struct bytes json);
+
 /* Append any text as a JSON string that is safe to show. */
 void say_quote(struct bytes text, struct buffer *out);
 

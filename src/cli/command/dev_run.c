@@ -113,8 +113,7 @@ static void print(const struct options *o, struct bytes object)
 
     if (options_has(o, "json") ||
         !json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
-        say_json(stdout, object);
-        printf("\n");
+        say_json_line(object);
         return;
     }
     while (json_value_member(&j, &token, &value)) {

@@ -27,8 +27,7 @@ static void print(const struct options *o, struct bytes response)
         count++;
     }
     if (options_has(o, "json")) {
-        say_json(stdout, response);
-        (void)putchar('\n');
+        say_json_line(response);
     } else {
         printf("The recheck is in effect on %zu node%s.\n",
                count,

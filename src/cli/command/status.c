@@ -85,8 +85,7 @@ static void print_body(bool json, struct bytes body)
     while (body.len > 0 && body.data[body.len - 1] == '\n') {
         body.len--;
     }
-    say_json(stdout, body);
-    printf("\n");
+    say_json_line(body);
 }
 
 static int print_short(struct bytes json)

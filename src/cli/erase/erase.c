@@ -591,8 +591,7 @@ static int list(const struct options *o)
         page = buffer_view(&f.response);
         json_value_items(&j, json_value_find(page, "erasures"));
         while (status == 0 && json_value_item(&j, &item)) {
-            say_json(stdout, item);
-            (void)putchar('\n');
+            say_json_line(item);
         }
         free(next);
         next = json_value_string(json_value_find(page, "next"));

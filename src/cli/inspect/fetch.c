@@ -200,8 +200,7 @@ bool fetch_print_json(const struct fetch *f)
     if (!options_has(f->options, "json")) {
         return false;
     }
-    say_json(stdout, buffer_view(&f->response));
-    (void)putchar('\n');
+    say_json_line(buffer_view(&f->response));
     return true;
 }
 

@@ -110,8 +110,7 @@ int status_cells_run(const struct options *o)
         return 1;
     }
     if (options_has(o, "json")) {
-        say_json(stdout, report);
-        printf("\n");
+        say_json_line(report);
     } else {
         print_tables(report);
         print_problems(report);

@@ -376,8 +376,7 @@ static int try_code(const struct options *o,
     }
     if (rc == 0) {
         say_line("time", "%.3f ms", (double)(uv_hrtime() - begin_ns) / 1e6);
-        say_json(stdout, buffer_view(&text));
-        printf("\n");
+        say_json_line(buffer_view(&text));
         wrong = invocation_not_before(
             json_value_find(buffer_view(&text), "notBefore"),
             clock_now().wall_ms,

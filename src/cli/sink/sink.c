@@ -80,8 +80,7 @@ static int run_ls(const struct options *o)
     int status = endpoint_ask(o, "/sinks", bytes_of(NULL, 0), &answer);
 
     if (status == 0 && options_has(o, "json")) {
-        say_json(stdout, buffer_view(&answer));
-        printf("\n");
+        say_json_line(buffer_view(&answer));
     } else if (status == 0) {
         sink_print_table(buffer_view(&answer));
     }
@@ -470,8 +469,7 @@ static void print_json(const struct shown *s, struct bytes sink)
     json_edit_value(&out, "responded", member(&s->attempts, "responded"));
     json_edit_value(&out, "missing", member(&s->attempts, "missing"));
     buffer_u8(&out, '}');
-    say_json(stdout, buffer_view(&out));
-    printf("\n");
+    say_json_line(buffer_view(&out));
 }
 
 static void add_status(struct table *t, struct bytes item)

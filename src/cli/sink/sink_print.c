@@ -159,8 +159,7 @@ bool sink_print_parked(struct bytes answer, char after[TEXT_UUID_LEN + 1])
         AUTO_FREE char *id =
             json_value_string(json_value_find(event, "identifier"));
 
-        say_json(stdout, event);
-        printf("\n");
+        say_json_line(event);
         more =
             id != NULL && strlen(id) == TEXT_UUID_LEN && strcmp(id, after) > 0;
         if (more) {
