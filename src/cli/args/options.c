@@ -57,10 +57,7 @@ int options_fail(const struct options *o, const struct why *why)
 }
 
 /* Words of a sentence from `column` on, broken before TEXT_COLUMNS. */
-static void print_wrapped(const char *sentence,
-                          size_t indent,
-                          size_t column,
-                          FILE *out)
+static void print_wrapped(const char *sentence, size_t indent, size_t column)
 {
     struct bytes rest = bytes_text(sentence);
     struct bytes word;
@@ -68,41 +65,37 @@ static void print_wrapped(const char *sentence,
 
     while (bytes_split(&rest, ' ', &word)) {
         if (!first && column + 1 + word.len > TEXT_COLUMNS) {
-            fprintf(out, "\n%*s", (int)indent, "");
+            printf("\n%*s", (int)indent, "");
             column = indent;
             first = true;
         }
-        fprintf(out,
-                "%s%.*s",
-                first ? "" : " ",
-                (int)word.len,
-                (const char *)word.data);
+        printf(
+            "%s%.*s", first ? "" : " ", (int)word.len, (const char *)word.data);
         column += word.len + (first ? 0 : 1);
         first = false;
     }
-    fputc('\n', out);
+    putchar('\n');
 }
 
 /* A sentence beside its name, of which `len` bytes stand in the line. */
-static void print_beside(const char *help, int len, FILE *out)
+static void print_beside(const char *help, int len)
 {
     if (len + 2 > NAME_COLUMNS) {
-        fputc('\n', out);
+        putchar('\n');
         len = 0;
     }
-    fprintf(out, "%*s", NAME_COLUMNS - len, "");
-    print_wrapped(help, NAME_COLUMNS, NAME_COLUMNS, out);
+    printf("%*s", NAME_COLUMNS - len, "");
+    print_wrapped(help, NAME_COLUMNS, NAME_COLUMNS);
 }
 
-static void print_entry(const struct options_entry *entry, FILE *out)
+static void print_entry(const struct options_entry *entry)
 {
-    int len = fprintf(out,
-                      "  --%s%s%s",
-                      entry->name,
-                      entry->argument != NULL ? " " : "",
-                      entry->argument != NULL ? entry->argument : "");
+    int len = printf("  --%s%s%s",
+                     entry->name,
+                     entry->argument != NULL ? " " : "",
+                     entry->argument != NULL ? entry->argument : "");
 
-    print_beside(entry->help, len, out);
+    print_beside(entry->help, len);
 }
 
 static enum environment url_variable(const struct command *command)
@@ -111,35 +104,34 @@ static enum environment url_variable(const struct command *command)
                                                   : ENVIRONMENT_URL;
 }
 
-static void print_environment(const struct command *command, FILE *out)
+static void print_environment(const struct command *command)
 {
-    fprintf(out, "\nEnvironment:\n");
+    printf("\nEnvironment:\n");
     for (size_t i = url_variable(command); i < ENVIRONMENT_COUNT; i++) {
-        int len = fprintf(out, "  %s", environment_entries[i].name);
+        int len = printf("  %s", environment_entries[i].name);
 
-        print_beside(environment_entries[i].help, len, out);
+        print_beside(environment_entries[i].help, len);
     }
 }
 
 /* What --help says of a command: how it is used, what it does, its options. */
-static void print_help(const struct command *command, FILE *out)
+static void print_help(const struct command *command)
 {
-    fprintf(out,
-            "Usage: %s [OPTION]...%s%s\n",
-            command->name,
-            command->operands[0] != 0 ? " " : "",
-            command->operands);
-    print_wrapped(command->summary, 0, 0, out);
-    fprintf(out, "\n");
+    printf("Usage: %s [OPTION]...%s%s\n",
+           command->name,
+           command->operands[0] != 0 ? " " : "",
+           command->operands);
+    print_wrapped(command->summary, 0, 0);
+    printf("\n");
     for (size_t i = 0; i < command->entry_count + COMMON_COUNT; i++) {
-        print_entry(entry_at(command, i), out);
+        print_entry(entry_at(command, i));
     }
     if (command->url_operand > 0 &&
         !(command->url_flags & COMMAND_URL_OPTIONAL)) {
-        print_environment(command, out);
+        print_environment(command);
     }
     if (command->details != NULL) {
-        fprintf(out, "\n%s", command->details);
+        printf("\n%s", command->details);
     }
 }
 
@@ -356,7 +348,7 @@ bool options_parse(const struct command *command,
         return false;
     }
     if (options_has(ret, "help")) {
-        print_help(command, stdout);
+        print_help(command);
         return false;
     }
     if (options_has(ret, "version")) {

@@ -120,8 +120,9 @@ static void on_received(void *context, struct bytes bytes)
     }
 }
 
-static void subscribe(struct subscriber *s)
+static void subscribe(void *context)
 {
+    struct subscriber *s = context;
     struct bench_crowd *crowd = s->crowd;
     struct ws_client_options options =
         endpoint_ws_options(crowd->run->settings->endpoint);
@@ -142,11 +143,6 @@ static void subscribe(struct subscriber *s)
     buffer_done(&text);
 }
 
-static void on_opened(void *context)
-{
-    subscribe(context);
-}
-
 void bench_crowd_again(struct bench_crowd *crowd, size_t index)
 {
     struct subscriber *s = &crowd->subscribers[index];
@@ -165,7 +161,7 @@ static void on_closed(void *context, int rc, const struct why *why)
 }
 
 static const struct ws_client_events client_events = {
-    .opened = on_opened,
+    .opened = subscribe,
     .received = on_received,
     .closed = on_closed,
 };

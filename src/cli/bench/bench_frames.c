@@ -102,7 +102,6 @@ static int complete(struct bench_frames *f,
         }
         if (rest.len == 0) {
             buffer_done(&f->partial);
-            bench_frames_init(f);
         }
     }
     return 0;

@@ -33,15 +33,6 @@ struct line_input {
     void *context;
 };
 
-static void wait_stop(struct line_input *in)
-{
-    if (in->pollable) {
-        (void)uv_poll_stop(&in->wait.poll);
-    } else {
-        (void)uv_idle_stop(&in->wait.idle);
-    }
-}
-
 static void read_some(struct line_input *in)
 {
     uint8_t *room;
@@ -68,7 +59,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 
     (void)status; /* an error of the descriptor is one of the read, too */
     (void)events;
-    wait_stop(in);
+    (void)uv_poll_stop(poll);
     read_some(in);
     in->ready(in->context);
 }
@@ -77,7 +68,7 @@ static void on_idle(uv_idle_t *idle)
 {
     struct line_input *in = idle->data;
 
-    wait_stop(in);
+    (void)uv_idle_stop(idle);
     read_some(in);
     in->ready(in->context);
 }

@@ -18,10 +18,7 @@
 
 void sub_output_init(struct sub_output *o, int fd, int signal_fd)
 {
-    o->fd = fd;
-    o->signal_fd = signal_fd;
-    o->raw = false;
-    o->batch = false;
+    *o = (struct sub_output){.fd = fd, .signal_fd = signal_fd};
     buffer_init(&o->lines, LINES_BYTES_MAX);
 }
 
