@@ -278,20 +278,13 @@ void table_render(const struct table *t, struct buffer *out)
     }
 }
 
-void table_print(const struct table *t, FILE *to)
+void table_end(struct table *t, const char *empty)
 {
     CLEANUP(buffer_done) struct buffer out = {.cap = UNBOUNDED};
 
-    table_render(t, &out);
-    if (out.len > 0) {
-        (void)fwrite(out.data, 1, out.len, to);
-    }
-}
-
-void table_end(struct table *t, const char *empty)
-{
     if (t->cells.len > t->titles_len) {
-        table_print(t, stdout);
+        table_render(t, &out);
+        (void)fwrite(out.data, 1, out.len, stdout);
     } else if (empty != NULL) {
         (void)puts(empty);
     }

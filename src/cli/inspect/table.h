@@ -37,7 +37,6 @@ void table_member(struct table *t, struct bytes object, const char *name);
 
 /* Append the table, with a line break after each row. */
 void table_render(const struct table *t, struct buffer *out);
-void table_print(const struct table *t, FILE *to);
 
 /* Print the table on standard output, and free it. If it has no rows, print the
  * line `empty` instead, unless that is NULL. */

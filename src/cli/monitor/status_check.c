@@ -70,9 +70,9 @@ static int print_verdict(const struct options *o, struct bytes stats)
         t = table_new(titles);
         json_value_items(&j, json_value_find(health, "problems"));
         while (json_value_item(&j, &problem)) {
-            table_value(t, json_value_find(problem, "severity"));
-            table_value(t, json_value_find(problem, "code"));
-            table_value(t, json_value_find(problem, "message"));
+            table_member(t, problem, "severity");
+            table_member(t, problem, "code");
+            table_member(t, problem, "message");
         }
         status_terminal_print_table(t);
         if (omitted != NULL) {

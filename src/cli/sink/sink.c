@@ -38,13 +38,11 @@
 /* Begin a request about the sink that the operands name. */
 static struct buffer begin(const struct options *o)
 {
-    struct buffer request;
+    struct buffer request = {.cap = SINK_DEFINITION_BYTES_MAX};
 
-    buffer_init(&request, SINK_DEFINITION_BYTES_MAX);
-    buffer_printf(&request,
-                  "{\"action\":\"%s\",\"name\":",
-                  strrchr(o->command->name, ' ') + 1);
-    json_value_quote(bytes_text(o->operands[0]), &request);
+    buffer_u8(&request, '{');
+    json_edit_text(&request, "action", strrchr(o->command->name, ' ') + 1);
+    json_edit_text(&request, "name", o->operands[0]);
     return request;
 }
 
@@ -129,9 +127,8 @@ static int run_add(const struct options *o)
     CLEANUP(sink_options_done) struct sink_options sink = {0};
     struct why why;
 
-    buffer_printf(&request,
-                  ",\"replace\":%s,\"definition\":",
-                  options_has(o, "replace") ? "true" : "false");
+    json_edit_flag(&request, "replace", options_has(o, "replace"));
+    json_edit_name(&request, bytes_text("definition"));
     if (read_sink(o, &sink, &why) != 0 ||
         settings_load_sink(&sink, &request, &why) != 0) {
         return options_complain(o->command, "%s", why.text);
@@ -166,12 +163,11 @@ static bool add_time(struct bytes text, struct buffer *request)
     uint64_t ms;
 
     if (text_time_parse(text, &ms)) {
-        buffer_printf(request, ",\"time_ms\":%" PRIu64, ms);
+        json_edit_number(request, "time_ms", ms);
     } else if (duration_parse(text, &ms) && ms > 0) {
-        buffer_printf(
-            request,
-            ",\"seconds\":%" PRIu64,
-            (uint64_t)smaller((ms - 1) / 1000 + 1, REPLAY_SECONDS_MAX));
+        json_edit_number(request,
+                         "seconds",
+                         smaller((ms - 1) / 1000 + 1, REPLAY_SECONDS_MAX));
     } else {
         return false;
     }
@@ -208,7 +204,7 @@ static int run_rewind(const struct options *o)
                                 "give either --to TIME or --seconds N");
     }
     if (to == NULL) {
-        buffer_printf(&request, ",\"seconds\":%" PRIu64, seconds);
+        json_edit_number(&request, "seconds", seconds);
     } else if (!add_time(bytes_text(to), &request)) {
         return options_complain(o->command,
                                 "--to: expected a time such as "
@@ -234,8 +230,7 @@ static int run_parked(const struct options *o)
         CLEANUP(buffer_done) struct buffer answer = {0};
         int status;
 
-        buffer_text(&request, ",\"after\":");
-        json_value_quote(bytes_text(after), &request);
+        json_edit_text(&request, "after", after);
         status = ask(o, &request, &answer);
         if (status != 0 || !sink_print_parked(buffer_view(&answer), after)) {
             return status;
@@ -256,8 +251,7 @@ static int run_mark(const struct options *o)
     if (options_has(o, "all")) {
         buffer_text(&request, ",\"all\":true");
     } else if (options_has(o, "id")) {
-        buffer_text(&request, ",\"identifier\":");
-        json_value_quote(bytes_text(options_value(o, "id")), &request);
+        json_edit_text(&request, "identifier", options_value(o, "id"));
     }
     return tell(o,
                 &request,
@@ -270,11 +264,9 @@ static void print_result(const char *name, struct bytes result, bool delivered)
 {
     AUTO_FREE char *reason =
         json_value_string(json_value_find(result, "reason"));
-    uint64_t status = 0;
-    uint64_t time_ms = 0;
+    uint64_t status = json_value_number_at(result, "status");
+    uint64_t time_ms = json_value_number_at(result, "time_ms");
 
-    (void)text_decimal(json_value_find(result, "status"), &status);
-    (void)text_decimal(json_value_find(result, "time_ms"), &time_ms);
     printf("%s: %s", name, delivered ? "delivered" : "failed");
     if (delivered) {
         printf(" with status %" PRIu64, status);
@@ -496,22 +488,18 @@ static void print_parked(const struct shown *s, uint64_t total)
         bool skipped = json_value_true(json_value_find(e, "skipped"));
 
         table_time(t, json_value_find(e, "time_ms"));
-        table_value(t, json_value_find(e, "identifier"));
-        table_value(t, json_value_find(e, "channel"));
+        table_member(t, e, "identifier");
+        table_member(t, e, "channel");
         add_status(t, e);
         table_printf(t,
                      "%s%s",
                      skipped ? "skipped by an operator: " : "",
                      reason != NULL ? reason : "");
     }
-    if (count > 0) {
-        printf("\n");
-        table_print(t, stdout);
-    }
+    table_end_section(t);
     if (count < total) {
         printf("weir sink parked lists all %" PRIu64 ".\n", total);
     }
-    table_free(t);
 }
 
 /* The attempts of one node that succeeded, or that did not. */
@@ -541,10 +529,10 @@ static void add_attempt(struct table *t, struct bytes a)
     CLEANUP(buffer_done) struct buffer text = {.cap = 4096};
 
     table_time(t, json_value_find(a, "time_ms"));
-    table_value(t, json_value_find(a, "node"));
-    table_value(t, json_value_find(a, "kind"));
-    table_value(t, json_value_find(a, "events"));
-    table_value(t, json_value_find(a, "result"));
+    table_member(t, a, "node");
+    table_member(t, a, "kind");
+    table_member(t, a, "events");
+    table_member(t, a, "result");
     add_status(t, a);
     table_duration(t, json_value_find(a, "duration_ms"));
     if (json_value_true(json_value_find(a, "erased"))) {
@@ -584,18 +572,13 @@ static void print_attempts(const struct shown *s)
         }
     }
     printf("\n");
-    if (count == 0) {
-        printf("No attempts are recorded.\n");
-    } else {
-        table_print(t, stdout);
-    }
+    table_end(t, "No attempts are recorded.");
     if (listed < count) {
         printf("These are each node's last %d successes and failures; --json "
                "lists all %zu.\n",
                ATTEMPTS_SHOWN_MAX,
                count);
     }
-    table_free(t);
 }
 
 /* Returns the exit status.
@@ -606,6 +589,7 @@ static int sink_show_run(const struct options *o)
     int status = act(&s.status, o, "show");
     struct bytes sink = {0};
     struct json j;
+    uint64_t parked;
     bool recent;
 
     if (status != 0) {
@@ -614,6 +598,7 @@ static int sink_show_run(const struct options *o)
     json_value_items(&j, member(&s.status, "sinks"));
     recent =
         json_value_item(&j, &sink) && json_value_find(sink, "requests").len > 0;
+    parked = json_value_number_at(sink, "parked");
 
     /* The attempts may have to wait for a frozen node. */
     if (!options_has(o, "json")) {
@@ -621,8 +606,6 @@ static int sink_show_run(const struct options *o)
         (void)fflush(stdout);
     }
     if (recent) {
-        uint64_t parked = json_value_number(json_value_find(sink, "parked"));
-
         fetch_init(&s.attempts, o, "/sinks/attempts");
         fetch_parameter(&s.attempts, "name", o->operands[0]);
         status = parked > 0 ? act(&s.parked, o, "parked") : 0;
@@ -630,8 +613,7 @@ static int sink_show_run(const struct options *o)
     }
     if (!options_has(o, "json")) {
         if (recent && status == 0) {
-            print_parked(&s,
-                         json_value_number(json_value_find(sink, "parked")));
+            print_parked(&s, parked);
             print_attempts(&s);
             fetch_print_more(&s.attempts);
         }
