@@ -69,30 +69,6 @@ int backup_erasures_read(const char *dir,
     return rc;
 }
 
-struct erasures_file {
-    const char *path;
-    int fd;
-};
-
-static int write_part(void *context, struct bytes part, struct why *why)
-{
-    const struct erasures_file *f = context;
-
-    return file_write_fd(f->fd, part) == 0 ? 0
-                                           : file_failed(why, "write", f->path);
-}
-
-int backup_erasures_copy(const char *dir, const char *path, struct why *why)
-{
-    CLEANUP(file_close)
-    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    struct erasures_file file = {path, fd};
-    int rc = fd < 0 ? file_failed(why, "create", path)
-                    : backup_erasures_read(dir, write_part, &file, why);
-
-    return rc == 0 && fsync(fd) != 0 ? file_failed(why, "write", path) : rc;
-}
-
 struct erasures_import {
     struct archive *archive;
     struct buffer items;

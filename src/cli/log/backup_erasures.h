@@ -17,9 +17,6 @@ int backup_erasures_read(const char *dir,
                          void *context,
                          struct why *why);
 
-/* Write it to `path`, and sync it. */
-int backup_erasures_copy(const char *dir, const char *path, struct why *why);
-
 /* Run archive_file_verify() on the archive in `dir`, if there is one. */
 int backup_erasures_verify(const char *dir, struct why *why);
 

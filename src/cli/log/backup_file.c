@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "src/cli/log/backup_erasures.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -103,5 +104,22 @@ int backup_file_copy(const char *from,
         rc = file_failed(why, "write", path);
     }
     close(f.fd);
+    return rc != 0 ? rc : backup_file_sum(path, ret_sum, why);
+}
+
+int backup_file_copy_erasures(const char *dir,
+                              const char *path,
+                              uint8_t ret_sum[BACKUP_FILE_SUM_BYTES],
+                              struct why *why)
+{
+    CLEANUP(file_close)
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    struct backup_file f = {path, fd};
+    int rc = fd < 0 ? file_failed(why, "create", path)
+                    : backup_erasures_read(dir, take, &f, why);
+
+    if (rc == 0 && fsync(fd) != 0) {
+        rc = file_failed(why, "write", path);
+    }
     return rc != 0 ? rc : backup_file_sum(path, ret_sum, why);
 }

@@ -16,6 +16,13 @@ int backup_file_copy(const char *from,
                      uint8_t ret_sum[BACKUP_FILE_SUM_BYTES],
                      struct why *why);
 
+/* The same with the erasures of the data directory `dir` (backup_erasures.h).
+ */
+int backup_file_copy_erasures(const char *dir,
+                              const char *path,
+                              uint8_t ret_sum[BACKUP_FILE_SUM_BYTES],
+                              struct why *why);
+
 /* Pass a file to `each` in parts of up to 1 MB, until that returns an error. */
 int backup_file_read(const char *path,
                      int (*each)(void *context, struct bytes, struct why *),

@@ -126,8 +126,7 @@ static int copy_file(struct backup *b, size_t i, struct why *why)
     }
     rc = file_join(b->to, name, path, why);
     if (rc == 0 && erasures) {
-        rc = backup_erasures_copy(b->from, path, why);
-        return rc != 0 ? rc : backup_file_sum(path, b->sums.sum[i], why);
+        return backup_file_copy_erasures(b->from, path, b->sums.sum[i], why);
     }
     return rc != 0 ? rc : backup_file_copy(source, path, b->sums.sum[i], why);
 }
