@@ -2,6 +2,7 @@
 /* `weir bench`: a load generator that checks what it measures. */
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/say.h"
 #include "src/cli/bench/bench_crowd.h"
@@ -162,12 +163,11 @@ static int measure(const struct bench_settings *s,
 
 static int measure_and_report(const struct bench_settings *s)
 {
-    struct bench_report *report = alloc_zero(sizeof(*report));
-    struct buffer text;
+    AUTO_FREE struct bench_report *report = alloc_zero(sizeof(*report));
+    CLEANUP(buffer_done) struct buffer text = {.cap = REPORT_BYTES_MAX};
     struct why why;
     int status = 1;
 
-    buffer_init(&text, REPORT_BYTES_MAX);
     if (measure(s, report, &why) != 0) {
         say_line("weir", "%s", why.text);
     } else {
@@ -182,8 +182,6 @@ static int measure_and_report(const struct bench_settings *s)
             (void)fputs("weir: the benchmark detected errors\n", stderr);
         }
     }
-    buffer_done(&text);
-    free(report);
     return status;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "proto/ws/ws_frame.h"
 #include "src/cli/bench/bench_channel.h"
 #include "src/cli/bench/bench_frames.h"
@@ -63,13 +64,11 @@ static void other_frame(struct subscriber *s, struct bytes text)
 
 static void answer_ping(struct subscriber *s, struct bytes payload)
 {
-    struct buffer out;
+    CLEANUP(buffer_done) struct buffer out = {.cap = REQUEST_BYTES_MAX};
     uint64_t mask_state = 1;
 
-    buffer_init(&out, REQUEST_BYTES_MAX);
     ws_frame_append(&out, WS_FRAME_PONG, payload, &mask_state);
     (void)ws_client_send_frames(s->client, buffer_view(&out));
-    buffer_done(&out);
 }
 
 static void on_frame(void *context, unsigned opcode, struct bytes payload)
@@ -127,12 +126,11 @@ static void subscribe(void *context)
     struct ws_client_options options =
         endpoint_ws_options(crowd->run->settings->endpoint);
     char channel[BENCH_CHANNEL_BYTES_MAX];
-    struct buffer text;
+    CLEANUP(buffer_done) struct buffer text = {.cap = REQUEST_BYTES_MAX};
 
     bench_channel_name(crowd->run->settings->channel,
                        (size_t)(s - crowd->subscribers) % crowd->channels,
                        channel);
-    buffer_init(&text, REQUEST_BYTES_MAX);
     client_request_subscribe(
         &options.who,
         bytes_text("s1"),
@@ -140,7 +138,6 @@ static void subscribe(void *context)
         bytes_text(crowd->begin == NULL ? "" : crowd->begin),
         &text);
     (void)ws_client_send(s->client, buffer_view(&text));
-    buffer_done(&text);
 }
 
 void bench_crowd_again(struct bench_crowd *crowd, size_t index)

@@ -9,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "proto/http/http_response.h"
 #include "proto/ws/ws_frame.h"
 #include "src/cli/args/say.h"
@@ -90,14 +91,12 @@ static void request_http(struct bench_publisher *p,
     struct http_client_options options =
         endpoint_http_options(p->run->settings->endpoint);
     const struct client_request_events events = {.texts = &event, .count = 1};
-    struct buffer body;
+    CLEANUP(buffer_done) struct buffer body = {.cap = REQUEST_BYTES_MAX};
 
     /* A delay over HTTP is not announced, so it would pass for latency. */
     options.pace = !bench_settings_measures_publishes(p->run->settings);
-    buffer_init(&body, REQUEST_BYTES_MAX);
     client_request_publish_body(channel, &events, &body);
     http_client_request(&options, buffer_view(&body), &p->request.text);
-    buffer_done(&body);
 }
 
 static void request_ws(struct bench_publisher *p,
@@ -116,10 +115,9 @@ static void request_prepare(struct bench_publisher *p)
 {
     struct sent_request *request = &p->request;
     char channel[BENCH_CHANNEL_BYTES_MAX];
-    struct buffer event;
+    CLEANUP(buffer_done) struct buffer event = {.cap = REQUEST_BYTES_MAX};
     size_t digits;
 
-    buffer_init(&event, REQUEST_BYTES_MAX);
     buffer_init(&request->text, REQUEST_BYTES_MAX);
     bench_event_blank(
         (size_t)p->run->settings->size, /* escaped= */ false, &event, &digits);
@@ -143,7 +141,6 @@ static void request_prepare(struct bench_publisher *p)
         &request->text,
         p->transport == BENCH_SETTINGS_NCHAN ? "weir\":\"" : "weir\\\":\\\"",
         p->transport == BENCH_SETTINGS_NCHAN ? 7 : 9);
-    buffer_done(&event);
 }
 
 /* The id of a publish: twelve decimal digits of its sequence. */

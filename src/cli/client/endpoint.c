@@ -155,8 +155,7 @@ bool endpoint_open(struct endpoint *e, const struct options *o)
 
 void endpoint_done(struct endpoint *e)
 {
-    sodium_memzero(e->key.data, e->key.len);
-    buffer_done(&e->key);
+    buffer_wipe(&e->key);
     tls_context_unref(e->tls);
     if (e->pool != NULL) {
         ws_stream_pool_free(e->pool);

@@ -197,7 +197,7 @@ static void watch(struct pub *p)
 static void answered(struct pub *p, const struct server_msg *msg)
 {
     struct pub_batch batch;
-    struct buffer lines;
+    CLEANUP(buffer_done) struct buffer lines = {.cap = ANSWER_BYTES_MAX};
     struct why why;
     int rc;
 
@@ -233,11 +233,9 @@ static void answered(struct pub *p, const struct server_msg *msg)
         pub_source_end(&p->source);
     }
     if (p->verbose) {
-        buffer_init(&lines, ANSWER_BYTES_MAX);
         pub_batch_identifiers(msg, &lines);
         say_text(stdout, buffer_view(&lines));
         (void)fflush(stdout);
-        buffer_done(&lines);
     }
     pump(p);
 }
@@ -246,9 +244,8 @@ static void http_answered(void *context, int status, struct bytes body)
 {
     struct pub *p = context;
     struct server_msg msg;
-    struct buffer scratch;
+    CLEANUP(buffer_done) struct buffer scratch = {.cap = ANSWER_BYTES_MAX};
 
-    buffer_init(&scratch, ANSWER_BYTES_MAX);
     if (server_msg_parse(body, &scratch, &msg) == 0 &&
         (status == 200 || msg.error_count > 0)) {
         answered(p, &msg);
@@ -265,7 +262,6 @@ static void http_answered(void *context, int status, struct bytes body)
             fail_between(p, sentence);
         }
     }
-    buffer_done(&scratch);
 }
 
 static void ws_message(void *context, const struct server_msg *msg)

@@ -5,6 +5,7 @@
 #include "src/cli/command/sub.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "src/cli/args/say.h"
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/client/endpoint_links.h"
@@ -90,12 +91,10 @@ static void on_subscribe(void *context,
 {
     struct sub *s = context;
     struct ws_client_options options = endpoint_ws_options(&link->server);
-    struct buffer text;
+    CLEANUP(buffer_done) struct buffer text = {.cap = REQUEST_BYTES_MAX};
 
-    buffer_init(&text, REQUEST_BYTES_MAX);
     sub_channels_request(&s->channels, index, &options.who, &text);
     (void)ws_client_send(link->ws, buffer_view(&text));
-    buffer_done(&text);
 }
 
 static void event_print(struct sub *s,
@@ -130,15 +129,13 @@ static void on_probe(uv_timer_t *timer)
     struct sub *s = timer->data;
     const struct endpoint_link *link = &s->links.links[0];
     struct ws_client_options options = endpoint_ws_options(&link->server);
-    struct buffer text;
+    CLEANUP(buffer_done) struct buffer text = {.cap = REQUEST_BYTES_MAX};
 
     if (link->ws == NULL || !link->open) {
         return;
     }
-    buffer_init(&text, REQUEST_BYTES_MAX);
     sub_channels_probe(&s->channels, &options.who, &text);
     (void)ws_client_send(link->ws, buffer_view(&text));
-    buffer_done(&text);
 }
 
 /* Without this, the command would wait for a message that never comes. */
@@ -249,9 +246,8 @@ static void on_subscription(struct sub *s,
                             const struct server_msg *msg,
                             size_t index)
 {
-    struct buffer channel;
+    CLEANUP(buffer_done) struct buffer channel = {.cap = CHANNEL_BYTES_MAX};
 
-    buffer_init(&channel, CHANNEL_BYTES_MAX);
     endpoint_channel(s->channels.names[index], &channel);
     if (msg->type == SERVER_MSG_SUBSCRIBE_SUCCESS) {
         subscribed(s, msg, index, buffer_view(&channel));
@@ -278,7 +274,6 @@ static void on_subscription(struct sub *s,
         s->partial |=
             s->settings.until_end && !bytes_equal_text(msg->reason, "reset");
     }
-    buffer_done(&channel);
 }
 
 static void on_message(void *context,

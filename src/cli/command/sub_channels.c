@@ -3,6 +3,7 @@
 #include "src/cli/command/sub_channels.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/text.h"
 #include "proto/json/json.h"
 
@@ -58,12 +59,11 @@ void sub_channels_request(const struct sub_channels *c,
                           const struct client_request_identity *who,
                           struct buffer *out)
 {
-    struct buffer begin;
+    CLEANUP(buffer_done) struct buffer begin = {.cap = BEGIN_BYTES_MAX};
     char id[24];
 
     check(index < c->count);
     (void)snprintf(id, sizeof(id), "%zu", index);
-    buffer_init(&begin, BEGIN_BYTES_MAX);
     begin_write(c, index, &begin);
     check(!begin.overflowed);
     client_request_subscribe(who,
@@ -71,7 +71,6 @@ void sub_channels_request(const struct sub_channels *c,
                              bytes_text(c->names[index]),
                              buffer_view(&begin),
                              out);
-    buffer_done(&begin);
 }
 
 void sub_channels_probe(const struct sub_channels *c,

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/rc.h"
 #include "proto/http/http_response.h"
 #include "proto/ws/ws_accept.h"
@@ -72,23 +73,17 @@ __attribute__((format(printf, 3, 4))) static void fail(struct ws_client *c,
 }
 
 /* Send what a callback of the stream, or one of ours, put into `out`. */
-static int send_out(struct ws_client *c, struct buffer *out)
+static int send_out(struct ws_client *c, const struct buffer *out)
 {
-    int rc = RC_BUSY;
-
-    if (!out->overflowed) {
-        rc = outbound_send(c->outbound, buffer_view(out));
-    }
-    buffer_done(out);
-    return rc;
+    return out->overflowed ? RC_BUSY
+                           : outbound_send(c->outbound, buffer_view(out));
 }
 
 int ws_client_send(struct ws_client *c, struct bytes text)
 {
-    struct buffer out;
+    CLEANUP(buffer_done) struct buffer out = {.cap = OUTBOUND_QUEUE_BYTES_MAX};
 
     check(!c->ended && c->phase != PHASE_HANDSHAKE);
-    buffer_init(&out, OUTBOUND_QUEUE_BYTES_MAX);
     ws_stream_send_text(&c->stream, c->options.pool, text, &out);
     return send_out(c, &out);
 }
@@ -101,11 +96,10 @@ int ws_client_send_frames(struct ws_client *c, struct bytes frames)
 
 void ws_client_close(struct ws_client *c)
 {
-    struct buffer out;
+    CLEANUP(buffer_done) struct buffer out = {.cap = OUTBOUND_QUEUE_BYTES_MAX};
 
     check(!c->ended);
     if (c->phase != PHASE_HANDSHAKE) {
-        buffer_init(&out, OUTBOUND_QUEUE_BYTES_MAX);
         ws_stream_close(
             &c->stream, c->options.pool, CLOSE_NORMAL, bytes_of(NULL, 0), &out);
         (void)send_out(c, &out);
@@ -120,13 +114,12 @@ static void on_opened(void *context)
     struct ws_client *c = context;
     uint8_t nonce[16];
     char key[32];
-    struct buffer out;
+    CLEANUP(buffer_done) struct buffer out = {.cap = HANDSHAKE_BYTES_MAX};
 
     randombytes_buf(nonce, sizeof(nonce));
     (void)sodium_bin2base64(
         key, sizeof(key), nonce, sizeof(nonce), sodium_base64_VARIANT_ORIGINAL);
     ws_accept_reply(bytes_text(key), c->accept);
-    buffer_init(&out, HANDSHAKE_BYTES_MAX);
     buffer_printf(&out,
                   "GET %s" WS_PATH " HTTP/1.1\r\nhost: ",
                   c->options.api_path != NULL ? c->options.api_path : "");
@@ -178,12 +171,12 @@ static bool on_message(void *context,
 {
     struct ws_client *c = context;
     struct server_msg msg;
-    struct buffer scratch;
+    CLEANUP(buffer_done)
+    struct buffer scratch = {.cap = WS_CLIENT_MESSAGE_BYTES_MAX};
 
     if (kind == WS_STREAM_PONG) {
         return true;
     }
-    buffer_init(&scratch, WS_CLIENT_MESSAGE_BYTES_MAX);
     if (kind == WS_STREAM_BINARY ||
         server_msg_parse(message, &scratch, &msg) != 0) {
         fail(c,
@@ -194,7 +187,6 @@ static bool on_message(void *context,
     } else {
         opening_message(c, &msg);
     }
-    buffer_done(&scratch);
     /* Who reads frames itself gets all that follows connection_ack. */
     return !c->ended &&
            !(c->phase == PHASE_OPEN && c->events->received != NULL);
@@ -215,16 +207,13 @@ static void stream_closed(struct ws_client *c)
 /* Pass bytes through the WebSocket's stream; returns what it left. */
 static struct bytes receive_frames(struct ws_client *c, struct bytes bytes)
 {
-    struct buffer out;
+    CLEANUP(buffer_done) struct buffer out = {.cap = OUTBOUND_QUEUE_BYTES_MAX};
     size_t consumed;
 
-    buffer_init(&out, OUTBOUND_QUEUE_BYTES_MAX);
     consumed = ws_stream_receive(
         &c->stream, c->options.pool, bytes, &out, on_message, c);
     if (!c->ended && out.len > 0) {
         (void)send_out(c, &out);
-    } else {
-        buffer_done(&out);
     }
     if (!c->ended && c->stream.closed) {
         stream_closed(c);
@@ -262,7 +251,7 @@ static struct bytes receive_handshake(struct ws_client *c, struct bytes bytes)
 {
     size_t consumed = 0;
     int rc = http_response_receive(c->response, bytes, &consumed);
-    struct buffer init;
+    CLEANUP(buffer_done) struct buffer init = {.cap = HANDSHAKE_BYTES_MAX};
 
     if (rc == RC_AGAIN) {
         return bytes_of(NULL, 0);
@@ -277,10 +266,8 @@ static struct bytes receive_handshake(struct ws_client *c, struct bytes bytes)
     c->phase = PHASE_ACK;
     http_response_free(c->response);
     c->response = NULL;
-    buffer_init(&init, HANDSHAKE_BYTES_MAX);
     client_request_connection_init(&init);
     (void)ws_client_send(c, buffer_view(&init));
-    buffer_done(&init);
     return bytes_from(bytes, consumed);
 }
 

@@ -95,10 +95,10 @@ static void put(struct bytes line)
  * is too long is cut, between two characters. */
 static size_t one_line(const char *text, char ret[LOGGER_LINE_BYTES_MAX])
 {
-    struct buffer shown;
+    CLEANUP(buffer_done)
+    struct buffer shown = {.cap = PRINTABLE_FACTOR * LOGGER_LINE_BYTES_MAX};
     size_t len;
 
-    buffer_init(&shown, PRINTABLE_FACTOR * LOGGER_LINE_BYTES_MAX);
     printable_text(bytes_text(text), &shown);
     len = shown.len < LOGGER_LINE_BYTES_MAX ? shown.len
                                             : LOGGER_LINE_BYTES_MAX - 1;
@@ -107,7 +107,6 @@ static size_t one_line(const char *text, char ret[LOGGER_LINE_BYTES_MAX])
     }
     memcpy(ret, shown.data, len);
     ret[len++] = '\n';
-    buffer_done(&shown);
     return len;
 }
 

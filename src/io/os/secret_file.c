@@ -3,6 +3,7 @@
 #include "src/io/os/secret_file.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/input/plain_text.h"
 #include "base/text.h"
 #include "src/io/os/file.h"
@@ -45,15 +46,11 @@ int secret_file_create(const char *path,
                        struct bytes key,
                        struct why *why)
 {
-    struct buffer text;
-    int rc;
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = SECRET_FILE_BYTES_MAX};
 
-    buffer_init(&text, SECRET_FILE_BYTES_MAX);
     secret_file_print(prefix, key, &text);
     buffer_u8(&text, '\n');
-    rc = file_create(path, mode, buffer_view(&text), why);
-    buffer_wipe(&text);
-    return rc;
+    return file_create(path, mode, buffer_view(&text), why);
 }
 
 int secret_file_read(const char *path,
@@ -61,16 +58,13 @@ int secret_file_read(const char *path,
                      uint8_t *ret,
                      struct why *why)
 {
-    struct buffer text;
-    int rc;
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = SECRET_FILE_BYTES_MAX};
+    int rc = file_read_text(path, &text, why);
 
-    buffer_init(&text, SECRET_FILE_BYTES_MAX);
-    rc = file_read_text(path, &text, why);
     if (rc == RC_TOO_LARGE) {
         rc = RC_MALFORMED;
     } else if (rc == 0) {
         rc = parse(plain_text_trim(buffer_view(&text)), ret);
     }
-    buffer_wipe(&text);
     return rc;
 }

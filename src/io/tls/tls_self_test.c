@@ -3,6 +3,7 @@
 #include "src/io/tls/tls_self_test.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/rc.h"
 #include "src/io/tls/tls.h"
 
@@ -14,8 +15,9 @@
 /* The server reads what the client has written, and echoes its data. */
 static bool echo(SSL *client, struct tls *server)
 {
+    CLEANUP(buffer_done)
     struct buffer plain = {.cap = 2 * (size_t)TLS_RECORD_BYTES_MAX};
-    struct buffer wire = {.cap = TLS_PENDING_BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer wire = {.cap = TLS_PENDING_BYTES_MAX};
     char *data;
     long len = BIO_get_mem_data(SSL_get_wbio(client), &data);
     size_t n;
@@ -27,8 +29,6 @@ static bool echo(SSL *client, struct tls *server)
         rc = tls_send(server, buffer_view(&plain), &wire, &n);
     }
     (void)BIO_write(SSL_get_rbio(client), wire.data, (int)wire.len);
-    buffer_done(&plain);
-    buffer_done(&wire);
     return rc == 0;
 }
 
