@@ -288,13 +288,12 @@ static size_t print_changes(const char *before, struct bytes list)
     for (; json_value_item(&j, &item); count++) {
         struct bytes name;
         struct json k;
-        bool any = json_value_open(
-            &k, json_value_find(item, "properties"), JSON_ARRAY_BEGIN);
 
         print_word(before, json_value_find(item, "action"), 8);
         print_word(" ", json_value_find(item, "type"), 0);
         print_word(" ", json_value_find(item, "logicalId"), 0);
-        for (const char *comma = ": "; any && json_value_item(&k, &name);
+        json_value_items(&k, json_value_find(item, "properties"));
+        for (const char *comma = ": "; json_value_item(&k, &name);
              comma = ", ") {
             print_word(comma, name, 0);
         }

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "base/input/plain_text.h"
+#include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/cli/apply/source.h"
@@ -133,8 +134,7 @@ static char *name_after(const char *dir)
     /* Templates put the stack's name into an API's, which allows little else.
      */
     for (char *c = name; *c != '\0'; c++) {
-        if (!(*c >= '0' && *c <= '9') && !(*c >= 'a' && *c <= 'z') &&
-            !(*c >= 'A' && *c <= 'Z')) {
+        if (!text_is_word(bytes_of(c, 1), "")) {
             *c = '-';
         }
     }

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "proto/ws/ws_frame.h"
 #include "src/cli/bench/bench_channel.h"
 #include "src/cli/bench/bench_frames.h"
@@ -51,9 +52,7 @@ static void other_frame(struct subscriber *s, struct bytes text)
         bench_run_fail(crowd->run,
                        RC_DENIED,
                        "the server refused a subscription: %.*s",
-                       (int)(text.len < BENCH_RUN_QUOTED_BYTES_MAX
-                                 ? text.len
-                                 : BENCH_RUN_QUOTED_BYTES_MAX),
+                       (int)smaller(text.len, BENCH_RUN_QUOTED_BYTES_MAX),
                        (const char *)text.data);
     } else if (!bytes_contain_text(text, "\"ka\"") &&
                !(crowd->begin != NULL &&

@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "proto/http/http_response.h"
 #include "proto/ws/ws_frame.h"
 #include "src/cli/args/say.h"
@@ -213,9 +214,7 @@ static void answer(struct bench_publisher *p,
     if (!ok && p->run->report->faults.refused++ == 0) {
         say_line("weir",
                  "a publish was refused: %.*s",
-                 (int)(said.len < BENCH_RUN_QUOTED_BYTES_MAX
-                           ? said.len
-                           : BENCH_RUN_QUOTED_BYTES_MAX),
+                 (int)smaller(said.len, BENCH_RUN_QUOTED_BYTES_MAX),
                  (const char *)said.data);
     }
     if (p->run->load->answered != NULL) {

@@ -6,6 +6,8 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
+#include "base/larger.h"
+#include "base/text.h"
 #include "proto/appsync/credentials.h"
 #include "proto/auth/jwt.h"
 #include "proto/key/api_key.h"
@@ -202,7 +204,7 @@ uint64_t endpoint_backoff_ms(unsigned failures)
     for (unsigned i = 0; i < failures && ms < BACKOFF_MS_MAX; i++) {
         ms *= 2;
     }
-    ms = ms < BACKOFF_MS_MAX ? ms : BACKOFF_MS_MAX;
+    ms = smaller(ms, BACKOFF_MS_MAX);
     return ms / 2 + randombytes_uniform((uint32_t)(ms / 2));
 }
 
@@ -210,9 +212,7 @@ void endpoint_channel(const char *text, struct buffer *out)
 {
     struct bytes channel = bytes_text(text);
 
-    if (channel.len > 0 && channel.data[0] == '/') {
-        channel = bytes_from(channel, 1);
-    }
+    (void)text_take_prefix(&channel, "/");
     if (channel.len > 0 && channel.data[channel.len - 1] == '/') {
         channel.len--;
     }

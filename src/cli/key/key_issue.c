@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
 #include "base/input/timestamp.h"
+#include "base/larger.h"
 #include "base/rc.h"
 #include "base/text.h"
 #include "base/why.h"
@@ -181,10 +182,7 @@ static int take_times(const struct options *o,
         key->issued_s = now_s;
     }
     if (valid == NULL && expires == NULL) {
-        uint64_t begin_s =
-            key->not_before_s > now_s ? key->not_before_s : now_s;
-
-        key->expires_s = begin_s + VALID_S;
+        key->expires_s = larger(key->not_before_s, now_s) + VALID_S;
     }
     if (key->expires_s != 0 &&
         (key->expires_s <= now_s || key->expires_s <= key->not_before_s)) {

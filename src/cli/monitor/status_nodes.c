@@ -53,9 +53,8 @@ struct bytes status_nodes_find(struct bytes array,
 {
     struct bytes item;
     struct json j;
-    bool open = json_value_open(&j, array, JSON_ARRAY_BEGIN);
 
-    while (open && json_value_item(&j, &item)) {
+    for (json_value_items(&j, array); json_value_item(&j, &item);) {
         if (bytes_equal(json_value_find(item, name), value)) {
             return item;
         }
@@ -66,11 +65,8 @@ struct bytes status_nodes_find(struct bytes array,
 uint64_t status_nodes_clients(struct bytes node)
 {
     bool asked = bytes_equal_text(json_value_find(node, "self"), "true");
-    uint64_t count;
+    uint64_t count = json_value_number_at(node, "gauges.connections_open");
 
-    if (!text_decimal(json_value_at(node, "gauges.connections_open"), &count)) {
-        return 0;
-    }
     return count - (asked && count > 0);
 }
 
@@ -104,13 +100,12 @@ void status_nodes_join(struct bytes cluster,
     struct bytes nodes = json_value_find(stats, "nodes");
     struct bytes member;
     struct json j;
-    bool open = json_value_open(
-        &j, json_value_find(cluster, "members"), JSON_ARRAY_BEGIN);
 
     buffer_u8(out, '{');
     json_edit_others(out, cluster, members);
     json_edit_open(out, "members", '[');
-    while (open && json_value_item(&j, &member)) {
+    json_value_items(&j, json_value_find(cluster, "members"));
+    while (json_value_item(&j, &member)) {
         join_member(member, nodes, out);
     }
     buffer_u8(out, ']');

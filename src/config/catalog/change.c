@@ -59,10 +59,7 @@ void change_name(const struct change *c,
 
 uint64_t change_key_end_s(const struct resource *key)
 {
-    uint64_t end_s = 0;
-
-    (void)text_decimal(json_value_find(key->made, "expires"), &end_s);
-    return end_s;
+    return json_value_number_at(key->made, "expires");
 }
 
 /* One that is made again under its name is another: its text may have leaked.

@@ -29,9 +29,8 @@ unsigned grounds_modes(struct bytes list)
     unsigned modes = 0;
     struct bytes item;
     struct json j;
-    bool any = json_value_open(&j, list, JSON_ARRAY_BEGIN);
 
-    while (any && json_value_item(&j, &item)) {
+    for (json_value_items(&j, list); json_value_item(&j, &item);) {
         modes |= grounds_mode(item);
     }
     return modes;
@@ -42,12 +41,9 @@ static struct bytes find_arn(const struct resource *r)
     struct bytes arn = json_value_at(r->spec, "lambdaConfig.lambdaFunctionArn");
     struct bytes provider;
     struct json j;
-    bool any =
-        json_value_open(&j,
-                        json_value_at(r->spec, "eventConfig.authProviders"),
-                        JSON_ARRAY_BEGIN);
 
-    while (any && arn.len == 0 && json_value_item(&j, &provider)) {
+    json_value_items(&j, json_value_at(r->spec, "eventConfig.authProviders"));
+    while (arn.len == 0 && json_value_item(&j, &provider)) {
         arn = json_value_at(provider, "lambdaAuthorizerConfig.authorizerUri");
     }
     return arn;

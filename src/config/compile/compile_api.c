@@ -218,8 +218,6 @@ static int read_api(struct compile_context *c, struct settings_api *s)
     struct bytes provider;
     unsigned seen = 0;
     struct json j;
-    bool any = json_value_open(
-        &j, json_value_find(config, "authProviders"), JSON_ARRAY_BEGIN);
     int rc;
 
     if (!is_default && !api_id_valid(bytes_text(r->name))) {
@@ -229,7 +227,8 @@ static int read_api(struct compile_context *c, struct settings_api *s)
             " followed by 22 lowercase letters and digits");
     }
     rc = read_modes(c, config, is_default, &s->auth);
-    while (rc == 0 && any && json_value_item(&j, &provider)) {
+    json_value_items(&j, json_value_find(config, "authProviders"));
+    while (rc == 0 && json_value_item(&j, &provider)) {
         rc = is_default ? 0 : check_provider(c, provider, &seen);
         rc = rc != 0 ? rc : read_provider(c, provider, s, &lambda_unknown);
     }

@@ -2,6 +2,7 @@
 /* Conditions and DependsOn, loops, and the values that leave a template. */
 #include "src/config/template/entry.h"
 
+#include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_walk.h"
 #include "src/config/template/intrinsic.h"
@@ -76,8 +77,7 @@ static char *loop_id(struct template *t,
             continue;
         }
         for (const char *c = value; *c != '\0'; c++) {
-            if (*form == '$' || (*c >= '0' && *c <= '9') ||
-                (*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z')) {
+            if (*form == '$' || text_is_word(bytes_of(c, 1), "")) {
                 buffer_u8(&id, (uint8_t)*c);
             }
         }

@@ -18,9 +18,9 @@ static size_t split_arguments(struct bytes value,
 {
     size_t count = 0;
     struct json j;
-    bool list = json_value_open(&j, value, JSON_ARRAY_BEGIN);
 
-    while (list && count <= ARGUMENTS_MAX && json_value_item(&j, &ret[count])) {
+    json_value_items(&j, value);
+    while (count <= ARGUMENTS_MAX && json_value_item(&j, &ret[count])) {
         count++;
     }
     return count;

@@ -148,11 +148,12 @@ static int check_exports(struct bytes response,
 {
     struct bytes item;
     struct json j;
-    bool any = kind_of(response, hook) == HANDLER_NONE &&
-               json_value_open(
-                   &j, json_value_find(response, "exports"), JSON_ARRAY_BEGIN);
 
-    while (any && json_value_item(&j, &item)) {
+    if (kind_of(response, hook) != HANDLER_NONE) {
+        return 0;
+    }
+    json_value_items(&j, json_value_find(response, "exports"));
+    while (json_value_item(&j, &item)) {
         AUTO_FREE char *name = json_value_string(item);
 
         if (name != NULL && strlen(name) <= strlen(hook) + 1 &&

@@ -100,8 +100,7 @@ static size_t one_line(const char *text, char ret[LOGGER_LINE_BYTES_MAX])
     size_t len;
 
     printable_text(bytes_text(text), &shown);
-    len = shown.len < LOGGER_LINE_BYTES_MAX ? shown.len
-                                            : LOGGER_LINE_BYTES_MAX - 1;
+    len = smaller(shown.len, LOGGER_LINE_BYTES_MAX - 1);
     while (len < shown.len && len > 0 && (shown.data[len] & 0xc0) == 0x80) {
         len--;
     }

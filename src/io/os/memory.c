@@ -3,6 +3,7 @@
 #include "src/io/os/memory.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 
 #include <malloc.h>
 
@@ -22,9 +23,7 @@ void memory_prepare(void)
 
 bool memory_due(struct memory *m, size_t used, size_t most)
 {
-    if (most > m->most) {
-        m->most = most;
-    }
+    m->most = larger(m->most, most);
     if (used > m->most / 2 || m->most - used < MEMORY_WORTH_BYTES) {
         return false;
     }

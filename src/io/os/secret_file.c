@@ -27,10 +27,9 @@ int secret_file_parse(struct bytes text,
     bool good;
 
     text = plain_text_trim(text);
-    if (!bytes_starts_with(text, bytes_text(prefix))) {
+    if (!text_take_prefix(&text, prefix)) {
         return RC_MALFORMED;
     }
-    text = bytes_from(text, strlen(prefix));
     good = text.len == text_base64url_len(len) &&
            text_base64url_decode(text, key, &found) && found == len;
     if (good) {

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "proto/proxy/ip.h"
 
 #include <openssl/err.h>
@@ -312,11 +313,8 @@ int tls_send(struct tls *t,
         if (room <= TLS_RECORD_OVERHEAD_MAX) {
             break;
         }
-        room -= TLS_RECORD_OVERHEAD_MAX;
-        if (room > TLS_RECORD_BYTES_MAX) {
-            room = TLS_RECORD_BYTES_MAX;
-        }
-        rest.len = rest.len < room ? rest.len : room;
+        room = smaller(room - TLS_RECORD_OVERHEAD_MAX, TLS_RECORD_BYTES_MAX);
+        rest.len = smaller(rest.len, room);
         rc = write_record(t, rest, &n);
         taken += n;
     }
@@ -327,8 +325,7 @@ int tls_send(struct tls *t,
 
 void tls_pull(struct tls *t, struct buffer *cipher)
 {
-    size_t room = cipher->cap - cipher->len;
-    size_t n = t->pending.len < room ? t->pending.len : room;
+    size_t n = smaller(t->pending.len, cipher->cap - cipher->len);
 
     if (n == 0) {
         return;
@@ -337,7 +334,6 @@ void tls_pull(struct tls *t, struct buffer *cipher)
     buffer_consume(&t->pending, n);
     if (t->pending.len == 0) {
         buffer_done(&t->pending);
-        buffer_init(&t->pending, TLS_PENDING_BYTES_MAX);
     }
 }
 
