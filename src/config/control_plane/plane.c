@@ -592,7 +592,6 @@ static void plane_sinks_export(struct change *c,
                                bool with_secrets,
                                struct buffer *out)
 {
-    AUTO_FREE char *description = NULL;
     CLEANUP(buffer_done) struct buffer omitted = {.cap = out->cap};
     const struct resource *r;
     struct why why;
@@ -608,9 +607,8 @@ static void plane_sinks_export(struct change *c,
     }
     export_template(&c->catalog, c->now_s, with_secrets, out);
     if (omitted.len > 0 && !out->overflowed) {
-        description = texts_string(buffer_view(&omitted));
         out->len--; /* reopen the template's object */
-        json_edit_text(out, "Description", description);
+        json_edit_string(out, "Description", buffer_view(&omitted));
         buffer_u8(out, '}');
     }
 }

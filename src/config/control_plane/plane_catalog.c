@@ -52,11 +52,6 @@ static void print_modes(struct buffer *out, const char *name, unsigned modes)
     buffer_u8(out, ']');
 }
 
-static void begin_item(struct buffer *out)
-{
-    json_edit_item_object(out);
-}
-
 static const char *kind_of(const struct handler *h, enum handler_operation op)
 {
     static const char *const kinds[] = {[HANDLER_DIRECT] = "direct",
@@ -87,7 +82,7 @@ static void print_namespace(const struct shard_rules *api,
                                                [NAMESPACE_DISK] = "disk",
                                                [NAMESPACE_MEMORY] = "memory"};
 
-    begin_item(out);
+    json_edit_item_object(out);
     json_edit_string(
         out, "name", channel_name_without_api(n->window.name_space));
     json_edit_text(out, "durability", durabilities[n->durability]);
@@ -144,7 +139,7 @@ static void print_key(const struct resource *r, struct buffer *out)
     if (description != NULL) {
         cut_at_key(description);
     }
-    begin_item(out);
+    json_edit_item_object(out);
     json_edit_text(out, "id", readable ? key.id : r->name);
     json_edit_text(out, "description", description != NULL ? description : "");
     print_text(
@@ -163,7 +158,7 @@ static void print_auth(const struct auth_rules *auth, struct buffer *out)
     for (size_t i = 0; i < auth->provider_count; i++) {
         const struct auth_provider *p = &auth->providers[i];
 
-        begin_item(out);
+        json_edit_item_object(out);
         json_edit_text(out, "mode", auth_rules_mode_name(p->mode));
         print_text(out, "name", p->name);
         print_text(out, "issuer", p->issuer);
@@ -181,7 +176,7 @@ static void print_api(const struct plane_catalog *view,
     const char *id = api_shown_id(api);
 
     change_dns(view->change, id, &dns);
-    begin_item(out);
+    json_edit_item_object(out);
     json_edit_text(out, "id", id);
     print_text(out, "name", api->name);
     buffer_printf(out,
@@ -263,18 +258,13 @@ static void print_faults(const struct config_snapshot *config,
                          bool admin,
                          struct buffer *out)
 {
-    uint64_t total = 0;
-
     json_edit_open(out, "faults", '[');
-    for (size_t i = 0; i < config->error_count; i++) {
+    for (size_t i = 0; i < config->error_count && i < FAULTS_MAX; i++) {
         const struct config_error *e = config->errors[i];
         const struct resource *r = e->resource;
         bool hidden = !admin && strstr(r->name, "://") != NULL;
 
-        if (total++ >= FAULTS_MAX) {
-            continue;
-        }
-        begin_item(out);
+        json_edit_item_object(out);
         json_edit_text(out, "kind", resource_types[r->kind].word);
         print_text(out, "api", r->api[0] != '\0' ? r->api : NULL);
         json_edit_text(out, "name", hidden ? "(a URL)" : r->name);
@@ -283,7 +273,7 @@ static void print_faults(const struct config_snapshot *config,
         buffer_u8(out, '}');
     }
     buffer_u8(out, ']');
-    json_edit_number(out, "faults_total", total);
+    json_edit_number(out, "faults_total", config->error_count);
 }
 
 void plane_catalog_answer(const struct plane_catalog *view,

@@ -550,17 +550,19 @@ int settings_load(struct settings *s, struct catalog *ret, struct why *why)
     return rc != 0 ? rc : load_auth_node(s, why);
 }
 
+static void add_file(const char *path, struct texts *files)
+{
+    if (path != NULL) {
+        texts_add(files, bytes_text(path));
+    }
+}
+
 static void add_files(const struct backend_options *o, struct texts *files)
 {
-    const char *paths[] = {
-        o->auth.client_secret_file, o->auth.certificate_file, o->auth.key_file};
-
     texts_add_all(files, &o->secret_files);
-    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
-        if (paths[i] != NULL) {
-            texts_add(files, bytes_text(paths[i]));
-        }
-    }
+    add_file(o->auth.client_secret_file, files);
+    add_file(o->auth.certificate_file, files);
+    add_file(o->auth.key_file, files);
 }
 
 void settings_load_files(const struct settings *s, struct texts *files)
@@ -574,25 +576,15 @@ void settings_load_files(const struct settings *s, struct texts *files)
         }
         texts_add_all(files, &p->secret_files);
     }
-    if (s->credentials_file != NULL) {
-        texts_add(files, bytes_text(s->credentials_file));
-    }
-    if (s->aws.credentials_file != NULL) {
-        texts_add(files, bytes_text(s->aws.credentials_file));
-    }
-    if (s->server.cell.secret_file != NULL) {
-        texts_add(files, bytes_text(s->server.cell.secret_file));
-    }
+    add_file(s->credentials_file, files);
+    add_file(s->aws.credentials_file, files);
+    add_file(s->server.cell.secret_file, files);
     add_files(&s->api.lambda, files);
-    if (s->server.backends.http.ca_file != NULL) {
-        texts_add(files, bytes_text(s->server.backends.http.ca_file));
-    }
+    add_file(s->server.backends.http.ca_file, files);
     for (size_t i = 0; i < s->namespace_count; i++) {
         const struct settings_namespace *n = &s->namespaces[i];
 
-        if (n->code_file != NULL) {
-            texts_add(files, bytes_text(n->code_file));
-        }
+        add_file(n->code_file, files);
         for (int k = 0; k < HANDLER_OPERATIONS; k++) {
             add_files(&n->hooks[k].backend, files);
         }
@@ -606,11 +598,7 @@ void settings_load_files(const struct settings *s, struct texts *files)
     for (size_t i = 0; i < s->engine_count; i++) {
         const struct engine_settings *e = &s->engines[i];
 
-        if (e->password_file != NULL) {
-            texts_add(files, bytes_text(e->password_file));
-        }
-        if (e->ca_file != NULL) {
-            texts_add(files, bytes_text(e->ca_file));
-        }
+        add_file(e->password_file, files);
+        add_file(e->ca_file, files);
     }
 }
