@@ -65,6 +65,8 @@ libio_a_SOURCES = \
 	%D%/engine/cell_feed.h \
 	%D%/engine/engine_link.c \
 	%D%/engine/engine_link.h \
+	%D%/engine/engine_list.c \
+	%D%/engine/engine_list.h \
 	%D%/engine/engine_topics.c \
 	%D%/engine/engine_topics.h \
 	%D%/engine/engine_writer.c \

@@ -75,8 +75,8 @@ void backend_loop_engines(struct backend_loop *loop,
                           const struct engine_settings *engines,
                           size_t count)
 {
-    const struct mail mail = {
-        .kind = MAIL_RULES, .content = engine_writer_list_new(engines, count)};
+    const struct mail mail = {.kind = MAIL_RULES,
+                              .content = engine_list_new(engines, count)};
 
     mailbox_post(&loop->mailbox, &mail, 1);
 }

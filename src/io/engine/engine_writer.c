@@ -24,18 +24,13 @@
 #define LOG_CAUSES_MAX 4 /* in one interval */
 #define CAUSE_LETTERS 80
 
-struct engine_writer_list {
-    size_t count;
-    struct engine_settings items[];
-};
-
 struct engine_writers {
     uv_loop_t *uv;
     struct metrics *metrics;
     struct engine_topics *topics;
     struct list *ended;
     struct list writers;
-    struct engine_writer_list *engines;
+    struct engine_list *engines;
     uv_timer_t timer; /* only wakes the loop for engine_writer_turn() */
 };
 
@@ -58,37 +53,6 @@ struct engine_writer {
     size_t cause_count;
     bool logged; /* a failure, and no recovery since */
 };
-
-struct engine_writer_list *engine_writer_list_new(
-    const struct engine_settings *engines, size_t count)
-{
-    struct engine_writer_list *list =
-        alloc_zero(sizeof(*list) + count * sizeof(list->items[0]));
-
-    for (; list->count < count; list->count++) {
-        list->items[list->count] = engine_settings_copy(&engines[list->count]);
-    }
-    return list;
-}
-
-static void free_list(struct engine_writer_list *list)
-{
-    for (size_t i = 0; i < list->count; i++) {
-        engine_settings_done(&list->items[i]);
-    }
-    free(list);
-}
-
-static const struct engine_settings *find_settings(
-    const struct engine_writers *all, const char *name)
-{
-    for (size_t i = 0; i < all->engines->count; i++) {
-        if (strcmp(all->engines->items[i].name, name) == 0) {
-            return &all->engines->items[i];
-        }
-    }
-    return NULL;
-}
 
 static struct engine_writer *writer_at(struct list *node)
 {
@@ -401,7 +365,7 @@ static struct engine_writer *writer_of(struct engine_writers *all,
             return w;
         }
     }
-    settings = find_settings(all, name);
+    settings = engine_list_find(all->engines, name);
     w = alloc_zero(sizeof(*w));
     w->all = all;
     w->defined = settings != NULL;
@@ -434,18 +398,19 @@ void engine_writer_add(struct engine_writers *all, struct call *call)
 }
 
 void engine_writer_configure(struct engine_writers *all,
-                             struct engine_writer_list *list)
+                             struct engine_list *list)
 {
     struct list unsent;
     struct list *next;
 
     list_init(&unsent);
-    free_list(all->engines);
+    engine_list_free(all->engines);
     all->engines = list;
     list_each(node, &all->writers)
     {
         struct engine_writer *w = writer_at(node);
-        const struct engine_settings *s = find_settings(all, w->settings.name);
+        const struct engine_settings *s =
+            engine_list_find(all->engines, w->settings.name);
 
         if (s == NULL || !w->defined ||
             !engine_settings_equal(s, &w->settings)) {
@@ -469,7 +434,7 @@ struct engine_writers *engine_writer_open(uv_loop_t *uv,
     all->metrics = metrics;
     all->topics = topics;
     all->ended = ended;
-    all->engines = engine_writer_list_new(NULL, 0);
+    all->engines = engine_list_new(NULL, 0);
     list_init(&all->writers);
     check(uv_timer_init(uv, &all->timer) == 0);
     all->timer.data = all;
@@ -487,6 +452,6 @@ void engine_writer_close(struct engine_writers *all)
     {
         free_writer(writer_at(node));
     }
-    free_list(all->engines);
+    engine_list_free(all->engines);
     uv_close((uv_handle_t *)&all->timer, on_closed);
 }

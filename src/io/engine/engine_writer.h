@@ -10,6 +10,7 @@
 #define IO_ENGINE_ENGINE_WRITER_H
 
 #include "proto/engine/engine_settings.h"
+#include "src/io/engine/engine_list.h"
 #include "src/io/engine/engine_topics.h"
 #include "src/node/common/call.h"
 #include "src/node/common/metrics.h"
@@ -24,11 +25,6 @@
 
 struct engine_writers;
 
-/* A copy of the node's engines, which can be mailed. */
-struct engine_writer_list;
-struct engine_writer_list *engine_writer_list_new(
-    const struct engine_settings *engines, size_t count);
-
 /* Calls that have ended are appended to `ended`. There are no engines yet. */
 struct engine_writers *engine_writer_open(uv_loop_t *uv,
                                           struct metrics *metrics,
@@ -41,7 +37,7 @@ void engine_writer_close(struct engine_writers *all);
 /* Takes over the list. A program whose settings have changed first finishes the
  * writes that it has. */
 void engine_writer_configure(struct engine_writers *all,
-                             struct engine_writer_list *list);
+                             struct engine_list *list);
 
 void engine_writer_add(struct engine_writers *all, struct call *call);
 

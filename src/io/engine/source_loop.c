@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "src/io/engine/cell_feed.h"
+#include "src/io/engine/engine_list.h"
 #include "src/io/engine/source_feed.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
@@ -25,8 +26,7 @@
 struct plan {
     struct config_snapshot *config;
     struct cell_options cell;
-    size_t engine_count;
-    struct engine_settings engines[];
+    struct engine_list *engines;
 };
 
 struct source_loop {
@@ -60,23 +60,10 @@ static void free_plan(struct plan *plan)
     if (plan == NULL) {
         return;
     }
-    for (size_t i = 0; i < plan->engine_count; i++) {
-        engine_settings_done(&plan->engines[i]);
-    }
+    engine_list_free(plan->engines);
     cell_options_done(&plan->cell);
     config_snapshot_unref(plan->config);
     free(plan);
-}
-
-static const struct engine_settings *find_engine(const struct plan *plan,
-                                                 const char *name)
-{
-    for (size_t i = 0; i < plan->engine_count; i++) {
-        if (strcmp(plan->engines[i].name, name) == 0) {
-            return &plan->engines[i];
-        }
-    }
-    return NULL;
 }
 
 /* Moves the feed to its place among those of `config`, or ends it. */
@@ -103,7 +90,9 @@ static void carry_over(struct source_feed *feed,
 static void follow_cell(struct source_loop *loop, const struct plan *plan)
 {
     const struct engine_settings *engine =
-        plan->cell.name != NULL ? find_engine(plan, plan->cell.engine) : NULL;
+        plan->cell.name != NULL
+            ? engine_list_find(plan->engines, plan->cell.engine)
+            : NULL;
 
     if (loop->cell != NULL && engine == NULL) {
         cell_announce_forget(loop->shared.registry, clock_now().wall_ms);
@@ -173,8 +162,9 @@ static void follow(struct source_loop *loop, struct plan *plan)
         if (feeds[i] == NULL) {
             feeds[i] = source_feed_new(&loop->shared, rules);
         }
-        source_feed_engine(feeds[i],
-                           find_engine(plan, rules->source->options.engine));
+        source_feed_engine(
+            feeds[i],
+            engine_list_find(plan->engines, rules->source->options.engine));
     }
     follow_cell(loop, plan);
     free(loop->feeds);
@@ -354,15 +344,11 @@ void source_loop_configure(struct source_loop *loop,
                            const struct engine_settings *engines,
                            size_t engine_count)
 {
-    struct plan *plan =
-        alloc_zero(sizeof(*plan) + engine_count * sizeof(*engines));
+    struct plan *plan = alloc_zero(sizeof(*plan));
 
     plan->config = config_snapshot_ref(config);
     plan->cell = cell_options_copy(cell);
-    plan->engine_count = engine_count;
-    for (size_t i = 0; i < engine_count; i++) {
-        plan->engines[i] = engine_settings_copy(&engines[i]);
-    }
+    plan->engines = engine_list_new(engines, engine_count);
     free_plan(atomic_exchange(&loop->next, plan));
     loop->wanted = config->source_count > 0 || cell->name != NULL;
     run_if_needed(loop);

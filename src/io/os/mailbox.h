@@ -23,7 +23,7 @@ enum mail_kind {
     MAIL_TLS,     /* for connections to come: struct tls_context, a reference */
     MAIL_ISSUERS, /* for authority_trust_only(): struct buffer */
     MAIL_RULES,   /* the next struct config_snapshot, a reference; for the
-                     backends' loop, struct engine_writer_list */
+                     backends' loop, struct engine_list */
     MAIL_CALL,    /* struct call, back from the backends' loop, or for that */
     MAIL_SHARED,  /* the registry has changed; first for the server's */
     MAIL_ALIVE,   /* to be sent back to the server's */
