@@ -243,34 +243,36 @@ static void release(struct backend_transfer *t)
  * libcurl's details are used only for socket and TLS errors: others can repeat
  * the URL or the response. */
 
-static const char *detail_of(CURL *easy, CURLcode code, const char *error)
+static const char *detail_of(const struct backend_transfer *t, CURLcode code)
 {
     long number = 0;
 
     if (code == CURLE_COULDNT_CONNECT) {
-        (void)curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &number);
+        (void)curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &number);
         return number != 0 ? strerror((int)number) : "";
     }
     return code == CURLE_PEER_FAILED_VERIFICATION ||
                    code == CURLE_SSL_CONNECT_ERROR ||
                    code == CURLE_SSL_CERTPROBLEM || code == CURLE_RECV_ERROR ||
                    code == CURLE_SEND_ERROR
-               ? error
+               ? t->error
                : "";
 }
 
-/* Fail the call. `error` is the text in the handle's CURLOPT_ERRORBUFFER. */
-static void backend_reason_fail(struct call *call,
-                                CURL *easy,
-                                CURLcode code,
-                                const char *error)
+static void fail(const struct backend_transfer *t, CURLcode code)
 {
-    const char *detail = detail_of(easy, code, error);
+    const char *detail = detail_of(t, code);
     char reason[CALL_FAILURE_BYTES_MAX];
 
-    /* These two codes come from the callbacks in backend_http.c. */
+    if (t->denied) {
+        call_fail(
+            t->call,
+            "the address is blocked for backends; add it to backends.allow");
+        return;
+    }
+    /* These two codes come from the callbacks above. */
     if (code == CURLE_WRITE_ERROR) {
-        call_fail(call, "the response is too large");
+        call_fail(t->call, "the response is too large");
         return;
     }
     code = code == CURLE_ABORTED_BY_CALLBACK ? CURLE_GOT_NOTHING : code;
@@ -280,18 +282,7 @@ static void backend_reason_fail(struct call *call,
                    curl_easy_strerror(code),
                    detail[0] != '\0' ? ": " : "",
                    detail);
-    call_fail(call, reason);
-}
-
-static void fail(const struct backend_transfer *t, CURLcode code)
-{
-    if (t->denied) {
-        call_fail(
-            t->call,
-            "the address is blocked for backends; add it to backends.allow");
-    } else {
-        backend_reason_fail(t->call, t->easy, code, t->error);
-    }
+    call_fail(t->call, reason);
 }
 
 /* An error status stands without its body. */

@@ -299,13 +299,6 @@ static struct socket_limits shard_listen_bounds(
         l->send_buffer_max, l->receive_buffer_max, l->silence_timeout_ms};
 }
 
-/* The response to a connection beyond limits.connections_max. */
-static struct bytes shard_listen_farewell(const struct shard_loop_options *o,
-                                          size_t port)
-{
-    return bytes_text(shard_listen_is_secure(o, port) ? "" : BUSY);
-}
-
 /* Connections inherit their options, which saves eight system calls each. */
 static void shard_listen_configure(const struct shard_loop_options *o,
                                    struct acceptor acceptors[SERVER_PORTS])
@@ -381,7 +374,8 @@ static void begin_listening(struct shard_loop *loop,
 
         acceptor_start(a, &loop->uv, ports->fds[port], on_accepted, loop);
         a->on_refused = on_refused;
-        a->farewell = shard_listen_farewell(&loop->options, port);
+        a->farewell = bytes_text(
+            shard_listen_is_secure(&loop->options, port) ? "" : BUSY);
     }
     free(ports);
     shard_listen_configure(&loop->options, loop->acceptors);
