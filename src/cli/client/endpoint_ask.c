@@ -42,12 +42,11 @@ static void end(struct endpoint_request *r)
 
 void endpoint_ask_refusal(int status, struct bytes body, struct buffer *out)
 {
-    CLEANUP(buffer_done) struct buffer scratch;
+    CLEANUP(buffer_done) struct buffer scratch = {.cap = REFUSAL_BYTES_MAX};
     AUTO_FREE char *message =
         json_value_string(json_value_find(body, "message"));
     struct server_msg msg;
 
-    buffer_init(&scratch, REFUSAL_BYTES_MAX);
     if (server_msg_parse(body, &scratch, &msg) == 0 && msg.error_count > 0) {
         buffer_printf(out,
                       "%.*s: %.*s",

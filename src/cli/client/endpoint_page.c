@@ -60,14 +60,13 @@ static bool fetch(struct endpoint_list *servers,
                   struct bytes before,
                   struct buffer *response)
 {
-    CLEANUP(buffer_done) struct buffer path;
+    CLEANUP(buffer_done) struct buffer path = {.cap = PATH_BYTES_MAX};
     CLEANUP(endpoint_route_done) struct endpoint_route route = {0};
     struct endpoint server;
     struct why why;
     bool again;
     int status;
 
-    buffer_init(&path, PATH_BYTES_MAX);
     path_write(query, before, &path);
     if (path.overflowed) {
         say_line("weir", "the server sent an invalid cursor");

@@ -109,10 +109,9 @@ static int make_api_key(const struct dev *dev, struct why *why)
 
 static int make_access_key(const char *path, struct why *why)
 {
-    CLEANUP(buffer_wipe) struct buffer text;
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = 256};
     uint8_t secret[30];
 
-    buffer_init(&text, 256);
     randombytes_buf(secret, sizeof(secret));
     buffer_printf(&text,
                   "[default]\naws_access_key_id = WEIR%08" PRIX32 "%08" PRIX32
@@ -281,10 +280,10 @@ void dev_greet(const struct dev *dev,
                const char *tls_url,
                uint64_t replay_ms)
 {
-    CLEANUP(buffer_done) struct buffer key;
+    CLEANUP(buffer_done)
+    struct buffer key = {.cap = API_KEY_TEXT_BYTES_MAX + 2};
     struct why why;
 
-    buffer_init(&key, API_KEY_TEXT_BYTES_MAX + 2);
     if (file_read_text(dev->api_key, &key, &why) != 0) {
         return; /* somebody has just taken it away */
     }

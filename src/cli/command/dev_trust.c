@@ -50,10 +50,9 @@ static int find(const char *dir,
                 char *ret_name,
                 struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer pem;
+    CLEANUP(buffer_done) struct buffer pem = {.cap = CERTIFICATE_PEM_BYTES_MAX};
     int rc = file_join(dir, "dev/ca.pem", ret_file, why);
 
-    buffer_init(&pem, CERTIFICATE_PEM_BYTES_MAX);
     if (rc == 0) {
         rc = file_read_text(ret_file, &pem, why);
     }

@@ -71,11 +71,10 @@ static int add_request(struct pub_batches *b,
                        const struct client_request_events *events,
                        const struct pub_batch_form *form)
 {
-    CLEANUP(buffer_done) struct buffer text;
+    CLEANUP(buffer_done) struct buffer text = {.cap = REQUEST_BYTES_MAX};
     struct bytes channel = bytes_text(form->channel);
     char id[24];
 
-    buffer_init(&text, REQUEST_BYTES_MAX);
     if (form->who != NULL) {
         (void)snprintf(id, sizeof(id), "%" PRIu64, b->added);
         client_request_publish(
@@ -120,7 +119,9 @@ int pub_batch_gather(struct pub_batches *b,
                      struct pub_source *source,
                      const struct pub_batch_form *form)
 {
-    CLEANUP(buffer_done) struct buffer text;
+    CLEANUP(buffer_done)
+    struct buffer text = {.cap = CLIENT_MSG_EVENTS_MAX *
+                                 PUB_SOURCE_LINE_BYTES_MAX};
     struct bytes texts[CLIENT_MSG_EVENTS_MAX];
     struct bytes keys[CLIENT_MSG_EVENTS_MAX];
     char key_texts[CLIENT_MSG_EVENTS_MAX][IDEMPOTENCY_KEY_BYTES_MAX + 1];
@@ -128,7 +129,6 @@ int pub_batch_gather(struct pub_batches *b,
     size_t ends[CLIENT_MSG_EVENTS_MAX];
     struct bytes event;
 
-    buffer_init(&text, CLIENT_MSG_EVENTS_MAX * PUB_SOURCE_LINE_BYTES_MAX);
     while (events.count < CLIENT_MSG_EVENTS_MAX &&
            text.len < GATHER_BYTES_MAX && pub_source_next(source, &event) &&
            is_json(b, events.count, event, source)) {

@@ -26,9 +26,8 @@
 
 static void print_settings(void (*print)(struct buffer *out))
 {
-    CLEANUP(buffer_done) struct buffer text;
+    CLEANUP(buffer_done) struct buffer text = {.cap = SETTINGS_PRINT_BYTES_MAX};
 
-    buffer_init(&text, SETTINGS_PRINT_BYTES_MAX);
     print(&text);
     fwrite(text.data, 1, text.len, stdout);
 }
@@ -311,12 +310,11 @@ struct texts serve_options_files(const char *config, const struct settings *s)
 /* The files that the settings name. */
 static int check_files(const struct settings *s, struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer issuers;
+    CLEANUP(buffer_done)
+    struct buffer issuers = {.cap = SERVE_OPTIONS_ISSUERS_BYTES_MAX};
     struct tls_context *tls = NULL;
-    int rc;
+    int rc = serve_options_issuers(s, &issuers, why);
 
-    buffer_init(&issuers, SERVE_OPTIONS_ISSUERS_BYTES_MAX);
-    rc = serve_options_issuers(s, &issuers, why);
     if (rc == 0 && serve_cluster_wanted(s)) {
         struct serve_cluster cluster;
 

@@ -254,13 +254,12 @@ static int take_warrant(const char *path,
                         struct api_key *key,
                         struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer file;
+    CLEANUP(buffer_done)
+    struct buffer file = {.cap = API_KEY_WARRANT_BYTES_MAX};
     struct api_key warrant;
     struct bytes text;
-    int rc;
+    int rc = file_read_text(path, &file, why);
 
-    buffer_init(&file, API_KEY_WARRANT_BYTES_MAX);
-    rc = file_read_text(path, &file, why);
     if (rc != 0) {
         return rc;
     }
@@ -379,11 +378,11 @@ static int hand_out(const struct options *o,
 static int run(const struct options *o)
 {
     AUTO_FREE struct api_key *key = alloc_zero(sizeof(*key));
-    CLEANUP(buffer_done) struct buffer text;
+    CLEANUP(buffer_done)
+    struct buffer text = {.cap = API_KEY_TEXT_BYTES_MAX + 1};
     struct why why;
     int status;
 
-    buffer_init(&text, API_KEY_TEXT_BYTES_MAX + 1);
     if (!options_has(o, "issuer")) {
         return options_complain(o->command, "missing --issuer FILE");
     }

@@ -123,11 +123,10 @@ int backup_dir_read_sums(const char *path,
                          struct backup_dir_sums *ret,
                          struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer text;
+    CLEANUP(buffer_done) struct buffer text = {.cap = SUMS_BYTES_MAX};
     char sums[FILE_PATH_BYTES_MAX];
     int rc = file_join(path, SUMS_NAME, sums, why);
 
-    buffer_init(&text, SUMS_BYTES_MAX);
     if (rc == 0) {
         rc = check_format(path, why);
     }
@@ -150,11 +149,10 @@ int backup_dir_write_sums(const char *path,
                           const struct backup_dir_sums *sums,
                           struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer text;
+    CLEANUP(buffer_done) struct buffer text = {.cap = SUMS_BYTES_MAX};
     char to[FILE_PATH_BYTES_MAX];
     int rc = file_join(path, SUMS_NAME, to, why);
 
-    buffer_init(&text, SUMS_BYTES_MAX);
     for (size_t i = 0; i < BACKUP_DIR_FILES; i++) {
         char hex[SUM_TEXT_LEN + 1];
 

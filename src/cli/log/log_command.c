@@ -164,9 +164,8 @@ static int print_channels(struct log *log)
     }
     for (size_t i = 0; i < all.count; i++) {
         const struct index_channel_stat *stat = &all.list[i];
-        CLEANUP(buffer_done) struct buffer name;
+        CLEANUP(buffer_done) struct buffer name = {.cap = LINE_BYTES_MAX};
 
-        buffer_init(&name, LINE_BYTES_MAX);
         say_quote(stat->channel, &name);
         printf("{\"channel\":%.*s,\"events\":%" PRIu64 ",\"bytes\":%" PRIu64
                ",\"first\":%" PRIu64 ",\"last\":%" PRIu64 "}\n",

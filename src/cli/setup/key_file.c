@@ -17,12 +17,11 @@ int key_file_make(const char *path,
                   struct api_key *key,
                   struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer text;
+    CLEANUP(buffer_done)
+    struct buffer text = {.cap = API_KEY_TEXT_BYTES_MAX + 1};
     uint8_t secret[ISSUER_SECRET_BYTES];
-    int rc;
+    int rc = issuer_read_secret(issuer, secret, why);
 
-    buffer_init(&text, API_KEY_TEXT_BYTES_MAX + 1);
-    rc = issuer_read_secret(issuer, secret, why);
     if (rc != 0) {
         return rc;
     }

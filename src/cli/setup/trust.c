@@ -219,10 +219,9 @@ static void change_browsers(struct trust *c, const char *home)
 
 static int change_file(const struct trust *c, const char *path, struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer pem;
+    CLEANUP(buffer_done) struct buffer pem = {.cap = PEM_BYTES_MAX};
     int rc;
 
-    buffer_init(&pem, PEM_BYTES_MAX);
     if (c->removes) {
         return unlink(path) == 0 ? 0 : file_failed(why, "remove", path);
     }

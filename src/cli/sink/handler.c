@@ -142,9 +142,8 @@ static int read_operands(const struct options *o,
                          struct trial *t,
                          struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer json;
+    CLEANUP(buffer_done) struct buffer json = {.cap = CALL_ANSWER_BYTES_MAX};
 
-    buffer_init(&json, CALL_ANSWER_BYTES_MAX);
     for (size_t i = 1; i < o->operand_count; i++) {
         int rc = read_json(o->operands[i], &json, why);
         struct bytes text = buffer_view(&json);
@@ -234,11 +233,9 @@ static void add_members(struct buffer *object, struct bytes members)
 /* What the given info leaves out keeps its default, above all the operation. */
 static void add_context(struct buffer *out, struct bytes context)
 {
-    CLEANUP(buffer_done) struct buffer info;
-    CLEANUP(buffer_done) struct buffer channel;
+    CLEANUP(buffer_done) struct buffer info = {.cap = out->cap};
+    CLEANUP(buffer_done) struct buffer channel = {.cap = out->cap};
 
-    buffer_init(&info, out->cap);
-    buffer_init(&channel, out->cap);
     buffer_append(&info, json_value_find(buffer_view(out), "info"));
     buffer_append(&channel, json_value_find(buffer_view(&info), "channel"));
     add_members(&channel, json_value_at(context, "info.channel"));
@@ -254,10 +251,9 @@ static int add_option(const struct options *o,
                       struct buffer *out,
                       struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer json;
+    CLEANUP(buffer_done) struct buffer json = {.cap = CALL_ANSWER_BYTES_MAX};
     int rc;
 
-    buffer_init(&json, CALL_ANSWER_BYTES_MAX);
     if (!options_has(o, option)) {
         return 0;
     }
@@ -346,13 +342,12 @@ static int try_code(const struct options *o,
                     const struct worker *worker,
                     struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer text;
+    CLEANUP(buffer_done) struct buffer text = {.cap = WORKER_FRAME_BYTES_MAX};
     const char *wrong = NULL;
     uint64_t begin_ns;
     uint64_t ms;
     int rc;
 
-    buffer_init(&text, WORKER_FRAME_BYTES_MAX);
     if (o->operand_count == 1 && !options_has(o, "subscribe")) {
         if (options_has(o, "channel") || options_has(o, "identity") ||
             options_has(o, "result")) {

@@ -32,14 +32,12 @@ static void put_pieces(const struct resource *r,
                        bool removed,
                        struct buffer *out)
 {
-    CLEANUP(buffer_wipe) struct buffer kept;
-    CLEANUP(buffer_wipe) struct buffer whole;
+    CLEANUP(buffer_wipe) struct buffer kept = {.cap = CATALOG_KEPT_BYTES_MAX};
+    CLEANUP(buffer_wipe) struct buffer whole = {.cap = CATALOG_KEPT_BYTES_MAX};
     char prefix[REGISTRY_KEY_BYTES_MAX];
     char key[2 * REGISTRY_KEY_BYTES_MAX];
     struct bytes rest;
 
-    buffer_init(&kept, CATALOG_KEPT_BYTES_MAX);
-    buffer_init(&whole, CATALOG_KEPT_BYTES_MAX);
     catalog_changes_prefix(r, prefix);
     resource_put(r, &kept);
     buffer_blob(&whole, buffer_view(&kept));

@@ -225,10 +225,9 @@ bool change_check_tags(struct change *c,
 const struct resource *change_put(struct change *c, const struct resource *wish)
 {
     const struct resource *old = catalog_same(&c->catalog, wish);
-    CLEANUP(buffer_wipe) struct buffer made;
+    CLEANUP(buffer_wipe) struct buffer made = {.cap = SHAPE_BYTES_MAX};
     struct resource r = *wish;
 
-    buffer_init(&made, SHAPE_BYTES_MAX);
     buffer_append(&made,
                   r.kind == RESOURCE_STACK ? wish->made : bytes_of(NULL, 0));
     if (!change_check_tags(c, wish, old) ||
@@ -312,9 +311,8 @@ bool change_finish(struct change *c)
 
 bool change_name_culprit(struct change *c)
 {
-    CLEANUP(buffer_done) struct buffer name;
+    CLEANUP(buffer_done) struct buffer name = {.cap = WHY_BYTES_MAX};
 
-    buffer_init(&name, WHY_BYTES_MAX);
     if (c->culprit == NULL) {
         return false;
     }

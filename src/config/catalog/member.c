@@ -9,9 +9,8 @@
 
 void member_put(const struct member_entry *m, struct buffer *list)
 {
-    CLEANUP(buffer_done) struct buffer one;
+    CLEANUP(buffer_done) struct buffer one = {.cap = SHAPE_BYTES_MAX};
 
-    buffer_init(&one, SHAPE_BYTES_MAX);
     resource_put_identity(&m->resource, &one);
     resource_put_text(m->logical_id, &one);
     buffer_u64(&one, m->sum);

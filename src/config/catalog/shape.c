@@ -205,12 +205,10 @@ static int read_tags(struct bytes value,
                      struct why *why)
 {
     static const struct shape tags = {.most = TAGS_MAX, .members = tag};
-    CLEANUP(buffer_done) struct buffer given;
-    CLEANUP(buffer_done) struct buffer list;
+    CLEANUP(buffer_done) struct buffer given = {.cap = SHAPE_BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer list = {.cap = SHAPE_BYTES_MAX};
     struct json j;
 
-    buffer_init(&given, SHAPE_BYTES_MAX);
-    buffer_init(&list, SHAPE_BYTES_MAX);
     if (list_tags(value, dialect, &given)) {
         value = buffer_view(&given);
     } else if (dialect == SHAPE_SDK) {

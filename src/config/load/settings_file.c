@@ -534,11 +534,9 @@ int settings_file_read(struct settings *s,
                        struct settings_file_sets *sets,
                        struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer text;
-    int rc;
+    CLEANUP(buffer_done) struct buffer text = {.cap = SETTINGS_FILE_BYTES_MAX};
+    int rc = file_read_text(path, &text, why);
 
-    buffer_init(&text, SETTINGS_FILE_BYTES_MAX);
-    rc = file_read_text(path, &text, why);
     if (rc != 0) {
         return rc;
     }

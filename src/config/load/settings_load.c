@@ -337,12 +337,10 @@ static int read_access_keys(const char *path,
                             struct auth_rules *r,
                             struct why *why)
 {
-    CLEANUP(buffer_wipe) struct buffer text;
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = ACCESS_KEYS_BYTES_MAX};
     uint8_t *locked;
-    int rc;
+    int rc = file_read_text(path, &text, why);
 
-    buffer_init(&text, ACCESS_KEYS_BYTES_MAX);
-    rc = file_read_text(path, &text, why);
     if (rc == 0) {
         r->credentials = locked = alloc_secret(text.len);
         rc = access_keys_parse(

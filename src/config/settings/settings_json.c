@@ -439,11 +439,9 @@ void settings_json_print(const struct settings_table *table,
     buffer_u8(out, '{');
     for (size_t i = 0; i < table->count; i++) {
         const struct settings_entry *entry = &table->entries[i];
-        CLEANUP(buffer_wipe) struct buffer value;
-        CLEANUP(buffer_done) struct buffer usual;
+        CLEANUP(buffer_wipe) struct buffer value = {.cap = VALUE_BYTES_MAX};
+        CLEANUP(buffer_done) struct buffer usual = {.cap = VALUE_BYTES_MAX};
 
-        buffer_init(&value, VALUE_BYTES_MAX);
-        buffer_init(&usual, VALUE_BYTES_MAX);
         if (entry->instead == NULL &&
             (!of_api || entry->scope == SETTINGS_OF_API)) {
             print_value(entry, target, &value);

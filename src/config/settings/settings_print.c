@@ -71,14 +71,13 @@ static void print_entry(const struct settings_entry *entry,
                         const char *name,
                         struct buffer *out)
 {
-    CLEANUP(buffer_done) struct buffer bounds;
+    CLEANUP(buffer_done) struct buffer bounds = {.cap = 4 * COLUMNS};
     bool set = entry->initial[0] != 0;
     bool list = settings_table_is_list(entry);
     const char *quote =
         set && (list || entry->type == SETTINGS_TEXT) ? "\"" : "";
 
     print_comment(indent, bytes_text(entry->help), out);
-    buffer_init(&bounds, 4 * COLUMNS);
     buffer_u8(&bounds, '(');
     settings_value_print_bounds(entry, &bounds);
     buffer_text(&bounds, entry->again ? "; reloadable)" : ")");

@@ -117,9 +117,8 @@ void engine_program_written(uint32_t serial,
                             const struct engine_write_result *results,
                             size_t count)
 {
-    CLEANUP(buffer_done) struct buffer masked;
+    CLEANUP(buffer_done) struct buffer masked = {.cap = SENTENCE_BYTES_MAX};
 
-    buffer_init(&masked, SENTENCE_BYTES_MAX);
     put_masked(&masked, reason != NULL ? reason : "");
     pthread_mutex_lock(&output_lock);
     buffer_clear(&body);
@@ -136,14 +135,14 @@ void engine_program_report(enum engine_frame_kind kind,
                            const char *format,
                            ...)
 {
-    CLEANUP(buffer_done) struct buffer masked;
+    CLEANUP(buffer_done)
+    struct buffer masked = {.cap = ENGINE_FRAME_BODY_BYTES_MAX};
     AUTO_FREE char *text = NULL;
     va_list arguments;
 
     va_start(arguments, format);
     check(vasprintf(&text, format, arguments) >= 0);
     va_end(arguments);
-    buffer_init(&masked, ENGINE_FRAME_BODY_BYTES_MAX);
     put_masked(&masked, text);
     engine_program_send(
         &(struct engine_frame){.kind = (uint8_t)kind,

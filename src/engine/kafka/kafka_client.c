@@ -236,13 +236,12 @@ static int kafka_token_renew(rd_kafka_t *handle,
                              const char *path,
                              struct why *why)
 {
-    CLEANUP(buffer_wipe) struct buffer room;
+    CLEANUP(buffer_wipe) struct buffer room = {.cap = TOKEN_BYTES_MAX + 1};
     char ignored[WHY_BYTES_MAX];
     const char *problem;
     struct why cause;
     char *token;
 
-    buffer_init(&room, TOKEN_BYTES_MAX + 1);
     token = (char *)buffer_reserve(&room, TOKEN_BYTES_MAX + 1);
     problem = read_token(path, token, &cause);
     if (problem == NULL && rd_kafka_oauthbearer_set_token(
@@ -274,9 +273,9 @@ static void set_connection(rd_kafka_conf_t *conf,
         {"plaintext", "ssl"},
         {"sasl_plaintext", "sasl_ssl"},
     };
-    CLEANUP(buffer_done) struct buffer servers;
+    CLEANUP(buffer_done)
+    struct buffer servers = {.cap = ENGINE_FRAME_BODY_BYTES_MAX};
 
-    buffer_init(&servers, ENGINE_FRAME_BODY_BYTES_MAX);
     for (size_t i = 0; i < settings->servers.count; i++) {
         buffer_printf(
             &servers, "%s%s", i > 0 ? "," : "", settings->servers.items[i]);

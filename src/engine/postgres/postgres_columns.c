@@ -336,9 +336,9 @@ static int put_fields(struct buffer *out,
 
 static char *with_column(const char *sql, struct postgres_column column)
 {
-    CLEANUP(buffer_done) struct buffer out;
+    CLEANUP(buffer_done)
+    struct buffer out = {.cap = POSTGRES_COLUMNS_SQL_BYTES_MAX};
 
-    buffer_init(&out, POSTGRES_COLUMNS_SQL_BYTES_MAX);
     put(&out, sql, column.name, (struct bytes){0});
     return texts_string(buffer_view(&out));
 }
@@ -351,13 +351,13 @@ enum postgres_outcome postgres_columns_find(struct postgres_columns *columns,
 {
     CLEANUP(postgres_link_step_done)
     struct postgres_step step = {.sql = alloc_text(columns_sql)};
-    CLEANUP(buffer_done) struct buffer fields;
+    CLEANUP(buffer_done)
+    struct buffer fields = {.cap = POSTGRES_COLUMNS_SQL_BYTES_MAX};
     struct postgres_column found[FIELDS];
     struct postgres_column order;
     enum postgres_outcome outcome;
     struct why *why = &link->why;
 
-    buffer_init(&fields, POSTGRES_COLUMNS_SQL_BYTES_MAX);
     postgres_values_number(&step.values, oid);
     outcome = postgres_link_run(link, &step);
     if (outcome != POSTGRES_DONE) {
@@ -402,9 +402,9 @@ static void put_pointer(struct buffer *out,
                         const char *function,
                         struct bytes pointer)
 {
-    CLEANUP(buffer_done) struct buffer token;
+    CLEANUP(buffer_done)
+    struct buffer token = {.cap = POSTGRES_COLUMNS_SQL_BYTES_MAX};
 
-    buffer_init(&token, POSTGRES_COLUMNS_SQL_BYTES_MAX);
     buffer_printf(out, "%s(nullif(concat(payload), '')::json", function);
     for (size_t i = 1; i <= pointer.len; i++) {
         if (i == pointer.len || pointer.data[i] == '/') {

@@ -176,10 +176,10 @@ static void send_rows(struct postgres_fetch *fetch,
                       uint32_t partition_count,
                       const PGresult *rows)
 {
-    CLEANUP(buffer_done) struct buffer headers;
+    CLEANUP(buffer_done)
+    struct buffer headers = {.cap = ENGINE_FRAME_BODY_BYTES_MAX};
     bool small_only = !fetch->large;
 
-    buffer_init(&headers, ENGINE_FRAME_BODY_BYTES_MAX);
     fetch->large = false;
     for (int i = 0; i < PQntuples(rows); i++) {
         uint32_t partition =

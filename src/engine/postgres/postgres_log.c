@@ -159,7 +159,8 @@ static void push_headers(struct buffer *channels,
                          struct buffer *headers,
                          const struct engine_record *record)
 {
-    CLEANUP(buffer_done) struct buffer literal;
+    CLEANUP(buffer_done)
+    struct buffer literal = {.cap = 4 * ENGINE_RECORD_BYTES_MAX};
     struct bytes rest = record->headers;
     struct bytes channel = {0};
     struct bytes name;
@@ -169,7 +170,6 @@ static void push_headers(struct buffer *channels,
         !is_ascii(channel)) {
         channel.len = 0;
     }
-    buffer_init(&literal, 4 * ENGINE_RECORD_BYTES_MAX);
     while (engine_record_next_header(&rest, &name, &value)) {
         if (literal.len > 0 || rest.len > 0 || channel.len == 0 ||
             !bytes_equal_text(name, ENGINE_RECORD_CHANNEL)) {

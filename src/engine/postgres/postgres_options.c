@@ -138,10 +138,9 @@ void postgres_options_explain(const struct engine_settings *settings,
                               const char *message,
                               struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer line;
+    CLEANUP(buffer_done) struct buffer line = {.cap = LIST_BYTES_MAX};
     struct bytes text;
 
-    buffer_init(&line, LIST_BYTES_MAX);
     for (const char *at = message; *at != '\0'; at++) {
         size_t secret =
             *at == '"' ? secret_length(&settings->options, at + 1) : 0;

@@ -105,9 +105,8 @@ int postgres_topic_init(struct postgres_topic *topic,
         return why_set(why, RC_MALFORMED, POSTGRES_TOPIC_RULE);
     }
     for (size_t i = 0; i < POSTGRES_TABLES; i++) {
-        CLEANUP(buffer_done) struct buffer text;
+        CLEANUP(buffer_done) struct buffer text = {.cap = SQL_BYTES_MAX};
 
-        buffer_init(&text, SQL_BYTES_MAX);
         if (qualified) {
             postgres_columns_put_name(&text, schema, "");
             buffer_u8(&text, '.');
@@ -131,14 +130,13 @@ static char *expand(const struct postgres_topic *topic,
                     const struct postgres_shape *shape,
                     const char *sql)
 {
-    CLEANUP(buffer_done) struct buffer out;
+    CLEANUP(buffer_done) struct buffer out = {.cap = SQL_BYTES_MAX};
     struct bytes rest = bytes_text(sql);
     struct bytes plain;
     const struct engine_outbox unknown = {0};
     const struct engine_outbox *outbox =
         topic->outbox != NULL ? topic->outbox : &unknown;
 
-    buffer_init(&out, SQL_BYTES_MAX);
     while (bytes_take(&rest, strcspn((const char *)rest.data, "@"), &plain)) {
         size_t i = 0;
 
@@ -202,10 +200,9 @@ static enum postgres_outcome create_tables(const struct postgres_topic *topic,
     CLEANUP(postgres_link_step_done)
     struct postgres_step step = {.lock_ms = CREATE_LOCK_MS};
     AUTO_FREE char *statements = postgres_topic_script(topic, shape);
-    CLEANUP(buffer_done) struct buffer sql;
+    CLEANUP(buffer_done) struct buffer sql = {.cap = 2 * SQL_BYTES_MAX};
     enum postgres_outcome outcome;
 
-    buffer_init(&sql, 2 * SQL_BYTES_MAX);
     buffer_text(&sql, "DO E'BEGIN\n");
     for (const char *at = statements; *at != '\0'; at++) {
         if (*at == '\'' || *at == '\\') {

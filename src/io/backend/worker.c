@@ -71,10 +71,10 @@ void worker_end(struct worker *w)
 /* What is not taken shows as an answer that does not come. */
 static void send_frame(int fd, enum worker_frame_kind kind, struct bytes text)
 {
-    CLEANUP(buffer_done) struct buffer out;
+    CLEANUP(buffer_done)
+    struct buffer out = {.cap = 2 * WORKER_FRAME_BYTES_MAX};
     ssize_t n;
 
-    buffer_init(&out, 2 * WORKER_FRAME_BYTES_MAX);
     worker_frame_put(&out, kind, text);
     worker_frame_put(&out, WORKER_FRAME_END, bytes_of(NULL, 0));
     while (out.len > 0 &&
@@ -102,12 +102,11 @@ int worker_ask(const struct worker *w,
                struct buffer *ret,
                struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer in;
+    CLEANUP(buffer_done) struct buffer in = {.cap = WORKER_FRAME_BYTES_MAX};
     AUTO_FREE char *failed = NULL;
     uint8_t got = WORKER_FRAME_LOG;
     size_t used = 0;
 
-    buffer_init(&in, WORKER_FRAME_BYTES_MAX);
     send_frame(w->fd, kind, text);
     while (got == WORKER_FRAME_LOG) {
         struct bytes rest = bytes_from(buffer_view(&in), used);
@@ -173,11 +172,10 @@ int worker_try(const struct worker *w,
                enum handler_kind ret[HANDLER_OPERATIONS],
                struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer answer;
-    int rc;
+    CLEANUP(buffer_done) struct buffer answer = {.cap = WORKER_CODE_BYTES_MAX};
+    int rc =
+        worker_ask(w, WORKER_FRAME_USE, bytes_text(use), NULL, &answer, why);
 
-    buffer_init(&answer, WORKER_CODE_BYTES_MAX);
-    rc = worker_ask(w, WORKER_FRAME_USE, bytes_text(use), NULL, &answer, why);
     ret[HANDLER_PUBLISH] = kind_of(buffer_view(&answer), "onPublish");
     ret[HANDLER_SUBSCRIBE] = kind_of(buffer_view(&answer), "onSubscribe");
     if (rc == 0) {

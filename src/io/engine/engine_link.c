@@ -150,9 +150,9 @@ size_t engine_link_unsent(const struct engine_link *link)
 
 static void send_open(struct engine_link *link, const struct engine_open *open)
 {
-    CLEANUP(buffer_wipe) struct buffer body;
+    CLEANUP(buffer_wipe)
+    struct buffer body = {.cap = ENGINE_FRAME_BODY_BYTES_MAX};
 
-    buffer_init(&body, ENGINE_FRAME_BODY_BYTES_MAX);
     engine_settings_put_open(&body, open);
     engine_link_send(link,
                      &(struct engine_frame){.kind = ENGINE_FRAME_OPEN,

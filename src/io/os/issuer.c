@@ -21,9 +21,8 @@ static_assert(ISSUER_SECRET_BYTES == crypto_sign_SECRETKEYBYTES, "Ed25519");
 void issuer_print(const uint8_t public_key[ISSUER_PUBLIC_BYTES],
                   char ret[ISSUER_PUBLIC_TEXT_BYTES])
 {
-    CLEANUP(buffer_done) struct buffer text;
+    CLEANUP(buffer_done) struct buffer text = {.cap = ISSUER_PUBLIC_TEXT_BYTES};
 
-    buffer_init(&text, ISSUER_PUBLIC_TEXT_BYTES);
     secret_file_print(
         PUBLIC_PREFIX, bytes_of(public_key, ISSUER_PUBLIC_BYTES), &text);
     buffer_u8(&text, 0);
@@ -103,11 +102,9 @@ int issuer_read_public(const char *path,
                        uint8_t ret[ISSUER_PUBLIC_BYTES],
                        struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer text;
-    int rc;
+    CLEANUP(buffer_done) struct buffer text = {.cap = SECRET_FILE_BYTES_MAX};
+    int rc = file_read_text(path, &text, why);
 
-    buffer_init(&text, SECRET_FILE_BYTES_MAX);
-    rc = file_read_text(path, &text, why);
     if (rc != 0) {
         return rc;
     }

@@ -106,9 +106,8 @@ static void begin_line(const char *event, struct buffer *out)
 
 void audit_log_note(struct audit_log *a, const char *operation)
 {
-    CLEANUP(buffer_done) struct buffer line;
+    CLEANUP(buffer_done) struct buffer line = {.cap = BYTES_MAX};
 
-    buffer_init(&line, BYTES_MAX);
     if (a->path != NULL) {
         begin_line("administered", &line);
         buffer_printf(&line, "\"operation\":\"%s\"}\n", operation);

@@ -43,10 +43,10 @@ static struct metrics *new_metrics(struct server_common *c)
 static int make_authorities(struct server_common *c, struct why *why)
 {
     const struct server_options *o = c->options;
-    CLEANUP(buffer_done) struct buffer issuers;
+    CLEANUP(buffer_done)
+    struct buffer issuers = {.cap = SERVER_ISSUERS_BYTES_MAX};
     int rc = cluster_issuers_open(&c->issuers, o->log.dir, o->issuers, why);
 
-    buffer_init(&issuers, SERVER_ISSUERS_BYTES_MAX);
     issuer_set_believed(&c->issuers.set, &issuers);
     for (unsigned i = 0; rc == 0 && i < c->shard_count; i++) {
         c->authorities[i] = authority_new(server_common_random());

@@ -199,10 +199,9 @@ static bool reload(struct server_control *c,
 static void reload_unanswered(struct server_control *c,
                               enum server_reload cause)
 {
-    CLEANUP(buffer_done) struct buffer restart;
+    CLEANUP(buffer_done) struct buffer restart = {.cap = NAMES_BYTES_MAX};
     struct why why;
 
-    buffer_init(&restart, NAMES_BYTES_MAX);
     (void)reload(c, cause, &restart, &why);
 }
 
@@ -238,11 +237,10 @@ static void refuse(struct call *call,
 
 static void answer_reload(struct server_control *c, struct call *call)
 {
-    CLEANUP(buffer_done) struct buffer restart;
+    CLEANUP(buffer_done) struct buffer restart = {.cap = NAMES_BYTES_MAX};
     struct bytes name;
     struct why why;
 
-    buffer_init(&restart, NAMES_BYTES_MAX);
     if (!reload(c, SERVER_RELOAD_ASKED, &restart, &why)) {
         refuse(call, 400, "BadRequestException", why.text);
         return;

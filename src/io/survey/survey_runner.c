@@ -238,9 +238,8 @@ static void take_task(struct survey_runner *r, const struct survey_task *task)
     struct survey_job *job = task->job;
     struct peer_survey part = {.number = job->number,
                                .outcome = PEER_OUTCOME_FAILED};
-    CLEANUP(buffer_done) struct buffer merged;
+    CLEANUP(buffer_done) struct buffer merged = {.cap = SURVEY_PART_BYTES_MAX};
 
-    buffer_init(&merged, SURVEY_PART_BYTES_MAX);
     if (--job->tasks_out > 0) {
         return;
     }

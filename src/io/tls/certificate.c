@@ -258,10 +258,10 @@ int certificate_issue(const struct certificate_request *request,
 {
     AUTO_X509 *ca = read_certificate(buffer_view(&authority->pem));
     AUTO_KEY *ca_key = read_key(buffer_view(&authority->key_pem));
-    CLEANUP(buffer_done) struct buffer hosts;
+    CLEANUP(buffer_done)
+    struct buffer hosts = {.cap = CERTIFICATE_HOSTS_MAX * 300};
     int rc;
 
-    buffer_init(&hosts, CERTIFICATE_HOSTS_MAX * 300);
     if (ca == NULL || ca_key == NULL || !X509_check_private_key(ca, ca_key)) {
         ERR_clear_error();
         return why_set(
@@ -313,11 +313,11 @@ bool certificate_outgrown(struct bytes authority_pem,
 {
     AUTO_X509 *ca = read_certificate(authority_pem);
     AUTO_X509 *x = X509_new();
-    CLEANUP(buffer_done) struct buffer hosts;
+    CLEANUP(buffer_done)
+    struct buffer hosts = {.cap = CERTIFICATE_HOSTS_MAX * 300};
     NAME_CONSTRAINTS *names;
     bool ret;
 
-    buffer_init(&hosts, CERTIFICATE_HOSTS_MAX * 300);
     if (ca == NULL || print_hosts(request, &hosts, NULL) != 0) {
         return false;
     }
