@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "config.h"
 
 #include <errno.h>
@@ -144,14 +145,12 @@ void engine_program_report(enum engine_frame_kind kind,
     check(vasprintf(&text, format, arguments) >= 0);
     va_end(arguments);
     put_masked(&masked, text);
-    engine_program_send(
-        &(struct engine_frame){.kind = (uint8_t)kind,
-                               .partition = partition,
-                               .serial = serial,
-                               .body = bytes_of(masked.data,
-                                                masked.len < SENTENCE_BYTES_MAX
-                                                    ? masked.len
-                                                    : SENTENCE_BYTES_MAX)});
+    engine_program_send(&(struct engine_frame){
+        .kind = (uint8_t)kind,
+        .partition = partition,
+        .serial = serial,
+        .body =
+            bytes_of(masked.data, smaller(masked.len, SENTENCE_BYTES_MAX))});
     engine_program_flush();
 }
 
@@ -242,12 +241,10 @@ const struct engine_open *engine_program_open(int argc,
     if (!engine_program_receive(-1, &frame) ||
         frame.kind != ENGINE_FRAME_OPEN ||
         !engine_settings_parse_open(frame.body, &opened)) {
-        engine_program_report(ENGINE_FRAME_TROUBLE,
-                              ENGINE_FRAME_NO_PARTITION,
-                              0,
-                              "%s %s does not match the version of weir",
-                              program,
-                              PACKAGE_VERSION);
+        engine_program_tell(ENGINE_FRAME_TROUBLE,
+                            "%s %s does not match the version of weir",
+                            program,
+                            PACKAGE_VERSION);
         exit(1);
     }
     return &opened;

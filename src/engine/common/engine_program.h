@@ -47,7 +47,7 @@ void engine_program_report(enum engine_frame_kind kind,
                            const char *format,
                            ...) __attribute__((format(printf, 4, 5)));
 
-/* The same for CREATED or WARNING, which concern no request. */
+/* The same for a report that concerns no partition and no request. */
 #define engine_program_tell(kind, ...) \
     engine_program_report(kind, ENGINE_FRAME_NO_PARTITION, 0, __VA_ARGS__)
 

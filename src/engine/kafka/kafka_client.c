@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
+#include "base/larger.h"
 #include "base/text.h"
 #include "config.h"
 #include "proto/engine/engine_options.h"
@@ -294,11 +295,10 @@ static void set_connection(rd_kafka_conf_t *conf,
     }
 
     /* After this time the library drops the connection to a silent broker. */
-    kafka_client_set_number(conf,
-                            "socket.timeout.ms",
-                            settings->timeout_ms > SOCKET_TIMEOUT_MS_MIN
-                                ? settings->timeout_ms
-                                : SOCKET_TIMEOUT_MS_MIN);
+    kafka_client_set_number(
+        conf,
+        "socket.timeout.ms",
+        larger(settings->timeout_ms, SOCKET_TIMEOUT_MS_MIN));
 }
 
 /* The line has "Disconnected... (after Nms in state UP". */
@@ -493,11 +493,7 @@ static void report(struct kafka_client *client, rd_kafka_event_t *event)
         error == RD_KAFKA_RESP_ERR__TIMED_OUT) {
         return;
     }
-    engine_program_report(ENGINE_FRAME_TROUBLE,
-                          ENGINE_FRAME_NO_PARTITION,
-                          0,
-                          "%s",
-                          client->last_error.text);
+    engine_program_tell(ENGINE_FRAME_TROUBLE, "%s", client->last_error.text);
 }
 
 /* The last token may still be valid, so a failure alone is no TROUBLE. */

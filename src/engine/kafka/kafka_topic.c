@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/larger.h"
+#include "base/text.h"
 #include "src/engine/common/engine_program.h"
 #include "src/engine/kafka/kafka_loop.h"
 
@@ -22,12 +23,10 @@ rd_kafka_topic_t *kafka_topic_open(rd_kafka_t *handle,
                                    const char *name,
                                    struct why *why)
 {
-    size_t len = strspn(name,
-                        "abcdefghijklmnopqrstuvwxyz"
-                        "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
     rd_kafka_topic_t *topic;
 
-    if (len == 0 || len > NAME_BYTES_MAX || name[len] != '\0') {
+    if (strlen(name) > NAME_BYTES_MAX ||
+        !text_is_word(bytes_text(name), "._-")) {
         (void)why_set(why,
                       RC_MALFORMED,
                       "a Kafka topic's name has 1 to %d letters, digits, "

@@ -67,8 +67,7 @@ static uint64_t library_timeout_ms(void)
 static void refuse(struct kafka_write *write, const struct why *why)
 {
     kafka_write_refuse(write, why->text);
-    engine_program_report(
-        ENGINE_FRAME_TROUBLE, ENGINE_FRAME_NO_PARTITION, 0, "%s", why->text);
+    engine_program_tell(ENGINE_FRAME_TROUBLE, "%s", why->text);
 }
 
 static void destroy_producer(void *context)

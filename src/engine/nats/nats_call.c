@@ -236,11 +236,7 @@ static void report_trouble(void)
         now_ms - reported_ms >= REPORT_AGAIN_MS) {
         reported = state.trouble;
         reported_ms = now_ms;
-        engine_program_report(ENGINE_FRAME_TROUBLE,
-                              ENGINE_FRAME_NO_PARTITION,
-                              0,
-                              "%s",
-                              reported.text);
+        engine_program_tell(ENGINE_FRAME_TROUBLE, "%s", reported.text);
     }
 }
 

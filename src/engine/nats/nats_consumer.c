@@ -4,6 +4,7 @@
 #include "src/engine/nats/nats_consumer.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/input/timestamp.h"
 #include "base/larger.h"
 #include "base/text.h"
@@ -45,7 +46,8 @@ static void describe_start(const struct nats_consumer *c, struct buffer *out)
 
 static void attempt(struct nats_consumer *c)
 {
-    struct buffer body;
+    CLEANUP(buffer_done)
+    struct buffer body = {.cap = ENGINE_FRAME_BODY_BYTES_MAX};
     uint64_t random;
 
     check(getrandom(&random, sizeof(random), 0) == sizeof(random));
@@ -54,7 +56,6 @@ static void attempt(struct nats_consumer *c)
                    "weir-%" PRIu32 "-%016" PRIx64,
                    c->partition,
                    random);
-    buffer_init(&body, ENGINE_FRAME_BODY_BYTES_MAX);
     buffer_printf(&body,
                   "{\"stream_name\":\"%s\",\"config\":{\"name\":\"%s\","
                   "\"ack_policy\":\"none\",\"replay_policy\":\"instant\","
@@ -74,7 +75,6 @@ static void attempt(struct nats_consumer *c)
                   "CONSUMER.CREATE.%s.%s",
                   c->stream,
                   c->name);
-    buffer_done(&body);
 }
 
 static void on_response(struct nats_call *call,

@@ -419,10 +419,8 @@ void nats_link_take(struct nats_link_batch *batch, struct nats_link_state *ret)
      * starts a new program. */
     if (connecting_ms != 0 &&
         engine_program_now_ms() - connecting_ms > HANDSHAKE_MS_MAX) {
-        engine_program_report(ENGINE_FRAME_TROUBLE,
-                              ENGINE_FRAME_NO_PARTITION,
-                              0,
-                              "a server did not finish its handshake");
+        engine_program_tell(ENGINE_FRAME_TROUBLE,
+                            "a server did not finish its handshake");
         _exit(1);
     }
 }

@@ -288,12 +288,10 @@ void postgres_log_trim(struct postgres_topic *topic, struct postgres_link *link)
     postgres_values_number(&step.values, topic->oids[POSTGRES_LOG]);
     outcome = postgres_link_run(link, &step);
     if (outcome != POSTGRES_DONE) {
-        engine_program_report(ENGINE_FRAME_TROUBLE,
-                              ENGINE_FRAME_NO_PARTITION,
-                              0,
-                              "weir cannot trim the table %s: %s",
-                              topic->names[POSTGRES_LOG],
-                              link->why.text);
+        engine_program_tell(ENGINE_FRAME_TROUBLE,
+                            "weir cannot trim the table %s: %s",
+                            topic->names[POSTGRES_LOG],
+                            link->why.text);
     }
     if (outcome != POSTGRES_DONE ||
         postgres_values_number_at(step.rows, 0, 0) == 0) {

@@ -276,11 +276,7 @@ uint64_t postgres_queue_run(struct postgres_queue *queue,
     outcome = open_topic(queue, link);
     if (outcome != POSTGRES_DONE) {
         if (strcmp(queue->why.text, link->why.text) != 0) {
-            engine_program_report(ENGINE_FRAME_TROUBLE,
-                                  ENGINE_FRAME_NO_PARTITION,
-                                  0,
-                                  "%s",
-                                  link->why.text);
+            engine_program_tell(ENGINE_FRAME_TROUBLE, "%s", link->why.text);
         }
         fail(queue, link, outcome);
         queue->topic.trim_at_ms = engine_program_now_ms() + TRIM_RETRY_MS;

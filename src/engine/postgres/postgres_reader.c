@@ -99,12 +99,10 @@ static enum postgres_outcome poll_tables(struct postgres_reader *r)
 
 static void report_move(struct postgres_reader *r, const char *reason)
 {
-    engine_program_report(ENGINE_FRAME_TROUBLE,
-                          ENGINE_FRAME_NO_PARTITION,
-                          0,
-                          "weir cannot move rows from the outbox %s: %s",
-                          r->topic.names[POSTGRES_OUTBOX],
-                          reason);
+    engine_program_tell(ENGINE_FRAME_TROUBLE,
+                        "weir cannot move rows from the outbox %s: %s",
+                        r->topic.names[POSTGRES_OUTBOX],
+                        reason);
     r->move_at_ms = engine_program_now_ms() + RETRY_MS;
 }
 
