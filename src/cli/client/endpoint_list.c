@@ -2,7 +2,9 @@
 /* Counts failures in a row; the modulus says when all have had their turn. */
 #include "src/cli/client/endpoint_list.h"
 
+#include "base/cleanup.h"
 #include "base/rc.h"
+#include "base/texts.h"
 #include "src/cli/args/environment.h"
 
 #define URL_BYTES_MAX 1024
@@ -13,21 +15,19 @@ static int add(struct endpoint_list *l,
                struct why *why)
 {
     struct endpoint_arguments one = *arguments;
-    char url[URL_BYTES_MAX];
+    AUTO_FREE char *url = texts_string(text);
     int rc;
 
     if (l->count == ENDPOINT_LIST_MAX) {
         return why_set(
             why, RC_MALFORMED, "more than %d URLs", ENDPOINT_LIST_MAX);
     }
-    if (text.len >= sizeof(url)) {
+    if (text.len >= URL_BYTES_MAX) {
         return why_set(why,
                        RC_MALFORMED,
                        "a URL is longer than %d characters",
                        URL_BYTES_MAX - 1);
     }
-    (void)snprintf(
-        url, sizeof(url), "%.*s", (int)text.len, (const char *)text.data);
     one.url = url;
     rc = endpoint_init(&l->endpoints[l->count], &one, why);
     l->count += rc == 0;
