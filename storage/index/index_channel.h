@@ -43,7 +43,6 @@ struct index_space {
     uint64_t first_engine;   /* see index_window_first_engine() */
     uint64_t last_expired;   /* the last place expired by count or size */
     uint64_t last_trimmed;   /* the last place that a trim deleted */
-    uint64_t last_evicted;   /* the last retained one of the current trim */
     uint64_t evicted_ms;     /* see struct usage_namespace */
     struct index_values *values; /* index_winner.h; NULL: it keeps none */
     struct buffer large;         /* names of channels; see index_share.c */

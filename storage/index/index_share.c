@@ -118,7 +118,6 @@ void index_share_take(struct index *i,
                alone || c->space->values != NULL
                    ? index_channel_remove(c, place, record_bytes)
                    : index_channel_drop(c, place, record_bytes));
-    c->space->last_evicted = 0; /* the next trim may take earlier places */
     if (!alone) {
         index_prefix_drop(i, c, place);
         c->space->last_trimmed = larger(c->space->last_trimmed, place);

@@ -86,9 +86,7 @@ void index_usage_evict(struct index *i,
     index_channel_expire(c);
     if (c->expired < c->count && place >= index_channel_place(c, c->expired)) {
         c->space->evicted_ms = larger(c->space->evicted_ms, time_ms);
-        /* A trim that is tried again passes the same places. */
-        i->evicted_count += place > c->space->last_evicted;
-        c->space->last_evicted = larger(c->space->last_evicted, place);
+        i->evicted_count++;
     }
 }
 

@@ -34,6 +34,14 @@ struct undo {
     uint64_t last;
 };
 
+/* An entry of the history. */
+struct old_row {
+    struct loss_rows *rows;
+    size_t number;
+    bool listed; /* in by_key */
+    uint64_t words[sizeof(struct loss_bounds) / sizeof(uint64_t)];
+};
+
 void loss_table_init(struct loss_table *t, uint64_t seed, size_t names_max)
 {
     check(names_max >= NAMES_PER_SPACE);
@@ -49,7 +57,8 @@ void loss_table_init(struct loss_table *t, uint64_t seed, size_t names_max)
                     .chunk_rows = 500,
                     .flag_bits = 3,
                     .seed = hash_seeded(bytes_text("streams"), seed)},
-        .undo = {.cap = names_max * sizeof(struct undo)}};
+        .undo = {.cap = names_max * sizeof(struct undo)},
+        .history = {.cap = SIZE_MAX / 4}};
 }
 
 void loss_table_clear(struct loss_rows *rows)
@@ -68,6 +77,7 @@ void loss_table_done(struct loss_table *t)
     loss_table_clear(&t->names);
     loss_table_clear(&t->streams);
     buffer_done(&t->undo);
+    buffer_done(&t->history);
 }
 
 /* Only admins choose these names, so the seed need not be secret. */
@@ -96,8 +106,19 @@ static void *find(const struct loss_rows *rows, uint64_t key)
                : NULL;
 }
 
+static void remember(struct loss_rows *rows, const void *row, bool listed)
+{
+    if (rows->history != NULL) {
+        struct old_row old = {rows, number_of(rows, row), listed, {0}};
+
+        memcpy(old.words, row, rows->width * sizeof(uint64_t));
+        buffer_append(rows->history, bytes_of(&old, sizeof(old)));
+    }
+}
+
 static void unlist(struct loss_rows *rows, const uint64_t *row)
 {
+    remember(rows, row, true);
     key_table_remove(
         &rows->by_key, row[KEY] >> rows->flag_bits, number_of(rows, row) + 1);
 }
@@ -105,6 +126,7 @@ static void unlist(struct loss_rows *rows, const uint64_t *row)
 /* Give an unlisted row to `key`. */
 static void *assign(struct loss_rows *rows, uint64_t *row, uint64_t key)
 {
+    remember(rows, row, false);
     memset(row, 0, rows->width * sizeof(*row));
     row[KEY] = key;
     key_table_add(
@@ -112,9 +134,48 @@ static void *assign(struct loss_rows *rows, uint64_t *row, uint64_t key)
     return row;
 }
 
+/* A listed row is about to change. */
 static void touch(struct loss_rows *rows, const void *row)
 {
+    remember(rows, row, true);
     rows->changed[number_of(rows, row) / rows->chunk_rows] = true;
+}
+
+void loss_table_begin(struct loss_table *t)
+{
+    check(t->spaces.history == NULL);
+    t->spaces.history = t->names.history = t->streams.history = &t->history;
+}
+
+static void restore_size(struct loss_rows *rows, const struct loss_rows *before)
+{
+    rows->count = before->count;
+    rows->hand = before->hand;
+}
+
+void loss_table_end(struct loss_table *t, const struct loss_table *before)
+{
+    const struct old_row *list = (void *)t->history.data;
+
+    t->spaces.history = t->names.history = t->streams.history = NULL;
+    if (before != NULL) {
+        for (size_t n = t->history.len / sizeof(*list); n-- > 0;) {
+            struct loss_rows *rows = list[n].rows;
+            uint64_t *row = loss_table_row(rows, list[n].number);
+
+            unlist(rows, row);
+            if (list[n].listed) {
+                (void)assign(rows, row, list[n].words[KEY]);
+            }
+            memcpy(row, list[n].words, rows->width * sizeof(*row));
+        }
+        restore_size(&t->spaces, &before->spaces);
+        restore_size(&t->names, &before->names);
+        restore_size(&t->streams, &before->streams);
+        t->pinned_count = before->pinned_count;
+        t->undo.len = smaller(t->undo.len, before->undo.len);
+    }
+    buffer_done(&t->history);
 }
 
 /* The other rows may move. */
@@ -178,8 +239,8 @@ static void displace_name(struct loss_table *t, const uint64_t *row)
     struct loss_bounds *space = find(&t->spaces, row[SPACE_KEY]);
 
     if (space != NULL) {
-        space->unknown = larger(space->unknown, row[LAST]);
         touch(&t->spaces, space);
+        space->unknown = larger(space->unknown, row[LAST]);
     }
     unlist(&t->names, row);
 }
@@ -247,8 +308,8 @@ static void raise_name(struct loss_table *t,
         row = assign(rows, next_name(t), key);
         row[SPACE_KEY] = loss->key;
     }
-    row[LAST] = loss->last;
     touch(rows, row);
+    row[LAST] = loss->last;
 }
 
 bool loss_table_raise(struct loss_table *t,
@@ -274,8 +335,8 @@ bool loss_table_raise(struct loss_table *t,
     if (pending && space->last < loss->last) {
         add_undo(t, (struct undo){event, space->key, space->last});
     }
-    loss_table_merge(space, loss);
     touch(rows, space);
+    loss_table_merge(space, loss);
 
     /* The namespace's row serves its own prefix. */
     for (size_t n = 1; n < channel.len; n++) {
@@ -320,11 +381,11 @@ void loss_table_rewind(struct loss_table *t, struct vector_entry first)
             uint64_t *name = find(&t->names, u->key);
 
             if (s != NULL && s->last == u->event.sequence) {
-                s->last = larger(u->last, larger(s->unknown, s->removal));
                 touch(&t->spaces, s);
+                s->last = larger(u->last, larger(s->unknown, s->removal));
             } else if (name != NULL && name[LAST] == u->event.sequence) {
-                name[LAST] = u->last;
                 touch(&t->names, name);
+                name[LAST] = u->last;
             }
             u->event.origin = 0;
         }
@@ -337,14 +398,15 @@ void loss_table_forget(struct loss_table *t, uint64_t origin)
         struct loss_bounds *space = loss_table_row(&t->spaces, n);
 
         if (space->origin == origin) {
-            *space = (struct loss_bounds){.key = space->key, .origin = origin};
             touch(&t->spaces, space);
+            *space = (struct loss_bounds){.key = space->key, .origin = origin};
         }
     }
 }
 
 void loss_table_shrink(struct loss_table *t)
 {
+    check(t->names.history == NULL);
     for (size_t n = 0; n < t->names.count; n++) {
         displace_name(t, loss_table_row(&t->names, n));
     }
@@ -372,6 +434,7 @@ static uint64_t *next_stream(struct loss_table *t)
 static void pin(struct loss_table *t, uint64_t *row, bool pinned)
 {
     if (row != NULL && pinned != (row[USE] == PINNED)) {
+        remember(&t->streams, row, true);
         t->pinned_count = pinned ? t->pinned_count + 1 : t->pinned_count - 1;
         row[USE] = pinned ? PINNED : RECENT;
     }
@@ -385,8 +448,8 @@ void loss_table_cut(struct loss_table *t, struct bytes channel, bool end)
 
     if (row == NULL || (row[KEY] & ENDED) != end) {
         row = row != NULL ? row : assign(rows, next_stream(t), key);
-        row[KEY] = key;
         touch(rows, row);
+        row[KEY] = key;
     }
     pin(t, row, true);
 }

@@ -49,6 +49,7 @@ struct loss_rows {
     size_t count_max;
     size_t hand;             /* the next row to reuse */
     struct key_table by_key; /* to a row's number plus 1 */
+    struct buffer *history;  /* the table's during a transaction; else NULL */
 };
 
 struct loss_table {
@@ -56,12 +57,18 @@ struct loss_table {
     struct loss_rows names;
     struct loss_rows streams;
     size_t pinned_count;
-    struct buffer undo; /* for loss_table_rewind() */
+    struct buffer undo;    /* for loss_table_rewind() */
+    struct buffer history; /* the rows that a transaction has overwritten */
 };
 
 void loss_table_init(struct loss_table *t, uint64_t seed, size_t names_max);
 void loss_table_done(struct loss_table *t);
 void loss_table_check(const struct loss_table *t);
+
+/* A transaction. `before` is a copy of `*t` from its beginning, to which the
+ * table returns; with NULL, the changes stay. */
+void loss_table_begin(struct loss_table *t);
+void loss_table_end(struct loss_table *t, const struct loss_table *before);
 
 /* Get a row, append a stored one, and remove all. */
 void *loss_table_row(const struct loss_rows *rows, size_t number);
@@ -94,7 +101,7 @@ void loss_table_rewind(struct loss_table *t, struct vector_entry first);
 /* The log no longer knows the origin, which may begin again. */
 void loss_table_forget(struct loss_table *t, uint64_t origin);
 
-/* Keep only the namespaces of all names. */
+/* Keep only the namespaces of all names. Not during a transaction. */
 void loss_table_shrink(struct loss_table *t);
 
 /* A channel of the index loses its oldest event, which may `end` a stream. */

@@ -306,6 +306,7 @@ static void begin_skip(struct log *log, uint64_t origin, uint64_t sequence)
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, origin);
 
+    log_loss_begin(log);
     log_loss_peer_skip(log, o, sequence);
     if (o->ordinary > o->low) {
         (void)log_break_add(log,
@@ -322,8 +323,8 @@ static void end_skip(struct log *log, struct vector_entry skip, bool stored)
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, skip.origin);
 
+    log_loss_end(log, stored);
     if (!stored) {
-        log_break_remove(log, o, skip.sequence);
         return;
     }
     o->sequence = larger(o->sequence, skip.sequence);

@@ -31,6 +31,53 @@ void log_loss_done(struct log *log)
     free(log->losses.told);
 }
 
+static void *copy_of(const void *data, size_t bytes)
+{
+    return bytes > 0 ? memcpy(alloc_raw(bytes), data, bytes) : NULL;
+}
+
+void log_loss_begin(struct log *log)
+{
+    struct log_losses *l = &log->losses;
+
+    l->old_table = l->table;
+    l->old_fork_count = log->forks.count;
+    l->old_origin_count = log->origin_count;
+    l->old_origins =
+        copy_of(log->origins, log->origin_count * sizeof(*log->origins));
+    for (size_t n = 0; n < l->old_origin_count; n++) {
+        struct log_origin *o = &l->old_origins[n];
+
+        o->breaks = copy_of(o->breaks, o->break_count * sizeof(*o->breaks));
+    }
+    loss_table_begin(&l->table);
+}
+
+/* Other threads may have added origins, and what peers have forgotten. */
+void log_loss_end(struct log *log, bool committed)
+{
+    struct log_losses *l = &log->losses;
+
+    for (size_t n = 0; n < l->old_origin_count; n++) {
+        struct log_origin *old = &l->old_origins[n];
+        struct log_origin *o = log_origin_find(log, old->origin);
+
+        check(o != NULL && o->loss.holes == old->loss.holes);
+        free(committed ? old->breaks : o->breaks);
+        if (!committed) {
+            old->loss.forgotten = o->loss.forgotten;
+            o->loss = old->loss;
+            o->low = old->low;
+            o->low_known = old->low_known;
+            o->breaks = old->breaks;
+            o->break_count = old->break_count;
+        }
+    }
+    free(l->old_origins);
+    log->forks.count = committed ? log->forks.count : l->old_fork_count;
+    loss_table_end(&l->table, committed ? NULL : &l->old_table);
+}
+
 /* Every loss enters the record here. */
 static void add(struct log *log,
                 const struct loss_bounds *loss,

@@ -4,11 +4,13 @@
  * too little.
  *
  * The log notes a loss before readers can miss the event, and stores the record
- * in the transaction that deletes it. A loss counts for the event's channel. If
- * the channel is *unknown*, it counts for the namespace, or else for all. That
- * is so if storage/index/loss_table.h is full, or its stored copy is damaged or
- * outdated. It is also so for *unread* events, which were damaged, or which a
- * peer, an engine or an older release has deleted.
+ * in the transaction that deletes it. If that fails, the notes are taken back.
+ *
+ * A loss counts for the event's channel. If the channel is *unknown*, it counts
+ * for the namespace, or else for all. That is so if storage/index/loss_table.h
+ * is full, or its stored copy is damaged or outdated. It is also so for
+ * *unread* events, which were damaged, or which a peer, an engine or an older
+ * release has deleted.
  *
  * A `name` is a channel, the prefix of a wildcard ("/a/b/"), or empty for all
  * channels. */
@@ -123,6 +125,12 @@ struct log_loss_origin {
 void log_loss_init(struct log *log, const struct log_options *options);
 void log_loss_done(struct log *log);
 
+/* Enclose the notes of a transaction. Unless it has `committed`, the record,
+ * the low-water marks and the breaks become what they were. Under known_lock.
+ */
+void log_loss_begin(struct log *log);
+void log_loss_end(struct log *log, bool committed);
+
 /* Ends the process unless the record's invariants are true. */
 void log_loss_check(struct log *log);
 
@@ -163,8 +171,9 @@ int log_loss_store_forgotten(struct log *log, struct MDB_txn *txn);
 /* Stand-ins have replaced events that the stored record does not list. */
 int log_loss_store_outdate(struct log *log, struct MDB_txn *txn);
 
-/* Commit after log_meta_save(). If that had no room for the record, the record
- * shrinks to its namespaces, so that later transactions need less. */
-int log_loss_store_commit(struct log *log, struct MDB_txn *txn);
+/* A transaction with log_meta_save() has committed. If it had no room for the
+ * record, the record shrinks to its namespaces, so that later transactions need
+ * less. Under known_lock. */
+void log_loss_store_committed(struct log *log);
 
 #endif

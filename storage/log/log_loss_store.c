@@ -285,21 +285,18 @@ int log_loss_store_forgotten(struct log *log, MDB_txn *txn)
                      : delete_key(log, txn, KEY_FORGOTTEN);
 }
 
-int log_loss_store_commit(struct log *log, MDB_txn *txn)
+void log_loss_store_committed(struct log *log)
 {
     struct loss_table *t = &log->losses.table;
-    int error = mdb_txn_commit(txn);
-    HOLD(&log->known_lock);
 
     check(log->scanned && !log->read_only);
-    if (error == 0 && log->losses.postponed) {
+    if (log->losses.postponed) {
         loss_table_shrink(t);
-    } else if (error == 0) {
+    } else {
         set_changed(&t->spaces, false);
         set_changed(&t->names, false);
         set_changed(&t->streams, false);
     }
-    return error;
 }
 
 int log_loss_store_outdate(struct log *log, MDB_txn *txn)

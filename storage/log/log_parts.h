@@ -174,6 +174,13 @@ struct log_losses {
         size_t len;
         uint8_t name[UINT8_MAX];
     } last_key;
+
+    /* Copies from log_loss_begin(). Of their pointers, only the origins' breaks
+     * are valid. */
+    struct loss_table old_table;
+    struct log_origin *old_origins;
+    size_t old_origin_count;
+    size_t old_fork_count;
 };
 
 /* Read transactions to reuse, under known_lock (log_read.c). */

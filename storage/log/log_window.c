@@ -6,7 +6,6 @@
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
-#include "storage/index/index_usage.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 
@@ -155,19 +154,6 @@ uint64_t log_window_since(const struct log *log,
     return event_is_engine(sequence)
                ? taken_ms
                : smaller(event_sequence_ms(sequence), taken_ms);
-}
-
-void log_window_leave(struct log *log,
-                      uint64_t place,
-                      const struct record *record,
-                      uint64_t older_than_ms)
-{
-    uint64_t ms = log_window_since(log, place, record->sequence);
-
-    if (ms >= older_than_ms && ms < UINT64_MAX && record->channel.len > 0 &&
-        !record->blank && !record->gone) {
-        index_usage_evict(log->index, record->channel, place, ms);
-    }
 }
 
 struct aging {

@@ -55,13 +55,6 @@ int log_window_change(struct log *log,
                       uint64_t now_ms,
                       struct why *why);
 
-/* A trim, which deletes by age before `older_than_ms`, is about to delete this
- * record. Note whether that shortens a window. Only the log thread. */
-void log_window_leave(struct log *log,
-                      uint64_t place,
-                      const struct record *record,
-                      uint64_t older_than_ms);
-
 /* Expired events that must keep their content. Zeroed, there are none. */
 struct log_owed {
     uint64_t linked_from; /* the first place that a linked peer lacks; or 0 */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Each action has three parts: note_loss(), write_record() and settle(). A
- * repeated attempt notes its losses again, which changes nothing. */
+/* Each action has three parts: note_loss(), write_record() and settle(). */
 #include "storage/upkeep/log_edit.h"
 
 #include "base/check.h"
@@ -9,6 +8,7 @@
 #include "storage/hold.h"
 #include "storage/index/index_erased.h"
 #include "storage/index/index_latest.h"
+#include "storage/index/index_usage.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_readers.h"
 #include "storage/log/log_retries.h"
@@ -70,6 +70,12 @@ static void note_loss(struct log_edit *edit, const struct record_change *c)
     const struct record *r = &c->record;
     struct log *log = edit->log;
 
+    if (!edit->loses) {
+        HOLD(&log->known_lock);
+
+        log_loss_begin(log);
+        edit->loses = true;
+    }
     if (c->action == LOG_EDIT_KEEP) {
         log_loss_note(log, &(struct log_loss){LOG_LOSS_BASE, r, c->place, 0});
     } else if (c->action == LOG_EDIT_RETIRE) {
@@ -92,7 +98,6 @@ static void note_loss(struct log_edit *edit, const struct record_change *c)
     if (c->action <= LOG_EDIT_TRIM) {
         note_head(edit, r);
     }
-    edit->loses = true;
 }
 
 static int put(struct log_edit *edit, uint64_t place, struct bytes record)
@@ -323,6 +328,21 @@ static void settle_repaired(struct log *log, const struct record_change *c)
     }
 }
 
+/* A record that a trim deletes for another reason than its age may shorten a
+ * window. */
+static void count_evicted(struct log *log,
+                          const struct record_change *c,
+                          uint64_t older_than_ms)
+{
+    const struct record *r = &c->record;
+    uint64_t ms = log_window_since(log, c->place, r->sequence);
+
+    if (ms >= older_than_ms && ms < UINT64_MAX && r->channel.len > 0 &&
+        !r->blank && !r->gone) {
+        index_usage_evict(log->index, r->channel, c->place, ms);
+    }
+}
+
 static void settle(struct log *log, const struct record_change *c)
 {
     const struct record *r = &c->record;
@@ -382,8 +402,7 @@ static int commit(struct log_edit *edit)
     if (error == 0 && edit->base_end > log->base_end) {
         error = log_meta_save_base(log, txn, edit->base_end);
     }
-    return error != 0 ? log_txn_end(txn, error)
-                      : log_loss_store_commit(log, txn);
+    return log_txn_end(txn, error);
 }
 
 static int attempt(struct log_edit *edit, const struct log_edit_pass *pass)
@@ -399,19 +418,30 @@ static int attempt(struct log_edit *edit, const struct log_edit_pass *pass)
     }
     error = mdb_cursor_open(edit->txn, log->events, &edit->cursor);
     error = error != 0 ? error : pass->choose(edit, pass->context);
-    log_origin_leave(log, buffer_view(&edit->heads));
-    if (error != 0 || (edit->count == 0 && !edit->rewrites)) {
-        mdb_txn_abort(edit->txn);
-        return error;
-    }
     check(!edit->changes.overflowed && !edit->heads.overflowed);
     log->losses.postponed = edit->attempt >= LOG_EDIT_NO_SUMMARY;
-    error = commit(edit);
+    if (error != 0 || (edit->count == 0 && !edit->rewrites)) {
+        mdb_txn_abort(edit->txn);
+    } else {
+        log_origin_leave(log, buffer_view(&edit->heads));
+        error = commit(edit);
+    }
+    if (edit->loses) {
+        HOLD(&log->known_lock);
+
+        log_loss_end(log, error == 0);
+        if (error == 0) {
+            log_loss_store_committed(log);
+        }
+    }
     log->losses.postponed = false;
     rest = buffer_view(&edit->changes);
     while (error == 0 && bytes_take(&rest, sizeof(c), &one)) {
         memcpy(&c, one.data, sizeof(c));
         check(bytes_take(&rest, c.record.channel.len, &c.record.channel));
+        if (c.action >= LOG_EDIT_TRIM && c.action <= LOG_EDIT_EVICT_EXPIRED) {
+            count_evicted(log, &c, pass->older_than_ms);
+        }
         settle(log, &c);
     }
     check(error != 0 || log->base_end == edit->base_end);

@@ -4,8 +4,8 @@
  * updates the tables in memory. Only the log thread.
  *
  * Losses are noted before the commit, so a reader that misses a record always
- * finds the reason. The tables change after it. A failed edit can therefore
- * cause a needless gap, but cannot hide a record. */
+ * finds the reason. A failed attempt takes them back. The tables change only
+ * after the commit. */
 #ifndef STORAGE_UPKEEP_LOG_EDIT_H
 #define STORAGE_UPKEEP_LOG_EDIT_H
 
@@ -55,6 +55,7 @@ struct log_edit_pass {
     void *context;
     uint64_t pages; /* to allocate first; 0: the reserve is enough */
     enum log_edit_attempt last_attempt;
+    uint64_t older_than_ms; /* of a trim, as for log_trim() */
     bool grows; /* without room, it asks for a trim as an append does */
 };
 

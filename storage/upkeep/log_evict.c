@@ -253,7 +253,6 @@ static bool pass(struct log_edit *edit,
 
         e->first = e->count++ == 0 ? place : e->first;
         e->bytes += record->whole.len;
-        log_window_leave(log, place, record, e->older_than_ms);
         check(log_edit_record(edit, action, place, record) == 0);
     }
     if (evicted && e->blank) {

@@ -44,7 +44,6 @@ struct log_evict {
     /* Not 0: expired events go instead, from `heavy.from` until this place, or
      * until the walk has passed some blocks without any. */
     uint64_t expired_until;
-    uint64_t older_than_ms; /* as for log_trim() */
     size_t count_max;
     uint64_t bytes_max; /* about so much is to go */
 

@@ -151,7 +151,6 @@ static int delete_head(struct step *step)
         step->kept++;
         return log_edit_record(step->edit, LOG_EDIT_KEEP, place, &record);
     }
-    log_window_leave(log, place, &record, step->older_than_ms);
     step->bytes_left -= smaller(step->bytes_left, value.mv_size);
     return log_edit_record(step->edit, LOG_EDIT_TRIM, place, &record);
 }
@@ -269,8 +268,10 @@ static int choose(struct log_edit *edit, void *context)
  * every attempt. */
 static int trim_once(struct log *log, struct step *step, struct why *why)
 {
-    const struct log_edit_pass pass = {
-        .choose = choose, .context = step, .last_attempt = LOG_EDIT_HEAD_ONLY};
+    const struct log_edit_pass pass = {.choose = choose,
+                                       .context = step,
+                                       .last_attempt = LOG_EDIT_HEAD_ONLY,
+                                       .older_than_ms = step->older_than_ms};
     int rc = log_edit(log, &pass, why);
 
     if (rc < 0) {
@@ -343,7 +344,6 @@ int log_trim(struct log *log,
         .older_than_ms = older_than_ms,
         .count_max = count_max,
         .shared = true,
-        .evict = {.older_than_ms = older_than_ms},
         .log = log,
     };
     int rc;

@@ -4,6 +4,8 @@
  * there as a whole or not at all. */
 #include "storage/log/log.h"
 
+#include "storage/index/index_usage.h"
+#include "storage/log/log_state.h"
 #include "tests/lib/fault_io.h"
 #include "tests/lib/log_fixture.h"
 
@@ -234,3 +236,95 @@ TAP_CASE(log_that_could_not_be_made_is_made_at_the_next_start)
 }
 
 TAP_MAIN()
+
+static void put_next(struct log *log, const char *channel, size_t len)
+{
+    static char content[20000];
+    struct event *event;
+
+    memset(content, '1', len);
+    event = event_new(bytes_text(channel), bytes_of(content, len));
+    event->origin = FIXTURE_ORIGIN;
+    event->predecessor = log_seek_last(log, FIXTURE_ORIGIN);
+    event->sequence = event->predecessor + 1;
+    fixture_put(log, event);
+}
+
+static bool has_gap(struct log *log, const char *channel)
+{
+    return log_check_lacks(log, bytes_text(channel), &(struct vector){0});
+}
+
+/* The journal is empty first, so that the next commit is the one that fails. */
+static void fill_disk(struct log *log)
+{
+    tap_equal(log_flush_journal(log), 0);
+    fault_io_arm(&(struct fault){.error = ENOSPC, .stays = true});
+}
+
+TAP_CASE(a_trim_that_finds_no_room_hides_no_event)
+{
+    struct log *log = fixture_open(fixture_dir());
+    const struct loss_table *table = &log->losses.table;
+    struct log_break b;
+
+    put_next(log, "/a/lost", 1);
+    tap_equal(fixture_trim_all(log, UINT64_MAX), 1);
+    put_next(log, "/a/kept", 1);
+    tap_equal(log_append_skip(log, FIXTURE_ORIGIN, 5, NULL), 0);
+    put_next(log, "/b/kept", 1);
+    fill_disk(log);
+    tap_equal(log_trim(log, UINT64_MAX, 10, NULL), RC_NO_SPACE);
+    fault_io_disarm();
+    tap_equal(log_origin_low(log, FIXTURE_ORIGIN), 1);
+    tap_check(
+        log_break_next(log, &(struct vector){0}, &log->visible.vector, &b));
+    tap_check(b.after == 2 && b.until == 5);
+    tap_equal(loss_table_stream(table, bytes_text("/a/kept")),
+              LOSS_STREAM_NONE);
+    log_check(log);
+
+    tap_equal(fixture_trim_all(log, UINT64_MAX), 2);
+    tap_equal(log_origin_low(log, FIXTURE_ORIGIN), 6);
+    tap_equal(loss_table_stream(table, bytes_text("/a/kept")),
+              LOSS_STREAM_OPEN);
+    fixture_close(log);
+}
+
+TAP_CASE(an_eviction_that_finds_no_room_hides_no_event)
+{
+    struct log *log = fixture_open_small(fixture_dir());
+
+    put_next(log, "/loud/lost", 1);
+    tap_equal(fixture_trim_all(log, UINT64_MAX), 1);
+    put_next(log, "/quiet/a", 1);
+    for (size_t bytes = 0; bytes <= LOG_BYTES_MIN; bytes += 20000) {
+        put_next(log, "/loud/a", 20000);
+    }
+    fill_disk(log);
+    tap_equal(log_trim(log, 0, 1000, NULL), RC_NO_SPACE);
+    fault_io_disarm();
+    tap_check(has_gap(log, "/loud/lost"));
+    tap_check(!has_gap(log, "/loud/a") && !has_gap(log, "/quiet/a"));
+    tap_equal(index_usage_evicted(log_index(log)), 0);
+    log_check(log);
+
+    tap_check(fixture_trim_all(log, 0) > 0);
+    tap_check(has_gap(log, "/loud/a") && !has_gap(log, "/quiet/a"));
+    tap_check(index_usage_evicted(log_index(log)) > 0);
+    fixture_close(log);
+}
+
+TAP_CASE(a_skip_that_finds_no_room_causes_no_gap)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    put_next(log, "/a/lost", 1);
+    tap_equal(fixture_trim_all(log, UINT64_MAX), 1);
+    put_next(log, "/a/kept", 1);
+    fill_disk(log);
+    tap_equal(log_append_skip(log, FIXTURE_ORIGIN, 5, NULL), RC_NO_SPACE);
+    fault_io_disarm();
+    tap_check(has_gap(log, "/a/lost") && !has_gap(log, "/a/kept"));
+    fixture_close(log);
+}

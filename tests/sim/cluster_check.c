@@ -824,9 +824,6 @@ void check_skipped(
     for (; first < end; first++) {
         struct check_event *e = &c->events[o->events[first]];
 
-        if (c->world->nodes[node].disk.fault == DISK_FULL) {
-            e->skipping |= ~e->had & 1u << node;
-        }
         for (size_t i = 0; i < c->world->count; i++) {
             struct hub_link_stat stat;
 

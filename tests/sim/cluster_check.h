@@ -69,10 +69,9 @@ struct check_event {
 
     /* The nodes, a bit each, on whose disks it has ever been: */
     unsigned damaged;
-    unsigned left;     /* below the low-water mark, or in a break */
-    unsigned absent;   /* that, and without an intact record */
-    unsigned skipped;  /* that, without having been stored there */
-    unsigned skipping; /* given up while the disk was too full to store that */
+    unsigned left;    /* below the low-water mark, or in a break */
+    unsigned absent;  /* that, and without an intact record */
+    unsigned skipped; /* that, without having been stored there */
 
     /* For cluster_latest.h. */
     uint64_t version; /* 0: its namespace keeps no values */

@@ -291,16 +291,6 @@ void disk_refresh(struct disk *d, disk_change *changed, void *context)
     copy_breaks(d);
     log_loss_forgotten(d->log, &none, &d->base.removed);
     log_visible_now(d->log, &d->visible);
-    /* An eviction counts from before its commit, which a full disk delays. */
-    for (size_t i = 0;
-         d->fault == DISK_FULL && i < d->log->losses.table.spaces.count;
-         i++) {
-        const struct loss_bounds *t =
-            loss_table_row(&d->log->losses.table.spaces, i);
-
-        check(vector_raise(
-            &d->base.evicted, t->origin, larger(t->evicted, t->dropped)));
-    }
     report(&f, changed, context);
 }
 

@@ -105,20 +105,15 @@ static bool is_readable(struct check *c,
 }
 
 /* Readers get no event that the log counts as lost, except a value. So it must
- * not count an intact one, or all other checks would excuse that event. Only a
- * trim of the head counts from before its commit, which a full disk fails. */
+ * not count an intact one, or all other checks would excuse that event. */
 static void check_nothing_hidden(struct check *c, size_t node)
 {
-    const struct world_node *n = &c->world->nodes[node];
-    const struct disk *d = &n->disk;
-    bool trimming = n->run == 0 || n->store->was_full;
+    const struct disk *d = &c->world->nodes[node].disk;
 
     for (const struct disk_record *r = d->records; r < d->records + d->count;
          r++) {
-        bool lost = disk_counts_lost(d, r->origin, r->sequence);
-
-        trimming &= lost || r->damaged;
-        if (lost && !trimming && is_readable(c, node, r)) {
+        if (disk_counts_lost(d, r->origin, r->sequence) &&
+            is_readable(c, node, r)) {
             check_wrong(c,
                         "node %zu hides the intact event %" PRIx64 "/%" PRIx64,
                         node,

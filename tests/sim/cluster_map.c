@@ -136,7 +136,7 @@ static bool may_be_reset(const struct sim_map *r)
     for (size_t i = 0; i < c->event_count; i++) {
         const struct check_event *e = &c->events[i];
 
-        if (((e->skipped | e->skipping) >> r->client.node & 1) != 0 &&
+        if ((e->skipped >> r->client.node & 1) != 0 &&
             e->sequence > vector_get(&at, e->origin)) {
             return true;
         }

@@ -516,17 +516,12 @@ void view_data(struct check_view *v,
 
 /* Whether the node has the event intact and within its window. A stand-in for
  * later events is no reason to hide it. But a move can bring back a deleted
- * event, and an eviction counts from before its commit, which a full disk
- * fails. */
+ * event. */
 static bool is_there(const struct check_view *v, const struct check_event *e)
 {
-    const struct world_node *n = &v->check->world->nodes[v->node];
-
     return holds(v, v->node, e) && !is_damaged(v, e) &&
            !may_have_expired(v, e) && !gone_may_lack(v->check, e->number) &&
-           (e->absent >> v->node & 1) == 0 &&
-           !((n->run == 0 || n->store->was_full) &&
-             check_has_left(v->check, v->node, e));
+           (e->absent >> v->node & 1) == 0;
 }
 
 bool view_is_owed(const struct check_view *v, const struct check_event *e)
@@ -715,7 +710,7 @@ static struct lacked find_lacked(const struct check_view *v,
         l.forked |= e->abandoned && (e->left >> v->node & 1) != 0 &&
                     e->sequence <= vector_get(to, e->origin);
         l.sibling |= e->left != 0 && world_rules_of(channel_of(v, e)) == space;
-        l.unseen |= ((e->skipped | e->skipping) >> v->node & 1) != 0;
+        l.unseen |= (e->skipped >> v->node & 1) != 0;
     }
     return l;
 }
@@ -758,15 +753,6 @@ static bool is_early_part(const struct check_view *v,
     return false;
 }
 
-/* An eviction notes its losses before its commit, which a full disk fails. The
- * notes stay until the process ends. */
-static bool eviction_may_have_failed(const struct check_view *v)
-{
-    const struct world_node *n = &v->check->world->nodes[v->node];
-
-    return n->run != 0 && n->store->was_full;
-}
-
 /* A gap covers one of the reader's own events, or one of its namespace whose
  * channel the node does not know. Of a fork it does not know the namespace. */
 static void check_cause(const struct check_view *v,
@@ -777,8 +763,7 @@ static void check_cause(const struct check_view *v,
     struct lacked l = find_lacked(v, from, to);
 
     if (!l.own && !l.forked &&
-        !(l.sibling && (l.unseen || names_overflow(v->asked_identity) ||
-                        eviction_may_have_failed(v))) &&
+        !(l.sibling && (l.unseen || names_overflow(v->asked_identity))) &&
         !(strchr(v->pattern, '*') != NULL && is_early_part(v, from, to)) &&
         !excuse_caution()) {
         check_wrong(v->check,

@@ -3,6 +3,7 @@
  * others while it can tell. */
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "base/splitmix.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 #include "storage/upkeep/log_latest.h"
@@ -328,6 +329,67 @@ TAP_CASE(busy_channels_displace_no_quiet_one)
         tap_equal(last_of(log, name_of(0, n)), n);
     }
     fixture_close(log);
+}
+
+static void lose_any(struct loss_table *t, uint64_t sequence, uint64_t random)
+{
+    struct loss_bounds loss = {.origin = A, .last = sequence};
+    struct loss_bounds displaced;
+    char text[32];
+    struct bytes channel;
+
+    snprintf(text,
+             sizeof(text),
+             "/s%u/%u/x",
+             (unsigned)(random % 20),
+             (unsigned)(random >> 8) % 30);
+    channel = bytes_text(text);
+    loss.key = loss_table_key(event_namespace(channel), A);
+    loss_table_cut(t, channel, (random >> 40) % 2 == 0);
+    (void)loss_table_raise(t, &loss, channel, false, &displaced);
+}
+
+static void check_same_rows(const struct loss_rows *a,
+                            const struct loss_rows *b)
+{
+    tap_equal(a->count, b->count);
+    tap_equal(a->hand, b->hand);
+    tap_equal(a->by_key.count, b->by_key.count);
+    tap_check(memcmp(a->words,
+                     b->words,
+                     a->count * a->width * sizeof(uint64_t)) == 0);
+}
+
+/* The tables are so small that rows move and displace each other. */
+TAP_CASE(a_failed_transaction_leaves_the_table_as_it_was)
+{
+    struct loss_table tried;
+    struct loss_table plain;
+    uint64_t state = 1;
+
+    loss_table_init(&tried, 1, 64);
+    loss_table_init(&plain, 1, 64);
+    for (uint64_t sequence = 1; sequence <= 300; sequence++) {
+        const struct loss_table before = tried;
+        uint64_t random = splitmix_next(&state);
+
+        loss_table_begin(&tried);
+        for (uint64_t n = 0; n < random % 200; n++) {
+            lose_any(&tried, sequence + n, splitmix_next(&state));
+        }
+        loss_table_end(&tried, &before);
+        loss_table_begin(&tried);
+        lose_any(&tried, sequence, random);
+        loss_table_end(&tried, NULL);
+        lose_any(&plain, sequence, random);
+
+        loss_table_check(&tried);
+        check_same_rows(&tried.spaces, &plain.spaces);
+        check_same_rows(&tried.names, &plain.names);
+        check_same_rows(&tried.streams, &plain.streams);
+    }
+    loss_table_done(&tried);
+    loss_table_done(&plain);
 }
 
 TAP_CASE(a_million_lost_channels_take_a_bounded_number_of_rows)
