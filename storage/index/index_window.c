@@ -147,33 +147,33 @@ void index_window_unmark(struct index *i,
     block_set_remove(&i->marks[task], from, until);
 }
 
-static void mark_range(struct index *i,
-                       struct bytes pattern,
-                       uint64_t from,
-                       uint64_t until)
+/* The channel "/a" is not below the prefix "/a/". */
+uint64_t index_window_nearest(struct index *i,
+                              struct bytes name_space,
+                              uint64_t from,
+                              bool back)
 {
-    while (from < until &&
-           (from = index_prefix_nearest(i, pattern, from, false)) < until) {
-        index_window_mark(i, INDEX_TO_SCRUB, from);
-        index_window_mark(i, INDEX_TO_DROP, from);
-        from += BLOCK_SET_PLACES - from % BLOCK_SET_PLACES;
-    }
+    char prefix[UINT8_MAX + 2] = "/";
+    size_t len = smaller(name_space.len, UINT8_MAX);
+
+    memcpy(prefix + 1, name_space.data, len);
+    prefix[len + 1] = '/';
+    return (back ? larger : smaller)(
+        index_prefix_nearest(i, bytes_of(prefix, len + 1), from, back),
+        index_prefix_nearest(i, bytes_of(prefix, len + 2), from, back));
 }
 
-/* The channel "/a" is not below the prefix "/a/". */
 void index_window_mark_aged(struct index *i,
                             struct bytes name_space,
                             uint64_t from,
                             uint64_t until)
 {
-    char prefix[UINT8_MAX + 2] = "/";
-    size_t len = smaller(name_space.len, UINT8_MAX);
-
-    if (len > 0) {
-        memcpy(prefix + 1, name_space.data, len);
-        prefix[len + 1] = '/';
-        mark_range(i, bytes_of(prefix, len + 1), larger(from, 1), until);
-        mark_range(i, bytes_of(prefix, len + 2), larger(from, 1), until);
+    from = larger(from, 1);
+    while (name_space.len > 0 && from < until &&
+           (from = index_window_nearest(i, name_space, from, false)) < until) {
+        index_window_mark(i, INDEX_TO_SCRUB, from);
+        index_window_mark(i, INDEX_TO_DROP, from);
+        from += BLOCK_SET_PLACES - from % BLOCK_SET_PLACES;
     }
 }
 

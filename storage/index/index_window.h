@@ -50,6 +50,12 @@ void index_window_unmark(struct index *i,
                          uint64_t from,
                          uint64_t until);
 
+/* index_prefix_nearest() for all channels of a namespace. */
+uint64_t index_window_nearest(struct index *i,
+                              struct bytes name_space,
+                              uint64_t from,
+                              bool back);
+
 /* Mark a namespace's events in [from, until), which have expired by age. */
 void index_window_mark_aged(struct index *i,
                             struct bytes name_space,

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/container/array.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
@@ -101,9 +102,7 @@ void log_break_remove(struct log *log, struct log_origin *o, uint64_t until)
 
     if (at < o->break_count && o->breaks[at].until == until) {
         log->forks.count -= o->breaks[at].fork;
-        memmove(o->breaks + at,
-                o->breaks + at + 1,
-                (--o->break_count - at) * sizeof(*o->breaks));
+        ARRAY_REMOVE(o->breaks, o->break_count--, at);
     }
 }
 
@@ -119,9 +118,7 @@ bool log_break_add(struct log *log,
         return false;
     }
     o->breaks = alloc_resize(o->breaks, (o->break_count + 1) * sizeof(*b));
-    memmove(o->breaks + at + 1,
-            o->breaks + at,
-            (o->break_count++ - at) * sizeof(*b));
+    ARRAY_OPEN(o->breaks, o->break_count++, at);
     o->breaks[at] = *b;
     log->forks.count += b->fork;
     return true;
@@ -185,8 +182,10 @@ void log_break_tidy(struct log *log, struct log_origin *o)
     log_break_settle(log, o);
 }
 
-void log_break_print(const struct log *log, bool forks, struct buffer *out)
+void log_break_print(struct log *log, bool forks, struct buffer *out)
 {
+    HOLD(&log->known_lock);
+
     for (size_t n = 0; n < log->origin_count; n++) {
         const struct log_origin *o = &log->origins[n];
 

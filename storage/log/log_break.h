@@ -62,6 +62,9 @@ struct log_forks {
 
 struct log_forks log_break_forks(struct log *log);
 
+/* Append the origin and `until` of each fork, or of each other break. */
+void log_break_print(struct log *log, bool forks, struct buffer *out);
+
 /* The rest is for storage/, under known_lock. */
 
 /* Add a break whose loss the caller notes. False: it is known. */
@@ -95,9 +98,6 @@ void log_break_settle(struct log *log, struct log_origin *o);
 /* The same after it has joined adjacent breaks, and has removed those that a
  * repair has filled. It visits all of the origin's breaks. */
 void log_break_tidy(struct log *log, struct log_origin *o);
-
-/* Append the origin and `until` of each fork, or of each other break. */
-void log_break_print(const struct log *log, bool forks, struct buffer *out);
 
 /* Restore such a list before the scan, which finds their places. */
 void log_break_load(struct log *log, bool forks, struct bytes list);

@@ -215,19 +215,12 @@ static void print_heads(struct log *log,
     buffer_u64(of_names, 0); /* 0.18.0 omits this, and ignores the removals */
 }
 
-static void print_breaks(struct log *log, bool forks, struct buffer *out)
-{
-    HOLD(&log->known_lock);
-
-    log_break_print(log, forks, out);
-}
-
 static int save_breaks(struct log *log, MDB_txn *txn, bool forks)
 {
     CLEANUP(buffer_done) struct buffer b = {.cap = SIZE_MAX / 4};
     const char *key = forks ? KEY_FORKS : KEY_BREAKS;
 
-    print_breaks(log, forks, &b);
+    log_break_print(log, forks, &b);
     return b.len > 0 ? put(log, txn, key, &b) : delete_key(log, txn, key);
 }
 

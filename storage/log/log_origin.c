@@ -3,6 +3,7 @@
 #include "storage/log/log_origin.h"
 
 #include "base/alloc.h"
+#include "base/container/array.h"
 #include "base/event/rank.h"
 #include "base/larger.h"
 #include "storage/hold.h"
@@ -84,21 +85,13 @@ const struct log_mark *log_origin_mark(const struct log_origin *o,
                                        uint64_t limit,
                                        bool by_place)
 {
-    size_t low = o->mark_begin;
-    size_t high = o->mark_end;
+    const struct log_mark *first = o->marks + o->mark_begin;
+    size_t count = o->mark_end - o->mark_begin;
+    uint64_t above = smaller(limit, UINT64_MAX - 1) + 1;
+    size_t rank = by_place ? RANK_OF(first, count, place, above)
+                           : RANK_OF(first, count, sequence, above);
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        uint64_t value =
-            by_place ? o->marks[middle].place : o->marks[middle].sequence;
-
-        if (value <= limit) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low > o->mark_begin ? &o->marks[low - 1] : NULL;
+    return rank > 0 ? first + rank - 1 : NULL;
 }
 
 /* Make room for one more at the end: of what has left at the begin, or of a
@@ -306,9 +299,7 @@ static void insert_mark(struct log_origin *o, struct log_mark event)
     event.latest_ms =
         (at < o->mark_end ? o->marks[at].latest_ms : o->latest_ms) & INT64_MAX;
     if (at == o->mark_end || o->marks[at].sequence != event.sequence) {
-        memmove(o->marks + at + 1,
-                o->marks + at,
-                (o->mark_end++ - at) * sizeof(o->marks[0]));
+        ARRAY_OPEN(o->marks, o->mark_end++, at);
     }
     o->marks[at] = event;
 }
@@ -471,23 +462,13 @@ void log_origin_lose_unmet(struct log *log,
     }
 }
 
-void log_origin_leave(struct log *log, struct bytes left)
+void log_origin_leave(struct log *log, const struct record *record)
 {
-    HOLD(&log->known_lock);
-    struct bytes one;
+    struct log_origin *o = log_origin_get(log, record->origin);
 
-    while (bytes_take(&left, sizeof(struct log_left), &one)) {
-        struct log_left event;
-        struct log_origin *o;
-
-        memcpy(&event, one.data, sizeof(event));
-        o = log_origin_get(log, event.origin);
-        lose(log, o, event.predecessor);
-        o->low = larger(o->low, event.sequence);
-        if (o->break_count > 0) {
-            log_break_settle(log, o);
-        }
-    }
+    lose(log, o, record->predecessor);
+    o->low = larger(o->low, record->sequence);
+    log_break_settle(log, o);
 }
 
 /* One mark stays before the first event that is left. */

@@ -121,18 +121,11 @@ void log_origin_join(struct log *log,
 /* The events from `first` on are about to be added again, at other places. */
 void log_origin_rewind(struct log *log, const struct event *first);
 
-/* An event that is about to leave. */
-struct log_left {
-    uint64_t origin;
-    uint64_t sequence;
-    uint64_t predecessor;
-};
-
-/* A step of trimming is about to take events from the head: an array of struct
- * log_left, oldest first. Say so before the commit, so that whoever misses them
- * in a page it has read finds them under the low-water mark; and all at once,
- * so that nobody is told of them one by one. */
-void log_origin_leave(struct log *log, struct bytes left);
+/* A trim is about to take the origin's oldest record from the head. Say so
+ * before the commit, so that a reader that misses it finds it under the
+ * low-water mark. The caller holds known_lock for all records of the step, so
+ * that a reader gets one gap for them. */
+void log_origin_leave(struct log *log, const struct record *record);
 
 /* The origin's first event that is left, or is about to leave, came after the
  * one of `sequence`: what was before it and never left was damaged and is

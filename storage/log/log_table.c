@@ -4,6 +4,7 @@
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
+#include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 
 #define AHEAD_MS_MAX UINT64_C(3600000)
@@ -79,16 +80,7 @@ static bool follows_events(struct log *log,
         return false;
     }
     while (!any && bytes_split(&rest, '/', &name)) {
-        char prefix[UINT8_MAX + 2] = "/";
-
-        memcpy(prefix + 1, name.data, name.len);
-        prefix[name.len + 1] = '/';
-
-        /* The namespace's name alone is a channel too. */
-        for (size_t len = name.len + 1; len <= name.len + 2; len++) {
-            any |= index_prefix_nearest(
-                       log->index, bytes_of(prefix, len), place, true) > 0;
-        }
+        any = index_window_nearest(log->index, name, place, true) > 0;
     }
     return any;
 }

@@ -27,6 +27,18 @@ struct record_change {
     struct record record;
 };
 
+static bool take_change(struct bytes *rest, struct record_change *ret)
+{
+    struct bytes one;
+
+    if (!bytes_take(rest, sizeof(*ret), &one)) {
+        return false;
+    }
+    memcpy(ret, one.data, sizeof(*ret));
+    check(bytes_take(rest, ret->record.channel.len, &ret->record.channel));
+    return true;
+}
+
 static enum index_role role_of(struct log *log, const struct record_change *c)
 {
     return log->spaces.latest
@@ -49,19 +61,6 @@ static void note_superseded(struct log *log, const struct record_change *c)
         log_loss_note(
             log, &(struct log_loss){LOG_LOSS_REMOVAL, record, c->place, 0});
         index_latest_forget(log->index, record->channel, c->place);
-    }
-}
-
-static void note_head(struct log_edit *edit, const struct record *record)
-{
-    const struct log_left left = {.origin = record->origin,
-                                  .sequence = record->sequence,
-                                  .predecessor = record->predecessor};
-
-    if (record->origin != 0) {
-        buffer_append(&edit->heads, bytes_of(&left, sizeof(left)));
-    } else {
-        edit->damaged_head = true;
     }
 }
 
@@ -94,9 +93,6 @@ static void note_loss(struct log_edit *edit, const struct record_change *c)
             log_loss_note(log,
                           &(struct log_loss){LOG_LOSS_DELETED, r, c->place, 0});
         }
-    }
-    if (c->action <= LOG_EDIT_TRIM) {
-        note_head(edit, r);
     }
 }
 
@@ -382,6 +378,24 @@ static void settle(struct log *log, const struct record_change *c)
     log_corrupt_forget(log, c->place);
 }
 
+/* Raise the low-water marks. False: a damaged record leaves the head. */
+static bool leave_head(const struct log_edit *edit)
+{
+    HOLD(&edit->log->known_lock);
+    struct bytes rest = buffer_view(&edit->changes);
+    struct record_change c;
+    bool intact = true;
+
+    while (take_change(&rest, &c)) {
+        if (c.action <= LOG_EDIT_TRIM && c.record.origin != 0) {
+            log_origin_leave(edit->log, &c.record);
+        } else if (c.action <= LOG_EDIT_TRIM) {
+            intact = false;
+        }
+    }
+    return intact;
+}
+
 static int commit(struct log_edit *edit)
 {
     struct log *log = edit->log;
@@ -392,7 +406,7 @@ static int commit(struct log_edit *edit)
     if (error != 0 || !edit->loses) {
         return log_txn_end(txn, error);
     }
-    if (edit->damaged_head) {
+    if (!leave_head(edit)) {
         error = log_lost_left(log, edit->cursor, edit->base_end);
     }
     error = error != 0 ? error : log_meta_save(log, txn);
@@ -410,7 +424,6 @@ static int attempt(struct log_edit *edit, const struct log_edit_pass *pass)
     struct log *log = edit->log;
     struct record_change c;
     struct bytes rest;
-    struct bytes one;
     int error = log_flush_begin(log, &edit->txn);
 
     if (error != 0) {
@@ -418,12 +431,11 @@ static int attempt(struct log_edit *edit, const struct log_edit_pass *pass)
     }
     error = mdb_cursor_open(edit->txn, log->events, &edit->cursor);
     error = error != 0 ? error : pass->choose(edit, pass->context);
-    check(!edit->changes.overflowed && !edit->heads.overflowed);
+    check(!edit->changes.overflowed);
     log->losses.postponed = edit->attempt >= LOG_EDIT_NO_SUMMARY;
     if (error != 0 || (edit->count == 0 && !edit->rewrites)) {
         mdb_txn_abort(edit->txn);
     } else {
-        log_origin_leave(log, buffer_view(&edit->heads));
         error = commit(edit);
     }
     if (edit->loses) {
@@ -436,9 +448,7 @@ static int attempt(struct log_edit *edit, const struct log_edit_pass *pass)
     }
     log->losses.postponed = false;
     rest = buffer_view(&edit->changes);
-    while (error == 0 && bytes_take(&rest, sizeof(c), &one)) {
-        memcpy(&c, one.data, sizeof(c));
-        check(bytes_take(&rest, c.record.channel.len, &c.record.channel));
+    while (error == 0 && take_change(&rest, &c)) {
         if (c.action >= LOG_EDIT_TRIM && c.action <= LOG_EDIT_EVICT_EXPIRED) {
             count_evicted(log, &c, pass->older_than_ms);
         }
@@ -466,8 +476,7 @@ int log_edit(struct log *log, const struct log_edit_pass *pass, struct why *why)
                                 .attempt = (enum log_edit_attempt)n,
                                 .has_room = has_room,
                                 .base_end = log->base_end,
-                                .changes = {.cap = SIZE_MAX / 4},
-                                .heads = {.cap = SIZE_MAX / 4}};
+                                .changes = {.cap = SIZE_MAX / 4}};
 
         if (n == LOG_EDIT_DETACHED && !log_readers_make_room(log)) {
             continue;
@@ -477,7 +486,6 @@ int log_edit(struct log *log, const struct log_edit_pass *pass, struct why *why)
         }
         error = attempt(&edit, pass);
         buffer_done(&edit.changes);
-        buffer_done(&edit.heads);
         if (error == 0) {
             return (int)edit.count;
         }

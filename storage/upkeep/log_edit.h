@@ -70,11 +70,9 @@ struct log_edit {
     size_t count;      /* of calls to log_edit_record() */
 
     struct buffer changes; /* to make in memory after the commit */
-    struct buffer heads;   /* for log_origin_leave() */
     unsigned format;       /* that the new records need; 0: any */
     bool loses;
     bool rewrites;
-    bool damaged_head;
 };
 
 /* Returns the edit's count. Errors as log_append(). */

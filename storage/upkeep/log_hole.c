@@ -33,21 +33,6 @@ static void add(struct finding *f, const struct hole *hole)
     }
 }
 
-/* What the head of a record says, damaged or not. */
-static bool name_of(MDB_val value, uint64_t *ret_origin, uint64_t *ret_sequence)
-{
-    struct bytes head;
-
-    if (value.mv_size < RECORD_OVERHEAD_BYTES ||
-        value.mv_size > LOG_RECORD_BYTES_MAX) {
-        return false;
-    }
-    head =
-        bytes_from(bytes_of(value.mv_data, value.mv_size), RECORD_NAME_OFFSET);
-    return bytes_take_u64(&head, ret_origin) &&
-           bytes_take_u64(&head, ret_sequence) && *ret_sequence > 0;
-}
-
 /* The place that an origin's last record passed stands at, or before. */
 static uint64_t after_place(const struct log_hole_walk *w, uint64_t origin)
 {
@@ -157,11 +142,15 @@ static void pass_damaged(struct finding *f, uint64_t place, MDB_val value)
 {
     struct log_hole_walk *w = f->walk;
     struct hole named = {.after_place = place - 1, .until_place = place + 1};
+    struct record head;
 
     log_corrupt_note(f->log, place);
     w->damaged_place = place;
-    if (!name_of(value, &named.origin, &named.until)) {
-        named.origin = 0;
+    if (value.mv_size >= RECORD_OVERHEAD_BYTES &&
+        value.mv_size <= LOG_RECORD_BYTES_MAX &&
+        record_read_head(bytes_of(value.mv_data, value.mv_size), &head)) {
+        named.origin = head.sequence > 0 ? head.origin : 0;
+        named.until = head.sequence;
     }
     named.after = named.until - 1;
     if (place < f->log->base_end) {
