@@ -100,10 +100,7 @@ enum problem cluster_api_urls(struct client *client, struct moment now)
 /* {"node":"0123456789abcdef"} and nothing else. */
 static bool parse_node(struct bytes body, uint64_t *ret)
 {
-    struct bytes node = json_value_only(body, "node");
-
-    return json_value_type(node) == JSON_STRING &&
-           text_hex_u64(bytes_of(node.data + 1, node.len - 2), ret);
+    return text_hex_u64(json_value_inside(json_value_only(body, "node")), ret);
 }
 
 static const struct destructive_rules forget_rules = {

@@ -41,10 +41,9 @@ static bool is_for_client(const struct regex *client, const struct jwt *t)
                  matches(client, t->azp) || matches(client, t->client_id);
     struct bytes item;
     struct json j;
-    bool array = json_value_open(&j, t->aud, JSON_ARRAY_BEGIN);
 
-    for (int i = 0;
-         array && !found && i < AUDIENCES_MAX && json_value_item(&j, &item);
+    json_value_items(&j, t->aud);
+    for (int i = 0; !found && i < AUDIENCES_MAX && json_value_item(&j, &item);
          i++) {
         found = matches(client, item);
     }

@@ -60,14 +60,12 @@ static void write_gone(const struct explain_subject *s, struct buffer *out)
     CLEANUP(buffer_done) struct buffer status;
     struct bytes member;
     struct json j;
-    bool any;
 
     buffer_init(&status, STATUS_BYTES_MAX);
     cluster->show(cluster->context, SHARD_CLUSTER_JSON, &status);
-    any = json_value_open(
-        &j, json_value_find(buffer_view(&status), "members"), JSON_ARRAY_BEGIN);
+    json_value_items(&j, json_value_find(buffer_view(&status), "members"));
     json_edit_open(out, "gone", '[');
-    while (any && json_value_item(&j, &member)) {
+    while (json_value_item(&j, &member)) {
         write_member(s, member, out);
     }
     buffer_u8(out, ']');
@@ -112,9 +110,9 @@ void explain_doubt_merge(const struct bytes *arrays,
     for (size_t i = 0; i < count; i++) {
         struct bytes item;
         struct json j;
-        bool any = json_value_open(&j, arrays[i], JSON_ARRAY_BEGIN);
 
-        while (any && kept < GONE_MAX && json_value_item(&j, &item)) {
+        json_value_items(&j, arrays[i]);
+        while (kept < GONE_MAX && json_value_item(&j, &item)) {
             size_t at = 0;
 
             nodes[kept] = explain_words_plain(item, "node");
@@ -177,10 +175,9 @@ static struct bytes missing_with(const struct explain_origin *o,
 {
     struct bytes item;
     struct json j;
-    bool any = json_value_open(
-        &j, json_value_find(o->result, "missing"), JSON_ARRAY_BEGIN);
 
-    while (any && json_value_item(&j, &item)) {
+    json_value_items(&j, json_value_find(o->result, "missing"));
+    while (json_value_item(&j, &item)) {
         if (doubt_of_missing(o, item) == doubt) {
             return item;
         }
@@ -194,10 +191,9 @@ static struct bytes forgotten_since(const struct explain_origin *o)
 {
     struct bytes item;
     struct json j;
-    bool any = json_value_open(
-        &j, json_value_find(o->result, "gone"), JSON_ARRAY_BEGIN);
 
-    while (any && json_value_item(&j, &item)) {
+    json_value_items(&j, json_value_find(o->result, "gone"));
+    while (json_value_item(&j, &item)) {
         AUTO_FREE char *node = json_value_string(json_value_find(item, "node"));
 
         if (node != NULL && !is_true(item, "before") &&

@@ -76,11 +76,10 @@ static void write_list(struct bytes result,
     static const char *const internal[] = {"rank", NULL};
     struct bytes item;
     struct json j;
-    bool any =
-        json_value_open(&j, json_value_find(result, name), JSON_ARRAY_BEGIN);
 
+    json_value_items(&j, json_value_find(result, name));
     json_edit_open(out, name, '[');
-    while (any && json_value_item(&j, &item)) {
+    while (json_value_item(&j, &item)) {
         json_edit_item_object(out);
         json_edit_others(out, item, internal);
         if (sinks) {

@@ -87,9 +87,9 @@ void explain_user_merge(const struct bytes *arrays,
     for (size_t i = 0; i < count; i++) {
         struct bytes item;
         struct json j;
-        bool any = json_value_open(&j, arrays[i], JSON_ARRAY_BEGIN);
 
-        while (any && json_value_item(&j, &item)) {
+        json_value_items(&j, arrays[i]);
+        while (json_value_item(&j, &item)) {
             uint64_t rank = json_value_number_at(item, "rank");
 
             if (wants(&list, rank)) {

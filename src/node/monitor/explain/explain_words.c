@@ -84,11 +84,7 @@ struct explain_text explain_words_node(uint64_t node)
 
 struct bytes explain_words_plain(struct bytes object, const char *name)
 {
-    struct bytes value = json_value_find(object, name);
-
-    return json_value_type(value) == JSON_STRING
-               ? bytes_of(value.data + 1, value.len - 2)
-               : bytes_text("");
+    return json_value_inside(json_value_find(object, name));
 }
 
 struct bytes explain_words_first(struct bytes object, const char *name)
@@ -96,11 +92,8 @@ struct bytes explain_words_first(struct bytes object, const char *name)
     struct bytes item;
     struct json j;
 
-    return json_value_open(
-               &j, json_value_find(object, name), JSON_ARRAY_BEGIN) &&
-                   json_value_item(&j, &item)
-               ? item
-               : bytes_of(NULL, 0);
+    json_value_items(&j, json_value_find(object, name));
+    return json_value_item(&j, &item) ? item : bytes_of(NULL, 0);
 }
 
 static size_t scan(struct bytes array,

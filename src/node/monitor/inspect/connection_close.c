@@ -112,10 +112,7 @@ static size_t name_missing(struct bytes result, struct problem_words *words)
     size_t count = 0;
     struct json j;
 
-    if (!json_value_open(
-            &j, json_value_find(result, "missing"), JSON_ARRAY_BEGIN)) {
-        return 0;
-    }
+    json_value_items(&j, json_value_find(result, "missing"));
     for (; json_value_item(&j, &item); count++) {
         if (count < NODES_NAMED_MAX) {
             buffer_text(&names, count > 0 ? ", " : "");

@@ -200,12 +200,9 @@ static uint64_t forgotten_ms_of(struct bytes array)
 {
     struct bytes item;
     struct json j;
-    uint64_t ms;
 
-    return json_value_open(&j, array, JSON_ARRAY_BEGIN) &&
-                   json_value_item(&j, &item) && text_decimal(item, &ms)
-               ? ms
-               : 0;
+    json_value_items(&j, array);
+    return json_value_item(&j, &item) ? json_value_number(item) : 0;
 }
 
 static void merge(struct bytes question,

@@ -44,11 +44,9 @@ static void merge_sink(struct merged *m, struct bytes sink)
         m->rank = rank;
     }
     m->attempt_count += json_value_number_at(sink, "attempt_count");
-    if (json_value_open(
-            &j, json_value_find(sink, "attempts"), JSON_ARRAY_BEGIN)) {
-        while (json_value_item(&j, &attempt)) {
-            merge_attempt(m, attempt);
-        }
+    json_value_items(&j, json_value_find(sink, "attempts"));
+    while (json_value_item(&j, &attempt)) {
+        merge_attempt(m, attempt);
     }
 }
 
@@ -84,9 +82,9 @@ void sink_fate_merge(const struct bytes *arrays,
     for (size_t i = 0; i < count; i++) {
         struct json j;
         struct bytes sink;
-        bool open = json_value_open(&j, arrays[i], JSON_ARRAY_BEGIN);
 
-        while (open && json_value_item(&j, &sink)) {
+        json_value_items(&j, arrays[i]);
+        while (json_value_item(&j, &sink)) {
             struct bytes name = json_value_find(sink, "name");
             size_t k = 0;
 
