@@ -8,6 +8,7 @@
 #include "proto/http/http_head.h"
 #include "proto/http/http_request.h"
 #include "proto/json/json.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 
 #include <sodium.h>
@@ -198,8 +199,7 @@ static enum problem add_data(struct bytes type,
     bool json = json_valid(body);
 
     if (type.len > 0) {
-        buffer_text(out, ",\"datacontenttype\":");
-        json_value_quote(type, out);
+        json_edit_string(out, "datacontenttype", type);
     }
     if (!text_utf8_valid(type)) {
         return PROBLEM_CLOUDEVENT_UTF8;
@@ -208,15 +208,13 @@ static enum problem add_data(struct bytes type,
         return PROBLEM_NONE;
     }
     if (is_json_type(type) || (type.len == 0 && json)) {
-        buffer_text(out, ",\"data\":");
-        buffer_append(out, body);
+        json_edit_value(out, "data", body);
         return json                  ? PROBLEM_NONE
                : json_too_deep(body) ? PROBLEM_EVENT_TOO_DEEP
                                      : PROBLEM_CLOUDEVENT_DATA;
     }
     if (text_starts_nocase(type, "text/") && reads_as_utf8(type, body)) {
-        buffer_text(out, ",\"data\":");
-        json_value_quote(body, out);
+        json_edit_string(out, "data", body);
     } else {
         buffer_text(out, ",\"data_base64\":\"");
         buffer_base64(out, body);

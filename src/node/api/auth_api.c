@@ -35,16 +35,15 @@
 
 static void print(const struct revocation *r, struct buffer *out)
 {
-    buffer_text(out, "{\"id\":");
-    json_value_quote(bytes_text(r->id), out);
-    buffer_printf(out,
-                  ",\"all\":%s,\"until\":",
-                  revocation_kind_of(r) == REVOCATION_ID ? "true" : "false");
+    json_edit_item_object(out);
+    json_edit_text(out, "id", r->id);
+    json_edit_flag(out, "all", revocation_kind_of(r) == REVOCATION_ID);
     if (r->end_ms == MOMENT_NEVER) {
-        buffer_text(out, "null}");
+        json_edit_value(out, "until", bytes_text("null"));
     } else {
-        buffer_printf(out, "%" PRIu64 "}", r->end_ms / 1000);
+        json_edit_number(out, "until", r->end_ms / 1000);
     }
+    buffer_u8(out, '}');
 }
 
 static bool read_request(struct bytes body,
@@ -191,7 +190,6 @@ enum problem auth_api_list(struct client *client, struct moment now)
     buffer_text(&out, "{\"revocations\":[");
     for (struct bytes rest = buffer_view(&copy); revocation_take(&rest, &r);) {
         if (r.end_ms > now.wall_ms) {
-            json_edit_next(&out);
             print(&r, &out);
         }
     }

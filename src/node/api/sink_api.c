@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "proto/appsync/problem.h"
 #include "proto/http/http_request.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/api/control_api.h"
 #include "src/node/client/audit.h"
@@ -115,14 +116,13 @@ static void on_result(void *client, const struct call *call)
     bool delivered = call_invoked(call, reason);
 
     buffer_clear(&shard->text);
-    buffer_printf(&shard->text,
-                  "{\"delivered\":%s,\"status\":%d,\"time_ms\":%" PRIu64
-                  ",\"node\":\"%016" PRIx64 "\",\"reason\":",
-                  delivered ? "true" : "false",
-                  call->status,
-                  shard->now.mono_ms - e->started_ms,
-                  shard->options.node);
-    json_value_quote(bytes_text(reason), &shard->text);
+    buffer_u8(&shard->text, '{');
+    json_edit_flag(&shard->text, "delivered", delivered);
+    json_edit_number(&shard->text, "status", (uint64_t)call->status);
+    json_edit_number(
+        &shard->text, "time_ms", shard->now.mono_ms - e->started_ms);
+    json_edit_hex(&shard->text, "node", shard->options.node);
+    json_edit_text(&shard->text, "reason", reason);
     buffer_u8(&shard->text, '}');
     shard->control_calls--;
     errand_end(c);

@@ -4,10 +4,9 @@
 #include "src/node/client/audit.h"
 
 #include "base/check.h"
-#include "base/larger.h"
 #include "base/text.h"
 #include "base/texts.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_edit.h"
 #include "proto/key/api_key.h"
 #include "proto/key/rights.h"
 #include "proto/proxy/ip.h"
@@ -20,19 +19,11 @@
 #define TARGET_BYTES_MAX 4096 /* of an admin action: 100 event identifiers */
 #define LINE_BYTES_MAX (8192 + 6 * TARGET_BYTES_MAX) /* with JSON escapes */
 
-static void print(const char *name,
-                  struct bytes value,
-                  size_t bytes_max,
-                  struct buffer *out)
-{
-    buffer_printf(out, ",\"%s\":", name);
-    json_value_quote(bytes_of(value.data, smaller(value.len, bytes_max)), out);
-}
-
 static void print_text(const char *name, const char *value, struct buffer *out)
 {
     if (value != NULL) {
-        print(name, bytes_text(value), VALUE_BYTES_MAX, out);
+        json_edit_string(
+            out, name, bytes_of(value, strnlen(value, VALUE_BYTES_MAX)));
     }
 }
 
@@ -78,19 +69,17 @@ void audit(const struct client *client, const struct audit_entry *entry)
         print_text("id", entry->grant->id, &out);
     }
     if (entry->channel != NULL) {
-        print("channel",
-              channel_name_view(entry->channel),
-              VALUE_BYTES_MAX,
-              &out);
+        json_edit_string(&out, "channel", channel_name_view(entry->channel));
     }
     print_text(
         "api", client->api != 0 ? shard_api_of(client)->api.id : NULL, &out);
     if (entry->target != NULL) {
-        print("target",
-              bytes_text(entry->target),
-              entry->kind == AUDIT_ADMINISTERED ? TARGET_BYTES_MAX
-                                                : VALUE_BYTES_MAX,
-              &out);
+        size_t max = entry->kind == AUDIT_ADMINISTERED ? TARGET_BYTES_MAX
+                                                       : VALUE_BYTES_MAX;
+
+        json_edit_string(&out,
+                         "target",
+                         bytes_of(entry->target, strnlen(entry->target, max)));
     }
     print_text("reason", entry->reason, &out);
     print_text("address", address, &out);

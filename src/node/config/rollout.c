@@ -267,8 +267,7 @@ static void write_nodes(struct registry *r,
     json_edit_open(out, name, '[');
     for (uint64_t node = 0; rollout_next_member(r, &node);) {
         if (is_listed(r, node)) {
-            json_edit_next(out);
-            buffer_printf(out, "\"%016" PRIx64 "\"", node);
+            json_edit_item_hex(out, node);
         }
     }
     buffer_u8(out, ']');

@@ -291,8 +291,7 @@ void sink_options_print(const struct sink_options *o,
         buffer_printf(out, ",\"%s\":", guarded ? GUARDED_URL : "url");
         backend_auth_print_url(o->backend.url, shown, out);
         backend_auth_print(&o->backend.auth, shown, out);
-        buffer_text(out, ",\"format\":");
-        json_value_quote(format_name(o->format), out);
+        json_edit_string(out, "format", format_name(o->format));
         if (o->backend.single_signature) {
             buffer_text(out, ",\"single_signature\":true");
         }

@@ -7,7 +7,7 @@
 #include "base/texts.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_edit.h"
 #include "proto/key/api_key.h"
 #include "proto/proxy/ip.h"
 #include "src/node/auth/refusals.h"
@@ -132,8 +132,7 @@ void connection_event_subscription(const struct subscription *s,
         buffer_text(&text,
                     bytes_ends_with(topic, bytes_text("/")) ? "*\"" : "\"");
         if (s->id_len > 0) {
-            buffer_text(&text, ",\"subscription\":");
-            json_value_quote(subscription_id(s), &text);
+            json_edit_string(&text, "subscription", subscription_id(s));
         }
         publish(s->client->shard, &text);
     }
@@ -159,8 +158,8 @@ void connection_event_disconnected(struct client *client)
     connection_event_goodbye(
         client, CODE_NO_GOODBYE, bytes_text("the connection has ended"));
     begin(client, "disconnected", &text);
-    buffer_printf(&text, ",\"code\":%u,\"reason\":", client->note->code);
-    json_value_quote(bytes_text(client->note->reason), &text);
+    json_edit_number(&text, "code", client->note->code);
+    json_edit_text(&text, "reason", client->note->reason);
     publish(client->shard, &text);
     free(client->note->reason);
     free(client->note);

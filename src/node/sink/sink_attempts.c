@@ -201,8 +201,7 @@ static void print_body(const struct buffer *body, struct buffer *out)
          i++) {
         len--;
     }
-    buffer_text(out, ",\"body\":");
-    json_value_quote(bytes_of(body->data, len), out);
+    json_edit_string(out, "body", bytes_of(body->data, len));
     json_edit_flag(out, "body_truncated", len < body->len);
 }
 

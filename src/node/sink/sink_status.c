@@ -226,8 +226,8 @@ static void print_parked(const struct sink_record *r,
     json_edit_flag(out, "retrying", retrying);
     json_edit_number(out, "bytes", event->content.len);
     if (admin || event->channel.len == 0) {
-        buffer_text(out, event->channel.len > 0 ? ",\"event\":" : ",\"gap\":");
-        json_value_quote(event->content, out);
+        json_edit_string(
+            out, event->channel.len > 0 ? "event" : "gap", event->content);
     }
     buffer_u8(out, '}');
     event_unref(event);

@@ -86,8 +86,7 @@ static void write_nodes(const struct survey_tally *t, struct buffer *out)
     json_edit_open(out, "responded", '[');
     for (size_t i = 0; i < t->count; i++) {
         if (t->nodes[i].outcome == PEER_OUTCOME_RESPONDED) {
-            json_edit_next(out);
-            buffer_printf(out, "\"%016" PRIx64 "\"", t->nodes[i].node);
+            json_edit_item_hex(out, t->nodes[i].node);
         }
     }
     buffer_text(out, "],\"missing\":[");

@@ -82,8 +82,7 @@ void explain_doubt_write(const struct explain_subject *subject,
     if (restarted || (forgotten_ms > 0 && !came_after(subject, forgotten_ms))) {
         json_edit_open(out, "lost", '[');
         buffer_u8(out, '{');
-        json_edit_text(
-            out, "node", explain_words_node(shard->options.node).text);
+        json_edit_hex(out, "node", shard->options.node);
         json_edit_flag(out, "restarted", restarted);
         buffer_text(out, "}]");
     }

@@ -187,7 +187,7 @@ static void explain_node_log(const struct shard *shard,
     }
     json_edit_open(out, "nodes", '[');
     buffer_u8(out, '{');
-    json_edit_text(out, "node", explain_words_node(shard->options.node).text);
+    json_edit_hex(out, "node", shard->options.node);
     explain_words_write(&v, out);
     buffer_text(out, "}]");
     if (location->place == 0) {
@@ -232,7 +232,7 @@ static void explain_node_handler(const struct shard *shard,
     json_edit_open(out, "handled", '[');
     buffer_u8(out, '{');
     explain_words_write(&v, out);
-    json_edit_text(out, "node", explain_words_node(shard->options.node).text);
+    json_edit_hex(out, "node", shard->options.node);
     json_edit_number(out, "time_ms", r->time_ms);
     json_edit_number(out, "bytes", r->bytes);
     if (r->channel != NULL) {

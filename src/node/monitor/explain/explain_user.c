@@ -281,7 +281,7 @@ static void write_connection(const struct shard *shard,
     buffer_text(out, "\"id\":\"");
     buffer_uuid(out, id);
     buffer_u8(out, '"');
-    json_edit_text(out, "node", explain_words_node(shard->options.node).text);
+    json_edit_hex(out, "node", shard->options.node);
     json_edit_text(out, "api", api_of(r));
     json_edit_text(out,
                    "state",

@@ -151,12 +151,10 @@ void connection_row_print(const struct shard *shard,
 {
     const struct client_record *r = item->record;
     char address[IP_TEXT_BYTES_MAX];
-    char node[16];
     uint8_t id[16];
 
     client_uuid_of(shard, r->client_id, id);
     ip_print(&r->address, address);
-    text_hex_digits(shard->options.node, sizeof(node), node);
     buffer_u8(out, '{');
     print_text("order", bytes_of(order, CONNECTION_ROW_ORDER_LEN), out);
     buffer_text(out, ",\"id\":\"");
@@ -164,7 +162,7 @@ void connection_row_print(const struct shard *shard,
     buffer_u8(out, '"');
     json_edit_text(out, "state", state_of(r));
     json_edit_text(out, "transport", r->transport);
-    print_text("node", bytes_of(node, sizeof(node)), out);
+    json_edit_hex(out, "node", shard->options.node);
     json_edit_text(out, "address", address);
     print_user(r->user, r->mode, out);
     json_edit_text(out, "api", r->api[0] != '\0' ? r->api : API_ID_DEFAULT);
