@@ -195,13 +195,10 @@ enum problem auth_api_list(struct client *client, struct moment now)
     }
     buffer_text(&out, "]}");
     if (out.overflowed) {
-        const struct problem_words words = {
-            .message = "There are too many revocations to list. All of them "
-                       "are in effect"};
-
-        http_answer_problem(
-            client, now, PROBLEM_REVOCATIONS_TOO_MANY, &words, NULL);
-        return PROBLEM_NONE;
+        return http_answer_refuse(client,
+                                  PROBLEM_REVOCATIONS_TOO_MANY,
+                                  "There are too many revocations to list. All "
+                                  "of them are in effect");
     }
     http_answer(client, now, 200, "application/json", buffer_view(&out));
     return PROBLEM_NONE;

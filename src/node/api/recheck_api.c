@@ -16,8 +16,6 @@
 #include "src/node/http/destructive.h"
 #include "src/node/http/http_answer.h"
 
-#include <stdio.h>
-
 static const struct destructive_rules rules = {
     .members = {"user", "channel"},
     .unsupported = {"api", "apiId"},
@@ -146,18 +144,15 @@ enum problem recheck_api_post(struct client *client, struct moment now)
     struct channel_name channel;
     struct authorization auth;
 
+    (void)now;
     if (destructive_refuse(client, &rules)) {
         return PROBLEM_NONE;
     }
     if (error != NULL) {
-        struct problem_words words = {0};
-
-        (void)snprintf(words.message,
-                       sizeof(words.message),
-                       "%s: a recheck takes user, channel or both",
-                       error);
-        http_answer_problem(client, now, PROBLEM_QUERY_MALFORMED, &words, NULL);
-        return PROBLEM_NONE;
+        return http_answer_refuse(client,
+                                  PROBLEM_QUERY_MALFORMED,
+                                  "%s: a recheck takes user, channel or both",
+                                  error);
     }
     /* The star alone has no namespace, and so no scope. */
     if (channel_name_parse_grant(pattern, &channel) != 0 ||

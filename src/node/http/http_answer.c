@@ -16,6 +16,8 @@
 #include "src/node/http/http_parser.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
 
 /* Most responses fit, so their buffer is allocated once. */
 #define USUAL_BYTES ((size_t)512)
@@ -272,6 +274,21 @@ void http_answer_problem(struct client *client,
         http_reply_field(out, "allow", bytes_text(allow));
     }
     http_answer_end(client, now, buffer_view(text));
+}
+
+enum problem http_answer_refuse(struct client *client,
+                                enum problem problem,
+                                const char *format,
+                                ...)
+{
+    struct problem_words words = {0};
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(words.message, sizeof(words.message), format, arguments);
+    va_end(arguments);
+    http_answer_problem(client, client->shard->now, problem, &words, NULL);
+    return PROBLEM_NONE;
 }
 
 void http_answer_options(struct client *client,

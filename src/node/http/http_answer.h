@@ -55,6 +55,13 @@ void http_answer_problem(struct client *client,
                          const struct problem_words *words,
                          const char *allow);
 
+/* The same with a formatted message, which is cut if it is too long. Returns
+ * PROBLEM_NONE, as a route does that has responded. */
+enum problem http_answer_refuse(struct client *client,
+                                enum problem problem,
+                                const char *format,
+                                ...) __attribute__((format(printf, 3, 4)));
+
 /* To OPTIONS: what may be asked at the path (NULL: there is none), and what a
  * page of another origin may send. */
 void http_answer_options(struct client *client,

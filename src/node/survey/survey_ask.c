@@ -11,7 +11,6 @@
 #include "src/node/http/http_answer.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 /* Calls also wait for a busy main thread, and outlive their clients. This is
  * more than it runs of all topics together, so one cannot exclude another. */
@@ -85,19 +84,6 @@ static void on_result(void *client, const struct call *call)
     }
 }
 
-static void refuse_stalled(struct client *client)
-{
-    struct problem_words words = {0};
-
-    (void)snprintf(words.message,
-                   sizeof(words.message),
-                   "The disk of node %016" PRIx64
-                   " has stopped responding: ask another node",
-                   client->shard->options.node);
-    http_answer_problem(
-        client, client->shard->now, PROBLEM_DISK_STALLED, &words, NULL);
-}
-
 enum problem survey_ask(struct client *client,
                         const struct survey_topic *topic,
                         struct bytes question,
@@ -112,21 +98,21 @@ enum problem survey_ask_keeping(struct client *client,
                                 struct bytes kept,
                                 survey_ask_done *done)
 {
-    static const struct problem_words too_long = {.message =
-                                                      "The query is too long"};
     struct shard *shard = client->shard;
     struct survey_errand *e;
 
     if (question.len > SURVEY_QUESTION_BYTES_MAX) {
-        http_answer_problem(
-            client, shard->now, PROBLEM_QUERY_MALFORMED, &too_long, NULL);
-        return PROBLEM_NONE;
+        return http_answer_refuse(
+            client, PROBLEM_QUERY_MALFORMED, "The query is too long");
     }
     if (disk_stall_blocks_surveys(shard->options.all_metrics,
                                   shard->options.all_metrics_count,
                                   shard->now.mono_ms)) {
-        refuse_stalled(client);
-        return PROBLEM_NONE;
+        return http_answer_refuse(client,
+                                  PROBLEM_DISK_STALLED,
+                                  "The disk of node %016" PRIx64
+                                  " has stopped responding: ask another node",
+                                  shard->options.node);
     }
     if (shard->survey_calls >= CALLS_MAX || shard->draining) {
         return PROBLEM_BUSY;

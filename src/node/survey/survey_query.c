@@ -22,21 +22,17 @@
 
 static void refuse(struct client *client, struct bytes name, struct bytes fault)
 {
-    struct problem_words words = {0};
-
     if (name.len == 0 || name.len > NAME_SHOWN_BYTES_MAX ||
         !text_is_word(name, "_-")) {
         name = bytes_text("?");
     }
-    (void)snprintf(words.message,
-                   sizeof(words.message),
-                   "The parameter '%.*s' %.*s",
-                   (int)name.len,
-                   (const char *)name.data,
-                   (int)fault.len,
-                   (const char *)fault.data);
-    http_answer_problem(
-        client, client->shard->now, PROBLEM_QUERY_MALFORMED, &words, NULL);
+    (void)http_answer_refuse(client,
+                             PROBLEM_QUERY_MALFORMED,
+                             "The parameter '%.*s' %.*s",
+                             (int)name.len,
+                             (const char *)name.data,
+                             (int)fault.len,
+                             (const char *)fault.data);
 }
 
 enum problem survey_query_refuse(struct client *client,
