@@ -2,26 +2,21 @@
 /* Asked of every request: what is no id is seen at its first bytes. */
 #include "proto/appsync/api_id.h"
 
+#include "base/text.h"
+
 bool api_id_valid(struct bytes id)
 {
-    bool valid = id.len == API_ID_LEN &&
-                 bytes_starts_with(id, bytes_text(API_ID_PREFIX));
-
-    for (size_t i = 0; valid && i < id.len; i++) {
-        valid = (id.data[i] >= 'a' && id.data[i] <= 'z') ||
-                (id.data[i] >= '0' && id.data[i] <= '9');
-    }
-    return valid;
+    return id.len == API_ID_LEN && text_take_prefix(&id, API_ID_PREFIX) &&
+           text_is_made_of(id, "abcdefghijklmnopqrstuvwxyz0123456789");
 }
 
 bool api_id_take_path(struct bytes *path, struct bytes *ret_id)
 {
-    struct bytes rest;
+    struct bytes rest = *path;
 
-    if (!bytes_starts_with(*path, bytes_text(API_ID_PATH))) {
+    if (!text_take_prefix(&rest, API_ID_PATH)) {
         return false;
     }
-    rest = bytes_from(*path, strlen(API_ID_PATH));
     *ret_id = bytes_of(NULL, 0);
     (void)bytes_split(&rest, '/', ret_id);
     *path = bytes_from(*path, strlen(API_ID_PATH) + ret_id->len);

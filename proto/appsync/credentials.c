@@ -130,7 +130,6 @@ int credentials_from_subprotocols(struct bytes list,
                                   bool *ret_offered,
                                   struct credentials *ret)
 {
-    static const struct bytes prefix = BYTES_LITERAL("header-");
     struct credentials pairs = {0};
     struct bytes encoded = {0};
     struct bytes item;
@@ -141,8 +140,8 @@ int credentials_from_subprotocols(struct bytes list,
         item = bytes_trim(item);
         if (bytes_equal_text(item, "aws-appsync-event-ws")) {
             offered = true;
-        } else if (bytes_starts_with(item, prefix)) {
-            encoded = bytes_from(item, prefix.len);
+        } else if (text_take_prefix(&item, "header-")) {
+            encoded = item;
             header_count++;
         }
     }
@@ -159,12 +158,8 @@ int credentials_from_subprotocols(struct bytes list,
 
 struct bytes credentials_bearer(struct bytes authorization)
 {
-    struct bytes rest = authorization;
-    struct bytes scheme;
-
-    return bytes_take(&rest, strlen("bearer "), &scheme) &&
-                   bytes_equal_nocase(scheme, "bearer ")
-               ? bytes_trim(rest)
+    return text_starts_nocase(authorization, "bearer ")
+               ? bytes_trim(bytes_from(authorization, strlen("bearer ")))
                : authorization;
 }
 

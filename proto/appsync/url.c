@@ -13,18 +13,17 @@
 static bool scheme_take(struct bytes *rest, struct url *ret)
 {
     static const struct {
-        struct bytes prefix;
+        const char *prefix;
         bool tls;
     } schemes[] = {
-        {BYTES_LITERAL("http://"), false},
-        {BYTES_LITERAL("https://"), true},
-        {BYTES_LITERAL("ws://"), false},
-        {BYTES_LITERAL("wss://"), true},
+        {"http://", false},
+        {"https://", true},
+        {"ws://", false},
+        {"wss://", true},
     };
 
     for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++) {
-        if (bytes_starts_with(*rest, schemes[i].prefix)) {
-            *rest = bytes_from(*rest, schemes[i].prefix.len);
+        if (text_take_prefix(rest, schemes[i].prefix)) {
             ret->tls = schemes[i].tls;
             ret->port = schemes[i].tls ? PORT_HTTPS : PORT_HTTP;
             return true;

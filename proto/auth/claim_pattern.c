@@ -169,12 +169,12 @@ void claim_pattern_list(struct bytes value,
     struct bytes rest = bytes_text(all != NULL ? all : "");
     struct bytes item;
     struct json j;
-    bool array = json_value_open(&j, value, JSON_ARRAY_BEGIN);
 
     while (bytes_split(&rest, ' ', &item)) {
         add(item, right, rights);
     }
-    while (array && json_value_item(&j, &item)) {
+    json_value_items(&j, value);
+    while (json_value_item(&j, &item)) {
         AUTO_FREE char *one = json_value_string(item);
 
         add(bytes_text(one != NULL ? one : ""), right, rights);
@@ -183,12 +183,8 @@ void claim_pattern_list(struct bytes value,
 
 static bool looks_mapped(struct bytes text)
 {
-    for (size_t i = 0; i < text.len; i++) {
-        if (strchr("0123456789abcdef", text.data[i]) == NULL) {
-            return false;
-        }
-    }
-    return text.len == CLAIM_SEGMENT_LEN;
+    return text.len == CLAIM_SEGMENT_LEN &&
+           text_is_made_of(text, "0123456789abcdef");
 }
 
 /* `affixes` is the length of the text around the placeholder in its segment. */

@@ -20,18 +20,8 @@ static_assert(ID_PREFIX_LEN + HEX_LEN + 1 == IMPORTED_KEY_ID_BYTES,
 
 bool imported_key_valid(struct bytes text)
 {
-    if (text.len != KEY_LEN ||
-        !bytes_starts_with(text, bytes_text(API_KEY_AWS_PREFIX))) {
-        return false;
-    }
-    for (size_t i = strlen(API_KEY_AWS_PREFIX); i < text.len; i++) {
-        uint8_t c = text.data[i];
-
-        if ((c < 'a' || c > 'z') && (c < '0' || c > '9')) {
-            return false;
-        }
-    }
-    return true;
+    return text.len == KEY_LEN && text_take_prefix(&text, API_KEY_AWS_PREFIX) &&
+           text_is_made_of(text, "abcdefghijklmnopqrstuvwxyz0123456789");
 }
 
 void imported_key_hash(struct bytes text, uint8_t ret[IMPORTED_KEY_HASH_BYTES])

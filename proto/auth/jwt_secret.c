@@ -43,11 +43,10 @@ static void decode(struct bytes text, struct buffer *key)
     size_t len;
 
     buffer_init(key, text.len);
-    if (!bytes_starts_with(text, bytes_text(ENCODED))) {
+    if (!text_take_prefix(&text, ENCODED)) {
         buffer_append(key, text);
-    } else if (text_base64url_decode(bytes_from(text, sizeof(ENCODED) - 1),
-                                     buffer_reserve(key, text.len),
-                                     &len)) {
+    } else if (text_base64url_decode(
+                   text, buffer_reserve(key, key->cap), &len)) {
         buffer_advance(key, len);
     }
 }

@@ -280,14 +280,8 @@ enum problem cloudevent_from_binary(const struct http_request *request,
 /* "Attribute Naming Convention". */
 static bool is_attribute(struct bytes name)
 {
-    for (size_t i = 0; i < name.len; i++) {
-        uint8_t c = name.data[i];
-
-        if ((c < 'a' || c > 'z') && (c < '0' || c > '9')) {
-            return false;
-        }
-    }
-    return name.len > 0;
+    return name.len > 0 &&
+           text_is_made_of(name, "abcdefghijklmnopqrstuvwxyz0123456789");
 }
 
 static bool has_field(struct bytes fields, struct bytes name)

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static const struct bytes prefix = BYTES_LITERAL("whsec_");
+#define PREFIX "whsec_"
 
 struct signature_key {
     uint8_t bytes[SIGNATURE_SECRET_BYTES_MAX];
@@ -29,9 +29,8 @@ static bool key_of(struct bytes secret, struct signature_key *ret)
         secret.len > SIGNATURE_SECRET_BYTES_MAX) {
         return false;
     }
-    if (bytes_starts_with(secret, prefix)) {
-        return text_base64url_decode(
-                   bytes_from(secret, prefix.len), ret->bytes, &ret->len) &&
+    if (text_take_prefix(&secret, PREFIX)) {
+        return text_base64url_decode(secret, ret->bytes, &ret->len) &&
                ret->len >= SIGNATURE_SECRET_BYTES_MIN;
     }
     memcpy(ret->bytes, secret.data, secret.len);
@@ -78,8 +77,7 @@ const char *signature_secret_warning(struct bytes secret, bool single)
 {
     CLEANUP(wipe) struct signature_key key = {0};
 
-    if (bytes_starts_with(secret, prefix)) {
-        secret = bytes_from(secret, prefix.len);
+    if (text_take_prefix(&secret, PREFIX)) {
         return secret.len % 4 == 0 && !has_url_alphabet(secret)
                    ? NULL
                    : "is not in standard base64, so Standard Webhooks "

@@ -222,7 +222,6 @@ void api_key_print(struct bytes payload,
 
 int api_key_parse(struct bytes text, struct api_key_signed *ret)
 {
-    static const struct bytes prefix = BYTES_LITERAL(API_KEY_TEXT_PREFIX);
     uint8_t packed[API_KEY_TEXT_BYTES_MAX];
     size_t packed_len = 0;
     Weir__SignedKey *message;
@@ -231,10 +230,9 @@ int api_key_parse(struct bytes text, struct api_key_signed *ret)
     if (text.len > API_KEY_TEXT_BYTES_MAX) {
         return RC_TOO_LARGE;
     }
-    if (!bytes_starts_with(text, prefix)) {
+    if (!text_take_prefix(&text, API_KEY_TEXT_PREFIX)) {
         return RC_MALFORMED;
     }
-    text = bytes_from(text, prefix.len);
     check(text_base64url_bytes_max(text.len) <= sizeof(packed));
     if (!text_base64url_strict(text) ||
         !text_base64url_decode(text, packed, &packed_len)) {
