@@ -2,6 +2,7 @@
 /* The hub's links, from the first byte of a connection to its last. */
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "cluster/hub/hub_state.h"
 #include "cluster/shared/registry.h"
 #include "cluster/shared/roster.h"
@@ -164,7 +165,7 @@ void hub_link_gone(struct hub *h, struct moment now, struct hub_link *l)
  * output. */
 static void send_issuers(struct hub *h, struct hub_link *l)
 {
-    struct buffer issuers;
+    CLEANUP(buffer_done) struct buffer issuers = {.cap = ISSUER_SET_BYTES_MAX};
     struct peer_frame frame;
 
     if (l->issuers_told == h->issuers.edition) {
@@ -172,13 +173,11 @@ static void send_issuers(struct hub *h, struct hub_link *l)
     }
     frame.kind = PEER_ISSUERS;
     frame.message = NULL;
-    buffer_init(&issuers, ISSUER_SET_BYTES_MAX);
     issuer_set_write(&h->issuers, &issuers);
     frame.issuers = buffer_view(&issuers);
     if (link_send(l->link, &frame) == 0) {
         l->issuers_told = h->issuers.edition;
     }
-    buffer_done(&issuers);
 }
 
 void hub_link_goodbye(struct hub *h)

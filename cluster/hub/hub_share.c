@@ -14,6 +14,7 @@
  * that for the greeting, so its EVENTS and GAP wait for the greeting instead.
  */
 #include "base/buffer.h"
+#include "base/cleanup.h"
 #include "base/larger.h"
 #include "cluster/hub/hub_state.h"
 #include "cluster/link/link.h"
@@ -145,16 +146,14 @@ static void send_registry(struct hub *h, struct hub_link *l)
 
 static void send_members(struct hub *h, struct hub_link *l)
 {
-    struct buffer table;
+    CLEANUP(buffer_done) struct buffer table = {.cap = PEER_CONTROL_BYTES_MAX};
     struct peer_frame frame = {.kind = PEER_MEMBERS};
 
-    buffer_init(&table, PEER_CONTROL_BYTES_MAX);
     membership_table_write(h->membership, &table);
     frame.members = buffer_view(&table);
     if (!table.overflowed) {
         (void)link_send(l->link, &frame);
     }
-    buffer_done(&table);
 }
 
 void hub_share_linked(struct hub *h, struct hub_link *l, uint64_t features)

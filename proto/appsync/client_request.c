@@ -3,6 +3,7 @@
 #include "proto/appsync/client_request.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "proto/appsync/credentials.h"
 #include "proto/json/json.h"
 
@@ -65,14 +66,14 @@ static void publish_members(struct bytes channel,
 void client_request_subprotocols(const struct client_request_identity *who,
                                  struct buffer *out)
 {
-    struct buffer json;
+    /* The cap leaves room for escapes. */
+    CLEANUP(buffer_done)
+    struct buffer json = {.cap = 2 * CREDENTIALS_BYTES_MAX};
 
-    buffer_init(&json, 2 * CREDENTIALS_BYTES_MAX); /* with escapes */
     identity_write(who, &json);
     check(!json.overflowed);
     buffer_text(out, "aws-appsync-event-ws, header-");
     buffer_base64url(out, buffer_view(&json));
-    buffer_done(&json);
 }
 
 void client_request_connection_init(struct buffer *out)

@@ -198,13 +198,9 @@ char *json_value_word(struct bytes value)
 
 char *json_value_name(struct json_token name)
 {
-    struct buffer room;
-    char *text;
+    CLEANUP(buffer_done) struct buffer room = {.cap = name.raw.len};
 
-    buffer_init(&room, name.raw.len);
-    text = texts_string(json_text(name, &room));
-    buffer_done(&room);
-    return text;
+    return texts_string(json_text(name, &room));
 }
 
 void json_value_quote(struct bytes text, struct buffer *out)

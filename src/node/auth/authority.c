@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/buffer.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/container/lru.h"
 
 #include <assert.h>
@@ -106,16 +107,13 @@ void authority_trust_only(struct authority *a, struct bytes issuers)
 static bool is_signed(const struct api_key_signed *key,
                       const struct api_key *said)
 {
-    struct buffer message;
-    bool good;
+    CLEANUP(buffer_done)
+    struct buffer message = {.cap = AUTHORITY_SIGNED_BYTES_MAX};
 
-    buffer_init(&message, AUTHORITY_SIGNED_BYTES_MAX);
     api_key_signed_bytes(said, buffer_view(&key->payload), &message);
-    good = !message.overflowed &&
+    return !message.overflowed &&
            crypto_sign_verify_detached(
                key->signature, message.data, message.len, said->issuer) == 0;
-    buffer_done(&message);
-    return good;
 }
 
 static int believe(struct authority *a,
@@ -202,13 +200,13 @@ void authority_sign(struct api_key *key,
                     struct buffer *ret_text)
 {
     uint8_t signature[API_KEY_SIGNATURE_BYTES];
-    struct buffer payload;
-    struct buffer message;
+    CLEANUP(buffer_done)
+    struct buffer payload = {.cap = API_KEY_TEXT_BYTES_MAX};
+    CLEANUP(buffer_done)
+    struct buffer message = {.cap = AUTHORITY_SIGNED_BYTES_MAX};
 
     /* libsodium keeps the public key in the secret key's second half. */
     memcpy(key->issuer, secret + crypto_sign_SEEDBYTES, API_KEY_ISSUER_BYTES);
-    buffer_init(&payload, API_KEY_TEXT_BYTES_MAX);
-    buffer_init(&message, AUTHORITY_SIGNED_BYTES_MAX);
     api_key_encode(key, &payload);
     api_key_signed_bytes(key, buffer_view(&payload), &message);
 
@@ -219,6 +217,4 @@ void authority_sign(struct api_key *key,
             signature, NULL, message.data, message.len, secret);
         api_key_print(buffer_view(&payload), signature, ret_text);
     }
-    buffer_done(&message);
-    buffer_done(&payload);
 }

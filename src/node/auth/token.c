@@ -3,6 +3,7 @@
  * randomness is needed and equal boxes hold equal keys and times. */
 #include "src/node/auth/token.h"
 
+#include "base/cleanup.h"
 #include "base/text.h"
 #include "proto/json/json_value.h"
 
@@ -42,16 +43,15 @@ void token_seal(const uint8_t secret[TOKEN_SECRET_BYTES],
                 uint64_t expires_s,
                 struct buffer *out)
 {
-    struct buffer inside;
+    CLEANUP(buffer_done)
+    struct buffer inside = {.cap = 8 + TOKEN_CREDENTIAL_BYTES_MAX};
     uint8_t box[BOX_BYTES_MAX];
     size_t box_len;
 
-    buffer_init(&inside, 8 + TOKEN_CREDENTIAL_BYTES_MAX);
     buffer_u64(&inside, expires_s);
     buffer_append(&inside, key);
     if (inside.overflowed) {
         out->overflowed = true;
-        buffer_done(&inside);
         return;
     }
     (void)crypto_generichash(
@@ -60,7 +60,6 @@ void token_seal(const uint8_t secret[TOKEN_SECRET_BYTES],
         box + NONCE_BYTES, inside.data, inside.len, box, secret);
     box_len = NONCE_BYTES + crypto_secretbox_MACBYTES + inside.len;
     buffer_base64url(out, bytes_of(box, box_len));
-    buffer_done(&inside);
 }
 
 int token_open(const uint8_t secret[TOKEN_SECRET_BYTES],

@@ -4,6 +4,7 @@
 #include "src/node/client/audit.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/text.h"
 #include "base/texts.h"
 #include "proto/json/json_edit.h"
@@ -48,7 +49,7 @@ void audit(const struct client *client, const struct audit_entry *entry)
     const struct shard_audit *log = &client->shard->options.audit;
     char address[IP_TEXT_BYTES_MAX];
     char time[TEXT_TIME_LEN];
-    struct buffer out;
+    CLEANUP(buffer_done) struct buffer out = {.cap = LINE_BYTES_MAX};
     uint8_t id[16];
 
     if (log->write == NULL) {
@@ -57,7 +58,6 @@ void audit(const struct client *client, const struct audit_entry *entry)
     text_time(client->shard->now.wall_ms, time);
     ip_print(&client->address, address);
     client_uuid(client, id);
-    buffer_init(&out, LINE_BYTES_MAX);
     buffer_printf(&out, "{\"time\":\"%.*s\"", TEXT_TIME_LEN, time);
     print_text("event", kinds[entry->kind], &out);
     print_text("operation", operation_of(entry), &out);
@@ -92,7 +92,6 @@ void audit(const struct client *client, const struct audit_entry *entry)
                entry->kind == AUDIT_REFUSED   ? SHARD_AUDIT_STRANGER
                : entry->kind >= AUDIT_REVOKED ? SHARD_AUDIT_ADMIN
                                               : SHARD_AUDIT_CLIENT);
-    buffer_done(&out);
 }
 
 char *audit_path(const struct client *client)

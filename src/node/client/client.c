@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/splitmix.h"
 #include "src/node/client/shard_state.h"
@@ -422,16 +423,14 @@ static bool drop_message(void *context,
 
 void client_read_past(struct client *c, struct bytes in)
 {
-    struct buffer answer;
+    CLEANUP(buffer_done) struct buffer answer = {.cap = 1024};
 
     ws_stream_drop(&c->ws);
     if (!c->websocket || c->ws.closed) {
         return;
     }
-    buffer_init(&answer, 1024);
     (void)ws_stream_receive(
         &c->ws, c->shard->ws_pool, in, &answer, drop_message, c);
-    buffer_done(&answer);
     if (c->ws.closed && c->out.len == 0) {
         client_close_socket(c);
     }

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/event/event.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/client_msg.h"
@@ -146,13 +147,12 @@ struct subscription *subscription_new(struct subscription_table *t,
                                       size_t pattern_count,
                                       uint64_t after_place)
 {
-    struct buffer begin;
+    CLEANUP(buffer_done) struct buffer begin = {.cap = UINT8_MAX};
     struct subscription *s;
     size_t links_bytes = pattern_count * sizeof(s->links[0]);
 
     check(id.len <= CLIENT_MSG_ID_BYTES_MAX);
     check(pattern_count > 0 && pattern_count <= SUBSCRIPTION_PATTERNS_MAX);
-    buffer_init(&begin, UINT8_MAX);
     if (id.len > 0) {
         (void)buffer_reserve(&begin, UINT8_MAX); /* one allocation */
         answer_data_begin(&begin, id);
@@ -168,7 +168,6 @@ struct subscription *subscription_new(struct subscription_table *t,
     if (begin.len > 0) {
         memcpy((char *)s->links + links_bytes, begin.data, begin.len);
     }
-    buffer_done(&begin);
     list_init(&s->client_node);
     lease_holder_init(&s->lease);
     add_links(t, s, patterns);

@@ -3,6 +3,7 @@
 #include "src/node/handler/handler_publish.h"
 
 #include "base/alloc.h"
+#include "base/cleanup.h"
 #include "base/container/map.h"
 #include "proto/appsync/answer.h"
 #include "proto/bridge/invocation.h"
@@ -49,22 +50,16 @@ struct handler_held {
 /* A handler that returns an event as it came may still respace its JSON. */
 static bool same_value(struct bytes a, struct bytes b)
 {
-    struct buffer text;
-    size_t half;
-    bool same;
+    CLEANUP(buffer_done) struct buffer compact_a = {.cap = a.len};
+    CLEANUP(buffer_done) struct buffer compact_b = {.cap = b.len};
 
     if (bytes_equal(a, b)) {
         return true;
     }
-    buffer_init(&text, a.len + b.len);
-    json_edit_compact(a, &text);
-    half = text.len;
-    json_edit_compact(b, &text);
-    same =
-        !text.overflowed && bytes_equal(bytes_of(text.data, half),
-                                        bytes_from(buffer_view(&text), half));
-    buffer_done(&text);
-    return same;
+    json_edit_compact(a, &compact_a);
+    json_edit_compact(b, &compact_b);
+    return !compact_a.overflowed && !compact_b.overflowed &&
+           bytes_equal(buffer_view(&compact_a), buffer_view(&compact_b));
 }
 
 /* Readers wait for the end, so a null takes the mark of a dropped event if the

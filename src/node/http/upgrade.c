@@ -3,6 +3,7 @@
 #include "src/node/http/upgrade.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "proto/appsync/credentials.h"
 #include "proto/http/http_reply.h"
 #include "proto/ws/ws_accept.h"
@@ -72,20 +73,17 @@ static enum problem admit(struct client *c,
 /* Whether to compress; the answer to the offer is in the shard's text. */
 static bool choose_deflate(struct client *c)
 {
-    struct buffer answer;
+    CLEANUP(buffer_done) struct buffer answer = {.cap = EXTENSION_BYTES_MAX};
     bool chosen;
 
     if (!c->shard->options.compression) {
         return false;
     }
-    buffer_init(&answer, EXTENSION_BYTES_MAX);
     chosen = ws_deflate_negotiate(field_list(c, "sec-websocket-extensions"),
                                   &answer);
     buffer_clear(&c->shard->text);
     buffer_append(&c->shard->text, buffer_view(&answer));
-    chosen = chosen && !answer.overflowed;
-    buffer_done(&answer);
-    return chosen;
+    return chosen && !answer.overflowed;
 }
 
 /* AWS's Android library does not answer a close frame, and OkHttp stops reading

@@ -3,6 +3,7 @@
 #include "src/node/ws/ws_session.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "proto/appsync/answer_connection.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/ws/ws_frame.h"
@@ -373,12 +374,12 @@ static size_t read_stream(struct client *client,
                           struct moment now,
                           struct bytes in)
 {
-    struct buffer control;
-    size_t used;
-
     /* Pongs and closes go behind what the messages before them caused. A pong
      * is no longer than its ping, whose first bytes may have come before. */
-    buffer_init(&control, in.len + CONTROL_BYTES_MAX);
+    CLEANUP(buffer_done)
+    struct buffer control = {.cap = in.len + CONTROL_BYTES_MAX};
+    size_t used;
+
     if (client->ws.deflate) {
         ws_budget_grant(client->shard, client->ws.postponed);
     }
@@ -407,7 +408,6 @@ static size_t read_stream(struct client *client,
             ws_keepalive_hasten(client, now);
         }
     }
-    buffer_done(&control);
     return used;
 }
 
