@@ -174,7 +174,7 @@ static void send_issuers(struct hub *h, struct hub_link *l)
     frame.kind = PEER_ISSUERS;
     frame.message = NULL;
     issuer_set_write(&h->issuers, &issuers);
-    frame.issuers = buffer_view(&issuers);
+    frame.news = buffer_view(&issuers);
     if (link_send(l->link, &frame) == 0) {
         l->issuers_told = h->issuers.edition;
     }
@@ -262,7 +262,7 @@ static int on_frame(void *context, const struct peer_frame *frame)
         return take_hello(f, &frame->hello);
     }
     if (frame->kind == PEER_ISSUERS) {
-        return issuer_set_merge(&h->issuers, frame->issuers);
+        return issuer_set_merge(&h->issuers, frame->news);
     }
     if (frame->kind == PEER_REGISTRY || frame->kind == PEER_COMPARE ||
         frame->kind == PEER_COMPARED || frame->kind == PEER_ARCHIVE) {
@@ -286,7 +286,7 @@ static int on_frame(void *context, const struct peer_frame *frame)
     }
     if (frame->kind == PEER_MEMBERS) {
         (void)membership_table_merge(
-            h->membership, f->now.mono_ms, frame->members);
+            h->membership, f->now.mono_ms, frame->news);
         if (f->link->told_members || !f->link->share.compares) {
             f->link->share.heard = true;
             roster_greeted(h->options.roster, f->link->member);

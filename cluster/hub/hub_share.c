@@ -150,7 +150,7 @@ static void send_members(struct hub *h, struct hub_link *l)
     struct peer_frame frame = {.kind = PEER_MEMBERS};
 
     membership_table_write(h->membership, &table);
-    frame.members = buffer_view(&table);
+    frame.news = buffer_view(&table);
     if (!table.overflowed) {
         (void)link_send(l->link, &frame);
     }

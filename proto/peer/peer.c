@@ -128,18 +128,6 @@ static bool unpack_gap(const void *from, struct peer_frame *ret)
     return is_origin(message->origin) && message->from < message->to;
 }
 
-static bool unpack_issuers(const void *from, struct peer_frame *ret)
-{
-    ret->issuers = pack_view(((const Weir__PeerIssuers *)from)->set);
-    return true;
-}
-
-static bool unpack_members(const void *from, struct peer_frame *ret)
-{
-    ret->members = pack_view(((const Weir__PeerMembers *)from)->table);
-    return true;
-}
-
 static bool unpack_news(const void *from, struct peer_frame *ret)
 {
     ret->news = pack_view(((const Weir__PeerNews *)from)->news);
@@ -225,8 +213,8 @@ static const struct kind kinds[PEER_KIND_END] = {
     [PEER_STOP] = CONTROL(stop, stop),
     [PEER_EVENTS] = {.bytes_max = PEER_FRAME_BYTES_MAX},
     [PEER_GAP] = CONTROL(gap, gap),
-    [PEER_ISSUERS] = CONTROL(issuers, issuers),
-    [PEER_MEMBERS] = CONTROL(members, members),
+    [PEER_ISSUERS] = CONTROL(news, news),
+    [PEER_MEMBERS] = CONTROL(news, news),
     [PEER_PING] = CONTROL(nonce, nonce),
     [PEER_PONG] = CONTROL(nonce, nonce),
     [PEER_GOODBYE] = CONTROL(goodbye, goodbye),

@@ -230,8 +230,6 @@ struct peer_frame {
         struct peer_fetch fetch;
         struct peer_lease lease;   /* ASK and GRANT */
         struct peer_survey survey; /* SURVEY, PART, CHECK and CHECKED */
-        struct bytes issuers;      /* opaque here */
-        struct bytes members;      /* opaque here */
         struct bytes news;         /* see PeerNews; opaque here */
         struct {
             uint64_t nonce;   /* PING, PONG, SYNC and SYNCED */

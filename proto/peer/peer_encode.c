@@ -128,22 +128,6 @@ static void pack_gap(const struct peer_frame *frame, struct buffer *out)
     put(frame, &message.base, out);
 }
 
-static void pack_issuers(const struct peer_frame *frame, struct buffer *out)
-{
-    Weir__PeerIssuers message = WEIR__PEER_ISSUERS__INIT;
-
-    message.set = field_of(frame->issuers, PEER_CONTROL_BYTES_MAX);
-    put(frame, &message.base, out);
-}
-
-static void pack_members(const struct peer_frame *frame, struct buffer *out)
-{
-    Weir__PeerMembers message = WEIR__PEER_MEMBERS__INIT;
-
-    message.table = field_of(frame->members, PEER_CONTROL_BYTES_MAX);
-    put(frame, &message.base, out);
-}
-
 static void pack_news(const struct peer_frame *frame, struct buffer *out)
 {
     Weir__PeerNews message = WEIR__PEER_NEWS__INIT;
@@ -227,8 +211,8 @@ typedef void pack_frame(const struct peer_frame *frame, struct buffer *out);
 static pack_frame *const packers[PEER_KIND_END] = {
     [PEER_HELLO] = pack_hello,      [PEER_HAVE] = pack_vector,
     [PEER_WANT] = pack_vector,      [PEER_STOP] = pack_stop,
-    [PEER_GAP] = pack_gap,          [PEER_ISSUERS] = pack_issuers,
-    [PEER_MEMBERS] = pack_members,  [PEER_PING] = pack_nonce,
+    [PEER_GAP] = pack_gap,          [PEER_ISSUERS] = pack_news,
+    [PEER_MEMBERS] = pack_news,     [PEER_PING] = pack_nonce,
     [PEER_PONG] = pack_nonce,       [PEER_GOODBYE] = pack_goodbye,
     [PEER_ERROR] = pack_error,      [PEER_FETCH] = pack_fetch,
     [PEER_SAFE] = pack_vector,      [PEER_REGISTRY] = pack_news,

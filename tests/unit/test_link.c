@@ -226,7 +226,7 @@ TAP_CASE(nothing_that_was_said_can_be_read_on_the_way)
 {
     static const char word[] = "in confidence";
     struct peer_frame members = {.kind = PEER_MEMBERS,
-                                 .members = bytes_text(word)};
+                                 .news = bytes_text(word)};
     struct bytes out;
     struct world w;
 
@@ -288,7 +288,7 @@ TAP_CASE(every_changed_bit_is_refused)
 TAP_CASE(what_is_cut_off_is_not_handed_on)
 {
     struct peer_frame members = {.kind = PEER_MEMBERS,
-                                 .members = bytes_text("whole or not at all")};
+                                 .news = bytes_text("whole or not at all")};
     struct bytes out;
     struct world w;
 
@@ -583,7 +583,7 @@ TAP_CASE(output_is_bounded_when_the_peer_does_not_read)
     struct world w;
 
     open_both(&w);
-    members.members = bytes_of(table, sizeof(table));
+    members.news = bytes_of(table, sizeof(table));
     while (link_send(w.a.link, &members) == 0) {
         tap_check(++sent < 1000);
     }

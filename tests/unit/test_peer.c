@@ -178,15 +178,15 @@ TAP_CASE(issuers_and_members_come_back)
     struct peer_frame sent = {.kind = PEER_ISSUERS};
     struct peer_frame got;
 
-    sent.issuers = bytes_of("\0set", 4);
+    sent.news = bytes_of("\0set", 4);
     got = back(&sent);
-    tap_check(bytes_equal(got.issuers, sent.issuers));
+    tap_check(bytes_equal(got.news, sent.news));
     peer_frame_done(&got);
 
     sent = (struct peer_frame){.kind = PEER_MEMBERS,
-                               .members = bytes_of("\0table", 6)};
+                               .news = bytes_of("\0table", 6)};
     got = back(&sent);
-    tap_check(bytes_equal(got.members, sent.members));
+    tap_check(bytes_equal(got.news, sent.news));
     peer_frame_done(&got);
 }
 
