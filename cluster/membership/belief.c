@@ -4,6 +4,7 @@
 #include "cluster/membership/belief.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 #include "base/splitmix.h"
 #include "cluster/membership/health.h"
 #include "cluster/membership/outbox.h"
@@ -195,12 +196,6 @@ bool belief_takes(const struct membership *m, uint64_t id)
            m->live_count + 1 < m->options.settings.members_max;
 }
 
-static void refuse(struct membership *m)
-{
-    m->counters.members_refused++;
-    m->full = true;
-}
-
 /* Take out who has been gone for longest, of those whose end is told. */
 static void make_room(struct membership *m)
 {
@@ -246,7 +241,8 @@ void belief_hear(struct membership *m,
     int order;
 
     if (lives(heard) && !belief_takes(m, heard->id)) {
-        refuse(m);
+        m->counters.members_refused++;
+        m->full = true;
         return;
     }
     if (member == NULL) {
@@ -369,9 +365,9 @@ uint64_t belief_deadline_ms(const struct membership *m)
 
     list_each(node, &m->suspects)
     {
-        deadline_ms = membership_earlier(
-            deadline_ms,
-            burial_ms(m, list_entry(node, struct member, suspects)));
+        deadline_ms =
+            smaller(deadline_ms,
+                    burial_ms(m, list_entry(node, struct member, suspects)));
     }
     return deadline_ms;
 }

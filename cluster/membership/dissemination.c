@@ -48,8 +48,7 @@ static bool has(const struct gossip *message, uint64_t id)
 static size_t choose(struct dissemination *d,
                      size_t bytes_max,
                      struct gossip *message,
-                     struct member *chosen[GOSSIP_MEMBERS_MAX],
-                     size_t *ret_bytes)
+                     struct member *chosen[GOSSIP_MEMBERS_MAX])
 {
     size_t count = 0;
     size_t bytes = 0;
@@ -65,7 +64,6 @@ static size_t choose(struct dissemination *d,
             }
             if (bytes + more > bytes_max ||
                 message->member_count == GOSSIP_MEMBERS_MAX) {
-                *ret_bytes = bytes;
                 return count;
             }
             message->members[message->member_count++] = member->record;
@@ -73,21 +71,19 @@ static size_t choose(struct dissemination *d,
             bytes += more;
         }
     }
-    *ret_bytes = bytes;
     return count;
 }
 
-size_t dissemination_fill(struct dissemination *d,
-                          unsigned times_max,
-                          size_t bytes_max,
-                          struct gossip *message)
+void dissemination_fill(struct dissemination *d,
+                        unsigned times_max,
+                        size_t bytes_max,
+                        struct gossip *message)
 {
     struct member *chosen[GOSSIP_MEMBERS_MAX];
-    size_t bytes;
     size_t count;
 
     check(times_max > 0 && times_max <= DISSEMINATION_TIMES_MAX);
-    count = choose(d, bytes_max, message, chosen, &bytes);
+    count = choose(d, bytes_max, message, chosen);
     for (size_t i = 0; i < count; i++) {
         if (chosen[i]->times_told + 1 < times_max) {
             put(d, chosen[i], chosen[i]->times_told + 1);
@@ -95,7 +91,6 @@ size_t dissemination_fill(struct dissemination *d,
             dissemination_remove(d, chosen[i]);
         }
     }
-    return bytes;
 }
 
 unsigned dissemination_times(unsigned factor, size_t size)

@@ -24,11 +24,11 @@ void dissemination_remove(struct dissemination *d, struct member *member);
 
 /* Add to the message what fits into `bytes_max` more and count it as told once
  * more; at `times_max` it is news no longer. A record that the message has
- * already is passed over. Returns the bytes added. */
-size_t dissemination_fill(struct dissemination *d,
-                          unsigned times_max,
-                          size_t bytes_max,
-                          struct gossip *message);
+ * already is passed over. */
+void dissemination_fill(struct dissemination *d,
+                        unsigned times_max,
+                        size_t bytes_max,
+                        struct gossip *message);
 
 /* SWIM's lambda log n: how often each of `size` members tells what is new, so
  * that all hear it but for a chance of about size^-(factor - 1). */

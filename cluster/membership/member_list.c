@@ -189,25 +189,3 @@ size_t member_list_pick(const struct member_list *list,
     }
     return picked;
 }
-
-size_t member_list_size(const struct member_list *list)
-{
-    size_t size = 0;
-
-    for (size_t i = 0; i < list->count; i++) {
-        enum gossip_state state = list->by_id[i]->record.state;
-
-        size += state != GOSSIP_LEFT && state != GOSSIP_FORGOTTEN;
-    }
-    return size;
-}
-
-size_t member_list_reachable(const struct member_list *list)
-{
-    size_t reachable = 0;
-
-    for (size_t i = 0; i < list->count; i++) {
-        reachable += member_is_reachable(list->by_id[i]);
-    }
-    return reachable;
-}

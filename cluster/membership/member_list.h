@@ -73,9 +73,4 @@ size_t member_list_pick(const struct member_list *list,
                         struct member **ret,
                         size_t count);
 
-/* Those that have not left and are not forgotten, and those of them that are
- * alive or only suspected. */
-size_t member_list_size(const struct member_list *list);
-size_t member_list_reachable(const struct member_list *list);
-
 #endif

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "base/splitmix.h"
 #include "cluster/membership/belief.h"
 #include "cluster/membership/membership_state.h"
@@ -216,13 +217,13 @@ static uint64_t next_deadline_ms(const struct membership *m)
     if (m->silent || m->gone) {
         return MOMENT_NEVER;
     }
-    deadline_ms = membership_earlier(deadline_ms, probe_deadline_ms(m));
-    deadline_ms = membership_earlier(deadline_ms, reach_deadline_ms(m));
+    deadline_ms = smaller(deadline_ms, probe_deadline_ms(m));
+    deadline_ms = smaller(deadline_ms, reach_deadline_ms(m));
     if (m->news.count > 0 && m->live_count > 0) {
-        deadline_ms = membership_earlier(deadline_ms, m->news_next_ms);
+        deadline_ms = smaller(deadline_ms, m->news_next_ms);
     }
     if (m->leaving) {
-        deadline_ms = membership_earlier(deadline_ms, m->leave_end_ms);
+        deadline_ms = smaller(deadline_ms, m->leave_end_ms);
     }
     return deadline_ms;
 }
@@ -408,12 +409,24 @@ uint64_t membership_backdate(struct membership *m,
 
 size_t membership_size(const struct membership *m)
 {
-    return member_list_size(&m->members);
+    size_t size = 0;
+
+    for (size_t i = 0; i < m->members.count; i++) {
+        enum gossip_state state = m->members.by_id[i]->record.state;
+
+        size += state != GOSSIP_LEFT && state != GOSSIP_FORGOTTEN;
+    }
+    return size;
 }
 
 size_t membership_reachable(const struct membership *m)
 {
-    return member_list_reachable(&m->members);
+    size_t reachable = 0;
+
+    for (size_t i = 0; i < m->members.count; i++) {
+        reachable += member_is_reachable(m->members.by_id[i]);
+    }
+    return reachable;
 }
 
 bool membership_takes(const struct membership *m, uint64_t id)

@@ -123,11 +123,6 @@ struct membership {
     struct gossip outgoing;
 };
 
-static inline uint64_t membership_earlier(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* As membership_is_refused(). */
 static inline bool membership_stays_out(const struct membership *m)
 {

@@ -21,6 +21,13 @@ static enum membership_event_kind arrival(enum gossip_state noticed)
 /* The next event that leads from what was told to what is; false: none. */
 static bool next_of(struct member *member, enum membership_event_kind *ret)
 {
+    static const enum membership_event_kind event_of[] = {
+        [GOSSIP_ALIVE] = MEMBERSHIP_CLEARED,
+        [GOSSIP_SUSPECT] = MEMBERSHIP_SUSPECTED,
+        [GOSSIP_DEAD] = MEMBERSHIP_DIED,
+        [GOSSIP_LEFT] = MEMBERSHIP_LEFT,
+        [GOSSIP_FORGOTTEN] = MEMBERSHIP_FORGOTTEN,
+    };
     enum gossip_state noticed = member->noticed;
     enum gossip_state state = member->record.state;
     bool was_live = noticed == GOSSIP_ALIVE || noticed == GOSSIP_SUSPECT;
@@ -42,24 +49,9 @@ static bool next_of(struct member *member, enum membership_event_kind *ret)
     if (state == noticed) {
         return false;
     }
-    switch (state) {
-    case GOSSIP_ALIVE:
-        *ret = MEMBERSHIP_CLEARED;
-        return true;
-    case GOSSIP_SUSPECT:
-        *ret = MEMBERSHIP_SUSPECTED;
-        return true;
-    case GOSSIP_DEAD:
-        *ret = MEMBERSHIP_DIED;
-        return true;
-    case GOSSIP_LEFT:
-        *ret = MEMBERSHIP_LEFT;
-        return true;
-    case GOSSIP_FORGOTTEN:
-        *ret = MEMBERSHIP_FORGOTTEN;
-        return true;
-    }
-    check_unreachable();
+    check(state >= GOSSIP_ALIVE && state <= GOSSIP_FORGOTTEN);
+    *ret = event_of[state];
+    return true;
 }
 
 static bool next_of_members(struct membership *m, struct membership_event *ret)

@@ -3,6 +3,7 @@
  * answer counts by whatever way and however late within it. */
 #include "cluster/membership/probe.h"
 
+#include "base/larger.h"
 #include "cluster/membership/belief.h"
 #include "cluster/membership/health.h"
 #include "cluster/membership/outbox.h"
@@ -251,13 +252,13 @@ uint64_t probe_deadline_ms(const struct membership *m)
     uint64_t deadline_ms = m->leaving ? MOMENT_NEVER : m->probe.end_ms;
 
     if (m->probe.phase == MEMBERSHIP_PHASE_DIRECT) {
-        deadline_ms = membership_earlier(deadline_ms, m->probe.indirect_ms);
+        deadline_ms = smaller(deadline_ms, m->probe.indirect_ms);
     }
     for (size_t i = 0; i < MEMBERSHIP_RELAYS_MAX; i++) {
         const struct membership_relay *relay = &m->relays[i];
 
         if (relay->active) {
-            deadline_ms = membership_earlier(
+            deadline_ms = smaller(
                 deadline_ms, relay->nacked ? relay->end_ms : relay->nack_ms);
         }
     }

@@ -3,6 +3,7 @@
  * pays one small datagram for it. */
 #include "cluster/membership/reach.h"
 
+#include "base/larger.h"
 #include "base/splitmix.h"
 #include "cluster/membership/outbox.h"
 
@@ -91,12 +92,6 @@ static bool accept_dead(const void *context, const struct member *member)
     return member->record.state == GOSSIP_DEAD;
 }
 
-static bool is_own(const struct membership *m,
-                   const struct gossip_address *address)
-{
-    return gossip_address_equal(&m->self->record.address, address);
-}
-
 /* Whether a seed's address is that of somebody in reach, or our own. */
 static bool is_taken(const struct membership *m,
                      const struct gossip_address *address)
@@ -127,7 +122,7 @@ static size_t try_dead(struct membership *m, size_t count)
 static void try_all(struct membership *m)
 {
     for (size_t i = 0; i < m->seed_count; i++) {
-        if (!is_own(m, &m->seeds[i])) {
+        if (!gossip_address_equal(&m->self->record.address, &m->seeds[i])) {
             sync(m, &m->seeds[i], 0);
         }
     }
@@ -182,7 +177,7 @@ static void reach(struct membership *m)
         return;
     }
     m->reach_wait_ms =
-        membership_earlier(2 * m->reach_wait_ms, settings->join_retry_max_ms);
+        smaller(2 * m->reach_wait_ms, settings->join_retry_max_ms);
     if (m->reach_wait_ms < settings->join_retry_min_ms) {
         m->reach_wait_ms = settings->join_retry_min_ms;
     }
@@ -222,5 +217,5 @@ void reach_tick(struct membership *m)
 uint64_t reach_deadline_ms(const struct membership *m)
 {
     return m->leaving ? MOMENT_NEVER
-                      : membership_earlier(m->reach_next_ms, m->sync_next_ms);
+                      : smaller(m->reach_next_ms, m->sync_next_ms);
 }

@@ -36,8 +36,14 @@ static void ended(struct fixture *f)
 
 static size_t fill(struct fixture *f, unsigned times_max, size_t bytes_max)
 {
+    size_t bytes = 0;
+
     f->message.member_count = 0;
-    return dissemination_fill(&f->news, times_max, bytes_max, &f->message);
+    dissemination_fill(&f->news, times_max, bytes_max, &f->message);
+    for (size_t i = 0; i < f->message.member_count; i++) {
+        bytes += gossip_member_bytes(&f->message.members[i]);
+    }
+    return bytes;
 }
 
 TAP_CASE(dissemination_times_grow_with_the_logarithm)
@@ -126,7 +132,7 @@ TAP_CASE(dissemination_fill_passes_over_what_the_message_has)
     dissemination_add(&f->news, f->members.by_id[1]);
     f->message.members[0] = f->members.by_id[0]->record;
     f->message.member_count = 1;
-    tap_check(dissemination_fill(&f->news, 1, 1000, &f->message) > 0);
+    dissemination_fill(&f->news, 1, 1000, &f->message);
     tap_equal(f->message.member_count, 2);
     tap_equal(f->message.members[1].id, 2);
     tap_equal(f->news.count, 1);
