@@ -106,10 +106,7 @@ void hub_connect_failed(struct hub *h, struct moment now, uint64_t node)
     c->trying = false;
     c->due_ms = now.mono_ms + c->wait_ms / 2 +
                 splitmix_below(&h->random, c->wait_ms / 2 + 1);
-    c->wait_ms *= 2;
-    if (c->wait_ms > h->options.settings.connect_max_ms) {
-        c->wait_ms = h->options.settings.connect_max_ms;
-    }
+    c->wait_ms = smaller(2 * c->wait_ms, h->options.settings.connect_max_ms);
 }
 
 void hub_connect_ended(struct hub *h,

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/container/array.h"
+#include "base/larger.h"
 
 static bool is_believed(const struct issuer_set_entry *e)
 {
@@ -161,9 +162,7 @@ void issuer_set_configure(struct issuer_set *s,
     check(before.len % ISSUER_SET_KEY_BYTES == 0);
     check(now.len % ISSUER_SET_KEY_BYTES == 0);
     for (size_t i = 0; i < s->count; i++) {
-        if (s->entries[i].order >= order) {
-            order = s->entries[i].order + 1;
-        }
+        order = larger(order, s->entries[i].order + 1);
     }
     for (size_t at = 0; at < before.len; at += ISSUER_SET_KEY_BYTES) {
         const uint8_t *key = before.data + at;
@@ -197,14 +196,11 @@ void issuer_set_write(const struct issuer_set *s, struct buffer *out)
 
 static bool read_entry(struct bytes *rest, struct issuer_set_entry *ret)
 {
-    struct bytes key;
-
-    if (!bytes_take(rest, sizeof(ret->key), &key) ||
+    if (!bytes_take_copy(rest, sizeof(ret->key), ret->key) ||
         !bytes_take_u64(rest, &ret->changes) ||
         !bytes_take_u64(rest, &ret->order)) {
         return false;
     }
-    memcpy(ret->key, key.data, key.len);
     /* What is at its end could not be changed any more. */
     return ret->changes > 0 && ret->changes < UINT64_MAX &&
            ret->order < UINT64_MAX;

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "cluster/link/link_state.h"
 
 #include <stdlib.h>
@@ -331,16 +332,13 @@ size_t link_events_room(const struct link *l)
 {
     size_t output_max = l->settings.output_bytes_max;
     size_t inflight_max = l->settings.inflight_bytes_max;
-    size_t output_room;
-    size_t inflight_room;
 
     if (l->end != LINK_OPEN || l->frames.len >= output_max ||
         l->inflight.bytes >= inflight_max) {
         return 0;
     }
-    output_room = output_max - l->frames.len;
-    inflight_room = inflight_max - l->inflight.bytes;
-    return output_room < inflight_room ? output_room : inflight_room;
+    return smaller(output_max - l->frames.len,
+                   inflight_max - l->inflight.bytes);
 }
 
 int link_send_events(struct link *l,

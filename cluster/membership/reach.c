@@ -178,9 +178,7 @@ static void reach(struct membership *m)
     }
     m->reach_wait_ms =
         smaller(2 * m->reach_wait_ms, settings->join_retry_max_ms);
-    if (m->reach_wait_ms < settings->join_retry_min_ms) {
-        m->reach_wait_ms = settings->join_retry_min_ms;
-    }
+    m->reach_wait_ms = larger(m->reach_wait_ms, settings->join_retry_min_ms);
     m->reach_next_ms = m->now_ms + jittered(m, m->reach_wait_ms);
     try_all(m);
 }

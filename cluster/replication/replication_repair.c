@@ -8,6 +8,7 @@
  * fetch the event elsewhere. A record that was damaged while deferred moves
  * with the events around it (log_move()). If older ones move past it
  * instead, it counts as gone. */
+#include "base/container/array.h"
 #include "base/event/event.h"
 #include "cluster/replication/replication_state.h"
 
@@ -153,10 +154,8 @@ void replication_repair_fetched(struct replication *r,
         return;
     }
     o->repair(o->context, &r->fetches[at].hole, events);
+    ARRAY_REMOVE(r->fetches, r->fetch_count, at);
     r->fetch_count--;
-    for (; at < r->fetch_count; at++) {
-        r->fetches[at] = r->fetches[at + 1];
-    }
 }
 
 void replication_repair_close(struct replication *r,

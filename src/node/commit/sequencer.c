@@ -4,6 +4,7 @@
 #include "src/node/commit/sequencer.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 #include "base/rc.h"
 #include "src/node/commit/repeats.h"
 
@@ -147,9 +148,7 @@ void sequencer_fill(struct sequencer *s,
 void sequencer_restore(struct sequencer *s, uint64_t sequence)
 {
     s->last_stored = sequence;
-    if (s->last_given < sequence) {
-        s->last_given = sequence;
-    }
+    s->last_given = larger(s->last_given, sequence);
 }
 
 void sequencer_stored(struct sequencer *s, const struct batch *batch)

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/access/access.h"
@@ -155,9 +156,7 @@ static struct history *new_history(const struct history_request *request,
     if (wait_ms_max == 0) {
         wait_ms_max = HISTORY_WAIT_MS_DEFAULT;
     }
-    if (wait_ms > wait_ms_max) {
-        wait_ms = wait_ms_max;
-    }
+    wait_ms = smaller(wait_ms, wait_ms_max);
     h->deadline_ms = wait_ms > 0 ? now.mono_ms + wait_ms : 0;
     buffer_init(&h->body, BODY_BYTES_MAX);
     answer_history_begin(&h->body, request->options.batch);

@@ -3,6 +3,7 @@
 #include "src/node/sink/sink_attempts.h"
 
 #include "base/alloc.h"
+#include "base/container/array.h"
 #include "base/event/event.h"
 #include "base/larger.h"
 #include "proto/json/json_edit.h"
@@ -19,10 +20,8 @@ static void forget_oldest(struct sink_attempts_ring *ring)
     struct sink_attempt *a = ring->items[0];
 
     ring->event_count -= a->count;
+    ARRAY_REMOVE(ring->items, ring->count, 0);
     ring->count--;
-    for (size_t i = 0; i < ring->count; i++) {
-        ring->items[i] = ring->items[i + 1];
-    }
     buffer_done(&a->body);
     buffer_done(&a->keys);
     free(a->reason);
