@@ -197,8 +197,6 @@ static int on_any(struct link *l,
         on_ping(l, frame->nonce, now);
     } else if (frame->kind == PEER_PONG) {
         on_pong(l, frame, now);
-    } else if (frame->kind == PEER_SKIPPED) {
-        l->skipped_count++;
     } else if (frame->kind == PEER_HAVE) {
         inflight_had(&l->inflight, &frame->vector);
     }

@@ -27,7 +27,6 @@ struct link {
     uint32_t version;        /* not 0: the peer's HELLO is here */
     uint64_t peer_node;
     struct inflight inflight;
-    uint64_t skipped_count; /* frames of unknown kinds */
 
     /* Totals of link_send_bulk(), in bytes. */
     uint64_t bulk_sent;

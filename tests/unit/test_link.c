@@ -439,7 +439,7 @@ static void send_raw(struct side *from, uint8_t kind, const char *body)
     buffer_done(&frame);
 }
 
-TAP_CASE(a_kind_that_is_not_known_is_counted_and_skipped)
+TAP_CASE(a_kind_that_is_not_known_is_skipped)
 {
     struct world w;
 
@@ -447,7 +447,6 @@ TAP_CASE(a_kind_that_is_not_known_is_counted_and_skipped)
     send_raw(&w.a, 200, "from the future");
     send_have(&w.a, 1);
     run(&w, PIECE_WHOLE);
-    tap_equal(w.b.link->skipped_count, 1);
     tap_equal_text(bytes_text(w.b.seen), "HV");
     world_done(&w);
 }
