@@ -384,14 +384,9 @@ const char *http_request_reason(const struct http_request *r)
     return r->reason;
 }
 
-static bool head_stands(const struct http_request *r)
-{
-    return r->phase != PHASE_HEAD && r->phase != PHASE_FAILED;
-}
-
 bool http_request_has_head(const struct http_request *r)
 {
-    return head_stands(r);
+    return r->phase != PHASE_HEAD && r->phase != PHASE_FAILED;
 }
 
 enum http_request_method http_request_method(const struct http_request *r)
@@ -413,31 +408,31 @@ const char *http_request_method_name(const struct http_request *r)
 
 struct bytes http_request_authority(const struct http_request *r)
 {
-    check(head_stands(r));
+    check(http_request_has_head(r));
     return r->rules.authority;
 }
 
 struct bytes http_request_path(const struct http_request *r)
 {
-    check(head_stands(r));
+    check(http_request_has_head(r));
     return r->rules.path;
 }
 
 struct bytes http_request_query(const struct http_request *r)
 {
-    check(head_stands(r));
+    check(http_request_has_head(r));
     return r->rules.query;
 }
 
 struct bytes http_request_body(const struct http_request *r)
 {
-    check(head_stands(r));
+    check(http_request_has_head(r));
     return buffer_view(&r->body.kept);
 }
 
 bool http_request_keep_alive(const struct http_request *r)
 {
-    check(head_stands(r));
+    check(http_request_has_head(r));
     return r->keep_alive;
 }
 
@@ -448,7 +443,7 @@ bool http_request_1_0(const struct http_request *r)
 
 bool http_request_upgrade(const struct http_request *r)
 {
-    check(head_stands(r));
+    check(http_request_has_head(r));
     return r->upgrade;
 }
 
@@ -459,19 +454,19 @@ const struct http_head *http_request_so_far(const struct http_request *r)
 
 const struct http_head *http_request_head(const struct http_request *r)
 {
-    check(head_stands(r));
+    check(http_request_has_head(r));
     return &r->head;
 }
 
 bool http_request_expects_continue(const struct http_request *r)
 {
-    check(head_stands(r));
+    check(http_request_has_head(r));
     return r->rules.expects_continue;
 }
 
 struct http_body *http_request_incoming(struct http_request *r)
 {
-    check(head_stands(r));
+    check(http_request_has_head(r));
     return &r->body;
 }
 
