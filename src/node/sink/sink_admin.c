@@ -49,11 +49,6 @@ static enum problem say(const struct sink_request *r,
     return problem;
 }
 
-static bool has(const struct sink_request *r, const char *kind, const char *id)
-{
-    return sink_record_get(&r->record, kind, id, NULL) != 0;
-}
-
 static bool in_catalog(const struct sink_request *r)
 {
     return r->config != NULL && !r->config->added;
@@ -125,7 +120,7 @@ static enum problem admit(const struct sink_request *r,
     if (in_catalog(r)) {
         return PROBLEM_SINK_CONFLICT;
     }
-    if (has(r, SINK_RECORD_DEFINITION, "")) {
+    if (sink_record_has(&r->record, SINK_RECORD_DEFINITION, "")) {
         return replaces ? PROBLEM_NONE
                         : say(r,
                               PROBLEM_SINK_CONFLICT,
@@ -175,7 +170,7 @@ static enum problem add(const struct sink_request *r)
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    if (!has(r, SINK_RECORD_BEGIN, "")) {
+    if (!sink_record_has(&r->record, SINK_RECORD_BEGIN, "")) {
         sink_record_put_begin(
             &r->record,
             sink_record_cursor(&r->record, &cursor) ? &cursor.at : &start.at);
@@ -206,16 +201,12 @@ static enum problem remove_all(const struct sink_request *r)
     if (in_catalog(r)) {
         return PROBLEM_SINK_CONFLICT;
     }
-    if (!has(r, SINK_RECORD_DEFINITION, "") &&
+    if (!sink_record_has(&r->record, SINK_RECORD_DEFINITION, "") &&
         !sink_record_placed(&r->record)) {
         return PROBLEM_SINK_UNKNOWN;
     }
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        char id[REGISTRY_KEY_BYTES_MAX] = "";
-
-        do {
-            sink_record_remove(&r->record, kinds[i], id);
-        } while (sink_record_next(&r->record, kinds[i], id));
+        sink_record_remove_all(&r->record, kinds[i]);
     }
     return PROBLEM_NONE;
 }
@@ -489,7 +480,8 @@ enum problem sink_admin(struct shard *shard,
     }
     memcpy(r.record.name, named.name, sizeof(named.name));
     r.config = sink_record_config(&r.record);
-    if (!a->of_any && !in_catalog(&r) && !has(&r, SINK_RECORD_DEFINITION, "")) {
+    if (!a->of_any && !in_catalog(&r) &&
+        !sink_record_has(&r.record, SINK_RECORD_DEFINITION, "")) {
         return PROBLEM_SINK_UNKNOWN;
     }
     problem = a->act(&r);

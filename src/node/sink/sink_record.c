@@ -37,6 +37,13 @@ uint64_t sink_record_get(const struct sink_record *r,
                         out);
 }
 
+bool sink_record_has(const struct sink_record *r,
+                     const char *kind,
+                     const char *id)
+{
+    return sink_record_get(r, kind, id, NULL) != 0;
+}
+
 void sink_record_put(const struct sink_record *r,
                      const char *kind,
                      const char *id,
@@ -65,6 +72,15 @@ bool sink_record_next(const struct sink_record *r,
 
     return registry_next(
         r->shard->options.registry, key_of(r, kind, "", key), id);
+}
+
+void sink_record_remove_all(const struct sink_record *r, const char *kind)
+{
+    char id[REGISTRY_KEY_BYTES_MAX] = "";
+
+    do {
+        sink_record_remove(r, kind, id);
+    } while (sink_record_next(r, kind, id));
 }
 
 size_t sink_record_count(const struct sink_record *r, const char *kind)
@@ -117,9 +133,8 @@ struct config_sink *sink_record_each(struct shard *shard,
 
         ret->shard = shard;
         memcpy(ret->name, s->options.name, sizeof(ret->name));
-        if (!s->added ||
-            (sink_record_get(ret, SINK_RECORD_BEGIN, "", NULL) != 0 &&
-             sink_record_get(ret, SINK_RECORD_DEFINITION, "", NULL) != 0)) {
+        if (!s->added || (sink_record_has(ret, SINK_RECORD_BEGIN, "") &&
+                          sink_record_has(ret, SINK_RECORD_DEFINITION, ""))) {
             return s;
         }
     }
@@ -128,8 +143,8 @@ struct config_sink *sink_record_each(struct shard *shard,
 
 bool sink_record_placed(const struct sink_record *r)
 {
-    return sink_record_get(r, SINK_RECORD_BEGIN, "", NULL) != 0 ||
-           sink_record_get(r, SINK_RECORD_CURSOR, "", NULL) != 0;
+    return sink_record_has(r, SINK_RECORD_BEGIN, "") ||
+           sink_record_has(r, SINK_RECORD_CURSOR, "");
 }
 
 /* The cursor as a worker wrote it, even if a rewind has outdated it. */
@@ -443,7 +458,7 @@ bool sink_record_can_park(const struct sink_record *r,
                           const char *id,
                           size_t count_max)
 {
-    return sink_record_get(r, SINK_RECORD_PARKED, id, NULL) != 0 ||
+    return sink_record_has(r, SINK_RECORD_PARKED, id) ||
            (sink_record_count(r, SINK_RECORD_PARKED) < count_max &&
             registry_usage(r->shard->options.registry, SINK_RECORD_PARKED "/")
                     .bytes < SINK_RECORD_BYTES_MAX);
@@ -488,10 +503,10 @@ void sink_record_unpark(const struct sink_record *r, const struct event *event)
     char id[TEXT_UUID_LEN + 1];
 
     sink_record_id(event, id);
-    if (sink_record_get(r, SINK_RECORD_RETRY, id, NULL) != 0) {
+    if (sink_record_has(r, SINK_RECORD_RETRY, id)) {
         sink_record_remove(r, SINK_RECORD_RETRY, id);
     }
-    if (sink_record_get(r, SINK_RECORD_PARKED, id, NULL) != 0) {
+    if (sink_record_has(r, SINK_RECORD_PARKED, id)) {
         sink_record_remove(r, SINK_RECORD_PARKED, id);
     }
 }

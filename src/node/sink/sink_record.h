@@ -99,6 +99,9 @@ uint64_t sink_record_get(const struct sink_record *r,
                          const char *kind,
                          const char *id,
                          struct buffer *out);
+bool sink_record_has(const struct sink_record *r,
+                     const char *kind,
+                     const char *id);
 void sink_record_put(const struct sink_record *r,
                      const char *kind,
                      const char *id,
@@ -106,6 +109,8 @@ void sink_record_put(const struct sink_record *r,
 void sink_record_remove(const struct sink_record *r,
                         const char *kind,
                         const char *id);
+/* Every record of the kind, whatever its id. */
+void sink_record_remove_all(const struct sink_record *r, const char *kind);
 bool sink_record_next(const struct sink_record *r,
                       const char *kind,
                       char id[REGISTRY_KEY_BYTES_MAX]);

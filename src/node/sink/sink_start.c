@@ -147,7 +147,7 @@ static bool review(const struct sink_record *record,
         cursor->sources != sources) {
         sink_record_put(record, SINK_RECORD_RESET, "", bytes_text("retention"));
     }
-    reset = sink_record_get(record, SINK_RECORD_RESET, "", NULL) != 0;
+    reset = sink_record_has(record, SINK_RECORD_RESET, "");
 
     /* A cursor for other channels may have passed values that were not sent. */
     if (reset ||

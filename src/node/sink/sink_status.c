@@ -206,7 +206,7 @@ static void print_parked(const struct sink_record *r,
 {
     struct sink_parking parking;
     struct event *event = sink_record_parked(r, id, &parking);
-    bool retrying = sink_record_get(r, SINK_RECORD_RETRY, id, NULL) != 0;
+    bool retrying = sink_record_has(r, SINK_RECORD_RETRY, id);
 
     if (event == NULL) {
         return;

@@ -287,11 +287,7 @@ static void remove_leftovers(const struct sink_record *r)
                                         SINK_RECORD_LIMIT};
 
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        char id[REGISTRY_KEY_BYTES_MAX] = "";
-
-        do {
-            sink_record_remove(r, kinds[i], id);
-        } while (sink_record_next(r, kinds[i], id));
+        sink_record_remove_all(r, kinds[i]);
     }
 }
 

@@ -92,11 +92,11 @@ void sink_work_pump(struct sink_work *w)
     const struct sink_record *r = w->sender.record;
 
     discard_erased(&w->sender);
-    sink_sender_pause(
-        &w->sender,
-        w->halted || w->sender.values.outdated ||
-            sink_record_get(r, SINK_RECORD_PAUSED, "", NULL) != 0 ||
-            sink_record_get(r, SINK_RECORD_BEGIN, "", NULL) != w->begin);
+    sink_sender_pause(&w->sender,
+                      w->halted || w->sender.values.outdated ||
+                          sink_record_has(r, SINK_RECORD_PAUSED, "") ||
+                          sink_record_get(r, SINK_RECORD_BEGIN, "", NULL) !=
+                              w->begin);
     sink_sender_pump(&w->sender);
     sink_hold_pump(w->hold);
     sink_refill_pump(&w->refill);

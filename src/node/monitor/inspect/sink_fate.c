@@ -66,17 +66,12 @@ static bool covers(const struct vector *v, struct vector_entry event)
     return vector_get(v, event.origin) >= event.sequence;
 }
 
-static bool has(const struct fate_query *q, const char *kind, const char *id)
-{
-    return sink_record_get(&q->record, kind, id, NULL) != 0;
-}
-
 static struct fate parked(const struct fate_query *q)
 {
     return (struct fate){
         .state = q->parking.skipped ? "skipped" : "parked",
         .rank = q->view.sender != NULL ? RANK_PARKED : RANK_STORED,
-        .message = has(q, SINK_RECORD_RETRY, q->id)
+        .message = sink_record_has(&q->record, SINK_RECORD_RETRY, q->id)
                        ? "The event is parked, and an operator has asked the "
                          "sink to send it again."
                    : q->parking.time_ms == 0

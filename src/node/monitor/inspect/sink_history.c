@@ -100,7 +100,7 @@ static bool exists(struct shard *shard, struct bytes question)
     memcpy(record.name, name.data, name.len);
     config = sink_record_config(&record);
     return (config != NULL && !config->added) ||
-           sink_record_get(&record, SINK_RECORD_DEFINITION, "", NULL) != 0;
+           sink_record_has(&record, SINK_RECORD_DEFINITION, "");
 }
 
 enum problem sink_history_get(struct client *client,
