@@ -159,6 +159,12 @@ void publish_change(struct publish *p, size_t index, struct bytes content)
     event_unref(old);
 }
 
+void publish_drop(struct publish_item *item)
+{
+    event_unref(item->event);
+    item->event = NULL;
+}
+
 size_t publish_event_count(const struct publish *p)
 {
     size_t count = 0;

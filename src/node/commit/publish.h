@@ -124,6 +124,9 @@ void publish_mark_end(struct publish *p);
  * Before the publish is charged. */
 void publish_change(struct publish *p, size_t index, struct bytes content);
 
+/* Release the item's event, if it has one, so that it is not stored. */
+void publish_drop(struct publish_item *item);
+
 /* How many of its events are to be stored. */
 size_t publish_event_count(const struct publish *p);
 

@@ -138,12 +138,6 @@ static struct publish *publish_at(struct list *node)
     return list_entry(node, struct publish, node);
 }
 
-static void drop_event(struct publish_item *item)
-{
-    event_unref(item->event);
-    item->event = NULL;
-}
-
 static void acknowledge(const struct engine_lane *lane,
                         struct publish_item *item,
                         struct vector_entry name,
@@ -160,7 +154,7 @@ static void acknowledge(const struct engine_lane *lane,
     } else {
         namespace_metrics_accepted(o, item->event);
     }
-    drop_event(item);
+    publish_drop(item);
 }
 
 static void fail(const struct engine_lane *lane,
@@ -184,7 +178,7 @@ static void fail(const struct engine_lane *lane,
     item->outcome.problem = problem;
     item->outcome.words = words;
     splitmix_uuid(&lane->engine->random, item->outcome.identifier);
-    drop_event(item);
+    publish_drop(item);
 }
 
 static void refuse_all(struct engine_lane *lane, const char *reason)

@@ -2,7 +2,6 @@
 /* One entry an event, named by key and channel together. */
 #include "src/node/commit/repeats.h"
 
-#include "base/alloc.h"
 #include "base/check.h"
 #include "proto/appsync/channel_name.h"
 
@@ -13,7 +12,6 @@
 struct repeat {
     struct map_node node;
     const struct event *event;
-    uint8_t name[];
 };
 
 /* The length in front says where the key ends and the channel begins. */
@@ -63,16 +61,12 @@ const struct event *repeats_find(const struct repeats *r,
 
 void repeats_add(struct repeats *r, const struct event *event)
 {
+    uint8_t name[NAME_BYTES_MAX];
     struct repeat *entry;
-    uint8_t text[NAME_BYTES_MAX];
-    struct bytes name;
 
     if (event->key.len == 0) {
         return;
     }
-    name = name_of(event, text);
-    entry = alloc_raw(sizeof(*entry) + name.len);
+    entry = map_add(&r->events, sizeof(*entry), name_of(event, name));
     entry->event = event;
-    memcpy(entry->name, name.data, name.len);
-    map_insert(&r->events, &entry->node, bytes_of(entry->name, name.len));
 }

@@ -19,12 +19,6 @@ void sequencer_init(struct sequencer *s,
     s->last_stored = last_sequence;
 }
 
-static void drop(struct publish_item *item)
-{
-    event_unref(item->event);
-    item->event = NULL;
-}
-
 /* The item is answered with the name of the event that it repeats. */
 static void take_name(struct publish_item *item,
                       uint64_t origin,
@@ -33,7 +27,7 @@ static void take_name(struct publish_item *item,
 {
     event_uuid(origin, sequence, item->outcome.identifier);
     item->handled = PUBLISH_UNHANDLED;
-    drop(item);
+    publish_drop(item);
     batch->repeated_count++;
 }
 
@@ -73,7 +67,7 @@ static void refuse(struct publish *publish, enum problem problem)
     publish->problem = problem;
     chain_refused(publish->chain, CHAIN_LOG, problem);
     for (size_t i = 0; i < publish->count; i++) {
-        drop(&publish->items[i]);
+        publish_drop(&publish->items[i]);
     }
 }
 
