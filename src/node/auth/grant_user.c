@@ -27,18 +27,24 @@ static char *user_of_context(struct bytes context)
     return NULL;
 }
 
+struct buffer grant_user_identity(const struct grant *grant)
+{
+    struct buffer object = {.cap = grant->identity.len + 2};
+
+    buffer_u8(&object, '{');
+    buffer_append(&object, buffer_view(&grant->identity));
+    buffer_u8(&object, '}');
+    return object;
+}
+
 char *grant_user_named(const struct grant *grant)
 {
     enum { SUB, USERNAME, CONTEXT, COUNT };
     static const char *const names[] = {
         "sub", "username", "handlerContext", NULL};
-    CLEANUP(buffer_done) struct buffer identity;
+    CLEANUP(buffer_done) struct buffer identity = grant_user_identity(grant);
     struct bytes v[COUNT];
 
-    buffer_init(&identity, grant->identity.len + 2);
-    buffer_u8(&identity, '{');
-    buffer_append(&identity, buffer_view(&grant->identity));
-    buffer_u8(&identity, '}');
     (void)json_value_pick(buffer_view(&identity), names, v);
     return v[CONTEXT].len > 0
                ? user_of_context(v[CONTEXT])

@@ -4,12 +4,15 @@
 #ifndef NODE_AUTH_GRANT_USER_H
 #define NODE_AUTH_GRANT_USER_H
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 
 /* OpenID Connect limits a subject to 255 characters. */
 #define GRANT_USER_BYTES_MAX 255
 
 struct grant;
+
+/* The grant's identity as a JSON object, for buffer_done(). */
+struct buffer grant_user_identity(const struct grant *grant);
 
 /* The user that the grant's identity names, for free(); or NULL. */
 char *grant_user_named(const struct grant *grant);

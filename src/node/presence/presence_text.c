@@ -112,7 +112,7 @@ static void presence_user_print(const struct grant *grant,
                                 bool by_token,
                                 struct buffer *out)
 {
-    CLEANUP(buffer_done) struct buffer identity;
+    CLEANUP(buffer_done) struct buffer identity = grant_user_identity(grant);
     AUTO_FREE char *user = by_token && grant->terms.mode == AUTH_AWS_LAMBDA
                                ? NULL
                                : grant_user_named(grant);
@@ -120,10 +120,6 @@ static void presence_user_print(const struct grant *grant,
     uint64_t warrant = grant->terms.names[GRANT_SUBJECT];
     char id[GRANT_ID_BYTES_MAX + 1];
 
-    buffer_init(&identity, grant->identity.len + 2);
-    buffer_u8(&identity, '{');
-    buffer_append(&identity, buffer_view(&grant->identity));
-    buffer_u8(&identity, '}');
     issuer =
         json_value_string(json_value_find(buffer_view(&identity), "issuer"));
     print_key(grant, user, out);
