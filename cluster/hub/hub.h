@@ -153,8 +153,8 @@ bool hub_link_next_output(struct hub *h,
                           struct hub_link **ret_link,
                           void **ret_socket,
                           struct bytes *ret);
-void hub_link_sent(struct hub *h, struct hub_link *link, size_t taken);
-void hub_link_writable(struct hub *h, struct hub_link *link);
+void hub_link_sent(struct hub_link *link, size_t taken);
+void hub_link_writable(struct hub_link *link);
 
 /* A connection to close; its link is freed by the call. */
 bool hub_link_next_close(struct hub *h, void **ret_socket);

@@ -364,19 +364,17 @@ bool hub_link_next_output(struct hub *h,
     return false;
 }
 
-void hub_link_sent(struct hub *h, struct hub_link *link, size_t taken)
+void hub_link_sent(struct hub_link *link, size_t taken)
 {
     size_t wanted = link_output(link->link).len;
 
-    (void)h;
     link_output_sent(link->link, taken);
     link->drained = link->drained || taken > 0;
     link->blocked = taken < wanted;
 }
 
-void hub_link_writable(struct hub *h, struct hub_link *link)
+void hub_link_writable(struct hub_link *link)
 {
-    (void)h;
     link->blocked = false;
 }
 

@@ -312,7 +312,7 @@ static inline bool carry_bytes(struct world *w, size_t node)
             step(w, s->other->node, &in);
         }
         w->nodes[node].sent_bytes += taken;
-        hub_link_sent(w->nodes[node].hub, link, taken);
+        hub_link_sent(link, taken);
         any = true;
     }
     return any;

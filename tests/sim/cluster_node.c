@@ -245,7 +245,7 @@ static void give_output(struct world *w, struct world_node *n)
         }
         s->wants_room = take < bytes.len;
         w->blocked += s->wants_room;
-        hub_link_sent(n->hub, link, take);
+        hub_link_sent(link, take);
     }
 }
 

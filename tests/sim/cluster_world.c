@@ -564,7 +564,7 @@ static void give_room(struct world *w, struct net_socket *s)
     s->wants_room = false;
     if (s->role == NET_HUB) {
         store_enter(&w->nodes[s->node]);
-        hub_link_writable(w->nodes[s->node].hub, s->link);
+        hub_link_writable(s->link);
         world_node_settle(w, s->node);
     } else {
         world_shard_step(w, &w->nodes[s->node], s->shard, &in);

@@ -239,7 +239,7 @@ TAP_CASE(a_full_socket_is_passed_over_until_it_has_room)
     w.nodes[0].room = 0;
     run(&w);
     tap_equal(w.nodes[0].counts[HUB_LINKED], 0);
-    hub_link_writable(w.nodes[0].hub, s->link);
+    hub_link_writable(s->link);
     run(&w);
     tap_equal(w.nodes[0].counts[HUB_LINKED], 1);
     tap_equal(w.nodes[1].counts[HUB_LINKED], 1);

@@ -118,7 +118,7 @@ static void on_writable(struct stream *stream)
 {
     const struct cluster_socket *s = socket_of(stream);
 
-    hub_link_writable(s->all->inlet->hub, s->link);
+    hub_link_writable(s->link);
     step(s->all, (struct hub_input){.kind = HUB_INPUT_TICK});
 }
 
@@ -268,7 +268,7 @@ void cluster_socket_flush(struct cluster_sockets *all)
     void *socket;
 
     while (hub_link_next_output(hub, &link, &socket, &bytes)) {
-        hub_link_sent(hub, link, send_bytes(socket, bytes));
+        hub_link_sent(link, send_bytes(socket, bytes));
     }
     while (hub_link_next_close(hub, &socket)) {
         close_socket(socket);
