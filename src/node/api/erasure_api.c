@@ -158,13 +158,12 @@ static void audit_erasure(const struct client *client,
     channel_name_of(e->pattern, &channel);
     buffer_printf(&what, "%016" PRIx64, e->id);
     while (erasure_take_pair(&names, &name)) {
-        char text[TEXT_UUID_LEN];
         uint8_t id[16];
 
         if (name.origin != ERASURE_NAME_KEY) {
             event_uuid(name.origin, name.sequence, id);
-            text_uuid(id, text);
-            buffer_printf(&what, " %.*s", TEXT_UUID_LEN, text);
+            buffer_u8(&what, ' ');
+            buffer_uuid(&what, id);
         }
     }
     buffer_u8(&what, '\0');

@@ -9,6 +9,7 @@
 #include "base/larger.h"
 #include "base/moment.h"
 #include "proto/json/json.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/auth/authority.h"
 #include "src/node/auth/iam_token.h"
@@ -145,8 +146,7 @@ void grant_of_account(struct grant *g,
     g->monitor = account->admin || account->monitor;
     g->system = true;
     permissions_of_account(account, &g->rights);
-    buffer_text(out, "\"username\":");
-    json_value_quote(bytes_text(account->id), out);
+    json_edit_text(out, "username", account->id);
     if (mode == AUTH_AWS_IAM) {
         buffer_text(out,
                     ",\"accountId\":\"000000000000\","
@@ -172,8 +172,7 @@ static void print_identity(enum auth_mode mode,
     struct bytes user[2];
 
     if (json_value_type(t->sub) == JSON_NUMBER) {
-        buffer_text(out, "\"sub\":");
-        json_value_quote(t->sub, out);
+        json_edit_string(out, "sub", t->sub);
     } else {
         print_member("\"sub\":", t->sub, out);
     }

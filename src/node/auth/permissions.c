@@ -8,6 +8,7 @@
 #include "base/texts.h"
 #include "proto/auth/claim.h"
 #include "proto/auth/claim_pattern.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/auth/tenant.h"
 
@@ -144,8 +145,7 @@ static struct bytes with_tenant(const struct auth_provider *p,
     end = memrchr(claims.data, '}', claims.len);
     buffer_init(room, claims.len + TENANT_BYTES_MAX + sizeof(",'tenant':''"));
     buffer_append(room, bytes_of(claims.data, (size_t)(end - claims.data)));
-    buffer_text(room, ",\"tenant\":");
-    json_value_quote(tenant, room);
+    json_edit_string(room, "tenant", tenant);
     buffer_u8(room, '}');
     check(!room->overflowed);
     return buffer_view(room);

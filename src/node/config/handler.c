@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "proto/bridge/worker_frame.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 
 #include <stdlib.h>
@@ -53,16 +54,12 @@ char *handler_code_use(const char *name,
                        struct bytes code,
                        bool any_syntax)
 {
-    CLEANUP(buffer_done) struct buffer use;
+    CLEANUP(buffer_done) struct buffer use = {.cap = WORKER_FRAME_BYTES_MAX};
 
-    buffer_init(&use, WORKER_FRAME_BYTES_MAX);
-    buffer_printf(&use,
-                  "{\"name\":\"%s\",\"any\":%s,\"file\":",
-                  name,
-                  any_syntax ? "true" : "false");
-    json_value_quote(bytes_text(file), &use);
-    buffer_text(&use, ",\"code\":");
-    json_value_quote(code, &use);
+    buffer_printf(&use, "{\"name\":\"%s\"", name);
+    json_edit_flag(&use, "any", any_syntax);
+    json_edit_text(&use, "file", file);
+    json_edit_string(&use, "code", code);
     buffer_u8(&use, '}');
     return texts_string(buffer_view(&use));
 }

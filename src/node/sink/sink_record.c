@@ -99,10 +99,7 @@ bool sink_record_any(const struct sink_record *r, const char *kind)
 
 static struct buffer new_value(void)
 {
-    struct buffer value;
-
-    buffer_init(&value, REGISTRY_VALUE_BYTES_MAX);
-    return value;
+    return (struct buffer){.cap = REGISTRY_VALUE_BYTES_MAX};
 }
 
 const struct erasure_table *sink_record_erasures(const struct sink_record *r)

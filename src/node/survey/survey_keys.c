@@ -14,7 +14,6 @@
 static void forget(struct survey_keys *k)
 {
     buffer_done(&k->entries);
-    buffer_init(&k->entries, ENTRIES_BYTES_MAX);
     free(k->order);
     k->order = NULL;
     k->heap_count = k->count = k->capacity = 0;
