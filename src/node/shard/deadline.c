@@ -157,25 +157,23 @@ void deadline_expire(struct shard *shard, struct moment now)
 
 uint64_t deadline_next_ms(const struct shard *shard)
 {
-    uint64_t deadline_ms = MOMENT_NEVER;
-    uint64_t lease_ms =
-        moment_mono_ms(shard->now, lease_next_ms(&shard->leases));
+    const struct list *held = &shard->queues.held;
+    const struct list *blocked = &shard->queues.blocked;
     const struct heap_node *timer = heap_first(&shard->queues.timers);
+    uint64_t ms = moment_mono_ms(shard->now, lease_next_ms(&shard->leases));
 
-#define EARLIER(list, node, field)                                     \
-    if (!list_empty(list)) {                                           \
-        uint64_t at =                                                  \
-            list_entry((list)->next, struct client_rare, node)->field; \
-        deadline_ms = at < deadline_ms ? at : deadline_ms;             \
-    }
     for (int wait = CLIENT_WAIT_NONE + 1; wait < CLIENT_WAIT_COUNT; wait++) {
-        deadline_ms = smaller(deadline_ms, wait_due_ms(&shard->queues, wait));
+        ms = smaller(ms, wait_due_ms(&shard->queues, wait));
     }
-    EARLIER(&shard->queues.held, hold_node, hold_deadline_ms)
-    EARLIER(&shard->queues.blocked, write_node, write_deadline_ms)
-#undef EARLIER
-    if (timer != NULL && timer->due < deadline_ms) {
-        deadline_ms = timer->due;
+    if (!list_empty(held)) {
+        ms = smaller(ms,
+                     list_entry(held->next, struct client_rare, hold_node)
+                         ->hold_deadline_ms);
     }
-    return lease_ms < deadline_ms ? lease_ms : deadline_ms;
+    if (!list_empty(blocked)) {
+        ms = smaller(ms,
+                     list_entry(blocked->next, struct client_rare, write_node)
+                         ->write_deadline_ms);
+    }
+    return timer != NULL ? smaller(ms, timer->due) : ms;
 }
