@@ -86,20 +86,13 @@ static size_t utf8_len(struct bytes text, size_t at)
 /* The value of four hexadecimal digits, or -1. */
 static int32_t hex4(struct bytes text, size_t at)
 {
-    int32_t value = 0;
+    uint64_t value;
 
-    for (size_t i = 0; i < 4; i++) {
-        int c = byte_at(text, at + i);
-
-        if (c >= '0' && c <= '9') {
-            value = value * 16 + (c - '0');
-        } else if ((c | 0x20) >= 'a' && (c | 0x20) <= 'f') {
-            value = value * 16 + ((c | 0x20) - 'a' + 10);
-        } else {
-            return -1;
-        }
+    if (at + 4 > text.len ||
+        !text_hex_u64(bytes_of(text.data + at, 4), &value)) {
+        return -1;
     }
-    return value;
+    return (int32_t)value;
 }
 
 static bool is_surrogate_high(int32_t unit)
