@@ -414,12 +414,7 @@ void hub_link_stat(const struct hub *h,
 {
     const struct hub_link *l = hub_links_find(h, node);
 
-    ret->open = false;
-    ret->latest = false;
-    ret->release = false;
-    ret->lag_ms = 0;
-    ret->inflight_bytes = 0;
-    ret->have.count = 0;
+    *ret = (struct hub_link_stat){0};
     if (l != NULL && l->peer != NULL) {
         ret->open = true;
         ret->latest = !l->drops_values;

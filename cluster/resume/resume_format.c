@@ -192,13 +192,13 @@ static void take_note(struct resume_store *s, struct format_entry e)
 /* The file keeps what this release does not understand. */
 static void take_other(struct resume_store *s, struct format_entry e)
 {
-    struct bytes prefix = bytes_text(FORMAT_PREFIX);
+    struct bytes rest = e.key;
     uint64_t format;
 
     if (e.stamp == 0) {
         take_note(s, e);
-    } else if (bytes_starts_with(e.key, prefix) &&
-               text_decimal(bytes_from(e.key, prefix.len), &format)) {
+    } else if (text_take_prefix(&rest, FORMAT_PREFIX) &&
+               text_decimal(rest, &format)) {
         s->file.format = larger(s->file.format, format);
     } else if (!bytes_starts_with(e.key, bytes_text("=q")) &&
                !bytes_equal_text(e.key, ".manifest")) {

@@ -34,9 +34,7 @@ struct commit *commit_new(const struct commit_options *options)
 static void drop_turn(struct commit_turn *turn)
 {
     for (size_t i = 0; i < OWN_COUNT; i++) {
-        if (turn->own[i] != NULL) {
-            batch_unref(turn->own[i]);
-        }
+        batch_unref(turn->own[i]);
     }
     batch_unref_all(&turn->foreign);
     free(turn->events);

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/larger.h"
+#include "base/texts.h"
 #include "src/node/handler/handler_state.h"
 
 #include <stdlib.h>
@@ -35,12 +36,10 @@ void handler_outcome_unstored(struct handlers *all,
                               const struct publish_item *item,
                               uint64_t now_ms)
 {
-    struct bytes channel = item->event->channel;
     struct handler_outcome *r =
         add(&all->unstored, HANDLER_OUTCOME_UNSTORED_MAX, item, now_ms);
 
-    r->channel = alloc_zero(channel.len + 1);
-    memcpy(r->channel, channel.data, channel.len);
+    r->channel = texts_string(item->event->channel);
 }
 
 /* A publish that timed out waiting for copies has named events, which may still

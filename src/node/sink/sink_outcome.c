@@ -23,11 +23,6 @@ static struct sink_attempt *add_attempt(struct sink_sender *s,
     return a;
 }
 
-static struct vector_entry name_of(const struct event *event)
-{
-    return (struct vector_entry){event->origin, event->sequence};
-}
-
 static void set_event(const struct sink_sender *s,
                       struct sink_attempt *a,
                       size_t index,
@@ -70,8 +65,10 @@ void sink_outcome_check(struct sink_sender *s, const struct call *call)
 void sink_outcome_parked(struct sink_sender *s, const struct sink_batch *b)
 {
     const struct event *event = b->items[0]->event;
-    const struct sink_attempt *last =
-        sink_attempts_last(s->attempts, name_of(event), false);
+    const struct sink_attempt *last = sink_attempts_last(
+        s->attempts,
+        (struct vector_entry){event->origin, event->sequence},
+        false);
     struct sink_parking parking = {.status = b->past.status,
                                    .time_ms = s->record->shard->now.wall_ms,
                                    .skipped = b->past.skipped};
