@@ -39,18 +39,13 @@
 /* More than a pong and a close, with their headers. */
 #define CONTROL_BYTES_MAX 512
 
-static void refuse(struct client *c, struct moment now)
-{
-    ws_end_connection(c, now, c->refusal);
-}
-
 static void leave(struct client *client, struct moment now)
 {
     const char *message = connection_record_leave(client);
 
     client->leaving = true;
     if (client->refusal != PROBLEM_NONE) {
-        refuse(client, now);
+        ws_end_connection(client, now, client->refusal);
     } else if (client->publishes_in_flight == 0) {
         progress_send(client);
         ws_output_close(client, now, 1001, message);
@@ -312,7 +307,7 @@ static bool on_message(void *context,
     shard_count(c->shard, messages_in, 1);
     c->pauses = 0;
     if (c->refusal != PROBLEM_NONE) {
-        refuse(c, now);
+        ws_end_connection(c, now, c->refusal);
         return c->state != CLIENT_CLOSING;
     }
     if (kind == WS_STREAM_BINARY) {
@@ -348,7 +343,7 @@ static void wait_for_rest(struct client *c, struct moment now)
         return;
     }
     if (c->refusal != PROBLEM_NONE) {
-        refuse(c, now);
+        ws_end_connection(c, now, c->refusal);
         return;
     }
     if (c->ws.postponed) {
@@ -437,7 +432,7 @@ static void read_postponed(struct client *client, struct moment now)
 static void timeout(struct client *client, struct moment now)
 {
     if (client->refusal != PROBLEM_NONE) {
-        refuse(client, now);
+        ws_end_connection(client, now, client->refusal);
     } else if (client->ws.postponed) {
         read_postponed(client, now);
     } else if (client->waiting) {
