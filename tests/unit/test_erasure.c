@@ -322,10 +322,15 @@ TAP_CASE(only_a_window_that_grows_leaves_a_floor_and_floors_do_not_pile_up)
     registry_free(r);
 }
 
-/* Lengthen a window at a node that has so many records of one partition. */
-static void lengthen_at(struct registry *r, uint64_t wall_ms, uint64_t number)
+/* Lengthen a window at a node that has so many records of one partition, and
+ * at which those up to `aged` are too old. */
+static void lengthen_at(struct registry *r,
+                        uint64_t wall_ms,
+                        uint64_t number,
+                        uint64_t aged)
 {
     CLEANUP(buffer_done) struct buffer end = {.cap = 64};
+    CLEANUP(buffer_done) struct buffer old = {.cap = 64};
     struct log_window before = {.name_space = bytes_text("a"),
                                 .channel.events_max = 2};
     struct log_window after = {.channel.events_max = 9};
@@ -333,11 +338,14 @@ static void lengthen_at(struct registry *r, uint64_t wall_ms, uint64_t number)
     buffer_u64(&end, wall_ms);
     buffer_u64(&end, FAR);
     buffer_u64(&end, event_engine_sequence(0, number));
+    buffer_u64(&old, wall_ms);
+    buffer_u64(&old, FAR);
+    buffer_u64(&old, event_engine_sequence(0, aged));
     floor_put(r,
               wall_ms,
               wall_ms,
               &before,
-              (struct log_floor_ends){buffer_view(&end), buffer_view(&end)},
+              (struct log_floor_ends){buffer_view(&end), buffer_view(&old)},
               &after);
 }
 
@@ -345,10 +353,23 @@ TAP_CASE(a_floor_outdoes_no_floor_that_has_more_of_a_partition)
 {
     struct registry *r = registry_new(NEAR, (struct guard){0});
 
-    lengthen_at(r, 10, 7);
-    lengthen_at(r, 20, 6);
+    lengthen_at(r, 10, 7, 3);
+    lengthen_at(r, 20, 6, 3);
     tap_equal(registry_count(r, FLOOR_PREFIX), 2);
-    lengthen_at(r, 30, 7);
+    lengthen_at(r, 30, 7, 3);
+    tap_equal(registry_count(r, FLOOR_PREFIX), 1);
+    registry_free(r);
+}
+
+/* A node that has just read a source finds none of its records too old. */
+TAP_CASE(a_floor_outdoes_no_floor_that_has_more_records_that_were_too_old)
+{
+    struct registry *r = registry_new(NEAR, (struct guard){0});
+
+    lengthen_at(r, 10, 7, 3);
+    lengthen_at(r, 20, 7, 2);
+    tap_equal(registry_count(r, FLOOR_PREFIX), 2);
+    lengthen_at(r, 30, 7, 3);
     tap_equal(registry_count(r, FLOOR_PREFIX), 1);
     registry_free(r);
 }
@@ -362,7 +383,7 @@ TAP_CASE(a_backdated_floor_keeps_its_last_records_but_not_their_ages)
 
     registry_put(r, 1, "other", bytes_text("1"));
     edition = registry_edition(r);
-    lengthen_at(r, 500, 7);
+    lengthen_at(r, 500, 7, 3);
     floor_backdate(r, edition, 100, true);
     floor_list_read(&list, r);
     tap_equal(list.count, 1);

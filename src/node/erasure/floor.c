@@ -81,7 +81,8 @@ static void remove_floor(struct registry *r, uint64_t wall_ms, struct bytes key)
     registry_put(r, wall_ms, text, bytes_of(NULL, 0));
 }
 
-/* A later change can come from a node that is behind with a source. */
+/* A later change can come from a node that is behind with a source, or that
+ * has read it so recently that nothing there is too old. */
 static bool reaches(struct bytes end, struct bytes earlier)
 {
     struct vector a = {0};
@@ -106,6 +107,7 @@ static void remove_outdone(struct registry *r,
     for (struct bytes rest = buffer_view(&copy); take(&rest, &key, &old);) {
         if (old.until_ms <= wall_ms && is_within(&f->window, &old.window) &&
             reaches(f->ends.last, old.ends.last) &&
+            reaches(f->ends.aged, old.ends.aged) &&
             !bytes_ends_with(key, bytes_text(VERSION_LATEST_TEXT))) {
             remove_floor(r, wall_ms, key);
         }
