@@ -34,7 +34,7 @@ static void thin(struct log_taken *t)
 
     for (size_t n = 0; n < t->count; n++) {
         if (kept > 0 && n + 1 < t->count &&
-            (t->marks[n].held_ms < t->clock_ms ||
+            ((t->marks[n].held_ms < t->clock_ms && !t->marks[n].pinned) ||
              t->count == LOG_TAKEN_MARKS_MAX) &&
             (t->marks[n + 1].ms - t->marks[kept - 1].ms) * LOG_TAKEN_AGE_PART <=
                 t->clock_ms - t->marks[n + 1].ms) {
@@ -78,7 +78,7 @@ bool log_taken_now(struct log_taken *t, struct moment now, uint64_t last_place)
         return was_set;
     }
     end_last(t, last_place);
-    /* At a start, log_taken_hold() has yet to be called. */
+    /* At a start, no mark is held or pinned yet. */
     if (ran || t->count == LOG_TAKEN_MARKS_MAX) {
         thin(t);
     }
@@ -121,6 +121,22 @@ void log_taken_hold(struct log_taken *t, uint64_t ms)
         uint64_t rest_ms = on_wall(t, m[1].ms) - ms + LOG_TAKEN_STEP_MS;
 
         m->held_ms = larger(m->held_ms, t->clock_ms + rest_ms);
+    }
+}
+
+void log_taken_pin(struct log_taken *t, uint64_t place)
+{
+    size_t at = RANK_OF(t->marks, t->count, place, place);
+
+    if (at < t->count) {
+        t->marks[at].pinned = true;
+    }
+}
+
+void log_taken_unpin_all(struct log_taken *t)
+{
+    for (size_t n = 0; n < t->count; n++) {
+        t->marks[n].pinned = false;
     }
 }
 

@@ -28,6 +28,7 @@ struct log_taken_mark {
     uint64_t place;
     uint64_t ms;
     uint64_t held_ms; /* see log_taken_hold(); it is not saved */
+    bool pinned;      /* see log_taken_pin(); nor is this */
 };
 
 struct log_taken {
@@ -58,6 +59,12 @@ uint64_t log_taken_before(const struct log_taken *t, uint64_t ms);
  * says so until the next one is as old. Without it they would seem younger, and
  * return when the log opens again. Only the log thread, which needs no lock. */
 void log_taken_hold(struct log_taken *t, uint64_t ms);
+
+/* The events up to `place` must not seem younger, however old they get. Keep
+ * their mark until log_taken_unpin_all(), or until the marks have no room left.
+ * Only the log thread, which needs no lock. */
+void log_taken_pin(struct log_taken *t, uint64_t place);
+void log_taken_unpin_all(struct log_taken *t);
 
 /* The time of the mark for events that come now; 0: there is none. */
 uint64_t log_taken_last_ms(const struct log_taken *t);

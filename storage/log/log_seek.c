@@ -359,6 +359,7 @@ int log_seek_passed(struct log *log,
 struct since {
     uint64_t ms;
     uint64_t origin;
+    uint64_t taken;    /* the log took all up to this place before `ms` */
     uint64_t sequence; /* all events up to here are older */
     uint64_t from;     /* the places in [from, until) are to be read */
     uint64_t until;
@@ -384,6 +385,7 @@ static void since_by_marks(struct log *log, struct since *s)
             high = middle;
         }
     }
+    s->taken = log_taken_before(&log->taken, s->ms);
     s->sequence = o->low;
     if (low > o->mark_begin) {
         const struct log_mark *older = &o->marks[low - 1];
@@ -401,8 +403,8 @@ static bool pass_older(uint64_t place,
                        void *context)
 {
     struct since *s = context;
-    bool older =
-        record->gone || (record->time_ms > 0 && record->time_ms < s->ms);
+    bool older = record->gone || place <= s->taken ||
+                 (record->time_ms > 0 && record->time_ms < s->ms);
 
     if (place >= s->until || (record->origin == s->origin && !older)) {
         return false;

@@ -47,9 +47,8 @@ int log_seek_passed(struct log *log,
                     struct why *why);
 
 /* Lower each partition in `at` to just before its first event whose time is
- * `ms` or later, or is unknown. A partition of which that leaves nothing is
- * taken out. RC_IO.
- */
+ * `ms` or later, or is unknown, and that the log did not take before `ms`. A
+ * partition of which that leaves nothing is taken out. RC_IO. */
 int log_seek_since(struct log *log,
                    uint64_t ms,
                    struct vector *at,

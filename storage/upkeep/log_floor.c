@@ -124,10 +124,16 @@ static int locate(struct log *log,
 
     s.next = index_window_first_engine(log->index, name_space);
     if (rc == 0 && s.next < s.found) {
+        uint64_t end_ms;
+
         log_seek_vector(log, &s.passed);
         vector_remove_partitions(&s.passed);
-        rc = log_seek_since(
-            log, window_read_end(end, &s.passed), &s.passed, why);
+        end_ms = window_read_end(end, &s.passed);
+        rc = log_seek_since(log, end_ms, &s.passed, why);
+
+        /* With coarser marks, the next start would find an earlier place. */
+        log_taken_pin(&log->taken, log_window_taken_before(log, ms));
+        log_taken_pin(&log->taken, log_window_taken_before(log, end_ms));
     }
     /* A read that finds no record leaves `next` as it was, which ends this. */
     for (uint64_t from = 0; rc == 0 && from < s.next && s.next < s.found;) {
@@ -185,6 +191,7 @@ int log_floor_apply(struct log *log,
     located = alloc_zero((count + 1) * sizeof(*located));
     state->open = false;
     state->ends.count = 0;
+    log_taken_unpin_all(&log->taken);
     for (size_t n = 0; n < count; n++) {
         const struct log_floor *f = &floors[n];
         const struct log_window *w = &f->window;

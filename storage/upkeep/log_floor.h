@@ -5,7 +5,11 @@
  * A floor ends before the first record that is too new for it: a node's record
  * that counts since its time, or an engine's record of its own namespace that
  * follows its end of that partition. It passes the engine's records of other
- * namespaces, and all records that this log took before its time. */
+ * namespaces, and all records that this log took before its time.
+ *
+ * The log's marks of arrival say which those are. A floor of a source pins the
+ * marks that it has used (storage/index/log_taken.h), so each start finds the
+ * same place. */
 #ifndef STORAGE_UPKEEP_LOG_FLOOR_H
 #define STORAGE_UPKEEP_LOG_FLOOR_H
 

@@ -2,6 +2,7 @@
 /* The part of cluster_gone.h that is about windows and blank records. */
 #include "base/check.h"
 #include "base/larger.h"
+#include "storage/index/log_taken.h"
 #include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_gone.h"
 
@@ -161,14 +162,58 @@ static bool lengthens(const struct gone_window *k, const struct disk_record *r)
            k->change.before < k->change.after;
 }
 
+static bool was_clock_set(const struct world *w, size_t node)
+{
+    for (size_t i = 0; i < w->clock_count; i++) {
+        if (w->clocks[i].node == node) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the source's record `r` had left the window by what this node took
+ * before the change, whatever the changing node had. A log knows its arrivals
+ * to a step, plus a step of drift, and to a part of their age when it hears of
+ * the floor (log_taken.h). */
+static bool had_left_here(const struct check *c,
+                          const struct world_node *n,
+                          const struct disk_record *r,
+                          size_t end,
+                          const struct gone_window *k)
+{
+    const struct disk *d = &n->disk;
+    uint64_t heard_ms = WORLD_WALL_MS + (uint64_t)n->wall_offset_ms +
+                        gone_known_ms(c, &k->known, n->index);
+    uint64_t age_ms = heard_ms - smaller(heard_ms, k->wall_ms);
+    uint64_t before_ms =
+        k->wall_ms - 2 * LOG_TAKEN_STEP_MS - age_ms / LOG_TAKEN_AGE_PART;
+    size_t taken = 0;
+
+    end = smaller(end, stored_before(d, k));
+    while (taken < end && d->records[taken].stored_ms < before_ms) {
+        taken++;
+    }
+    return k->change.of_source &&
+           count_later(d, r, taken, NULL) >= k->change.before &&
+           !excuse_harm(AFTER_CLOCK_JUMP,
+                        was_clock_set(c->world, n->index),
+                        "a node's clock was set, which dates its arrivals");
+}
+
 /* Whether `r` had left the window that `k` replaced, and must stay expired. */
-static bool is_floored(const struct disk *d,
+static bool is_floored(const struct check *c,
+                       const struct world_node *n,
                        const struct disk_record *r,
                        size_t end,
                        const struct gone_window *k)
 {
+    const struct disk *d = &n->disk;
     uint64_t window = k->change.before;
 
+    if (had_left_here(c, n, r, end, k)) {
+        return true;
+    }
     if (count_later(d, r, first_since(d, end, k), k) < window) {
         return false;
     }
@@ -187,7 +232,7 @@ static bool is_floored(const struct disk *d,
 /* Whether another node has made the change too, before `r` had expired. Only
  * one of their floors stays. */
 static bool has_earlier_twin(const struct check *c,
-                             const struct disk *d,
+                             const struct world_node *n,
                              const struct disk_record *r,
                              size_t end,
                              const struct gone_window *k)
@@ -196,7 +241,7 @@ static bool has_earlier_twin(const struct check *c,
         const struct gone_window *twin = &c->gone->changes[i];
 
         if (twin != k && twin->change.version == k->change.version &&
-            lengthens(twin, r) && !is_floored(d, r, end, twin)) {
+            lengthens(twin, r) && !is_floored(c, n, r, end, twin)) {
             return true;
         }
     }
@@ -242,9 +287,9 @@ static void check_retained(struct check *c,
 
         expired |=
             lengthens(k, r) && gone_known_ms(c, &k->known, n->index) != 0 &&
-            is_floored(d, r, end, k) &&
+            is_floored(c, n, r, end, k) &&
             !excuse_harm(AFTER_OUTAGE,
-                         has_earlier_twin(c, d, r, end, k),
+                         has_earlier_twin(c, n, r, end, k),
                          "a node repeats a change that it has not heard of");
     }
     if (expired) {

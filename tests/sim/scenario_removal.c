@@ -627,6 +627,32 @@ SCENARIO(a_longer_window_revives_no_record_of_a_source_at_a_restart,
     }
 }
 
+SCENARIO(a_window_from_a_node_that_is_behind_revives_nothing_at_its_peer,
+         .nodes = 2,
+         .with = FAULTS_BIT(ERASE) | FAULTS_BIT(SOURCE))
+{
+    struct world_node *nodes = sim->world.nodes;
+    uint64_t origin = sim->source.origins[0];
+
+    sim->source.blind = 1;
+    AWAIT(sim->world.source_is_read);
+    sim_erase_set_window(&sim->erase, &nodes[0], true, 2);
+    AWAIT(nodes[1].scrub.source_window_max == 2);
+    scenario_fault(sim, "isolate", 1);
+    for (size_t i = 0; i < 10; i++) {
+        sim_source_write(&sim->source, &sim->source.topic[0]);
+    }
+    AWAIT(event_number(vector_get(&nodes[0].walked, origin)) == 10);
+    scenario_idle(sim, 3000);
+    EXPECT(retained_of_source(&nodes[1]) == 0);
+    sim_erase_set_window(&sim->erase, &nodes[1], true, INDEX_UNLIMITED);
+    scenario_fault(sim, "mend", 1);
+    AWAIT(nodes[0].scrub.source_window_max == INDEX_UNLIMITED);
+    sim_source_write(&sim->source, &sim->source.topic[0]);
+    AWAIT(event_number(vector_get(&nodes[0].walked, origin)) == 11);
+    EXPECT(retained_of_source(&nodes[0]) == 3);
+}
+
 SCENARIO(a_longer_window_revives_nothing_at_a_node_that_catches_up,
          .nodes = 4,
          .with = FAULTS_BIT(ERASE))

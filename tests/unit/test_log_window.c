@@ -475,6 +475,138 @@ TAP_CASE(a_floor_ends_at_the_same_record_of_a_source_after_an_hour)
     check_floor_lasts(floor_of("engine", 0, INDEX_UNLIMITED), 0);
 }
 
+/* The floor of a log that has `count` records, 2 s apart, and whose clock says
+ * `now_ms`. */
+static struct log_floor floor_at(struct log_floor floor,
+                                 uint64_t count,
+                                 uint64_t now_ms,
+                                 struct buffer *room)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    for (uint64_t n = 1; n <= count; n++) {
+        take_record(log, OTHER, ENGINE, 2000 * n);
+    }
+    floor.until_ms = now_ms + 1;
+    floor.ends = log_floor_find_ends(log, &floor.window, true, now_ms, room);
+    fixture_close(log);
+    return floor;
+}
+
+/* The floor leaves `kept` of the log's records. It still does at each restart,
+ * while the marks of arrival grow coarser. Closes the log. */
+static void check_place_lasts(struct log *log,
+                              const char *dir,
+                              const struct log_floor *floor,
+                              size_t kept)
+{
+    for (uint64_t hours = 0; hours < 4; hours++) {
+        struct log_floor_state state = {0};
+        uint64_t ms = 40000 + hours * HOUR_MS;
+
+        tap_equal(log_floor_apply(log, &state, floor, 1, true, NULL), 0);
+        tap_equal(records_held(log, ENGINE), kept + 2 * hours);
+        take_record(log, OTHER, ENGINE, ms);
+        take_record(log, OTHER, ENGINE, ms + HOUR_MS / 2);
+        fixture_close(log);
+        log = fixture_open(dir);
+    }
+    fixture_close(log);
+}
+
+/* Ten records of `origin`, 2 s apart. */
+static struct log *open_with_records(const char *dir, uint64_t origin)
+{
+    struct log *log = fixture_open(dir);
+
+    for (uint64_t ms = 2000; ms <= 20000; ms += 2000) {
+        take_record(log, origin, ENGINE, ms);
+    }
+    return log;
+}
+
+TAP_CASE(a_floor_from_a_log_that_was_behind_keeps_its_place)
+{
+    const struct log_floor floors[] = {
+        floor_of("engine", 2, INDEX_UNLIMITED),
+        floor_of("engine", INDEX_UNLIMITED, 4500)};
+
+    for (size_t n = 0; n < 2; n++) {
+        CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
+        const struct log_floor floor = floor_at(floors[n], 3, 22000, &room);
+        const char *dir = fixture_dir();
+
+        check_place_lasts(open_with_records(dir, OTHER), dir, &floor, 2);
+    }
+}
+
+TAP_CASE(a_floor_from_a_clock_that_is_ahead_keeps_its_place)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
+    const struct log_floor floor =
+        floor_at(floor_of("engine", 2, INDEX_UNLIMITED), 10, 30000, &room);
+    const char *dir = fixture_dir();
+    struct log *log = open_with_records(dir, OTHER);
+
+    take_record(log, OTHER, ENGINE, 22000);
+    expire_at(log, 24000); /* its mark gets no record */
+    check_place_lasts(log, dir, &floor, 2);
+}
+
+TAP_CASE(a_floor_keeps_its_place_where_partitions_came_in_another_order)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
+    const struct log_floor floor =
+        floor_at(floor_of("engine", 2, INDEX_UNLIMITED), 3, 28000, &room);
+    const char *dir = fixture_dir();
+    struct log *log = open_with_records(dir, OTHER + 8);
+
+    for (uint64_t ms = 22000; ms <= 26000; ms += 2000) {
+        take_record(log, OTHER, ENGINE, ms);
+    }
+    check_place_lasts(log, dir, &floor, 2);
+}
+
+/* This log takes the records later than the one that has made the floor, so
+ * only the floor's ends say which of them were too old. */
+TAP_CASE(a_floor_keeps_its_place_among_records_without_a_time)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
+    const struct log_floor floor =
+        floor_at(floor_of("engine", INDEX_UNLIMITED, 4500), 10, 22000, &room);
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+
+    expire_at(log, 20000);
+    for (uint64_t n = 1; n <= 10; n++) {
+        struct event *event = event_new(ENGINE, bytes_text("1"));
+
+        event->origin = OTHER;
+        event->predecessor = log_seek_last(log, OTHER);
+        event->sequence = event_engine_sequence(0, n);
+        fixture_put(log, event);
+    }
+    check_place_lasts(log, dir, &floor, 2);
+}
+
+TAP_CASE(a_floor_that_is_removed_keeps_no_mark)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
+    const struct log_floor floor =
+        floor_at(floor_of("engine", 2, INDEX_UNLIMITED), 10, 22000, &room);
+    struct log *log = open_with_records(fixture_dir(), OTHER);
+    struct log_floor_state state = {0};
+
+    tap_equal(log_floor_apply(log, &state, &floor, 1, true, NULL), 0);
+    take_record(log, OTHER, ENGINE, 40000);
+    expire_at(log, HOUR_MS);
+    tap_equal(log_window_taken_before(log, floor.until_ms), 10);
+    tap_equal(log_floor_apply(log, &state, NULL, 0, true, NULL), 0);
+    expire_at(log, 2 * HOUR_MS);
+    tap_equal(log_window_taken_before(log, floor.until_ms), 1);
+    fixture_close(log);
+}
+
 TAP_CASE(a_floor_grows_in_a_log_that_gets_its_records_later)
 {
     CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
