@@ -204,6 +204,23 @@ TAP_CASE(a_trimmed_log_finds_the_common_record_by_its_time)
     tap_equal_text(stored_since(&g), "epoch 2<4;diverged 3;3<2;4<3;5<4;");
 }
 
+TAP_CASE(a_trimmed_log_notices_a_loss_that_leaves_a_hole_at_its_last_record)
+{
+    static const char *const cases[][2] = {
+        {"123-9", "5<4;"}, /* compacted */
+        {"127-9", "epoch 2<4;diverged 3;3<2;5<3;"}};
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        RIG(g, 0);
+
+        (void)fail_over(&g, "1234", "1234");
+        pass(&g, 10000);
+        start_trimmed(&g);
+        serve(&g, cases[i][0]);
+        tap_equal_text(stored_since(&g), cases[i][1]);
+    }
+}
+
 static void open_log(struct rig *g)
 {
     const struct vector have = {

@@ -420,6 +420,14 @@ static bool hole_shows_loss(const struct source_reader *r,
     return newer;
 }
 
+/* Whether the engine lacks the record of the digest. Only its time can then
+ * tell whether the records that have left the log are of the same history. */
+static bool has_only_time(const struct source_part *p)
+{
+    return p->search.copies == 0 && p->absent == p->search.top &&
+           p->absent == p->digest_of && p->digest_ms != 0;
+}
+
 /* Notes a common record in the search. */
 static enum source_digest_match compare(const struct source_reader *r,
                                         struct source_part *p,
@@ -443,6 +451,9 @@ static enum source_digest_match compare(const struct source_reader *r,
         match = was_read(r, p, event, frame->number, match)
                     ? SOURCE_DIGEST_SAME
                     : SOURCE_DIGEST_OTHER;
+    } else if (match == SOURCE_DIGEST_UNKNOWN && has_only_time(p)) {
+        match = event->time_ms <= p->digest_ms ? SOURCE_DIGEST_SAME
+                                               : SOURCE_DIGEST_OTHER;
     } else if ((match == SOURCE_DIGEST_NONE &&
                 hole_shows_loss(r, p, frame->number, event)) ||
                (match != SOURCE_DIGEST_SAME && frame->number <= p->start &&
