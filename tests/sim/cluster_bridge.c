@@ -100,7 +100,7 @@ static bool may_lack(const struct sim_bridge *b, const struct check_event *e)
     const struct check_fact *fact = &b->check->facts[e->number];
     bool told = !e->stored;
     bool erased = false;
-    bool lost = false;
+    unsigned lost = 0;
 
     for (size_t i = 0; i < fact->name_count; i++) {
         const struct check_event *name = &b->check->events[fact->names[i]];
@@ -108,12 +108,13 @@ static bool may_lack(const struct sim_bridge *b, const struct check_event *e)
         if (name->stored) {
             told |= is_told(b, name);
             erased |= gone_may_be_erased(b->check, name);
-            lost |= name->broken && name->holders == 0;
+            lost |= name->holders == 0 ? name->broken : 0;
         }
     }
     return told || is_received(b, e) || erased ||
-           excuse_harm(
-               AFTER_DATA_LOSS, lost, "every copy of an event was lost");
+           excuse_harm(check_fault(b->check, e, FAULT_DATA_LOSS, lost),
+                       lost != 0,
+                       "every copy of an event was lost");
 }
 
 /* Whether neither the event nor a retry of it has had its turn. */

@@ -349,10 +349,9 @@ static void meet(struct sim_catalog *c, const struct world_node *n)
         for (size_t k = 1; k < c->stacks[i].count; k++) {
             struct sim_generation *g = &c->stacks[i].generations[k];
 
-            if (g->identity == sight->identity &&
-                (g->identity != n->identity ||
-                 g->kept_bytes > n->disk.registry.len)) {
-                g->kept_bytes = 0;
+            if (sight->identity != n->identity ||
+                g->kept_bytes[n->index] > n->disk.registry.len) {
+                g->kept_bytes[n->index] = 0;
             }
         }
     }
@@ -449,6 +448,24 @@ static void apply(struct sim_catalog *c,
     catalog_done(&change.catalog);
 }
 
+/* Sync the node's registry, and note which generations its disk now has. */
+static void keep(struct sim_catalog *c, struct world_node *n)
+{
+    world_node_keep(n);
+    if (n->disk.fault != DISK_GOOD) {
+        return;
+    }
+    for (size_t i = 0; i < SIM_CATALOG_STACKS; i++) {
+        for (size_t k = 1; k < c->stacks[i].count; k++) {
+            size_t *kept = &c->stacks[i].generations[k].kept_bytes[n->index];
+
+            if (*kept == 0 && (c->sights[n->index].knows[i] & bit(k)) != 0) {
+                *kept = n->disk.registry.len;
+            }
+        }
+    }
+}
+
 /* Some are told to others before they are kept, so a crash may come between. */
 static void change_stack(struct sim_catalog *c, struct world_node *n)
 {
@@ -463,7 +480,8 @@ static void change_stack(struct sim_catalog *c, struct world_node *n)
     }
     g = &s->generations[s->count++];
     *g = (struct sim_generation){.replaces = sight->knows[stack],
-                                 .identity = n->identity};
+                                 .node = n->index,
+                                 .made_ms = n->world->now_ms};
     memcpy(g->parts, s->generations[sight->has[stack]].parts, sizeof(g->parts));
     alter(c, g, number);
     check_tell(c->check,
@@ -480,8 +498,7 @@ static void change_stack(struct sim_catalog *c, struct world_node *n)
     }
     sight->knows[stack] |= bit(number);
     if (n->disk.fault == DISK_GOOD && splitmix_below(&c->random, 4) > 0) {
-        world_node_keep(n);
-        g->kept_bytes = n->disk.registry.len;
+        keep(c, n);
     }
     c->change_count++;
 }
@@ -503,7 +520,7 @@ static void step_node(struct sim_catalog *c, struct world_node *n)
         change_stack(c, n);
     }
     if (splitmix_below(&c->random, KEEP_EVERY) == 0) {
-        world_node_keep(n);
+        keep(c, n);
     }
     if (n->has_news) {
         n->has_news = false;
@@ -522,8 +539,21 @@ void sim_catalog_step(struct sim_catalog *c)
     }
 }
 
+static bool is_lost(const struct sim_generation *g)
+{
+    bool kept = false;
+
+    for (size_t i = 0; i < WORLD_NODES_MAX; i++) {
+        kept |= g->kept_bytes[i] > 0;
+    }
+    return excuse_harm(
+        excuse_since(FAULT_DOWN | FAULT_LOST_DISK, 1u << g->node, g->made_ms),
+        !kept,
+        "a node has failed with the only copy of a change");
+}
+
 /* Which deletion it was does not show, so any may have been it. With `losses`,
- * only a generation that is on its node's disk replaces others. */
+ * a generation that is lost replaces no other. */
 static bool may_hold(const struct sim_stack *s, size_t has, bool losses)
 {
     uint64_t replaced = 0;
@@ -532,8 +562,7 @@ static bool may_hold(const struct sim_stack *s, size_t has, bool losses)
     for (size_t i = 0; i < s->count; i++) {
         const struct sim_generation *g = &s->generations[i];
 
-        replaced |=
-            g->kept_bytes > 0 || (!losses && i > 0) ? g->replaces | bit(0) : 0;
+        replaced |= i > 0 && !(losses && is_lost(g)) ? g->replaces | bit(0) : 0;
         may_be |= (has == 0 ? is_deleted(g) : i == has) ? bit(i) : 0;
     }
     return (may_be & ~replaced) != 0;
@@ -553,9 +582,7 @@ bool sim_catalog_settled(const struct sim_catalog *c,
     }
     for (size_t i = 0; i < SIM_CATALOG_STACKS; i++) {
         if (!may_hold(&c->stacks[i], first->has[i], false) &&
-            !excuse_harm(AFTER_OUTAGE,
-                         may_hold(&c->stacks[i], first->has[i], true),
-                         "a node has failed with the only copy of a change")) {
+            !may_hold(&c->stacks[i], first->has[i], true)) {
             return UNSETTLED("stack %s is at generation %zu, which is replaced",
                              c->stacks[i].name,
                              first->has[i]);

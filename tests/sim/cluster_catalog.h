@@ -25,8 +25,11 @@ struct sim_generation {
     uint8_t parts[SIM_CATALOG_PARTS]; /* which wrote it last; 0: it has none */
     uint64_t sum;                     /* of its resources */
     uint64_t replaces;                /* those that its node knew of */
-    uint64_t identity;                /* of that node */
-    size_t kept_bytes; /* it is acknowledged, and within these of its disk */
+    size_t node;
+    uint64_t made_ms;
+
+    /* Each disk has it, or what replaced it, within these; 0: it has not. */
+    size_t kept_bytes[WORLD_NODES_MAX];
 };
 
 struct sim_stack {

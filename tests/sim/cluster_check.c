@@ -271,6 +271,11 @@ static struct check_event *meet(struct check *c,
     }
     if (e == NULL) {
         e = add(c, number, origin, sequence);
+        for (size_t i = 0; i < c->world->count; i++) {
+            e->home |=
+                (unsigned)event_same_node(origin, c->world->nodes[i].identity)
+                << i;
+        }
     }
     if (e->number != number) {
         check_wrong(c,
@@ -505,6 +510,29 @@ void check_started(struct check *c, size_t node)
     scan(c, node);
 }
 
+struct excuse_fault check_fault(const struct check *c,
+                                const struct check_event *e,
+                                unsigned kinds,
+                                unsigned nodes)
+{
+    return excuse_since(kinds, nodes, c->facts[e->number].sent_ms);
+}
+
+bool check_is_on_lost_disks(const struct check *c, const struct check_event *e)
+{
+    return excuse_harm(check_fault(c, e, FAULT_LOST_DISK, e->broken),
+                       e->had == 0,
+                       "every copy of an event was lost");
+}
+
+bool check_is_abandoned(const struct check *c, const struct check_event *e)
+{
+    return e != NULL &&
+           excuse_harm(check_fault(c, e, FAULT_FORGOTTEN, e->abandoned),
+                       !e->safe,
+                       "a forgotten node has an eager event");
+}
+
 bool check_has_aged(const struct check *c,
                     const struct check_event *e,
                     uint64_t age_ms)
@@ -515,7 +543,7 @@ bool check_has_aged(const struct check *c,
 
     for (size_t i = 0; w->ages && !aged && i < w->count; i++) {
         aged = excuse_harm(
-            AFTER_CLOCK_JUMP,
+            check_fault(c, e, FAULT_CLOCK, 1u << i | e->home),
             world_seems_aged(
                 w, i, sent_ms, event_sequence_ms(e->sequence), age_ms),
             "events expire by the clocks");
@@ -534,9 +562,24 @@ static size_t shared_bytes(const struct intake *intake)
     return most;
 }
 
+void check_cannot_store(struct check *c, size_t node)
+{
+    const struct world_node *n = &c->world->nodes[node];
+
+    for (size_t i = 0; i < c->event_count; i++) {
+        struct check_event *e = &c->events[i];
+
+        if (event_same_node(e->origin, n->identity) && e->failed_ms == 0 &&
+            e->sequence > vector_get(&n->disk.have, e->origin)) {
+            e->failed_ms = c->world->now_ms;
+        }
+    }
+}
+
 void check_stopped(struct check *c, size_t node)
 {
     scan(c, node);
+    check_cannot_store(c, node);
     check_trimmed(c, node);
     order_look(c);
     if (atomic_load(&c->world->nodes[node].intake.bytes) != 0) {
@@ -832,7 +875,8 @@ void check_skipped(
             if (vector_get(&stat.have, origin) >= e->sequence &&
                 vector_get(&c->left[i], origin) < e->sequence &&
                 disk_holds(&c->world->nodes[i].disk, origin, e->sequence) &&
-                !((e->damaged >> i & 1) != 0 && excuse_caution())) {
+                !((e->damaged >> i & 1) != 0 &&
+                  excuse_caution(FAULT_DATA_LOSS, 1u << i))) {
                 check_wrong(c,
                             "node %zu gives up event %" PRIu64 ", %" PRIx64
                             "/%" PRIx64 ", which node %zu has",
@@ -860,7 +904,7 @@ void check_damaged(struct check *c, size_t node)
 
         if (back || (kept && !disk_holds(d, e->origin, e->sequence))) {
             e->holders &= ~(1u << node);
-            e->broken |= (e->had >> node & 1) != 0;
+            e->broken |= e->had & 1u << node;
             e->damaged |= (unsigned)!back << node;
         }
         if (back) {
@@ -874,7 +918,6 @@ void check_damaged(struct check *c, size_t node)
 
 void check_replaced(struct check *c, size_t node)
 {
-    c->unowed[node] = false;
     check_damaged(c, node);
     c->lost_ever = alloc_resize(c->lost_ever,
                                 (c->lost_count + 1) * sizeof(c->lost_ever[0]));
@@ -892,10 +935,26 @@ static bool has(const struct check *c, size_t node, const struct check_event *e)
     const struct disk *d = &c->world->nodes[node].disk;
 
     return disk_place(d, e->origin, e->sequence) != 0 ||
-           ((e->broken || e->deleted) &&
+           ((e->broken != 0 || e->deleted) &&
             (disk_counts_lost(d, e->origin, e->sequence) ||
              vector_get(&d->damaged, e->origin) >= e->sequence ||
              disk_stands_in(d, e->origin, e->sequence)));
+}
+
+static bool may_be_lost(const struct check *c, const struct check_event *e)
+{
+    if (!e->stored) {
+        return excuse_harm(
+            (struct excuse_fault){FAULT_DOWN | FAULT_STALLED,
+                                  e->home,
+                                  e->failed_ms,
+                                  e->failed_ms},
+            e->failed_ms != 0,
+            "a node could not write an event that was in memory");
+    }
+    return excuse_harm(check_fault(c, e, FAULT_DATA_LOSS, e->broken),
+                       e->holders == 0 && (e->had & ~e->broken) == 0,
+                       "every copy of an event was lost");
 }
 
 void check_nothing_lost(struct check *c)
@@ -910,9 +969,7 @@ void check_nothing_lost(struct check *c)
 
         for (size_t i = 0; e->safe && i < c->world->count; i++) {
             if (world_runs(c->world, i) && !has(c, i, e) &&
-                !excuse_harm(e->stored ? AFTER_DATA_LOSS : AFTER_OUTAGE,
-                             e->holders == 0,
-                             "every copy of an event was lost")) {
+                !may_be_lost(c, e)) {
                 check_wrong(c,
                             "node %zu has lost event %" PRIu64 ", %" PRIx64
                             "/%" PRIx64 ", which was safe",

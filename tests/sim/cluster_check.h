@@ -10,12 +10,14 @@
 #define TESTS_SIM_CLUSTER_CHECK_H
 
 #include "proto/appsync/client_msg.h"
+#include "tests/sim/cluster_excuse.h"
 #include "tests/sim/cluster_world.h"
 
 #define CHECK_TEXT_BYTES 200
 #define CHECK_NAMES_MAX 32
 #define CHECK_NULL_BASE 64
 #define CHECK_VIEWS 18
+#define CHECK_PARTITIONS_MAX 4
 #define CHECK_CONNECTIONS_MAX 1024
 #define CHECK_ORIGINS_MAX VECTOR_ORIGINS_MAX
 
@@ -59,13 +61,15 @@ struct check_event {
     bool stored;  /* it has been on a disk */
     size_t scan;  /* that found it there first */
     bool safe;    /* its publisher's answer was under way */
-    bool broken;  /* a disk has lost it, but not by its window */
     bool deleted; /* a disk that had it counts it as lost */
     unsigned had; /* of disks, a bit each: have had it, or have it */
     unsigned holders; /* had it when it was safe, and have not lost it since */
 
-    /* A holder was forgotten while the event's own node lacked it. */
-    bool abandoned;
+    unsigned home;   /* the bit of the node that named it */
+    unsigned broken; /* disks that have lost it, but not by their windows */
+    unsigned
+        abandoned; /* holders that were forgotten while its home lacked it */
+    uint64_t failed_ms; /* when its home first could not store it; or 0 */
 
     /* The nodes, a bit each, on whose disks it has ever been: */
     unsigned damaged;
@@ -98,6 +102,19 @@ struct check_request {
     struct event *events[CLIENT_MSG_EVENTS_MAX]; /* kept if the seed erases */
 };
 
+/* A channel's writes up to `version` are excused, because of that fault. */
+struct check_version {
+    uint64_t version;
+    struct excuse_fault fault;
+    size_t node; /* that lacks a write, or brings one */
+};
+
+/* What a partition of the source has lost in all its failovers. */
+struct check_failover {
+    uint64_t origin;     /* 0: it has had none */
+    uint64_t first_lost; /* the lowest number */
+};
+
 struct check {
     struct world *world;
     struct check_fact *facts; /* by number, from 1 on */
@@ -128,7 +145,8 @@ struct check {
     struct registry *tables;      /* cluster_fold.c */
     bool trace;                   /* tell what the subscribers see */
     char wrong[CHECK_TEXT_BYTES]; /* empty: nothing */
-    size_t damages;               /* calls of check_damaged() */
+    struct check_failover failovers[CHECK_PARTITIONS_MAX];
+    size_t damages; /* calls of check_damaged() */
     size_t acknowledged;
     size_t repeated; /* retries that were one event */
     size_t doubled;  /* and that were not, as they may */
@@ -137,13 +155,13 @@ struct check {
 
     /* For cluster_latest.h. */
     const struct check_event *winners[WORLD_ALL_CHANNELS]; /* on any disk */
-    uint64_t lost_versions[WORLD_ALL_CHANNELS];   /* the highest of each */
-    size_t versions_given;                        /* that are no sequences */
-    size_t forgotten;                             /* removals */
-    uint64_t late_versions[WORLD_ALL_CHANNELS];   /* forgotten before a write */
-    uint64_t missed_versions[WORLD_ALL_CHANNELS]; /* by an unowed node */
-    bool unowed[WORLD_NODES_MAX]; /* it was set back, or forgotten by others */
-    size_t folded;                /* events, into maps */
+    struct check_version lost[WORLD_ALL_CHANNELS];         /* on every disk */
+    size_t versions_given; /* that are no sequences */
+    size_t forgotten;      /* removals */
+    struct check_version
+        late[WORLD_ALL_CHANNELS]; /* forgotten before a write */
+    struct check_version missed[WORLD_ALL_CHANNELS]; /* removals, by a node */
+    size_t folded;                                   /* events, into maps */
 };
 
 void check_init(struct check *c, struct world *w, uint64_t fact_max);
@@ -197,6 +215,17 @@ bool check_has_left(const struct check *c,
                     size_t node,
                     const struct check_event *e);
 
+/* A fault of those kinds at one of the nodes since the event was first sent. */
+struct excuse_fault check_fault(const struct check *c,
+                                const struct check_event *e,
+                                unsigned kinds,
+                                unsigned nodes);
+
+/* Excuses: every disk that had the event was replaced or set back; the event
+ * was never safe, and a node with it was forgotten. The latter takes NULL. */
+bool check_is_on_lost_disks(const struct check *c, const struct check_event *e);
+bool check_is_abandoned(const struct check *c, const struct check_event *e);
+
 /* What the world's watcher hears. */
 void check_started(struct check *c, size_t node);
 void check_stopped(struct check *c, size_t node);
@@ -218,6 +247,9 @@ void check_skipped(
 bool check_has_aged(const struct check *c,
                     const struct check_event *e,
                     uint64_t age_ms);
+
+/* The node has stopped, or its disk is full. */
+void check_cannot_store(struct check *c, size_t node);
 
 /* The disk of `node` was set back, or damaged. */
 void check_damaged(struct check *c, size_t node);

@@ -259,9 +259,27 @@ void sim_client_open(struct sim_client *c)
     }
 }
 
+/* Notes a plain subscribe, and returns whether the client has sent one for that
+ * pattern before. */
+static bool asks_again(struct sim_client *c, const char *pattern)
+{
+    size_t i = 0;
+
+    while (c->plain_patterns[i] != NULL) {
+        if (strcmp(c->plain_patterns[i], pattern) == 0) {
+            return true;
+        }
+        check(++i < CLIENT_PATTERNS_MAX);
+    }
+    c->plain_patterns[i] = pattern;
+    return false;
+}
+
 void sim_client_asks(struct sim_client *c, struct sim_subscription *s)
 {
     s->asked = true;
+    s->view->resumes = s->view->begin == VIEW_PLAIN && c->user != NULL &&
+                       asks_again(c, s->view->pattern);
     s->view->asked_ms = c->all->world->now_ms;
     s->view->asked_place = c->all->world->nodes[c->node].disk.last_place;
     s->view->asked_identity = c->all->world->nodes[c->node].disk.identity;

@@ -15,6 +15,7 @@
 #include "tests/sim/cluster_message.h"
 
 #define CLIENT_COUNT 6
+#define CLIENT_PATTERNS_MAX 32
 #define CLIENT_SUBSCRIPTIONS 3
 #define CLIENT_SENT_MAX 6 /* publishes without an answer */
 #define CLIENT_REQUESTS_MAX (CLIENT_SENT_MAX + CLIENT_SUBSCRIPTIONS)
@@ -91,7 +92,8 @@ struct sim_client {
     struct sim_subscription subscriptions[CLIENT_SUBSCRIPTIONS];
 
     /* For cluster_access.h. */
-    const char *user;    /* NULL: it subscribes with the API key */
+    const char *user; /* NULL: it subscribes with the API key */
+    const char *plain_patterns[CLIENT_PATTERNS_MAX]; /* that it has asked for */
     bool ever_denied;    /* that user, by the handler */
     bool denied;         /* at its node, during this connection */
     bool failed;         /* the handler has, likewise */

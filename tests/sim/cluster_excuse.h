@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The two ways in which the checker accepts a broken guarantee.
+/* The simulator's record of its faults, and the two ways in which the checker
+ * accepts a broken guarantee because of one.
  *
  * *Harm* is an event that is lost or skipped without a gap, an erased or
  * expired event that returns, a wrong order or value, or a delivery to a denied
- * reader. Its excuse names the injected faults that make it unavoidable, and
- * applies only in a run that has had them all. Its condition must also show
- * that they struck this event, this node or each copy, because nearly every run
- * has had an outage somewhere. Any other harm needs a repair.
+ * reader. Its excuse names the kinds of faults that make it unavoidable, the
+ * nodes that one of them must have struck, and when. Any other harm needs a
+ * repair.
  *
- * *Caution* is a needless gap, reset or repeat. It is correct after damage, a
- * lost disk or an engine's failover, and an error in any other run.
+ * *Caution* is a needless gap, reset or repeat. It is correct after damage or a
+ * lost disk, and for a source also after its engine's failover.
  *
  * Behavior that needs no fault, such as hiding a retry's copy, is part of the
  * rule that a check states, and has no excuse.
@@ -21,29 +21,67 @@
 #define TESTS_SIM_CLUSTER_EXCUSE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
-/* A fault includes the bits of the more general ones. */
+/* The faults before FAULT_DAMAGE last until their node has linked with its
+ * peers again, and has had a moment to catch up. */
 enum {
-    AFTER_OUTAGE = 1, /* a node was down, stalled, cut off or unable to write */
-    AFTER_DATA_LOSS = 2, /* either of the next two */
-    AFTER_DAMAGE = 4 | AFTER_DATA_LOSS,
-    AFTER_LOST_DISK = 8 | AFTER_DATA_LOSS | AFTER_OUTAGE, /* or a restore */
-    AFTER_FAILOVER = 16,
-    AFTER_CLOCK_JUMP = 32,
+    FAULT_DOWN = 1 << 0, /* it does not run, or is shutting down */
+    FAULT_PAUSED = 1 << 1,
+    FAULT_CUT = 1 << 2,       /* from a peer, or its connections are reset */
+    FAULT_NETWORK = 1 << 3,   /* which is slow, or loses datagrams */
+    FAULT_STALLED = 1 << 4,   /* its disk is slow or full, or fails */
+    FAULT_FORGOTTEN = 1 << 5, /* by an operator */
+    FAULT_REPLACED = 1 << 6,
+    FAULT_SET_BACK = 1 << 7, /* to a copy of its disk */
+    FAULT_DAMAGE = 1 << 8,
+    FAULT_CLOCK = 1 << 9,     /* for as long as it is wrong */
+    FAULT_FAILOVER = 1 << 10, /* it strikes partitions instead of nodes */
+
+    FAULT_LOST_DISK = FAULT_REPLACED | FAULT_SET_BACK,
+    FAULT_UNREACHABLE = FAULT_PAUSED | FAULT_CUT | FAULT_NETWORK |
+                        FAULT_FORGOTTEN | FAULT_LOST_DISK,
+    FAULT_AWAY = FAULT_DOWN | FAULT_UNREACHABLE,
+    FAULT_BEHIND = FAULT_AWAY | FAULT_STALLED,
+    FAULT_DATA_LOSS = FAULT_DAMAGE | FAULT_LOST_DISK,
 };
 
-/* Records that these faults have taken effect; 0 records nothing. */
-void excuse_note(unsigned faults);
+#define EXCUSE_ANY_NODE (~0u)
 
-/* Whether the excuse `applies` and the run has had all `faults`, which must not
- * be 0. `why` is a string literal that says why no node could do better. */
-bool excuse_harm(unsigned faults, bool applies, const char *why);
+/* One of these kinds, at one of these nodes, at some time in this period. */
+struct excuse_fault {
+    unsigned kinds;
+    unsigned nodes; /* a bit each */
+    uint64_t from_ms;
+    uint64_t until_ms;
+};
 
-/* Whether the run has had a fault that justifies caution. */
-bool excuse_caution(void);
+struct world;
 
 /* Call it when a simulated run begins. */
-void excuses_begin_run(void);
+void excuses_begin_run(const struct world *w);
+
+/* Record the faults that the world's state shows. Call it before each step and
+ * after each injected fault. */
+void excuses_look(void);
+
+/* Record a fault of one kind that strikes now. */
+void excuse_note(unsigned kind, unsigned nodes);
+
+/* The period ends now. */
+struct excuse_fault excuse_since(unsigned kinds,
+                                 unsigned nodes,
+                                 uint64_t from_ms);
+
+/* The nodes that had such a fault. */
+unsigned excuse_struck(struct excuse_fault fault);
+
+/* Whether the excuse `applies` and the fault has happened. `why` is a string
+ * literal that says why no node could do better. */
+bool excuse_harm(struct excuse_fault fault, bool applies, const char *why);
+
+/* Whether one of the nodes has had such a fault, which justifies caution. */
+bool excuse_caution(unsigned kinds, unsigned nodes);
 
 /* Print a TAP comment for each excuse that has applied in this process. */
 void excuses_print(void);

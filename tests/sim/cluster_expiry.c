@@ -11,6 +11,9 @@
 
 #define WINDOW_CHANNEL "/short/a"
 
+/* After a restart, a node's sequences can be this far ahead of its clock. */
+#define RESERVED_MS UINT64_C(5000)
+
 uint64_t gone_least_window(const struct check *c,
                            size_t node,
                            const char *channel)
@@ -61,8 +64,9 @@ void gone_changed(struct check *c, const struct gone_change *change)
         .wall_ms = world_moment(c->world, change->node).wall_ms};
     added->have = c->world->nodes[change->node].disk.have;
     for (size_t i = 0; i < c->event_count; i++) {
-        added->misdated |=
-            is_new(added, c->events[i].origin, c->events[i].sequence);
+        if (is_new(added, c->events[i].origin, c->events[i].sequence)) {
+            added->misdated |= c->events[i].home;
+        }
     }
     for (size_t i = 0; change->of_source && i < c->world->count; i++) {
         added->behind |= has_new(added, &c->world->nodes[i].disk.have);
@@ -162,16 +166,6 @@ static bool lengthens(const struct gone_window *k, const struct disk_record *r)
            k->change.before < k->change.after;
 }
 
-static bool was_clock_set(const struct world *w, size_t node)
-{
-    for (size_t i = 0; i < w->clock_count; i++) {
-        if (w->clocks[i].node == node) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Whether the source's record `r` had left the window by what this node took
  * before the change, whatever the changing node had. A log knows its arrivals
  * to a step, plus a step of drift, and to a part of their age when it hears of
@@ -196,19 +190,50 @@ static bool had_left_here(const struct check *c,
     }
     return k->change.of_source &&
            count_later(d, r, taken, NULL) >= k->change.before &&
-           !excuse_harm(AFTER_CLOCK_JUMP,
-                        was_clock_set(c->world, n->index),
-                        "a node's clock was set, which dates its arrivals");
+           !excuse_harm(
+               excuse_since(FAULT_CLOCK, 1u << n->index, r->stored_at_ms),
+               true,
+               "a node's clock was set, which dates its arrivals");
+}
+
+/* What can have delayed the events of the channel of `r` that are older than
+ * the change, but reached the node after it. The node that made the change had
+ * the source's records among them. */
+static struct excuse_fault delay_of(struct check *c,
+                                    const struct world_node *n,
+                                    const struct disk_record *r,
+                                    const struct gone_window *k)
+{
+    const struct disk *d = &n->disk;
+    struct excuse_fault fault = {
+        FAULT_BEHIND, 1u << n->index, k->at_ms, k->at_ms};
+
+    for (size_t i = stored_before(d, k); i < d->count; i++) {
+        const struct disk_record *late = &d->records[i];
+
+        if (has_window(late) && strcmp(late->channel, r->channel) == 0 &&
+            !is_new(k, late->origin, late->sequence)) {
+            const struct check_event *e =
+                check_find(c, late->origin, late->sequence);
+
+            fault.nodes |= e != NULL ? e->home : 1u << k->change.node;
+            fault.until_ms = larger(fault.until_ms, late->stored_at_ms);
+        }
+    }
+    return fault;
 }
 
 /* Whether `r` had left the window that `k` replaced, and must stay expired. */
-static bool is_floored(const struct check *c,
+static bool is_floored(struct check *c,
                        const struct world_node *n,
                        const struct disk_record *r,
                        size_t end,
                        const struct gone_window *k)
 {
     const struct disk *d = &n->disk;
+    unsigned nodes = 1u << k->change.node | k->misdated;
+    uint64_t since_ms =
+        k->at_ms - (k->misdated != 0 ? smaller(k->at_ms, RESERVED_MS) : 0);
     uint64_t window = k->change.before;
 
     if (had_left_here(c, n, r, end, k)) {
@@ -218,20 +243,22 @@ static bool is_floored(const struct check *c,
         return false;
     }
     return count_later(d, r, floor_end(d, k), k) >= window ||
-           !(excuse_harm(AFTER_OUTAGE,
+           !(excuse_harm(delay_of(c, n, r, k),
                          count_later(d, r, stored_before(d, k), k) < window,
                          "a node got events only after a window had changed") ||
-             excuse_harm(AFTER_CLOCK_JUMP,
-                         k->misdated,
-                         "a wrong clock has dated the change of a window") ||
-             excuse_harm(AFTER_OUTAGE,
-                         k->misdated || k->behind,
-                         "a node that was behind has changed a window"));
+             excuse_harm(
+                 (struct excuse_fault){FAULT_CLOCK, nodes, k->at_ms, k->at_ms},
+                 k->misdated != 0,
+                 "a wrong clock has dated the change of a window") ||
+             excuse_harm(
+                 (struct excuse_fault){FAULT_BEHIND, nodes, since_ms, k->at_ms},
+                 k->misdated != 0 || k->behind,
+                 "a node that was behind has changed a window"));
 }
 
 /* Whether another node has made the change too, before `r` had expired. Only
  * one of their floors stays. */
-static bool has_earlier_twin(const struct check *c,
+static bool has_earlier_twin(struct check *c,
                              const struct world_node *n,
                              const struct disk_record *r,
                              size_t end,
@@ -239,9 +266,17 @@ static bool has_earlier_twin(const struct check *c,
 {
     for (size_t i = 0; i < c->gone->change_count; i++) {
         const struct gone_window *twin = &c->gone->changes[i];
+        struct excuse_fault apart = {FAULT_BEHIND,
+                                     1u << k->change.node |
+                                         1u << twin->change.node,
+                                     smaller(k->at_ms, twin->at_ms),
+                                     larger(k->at_ms, twin->at_ms)};
 
         if (twin != k && twin->change.version == k->change.version &&
-            lengthens(twin, r) && !is_floored(c, n, r, end, twin)) {
+            lengthens(twin, r) && !is_floored(c, n, r, end, twin) &&
+            excuse_harm(apart,
+                        true,
+                        "a node repeats a change that it has not heard of")) {
             return true;
         }
     }
@@ -287,10 +322,7 @@ static void check_retained(struct check *c,
 
         expired |=
             lengthens(k, r) && gone_known_ms(c, &k->known, n->index) != 0 &&
-            is_floored(c, n, r, end, k) &&
-            !excuse_harm(AFTER_OUTAGE,
-                         has_earlier_twin(c, n, r, end, k),
-                         "a node repeats a change that it has not heard of");
+            is_floored(c, n, r, end, k) && !has_earlier_twin(c, n, r, end, k);
     }
     if (expired) {
         check_wrong(c,
@@ -337,7 +369,7 @@ void gone_blank(struct check *c,
             ? !gone_may_be_erased(c, e)
             : world_rules_of(channel)->window_max == INDEX_UNLIMITED &&
                   !check_has_aged(c, e, WORLD_LOG_AGE_MS) && e->left == 0 &&
-                  !(e->damaged != 0 && excuse_caution())) {
+                  !excuse_caution(FAULT_DATA_LOSS, e->damaged)) {
         check_wrong(c,
                     "node %zu has lost the content of event %" PRIu64,
                     node,
@@ -346,15 +378,13 @@ void gone_blank(struct check *c,
 }
 
 /* The shortest window that may have held the record, which existed from
- * `since_ms` on. `by_clocks` includes the changes that only seem later. */
+ * `since_ms` on. */
 static uint64_t shortest_window(const struct check *c,
                                 size_t node,
                                 const struct disk_record *r,
-                                uint64_t since_ms,
-                                bool by_clocks)
+                                uint64_t since_ms)
 {
     uint64_t window = window_of(&c->world->nodes[node], r);
-    uint64_t date_ms = world_earliest_date(c->world, node, since_ms);
     bool of_source = event_is_engine(r->sequence);
 
     for (size_t i = 0; i < c->gone->change_count; i++) {
@@ -362,16 +392,45 @@ static uint64_t shortest_window(const struct check *c,
         bool named_before = !is_new(k, r->origin, r->sequence);
 
         if (k->change.of_source == of_source &&
-            (since_ms <= k->at_ms || (of_source && named_before) ||
-             (by_clocks && (date_ms <= k->wall_ms ||
-                            event_sequence_ms(r->sequence) <= k->wall_ms)))) {
+            (since_ms <= k->at_ms || (of_source && named_before))) {
             window = smaller(window, k->change.before);
         }
     }
     return window;
 }
 
-static bool may_have_left_window(const struct check *c,
+/* Whether a change only seems to follow the record, which `later` events had
+ * pushed out of the former window. */
+static bool seems_floored(struct check *c,
+                          size_t node,
+                          const struct disk_record *r,
+                          uint64_t since_ms,
+                          uint64_t later)
+{
+    const struct check_event *e = check_find(c, r->origin, r->sequence);
+    uint64_t date_ms = world_earliest_date(c->world, node, since_ms);
+    unsigned nodes = 1u << node;
+
+    if (e != NULL) {
+        date_ms = smaller(date_ms, event_sequence_ms(e->sequence));
+        nodes |= e->home;
+    }
+    for (size_t i = 0; i < c->gone->change_count; i++) {
+        const struct gone_window *k = &c->gone->changes[i];
+
+        if (excuse_harm(excuse_since(FAULT_CLOCK,
+                                     nodes | 1u << k->change.node,
+                                     k->at_ms),
+                        k->change.of_source == (e == NULL) &&
+                            date_ms <= k->wall_ms && later >= k->change.before,
+                        "a wrong clock has dated the change of a window")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool may_have_left_window(struct check *c,
                                  size_t node,
                                  const struct disk_record *r,
                                  uint64_t since_ms)
@@ -383,10 +442,8 @@ static bool may_have_left_window(const struct check *c,
          at++) {
         later += has_window(at) && strcmp(at->channel, r->channel) == 0;
     }
-    return later >= shortest_window(c, node, r, since_ms, false) ||
-           excuse_harm(AFTER_CLOCK_JUMP,
-                       later >= shortest_window(c, node, r, since_ms, true),
-                       "a wrong clock has dated the change of a window");
+    return later >= shortest_window(c, node, r, since_ms) ||
+           seems_floored(c, node, r, since_ms, later);
 }
 
 void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
@@ -396,7 +453,8 @@ void gone_scrubbed(struct check *c, size_t node, const struct disk_record *r)
     if (e == NULL) {
         if (r->blank != EVENT_BLANK_EXPIRED ||
             !(may_have_left_window(c, node, r, r->stored_at_ms) ||
-              (r->mended_after != 0 && excuse_caution()))) {
+              (r->mended_after != 0 &&
+               excuse_caution(FAULT_DAMAGE, 1u << node)))) {
             check_wrong(c, "node %zu scrubs a record of the source", node);
         }
         return;

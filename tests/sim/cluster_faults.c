@@ -5,14 +5,12 @@
 #include "base/check.h"
 #include "base/splitmix.h"
 #include "tests/sim/cluster_excuse.h"
-#include "tests/sim/cluster_order.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
 #define REPLACE_MS_MAX 5000 /* between two nodes that are replaced */
-#define STALL_MS 50         /* a slower sync can outlast an ordering lease */
 #define QUIET_MS 12000 /* for a node that was set back to find the others */
 
 static uint64_t below(struct faults *f, uint64_t bound)
@@ -40,7 +38,6 @@ static void strike_crash(struct faults *f, size_t node)
 
     if (world_runs(f->world, node)) {
         tell(f, node, power ? "loses its power" : "is killed");
-        excuse_note(AFTER_OUTAGE);
         world_crash(f->world, node, power);
     }
 }
@@ -61,7 +58,6 @@ static void strike_pause(struct faults *f, size_t node)
 
     if (world_runs(f->world, node)) {
         tell(f, node, "is stopped for %" PRIu64 " ms", ms);
-        excuse_note(AFTER_OUTAGE);
         world_pause(f->world, node, ms);
     }
 }
@@ -72,7 +68,6 @@ static void strike_cut(struct faults *f, size_t node)
     bool both = below(f, 2) == 0;
 
     tell(f, node, "%s cut to %zu", both ? "is" : "is one way", other);
-    excuse_note(node != other ? AFTER_OUTAGE : 0);
     f->world->cut[node][other] = node != other;
     if (both) {
         f->world->cut[other][node] = node != other;
@@ -82,7 +77,6 @@ static void strike_cut(struct faults *f, size_t node)
 static void strike_isolate(struct faults *f, size_t node)
 {
     tell(f, node, "is cut off");
-    excuse_note(f->world->count > 1 ? AFTER_OUTAGE : 0);
     for (size_t i = 0; i < f->world->count; i++) {
         f->world->cut[node][i] = i != node;
         f->world->cut[i][node] = i != node;
@@ -99,7 +93,7 @@ static void strike_reset(struct faults *f, size_t node)
 {
     if (world_runs(f->world, node)) {
         tell(f, node, "has its connections reset");
-        excuse_note(AFTER_OUTAGE);
+        excuse_note(FAULT_CUT, 1u << node);
         world_reset_sockets(f->world, node);
     }
 }
@@ -112,9 +106,6 @@ static void strike_network(struct faults *f, size_t node)
     n->double_permille = (unsigned)below(f, 2) * (unsigned)below(f, 200);
     n->delay_max_ms = 1 + below(f, below(f, 2) == 0 ? 5 : 300);
     n->socket_bytes_max = 64u << below(f, 11);
-    excuse_note(n->loss_permille > 0 || order_network_is_slow(f->world)
-                    ? AFTER_OUTAGE
-                    : 0);
     tell(f,
          node,
          "network: loss %u, doubles %u, delay %" PRIu64 " ms, buffers %zu",
@@ -127,7 +118,6 @@ static void strike_network(struct faults *f, size_t node)
 static void strike_slow_disk(struct faults *f, size_t node)
 {
     f->world->faults.sync_max_ms = 1 + below(f, below(f, 2) == 0 ? 5 : 700);
-    excuse_note(f->world->faults.sync_max_ms > STALL_MS ? AFTER_OUTAGE : 0);
     tell(f,
          node,
          "disks take up to %" PRIu64 " ms",
@@ -139,7 +129,6 @@ static void strike_full_disk(struct faults *f, size_t node)
     struct disk *d = &f->world->nodes[node].disk;
 
     if (world_runs(f->world, node)) {
-        excuse_note(AFTER_OUTAGE);
         d->fault = d->fault == DISK_FULL ? DISK_GOOD : DISK_FULL;
         tell(f, node, d->fault == DISK_FULL ? "disk full" : "disk has room");
     }
@@ -150,7 +139,6 @@ static void strike_sync(struct faults *f, size_t node)
     struct disk *d = &f->world->nodes[node].disk;
 
     if (world_runs(f->world, node)) {
-        excuse_note(AFTER_OUTAGE);
         d->fault = below(f, 2) == 0 ? DISK_FAILS_BEFORE : DISK_FAILS_AFTER;
         tell(f,
              node,
@@ -165,7 +153,7 @@ static void flip(struct faults *f, size_t node, uint64_t random)
         disk_flip(&f->world->nodes[node].disk, random);
 
     if (r != NULL) {
-        excuse_note(AFTER_DAMAGE);
+        excuse_note(FAULT_DAMAGE, 1u << node);
         check_damaged(f->check, node);
         /* A stand-in is all that the disk had of its events. */
         for (size_t i = 0; r->gone && i < f->check->event_count; i++) {
@@ -231,7 +219,6 @@ static void strike_set_back(struct faults *f, size_t node)
         return;
     }
     tell(f, node, "is set back to the copy of its disk; all others run");
-    excuse_note(AFTER_LOST_DISK);
     world_heal(w);
     if (world_runs(w, node)) {
         world_crash(w, node, false);
@@ -243,7 +230,7 @@ static void strike_set_back(struct faults *f, size_t node)
     disk_done(&w->nodes[node].disk);
     disk_copy(&w->nodes[node].disk, &f->copies[node]);
     w->nodes[node].lost_ms = w->now_ms;
-    f->check->unowed[node] = true;
+    excuse_note(FAULT_SET_BACK, 1u << node);
     check_damaged(f->check, node);
     if (!world_runs(w, node)) {
         world_start(w, node, true, false);
@@ -255,7 +242,6 @@ static void strike_leave(struct faults *f, size_t node)
 {
     if (world_runs(f->world, node)) {
         tell(f, node, "leaves");
-        excuse_note(AFTER_OUTAGE);
         world_leave(f->world, node);
     }
 }
@@ -268,11 +254,12 @@ static void abandon_eager(struct faults *f, size_t holder)
         struct check_event *e = &f->check->events[i];
 
         for (size_t k = 0; e->offered && k < w->count; k++) {
-            e->abandoned |=
-                event_same_node(e->origin, w->nodes[k].identity) &&
+            if (event_same_node(e->origin, w->nodes[k].identity) &&
                 vector_get(&w->nodes[k].disk.have, e->origin) < e->sequence &&
                 vector_get(&w->nodes[holder].disk.have, e->origin) >=
-                    e->sequence;
+                    e->sequence) {
+                e->abandoned |= 1u << holder;
+            }
         }
     }
 }
@@ -292,7 +279,7 @@ static void strike_forget(struct faults *f, size_t node)
 
         if (world_forget(w, node, w->nodes[other].identity)) {
             tell(f, node, "is told to forget %" PRIu64, other);
-            f->check->unowed[other] = true;
+            excuse_note(FAULT_FORGOTTEN, 1u << other);
             abandon_eager(f, other);
             return;
         }
@@ -303,7 +290,6 @@ static void strike_clock(struct faults *f, size_t node)
 {
     int64_t ms = (int64_t)below(f, 240000) - 120000;
 
-    excuse_note(AFTER_CLOCK_JUMP);
     world_set_clock(f->world, node, f->world->nodes[node].wall_offset_ms + ms);
     tell(f, node, "its clock jumps by %" PRId64 " ms", ms);
 }
@@ -314,7 +300,7 @@ static void strike_replace(struct faults *f, size_t node)
     struct world *w = f->world;
 
     tell(f, node, "is replaced by a new machine");
-    excuse_note(AFTER_LOST_DISK);
+    excuse_note(FAULT_REPLACED, 1u << node);
     if (world_runs(w, node)) {
         world_crash(w, node, true);
     }
@@ -463,6 +449,7 @@ static void strike(struct faults *f, size_t kind)
 
     if ((f->without >> kind & 1) == 0) {
         kinds[kind].strike(f, node);
+        excuses_look();
     }
     f->random = later;
 }
@@ -526,4 +513,5 @@ void faults_inject(struct faults *f, const char *name, size_t node)
         check(++i < KIND_COUNT);
     }
     kinds[i].strike(f, node);
+    excuses_look();
 }

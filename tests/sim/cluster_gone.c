@@ -49,7 +49,9 @@ void gone_sent(struct check *c, const struct gone_request *request)
     struct gone_erasure *r = &c->gone->erasures[c->gone->erasure_count];
 
     check(c->gone->erasure_count < GONE_RECORDS_MAX);
-    *r = (struct gone_erasure){.request = *request, .sent_at = ++c->clock};
+    *r = (struct gone_erasure){.request = *request,
+                               .sent_at = ++c->clock,
+                               .sent_ms = c->world->now_ms};
     for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
         r->matches[i] = strncmp(world_channels[i],
                                 request->pattern,
@@ -58,7 +60,8 @@ void gone_sent(struct check *c, const struct gone_request *request)
     for (size_t i = 0; i < request->named_count; i++) {
         r->had_key[i] = holds_named(c, r, i);
         check(c->gone->named_count < (size_t)GONE_RECORDS_MAX * GONE_NAMED_MAX);
-        c->gone->named[c->gone->named_count++] = request->named[i];
+        c->gone->named[c->gone->named_count++] =
+            (struct gone_named){request->named[i], request->node, r->sent_ms};
     }
     for (size_t i = 0; i < c->world->count; i++) {
         r->runs[i] = c->world->nodes[i].run;
@@ -185,6 +188,7 @@ static void look(struct gone_key *k, const struct world_node *n, bool started)
     *ms = started ? 0 : *ms;
     if (*ms == 0 && n->run != 0 && has_key(n->registry, k->key)) {
         *ms = n->world->now_ms;
+        k->ever |= 1u << n->index;
     }
 }
 
@@ -200,6 +204,21 @@ static bool has_awaited(const struct world_node *n, size_t peer)
                2 * w->settings.join_timeout_ms * 98 / 100;
 }
 
+/* The node's own start is no reason. */
+static bool may_not_reach(const struct world_node *n, size_t peer)
+{
+    const char *why = "a starting node reaches no peer with an erasure";
+    bool missed = !has_awaited(n, peer);
+
+    return excuse_harm(excuse_since(FAULT_AWAY, 1u << peer, n->started_ms),
+                       missed,
+                       why) ||
+           excuse_harm(
+               excuse_since(FAULT_UNREACHABLE, 1u << n->index, n->started_ms),
+               missed,
+               why);
+}
+
 static void check_informed(struct check *c, const struct world_node *n)
 {
     for (size_t peer = 0; peer < c->world->count; peer++) {
@@ -207,10 +226,7 @@ static void check_informed(struct check *c, const struct world_node *n)
             const uint64_t *ms = c->gone->erasures[i].known.ms;
 
             if (ms[peer] != 0 && ms[peer] < n->started_ms && !ms[n->index] &&
-                !excuse_harm(
-                    AFTER_OUTAGE,
-                    !has_awaited(n, peer),
-                    "a starting node reaches no peer with an erasure")) {
+                !may_not_reach(n, peer)) {
                 check_wrong(c,
                             "node %zu is ready without erasure %zu of node %zu",
                             n->index,
@@ -284,6 +300,23 @@ static bool may_cover(const struct check *c,
                               event_sequence_ms(e->sequence) <= r->time_ms));
 }
 
+/* What can have kept the event's node from responding to the survey. */
+static struct excuse_fault silence_of(const struct check *c,
+                                      const struct gone_erasure *r,
+                                      const struct check_event *e)
+{
+    struct excuse_fault replaced = {
+        FAULT_LOST_DISK, e->home, c->facts[e->number].sent_ms, r->surveyed_ms};
+
+    if (excuse_struck(replaced) != 0) {
+        return replaced;
+    }
+    return (struct excuse_fault){FAULT_BEHIND,
+                                 e->home | 1u << r->request.node,
+                                 r->sent_ms,
+                                 r->surveyed_ms};
+}
+
 static bool must_cover(const struct check *c,
                        const struct gone_erasure *r,
                        const struct check_event *e)
@@ -297,7 +330,7 @@ static bool must_cover(const struct check *c,
     }
     if (!has_responded(r, e->origin)) {
         return !excuse_harm(
-            AFTER_OUTAGE,
+            silence_of(c, r, e),
             event_sequence_ms(e->sequence) > r->time_ms,
             "only its clock dates the events of a silent member");
     }
@@ -313,27 +346,47 @@ bool gone_may_be_erased(const struct check *c, const struct check_event *e)
 static bool is_named(const struct check *c, uint64_t number)
 {
     for (size_t i = 0; c->gone != NULL && i < c->gone->named_count; i++) {
-        if (c->gone->named[i] == number) {
+        if (c->gone->named[i].number == number) {
             return true;
         }
     }
     return false;
 }
 
+static bool is_lost_since(unsigned nodes, uint64_t ms, bool applies)
+{
+    return excuse_harm(excuse_since(FAULT_LOST_DISK, nodes, ms),
+                       applies,
+                       "every copy of an erasure was lost");
+}
+
 /* The check does not follow the erasures that precede a survey, nor those that
- * nodes add for a retry's copy. */
+ * nodes add for a retry's copy. The first are on the node that was asked, and
+ * either kind acts on the nodes that have the event. */
 bool gone_may_be_lost(const struct check *c, const struct check_event *e)
 {
-    bool lost = is_named(c, e->number) || (c->facts[e->number].name_count > 1 &&
-                                           gone_may_be_erased(c, e));
+    bool retried = c->facts[e->number].name_count > 1;
+    bool lost = false;
 
+    for (size_t i = 0; !lost && c->gone != NULL && i < c->gone->named_count;
+         i++) {
+        const struct gone_named *n = &c->gone->named[i];
+
+        lost = is_lost_since(
+            1u << n->node | e->broken, n->ms, n->number == e->number);
+    }
     for (size_t i = 0; !lost && i < gone_erasure_count(c); i++) {
         const struct gone_erasure *r = &c->gone->erasures[i];
+        bool known = false;
 
-        lost = may_cover(c, r, e);
         for (size_t node = 0; node < c->world->count; node++) {
-            lost &= gone_known_ms(c, &r->known, node) == 0;
+            known |= gone_known_ms(c, &r->known, node) != 0;
         }
+        lost = is_lost_since(r->known.ever | 1u << r->request.node,
+                             r->sent_ms,
+                             !known && may_cover(c, r, e)) ||
+               is_lost_since(
+                   e->broken, r->sent_ms, retried && gone_may_be_erased(c, e));
     }
     return lost;
 }
@@ -473,16 +526,14 @@ static bool has_met_key(const struct world *w,
                         const struct gone_erasure *r,
                         size_t at)
 {
-    bool met = false;
+    unsigned met = 0;
     bool kept = false;
 
     for (size_t i = 0; i < w->count; i++) {
-        met |= r->met_ms[at][i] != 0;
+        met |= (unsigned)(r->met_ms[at][i] != 0) << i;
         kept |= r->met_ms[at][i] > w->nodes[i].lost_ms;
     }
-    return met && !excuse_harm(AFTER_LOST_DISK,
-                               !kept,
-                               "every copy of an erasure was lost");
+    return met != 0 && !is_lost_since(met, r->sent_ms, !kept);
 }
 
 /* Whether an erasure by identifier finds this copy by its key. */
@@ -505,25 +556,37 @@ static bool is_keyed(const struct check *c,
 }
 
 /* Whether the node must have erased the event, as itself or as a retry's copy.
- * A key identifies a retry only while a log has the first event. */
-static bool is_due(struct check *c, size_t node, const struct check_event *e)
+ * A key identifies a retry only while a log has the first event. A fault has to
+ * delay one of the two before `stored_ms`, or destroy the first. */
+static bool is_due(struct check *c,
+                   size_t node,
+                   const struct check_event *e,
+                   uint64_t stored_ms)
 {
     const struct check_fact *fact = &c->facts[e->number];
     const struct disk *d = &c->world->nodes[node].disk;
+    struct excuse_fault fault = {
+        FAULT_BEHIND, 1u << node, fact->sent_ms, stored_ms};
     bool erased = false;
     bool together = false;
+    bool damaged = false;
 
     for (size_t i = 0; i < fact->name_count; i++) {
         const struct check_event *name = &c->events[fact->names[i]];
 
+        fault.nodes |= name->home;
         if (is_hidden(c, node, name, UINT64_MAX)) {
             erased = true;
+            damaged |= (name->damaged >> node & 1) != 0;
             together |= name == e || (is_intact(d, name) && is_intact(d, e));
         }
     }
+    if (damaged) {
+        fault = check_fault(c, e, FAULT_DAMAGE, 1u << node);
+    }
     return erased &&
            !excuse_harm(
-               AFTER_OUTAGE,
+               fault,
                !together && !is_keyed(c, node, e),
                "a retry arrives after the erased event and its key have left");
 }
@@ -546,7 +609,8 @@ bool gone_settled(struct check *c, char ret[CHECK_TEXT_BYTES])
             const struct check_event *e = check_find(c, r->origin, r->sequence);
 
             if (e != NULL && !r->damaged && !r->gone &&
-                r->blank == EVENT_NOT_BLANK && is_due(c, i, e)) {
+                r->blank == EVENT_NOT_BLANK &&
+                is_due(c, i, e, r->stored_at_ms)) {
                 return UNSETTLED(
                     "node %zu has erased event %" PRIu64, i, e->number);
             }

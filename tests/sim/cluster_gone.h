@@ -44,6 +44,7 @@ struct gone_change {
 struct gone_key {
     char key[REGISTRY_KEY_BYTES_MAX];
     uint64_t ms[WORLD_NODES_MAX];
+    unsigned ever; /* nodes that have had it, a bit each */
 };
 
 struct gone_erasure {
@@ -54,6 +55,7 @@ struct gone_erasure {
     uint64_t runs[WORLD_NODES_MAX]; /* when it was sent */
     uint64_t sent_at;               /* by the check's clock, as is the next */
     uint64_t surveyed_at;
+    uint64_t sent_ms;
     uint64_t surveyed_ms;
     uint64_t time_ms;
     uint64_t responded[WORLD_NODES_MAX + WORLD_LOST_MAX];
@@ -72,8 +74,15 @@ struct gone_window {
     uint64_t at_ms;
     uint64_t wall_ms;
     struct vector have; /* of its node */
-    bool misdated;      /* an earlier event has a later time */
+    unsigned misdated;  /* nodes that gave an earlier event a later time */
     bool behind;        /* another node had more of the source */
+};
+
+/* An event that a request has named, the node that was asked, and when. */
+struct gone_named {
+    uint64_t number;
+    size_t node;
+    uint64_t ms;
 };
 
 struct gone {
@@ -81,7 +90,7 @@ struct gone {
     size_t erasure_count;
     struct gone_erasure
         *open; /* of the last request, which may not be stored yet */
-    uint64_t named[GONE_RECORDS_MAX * GONE_NAMED_MAX]; /* by any request */
+    struct gone_named named[GONE_RECORDS_MAX * GONE_NAMED_MAX];
     size_t named_count;
     struct gone_window changes[GONE_RECORDS_MAX];
     size_t change_count;
@@ -114,7 +123,7 @@ void gone_step(struct check *c);
 bool gone_may_be_erased(const struct check *c, const struct check_event *e);
 bool gone_may_lack(const struct check *c, uint64_t number);
 
-/* Whether an erasure that may have covered the event can have been lost. */
+/* An excuse: an erasure that may have covered the event was on lost disks. */
 bool gone_may_be_lost(const struct check *c, const struct check_event *e);
 
 /* A reader gets the event from `node`, which it asked at `asked_ms`. Without

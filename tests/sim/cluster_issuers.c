@@ -41,7 +41,10 @@ void world_issuers_begin(struct world_node *n)
     uint8_t now[3 * ISSUER_SET_KEY_BYTES];
     bool first = d->issuers.count == 0;
 
-    n->distrusts = n->distrusts || (!first && n->run % 8 < 2);
+    if (!n->distrusts && !first && n->run % 8 < 2) {
+        n->distrusts = true;
+        n->distrusts_ms = n->world->now_ms;
+    }
     issuer_set_configure(&d->issuers,
                          0,
                          first ? bytes_of(NULL, 0)
@@ -72,7 +75,6 @@ void world_issuers_save(struct world *w, struct world_node *n)
  * or by what they have heard. */
 static enum issuer_set_state stolen_state(const struct world *w)
 {
-    bool distrusted = false;
     bool withdrawn = false;
     bool known = false;
 
@@ -81,15 +83,20 @@ static enum issuer_set_state stolen_state(const struct world *w)
         enum issuer_set_state saved =
             issuer_set_state(&d->issuers, key_of(STOLEN));
 
-        distrusted |= w->nodes[i].distrusts;
         withdrawn |= d->withdrew_stolen || saved == ISSUER_SET_WITHDRAWN;
         known |= d->names_stolen || saved != ISSUER_SET_UNKNOWN;
     }
     /* world_issuers_save() checks that no disk forgets a withdrawal. */
-    if (distrusted && !excuse_harm(AFTER_LOST_DISK,
-                                   !withdrawn,
-                                   "every copy of a change was lost")) {
-        return ISSUER_SET_WITHDRAWN;
+    for (size_t i = 0; i < w->count; i++) {
+        const struct world_node *n = &w->nodes[i];
+
+        if (n->distrusts &&
+            !excuse_harm(
+                excuse_since(FAULT_LOST_DISK, 1u << i, n->distrusts_ms),
+                !withdrawn,
+                "every copy of a withdrawal was lost")) {
+            return ISSUER_SET_WITHDRAWN;
+        }
     }
     return known ? ISSUER_SET_BELIEVED : ISSUER_SET_UNKNOWN;
 }

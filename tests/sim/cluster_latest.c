@@ -79,17 +79,20 @@ static bool beats(const struct check_event *a, const struct check_event *b)
 static bool is_excused(const struct check *c, const struct check_event *e)
 {
     size_t i = e != NULL ? channel_of(c, e) : 0;
+    const struct check_version *missed = &c->missed[i];
 
     return e != NULL &&
-           (excuse_harm(AFTER_DATA_LOSS,
-                        e->version <= c->lost_versions[i],
+           (excuse_harm(c->lost[i].fault,
+                        e->version <= c->lost[i].version,
                         "every copy of a value was lost") ||
-            excuse_harm(AFTER_OUTAGE,
-                        e->version <= c->late_versions[i],
+            excuse_harm(c->late[i].fault,
+                        e->version <= c->late[i].version,
                         "a non-member brings a write from before a forgotten "
                         "removal") ||
-            excuse_harm(AFTER_DAMAGE | AFTER_OUTAGE,
-                        e->version <= c->missed_versions[i],
+            excuse_harm(missed->fault,
+                        e->version <= missed->version &&
+                            excuse_struck(excuse_since(
+                                FAULT_DAMAGE, ~(1u << missed->node), 0)) != 0,
                         "a peer may have lost a value rather than removed it"));
 }
 
@@ -157,9 +160,27 @@ static void check_wins(struct check *c,
     }
 }
 
-static void raise_to(uint64_t *version, const struct check_event *e)
+/* Excuse the channel's writes up to `e`, if the fault has happened. */
+static void excuse(const struct check *c,
+                   struct check_version *versions,
+                   const struct check_event *e,
+                   size_t node,
+                   struct excuse_fault fault)
 {
-    *version = larger(*version, e->version);
+    struct check_version *v = &versions[channel_of(c, e)];
+
+    if (e->version >= v->version && excuse_struck(fault) != 0) {
+        *v = (struct check_version){e->version, fault, node};
+    }
+}
+
+/* No node waits for one that is forgotten or set back before it forgets
+ * the removal `e`. */
+static struct excuse_fault unowed(const struct check *c,
+                                  const struct check_event *e,
+                                  unsigned nodes)
+{
+    return check_fault(c, e, FAULT_FORGOTTEN | FAULT_SET_BACK, nodes);
 }
 
 void latest_offered(struct check *c,
@@ -200,16 +221,11 @@ void latest_stored(struct check *c,
         if (!e->offered) {
             check_wins(c, node, e);
         }
-        if (beats(*winner, e) && (*winner)->forgotten && c->unowed[node]) {
-            raise_to(&c->late_versions[channel_of(c, e)], *winner);
+        if (beats(*winner, e) && (*winner)->forgotten) {
+            excuse(c, c->late, *winner, node, unowed(c, *winner, 1u << node));
         }
         *winner = beats(e, *winner) ? e : *winner;
     }
-}
-
-static void excuse(struct check *c, const struct check_event *e)
-{
-    raise_to(&c->lost_versions[channel_of(c, e)], e);
 }
 
 void latest_lost(struct check *c,
@@ -217,12 +233,19 @@ void latest_lost(struct check *c,
                  struct check_event *e,
                  bool damaged)
 {
+    bool is_empty = c->world->nodes[node].disk.last_place == 0;
+    bool had = (e->broken >> node & 1) != 0;
+
     e->known &= ~(1u << node);
-    if ((damaged || e->had == 0 || !e->forgotten) &&
+    if ((damaged || (had && (e->had == 0 || !e->forgotten))) &&
         !is_on_a_disk(c, e, false)) {
-        excuse(c, e);
-    } else if (e->forgotten && c->unowed[node]) {
-        raise_to(&c->missed_versions[channel_of(c, e)], e);
+        excuse(c,
+               c->lost,
+               e,
+               node,
+               check_fault(c, e, FAULT_DATA_LOSS, 1u << node));
+    } else if (e->forgotten && !is_empty) {
+        excuse(c, c->missed, e, node, unowed(c, e, 1u << node));
     }
 }
 
@@ -253,15 +276,16 @@ void latest_forgot(struct check *c, size_t node, const struct disk_record *r)
     e->forgotten = true;
     c->forgotten++;
     for (size_t i = 0; i < c->world->count; i++) {
-        bool unowed = c->unowed[i] || c->unowed[node];
+        struct excuse_fault fault = unowed(c, e, 1u << i | 1u << node);
 
-        if (unowed &&
-            vector_get(&nodes[i].disk.have, e->origin) < e->sequence) {
-            raise_to(&c->missed_versions[channel_of(c, e)], e);
+        if (vector_get(&nodes[i].disk.have, e->origin) < e->sequence) {
+            excuse(c, c->missed, e, i, fault);
         }
-        if ((unowed || !vector_knows(&d->base.members, nodes[i].identity)) &&
-            has_late_write(c, i, d, e)) {
-            raise_to(&c->late_versions[channel_of(c, e)], e);
+        if (!vector_knows(&d->base.members, nodes[i].identity)) {
+            fault.kinds = FAULT_AWAY; /* which kept the two from meeting */
+        }
+        if (has_late_write(c, i, d, e)) {
+            excuse(c, c->late, e, i, fault);
         }
     }
 }
@@ -411,13 +435,13 @@ static bool may_go_back(const struct latest_map *m, const struct check_event *e)
 {
     const struct check *c = m->check;
 
-    return excuse_harm(
-               AFTER_OUTAGE,
-               e != NULL && e != c->winners[channel_of(c, e)] &&
-                   !is_known(e, m->node) &&
-                   e->sequence <=
-                       vector_get(&c->world->nodes[m->node].walked, e->origin),
-               "a node that catches up has only an older value") ||
+    return (e != NULL &&
+            excuse_harm(
+                check_fault(c, e, FAULT_BEHIND, 1u << m->node | e->home),
+                e != c->winners[channel_of(c, e)] && !is_known(e, m->node) &&
+                    e->sequence <=
+                        vector_get(&c->world->nodes[m->node].walked, e->origin),
+                "a node that catches up has only an older value")) ||
            is_excused(c, e) ||
            ((m->told_corrupt || m->plain) && is_damaged_at(m, e));
 }
@@ -508,9 +532,7 @@ bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
 
         if (has != due && matches(m, i) &&
             !(due == 0 && may_keep(m, entry, e, erased)) &&
-            !excuse_harm(AFTER_LOST_DISK,
-                         has == 0 && e != NULL && gone_may_be_lost(c, e),
-                         "every copy of an erasure was lost") &&
+            !(has == 0 && e != NULL && gone_may_be_lost(c, e)) &&
             !is_excused(c, e)) {
             snprintf(ret,
                      CHECK_TEXT_BYTES,

@@ -142,7 +142,7 @@ static bool may_be_reset(const struct sim_map *r)
         }
     }
     return r->ahead || d->any_gone || c->forgotten > 0 || c->gone != NULL ||
-           c->world->ages || excuse_caution();
+           c->world->ages || excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE);
 }
 
 static void take_gap(struct sim_map *r, const struct message *m)
@@ -163,7 +163,7 @@ static void take_gap(struct sim_map *r, const struct message *m)
         latest_clear(&r->map);
         r->all->resets++;
     } else if (!bytes_equal_text(m->gap.reason, "corrupt") ||
-               !excuse_caution()) {
+               !excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE)) {
         sim_client_wrong(&r->client, "a gap among values", m->gap.reason);
     }
     keep_cursor(r, m->gap.to);

@@ -29,7 +29,7 @@ static bool is_disturbed(const struct world *w, size_t node, size_t peer)
 }
 
 /* After a loss of power, a link to the peer's former process stays open. */
-static bool is_linked(const struct world *w, size_t node, size_t peer)
+bool order_is_linked(const struct world *w, size_t node, size_t peer)
 {
     struct hub_link_stat stat;
 
@@ -48,7 +48,7 @@ void order_look(struct check *c)
     for (size_t node = 0; node < w->count; node++) {
         for (size_t peer = 0; peer < w->count; peer++) {
             uint64_t *until_ms = &c->cut_until_ms[node][peer];
-            bool linked = is_linked(w, node, peer);
+            bool linked = order_is_linked(w, node, peer);
 
             if (is_disturbed(w, node, peer)) {
                 *until_ms = w->now_ms + RECOVERY_MS;
@@ -79,7 +79,7 @@ static bool is_incomplete(const struct check *c, const struct check_event *e)
         left |=
             e->sequence <= vector_get(&c->world->nodes[i].disk.low, e->origin);
     }
-    return e->broken || left;
+    return e->broken != 0 || left;
 }
 
 static bool hears_a_holder(const struct check *c,
@@ -111,6 +111,24 @@ static bool has_other_quorum(const struct check *c,
             (c->replaced_ms[i] != 0 && c->replaced_ms[i] + LEASE_MS > since_ms);
     }
     return 2 * copies <= c->world->count || others >= copies;
+}
+
+/* A fault must have struck the node, or else each holder of the event. */
+static bool is_cut_off(const struct check *c,
+                       size_t node,
+                       const struct check_event *e,
+                       uint64_t since_ms)
+{
+    struct excuse_fault fault =
+        excuse_since(FAULT_AWAY, 1u << node | e->holders, since_ms);
+    unsigned struck = excuse_struck(fault);
+
+    return excuse_harm(
+        fault,
+        ((struck >> node & 1) != 0 || (e->holders & ~struck) == 0) &&
+            has_other_quorum(c, e, since_ms) &&
+            !hears_a_holder(c, node, e, since_ms),
+        "a quorum was cut off from the earlier event");
 }
 
 /* The event that `earlier` was acknowledged as, if that was on the channel of
@@ -153,14 +171,11 @@ void order_named(struct check *c,
             continue;
         }
         fact->cut_off = true;
-        if (!excuse_harm(AFTER_DATA_LOSS,
-                         before->broken &&
-                             has_other_quorum(c, before, fact->sent_ms),
-                         "a quorum has lost the earlier event") &&
-            !excuse_harm(AFTER_OUTAGE,
-                         has_other_quorum(c, before, fact->sent_ms) &&
-                             !hears_a_holder(c, node, before, fact->sent_ms),
-                         "a quorum was cut off from the earlier event")) {
+        if (!excuse_harm(
+                check_fault(c, before, FAULT_DATA_LOSS, before->broken),
+                has_other_quorum(c, before, fact->sent_ms),
+                "a quorum has lost the earlier event") &&
+            !is_cut_off(c, node, before, fact->sent_ms)) {
             check_wrong(c,
                         "node %zu names event %" PRIu64
                         " without event %" PRIu64

@@ -31,4 +31,7 @@ void order_seen(struct check_view *v, const struct check_event *e);
 /* Whether the network is so slow that peers can seem cut off. */
 bool order_network_is_slow(const struct world *w);
 
+/* Whether `node` has a link with the present process of `peer`. */
+bool order_is_linked(const struct world *w, size_t node, size_t peer);
+
 #endif

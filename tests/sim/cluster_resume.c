@@ -53,6 +53,7 @@ static void forget(struct sim_resume_client *c)
     memset(c->seen, 0, count * sizeof(c->seen[0]));
     memset(c->losses, SIM_RESUME_OWED, count);
     c->news = (struct sim_resume_news){0};
+    c->hidden_by = (struct excuse_fault){0};
 }
 
 /* It becomes another client, and so does its other tab. */
@@ -191,6 +192,7 @@ static void spread_news(struct sim_resume_client *c,
     }
     if (c->asked) {
         c->known &= must_know(c, c->client.node);
+        c->unreached |= unreached(c->all, c->client.node);
     }
 }
 
@@ -309,12 +311,14 @@ static void begin_at(struct sim_resume_client *c,
     for (uint64_t n = 1; !asker->known && n <= check->fact_count; n++) {
         if (is_owed(c, n) && !has_passed(c, n)) {
             c->losses[n] = SIM_RESUME_UNKNOWN;
+            c->hidden_by = asker->hidden_by;
         }
     }
     c->news = (struct sim_resume_news){
         .node = asker->client.node,
         .identity = check->world->nodes[asker->client.node].identity,
         .run = asker->run,
+        .ms = check->world->now_ms,
         .copies = c->news.copies};
 }
 
@@ -353,6 +357,7 @@ static void subscribe(struct sim_resume_client *c)
     }
     buffer_text(&out, "\"}}");
     c->known = must_know(c, c->client.node);
+    c->unreached = unreached(c->all, c->client.node);
     c->visited |= 1u << c->client.node;
     c->asked = true;
     c->asked_ms = c->client.all->world->now_ms;
@@ -368,9 +373,34 @@ static void unsubscribe(struct sim_resume_client *c)
     send_frame(c, WS_FRAME_TEXT, buffer_view(&out));
 }
 
+/* Look for a fault that can have kept the client's record from its node: on the
+ * way to a copy during the subscribe, at the node of its last subscribe, or on
+ * a disk with a copy, which can be any. */
+static bool find_hiding_fault(struct sim_resume_client *c)
+{
+    const struct excuse_fault faults[] = {
+        excuse_since(
+            FAULT_BEHIND, 1u << c->client.node | c->unreached, c->asked_ms),
+        excuse_since(FAULT_BEHIND, 1u << c->news.node, c->news.ms),
+        excuse_since(FAULT_LOST_DISK, EXCUSE_ANY_NODE, c->news.ms),
+    };
+
+    for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++) {
+        if (excuse_struck(faults[i]) != 0) {
+            c->hidden_by = faults[i];
+            return true;
+        }
+    }
+    return false;
+}
+
 static void take_success(struct sim_resume_client *c)
 {
     struct check *check = c->client.all->check;
+
+    if (!c->known && c->news.identity != 0) {
+        c->known = !find_hiding_fault(c);
+    }
 
     check_tell(check,
                c->client.node,
@@ -430,8 +460,8 @@ static bool may_repeat(const struct sim_resume_client *c, uint64_t number)
         return false;
     }
     return c->seen[number] >= c->confirmed_ms || c->by == SIM_RESUME_BY_USER ||
-           excuse_caution() ||
-           excuse_harm(AFTER_OUTAGE,
+           excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE) ||
+           excuse_harm(c->hidden_by,
                        !c->known || started_before(c, number),
                        "a node cannot reach a client's resume record");
 }
@@ -666,9 +696,8 @@ static bool may_lack(struct sim_resume_client *c, const struct check_event *e)
     note_gone(c, e->number);
     if (gone_may_lack(c->all->clients->check, e->number) ||
         *loss == SIM_RESUME_GONE ||
-        excuse_harm(
-            AFTER_LOST_DISK, e->had == 0, "every copy of an event was lost") ||
-        excuse_harm(AFTER_OUTAGE,
+        check_is_on_lost_disks(c->all->clients->check, e) ||
+        excuse_harm(c->hidden_by,
                     *loss == SIM_RESUME_UNKNOWN,
                     "a node cannot reach a client's resume record")) {
         *loss = SIM_RESUME_COUNTED;

@@ -51,6 +51,7 @@ struct sim_resume_news {
     size_t node;       /* of its last subscribe */
     uint64_t identity; /* 0: it has had none */
     uint64_t run;
+    uint64_t ms;
     unsigned saving;  /* on that node, with a working disk */
     size_t copies;    /* on disks, at least */
     unsigned sharing; /* while the record can spread */
@@ -70,6 +71,9 @@ struct sim_resume_client {
     bool known;      /* that node had to know it when it subscribed */
     uint64_t new_ms; /* its last subscribe at a node that did not have to */
     size_t new_node;
+    unsigned unreached; /* by its node during the subscribe, a bit each */
+    struct excuse_fault
+        hidden_by;     /* the last that kept its record from a node */
     bool asked;        /* and has not responded yet */
     bool subscribed;   /* on this connection */
     bool swallows;     /* its proxy drops all traffic */

@@ -63,9 +63,7 @@ static void on_forked(void *context, size_t node, const char *text)
     const struct check_event *e = check_find(
         &sim->check, hex_after(text, " origin="), hex_after(text, " to="));
 
-    if (excuse_harm(AFTER_OUTAGE,
-                    e != NULL && e->abandoned && !e->safe,
-                    "a forgotten node returns with an eager event")) {
+    if (check_is_abandoned(&sim->check, e)) {
         on_told(context, node, text);
     } else {
         on_wrong(context, node, text);
@@ -84,6 +82,7 @@ static void on_stopped(void *context, size_t node)
     struct sim *sim = context;
 
     tell(sim, "%zu: does not run any more", node);
+    excuse_note(FAULT_DOWN, 1u << node);
     check_stopped(&sim->check, node);
 }
 
@@ -195,8 +194,14 @@ void sim_step(struct sim *sim)
             clients_publish(&sim->clients, i);
         }
     }
+    excuses_look();
     sim_source_step(&sim->source);
     world_run(&sim->world, sim->world.now_ms + SIM_STEP_MS);
+    for (size_t i = 0; i < sim->world.count; i++) {
+        if (sim->world.nodes[i].disk.fault == DISK_FULL) {
+            check_cannot_store(&sim->check, i);
+        }
+    }
     clients_step(&sim->clients);
     sim_catalog_step(&sim->catalog);
     if (sim->catalog.on) {
@@ -319,7 +324,6 @@ static void begin(struct sim *sim)
         w->nodes[i].drift_permille =
             (int64_t)splitmix_below(&sim->random, 21) - 10;
     }
-    excuse_note(first < w->count ? AFTER_OUTAGE : 0);
     world_start(w, 0, w->count == first, false);
     for (size_t i = 1; i < first; i++) {
         world_start(w, i, true, false);
@@ -409,7 +413,7 @@ struct sim *sim_new(uint64_t seed, const struct sim_options *options)
     uint64_t faults_seed;
 
     check(sim != NULL);
-    excuses_begin_run();
+    excuses_begin_run(&sim->world);
     sim->options = *options;
     sim->seed = seed;
     sim->random = seed;

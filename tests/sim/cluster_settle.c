@@ -50,14 +50,20 @@ static bool members_agree(struct check *c, char ret[CHECK_TEXT_BYTES])
     return true;
 }
 
-/* Its origin has continued without it, so no other node can store it. */
-static bool is_abandoned(struct check *c, const struct disk_record *r)
+static bool is_lost_by_engine(const struct check *c,
+                              const struct disk_record *r)
 {
-    const struct check_event *e = check_find(c, r->origin, r->sequence);
+    unsigned partitions = 0;
 
-    return excuse_harm(AFTER_OUTAGE,
-                       e != NULL && e->abandoned && !e->safe,
-                       "a forgotten node returns with an eager event");
+    for (size_t i = 0; i < CHECK_PARTITIONS_MAX; i++) {
+        partitions |=
+            (unsigned)(c->failovers[i].origin == r->origin &&
+                       event_number(r->sequence) >= c->failovers[i].first_lost)
+            << i;
+    }
+    return excuse_harm(excuse_since(FAULT_FAILOVER, partitions, 0),
+                       event_is_engine(r->sequence),
+                       "only some nodes had read the engine's lost records");
 }
 
 /* The first record of `a` that is not on `b` and has not left it; NULL. */
@@ -84,14 +90,12 @@ static const struct disk_record *missing(struct check *c,
             tried++;
         }
         if (tried == b->count && !disk_stands_in(b, r->origin, r->sequence) &&
-            !is_abandoned(c, r) &&
+            !check_is_abandoned(c, check_find(c, r->origin, r->sequence)) &&
             !(event_is_engine(r->sequence) &&
               event_epoch(vector_get(&b->have, r->origin)) > 0 &&
-              excuse_caution()) &&
-            !excuse_harm(
-                AFTER_FAILOVER,
-                event_is_engine(r->sequence),
-                "only some nodes had read the engine's lost records")) {
+              excuse_caution(FAULT_DATA_LOSS | FAULT_FAILOVER,
+                             EXCUSE_ANY_NODE)) &&
+            !is_lost_by_engine(c, r)) {
             return r;
         }
     }

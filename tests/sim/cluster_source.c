@@ -122,7 +122,7 @@ static void tell(void *context, const struct source_news *news)
     if (news->kind == SOURCE_NEWS_STOPPED ||
         (news->kind == SOURCE_NEWS_DIVERGED &&
          n->all->topic[news->partition].failovers == 0 &&
-         !(c->damages > 0 && excuse_caution())) ||
+         !excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE)) ||
         (news->kind == SOURCE_NEWS_BAD &&
          n->all->topic[news->partition].records[news->number] != MODEL_BAD &&
          n->all->topic[news->partition].failovers == 0)) {
@@ -324,9 +324,15 @@ void sim_source_fail_over(struct sim_source *s,
                           uint64_t last)
 {
     const struct world *w = s->clients->world;
+    size_t partition = (size_t)(p - s->topic);
+    struct check_failover *f = &s->clients->check->failovers[partition];
     uint64_t had = p->last;
 
-    excuse_note(AFTER_FAILOVER);
+    _Static_assert(MODEL_PARTITIONS <= CHECK_PARTITIONS_MAX, "one each");
+    excuse_note(FAULT_FAILOVER, 1u << partition);
+    f->first_lost =
+        f->origin != 0 ? smaller(f->first_lost, last + 1) : last + 1;
+    f->origin = s->origins[partition];
     p->failovers++;
     p->last = last;
     p->first = smaller(p->first, last + 1);
@@ -415,14 +421,16 @@ static void step_engine(struct sim_source *s)
     }
 }
 
-static void note_damage(struct sim_source *s, const struct disk *d)
+static void note_damage(struct sim_source *s, size_t node)
 {
+    const struct disk *d = &s->clients->world->nodes[node].disk;
+
     for (size_t i = 0; i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
 
         if (r->damaged && event_is_engine(r->sequence)) {
-            s->damaged[partition_of(s, r->origin)][event_number(r->sequence)] =
-                true;
+            s->damaged[partition_of(s, r->origin)][event_number(r->sequence)] |=
+                1u << node;
         }
     }
 }
@@ -440,7 +448,7 @@ void sim_source_step(struct sim_source *s)
     }
     for (size_t i = 0; i < s->clients->world->count; i++) {
         if (s->damages != s->clients->check->damages) {
-            note_damage(s, &s->nodes[i].node->disk);
+            note_damage(s, i);
         }
         step_node(s, &s->nodes[i]);
     }

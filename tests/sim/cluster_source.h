@@ -67,8 +67,8 @@ struct sim_source {
     size_t blind; /* the node that never reaches the engine, or none's index */
     uint64_t origins[MODEL_PARTITIONS];
     struct model_partition topic[MODEL_PARTITIONS];
-    bool damaged[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1]; /* on some disk */
-    size_t damages;                                        /* looked at */
+    unsigned damaged[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1]; /* disks */
+    size_t damages;                                            /* looked at */
     bool delivered[MODEL_PARTITIONS]; /* with failovers: to any client */
     struct sim_source_node nodes[WORLD_NODES_MAX];
     struct sim_source_client list[SIM_SOURCE_CLIENTS];

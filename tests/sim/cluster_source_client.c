@@ -46,15 +46,18 @@ static bool may_miss(const struct sim_source_client *c,
                      uint64_t number)
 {
     const struct model_partition *p = &c->all->topic[partition];
+    struct excuse_fault failover =
+        excuse_since(FAULT_FAILOVER, 1u << partition, 0);
+    unsigned damaged = c->all->damaged[partition][number];
 
-    return excuse_harm(AFTER_FAILOVER,
+    return excuse_harm(failover,
                        p->lost[number] && number < p->first,
                        "the engine has deleted the records that show a loss") ||
-           excuse_harm(AFTER_FAILOVER,
+           excuse_harm(failover,
                        c->unverified[partition][number],
                        "no log and no cursor has a lost record to compare") ||
-           excuse_harm(AFTER_DAMAGE,
-                       c->told_corrupt && c->all->damaged[partition][number],
+           excuse_harm(excuse_since(FAULT_DAMAGE, damaged, 0),
+                       c->told_corrupt && damaged != 0,
                        "a gap cannot name a damaged event");
 }
 
@@ -209,7 +212,9 @@ static void take_event(struct sim_source_client *c,
     if (c->all->has_epochs) {
         unsigned got = c->got[partition][number];
 
-        if (got != 0 && !(got <= c->gaps[partition] && excuse_caution())) {
+        if (got != 0 && !(got <= c->gaps[partition] &&
+                          (excuse_caution(FAULT_FAILOVER, 1u << partition) ||
+                           excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE)))) {
             sim_client_wrong(&c->client, "repeated without a gap", m->text);
         }
         c->all->repeats += got != 0;

@@ -135,7 +135,7 @@ static bool may_delete(const struct world_node *n, const struct disk_record *r)
            (w->ages &&
             (since_ms + WORLD_LOG_AGE_MS <= n->disk.wall_ms + DRIFT_MS ||
              excuse_harm(
-                 AFTER_CLOCK_JUMP,
+                 excuse_since(FAULT_CLOCK, 1u << n->index, r->stored_at_ms),
                  world_seems_aged(
                      w, n->index, r->stored_at_ms, since_ms, WORLD_LOG_AGE_MS),
                  "events expire by the clocks")));

@@ -199,15 +199,15 @@ static bool is_wanted(const struct check_view *v, size_t index)
            is_for(v, e);
 }
 
-/* With rechecks a plain subscriber has a user, so its node resumes it. It then
- * continues with the events that are left. The disk must show that the event is
- * not among those, and the node must also report the loss for this pattern. */
+/* A subscriber that resumes continues with the events that are left. Its own
+ * earlier subscribes show that it resumes, and the disk shows that the event is
+ * not among those. The node's report is a further duty, and excuses nothing. */
 static bool is_lost_to_resume(const struct check_view *v,
                               const struct check_event *e)
 {
     const struct world *w = v->check->world;
 
-    return v->begin == VIEW_PLAIN && w->rechecks &&
+    return v->resumes &&
            (may_have_expired(v, e) || check_has_left(v->check, v->node, e)) &&
            w->nodes[v->node].resumes_lost[world_pattern_slot(v->pattern)] >
                v->asked_lost;
@@ -221,8 +221,7 @@ static bool may_miss(const struct check_view *v, size_t index)
     return is_replaced(v, index) ||
            (v->begin == VIEW_PLAIN && gone_may_lack(v->check, e->number)) ||
            is_past(v, index, e) || is_lost_to_resume(v, e) ||
-           excuse_harm(
-               AFTER_LOST_DISK, e->had == 0, "every copy of an event was lost");
+           check_is_on_lost_disks(v->check, e);
 }
 
 /* Its only copy was damaged, or on a node that was forgotten, while it waited
@@ -232,14 +231,11 @@ static bool was_never_safe(const struct check_view *v, size_t index)
     const struct check_event *e = &v->check->events[index];
     bool here = e->had == 1u << v->node && (e->damaged & e->had) != 0;
 
-    return excuse_harm(AFTER_DAMAGE,
+    return excuse_harm(check_fault(v->check, e, FAULT_DAMAGE, 1u << v->node),
                        !e->safe && event_origin_copies(e->origin) > 1 && here,
                        "every copy of an event was lost") ||
-           excuse_harm(AFTER_OUTAGE,
-                       !e->safe && e->abandoned &&
-                           __builtin_popcount(e->had) == 1 &&
-                           (e->had >> v->node & 1) == 0,
-                       "every copy of an event was lost");
+           (__builtin_popcount(e->had) == 1 && (e->had >> v->node & 1) == 0 &&
+            check_is_abandoned(v->check, e));
 }
 
 /* The excuse holds also after the subscriber has moved to another node. */
@@ -620,7 +616,7 @@ static void tell_damaged(struct check_view *v, bool corrupt)
         if (is_damaged(v, e) && v->seen[i] == UNSEEN && is_for(v, e) &&
             (d->identity != v->asked_identity ||
              !disk_held_at(d, e->origin, e->sequence, v->asked_place)) &&
-            excuse_harm(AFTER_DAMAGE,
+            excuse_harm(check_fault(c, e, FAULT_DAMAGE, 1u << v->node),
                         corrupt || may_have_expired(v, e) ||
                             follows_evicted(v, e),
                         "a gap cannot name a damaged event")) {
@@ -765,7 +761,7 @@ static void check_cause(const struct check_view *v,
     if (!l.own && !l.forked &&
         !(l.sibling && (l.unseen || names_overflow(v->asked_identity))) &&
         !(strchr(v->pattern, '*') != NULL && is_early_part(v, from, to)) &&
-        !excuse_caution()) {
+        !excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE)) {
         check_wrong(v->check,
                     "subscriber %zu (%s) at node %zu gets a %.*s gap, but has "
                     "missed nothing",

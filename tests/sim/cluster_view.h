@@ -25,6 +25,7 @@ struct check_view {
     uint64_t not_before_ms; /* earlier events are not for it */
     bool on;
     bool begun;
+    bool resumes; /* it is plain, and its user has asked for `pattern` before */
     size_t node;
     uint64_t asked_ms;
     uint64_t asked_place;    /* the last of that node when it was asked */

@@ -119,8 +119,9 @@ struct world_node {
     struct gossip_address address;
     bool has_disk; /* it has run before */
     bool left;
-    bool old_peer;  /* it has the fixed leases of an earlier release */
-    bool distrusts; /* its configuration is without the stolen issuer */
+    bool old_peer;         /* it has the fixed leases of an earlier release */
+    bool distrusts;        /* its configuration is without the stolen issuer */
+    uint64_t distrusts_ms; /* since when */
     struct disk disk;
     struct buffer table; /* of members, as it is saved */
     struct buffer resumes_file;

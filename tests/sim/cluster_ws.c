@@ -268,7 +268,8 @@ static bool may_close_for_gap(const struct sim_client *c)
             return true;
         }
     }
-    return c->plain_channels != 0 && excuse_caution();
+    return c->plain_channels != 0 &&
+           excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE);
 }
 
 /* 1001: the node stops; 1013: events were missed, for one that knows no gaps.

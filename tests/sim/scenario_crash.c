@@ -144,3 +144,27 @@ SCENARIO(a_node_whose_eager_write_has_failed_still_reaches_its_peer, .nodes = 2)
     scenario_fault(sim, "full-disk", 0);
     expect_recovery(sim, lost);
 }
+
+/* This tests the checker: a fault excuses only its kind, node and time. */
+SCENARIO(a_crash_is_on_record_only_for_its_node_and_until_that_is_back,
+         .nodes = 3)
+{
+    const struct world *w = &sim->world;
+    uint64_t before_ms;
+    uint64_t down_ms;
+
+    scenario_idle(sim, 5000);
+    before_ms = w->now_ms;
+    scenario_idle(sim, 100);
+    scenario_fault(sim, "crash", 1);
+    scenario_idle(sim, 5000);
+    down_ms = w->now_ms;
+    scenario_fault(sim, "start", 1);
+    AWAIT(excuse_struck(excuse_since(FAULT_DOWN, 1u << 1, w->now_ms)) == 0);
+    EXPECT(excuse_struck(excuse_since(FAULT_DOWN, EXCUSE_ANY_NODE, down_ms)) ==
+           1u << 1);
+    EXPECT(excuse_struck(excuse_since(
+               ~(unsigned)FAULT_DOWN, EXCUSE_ANY_NODE, before_ms)) == 0);
+    EXPECT(excuse_struck((struct excuse_fault){
+               FAULT_DOWN, EXCUSE_ANY_NODE, before_ms, before_ms}) == 0);
+}

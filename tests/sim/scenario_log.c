@@ -376,7 +376,7 @@ SCENARIO(the_only_value_of_an_origin_is_repaired_despite_a_damaged_name,
     scenario_fault(sim, "leave", 1);
     AWAIT(!world_runs(&sim->world, 1));
     disk_damage(d, &d->records[0], offset << 20);
-    excuse_note(AFTER_DAMAGE);
+    excuse_note(FAULT_DAMAGE, 1u << 1);
     check_damaged(&sim->check, 1);
     scenario_fault(sim, "start", 1);
     EXPECT(!scenario_holds(sim, 1, e));
