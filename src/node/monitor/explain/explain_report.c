@@ -73,7 +73,8 @@ static void write_list(struct bytes result,
                        bool sinks,
                        struct buffer *out)
 {
-    static const char *const internal[] = {"rank", NULL};
+    static const char *const internal[] = {
+        "rank", "before_ms", "after_ms", NULL};
     struct bytes item;
     struct json j;
 

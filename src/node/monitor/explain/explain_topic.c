@@ -365,7 +365,6 @@ static const struct {
     {"records", first},
     {"handled", join},
     {"sinks", sink_fate_merge},
-    {"connections", explain_user_merge},
     {"lost", first},
     {"gone", explain_doubt_merge},
 };
@@ -400,6 +399,7 @@ static void merge(struct bytes question,
         json_edit_name(out, bytes_text(arrays[n].name));
         arrays[n].merge(values, count, out);
     }
+    explain_user_merge(parts, count, out);
     for (size_t n = 0; n < sizeof(numbers) / sizeof(numbers[0]); n++) {
         uint64_t all = 0;
 

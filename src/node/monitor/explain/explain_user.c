@@ -32,6 +32,8 @@
 #define NEARNESS_BITS 40
 #define NEARNESS_MAX ((UINT64_C(1) << NEARNESS_BITS) - 1)
 
+static const char *const sides[] = {"before_ms", "after_ms"};
+
 static bool wants(const struct explain_user_list *list, uint64_t rank)
 {
     return list->count < EXPLAIN_USER_CONNECTIONS_MAX ||
@@ -56,11 +58,15 @@ static void insert(struct explain_user_list *list,
     buffer_append(&list->items[at].json, item);
 }
 
-static void write_list(const struct explain_user_list *list, struct buffer *out)
+static void write_list(const struct explain_user_list *list,
+                       const uint64_t opened_ms[2],
+                       struct buffer *out)
 {
     size_t bytes = 0;
 
-    buffer_u8(out, '[');
+    json_edit_number(out, sides[0], opened_ms[0]);
+    json_edit_number(out, sides[1], opened_ms[1]);
+    json_edit_open(out, "connections", '[');
     for (size_t i = 0; i < list->count; i++) {
         bytes += list->items[i].json.len;
         if (bytes > LIST_BYTES_MAX) {
@@ -78,26 +84,41 @@ static void empty(struct explain_user_list *list)
     }
 }
 
-void explain_user_merge(const struct bytes *arrays,
+static uint64_t rank_of_item(struct bytes item, const uint64_t opened_ms[2])
+{
+    bool after = json_value_find(item, sides[1]).len > 0;
+    uint64_t refused_ms = json_value_number_at(item, sides[after]);
+
+    return refused_ms > 0 && refused_ms < opened_ms[after]
+               ? 0
+               : json_value_number_at(item, "rank");
+}
+
+void explain_user_merge(const struct bytes *parts,
                         size_t count,
                         struct buffer *out)
 {
     struct explain_user_list list = {0};
+    uint64_t ms[2] = {0};
 
+    for (size_t i = 0; i < count; i++) {
+        ms[0] = larger(ms[0], json_value_number_at(parts[i], sides[0]));
+        ms[1] = larger(ms[1], json_value_number_at(parts[i], sides[1]));
+    }
     for (size_t i = 0; i < count; i++) {
         struct bytes item;
         struct json j;
 
-        json_value_items(&j, arrays[i]);
+        json_value_items(&j, json_value_find(parts[i], "connections"));
         while (json_value_item(&j, &item)) {
-            uint64_t rank = json_value_number_at(item, "rank");
+            uint64_t rank = rank_of_item(item, ms);
 
             if (wants(&list, rank)) {
                 insert(&list, rank, item);
             }
         }
     }
-    write_list(&list, out);
+    write_list(&list, ms, out);
     empty(&list);
 }
 
@@ -317,46 +338,84 @@ static bool concerns(const struct explain_subject *subject,
             (r->channel.len == 0 || matches(subject, r->channel)));
 }
 
-static void keep(const struct visit *v,
-                 const struct connection_item *item,
-                 const struct explain_finding *f)
+/* `ring` has had `count` entries, and keeps the last ones. */
+static bool ring_has(const uint64_t *ring, size_t count, uint64_t client_id)
 {
-    struct buffer *out = &v->user->text;
-    uint64_t rank = rank_of(v->subject, f);
-
-    buffer_clear(out);
-    buffer_u8(out, '{');
-    write_connection(v->subject->shard, item->record, out);
-    explain_words_write(&f->verdict, out);
-    json_edit_number(out, "rank", rank);
-    json_edit_open(out, "subscriptions", '[');
-    write_subscriptions(v->subject, item, out);
-    buffer_text(out, "]}");
-    insert(&v->user->list, rank, buffer_view(out));
-}
-
-static bool has_drained(const struct explain_user *user,
-                        const struct client_record *r)
-{
-    size_t count =
-        smaller(user->drained_count, (size_t)EXPLAIN_USER_CONNECTIONS_MAX);
-
-    for (size_t i = 0; i < count; i++) {
-        if (user->drained[i] == r->client_id) {
-            return r->ended_ms < user->began_ms;
+    for (size_t i = 0; i < count && i < EXPLAIN_USER_CONNECTIONS_MAX; i++) {
+        if (ring[i] == client_id) {
+            return true;
         }
     }
     return false;
 }
 
+/* A refused subscribe still counts while its WebSocket lasts, whatever the user
+ * opens beside it. A page may also open a stream for each channel, so a later
+ * stream proves only that a bad credential was replaced. An authorizer's denial
+ * may concern just the channel. */
+static bool can_be_outdated(const struct explain_user *user,
+                            const struct client_record *r)
+{
+    if (r->kind != CLIENT_RECORD_REFUSED) {
+        return false;
+    }
+    if (strcmp(r->transport, "websocket") == 0) {
+        return !ring_has(user->lasting, user->lasting_count, r->client_id);
+    }
+    return r->problem == PROBLEM_TOKEN_ENDED ||
+           (strcmp(r->reason, "unauthorized") == 0 &&
+            r->mode != AUTH_AWS_LAMBDA);
+}
+
+static void keep(const struct visit *v,
+                 const struct connection_item *item,
+                 const struct explain_finding *f)
+{
+    struct buffer *out = &v->user->text;
+    const struct client_record *r = item->record;
+    bool after = r->opened_ms > v->subject->time_ms;
+    uint64_t rank = rank_of(v->subject, f);
+
+    buffer_clear(out);
+    buffer_u8(out, '{');
+    write_connection(v->subject->shard, r, out);
+    explain_words_write(&f->verdict, out);
+    if (can_be_outdated(v->user, r)) {
+        json_edit_number(out, sides[after], r->ended_ms);
+    }
+    json_edit_number(out, "rank", rank);
+    json_edit_open(out, "subscriptions", '[');
+    write_subscriptions(v->subject, item, out);
+    buffer_text(out, "]}");
+    rank = rank_of_item(buffer_view(out), v->user->opened_ms);
+    if (wants(&v->user->list, rank)) {
+        insert(&v->user->list, rank, buffer_view(out));
+    }
+}
+
 /* The walk visits a connection before the subscriptions that it has ended. */
 static void follow_output(struct explain_user *user, struct client_record *r)
 {
-    if (r->kind == CLIENT_RECORD_UNSUBSCRIBED && has_drained(user, r)) {
+    if (r->kind == CLIENT_RECORD_UNSUBSCRIBED && r->ended_ms < user->began_ms &&
+        ring_has(user->drained, user->drained_count, r->client_id)) {
         r->unsent_bytes = 0;
     } else if (r->unsent_bytes == 0 && (r->kind == CLIENT_RECORD_OPEN ||
                                         r->kind == CLIENT_RECORD_CLOSED)) {
         user->drained[user->drained_count++ % EXPLAIN_USER_CONNECTIONS_MAX] =
+            r->client_id;
+    }
+}
+
+/* The walk visits every connection before the first refusal. */
+static void note_connection(const struct visit *v,
+                            const struct client_record *r)
+{
+    struct explain_user *user = v->user;
+    uint64_t *ms = &user->opened_ms[r->opened_ms > v->subject->time_ms];
+
+    *ms = larger(*ms, r->opened_ms);
+    if (r->kind == CLIENT_RECORD_OPEN || r->ended_ms >= v->subject->time_ms) {
+        user->lasting[user->lasting_count++ % EXPLAIN_USER_CONNECTIONS_MAX] =
             r->client_id;
     }
 }
@@ -377,6 +436,7 @@ static void visit(void *context, const struct connection_item *visited)
     if (item->record->kind == CLIENT_RECORD_REFUSED) {
         judge_refusal(v->subject, item->record, &f);
     } else {
+        note_connection(v, item->record);
         judge_subscriptions(v->subject, item, &f);
     }
     v->user->total++;
@@ -413,8 +473,7 @@ bool explain_user_step(struct explain_user *user,
                               &(struct visit){user, subject})) {
         return false;
     }
-    json_edit_name(out, bytes_text("connections"));
-    write_list(&user->list, out);
+    write_list(&user->list, user->opened_ms, out);
     json_edit_number(out, "total", user->total);
     json_edit_number(out, "present", user->present);
     json_edit_number(out, "missed", user->missed);

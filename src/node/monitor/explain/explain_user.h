@@ -7,8 +7,14 @@
  *     total        how many there were
  *     present      how many were open at the time of the event
  *     missed       how many were subscribed, and did not get it
+ *     before_ms    when the last one opened, up to the time of the event
+ *     after_ms     the same for those that opened after the event
  *
- * and those of explain_doubt.h. */
+ * and those of explain_doubt.h.
+ *
+ * A refusal ranks last if the user connected again, at any node, on the same
+ * side of the event. A refusal that can be outdated in this way has its own
+ * time as a member before_ms or after_ms. */
 #ifndef NODE_MONITOR_EXPLAIN_EXPLAIN_USER_H
 #define NODE_MONITOR_EXPLAIN_EXPLAIN_USER_H
 
@@ -39,6 +45,11 @@ struct explain_user {
     uint64_t total;
     uint64_t present;
     uint64_t missed;
+    uint64_t opened_ms[2]; /* before_ms and after_ms */
+
+    /* The last connections that had not ended before the event. */
+    uint64_t lasting[EXPLAIN_USER_CONNECTIONS_MAX];
+    size_t lasting_count;
 
     /* The last connections that had no unsent bytes, so they have sent all of
      * the subscriptions that ended before `began_ms`. */
@@ -54,8 +65,8 @@ bool explain_user_step(struct explain_user *user,
                        struct buffer *out);
 void explain_user_done(struct explain_user *user);
 
-/* Append one array of connections for several. */
-void explain_user_merge(const struct bytes *arrays,
+/* Append the members connections, before_ms and after_ms for several parts. */
+void explain_user_merge(const struct bytes *parts,
                         size_t count,
                         struct buffer *out);
 
