@@ -232,6 +232,10 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "This method is not allowed for this path: see the Allow header"),
     [PROBLEM_BUSY] =
         ALIKE(429, "LimitExceededError", "The server is busy: try again later"),
+    [PROBLEM_NODE_FULL] =
+        ALIKE(503,
+              "ServiceUnavailable",
+              "This node has reached limits.connections_max: try again later"),
     [PROBLEM_CONNECTION_MALFORMED] =
         ALIKE(400,
               "BadRequestException",

@@ -83,6 +83,7 @@ enum problem {
     PROBLEM_CONDITION, /* If-Match */
     PROBLEM_METHOD,
     PROBLEM_BUSY,         /* a bound was met: try again later */
+    PROBLEM_NODE_FULL,    /* limits.connections_max is reached */
     PROBLEM_STORAGE,      /* the log cannot take it: full, failing */
     PROBLEM_STORAGE_SENT, /* likewise, but the peers may have it */
     PROBLEM_STORAGE_READ,

@@ -88,7 +88,7 @@ TAP_CASE(settings_doubts_more_connections_than_descriptors)
     tap_equal(setrlimit(RLIMIT_NOFILE, &few), 0);
     expect_none(ISSUER "shards = 1");
     tap_check(strstr(doubts("keys.issuer_files = f\nshards = 1"),
-                     "limits.connections_max: lowered to 178 by the open-file "
+                     "limits.connections_max: lowered to 146 by the open-file "
                      "limit of 256") == told);
 }
 

@@ -68,7 +68,9 @@ static void send_away(const struct acceptor *a, int fd)
 
 void acceptor_refuse(struct acceptor *a, int fd)
 {
-    send_away(a, fd);
+    if (fd >= 0) {
+        send_away(a, fd);
+    }
     count(a);
     logger_flood(LOGGER_FLOOD_CONNECTIONS,
                  1,

@@ -49,7 +49,8 @@ void acceptor_start(struct acceptor *a,
 void acceptor_changed(struct acceptor *a);
 
 /* Close a connection that `on_accepted` was given and that is one too many. It
- * is counted, and logged as a flood is (logger_flood.h). */
+ * is counted, and logged as a flood is (logger_flood.h). `fd` is -1 if the
+ * caller keeps the connection to refuse its request. */
 void acceptor_refuse(struct acceptor *a, int fd);
 
 /* Close the listening socket; who waited to be accepted is turned away. May be

@@ -73,6 +73,7 @@ struct stream {
     bool peer_done : 1;
     bool dead : 1; /* `ended` has said so */
     bool closed : 1;
+    bool surplus : 1; /* the owner's: it is over the connection limit */
 };
 
 static inline uv_loop_t *stream_loop(const struct stream *s)

@@ -36,7 +36,7 @@ void machine_raise_descriptors(void)
 
 size_t machine_connections_max(unsigned shards, size_t *ret_descriptors)
 {
-    size_t kept = DESCRIPTORS_KEPT +
+    size_t kept = DESCRIPTORS_KEPT + MACHINE_SURPLUS_CONNECTIONS +
                   DESCRIPTORS_KEPT_SHARD *
                       (size_t)(shards > 0 ? shards : machine_core_count());
     struct rlimit limit;

@@ -14,6 +14,10 @@ void machine_raise_descriptors(void);
  * made fewer than the machine's. */
 unsigned machine_core_count(void);
 
+/* A full node keeps so many further connections for a moment, to respond to
+ * their first request. It reserves their descriptors. */
+#define MACHINE_SURPLUS_CONNECTIONS 32
+
 /* How many connections fit beside what else the process opens, `shards` shards
  * (0: one for each core) among it, once it has all the descriptors that it may
  * have; `ret_descriptors` is how many those are. Both are SIZE_MAX where there

@@ -277,7 +277,7 @@ static void begin_drain(struct shard_loop *loop)
 /* What a shard's settings mean for its listening sockets.
  * The limits come from the current configuration, so a reload changes them. */
 
-/* To one connection too many; over TLS it would take a handshake to say so. */
+/* To a connection that is closed at once. TLS would need a handshake first. */
 #define BUSY                               \
     "HTTP/1.1 503 Service Unavailable\r\n" \
     "Retry-After: 1\r\n"                   \
@@ -313,6 +313,17 @@ static void shard_listen_configure(const struct shard_loop_options *o,
     }
 }
 
+static bool take_slot(atomic_size_t *count, size_t max)
+{
+    if (atomic_fetch_add(count, 1) < max) {
+        return true;
+    }
+    atomic_fetch_sub(count, 1);
+    return false;
+}
+
+/* A full node reads the request of a few more connections, because it may be a
+ * liveness probe, and a restart would only move the clients to other nodes. */
 static void on_accepted(void *context, struct acceptor *acceptor, int fd)
 {
     struct shard_loop *loop = context;
@@ -322,13 +333,16 @@ static void on_accepted(void *context, struct acceptor *acceptor, int fd)
     const struct socket_limits bounds = shard_listen_bounds(&loop->options);
     size_t port = (size_t)(acceptor - loop->acceptors);
     bool tls = shard_listen_is_secure(&loop->options, port);
+    atomic_size_t *count = loop->options.connections;
     struct socket *s;
 
-    if (atomic_fetch_add(loop->options.connections, 1) >=
-        limits->connections_max) {
-        atomic_fetch_sub(loop->options.connections, 1);
-        acceptor_refuse(acceptor, fd);
-        return;
+    if (!take_slot(count, limits->connections_max)) {
+        count = loop->options.surplus;
+        in.surplus = take_slot(count, MACHINE_SURPLUS_CONNECTIONS);
+        acceptor_refuse(acceptor, in.surplus ? -1 : fd);
+        if (!in.surplus) {
+            return;
+        }
     }
     if (!acceptor->inherited) {
         socket_configure(fd, &bounds);
@@ -339,9 +353,10 @@ static void on_accepted(void *context, struct acceptor *acceptor, int fd)
                    tls ? loop->options.tls_context : NULL,
                    &socket_events);
     if (s == NULL) {
-        atomic_fetch_sub(loop->options.connections, 1);
+        atomic_fetch_sub(count, 1);
         return;
     }
+    s->stream.surplus = in.surplus;
     in.socket = s;
     in.address = acceptor->peer;
     in.secure = tls;
@@ -488,9 +503,11 @@ static void *run(void *argument)
 
 struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
 {
+    static atomic_size_t surplus; /* of the process, as descriptors are */
     struct shard_loop *loop = alloc_zero(sizeof(*loop));
 
     loop->options = *options;
+    loop->options.surplus = &surplus;
     loop->options.shard.config = options->config;
     loop->timer_at_ms = MOMENT_NEVER;
     log_page_init(&loop->page);

@@ -35,6 +35,7 @@ struct shard_loop_options {
     struct tls_context *tls_context; /* a reference, taken over; may be NULL */
     bool admin_tls;                  /* SERVER_ADMIN speaks it, too */
     atomic_size_t *connections;      /* of all shards */
+    atomic_size_t *surplus;          /* those over the limit; set by the loop */
     uint64_t drain_ms;               /* over which clients are sent away */
 };
 

@@ -118,8 +118,10 @@ static void close_all(const struct shard_turn *turn)
         if (half) {
             stream_shut(&s->stream);
         } else {
+            atomic_fetch_sub(s->stream.surplus ? turn->options->surplus
+                                               : turn->options->connections,
+                             1);
             socket_close(s);
-            atomic_fetch_sub(turn->options->connections, 1);
         }
     }
 }

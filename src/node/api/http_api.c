@@ -7,6 +7,7 @@
 #include "proto/http/http_request.h"
 #include "proto/key/rights.h"
 #include "src/node/api/control_api.h"
+#include "src/node/api/http_admin.h"
 #include "src/node/api/http_lines.h"
 #include "src/node/api/http_route.h"
 #include "src/node/client/arrival.h"
@@ -225,7 +226,8 @@ static void timeout(struct client *client, struct moment now)
     http_answer_fault(client, now, 408, "The request took too long to arrive");
 }
 
-/* A head has come. False: it is answered already. */
+/* A head has come. False: it is answered already. No limit on connections fails
+ * a liveness probe. */
 static bool is_welcome(struct client *c, struct moment now)
 {
     enum problem problem = arrival_request(c);
@@ -236,7 +238,12 @@ static bool is_welcome(struct client *c, struct moment now)
     if (problem != PROBLEM_NONE) {
         c->keep_alive = false;
         c->head_only = http_request_method(c->request) == HTTP_REQUEST_HEAD;
-        http_answer_problem(c, now, problem, NULL, NULL);
+        if (c->unwelcome &&
+            bytes_equal_text(http_request_path(c->request), "/livez")) {
+            (void)http_admin_live(c, now);
+        } else {
+            http_answer_problem(c, now, problem, NULL, NULL);
+        }
     }
     return problem == PROBLEM_NONE;
 }

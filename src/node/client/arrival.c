@@ -41,14 +41,14 @@ void arrival_open(struct client *client, const struct ip *address)
     limit_leave(client);
     client->address = *address;
     client->proxied = auth_rules_trust(shard->options.rules.auth, address);
-    client->refusal = PROBLEM_NONE;
-    if (!client->proxied) {
+    if (!client->proxied && client->refusal == PROBLEM_NONE) {
         client->refusal = record(client, limit_enter(client));
     }
     client->unwelcome = client->refusal != PROBLEM_NONE;
     if (!client->unwelcome) {
         client_wait_start(client, CLIENT_WAIT_REQUEST, shard->now);
-    } else if (limiter_spend_own(&shard->told_paid_ns, shard->now, &told)) {
+    } else if (client->refusal == PROBLEM_NODE_FULL ||
+               limiter_spend_own(&shard->told_paid_ns, shard->now, &told)) {
         client_wait_start(client, CLIENT_WAIT_REFUSED, shard->now);
     } else {
         client_abort(client);

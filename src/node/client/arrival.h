@@ -14,7 +14,9 @@ struct client;
 struct shard;
 
 /* It has connected from there, or a proxy's preface has said so. One too many
- * from there is told so if it asks at once; in a flood, it is closed. */
+ * from there is told so if it asks at once; in a flood, it is closed. A
+ * client whose `refusal` is PROBLEM_NODE_FULL is always told, because the
+ * caller bounds their number. Either kind gets one response. */
 void arrival_open(struct client *client, const struct ip *address);
 
 /* The head of a request has come. With a problem, its connection is to end. */

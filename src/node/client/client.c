@@ -371,8 +371,9 @@ void client_wait_start(struct client *c,
     };
 
     check(wait != CLIENT_WAIT_NONE);
-    /* One too many has its moment, and gets no other. */
-    if (c->wait == wait || (c->unwelcome && c->wait == CLIENT_WAIT_REFUSED)) {
+    /* One too many has a moment for its request, and one to close. */
+    wait = c->unwelcome ? CLIENT_WAIT_REFUSED : wait;
+    if (c->wait == wait) {
         return;
     }
     c->wait = wait;

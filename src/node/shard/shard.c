@@ -153,6 +153,7 @@ static struct client *open_client(struct shard *shard,
     c->protocol = &http_api_protocol;
     c->secure = in->secure;
     c->at_admin = in->at_admin;
+    c->refusal = in->surplus ? PROBLEM_NODE_FULL : PROBLEM_NONE;
     arrival_open(c, &in->address);
     shard_count(shard, connections_opened, 1);
     shard_count(shard, connections_open, 1);

@@ -68,6 +68,7 @@ struct shard_input {
             struct ip address; /* of the peer */
             bool secure;       /* it speaks TLS */
             bool at_admin;     /* it has come to admin.listen */
+            bool surplus;      /* the node is full: see arrival.h */
         };                     /* OPENED */
         struct bytes bytes;    /* BYTES, ISSUERS (authority_trust_only()):
                                   borrowed */
