@@ -216,6 +216,7 @@ UNIT_NODE = \
 	%D%/unit/test_authority \
 	%D%/unit/test_authorize \
 	%D%/unit/test_aws \
+	%D%/unit/test_backend_watch \
 	%D%/unit/test_bad_keys \
 	%D%/unit/test_batch \
 	%D%/unit/test_catchup \

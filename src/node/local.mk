@@ -139,6 +139,8 @@ libnode_a_SOURCES = \
 	%D%/common/backend.h \
 	%D%/common/backend_auth.c \
 	%D%/common/backend_auth.h \
+	%D%/common/backend_watch.c \
+	%D%/common/backend_watch.h \
 	%D%/common/call.c \
 	%D%/common/call.h \
 	%D%/common/chain.c \
@@ -329,6 +331,8 @@ libnode_a_SOURCES = \
 	%D%/monitor/explain/explain_user.h \
 	%D%/monitor/explain/explain_words.c \
 	%D%/monitor/explain/explain_words.h \
+	%D%/monitor/health/backend_report.c \
+	%D%/monitor/health/backend_report.h \
 	%D%/monitor/health/capacity.c \
 	%D%/monitor/health/capacity.h \
 	%D%/monitor/health/capacity_table.c \

@@ -223,6 +223,7 @@ static void print_unseen(struct bytes problems)
 
     for (json_value_items(&j, problems); json_value_item(&j, &problem);) {
         if (json_value_is(json_value_find(problem, "code"), "disk_stalled") ||
+            json_value_given(json_value_find(problem, "name")) ||
             json_value_given(json_value_find(problem, "resource"))) {
             status_terminal_print(
                 json_value_inside(json_value_find(problem, "message")));

@@ -105,6 +105,7 @@ static void on_done(void *context,
         (loss == BACKEND_HTTP_BROKEN && call->backend->options.idempotent);
 
     aws_call_read_error(call);
+    call->unsent = loss == BACKEND_HTTP_UNSENT;
     if (uses_aws(call)) {
         backend_aws_done(loop->aws, line, call, loss);
     } else if (safe && !call->again) {
@@ -191,11 +192,11 @@ static void on_turn_end(uv_prepare_t *handle)
         loop->options.metrics, backend_requests_open, loop->lines.open_count);
     list_each_safe(node, &loop->lines.ended)
     {
+        struct call *call = list_entry(node, struct call, node);
+
         list_remove(node);
-        backend_share_end(&loop->share,
-                          list_entry(node, struct call, node),
-                          uv_now(&loop->uv),
-                          ended);
+        call->took_ms = uv_now(&loop->uv) - call->added_ms;
+        backend_share_end(&loop->share, call, uv_now(&loop->uv), ended);
     }
     while (!list_empty(ended)) {
         uint32_t shard = list_entry(ended->next, struct call, node)->shard;
@@ -208,6 +209,7 @@ static void take_call(struct backend_loop *loop, struct call *call)
 {
     const struct backend_options *o = &call->backend->options;
 
+    call->added_ms = uv_now(&loop->uv);
     if (o->engine != NULL) {
         engine_writer_add(loop->engines, call);
     } else if (o->url == NULL && o->code == NULL) {

@@ -128,6 +128,7 @@ static void complete(struct shard_options *o,
     o->limiter = common->shared.limiter;
     o->keys = common->shared.keys;
     o->keys_in_use = &common->shared.keys_in_use;
+    o->backends = &common->shared.backends;
     o->audit = audit_log_view(&common->audit);
     o->certified = certified;
     o->limit_unsent = limit_unsent;

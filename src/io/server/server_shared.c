@@ -148,6 +148,7 @@ int server_shared_open(struct server_shared *s,
     s->roster =
         roster_new(random[0], random[1], new_guard(s, unlock_wake_cluster));
     s->keys_in_use.guard = new_guard(s, unlock);
+    s->backends.guard = new_guard(s, unlock);
     s->limiter = limiter_new(random[2], new_guard(s, unlock));
     s->keys = key_store_new(new_guard(s, unlock_wake_all));
     s->sweep.erasures = erasure_table_new(random[3]);

@@ -10,6 +10,7 @@
 #include "src/io/os/mailbox.h"
 #include "src/io/server/data_dir.h"
 #include "src/io/server/resume_file.h"
+#include "src/node/common/backend_watch.h"
 #include "src/node/common/metrics.h"
 #include "src/node/erasure/erasure_archive.h"
 #include "src/node/erasure/erasure_retire.h"
@@ -21,7 +22,7 @@
 #include <stdatomic.h>
 #include <uv.h>
 
-#define SERVER_SHARED_LOCKS 6
+#define SERVER_SHARED_LOCKS 7
 
 struct server_options;
 
@@ -41,6 +42,7 @@ struct server_shared {
     struct limiter *limiter;
     struct key_store *keys;
     struct keys_in_use keys_in_use;
+    struct backend_watch backends;
     struct server_lock locks[SERVER_SHARED_LOCKS];
     size_t lock_count;
     struct registry_file file;

@@ -13,6 +13,7 @@
 #include "src/node/config/apis.h"
 #include "src/node/config/namespace_metrics.h"
 #include "src/node/http/http_answer.h"
+#include "src/node/monitor/health/backend_report.h"
 #include "src/node/sink/sink_status.h"
 
 #include <stddef.h>
@@ -90,6 +91,7 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
     METRICS_API_MAP(X)
 #undef X
     namespace_metrics_print(options, text);
+    backend_report_metrics(options->backends, now.mono_ms, text);
     sink_status_metrics(client->shard, text);
     options->cluster.show(
         options->cluster.context, SHARD_CLUSTER_METRICS, text);

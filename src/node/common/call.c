@@ -83,6 +83,10 @@ void call_fail(struct call *call, const char *reason)
 
 void call_end(struct call *call)
 {
+    if (call->use != NULL) {
+        call->use->took_ms += call->took_ms;
+        call->use->down |= call->unsent || call->status == 503;
+    }
     call->done(call->owner, call);
     free_call(call);
 }

@@ -12,6 +12,7 @@
 #include "base/container/list.h"
 #include "proto/bridge/worker_frame.h"
 #include "src/node/common/backend.h"
+#include "src/node/common/backend_watch.h"
 
 #define CALL_BODY_BYTES_MAX WORKER_FRAME_BYTES_MAX
 #define CALL_ANSWER_BYTES_MAX ((size_t)2 << 20)
@@ -54,6 +55,9 @@ struct call {
     char failure[CALL_FAILURE_BYTES_MAX];
     char error_type[AWS_ERROR_TYPE_BYTES_MAX]; /* of AWS, or "" */
     uint64_t retry_after_ms;
+    uint64_t took_ms; /* with its wait for a turn and its retries */
+    bool unsent;      /* its last attempt could not reach the backend */
+    bool borrowed;    /* the answer is that of another shared call */
     struct buffer answer_fields; /* lines as they came */
     struct buffer answer;
 
@@ -67,6 +71,7 @@ struct call {
 
     /* The world's own. */
     struct list node;
+    uint64_t added_ms;
     uint64_t deadline_ms;
     uint32_t write_serial; /* of its frame to an engine program */
     bool again;            /* this is its second try */
@@ -85,6 +90,7 @@ struct call {
     struct list in_shard;
     call_done *done;
     void *owner;
+    struct backend_watch_use *use; /* that it belongs to; may be NULL */
 };
 
 /* Those of one shard. */
@@ -114,7 +120,7 @@ void call_share(struct call *call,
 /* For the world: there is no answer, for that reason. */
 void call_fail(struct call *call, const char *reason);
 
-/* It is back: tell its owner, and free it. */
+/* It is back: add it to its use, tell its owner, and free it. */
 void call_end(struct call *call);
 
 /* The value of the response's first header of that name; data is NULL if there

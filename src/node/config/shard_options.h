@@ -22,6 +22,7 @@
 
 struct channel_start;
 struct authority;
+struct backend_watch;
 struct erasure_progress;
 struct ended_query;
 struct erasure_table;
@@ -263,6 +264,7 @@ struct shard_options {
     struct share_period *erasure_shares; /* needed once their list is full */
     struct key_store *keys;              /* needed for JWT providers */
     struct keys_in_use *keys_in_use;     /* may be NULL */
+    struct backend_watch *backends;      /* likewise */
     struct shard_audit audit;
 
     /* What the certificate of a socket's peer says, if TLS has found it good:

@@ -29,6 +29,7 @@
 #include "src/node/config/namespace_metrics.h"
 #include "src/node/handler/handler_source.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -52,8 +53,34 @@ struct handlers *handler_run_table_new(uint64_t seed)
     return all;
 }
 
+/* A hook's code and its data source are one backend, because a failure of
+ * either has the same effect. */
+static void begin_use(struct handler_run *run)
+{
+    const struct shard *s = run->shard;
+    const char *hook =
+        run->operation == HANDLER_PUBLISH ? "on_publish" : "on_subscribe";
+    char name[BACKEND_NAME_BYTES_MAX];
+
+    (void)snprintf(name, sizeof(name), "%s.%s", run->handler->name, hook);
+    backend_watch_begin(s->options.backends,
+                        &run->use,
+                        BACKEND_WATCH_HANDLER,
+                        name,
+                        s->now.mono_ms);
+    run->use.caller = run->user;
+}
+
+static void end_use(struct handler_run *run)
+{
+    const struct shard *s = run->shard;
+
+    backend_watch_end(s->options.backends, &run->use, s->now.mono_ms);
+}
+
 void handler_run_cancel(struct handler_run *run)
 {
+    end_use(run);
     list_remove(&run->node);
     intake_release_for(&run->handler->waiting, run->user, run->charged);
     shard_count(run->shard, handler_queue_bytes, -run->charged);
@@ -167,21 +194,22 @@ bool handler_run_admit(struct handler_run *run, size_t held_bytes)
     return true;
 }
 
-static void count_failure(const struct handler_run *run)
+static void count_failure(struct handler_run *run, const char *reason)
 {
     const struct shard_options *o = &run->shard->options;
     uint16_t slot = namespace_metrics_find(o, bytes_text(run->handler->name));
 
     shard_count(run->shard, handler_failures, 1);
     namespace_metrics_add(o, slot, namespace_handler_failures, 1);
+    shard_tell(run->shard, SHARD_HANDLER_FAILED, run->handler->name, reason);
+    run->use.result = run->denied ? run->use.result : BACKEND_WATCH_FAILED;
 }
 
 static void fail(struct handler_run *run,
                  enum handler_fail how,
                  const char *reason)
 {
-    count_failure(run);
-    shard_tell(run->shard, SHARD_HANDLER_FAILED, run->handler->name, reason);
+    count_failure(run, reason);
     finish(run,
            &(struct handler_verdict){.problem = how == HANDLER_OPEN
                                                     ? PROBLEM_NONE
@@ -312,6 +340,7 @@ static bool read_answer(struct handler_run *run,
         bool denies = call_denied(call);
 
         run->outage = aws_call_is_outage(call);
+        run->denied = denies && call->backend->options.aws == NULL;
         ret[ERROR] = bytes_of(NULL, 0); /* any framework's, and no reason */
         if (!refuse(run, ret)) {
             fail(run, denies ? HANDLER_CLOSED : hook_of(run)->fail, failure);
@@ -354,6 +383,7 @@ static struct call *ask(struct handler_run *run,
 
     splitmix_uuid(&run->shard->handlers->random, call->id);
     call->user = run->user;
+    call->use = &run->use;
     return call;
 }
 
@@ -396,13 +426,10 @@ static void on_source(void *owner, const struct call *call)
     char failure[CALL_FAILURE_BYTES_MAX];
 
     if (call->status == 0 || aws_call_failed(call, failure)) {
-        count_failure(run);
-        shard_tell(run->shard,
-                   SHARD_HANDLER_FAILED,
-                   run->handler->name,
-                   call->status == 0 ? call->failure : failure);
+        count_failure(run, call->status == 0 ? call->failure : failure);
     }
     run->outage = aws_call_is_outage(call);
+    run->use.result = run->outage ? BACKEND_WATCH_FAILED : run->use.result;
     charge(run, call->answer.len);
     handler_source_reply(call, &run->invocation);
     respond(run);
@@ -412,18 +439,23 @@ static void on_put(void *owner, const struct publish *publish)
 {
     struct handler_run *run = owner;
 
+    begin_use(run);
     publish_print(publish, bytes_of(NULL, 0), &run->invocation);
     respond(run);
 }
 
-/* A run that is only there to hold a call which nobody waits for. */
-static struct handler_run *branch(const struct handler_run *run)
+/* A run that is only there to hold a call which nobody waits for. That call
+ * shows whether the handler works, unless the code fails too. */
+static struct handler_run *branch(struct handler_run *run)
 {
     struct handler_run *other = alloc_zero(sizeof(*other));
 
     other->shard = run->shard;
     other->user = run->user;
     other->handler = handler_ref(run->handler);
+    other->operation = run->operation;
+    run->use.result = BACKEND_WATCH_IGNORED;
+    begin_use(other);
     list_push_back(&run->shard->handlers->runs, &other->node);
     charge(other, run->charged);
     return other;
@@ -449,7 +481,12 @@ static const char *use_source(struct handler_run *run,
     buffer_text(&run->invocation, ",\"reply\":");
     charge(run, answer[STATE].len + answer[ASK].len);
     if (answer[PUT].len > 0) {
-        return handler_source_put(run, answer[PUT], on_put);
+        fault = handler_source_put(run, answer[PUT], on_put);
+        if (fault == NULL) { /* a wait for the log is not the handler's */
+            run->use.result = BACKEND_WATCH_IGNORED;
+            end_use(run);
+        }
+        return fault;
     }
     fault = handler_source_fault(answer[ASK], hook->backend);
     if (fault != NULL) {
@@ -497,6 +534,7 @@ void handler_run_start(struct handler_run *run, handler_done *done, void *owner)
     run->done = done;
     run->owner = owner;
     shard_count(run->shard, handler_invocations, 1);
+    begin_use(run);
     if (hook->kind == HANDLER_DIRECT) {
         call = ask(run, hook->backend, done != NULL ? on_direct : on_unawaited);
         aws_call_invoke(call, hook->invoke == HANDLER_EVENT);

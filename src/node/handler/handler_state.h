@@ -9,6 +9,7 @@
 #include "base/container/map.h"
 #include "proto/appsync/problem.h"
 #include "proto/bridge/invocation.h"
+#include "src/node/common/backend_watch.h"
 #include "src/node/config/handler.h"
 #include "src/node/handler/handler_outcome.h"
 
@@ -53,6 +54,9 @@ struct handler_run {
     void *owner;
     uint8_t part; /* which pattern of a reader it asks about */
     bool outage;  /* of its endpoint, its worker or its data source */
+    bool
+        denied; /* its endpoint has responded with 401 or 403, and is not AWS */
+    struct backend_watch_use use;
     struct handler_caller *caller; /* NULL: there is no audit log */
 };
 

@@ -12,6 +12,7 @@
 #include "proto/auth/jwks.h"
 #include "proto/json/json_value.h"
 #include "src/node/auth/tenant.h"
+#include "src/node/common/aws_call.h"
 #include "src/node/common/backend.h"
 #include "src/node/common/call.h"
 #include "src/node/common/metrics.h"
@@ -175,11 +176,15 @@ static void finish(struct key_set *set, struct bytes text)
         result.retry = set->keys != NULL || strcmp(set->issuer, p->issuer) == 0;
     }
     set->fetching = false;
+    backend_watch_end(
+        set->modes->options->backends, &set->use, set->modes->now->mono_ms);
     key_store_finish(set->entry, &result, set->modes->now->mono_ms);
     key_set_follow(set->modes);
 }
 
-static void fail(struct key_set *set, const char *reason)
+static void fail(struct key_set *set,
+                 const struct call *call,
+                 const char *reason)
 {
     const struct shard_options *options = set->modes->options;
     const struct auth_provider *p = provider_of(set);
@@ -199,6 +204,10 @@ static void fail(struct key_set *set, const char *reason)
     if (p != NULL) {
         metrics_add(options->metrics, provider_failures, 1);
         shard_options_tell(options, SHARD_AUTH_FAILED, p->name, reason);
+        /* Anybody may own an unlisted tenant, and delete it. */
+        set->use.result = set->unlisted && !aws_call_is_outage(call)
+                              ? BACKEND_WATCH_CALLER_FAILED
+                              : BACKEND_WATCH_FAILED;
     }
     finish(set, bytes_of(NULL, 0));
 }
@@ -210,7 +219,7 @@ static void on_keys(void *owner, const struct call *call)
     struct jwks *keys = call_succeeded(call, failure) ? jwks_parse(text) : NULL;
 
     if (keys == NULL) {
-        fail(owner, failure);
+        fail(owner, call, failure);
     } else {
         jwks_free(keys);
         finish(owner, text);
@@ -230,6 +239,7 @@ static void get(struct key_set *set,
     struct backend *backend = backend_new(p->name, "keys", &options);
     struct call *call = call_new(set->modes->calls, backend, done, set);
 
+    call->use = &set->use;
     call->method = alloc_text("GET");
     call->path = path != NULL ? alloc_text(path) : NULL;
     backend_unref(backend);
@@ -243,17 +253,21 @@ static void on_configuration(void *owner, const struct call *call)
     char failure[CALL_FAILURE_BYTES_MAX] = "";
 
     if (provider_of(set) == NULL || !call_succeeded(call, failure)) {
-        fail(set, failure);
+        fail(set, call, failure);
     } else if (!json_value_is(json_value_find(text, "issuer"), set->issuer)) {
-        fail(set, "the provider's openid-configuration has a different issuer");
+        fail(set,
+             call,
+             "the provider's openid-configuration has a different issuer");
     } else if (!backend_url_valid(url) ||
                (strncmp(set->issuer, "https", 5) == 0 &&
                 strncmp(url, "https", 5) != 0)) {
         fail(set,
+             call,
              "the provider's jwks_uri is not a URL, or is less secure than the "
              "issuer URL");
     } else if (set->unlisted && !tenant_same_origin(url, set->issuer)) {
         fail(set,
+             call,
              "its jwks_uri is on another host than its issuer; list the "
              "tenant by name, or set jwks");
     } else {
@@ -265,6 +279,8 @@ static void fetch_if_due(struct key_set *set)
 {
     uint64_t now_ms = set->modes->now->mono_ms;
     const struct auth_provider *p;
+    struct bytes tenant;
+    bool configured;
 
     if (set->view.due_ms > now_ms ||
         !key_store_claim(set->entry, &set->view, now_ms)) {
@@ -272,12 +288,20 @@ static void fetch_if_due(struct key_set *set)
     }
     p = provider_of(set);
     set->fetching = true;
+    configured = tenant_match(p, set->issuer, &tenant) && !set->unlisted;
+    /* Any token can name a tenant or a pool's other issuer that does not exist.
+     */
+    if (configured || (set->unlisted ? set->proven : set->keys != NULL)) {
+        backend_watch_begin(set->modes->options->backends,
+                            &set->use,
+                            BACKEND_WATCH_PROVIDER,
+                            p->name,
+                            now_ms);
+        set->use.caller = set->name;
+    }
     if (p->jwks != NULL) {
-        AUTO_FREE char *url = NULL;
-        struct bytes tenant;
+        AUTO_FREE char *url = tenant_url(p->jwks, tenant);
 
-        (void)tenant_match(p, set->issuer, &tenant);
-        url = tenant_url(p->jwks, tenant);
         get(set, url, NULL, on_keys);
     } else if (p->mode == AUTH_AMAZON_COGNITO_USER_POOLS) {
         get(set, set->issuer, "/.well-known/jwks.json", on_keys);

@@ -30,6 +30,7 @@ struct key_set {
     bool proven;      /* unlisted, and it has verified a token in this shard */
     uint64_t kept_ms; /* unlisted: until then, in monotonic time */
     struct list waiters;
+    struct backend_watch_use use; /* of the fetch */
 };
 
 /* The keys for tokens of `issuer`, which the caller has found acceptable to

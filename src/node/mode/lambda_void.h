@@ -27,6 +27,7 @@ struct lambda_inquiry {
     uint32_t user; /* who caused it; see share_user() */
     bool doubt;    /* a lease waits for it */
     uint32_t asked;
+    struct backend_watch_use use;
 
     /* Only the verdict says who the user is. So an inquiry collects the users
      * of the rechecks that it meets, and the number of the first. */

@@ -22,6 +22,7 @@
 #include "proto/auth/sigv4.h"
 #include "proto/bridge/authorizer.h"
 #include "proto/bridge/invocation.h"
+#include "proto/json/json.h"
 #include "proto/key/rights.h"
 #include "proto/proxy/ip.h"
 #include "src/node/auth/grant.h"
@@ -29,6 +30,7 @@
 #include "src/node/auth/grant_user.h"
 #include "src/node/auth/lease.h"
 #include "src/node/auth/revocation.h"
+#include "src/node/common/aws_call.h"
 #include "src/node/common/call.h"
 #include "src/node/common/metrics.h"
 #include "src/node/config/auth_rules.h"
@@ -110,12 +112,27 @@ static uint64_t lasts_ms(const struct call *call)
                : 0;
 }
 
+/* It tells APIs apart. */
+static const char *name_of(const struct backend *b)
+{
+    return strcmp(b->name, "auth.lambda") == 0 ? "lambda" : b->name;
+}
+
+/* Many authorizers throw an exception or report an error for a bad token. */
+static enum backend_watch_result blame(const struct call *call)
+{
+    return aws_call_is_outage(call) || call->status == 404 ||
+                   (call->status < 400 &&
+                    !json_valid(buffer_view(&call->answer)))
+               ? BACKEND_WATCH_FAILED
+               : BACKEND_WATCH_CALLER_FAILED;
+}
+
 static enum problem read_verdict(struct modes *m,
                                  const struct call *call,
                                  struct grant *g)
 {
     struct buffer *identity = &g->identity;
-    const char *name = call->backend->name; /* which tells APIs apart */
     char failure[CALL_FAILURE_BYTES_MAX] =
         "the response is not a JSON object, exceeds 64K, reports an error, or "
         "has an invalid context";
@@ -128,10 +145,9 @@ static enum problem read_verdict(struct modes *m,
     if (!call_invoked(call, failure) ||
         !authorizer_read(buffer_view(&call->answer), 0, &verdict)) {
         metrics_add(m->options->metrics, authorizer_failures, 1);
-        shard_options_tell(m->options,
-                           SHARD_AUTH_FAILED,
-                           strcmp(name, "auth.lambda") == 0 ? "lambda" : name,
-                           failure);
+        shard_options_tell(
+            m->options, SHARD_AUTH_FAILED, name_of(call->backend), failure);
+        call->use->result = blame(call);
         return PROBLEM_AUTHORIZER;
     }
     buffer_text(identity, "\"handlerContext\":");
@@ -159,6 +175,7 @@ static void end_inquiry(struct map_node *node, void *context)
     struct lambda_inquiry *i = map_entry(node, struct lambda_inquiry, node);
     struct modes *m = context;
 
+    backend_watch_end(m->options->backends, &i->use, m->now->mono_ms);
     m->inquiry_bytes -= bytes_of_inquiry(i);
     share_release(&m->inquiry_shares, i->user, bytes_of_inquiry(i));
     m->doubts -= i->doubt;
@@ -202,6 +219,7 @@ static void on_verdict(void *owner, const struct call *call)
     struct bytes token = grant_of(&key, &g);
 
     problem = read_verdict(m, call, &g);
+    i->use.result = call->borrowed ? BACKEND_WATCH_IGNORED : i->use.result;
     g.doubt_ms =
         m->now->wall_ms +
         (call->lasts_ms > 0 ? larger(left_ms, DOUBT_MS_MIN) : DOUBT_MS);
@@ -258,6 +276,12 @@ static struct lambda_inquiry *inquire(struct modes *m,
 
     call = call_new(m->calls, rules->lambda, on_verdict, i);
     call->user = user;
+    call->use = &i->use;
+    backend_watch_begin(m->options->backends,
+                        &i->use,
+                        BACKEND_WATCH_AUTHORIZER,
+                        name_of(rules->lambda),
+                        m->now->mono_ms);
     call_share(call, subject, rules->options.lambda_ttl_ms, lasts_ms);
     call->voids_shared = m->voids_shared;
     m->voids_shared = false;
@@ -282,7 +306,9 @@ static bool ask_anew(struct modes *m,
         .authorization = ask->shown.text,
         .address = address};
     const struct shard_rules *api = mode_api(m, ask);
+    const struct ip site = ip_site(ask->address);
     CLEANUP(buffer_wipe) struct buffer question;
+    struct lambda_inquiry *i;
     /* Only an open WebSocket has a known user before the verdict. */
     uint32_t user = ask->request == NULL
                         ? ask->user
@@ -313,8 +339,10 @@ static bool ask_anew(struct modes *m,
                            PROBLEM_BUSY,
                            "too many requests are waiting for the authorizer");
     }
-    ret->waiters =
-        &inquire(m, api->auth, buffer_view(&question), user)->waiters;
+    i = inquire(m, api->auth, buffer_view(&question), user);
+    /* One sender can make up any number of tokens. */
+    i->use.caller = hash_name(bytes_of(site.bytes, sizeof(site.bytes)));
+    ret->waiters = &i->waiters;
     return mode_refuse(ret, PROBLEM_PENDING, NULL);
 }
 

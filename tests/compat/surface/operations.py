@@ -5,7 +5,7 @@ import signal
 
 from lib import tap
 from lib.node import Node
-from lib.ports import closed_port
+from lib.ports import closed_port, closed_url
 from lib.timeouts import SETTLE_S
 
 SAMPLE = re.compile(r"^(\w+)(?:{(.*)})? ", re.MULTILINE)
@@ -61,10 +61,17 @@ def sources(r):
     record_metrics(r, node)
 
 
+def backends(r):
+    node = Node(f'namespace "a" {{ on_publish.url = "{closed_url()}" }}').start()
+    tap.equal(node.post("/a/b", 1).status, 502)
+    r.http("GET", "/cluster/stats", node=node)
+    record_metrics(r, node)
+
+
 def metrics(r):
     """Runs after the probes that create sinks and APIs and measure a peer."""
     for node in r.node, *r.cluster:
         record_metrics(r, node)
 
 
-PROBES = [status, health, credentials, sources, metrics]
+PROBES = [status, health, credentials, sources, backends, metrics]

@@ -11,6 +11,7 @@
 #include "src/node/common/metrics.h"
 #include "src/node/config/handler.h"
 #include "src/node/config/source_rules.h"
+#include "src/node/monitor/health/backend_report.h"
 #include "src/node/monitor/health/capacity.h"
 #include "src/node/monitor/health/capacity_table.h"
 
@@ -34,6 +35,7 @@ enum field {
     PEERS,
     SOURCES,
     CAPACITY,
+    BACKENDS,
     FIELDS
 };
 
@@ -49,6 +51,7 @@ static const char *const field_names[] = {"node",
                                           "peers",
                                           "sources",
                                           "capacity",
+                                          "backends",
                                           NULL};
 
 struct health_node {
@@ -788,27 +791,14 @@ static void health_flows_sinks(struct health_list *list,
     }
 }
 
-/* Whether one node can resume and recheck its readers. `name` is for messages.
- */
+/* Whether one node can resume its readers. `name` is for messages. */
 static void health_flows_readers(struct health_list *list,
                                  struct bytes node,
                                  const char *name,
                                  struct bytes gauges)
 {
     uint64_t unprotected = json_value_number_at(gauges, "resume_unprotected");
-    uint64_t failing = json_value_number_at(gauges, "rechecks_failing");
 
-    if (failing > 0) {
-        health_list_add(
-            list,
-            HEALTH_WARNING,
-            "recheck_failing",
-            (struct health_about){.node = node},
-            "Node %s has readers that wait for a recheck (%" PRIu64
-            "), because onSubscribe or the authorizer is unavailable.",
-            name,
-            failing);
-    }
     if (unprotected > 0) {
         health_list_add(
             list,
@@ -838,6 +828,42 @@ static void check_resources(struct health *h, const struct health_node *n)
             .now_ms = h->now_ms,
             .disk_failed = h->list.counts[HEALTH_ERROR] > errors},
         &h->shared);
+}
+
+/* Readers that wait for a recheck are only a symptom of a named backend. */
+static void check_backends(struct health *h,
+                           const struct bytes *arrays,
+                           size_t count)
+{
+    struct backend_report r = {0};
+    struct health_about waits = {0};
+    uint64_t readers = 0;
+
+    backend_report_merge(arrays, count, &r);
+    for (size_t i = 0; i < r.count; i++) {
+        const struct backend_report_problem *p = &r.problems[i];
+
+        health_list_add(&h->list,
+                        p->failing ? HEALTH_ERROR : HEALTH_WARNING,
+                        p->failing ? "backend_failing" : "backend_slow",
+                        (struct health_about){.name = p->name},
+                        "%s",
+                        p->message);
+    }
+    for (struct health_node *n = h->nodes; n < h->nodes + h->node_count; n++) {
+        readers += gauge(n, "rechecks_failing");
+        waits = gauge(n, "rechecks_failing") > 0 ? about_node(n) : waits;
+    }
+    if (readers > 0 && !r.stops_rechecks) {
+        health_list_add(
+            &h->list,
+            HEALTH_WARNING,
+            "recheck_failing",
+            waits,
+            "Readers wait for a recheck (%" PRIu64
+            "), because onSubscribe or the authorizer fails for them.",
+            readers);
+    }
 }
 
 static void check_shared(struct health *h)
@@ -932,6 +958,7 @@ void health_write(struct bytes stats,
         "time_ms", "nodes", "missing", "sinks", NULL};
     AUTO_FREE struct health *h = alloc_zero(sizeof(*h));
     struct bytes sources[NODES_MAX] = {{0}};
+    struct bytes backends[NODES_MAX] = {{0}};
     size_t responded = 0;
     struct bytes is[4];
 
@@ -943,6 +970,7 @@ void health_write(struct bytes stats,
     for (size_t i = 0; i < h->node_count; i++) {
         if (h->nodes[i].responded) {
             read_peers(h, &h->nodes[i]);
+            backends[responded] = h->nodes[i].is[BACKENDS];
             sources[responded++] = h->nodes[i].is[SOURCES];
         }
     }
@@ -954,6 +982,7 @@ void health_write(struct bytes stats,
         check_links(h, i);
     }
     health_capacity_end(&h->list, &h->shared);
+    check_backends(h, backends, responded);
     check_shared(h);
     check_config(h, stats);
     health_flows_sources(&h->list, sources, responded, behind_ms_max);

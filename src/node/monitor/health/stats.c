@@ -9,6 +9,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/disk_stall.h"
+#include "src/node/monitor/health/backend_report.h"
 #include "src/node/monitor/health/health.h"
 #include "src/node/sink/sink_status.h"
 #include "src/node/survey/survey_query.h"
@@ -304,6 +305,8 @@ static bool step(struct shard *shard, struct survey_part *part)
     write_values(o, "gauges", gauges, out);
     write_values(o, "counters", counters, out);
     write_latencies(o, out);
+    backend_report_stats(
+        o->backends, shard->now.mono_ms, share_bytes(part->question) / 32, out);
     stats_write_view(buffer_view(&cluster), share_bytes(part->question), out);
     buffer_text(out, "}]}");
     return true;

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The size of a report is bounded, so that a survey of 32 nodes has room. */
+#include "src/node/monitor/health/backend_report.h"
+
+#include "base/cleanup.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
+#include "src/node/common/metrics.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+#define LABELS_BYTES (BACKEND_NAME_BYTES_MAX + 48)
+
+/* The metrics are in the order of the values. */
+static_assert(METRICS_TOLD_backend_call_ms - METRICS_TOLD_backend_failing ==
+                  BACKEND_WATCH_VALUES - 1,
+              "each value has a metric");
+
+void backend_report_metrics(struct backend_watch *w,
+                            uint64_t now_ms,
+                            struct buffer *out)
+{
+    AUTO_FREE struct backend_watch *all = backend_watch_copy(w, now_ms);
+    char labels[LABELS_BYTES];
+
+    for (unsigned value = 0; value < BACKEND_WATCH_VALUES; value++) {
+        enum metrics_told told = METRICS_TOLD_backend_failing + value;
+
+        metrics_family(out, told);
+        for (size_t i = 0; i < all->count; i++) {
+            const struct backend_watch_entry *e = &all->entries[i];
+
+            (void)snprintf(labels,
+                           sizeof(labels),
+                           "kind=\"%s\",backend=\"%s\"",
+                           e->kind,
+                           e->name);
+            metrics_labeled(out, told, labels, e->values[value]);
+        }
+    }
+}
+
+void backend_report_stats(struct backend_watch *w,
+                          uint64_t now_ms,
+                          size_t bytes_max,
+                          struct buffer *out)
+{
+    AUTO_FREE struct backend_watch *all = backend_watch_copy(w, now_ms);
+    size_t end = out->len + bytes_max;
+
+    json_edit_open(out, "backends", '[');
+    for (unsigned v = BACKEND_WATCH_FAILING; v <= BACKEND_WATCH_SLOW; v++) {
+        for (size_t i = 0; i < all->count; i++) {
+            const struct backend_watch_entry *e = &all->entries[i];
+
+            if (e->values[v] > 0 && out->len < end) {
+                json_edit_item_object(out);
+                json_edit_text(out, "kind", e->kind);
+                json_edit_text(out, "name", e->name);
+                json_edit_flag(out, "failing", v == BACKEND_WATCH_FAILING);
+                buffer_u8(out, '}');
+            }
+        }
+    }
+    buffer_u8(out, ']');
+}
+
+static void add(struct backend_report *r,
+                struct bytes item,
+                bool failing,
+                size_t node_count)
+{
+    struct bytes kind = json_value_find(item, "kind");
+    struct bytes name = json_value_inside(json_value_find(item, "name"));
+    struct backend_report_problem *p = r->problems;
+    const char *advice = json_value_is(kind, BACKEND_WATCH_HANDLER)
+                             ? " See handler.failed in the log."
+                             : " See auth.failed in the log.";
+
+    while (p < r->problems + r->count &&
+           !(bytes_equal(p->kind, kind) && bytes_equal_text(name, p->name))) {
+        p++;
+    }
+    if (p == r->problems + BACKEND_REPORT_PROBLEMS_MAX ||
+        name.len >= sizeof(p->name) || (p->failing && !failing)) {
+        return;
+    }
+    r->count += p == r->problems + r->count;
+    r->stops_rechecks |=
+        failing && (json_value_is(kind, BACKEND_WATCH_AUTHORIZER) ||
+                    bytes_ends_with(name, bytes_text(".on_subscribe")));
+    p->kind = kind;
+    p->failing = failing;
+    (void)snprintf(p->name, sizeof(p->name), "%.*s", (int)name.len, name.data);
+    (void)snprintf(p->message,
+                   sizeof(p->message),
+                   "The %.*s %s %s on %zu of %zu nodes.%s",
+                   (int)json_value_inside(kind).len,
+                   json_value_inside(kind).data,
+                   p->name,
+                   failing ? "fails" : "takes over a second",
+                   ++p->node_count,
+                   node_count,
+                   failing ? advice : "");
+}
+
+void backend_report_merge(const struct bytes *arrays,
+                          size_t node_count,
+                          struct backend_report *ret)
+{
+    struct bytes item;
+    struct json j;
+
+    for (int failing = 1; failing >= 0; failing--) {
+        for (size_t i = 0; i < node_count; i++) {
+            for (json_value_items(&j, arrays[i]); json_value_item(&j, &item);) {
+                if (json_value_true(json_value_find(item, "failing")) ==
+                    failing) {
+                    add(ret, item, failing, node_count);
+                }
+            }
+        }
+    }
+}
