@@ -1302,6 +1302,10 @@ components:
           type: array
           minItems: 1
           items: {$ref: '#/components/schemas/Error'}
+        message:
+          type: string
+          description: The reason, in the error response to a request whose
+            `X-Amz-User-Agent` starts with `aws-amplify`.
     Error:
       type: object
       required: [errorType]

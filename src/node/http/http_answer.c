@@ -8,6 +8,7 @@
 #include "proto/http/http_body.h"
 #include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
+#include "proto/json/json_edit.h"
 #include "src/node/client/arrival.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
@@ -231,6 +232,20 @@ const char *http_answer_hint(enum problem problem)
                : "";
 }
 
+/* aws-amplify shows "Unknown error" unless the body has a top-level message.
+ * Other clients get exactly AWS's body, because some reject another member. */
+static void add_message(const struct client *c, const char *message)
+{
+    struct buffer *text = &c->shard->text;
+
+    if (bytes_starts_with(http_request_field(c->request, "x-amz-user-agent"),
+                          bytes_text("aws-amplify"))) {
+        text->len--;
+        json_edit_text(text, "message", message);
+        buffer_u8(text, '}');
+    }
+}
+
 void http_answer_problem(struct client *client,
                          struct moment now,
                          enum problem problem,
@@ -241,6 +256,9 @@ void http_answer_problem(struct client *client,
     const char *name = words != NULL && words->name[0] != '\0'
                            ? words->name
                            : problem_name_http(problem);
+    const char *message = words != NULL && words->message[0] != '\0'
+                              ? words->message
+                              : problem_message_http(problem);
     const char *hint = http_answer_hint(problem);
     int status = problem_status(problem);
     struct buffer *out =
@@ -248,13 +266,15 @@ void http_answer_problem(struct client *client,
 
     buffer_clear(text);
     if (client->controls) {
-        answer_control_error(text,
-                             words != NULL && words->message[0] != '\0'
-                                 ? words->message
-                                 : problem_message_http(problem));
+        answer_control_error(text, message);
         name = problem_name_ws(problem); /* AccessDeniedException */
     } else {
         answer_http_error(text, problem, words);
+        add_message(client,
+                    message[0] != '\0' ? message
+                    : hint[0] != '\0'
+                        ? hint
+                        : problem_message_http(PROBLEM_UNAUTHORIZED));
     }
     http_reply_field(out, "content-type", bytes_text("application/json"));
     http_reply_field(out, "x-amzn-errortype", bytes_text(name));
@@ -337,6 +357,7 @@ void http_answer_fault(struct client *client,
     buffer_text(text, ",\"message\":\"");
     json_escape(bytes_text(reason), text);
     buffer_text(text, "\"}]}");
+    add_message(client, reason);
     http_reply_field(out, "content-type", bytes_text("application/json"));
     http_reply_field(
         out, "x-amzn-errortype", bytes_text("BadRequestException"));

@@ -130,6 +130,8 @@ async function refuseKey() {
     const refused = await failure(post('/default/room', 1));
 
     assert.strictEqual(refused.name, 'UnauthorizedException');
+    assert.strictEqual(refused.message,
+        'You are not authorized to make this call.');
     configure(key);
 }
 
@@ -225,6 +227,7 @@ async function sixEvents() {
     const error = await failure(post('/default/six', six));
 
     assert.strictEqual(error.name, 'BadRequestException');
+    assert.strictEqual(error.message, 'Input exceeded 5 event limit');
     if (!old) {
         assert.match(text(await failure(room.channel.publish(six))),
             /InvalidInputError/);
@@ -265,8 +268,8 @@ async function refusedPublishes() {
     assert.match(
         text(await failure(room.channel.publish(1, {apiKey: 'no key'}))),
         /UnauthorizedException/);
-    assert.strictEqual((await failure(post('/nowhere/room', 1))).name,
-        'UnauthorizedException');
+    assert.match(text(await failure(post('/nowhere/room', 1))),
+        /^UnauthorizedException: .* not a declared namespace$/);
     await room.channel.publish('good');
     await arrive(room, ['good']);
     room.sub.unsubscribe();
