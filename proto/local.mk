@@ -57,6 +57,8 @@ libproto_a_SOURCES = \
 	%D%/bridge/oauth.h \
 	%D%/bridge/signature.c \
 	%D%/bridge/signature.h \
+	%D%/bridge/trace_headers.c \
+	%D%/bridge/trace_headers.h \
 	%D%/bridge/webhook.c \
 	%D%/bridge/webhook.h \
 	%D%/bridge/worker_frame.h \

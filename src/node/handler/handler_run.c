@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/bridge/invocation.h"
+#include "proto/bridge/trace_headers.h"
 #include "proto/json/json.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
@@ -87,6 +88,7 @@ void handler_run_cancel(struct handler_run *run)
     handler_unref(run->handler);
     buffer_done(&run->invocation);
     buffer_done(&run->ids);
+    buffer_done(&run->trace);
     free(run->caller);
     free(run);
 }
@@ -110,6 +112,11 @@ void handler_run_table_free(struct handlers *all)
     map_done(&all->lanes);
     handler_outcome_done(all);
     free(all);
+}
+
+static const struct handler_hook *hook_of(const struct handler_run *run)
+{
+    return &run->handler->hooks[run->operation];
 }
 
 struct handler_run *handler_run_for(struct client *client,
@@ -136,6 +143,12 @@ struct handler_run *handler_run_for(struct client *client,
     buffer_init(&run->invocation, CALL_BODY_BYTES_MAX);
     (void)buffer_reserve(&run->invocation, INVOCATION_BYTES_FIRST);
     buffer_init(&run->ids, CLIENT_MSG_EVENTS_MOST * TEXT_UUID_LEN);
+    /* Code chooses its own headers. Kept headers are those of a recheck, whose
+     * request is long past. */
+    if (hook_of(run)->kind == HANDLER_DIRECT && caller->headers.len == 0) {
+        buffer_init(&run->trace, TRACE_HEADERS_BYTES_MAX);
+        (void)trace_headers_print(caller, &run->trace);
+    }
     list_push_back(&run->shard->handlers->runs, &run->node);
     invocation_begin(&run->invocation,
                      caller,
@@ -172,7 +185,7 @@ void handler_run_add(struct handler_run *run,
 bool handler_run_admit(struct handler_run *run, size_t held_bytes)
 {
     size_t bytes = sizeof(*run) + sizeof(struct call) +
-                   run->invocation.capacity + held_bytes;
+                   run->invocation.capacity + run->trace.capacity + held_bytes;
 
     invocation_end(&run->invocation, run->operation == HANDLER_PUBLISH);
     if (run->invocation.overflowed ||
@@ -216,11 +229,6 @@ static void fail(struct handler_run *run,
                                                     : PROBLEM_HANDLER_FAILED,
                                      .part = run->part,
                                      .outage = run->outage});
-}
-
-static const struct handler_hook *hook_of(const struct handler_run *run)
-{
-    return &run->handler->hooks[run->operation];
 }
 
 /* The members of an answer; those from FAILED on are believed of code alone. */
@@ -538,6 +546,7 @@ void handler_run_start(struct handler_run *run, handler_done *done, void *owner)
     if (hook->kind == HANDLER_DIRECT) {
         call = ask(run, hook->backend, done != NULL ? on_direct : on_unawaited);
         aws_call_invoke(call, hook->invoke == HANDLER_EVENT);
+        buffer_append(&call->fields, buffer_view(&run->trace));
     } else {
         call = ask(run, run->handler->code, on_code);
     }

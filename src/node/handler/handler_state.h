@@ -46,6 +46,7 @@ struct handler_run {
     enum handler_operation operation;
     uint32_t user; /* see share_user() */
     struct buffer invocation;
+    struct buffer trace;    /* see trace_headers.h */
     uint32_t context_len;   /* of the invocation, before any state and reply */
     uint32_t requests_left; /* that the code may make to its data source */
     struct buffer ids;      /* of its events, as text */

@@ -22,6 +22,7 @@
 #include "proto/auth/sigv4.h"
 #include "proto/bridge/authorizer.h"
 #include "proto/bridge/invocation.h"
+#include "proto/bridge/trace_headers.h"
 #include "proto/json/json.h"
 #include "proto/key/rights.h"
 #include "proto/proxy/ip.h"
@@ -245,7 +246,22 @@ static void on_verdict(void *owner, const struct call *call)
     end_inquiry(&i->node, m);
 }
 
+/* A handshake has both an object and a request: a browser can set only the
+ * first, and a proxy only the second. */
+static void add_trace(const struct mode_ask *ask, struct call *call)
+{
+    const struct invocation_caller object = {.authorization = ask->shown.text};
+    const struct invocation_caller request = {.request = ask->request};
+
+    if (!trace_headers_print(&object, &call->fields)) {
+        (void)trace_headers_print(&request, &call->fields);
+    }
+}
+
+/* `ask` is NULL if the node asks again by itself. Its trace goes with the call,
+ * but is no part of the subject, so that decisions stay shared. */
 static struct lambda_inquiry *inquire(struct modes *m,
+                                      const struct mode_ask *ask,
                                       const struct auth_rules *rules,
                                       struct bytes question,
                                       uint32_t user)
@@ -288,6 +304,9 @@ static struct lambda_inquiry *inquire(struct modes *m,
     m->has_asked = true;
     splitmix_uuid(&m->random, call->id);
     buffer_text(&call->fields, "content-type: application/json\n");
+    if (ask != NULL) {
+        add_trace(ask, call);
+    }
     buffer_append(&call->body, request);
     authorizer_end(&call->body, call->id);
     metrics_add(m->options->metrics, authorizer_inquiries, 1);
@@ -339,7 +358,7 @@ static bool ask_anew(struct modes *m,
                            PROBLEM_BUSY,
                            "too many requests are waiting for the authorizer");
     }
-    i = inquire(m, api->auth, buffer_view(&question), user);
+    i = inquire(m, ask, api->auth, buffer_view(&question), user);
     /* One sender can make up any number of tokens. */
     i->use.caller = hash_name(bytes_of(site.bytes, sizeof(site.bytes)));
     ret->waiters = &i->waiters;
@@ -462,7 +481,8 @@ enum problem mode_lambda_ask_again(struct modes *m,
     if (rules == NULL) {
         return PROBLEM_AUTHORIZER;
     }
-    inquire(m, rules, lease_question(holder), 0)->keeps_lease |= keeps_lease;
+    inquire(m, NULL, rules, lease_question(holder), 0)->keeps_lease |=
+        keeps_lease;
     return PROBLEM_PENDING;
 }
 
@@ -477,7 +497,7 @@ void mode_lambda_tick(struct modes *m)
             apis_authorizer(m->options->config, terms->source);
 
         if (rules != NULL) {
-            struct lambda_inquiry *i = inquire(m, rules, question, 0);
+            struct lambda_inquiry *i = inquire(m, NULL, rules, question, 0);
 
             m->doubts += !i->doubt;
             i->doubt = true;
