@@ -16,8 +16,10 @@
 #include "src/node/common/aws_call.h"
 #include "src/node/common/call.h"
 
+#include <fcntl.h>
 #include <sodium.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define LETTERS_MAX 128
 
@@ -92,6 +94,14 @@ static bool uses_aws(const struct call *call)
            !uses_oauth(call);
 }
 
+/* libcurl reports that as a failure to resolve or to connect. */
+static bool lacks_descriptors(const struct backend_loop *loop)
+{
+    int fd = fcntl(uv_backend_fd(&loop->uv), F_DUPFD_CLOEXEC, 0);
+
+    return fd < 0 || close(fd) != 0;
+}
+
 /* Other calls than those to AWS get a second try if they cannot have reached
  * the backend, or if it is idempotent. */
 static void on_done(void *context,
@@ -106,7 +116,11 @@ static void on_done(void *context,
 
     aws_call_read_error(call);
     call->unsent = loss == BACKEND_HTTP_UNSENT;
-    if (uses_aws(call)) {
+    if (call->unsent && lacks_descriptors(loop)) {
+        call_fail(call, "the node is out of file descriptors");
+        call->unrelated = true;
+        backend_line_abandon(line, call);
+    } else if (uses_aws(call)) {
         backend_aws_done(loop->aws, line, call, loss);
     } else if (safe && !call->again) {
         call->again = true;

@@ -63,7 +63,7 @@ static void give(const struct share_subject *subject,
 {
     call_fail(call, subject->failure);
     call->status = subject->status;
-    call->borrowed = true;
+    call->unrelated = true;
     buffer_append(&call->answer, buffer_view(&subject->answer));
     call->lasts_ms = subject->lasts_ms;
     call->age_ms = now_ms - subject->answered_ms;

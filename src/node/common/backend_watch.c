@@ -141,7 +141,7 @@ void backend_watch_end(struct backend_watch *w,
         return;
     }
     guard_lock(&w->guard);
-    if (use->result != BACKEND_WATCH_IGNORED) {
+    if (use->result != BACKEND_WATCH_IGNORED && !use->unrelated) {
         record(e, use, now_ms);
     }
     e->open--;

@@ -80,13 +80,14 @@ struct backend_watch {
     struct backend_watch_entry entries[BACKEND_WATCH_MAX];
 };
 
-/* Its owner sets `caller` and `result`, and call_end() sets the last two. */
+/* Its owner sets `caller` and `result`, and call_end() sets the rest. */
 struct backend_watch_use {
     struct backend_watch_entry *entry; /* NULL: it is not open */
     uint64_t caller;                   /* stands for a user or an address */
     enum backend_watch_result result;
     uint64_t took_ms; /* of its calls */
     bool down;        /* a call could not connect, or got status 503 */
+    bool unrelated;   /* see struct call; it is ignored, whatever its result */
 };
 
 /* Reset the use and open it, unless `w` is NULL or all entries have open uses.

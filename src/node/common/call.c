@@ -85,6 +85,7 @@ void call_end(struct call *call)
 {
     if (call->use != NULL) {
         call->use->took_ms += call->took_ms;
+        call->use->unrelated |= call->unrelated;
         call->use->down |= call->unsent || call->status == 503;
     }
     call->done(call->owner, call);

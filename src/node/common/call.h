@@ -57,7 +57,7 @@ struct call {
     uint64_t retry_after_ms;
     uint64_t took_ms; /* with its wait for a turn and its retries */
     bool unsent;      /* its last attempt could not reach the backend */
-    bool borrowed;    /* the answer is that of another shared call */
+    bool unrelated;   /* the answer is another call's, or the node has failed */
     struct buffer answer_fields; /* lines as they came */
     struct buffer answer;
 

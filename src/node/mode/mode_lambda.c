@@ -220,7 +220,6 @@ static void on_verdict(void *owner, const struct call *call)
     struct bytes token = grant_of(&key, &g);
 
     problem = read_verdict(m, call, &g);
-    i->use.result = call->borrowed ? BACKEND_WATCH_IGNORED : i->use.result;
     g.doubt_ms =
         m->now->wall_ms +
         (call->lasts_ms > 0 ? larger(left_ms, DOUBT_MS_MIN) : DOUBT_MS);
