@@ -1,6 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # Alerts for a weir cluster or a single node. Page someone for `critical`: events
 # are being refused or soon will be. A `warning` can wait until working hours.
+#
+# With a scrape and evaluation interval of up to 15 seconds, one alert names a
+# fault's cause within a minute. A rule that mentions ALERTS stays quiet while an
+# earlier one names the cause, so the order matters. The subqueries count the
+# seconds of a state that can come and go, whatever the interval is.
 groups:
   - name: weir
     rules:
@@ -14,8 +19,62 @@ groups:
             The node is down, is catching up, or fails its readiness check.
             Request /readyz or read the node's log for the reason.
 
+      # A peer must confirm it, or the last running node would be blamed.
+      - alert: WeirCutOff
+        expr: >-
+          weir_cluster_links_open == 0 and on (job, instance) (
+            weir_cluster_member_linked{state="self"} and on (job, node)
+            weir_cluster_member_linked{state!="left"} == 0)
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} is cut off from the other nodes'
+          description: >-
+            The node runs, but has no link. Check TCP and UDP on the cluster
+            port in both directions, and the cluster secret.
+
+      - alert: WeirLinkMissing
+        expr: >-
+          weir_cluster_member_linked{state!~"left|forgotten"} == 0
+          and on (job, instance) weir_cluster_links_open > 0
+          and on (job, node) (weir_cluster_member_linked{state="self"}
+            and on (job, instance) weir_cluster_links_open > 0)
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} has no link to {{ $labels.address }}'
+          description: >-
+            Both nodes run and have other links. Check the network between them.
+
+      - alert: WeirOutOfDescriptors
+        expr: >-
+          process_max_fds - process_open_fds < 8
+          and on (job, instance) weir_ready
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} is out of file descriptors'
+          description: >-
+            The node cannot accept or open connections. Raise its open-file
+            limit (LimitNOFILE, ulimit -n).
+
+      # The expiry can make the scrapes fail too.
+      - alert: WeirCertificateExpired
+        expr: >-
+          last_over_time(weir_certificate_expiry_timestamp_seconds[1d]) <= time()
+          and on (job, instance) up
+          unless on (job, instance) (
+            up == 1 unless weir_certificate_expiry_timestamp_seconds)
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}'s TLS certificate has expired"
+          description: >-
+            Clients refuse to connect. Renew tls.certificate.
+
       - alert: WeirTooFewCopies
-        expr: weir_copies_in_reach < weir_copies_needed
+        expr: >-
+          weir_copies_in_reach < weir_copies_needed
+          unless on (job, instance)
+          ALERTS{alertname="WeirCutOff",alertstate="firing"}
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -26,8 +85,8 @@ groups:
 
       - alert: WeirPublishesRefused
         expr: >-
-          rate(weir_publishes_refused_total[5m])
-          > 0.01 * rate(weir_publishes_total[5m])
+          rate(weir_publishes_refused_total[1m])
+          > 0.01 * rate(weir_publishes_total[1m])
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -46,12 +105,15 @@ groups:
             The node refuses publishes. Correct its clock and enable NTP.
 
       - alert: WeirLogFailed
-        expr: increase(weir_log_failures_total[15m]) > 0
+        expr: >-
+          weir_log_write_failing == 1
+          or increase(weir_log_failures_total[45s]) > 0
+          or weir_disk_free_bytes < 2^20 and weir_disk_size_bytes > 0
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} could not write its log'
+          summary: '{{ $labels.instance }} cannot write its log'
           description: >-
-            The disk is full or failing. The node's log has the error.
+            The disk is full or failing. See log.refuses in the node's log.
 
       - alert: WeirDiskStalled
         expr: weir_disk_stalled == 1
@@ -62,8 +124,19 @@ groups:
             The node has waited 10 seconds for data_dir and cannot store events.
             Check the volume and the kernel log, or stop the node.
 
+      - alert: WeirDiskSlow
+        expr: weir_disk_slow == 1 unless weir_disk_stalled == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}'s disk is slow"
+          description: >-
+            Writes of events take more than half a second, and the node's
+            clients wait for them. Check the volume and its limits.
+
       - alert: WeirPeerBehind
-        expr: weir_cluster_peer_behind_seconds > 30
+        expr: >-
+          weir_cluster_peer_behind_seconds > 30
+          unless on (job, instance, node) weir_cluster_member_linked == 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -71,7 +144,7 @@ groups:
             {{ $labels.node }} lags behind {{ $labels.instance }}
           description: >-
             The peer lacks an event that is {{ $value | humanizeDuration }} old.
-            Check that it runs, its disk, and the network between the two nodes.
+            Check its disk, and the network between the two nodes.
 
       - alert: WeirResumeUnprotected
         expr: weir_resume_unprotected > 0
@@ -83,15 +156,19 @@ groups:
             {{ $value }} subscriptions without cursors will miss events when
             they reconnect. The log event resume.refused names the limit.
 
+      # A node that responds to Prometheus is cut off, not dead.
       - alert: WeirMemberDead
-        expr: weir_cluster_members{state="dead"} > 0
-        for: 15m
+        expr: >-
+          count by (job, node, address) (
+            weir_cluster_member_linked{state="dead"})
+          unless on (job, node) weir_cluster_member_linked{state="self"}
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} sees {{ $value }} dead nodes'
+          summary: 'Node {{ $labels.node }} ({{ $labels.address }}) is dead'
           description: >-
-            Restart the nodes, or remove them with `weir cluster forget` if they
-            are gone permanently.
+            It has exited, is frozen, or cannot be reached at all. Its log says
+            why it exited, such as log.failed for a failing disk. Start it, or
+            remove it with `weir cluster forget` if it is gone permanently.
 
       - alert: WeirRunningOut
         expr: weir_capacity_used >= 0.8 * weir_capacity_limit
@@ -142,7 +219,7 @@ groups:
 
       - alert: WeirPublishesSlow
         expr: >-
-          histogram_quantile(0.99, rate(weir_publish_seconds_bucket[5m])) > 1
+          histogram_quantile(0.99, rate(weir_publish_seconds_bucket[1m])) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -152,24 +229,26 @@ groups:
             weir_copy_seconds is also high, check the other nodes and the
             network. Otherwise check this node's disk.
 
+      - alert: WeirSinkFailing
+        expr: >-
+          count_over_time((max by (sink) (weir_sink_failing) == 1)[45s:1s]) > 16
+        labels: {severity: warning}
+        annotations:
+          summary: 'The sink {{ $labels.sink }} keeps failing'
+          description: >-
+            `weir sink show` lists the last attempts and their responses.
+
       - alert: WeirSinkBehind
-        expr: max by (sink) (weir_sink_lag_seconds) > 300
-        for: 5m
+        expr: >-
+          max by (sink) (weir_sink_lag_seconds) > 30 unless on (sink) (
+            weir_sink_failing == 1
+            or ALERTS{alertname="WeirSinkFailing",alertstate="firing"})
         labels: {severity: warning}
         annotations:
           summary: 'The sink {{ $labels.sink }} is behind'
           description: >-
             `weir sink ls` shows the reason. Fix it before the retention of the
             undelivered events ends.
-
-      - alert: WeirSinkFailing
-        expr: max by (sink) (weir_sink_failing) == 1
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: 'The sink {{ $labels.sink }} keeps failing'
-          description: >-
-            `weir sink show` lists the last attempts and their responses.
 
       - alert: WeirSinkMissedEvents
         expr: increase(weir_sink_gaps_total[10m]) > 0
@@ -190,19 +269,54 @@ groups:
             List them with `weir sink parked`, then `retry` or `drop` them.
 
       - alert: WeirSourceDown
-        expr: weir_source_up == 0
-        for: 2m
+        expr: >-
+          count by (job, namespace) (
+            count_over_time((weir_source_up == 0)[45s:1s]) > 16
+            unless on (job, instance) max_over_time(
+              ALERTS{alertname="WeirOutOfDescriptors",alertstate="firing"}[1m]))
         labels: {severity: warning}
         annotations:
           summary: >-
-            {{ $labels.instance }} cannot read the source of
-            {{ $labels.namespace }}
+            {{ $value }} nodes cannot read the source of {{ $labels.namespace }}
           description: >-
-            See source.failed in the node's log for the engine and the reason.
+            weir_source_up is 0 on those nodes. See source.failed in their logs
+            for the engine and the reason.
+
+      - alert: WeirSourceSlow
+        expr: >-
+          count by (job, namespace) (weir_source_slow == 1)
+          unless on (job, namespace)
+          ALERTS{alertname="WeirSourceDown",alertstate="firing"}
+        labels: {severity: warning}
+        annotations:
+          summary: 'The engine of {{ $labels.namespace }} is slow'
+          description: >-
+            It takes more than a second to respond. Check the engine and the
+            network to it.
+
+      - alert: WeirSourcePublishesFail
+        expr: >-
+          count by (job, namespace) (
+            weir_source_publish_failing == 1 unless weir_source_up == 0
+            unless on (job, instance)
+            ALERTS{alertname="WeirOutOfDescriptors",alertstate="firing"})
+          unless on (job, namespace)
+          ALERTS{alertname=~"WeirSource(Down|Slow)",alertstate="firing"}
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: 'The engine of {{ $labels.namespace }} refuses publishes'
+          description: >-
+            `weir status` and engine.write_failed in the nodes' logs have the
+            reason.
 
       - alert: WeirSourceBehind
-        expr: weir_source_lag_seconds > 30
-        for: 2m
+        expr: >-
+          weir_source_lag_seconds > 30 unless on (job, namespace)
+          ALERTS{alertname=~"WeirSource(Down|Slow)",alertstate="firing"}
+          unless on (job, instance) ALERTS{alertstate="firing",
+            alertname=~"Weir(CutOff|OutOfDescriptors|LogFailed|Disk.*)"}
+        for: 15s
         labels: {severity: warning}
         annotations:
           summary: >-

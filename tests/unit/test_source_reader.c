@@ -552,6 +552,32 @@ TAP_CASE(silence_is_reported_and_then_ends_the_program)
     tap_check(source_reader_hung(g.reader));
 }
 
+static void respond_after(struct rig *g, uint64_t ms, unsigned count)
+{
+    g->silent = true;
+    for (unsigned i = 0; i < count; i++) {
+        pass(g, ms);
+        respond(g);
+    }
+    g->silent = false;
+}
+
+TAP_CASE(an_engine_is_slow_only_while_its_responses_keep_coming_late)
+{
+    RIG(g, 0);
+
+    read_two(&g);
+    respond_after(&g, 900, 20);
+    tap_equal(stat_of(&g).slow, 0);
+    respond_after(&g, 3000, 3);
+    tap_equal(stat_of(&g).slow, 0);
+    respond_after(&g, 3000, 2);
+    tap_equal(stat_of(&g).slow, 1);
+    tap_equal(stat_of(&g).up, 1);
+    pass(&g, 5000);
+    tap_equal(stat_of(&g).slow, 0);
+}
+
 TAP_CASE(a_read_that_yields_nothing_is_reported_once_and_started_again)
 {
     RIG(g, 0);

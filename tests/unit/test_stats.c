@@ -102,6 +102,45 @@ TAP_CASE(a_link_that_is_missing_between_two_other_nodes_is_listed_once)
            "unhealthy link_missing");
 }
 
+TAP_CASE(a_node_without_any_link_is_named_and_its_peers_are_not)
+{
+#define COPIES ",'gauges':{'copies_needed':2,'copies_in_reach':1}"
+#define OTHER(node, state) ",{'node':'" node "','state':'" state "'}"
+    expect("'nodes':[" NODE("a", PEER("b", "open", 0), "") "," NODE(
+               "b", PEER("a", "open", 0), "") OTHER("c", "alive") "]",
+           "unhealthy node_unlinked");
+    expect("'nodes':[" NODE("a", "", COPIES) OTHER("b", "dead")
+               OTHER("c", "suspect") "]",
+           "unhealthy node_unlinked");
+    expect("'nodes':[" NODE("a", "", COPIES) OTHER("b", "dead")
+               OTHER("c", "left") "]",
+           "unhealthy too_few_copies node_dead node_left");
+}
+
+TAP_CASE(a_rumor_about_a_node_that_responds_is_no_problem)
+{
+    expect("'nodes':[{'node':'a','state':'suspect','peers':[]}]", "healthy");
+}
+
+TAP_CASE(a_node_with_an_error_is_not_also_behind_and_blames_no_source)
+{
+#define LAGGING(more)                                                         \
+    "'nodes':[" NODE("a", PEER("b", "open", 5000), SOURCE("up", 0)) "," NODE( \
+        "b", PEER("a", "open", 0), SOURCE("down", 5000) more) "]"
+    expect(LAGGING(""), "unhealthy node_behind source_behind source_down");
+    expect(LAGGING(",'disk_stalled':true"), "unhealthy disk_stalled");
+    expect(LAGGING(",'gauges':{'log_write_failing':1}"), "unhealthy disk_full");
+    expect(ONE("'disk_stalled':true" SOURCE("down", 0)),
+           "unhealthy disk_stalled source_down");
+}
+
+TAP_CASE(a_node_with_fewer_than_eight_free_descriptors_is_out_of_them)
+{
+    expect(GAUGES("'process_max_fds':100,'process_open_fds':92"), "healthy");
+    expect(GAUGES("'process_max_fds':100,'process_open_fds':93"),
+           "unhealthy descriptors_exhausted");
+}
+
 TAP_CASE(a_node_that_refuses_work_is_an_error)
 {
     expect(ONE("'readiness':'ok'"), "healthy");
@@ -159,6 +198,9 @@ TAP_CASE(what_needs_attention_is_a_warning)
     expect(EXPIRY(2002592000), "degraded certificate_expiring");
     expect(EXPIRY(2000000000), "unhealthy certificate_expiring");
     expect(GAUGES("'log_corrupt_records':1"), "degraded log_corrupt");
+    expect(GAUGES("'disk_slow':1"), "degraded disk_slow");
+    expect(TWO(SOURCE("up", 0), ",'sources':[{'namespace':'n','slow':true}]"),
+           "degraded source_slow");
     expect(GAUGES("'log_forks':1"), "degraded forked");
     expect(GAUGES("'catalog_faults':1"), "degraded catalog_fault");
     expect(TWO(",'version':'1'", ",'version':'1'"), "healthy");

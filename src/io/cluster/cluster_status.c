@@ -26,6 +26,7 @@ void cluster_status_init(struct cluster_status *s)
     check(gethostname(s->host, sizeof(s->host)) == 0);
     s->started = clock_now();
     buffer_init(&s->backlogs, CLUSTER_STATUS_BYTES_MAX);
+    buffer_init(&s->links, CLUSTER_STATUS_BYTES_MAX);
     for (size_t i = 0; i < SHARD_CLUSTER_FORMS; i++) {
         buffer_init(&s->forms[i], CLUSTER_STATUS_BYTES_MAX);
     }
@@ -37,6 +38,7 @@ void cluster_status_done(struct cluster_status *s)
         buffer_done(&s->forms[i]);
     }
     buffer_done(&s->backlogs);
+    buffer_done(&s->links);
     pthread_mutex_destroy(&s->lock);
 }
 
@@ -167,6 +169,8 @@ static void begin(struct cluster_status *s, uint64_t self)
                    METRICS_TOLD_cluster_peer_behind_ms);
     buffer_clear(&s->backlogs);
     metrics_family(&s->backlogs, METRICS_TOLD_cluster_peer_behind_events);
+    buffer_clear(&s->links);
+    metrics_family(&s->links, METRICS_TOLD_cluster_member_linked);
 }
 
 /* Whose API keys are believed stands behind the members. */
@@ -193,6 +197,7 @@ static void end(struct cluster_status *s,
     buffer_text(json, "]}");
     buffer_text(&s->forms[SHARD_CLUSTER_URLS], "]}");
     buffer_append(&s->forms[SHARD_CLUSTER_METRICS], buffer_view(&s->backlogs));
+    buffer_append(&s->forms[SHARD_CLUSTER_METRICS], buffer_view(&s->links));
     write_states(&s->forms[SHARD_CLUSTER_METRICS], states);
 }
 
@@ -215,6 +220,23 @@ static void write_behind(struct cluster_status *s, const struct line *l)
     }
 }
 
+/* With its own ID, a rule can tell whether a node that its peers miss runs. */
+static void write_link(struct cluster_status *s, const struct line *l)
+{
+    char labels[CLUSTER_ADDRESS_TEXT_BYTES + 64];
+
+    (void)snprintf(labels,
+                   sizeof(labels),
+                   "node=\"%016" PRIx64 "\",address=\"%s\",state=\"%s\"",
+                   l->node,
+                   l->address[0] != '\0' ? l->address : "none",
+                   l->self ? "self" : l->state);
+    metrics_labeled(&s->links,
+                    METRICS_TOLD_cluster_member_linked,
+                    labels,
+                    l->open || l->self);
+}
+
 static void add(struct cluster_status *s, const struct line *l)
 {
     struct buffer *json = &s->forms[SHARD_CLUSTER_JSON];
@@ -227,6 +249,7 @@ static void add(struct cluster_status *s, const struct line *l)
     status_table_row(bytes_from(buffer_view(json), start), true, text);
     buffer_text(text, "\n");
     write_behind(s, l);
+    write_link(s, l);
     if (l->reachable) {
         write_urls(&s->forms[SHARD_CLUSTER_URLS], l->urls);
     }

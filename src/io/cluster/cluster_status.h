@@ -20,6 +20,7 @@ struct cluster_status {
     pthread_mutex_t lock;
     struct buffer forms[SHARD_CLUSTER_FORMS];
     struct buffer backlogs; /* the samples of one metric, while writing */
+    struct buffer links;    /* and of another */
     struct source_members members;
     struct vector awaited; /* those of hub_awaited() that the log has named */
     size_t issuer_count;

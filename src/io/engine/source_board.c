@@ -101,6 +101,8 @@ static void show_metrics(const struct source_board *b, struct buffer *out)
     SHOW(source_partitions_reading, reading);
     SHOW(source_partitions_stopped, stopped);
     SHOW(source_up, up);
+    SHOW(source_slow, slow);
+    SHOW(source_publish_failing, publish_failing);
 #undef SHOW
 }
 
@@ -169,6 +171,7 @@ static void show_json(const struct source_board *b, struct buffer *out)
         json_edit_number(out, "lag_records", stat->lag_records);
         json_edit_number(out, "lag_ms", stat->lag_ms);
         json_edit_number(out, "records", stat->records);
+        json_edit_flag(out, "slow", stat->slow > 0);
         if (b->rows[i].reason[0] != '\0') {
             json_edit_text(out, "reason", b->rows[i].reason);
         }

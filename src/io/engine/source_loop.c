@@ -193,6 +193,7 @@ static void write_board(struct source_loop *loop)
             bytes_text(source_feed_reason(loop->feeds[i], &rows[i].stat)),
             rows[i].reason);
         source_feed_publish_failure(loop->feeds[i], rows[i].publish_failure);
+        rows[i].stat.publish_failing = rows[i].publish_failure[0] != '\0';
         source_reader_ends(reader, ends + count);
         count += rows[i].stat.partitions;
     }

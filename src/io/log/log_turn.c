@@ -24,6 +24,11 @@
 /* A larger batch waits for the link's bandwidth rather than for a sync. */
 #define EAGER_BYTES_MAX ((size_t)1 << 20)
 
+/* A write holds 16 MB at most, so load alone does not make it this slow. */
+#define SLOW_WRITE_MS 500
+#define SLOW_SCORE 3
+#define SLOW_IDLE_MS 30000
+
 /* The cluster thread takes a moment to notice a jump of the clock. */
 static void follow_clock(struct log_thread *t)
 {
@@ -284,6 +289,22 @@ void log_turn_begin(struct log_thread *t)
     }
 }
 
+/* A slow write of events raises the score, and a fast one lowers it, so a
+ * single pause of the process or the disk is not reported. */
+static void time_write(struct log_thread *t, uint64_t began_ms, bool wrote)
+{
+    uint64_t now_ms = clock_now().mono_ms;
+
+    if (wrote && now_ms - began_ms > SLOW_WRITE_MS) {
+        t->slow_score = smaller(t->slow_score + 1, 2 * SLOW_SCORE);
+        t->slow_ms = now_ms;
+    } else if (t->slow_score > 0 &&
+               (wrote || now_ms - t->slow_ms > SLOW_IDLE_MS)) {
+        t->slow_score--;
+    }
+    metrics_set(t->options.metrics, disk_slow, t->slow_score >= SLOW_SCORE);
+}
+
 /* One turn: what waits goes into the log, what has become visible out to the
  * shards. */
 static void commit(struct log_thread *t, struct moment now, bool appends)
@@ -292,6 +313,7 @@ static void commit(struct log_thread *t, struct moment now, bool appends)
     size_t appended = commit_take_appended(t->commit);
     size_t lost;
 
+    time_write(t, now.mono_ms, appended > 0);
     if (appends && (rc != 0 || appended > 0)) {
         note_result(t, rc, &t->why);
     } else if (rc == RC_IO) {

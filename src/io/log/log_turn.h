@@ -37,6 +37,8 @@ struct log_thread {
     size_t appended;        /* events, since then */
     uint64_t round;         /* the last that replication was woken for */
     uint64_t forks_told;
+    uint64_t slow_score; /* see time_write() */
+    uint64_t slow_ms;    /* the end of the last slow write */
     bool clock_is_wrong;
     bool sent_eagerly; /* since the start */
     bool refusing;     /* said so already */

@@ -256,6 +256,7 @@
     X(log_value_bytes, "gauge", "Bytes that count in the value quota")         \
     X(log_value_index_bytes, "gauge", "Index memory that the values need")     \
     X(log_index_bytes_max, "gauge", "Value of log.index_bytes_max")            \
+    X(disk_slow, "gauge", "1 while writes of events take over half a second")  \
     X(disk_free_bytes, "gauge", "Free space on the file system of data_dir")   \
     X(disk_size_bytes, "gauge", "Size of the file system of data_dir")         \
     X(catalog_resources,                                                       \
@@ -301,6 +302,9 @@
     X(ready, "gauge", "1 if /readyz reports ready, otherwise 0")               \
     X(disk_stalled, "gauge", "1 if the disk has not responded for 10 seconds") \
     X(cluster_members, "gauge", "Cluster members by state")                    \
+    X(cluster_member_linked,                                                   \
+      "gauge",                                                                 \
+      "1 if this node has a link to the member; its own state is self")        \
     X(cluster_peer_behind_ms,                                                  \
       "gauge",                                                                 \
       "Age of the oldest event that this node has and the peer lacks")         \
@@ -339,6 +343,12 @@
     X(source_up,                                                               \
       "gauge",                                                                 \
       "1 if this node can read a source's topic, otherwise 0")                 \
+    X(source_slow,                                                             \
+      "gauge",                                                                 \
+      "1 while the engine takes over a second to respond")                     \
+    X(source_publish_failing,                                                  \
+      "gauge",                                                                 \
+      "1 while this node's publishes to a source's topic fail")                \
     X(cell_up, "gauge", "1 if the control topic works here, otherwise 0")      \
     X(cell_rejected_records, "counter", "Invalid control topic records")       \
     X(presence_bytes, "gauge", "Memory used by this node's presence entries")  \

@@ -34,6 +34,11 @@
 #define RANKS_MAX 3
 #define SUBSTITUTE_MS 180000
 
+/* An engine is slow once its responses have been late for SLOW_MS, with no
+ * pause of RESPONSE_MS between the late ones. */
+#define LATE_MS 1000
+#define SLOW_MS 10000
+
 /* Whether the log lacks something that the engine had at the start. */
 static bool is_awaited(const struct source_part *p)
 {
@@ -786,11 +791,24 @@ void source_reader_flush(struct source_reader *r)
     }
 }
 
+static void note_lateness(struct source_reader *r)
+{
+    if (r->clock_ms >= r->late_until_ms) {
+        r->late_since_ms = r->clock_ms;
+        r->stat.slow = 0;
+    }
+    if (r->asking && r->clock_ms - r->asked_ms >= LATE_MS) {
+        r->late_until_ms = r->clock_ms + RESPONSE_MS;
+        r->stat.slow = r->clock_ms - r->late_since_ms >= SLOW_MS;
+    }
+}
+
 static void keep_asking(struct source_reader *r)
 {
     if (r->asking && r->counted) {
         note_answers(r);
     }
+    note_lateness(r);
     if (r->asking && r->clock_ms - r->asked_ms >= RESPONSE_MS) {
         if (!r->failing) {
             fail_all(r, "the engine has not responded for five seconds");

@@ -83,7 +83,9 @@ struct source_stat {
     uint64_t partitions; /* that the node takes */
     uint64_t reading;    /* of those */
     uint64_t stopped;
-    uint64_t up; /* 1 if the engine responds and nothing fails, otherwise 0 */
+    uint64_t up;   /* 1 if the engine responds and nothing fails, otherwise 0 */
+    uint64_t slow; /* 1 if its responses keep coming late */
+    uint64_t publish_failing; /* left 0; only the writers know it */
 };
 
 /* Where a partition ends in the engine. */

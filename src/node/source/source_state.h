@@ -137,6 +137,8 @@ struct source_reader {
     uint64_t failed_ms; /* the last failure */
     uint64_t told_ms;   /* the last one that was reported, and its reason */
     uint64_t told_hash;
+    uint64_t late_since_ms; /* a series of late responses began */
+    uint64_t late_until_ms; /* it ends then, unless another one is late */
 
     size_t count;
     struct source_part parts[SOURCE_RULES_TAKEN_MAX]; /* by index */

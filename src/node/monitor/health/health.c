@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One cause gives one problem: a dead node is not also unlinked and behind, and
- * what many nodes report of a peer or a source is listed once. */
+ * what many nodes report of a peer or a source is listed once. A node with an
+ * error of its own cannot judge its sources and backends, and one without any
+ * link cannot judge its peers. */
 #include "src/node/monitor/health/health.h"
 
 #include "base/alloc.h"
@@ -14,13 +16,16 @@
 #include "src/node/monitor/health/backend_report.h"
 #include "src/node/monitor/health/capacity.h"
 #include "src/node/monitor/health/capacity_table.h"
+#include "src/node/monitor/health/health_list.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 
 #define NODES_MAX 64
 #define DISK_FULL_BYTES ((uint64_t)1 << 20)
+
+/* The count is a sample, and connections come and go at the limit. */
+#define DESCRIPTORS_SPARE 8
 
 enum field {
     NODE,
@@ -59,118 +64,18 @@ struct health_node {
     char name[128]; /* for messages */
     bool alive;
     bool responded;
+    bool linked;        /* to any node, by its own report or another's */
+    bool sick;          /* it has an error of its own */
     uint64_t links;     /* a bit for each node to which it has a link */
     uint64_t behind_ms; /* the most that a linked node reports */
 };
-
-/* The list of a cluster's problems, and the verdict that follows from it.
- * Each severity has its own room, so warnings never crowd out an error. */
-
-/* Problems of one severity beyond this number are only counted. */
-#define HEALTH_LIST_MAX 100
-
-enum health_severity { HEALTH_ERROR, HEALTH_WARNING, HEALTH_SEVERITIES };
-
-struct health_list {
-    struct buffer problems[HEALTH_SEVERITIES];
-    size_t counts[HEALTH_SEVERITIES];
-};
-
-/* What a problem is about: JSON strings, where they apply. */
-struct health_about {
-    struct bytes node;
-    struct bytes peer;
-    struct bytes source;
-    struct bytes sink;
-
-    /* Of a capacity entry, as plain text; or NULL. */
-    const char *resource;
-    const char *name;
-};
-
-/* A JSON string without its quotes, as the arguments of "%.*s". */
-#define HEALTH_NAME(value)             \
-    (int)json_value_inside(value).len, \
-        (const char *)json_value_inside(value).data
-
-#define MESSAGE_BYTES 640
-#define PROBLEMS_BYTES_MAX ((size_t)1 << 20)
-
-static void health_list_init(struct health_list *list)
-{
-    for (size_t i = 0; i < HEALTH_SEVERITIES; i++) {
-        buffer_init(&list->problems[i], PROBLEMS_BYTES_MAX);
-        list->counts[i] = 0;
-    }
-}
-
-/* A `code` is a public name, and never changes. */
-static __attribute__((format(printf, 5, 6))) void health_list_add(
-    struct health_list *list,
-    enum health_severity severity,
-    const char *code,
-    struct health_about about,
-    const char *format,
-    ...)
-{
-    struct buffer *out = &list->problems[severity];
-    char message[MESSAGE_BYTES];
-    va_list arguments;
-
-    if (list->counts[severity]++ >= HEALTH_LIST_MAX) {
-        return;
-    }
-    va_start(arguments, format);
-    (void)vsnprintf(message, sizeof(message), format, arguments);
-    va_end(arguments);
-    buffer_text(out, out->len > 0 ? ",{" : "{");
-    json_edit_text(out, "code", code);
-    json_edit_text(
-        out, "severity", severity == HEALTH_ERROR ? "error" : "warning");
-    json_edit_value(out, "node", about.node);
-    json_edit_value(out, "peer", about.peer);
-    json_edit_value(out, "source", about.source);
-    json_edit_value(out, "sink", about.sink);
-    if (about.resource != NULL) {
-        json_edit_text(out, "resource", about.resource);
-    }
-    if (about.name != NULL && about.name[0] != '\0') {
-        json_edit_text(out, "name", about.name);
-    }
-    json_edit_text(out, "message", message);
-    buffer_u8(out, '}');
-}
-
-/* Append the verdict, and free the list. */
-static void health_list_end(struct health_list *list, struct buffer *out)
-{
-    const char *status =
-        list->counts[HEALTH_WARNING] > 0 ? "degraded" : "healthy";
-    size_t omitted = 0;
-
-    buffer_u8(out, '{');
-    json_edit_text(
-        out, "status", list->counts[HEALTH_ERROR] > 0 ? "unhealthy" : status);
-    buffer_text(out, ",\"problems\":[");
-    for (size_t i = 0; i < HEALTH_SEVERITIES; i++) {
-        if (list->counts[i] > 0) {
-            json_edit_item(out, buffer_view(&list->problems[i]));
-        }
-        omitted += list->counts[i] - smaller(list->counts[i], HEALTH_LIST_MAX);
-        buffer_done(&list->problems[i]);
-    }
-    buffer_u8(out, ']');
-    if (omitted > 0) {
-        json_edit_number(out, "problems_omitted", omitted);
-    }
-    buffer_u8(out, '}');
-}
 
 struct health {
     uint64_t behind_ms_max;
     uint64_t now_ms;
     struct health_node nodes[NODES_MAX];
     size_t node_count;
+    size_t member_count; /* without those that have left */
     struct health_list list;
     struct capacity_list shared;
 };
@@ -198,6 +103,7 @@ static void read_nodes(struct health *h, struct bytes nodes)
         (void)json_value_pick(json, field_names, n->is);
         n->alive = json_value_is(n->is[STATE], "alive");
         n->responded = n->is[PEERS].len > 0;
+        h->member_count += !json_value_is(n->is[STATE], "left");
         place = json_value_inside(n->is[ADDRESS]).len > 0 ? n->is[ADDRESS]
                                                           : n->is[HOST];
         (void)snprintf(n->name,
@@ -224,10 +130,17 @@ static void read_peers(struct health *h, struct health_node *n)
 
             if (bytes_equal(other->is[NODE], id)) {
                 n->links |= UINT64_C(1) << i;
+                n->linked = other->linked = true;
                 other->behind_ms = larger(other->behind_ms, behind_ms);
             }
         }
     }
+}
+
+/* Of two nodes without a link, neither is the likelier cause. */
+static bool is_unlinked(const struct health *h, const struct health_node *n)
+{
+    return n->alive && !n->linked && h->member_count > 2;
 }
 
 static void check_state(struct health *h, const struct health_node *n)
@@ -235,16 +148,16 @@ static void check_state(struct health *h, const struct health_node *n)
     uint64_t seconds = json_value_number(n->is[SINCE]) / 1000;
 
     if (json_value_is(n->is[STATE], "dead")) {
-        health_list_add(
-            &h->list,
-            HEALTH_ERROR,
-            "node_dead",
-            about_node(n),
-            "Node %s has been dead for %" PRIu64
-            " s. Start it, or remove it with 'weir cluster forget'.",
-            n->name,
-            seconds);
-    } else if (json_value_is(n->is[STATE], "suspect")) {
+        health_list_add(&h->list,
+                        HEALTH_ERROR,
+                        "node_dead",
+                        about_node(n),
+                        "Node %s has been dead for %" PRIu64
+                        " s: it has exited, is frozen or is cut off. Start it, "
+                        "or remove it with 'weir cluster forget'.",
+                        n->name,
+                        seconds);
+    } else if (json_value_is(n->is[STATE], "suspect") && !n->responded) {
         health_list_add(&h->list,
                         HEALTH_ERROR,
                         "node_suspect",
@@ -261,7 +174,20 @@ static void check_state(struct health *h, const struct health_node *n)
             " s ago. Start it, or remove it with 'weir cluster forget'.",
             n->name,
             seconds);
-    } else if (n->behind_ms > h->behind_ms_max) {
+    } else if (is_unlinked(h, n)) {
+        health_list_add(&h->list,
+                        HEALTH_ERROR,
+                        "node_unlinked",
+                        about_node(n),
+                        "Node %s has no link to any other node. Check the "
+                        "network between them, and that all of them run.",
+                        n->name);
+    }
+}
+
+static void check_lag(struct health *h, const struct health_node *n)
+{
+    if (!n->sick && n->alive && n->behind_ms > h->behind_ms_max) {
         health_list_add(&h->list,
                         HEALTH_ERROR,
                         "node_behind",
@@ -334,7 +260,8 @@ static void check_links(struct health *h, size_t index)
     for (size_t i = index + 1; a->alive && i < h->node_count; i++) {
         const struct health_node *b = &h->nodes[i];
 
-        if (b->alive && (lacks_link(a, i) || lacks_link(b, index))) {
+        if (b->alive && !is_unlinked(h, a) && !is_unlinked(h, b) &&
+            (lacks_link(a, i) || lacks_link(b, index))) {
             health_list_add(
                 &h->list,
                 HEALTH_ERROR,
@@ -389,7 +316,8 @@ static void check_service(struct health *h, const struct health_node *n)
             "nodes.",
             n->name);
     }
-    if (copies || gauge(n, "copies_in_reach") < gauge(n, "copies_needed")) {
+    if (!is_unlinked(h, n) &&
+        (copies || gauge(n, "copies_in_reach") < gauge(n, "copies_needed"))) {
         health_list_add(
             &h->list,
             HEALTH_ERROR,
@@ -425,6 +353,14 @@ static void check_disk(struct health *h, const struct health_node *n)
                         "disk_full",
                         about_node(n),
                         "The disk of node %s is full.",
+                        n->name);
+    } else if (gauge(n, "disk_slow") > 0) {
+        health_list_add(&h->list,
+                        HEALTH_WARNING,
+                        "disk_slow",
+                        about_node(n),
+                        "The disk of node %s is slow: its writes take more "
+                        "than half a second.",
                         n->name);
     }
     if (corrupt > 0) {
@@ -582,6 +518,7 @@ struct health_source {
     struct bytes stopped; /* the entry of a node that says so */
     struct bytes down;
     size_t down_count;
+    bool slow;
     uint64_t lag_ms;
     struct bytes publish_failure;
     size_t failing_count;
@@ -608,6 +545,7 @@ static void read_source(struct health_sources *all, struct bytes json)
     }
     all->count += s == all->list + all->count;
     s->name = is[0];
+    s->slow |= json_value_true(json_value_find(json, "slow"));
     s->lag_ms = larger(s->lag_ms, json_value_number(is[2]));
     if (json_value_given(is[3])) {
         s->publish_failure = is[3];
@@ -652,6 +590,14 @@ static void check_source(struct health_list *list,
                         s->down_count,
                         node_count,
                         reason);
+    } else if (s->slow) {
+        health_list_add(
+            list,
+            HEALTH_WARNING,
+            "source_slow",
+            about,
+            "The engine of %.*s takes more than a second to respond.",
+            HEALTH_NAME(s->name));
     }
     if (!everywhere && s->lag_ms > behind_ms_max) {
         health_list_add(list,
@@ -815,6 +761,7 @@ static void health_flows_readers(struct health_list *list,
 static void check_resources(struct health *h, const struct health_node *n)
 {
     size_t errors = h->list.counts[HEALTH_ERROR];
+    uint64_t files_max = gauge(n, "process_max_fds");
 
     check_disk(h, n);
     health_flows_readers(&h->list, n->is[NODE], n->name, n->is[GAUGES]);
@@ -828,6 +775,30 @@ static void check_resources(struct health *h, const struct health_node *n)
             .now_ms = h->now_ms,
             .disk_failed = h->list.counts[HEALTH_ERROR] > errors},
         &h->shared);
+    if (files_max > 0 &&
+        gauge(n, "process_open_fds") + DESCRIPTORS_SPARE > files_max) {
+        health_list_add(&h->list,
+                        HEALTH_ERROR,
+                        "descriptors_exhausted",
+                        about_node(n),
+                        "Node %s is out of file descriptors, and cannot accept "
+                        "or open connections.",
+                        n->name);
+    }
+}
+
+static void check_node(struct health *h, size_t index, struct bytes missing)
+{
+    struct health_node *n = &h->nodes[index];
+    size_t errors = h->list.counts[HEALTH_ERROR];
+
+    check_state(h, n);
+    check_missing(h, n, missing);
+    check_service(h, n);
+    check_resources(h, n);
+    n->sick = h->list.counts[HEALTH_ERROR] > errors;
+    check_lag(h, n);
+    check_links(h, index);
 }
 
 /* Readers that wait for a recheck are only a symptom of a named backend. */
@@ -960,6 +931,8 @@ void health_write(struct bytes stats,
     struct bytes sources[NODES_MAX] = {{0}};
     struct bytes backends[NODES_MAX] = {{0}};
     size_t responded = 0;
+    bool cut_off = false;
+    bool all_sick = true;
     struct bytes is[4];
 
     (void)json_value_pick(stats, names, is);
@@ -968,18 +941,22 @@ void health_write(struct bytes stats,
     h->now_ms = json_value_number(is[0]);
     read_nodes(h, is[1]);
     for (size_t i = 0; i < h->node_count; i++) {
-        if (h->nodes[i].responded) {
-            read_peers(h, &h->nodes[i]);
-            backends[responded] = h->nodes[i].is[BACKENDS];
-            sources[responded++] = h->nodes[i].is[SOURCES];
-        }
+        read_peers(h, &h->nodes[i]);
     }
     for (size_t i = 0; i < h->node_count; i++) {
-        check_state(h, &h->nodes[i]);
-        check_missing(h, &h->nodes[i], is[2]);
-        check_service(h, &h->nodes[i]);
-        check_resources(h, &h->nodes[i]);
-        check_links(h, i);
+        cut_off |= h->nodes[i].responded && is_unlinked(h, &h->nodes[i]);
+    }
+    for (size_t i = 0; i < h->node_count; i++) {
+        if (h->nodes[i].responded || !cut_off) {
+            check_node(h, i, is[2]);
+        }
+        all_sick &= h->nodes[i].sick || !h->nodes[i].responded;
+    }
+    for (struct health_node *n = h->nodes; n < h->nodes + h->node_count; n++) {
+        if (n->responded && (!n->sick || all_sick)) {
+            backends[responded] = n->is[BACKENDS];
+            sources[responded++] = n->is[SOURCES];
+        }
     }
     health_capacity_end(&h->list, &h->shared);
     check_backends(h, backends, responded);

@@ -61,6 +61,7 @@ static const struct stats_metric gauges[] = {
     METRIC(log_write_failing),
     METRIC(log_corrupt_records),
     METRIC(log_forks),
+    METRIC(disk_slow),
     METRIC(disk_free_bytes),
     METRIC(disk_size_bytes),
     METRIC(repairs_wanted),
@@ -68,6 +69,8 @@ static const struct stats_metric gauges[] = {
     METRIC(cluster_clock_wrong),
     METRIC(certificate_expiry_timestamp_seconds),
     METRIC(process_resident_memory_bytes),
+    METRIC(process_open_fds),
+    METRIC(process_max_fds),
     {NULL, 0},
 };
 
