@@ -81,6 +81,7 @@ struct client_rare *client_rare(struct client *c)
         list_init(&c->rare->close_node);
         list_init(&c->rare->read_node);
         list_init(&c->rare->delayed);
+        list_init(&c->rare->parked);
         list_init(&c->rare->pending);
         heap_node_init(&c->rare->delay_node);
     }
@@ -89,6 +90,7 @@ struct client_rare *client_rare(struct client *c)
 
 static void drop_delayed(struct client_rare *rare)
 {
+    list_splice_back(&rare->delayed, &rare->parked);
     for (struct list *node; (node = list_pop_front(&rare->delayed)) != NULL;) {
         free(list_entry(node, struct client_delayed, node));
     }
@@ -472,7 +474,8 @@ bool client_wants_read(const struct client *c)
                c->out.len <= limits->send_buffer_max && !client_is_paused(c) &&
                !c->ws.postponed &&
                (client_delayed_bytes(c) <= CLIENT_WINDOW_BYTES ||
-                c->rare->delayed.next == c->rare->delayed.prev) &&
+                (c->rare->delayed.next == c->rare->delayed.prev &&
+                 c->rare->parked.next == c->rare->parked.prev)) &&
                (c->windowed || c->publishes_in_flight < shard_in_flight_max(c));
     case CLIENT_CLOSING:
         return true; /* to notice the peer's end; the bytes are dropped */

@@ -97,6 +97,7 @@ struct client_rare {
     /* Waiting publishes, oldest first, and the last delay (pace.h). */
     uint32_t delayed_bytes;
     struct list delayed;
+    struct list parked; /* they wait for subscribes, and count as delayed */
     const char *paced_by;
     uint64_t paced_ms;
     struct chain_table *chains; /* may be NULL */

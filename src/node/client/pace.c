@@ -9,7 +9,6 @@
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/limit.h"
-#include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 
 #include <stdlib.h>
@@ -30,16 +29,16 @@ static struct list *keep(struct client *c, struct bytes message)
     return &d->node;
 }
 
-void pace_put_back(struct client *client, struct bytes message)
+void pace_park(struct client *client, struct bytes message)
 {
-    struct list *delayed = &client_rare(client)->delayed;
-
-    list_push_back(delayed->next, keep(client, message)); /* to the front */
+    list_push_back(&client->rare->parked, keep(client, message));
 }
 
 void pace_postpone(struct client *client, struct bytes message, uint64_t due_ms)
 {
-    pace_put_back(client, message);
+    struct list *delayed = &client_rare(client)->delayed;
+
+    list_push_back(delayed->next, keep(client, message)); /* to the front */
     client->resting = true;
     if (!client->windowed) {
         client_pause(client);
@@ -103,11 +102,16 @@ static bool may_start(const struct client *c)
            c->publishes_in_flight < shard_in_flight_max(c);
 }
 
+static bool has_queue(const struct client *c)
+{
+    return c->rare != NULL && !list_empty(&c->rare->delayed);
+}
+
 bool pace_enqueue(struct client *client, struct bytes message)
 {
     struct list *delayed;
 
-    if (client_delayed_bytes(client) == 0 && may_start(client)) {
+    if (!has_queue(client) && may_start(client)) {
         return false;
     }
     delayed = &client_rare(client)->delayed;
@@ -117,8 +121,7 @@ bool pace_enqueue(struct client *client, struct bytes message)
 
 void pace_advance(struct client *client)
 {
-    while (client_delayed_bytes(client) > 0 && may_start(client) &&
-           !pending_is_followed(client)) {
+    while (has_queue(client) && may_start(client)) {
         start_first(client);
     }
 }

@@ -9,8 +9,9 @@
  * overtake them, except for a close. Waiting publishes are charged to the
  * budget of unfinished.h.
  *
- * Any WebSocket uses that queue in the same way while its oldest publish waits
- * for a subscribe (pending.h). */
+ * A publish of any WebSocket that waits for a subscribe (pending.h) is *parked*
+ * beside that queue, so that publishes to other channels pass. It counts for
+ * the same limit, and returns to the front of the queue. */
 #ifndef NODE_CLIENT_PACE_H
 #define NODE_CLIENT_PACE_H
 
@@ -40,8 +41,8 @@ void pace_postpone(struct client *client,
                    struct bytes message,
                    uint64_t due_ms);
 
-/* Keep a copy of the current publish as the next one to start. */
-void pace_put_back(struct client *client, struct bytes message);
+/* Park a copy of the current publish, for which pending_delays() is true. */
+void pace_park(struct client *client, struct bytes message);
 
 /* Give the delayed publish to the protocol's `judged` again. */
 void pace_retry(struct client *client);

@@ -55,6 +55,13 @@ static struct pending_request *add(struct client *c,
 /* Detach it from its client, and free it unless it still waits. */
 static void release(struct pending_request *p)
 {
+    if (p->client != NULL && p->followed) {
+        struct client_rare *rare = p->client->rare;
+
+        /* A parked publish precedes those of its channel in the queue. */
+        list_splice_back(&rare->parked, &rare->delayed);
+        list_splice_back(&rare->delayed, &rare->parked);
+    }
     if (p->client != NULL) {
         p->client->rare->pending_bytes -= weight_of(p);
         p->client = NULL;
@@ -163,18 +170,9 @@ bool pending_delays(struct client *c, struct bytes channel)
     {
         struct pending_request *p = pending_of(node);
 
-        p->followed =
-            p->channel.len > 0 &&
-            channel_name_covers(channel_name_view(&p->channel), channel);
-    }
-    return pending_is_followed(c);
-}
-
-bool pending_is_followed(const struct client *c)
-{
-    list_each(node, &c->rare->pending)
-    {
-        if (pending_of(node)->followed) {
+        if (p->channel.len > 0 &&
+            channel_name_covers(channel_name_view(&p->channel), channel)) {
+            p->followed = true;
             return true;
         }
     }
@@ -199,6 +197,7 @@ void pending_cancel(struct client *c)
 void pending_check(const struct client *c)
 {
     size_t bytes = 0;
+    bool followed = false;
 
     list_each(node, &c->rare->pending)
     {
@@ -209,6 +208,8 @@ void pending_check(const struct client *c)
                         : p->waits != has_earlier(c, node, p->id));
         check(!p->followed || !p->blocks);
         bytes += weight_of(p);
+        followed |= p->followed;
     }
+    check(followed || list_empty(&c->rare->parked));
     check(bytes == c->rare->pending_bytes && c->rare->running == NULL);
 }

@@ -4,9 +4,8 @@
  * settings may have changed.
  *
  * A subscribe delays the later messages with its id, which queue behind it, and
- * a publish to one of its channels, which waits with the client's other
- * publishes (pace.h). While any other request waits, the node does not read its
- * client. */
+ * a publish to one of its channels, which is parked (pace.h). While any other
+ * request waits, the node does not read its client. */
 #ifndef NODE_CLIENT_PENDING_H
 #define NODE_CLIENT_PENDING_H
 
@@ -64,10 +63,9 @@ bool pending_follow(struct client *c,
                     const struct client_msg *msg);
 
 /* Whether a publish to `channel` must wait, because a pending subscribe may be
- * meant to see it or a reply. pending_is_followed() is then true until those
- * subscribes have had their responses. The client must have a `rare`. */
+ * meant to see it or a reply. When such a subscribe ends, all parked publishes
+ * are tried again in their order. The client must have a `rare`. */
 bool pending_delays(struct client *c, struct bytes channel);
-bool pending_is_followed(const struct client *c);
 
 /* The request that is running again, or NULL. */
 static inline struct pending_request *pending_running(const struct client *c)

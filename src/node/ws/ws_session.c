@@ -71,7 +71,7 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     }
     if (client_pending_bytes(c) > 0 &&
         pending_delays(c, channel_name_view(&name))) {
-        pace_put_back(c, msg->text);
+        pace_park(c, msg->text);
         return PROBLEM_PENDING;
     }
     if (c->has_waiters) {
