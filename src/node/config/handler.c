@@ -64,15 +64,43 @@ char *handler_code_use(const char *name,
     return texts_string(buffer_view(&use));
 }
 
-/* Whether a line that is not just a comment contains `name`. */
-static bool mentions(struct bytes code, const char *name)
+/* The last character of the comment or quoted string at `at`; or else `at`. */
+static const char *skip_text(const char *at)
 {
-    for (struct bytes line; bytes_split(&code, '\n', &line);) {
-        if (bytes_contain_text(line, name) &&
-            !bytes_starts_with(bytes_trim(line), bytes_text("//")) &&
-            !bytes_starts_with(bytes_trim(line), bytes_text("* "))) {
+    const char *end = at + 1;
+
+    if (*at == '/' && *end == '/') {
+        return at + strcspn(at, "\r\n") - 1;
+    }
+    if (*at == '/' && *end == '*') {
+        end = strstr(at + 2, "*/");
+        return end != NULL ? end + 1 : at + strlen(at) - 1;
+    }
+    if (*at != '"' && *at != '\'') {
+        return at;
+    }
+    while (*end != *at && *end != '\0' && *end != '\n') {
+        end += end[0] == '\\' && end[1] != '\0' ? 2 : 1;
+    }
+    return *end == *at ? end : at;
+}
+
+/* Whether `name` is outside comments and strings, or begins a string, as a
+ * computed member does. Only a parser can find the end of a regular expression
+ * or a template, so all the rest of such a line counts. */
+static bool mentions(const char *code, const char *name)
+{
+    bool unsure = false;
+
+    for (const char *at = code; *at != '\0'; at++) {
+        const char *end = unsure ? at : skip_text(at);
+
+        if (strncmp(at + (*at == '"' || *at == '\''), name, strlen(name)) ==
+            0) {
             return true;
         }
+        unsure = *at != '\n' && (unsure || (end == at && strchr("/`\"'", *at)));
+        at = end;
     }
     return false;
 }
@@ -85,10 +113,10 @@ char *handler_code_warning(const char *code)
                                         "setSubscriptionFilter",
                                         "setSubscriptionInvalidationFilter"};
     CLEANUP(buffer_done) struct buffer text = {.cap = 512};
-    bool possible = code != NULL && mentions(bytes_text(code), "extensions");
+    bool possible = code != NULL && mentions(code, "extensions");
 
     for (size_t i = 0; possible && i < sizeof(stubs) / sizeof(*stubs); i++) {
-        if (mentions(bytes_text(code), stubs[i])) {
+        if (mentions(code, stubs[i])) {
             buffer_text(&text,
                         text.len == 0 ? "has calls that do nothing:" : ",");
             buffer_printf(&text, " extensions.%s()", stubs[i]);
