@@ -294,6 +294,7 @@ struct hub_link_stat {
     bool open;       /* else the rest is zero */
     bool latest;     /* the member has PEER_FEATURE_LATEST */
     bool release;    /* it has PEER_FEATURE_RELEASE */
+    bool unfit;      /* see link_peer_is_unfit() */
     uint64_t lag_ms; /* the round trip of the last ping */
     size_t inflight_bytes;
     struct vector have; /* on the member's disk, as it said */
@@ -327,5 +328,17 @@ bool hub_clock_is_wrong(const struct hub *h);
 /* How many connections ended how since the start, and how many are open. */
 uint64_t hub_link_ends(const struct hub *h, enum link_end end);
 size_t hub_links_open_count(const struct hub *h);
+
+/* Let the next pings say whether this node is `unfit`. Returns how many peers
+ * were heard after the monotonic time `since_ms`, and how many of those are
+ * fit.
+ */
+struct hub_peers {
+    size_t heard;
+    size_t fit;
+};
+struct hub_peers hub_links_exchange_fitness(struct hub *h,
+                                            bool unfit,
+                                            uint64_t since_ms);
 
 #endif

@@ -419,6 +419,7 @@ void hub_link_stat(const struct hub *h,
         ret->open = true;
         ret->latest = !l->drops_values;
         ret->release = l->release;
+        ret->unfit = link_peer_is_unfit(l->link);
         ret->lag_ms = link_lag_ms(l->link);
         ret->inflight_bytes = link_inflight_bytes(l->link);
         vector_copy(&ret->have, replication_peer_have(l->peer));

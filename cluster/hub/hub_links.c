@@ -79,6 +79,27 @@ bool hub_links_with_unsuspected(const struct hub *h)
     return true;
 }
 
+struct hub_peers hub_links_exchange_fitness(struct hub *h,
+                                            bool unfit,
+                                            uint64_t since_ms)
+{
+    struct hub_peers peers = {0};
+
+    list_each(node, &h->links)
+    {
+        struct hub_link *l = list_entry(node, struct hub_link, node);
+
+        if (l->peer != NULL) {
+            bool heard = link_heard_ms(l->link) > since_ms;
+
+            link_set_unfit(l->link, unfit);
+            peers.heard += heard;
+            peers.fit += heard && !link_peer_is_unfit(l->link);
+        }
+    }
+    return peers;
+}
+
 size_t hub_links_open_count(const struct hub *h)
 {
     size_t count = 0;

@@ -194,6 +194,7 @@ static int on_any(struct link *l,
         return on_hello(l, &frame->hello, now);
     }
     if (frame->kind == PEER_PING) {
+        l->peer_unfit = frame->unfit;
         on_ping(l, frame->nonce, now);
     } else if (frame->kind == PEER_PONG) {
         on_pong(l, frame, now);
@@ -306,6 +307,7 @@ bool link_takes_news(const struct link *l)
 static void mark_bulk(struct link *l)
 {
     const struct peer_frame ping = {.kind = PEER_PING,
+                                    .unfit = l->unfit,
                                     .nonce = BULK_MARK | l->bulk_sent};
 
     l->bulk_marked = l->bulk_sent;
@@ -416,7 +418,7 @@ uint64_t link_deadline_ms(const struct link *l)
 
 void link_tick(struct link *l, struct moment now)
 {
-    struct peer_frame ping = {.kind = PEER_PING};
+    struct peer_frame ping = {.kind = PEER_PING, .unfit = l->unfit};
 
     if (now.mono_ms < link_deadline_ms(l)) {
         return;
@@ -438,6 +440,21 @@ void link_tick(struct link *l, struct moment now)
         l->ping_sent_ms = now.mono_ms;
     }
     l->ping_due_ms = now.mono_ms + l->settings.ping_interval_ms;
+}
+
+void link_set_unfit(struct link *l, bool unfit)
+{
+    l->unfit = unfit;
+}
+
+bool link_peer_is_unfit(const struct link *l)
+{
+    return l->peer_unfit;
+}
+
+uint64_t link_heard_ms(const struct link *l)
+{
+    return l->heard_ms;
 }
 
 bool link_is_open(const struct link *l)

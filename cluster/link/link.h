@@ -141,6 +141,14 @@ void link_output_sent(struct link *l, size_t n);
 uint64_t link_deadline_ms(const struct link *l);
 void link_tick(struct link *l, struct moment now);
 
+/* Each ping says whether its sender is unable to show new events. A peer whose
+ * release does not say so counts as fit. */
+void link_set_unfit(struct link *l, bool unfit);
+bool link_peer_is_unfit(const struct link *l);
+
+/* When the last chunk arrived, in mono_ms. */
+uint64_t link_heard_ms(const struct link *l);
+
 /* Whether HELLO of the peer is here, which proves that it has the secret. */
 bool link_is_open(const struct link *l);
 enum link_end link_end(const struct link *l);

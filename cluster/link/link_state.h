@@ -42,6 +42,8 @@ struct link {
     uint64_t distance_ms;
     uint64_t pong_count;
     struct peer_clock peer_clock;
+    bool unfit;      /* what our pings say */
+    bool peer_unfit; /* what the peer's last ping said */
 };
 
 #endif

@@ -234,6 +234,7 @@ struct peer_frame {
         struct {
             uint64_t nonce;   /* PING, PONG, SYNC and SYNCED */
             uint64_t wall_ms; /* PONG: the sender's clock */
+            bool unfit;       /* PING: the sender cannot show new events */
         };
         uint32_t goodbye; /* enum peer_goodbye, or not known here */
         struct peer_error error;

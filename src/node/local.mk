@@ -149,6 +149,8 @@ libnode_a_SOURCES = \
 	%D%/common/disk_stall.h \
 	%D%/common/engine_call.c \
 	%D%/common/engine_call.h \
+	%D%/common/fitness.c \
+	%D%/common/fitness.h \
 	%D%/common/intake.c \
 	%D%/common/intake.h \
 	%D%/common/limiter.c \

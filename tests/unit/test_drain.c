@@ -187,4 +187,68 @@ TAP_CASE(those_that_left_by_themselves_are_not_looked_for)
     shard_world_free(w);
 }
 
+/* Let time pass with a look at the fitness as often as a node takes one. */
+static void look(struct shard_world *w, uint64_t ms)
+{
+    for (uint64_t end_ms = w->now.mono_ms + ms; w->now.mono_ms < end_ms;) {
+        w->now.mono_ms += DRAIN_LOOK_MS;
+        shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_FITNESS});
+    }
+}
+
+SHARD_CASE(a_cut_off_node_is_isolated_within_ten_seconds)
+{
+    metrics_set(&w->metrics, cut_off_since_ms, w->now.mono_ms);
+    look(w, FITNESS_TROUBLE_MS + DRAIN_GRACE_MS - DRAIN_LOOK_MS);
+    tap_check(!w->shard->isolated);
+    look(w, 1000);
+    tap_check(w->shard->isolated);
+    metrics_set(&w->metrics, cut_off_since_ms, 0);
+    look(w, DRAIN_LOOK_MS);
+    tap_check(!w->shard->isolated);
+}
+
+SHARD_CASE(a_stalled_disk_isolates_a_node_only_if_a_peer_is_fit)
+{
+    metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);
+    look(w, 60000);
+    tap_check(!w->shard->isolated);
+    metrics_set(&w->metrics, fit_peers, 1);
+    look(w, DRAIN_GRACE_MS + DRAIN_LOOK_MS);
+    tap_check(w->shard->isolated);
+    metrics_set(&w->metrics, fit_peers, 0);
+    look(w, 60000);
+    tap_check(w->shard->isolated);
+}
+
+SHARD_CASE(a_wrong_clock_isolates_a_node_only_if_a_peer_is_fit)
+{
+    metrics_set(&w->metrics, cluster_clock_wrong, 1);
+    look(w, 60000);
+    tap_check(!w->shard->isolated);
+    metrics_set(&w->metrics, fit_peers, 1);
+    look(w, DRAIN_GRACE_MS + DRAIN_LOOK_MS);
+    tap_check(w->shard->isolated);
+}
+
+SHARD_CASE(a_node_that_was_frozen_gets_time_to_recover)
+{
+    metrics_set(&w->metrics, fit_peers, 2);
+    look(w, 1000);
+    metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);
+    w->now.mono_ms += 60000;
+    look(w, 1000);
+    tap_check(!w->shard->isolated);
+}
+
+SHARD_CASE(a_node_whose_turns_are_long_but_end_is_not_isolated)
+{
+    metrics_set(&w->metrics, fit_peers, 2);
+    for (size_t i = 0; i < 10; i++) {
+        metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);
+        look(w, 2 * FITNESS_TROUBLE_MS);
+        tap_check(!w->shard->isolated);
+    }
+}
+
 TAP_MAIN()

@@ -2,7 +2,7 @@
 /* What each request is answered, when, and in what order. */
 #include "base/texts.h"
 #include "src/node/client/client.h"
-#include "src/node/common/disk_stall.h"
+#include "src/node/common/fitness.h"
 #include "src/node/shard/receive.h"
 #include "tests/lib/http_world.h"
 
@@ -67,16 +67,34 @@ SHARD_CASE(publishers_are_sent_elsewhere_where_copies_are_missing)
 
 SHARD_CASE(publishers_are_sent_elsewhere_after_a_long_wait_for_the_disk)
 {
-    w->now.mono_ms += DISK_STALL_MS;
+    w->now.mono_ms += FITNESS_TROUBLE_MS;
     answered(w, GET("/readyz/publish"), 200, "");
     metrics_set(&w->metrics, log_since_ms, w->now.mono_ms + 1);
     answered(w, GET("/readyz/publish"), 200, "");
-    w->now.mono_ms += DISK_STALL_MS;
+    w->now.mono_ms += FITNESS_TROUBLE_MS;
     answered(w, GET("/readyz/publish"), 200, "");
     w->now.mono_ms++;
     answered(w, GET("/readyz/publish"), 503, "");
     answered(w, GET("/readyz"), 200, "");
+    metrics_set(&w->metrics, fit_peers, 1);
+    answered(w, GET("/readyz"), 503, "");
+    answered(w, GET("/livez"), 200, "");
     metrics_set(&w->metrics, log_since_ms, 0);
+    answered(w, GET("/readyz/publish"), 200, "");
+}
+
+/* A node that gets no publishes could not find out that it has room again. */
+SHARD_CASE(a_full_disk_fails_the_check_only_while_writes_keep_failing)
+{
+    w->now.mono_ms += FITNESS_FAILURE_MS;
+    fitness_note_failure(&w->metrics, w->now.mono_ms);
+    w->now.mono_ms += FITNESS_TROUBLE_MS;
+    answered(w, GET("/readyz/publish"), 200, "");
+    fitness_note_failure(&w->metrics, w->now.mono_ms);
+    answered(w, GET("/readyz/publish"), 503, "");
+    w->now.mono_ms += FITNESS_FAILURE_MS;
+    answered(w, GET("/readyz/publish"), 200, "");
+    fitness_note_failure(&w->metrics, w->now.mono_ms);
     answered(w, GET("/readyz/publish"), 200, "");
 }
 

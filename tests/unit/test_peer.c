@@ -195,7 +195,11 @@ TAP_CASE(pings_goodbyes_and_errors_come_back)
     struct peer_frame sent = {.kind = PEER_PING, .nonce = UINT64_MAX};
     struct peer_frame got = back(&sent);
 
-    tap_check(got.nonce == UINT64_MAX);
+    tap_check(got.nonce == UINT64_MAX && !got.unfit);
+    peer_frame_done(&got);
+    sent.unfit = true;
+    got = back(&sent);
+    tap_check(got.unfit);
     peer_frame_done(&got);
     sent = (struct peer_frame){
         .kind = PEER_PONG, .nonce = 0, .wall_ms = 1764000000000};

@@ -10,7 +10,7 @@
 struct trio {
     struct sink_yield nodes[NODES];
     bool unreachable[NODES];
-    bool disk_full[NODES];
+    bool gives_way[NODES];
     size_t holder;
     unsigned claims;
     uint64_t now_ms;
@@ -24,7 +24,7 @@ static void tend(struct trio *t, size_t node)
         .vacant = t->holder == NOBODY,
         .failing = t->holder != NOBODY && t->unreachable[t->holder],
         .unreachable = t->holder == node && t->unreachable[node],
-        .disk_full = t->disk_full[node],
+        .gives_way = t->gives_way[node],
     };
     bool wants = sink_yield_wants(&t->nodes[node], &view);
 
@@ -56,10 +56,12 @@ TAP_CASE(the_lease_ends_up_at_the_only_node_without_trouble)
     tap_check(t.holder == 2 && t.claims == 2);
 }
 
-TAP_CASE(a_node_with_a_full_disk_leaves_the_lease_to_the_others)
+TAP_CASE(an_unfit_node_leaves_the_lease_to_the_others_at_once)
 {
-    struct trio t = {.disk_full = {true, true}};
+    struct trio t = {.gives_way = {true, true}};
 
+    run(&t, 200);
+    tap_equal(t.holder, 2);
     run(&t, 10 * MINUTE);
     tap_check(t.holder == 2 && t.claims == 1);
 }

@@ -448,9 +448,9 @@ static const struct settings_entry node_entries[] = {
          "start."),
     CHOICE("cluster.when_isolated", cluster.when_isolated, "serve",
            "serve disconnect",
-           "With disconnect, a node that has lost its peers closes the "
-           "connections of clients that do not fail over by themselves, once. "
-           "It still accepts new connections."),
+           "With disconnect, a node that has lost its peers, or has a bad disk "
+           "or clock, closes the connections of clients that do not fail over "
+           "by themselves, once. It still accepts new connections."),
     BOOL("cluster.merge_data", cluster.merge_data, "false",
          "Join even if data_dir is another cluster's. Its events, erasures "
          "and settings then apply on all nodes. Set it for one start only."),

@@ -23,6 +23,7 @@
 #include "src/io/net/listener.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/machine.h"
+#include "src/node/common/fitness.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -31,9 +32,6 @@
 /* How old what others are told may be, and how soon they hear of a change. */
 #define STATUS_MS 250
 #define STATUS_SOON_MS 20
-
-/* Outlasts a blip, and lets proxies notice /readyz/publish first. */
-#define ISOLATED_MS 8000
 
 /* How long a goodbye may take. */
 #define GOODBYE_MS_MAX 2000
@@ -59,8 +57,6 @@ struct cluster_loop {
     struct cluster_sockets sockets;
     struct cluster_table table;
     uint64_t strangers_told;
-    uint64_t isolated_ms; /* when the node counts as isolated; 0: not due */
-    bool isolated;
 
     atomic_bool committed; /* said so already, and not taken yet */
     bool stepping;
@@ -91,20 +87,30 @@ static void end(struct cluster_loop *c)
 
 /* A node with a majority has no better peer. Members that have left do not
  * count, so a rolling restart isolates no node. */
-static void watch_isolation(struct cluster_loop *c)
+static bool is_enough(const struct cluster_loop *c, uint64_t nodes)
 {
-    uint64_t now_ms = clock_now().mono_ms;
-    uint64_t reach = METRICS_SUM(&c->options.metrics, 1, copies_in_reach);
+    return nodes >= c->options.copies ||
+           2 * nodes > membership_size(hub_membership(c->inlet.hub));
+}
 
-    if (reach >= c->options.copies ||
-        2 * reach > membership_size(hub_membership(c->inlet.hub))) {
-        c->isolated_ms = 0;
-    } else if (c->isolated_ms == 0) {
-        c->isolated_ms = now_ms + ISOLATED_MS;
-    }
-    if (c->isolated != (c->isolated_ms != 0 && now_ms >= c->isolated_ms)) {
-        c->isolated = !c->isolated;
-        c->options.on_isolated(c->options.context, c->isolated);
+/* A link can be silent for a while before it closes. That time counts too. */
+static void watch_peers(struct cluster_loop *c)
+{
+    const struct cluster_options *o = &c->options;
+    uint64_t now_ms = clock_now().mono_ms;
+    uint64_t silent_ms = now_ms - smaller(now_ms, FITNESS_TROUBLE_MS);
+    struct fitness own =
+        fitness_of(o->all_metrics, o->all_metrics_count, now_ms);
+    struct hub_peers peers = hub_links_exchange_fitness(
+        c->inlet.hub, own.fault != FITNESS_FIT, silent_ms);
+
+    metrics_set(o->metrics, fit_peers, peers.fit);
+    if (is_enough(c, o->metrics->copies_in_reach)) {
+        metrics_set(o->metrics,
+                    cut_off_since_ms,
+                    is_enough(c, 1 + peers.heard) ? 0 : silent_ms);
+    } else if (o->metrics->cut_off_since_ms == 0) {
+        metrics_set(o->metrics, cut_off_since_ms, now_ms);
     }
 }
 
@@ -120,7 +126,7 @@ static void on_status_timer(uv_timer_t *timer)
     cluster_members_look(&c->members, c->inlet.hub, c->options.registry);
     cluster_strangers_count(
         c->inlet.hub, c->options.metrics, &c->strangers_told);
-    watch_isolation(c);
+    watch_peers(c);
     c->status_soon = false;
     (void)uv_timer_start(timer, on_status_timer, STATUS_MS, 0);
 }

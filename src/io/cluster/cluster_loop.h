@@ -39,6 +39,8 @@ struct cluster_options {
     struct cluster_status *status; /* written anew now and then */
     struct mailbox *server; /* MAIL_READY, _DUPLICATE, _FOREIGN, _STOPPED */
 
+    struct metrics *const *all_metrics; /* of every thread, for fitness.h */
+    size_t all_metrics_count;
     struct survey_mail_inbox *surveys;
     struct cluster_issuers *issuers; /* open; the thread's once it runs */
 
@@ -46,8 +48,6 @@ struct cluster_options {
     void (*on_issuers)(void *context, const struct issuer_set *issuers);
     /* From the thread: the wait of a MAIL_CHANGE is over. */
     void (*on_copies)(void *context, void *change, unsigned copies);
-    /* From the thread: the node has become isolated, or has recovered. */
-    void (*on_isolated)(void *context, bool isolated);
     /* From the thread: as in struct hub_options. */
     void (*on_survey)(void *context,
                       uint64_t node,

@@ -57,6 +57,7 @@ struct line {
     const char *address;
     const char *urls;
     bool open; /* its link; never of ourselves */
+    bool unfit;
     uint64_t lag_ms;
     size_t inflight_bytes;
     int64_t clock_ms; /* ahead of the cluster's clock; below 0: behind */
@@ -255,7 +256,8 @@ static void add(struct cluster_status *s, const struct line *l)
     }
     if (l->self) {
         s->members.self = l->node;
-    } else if (l->open && s->members.peer_count < SOURCE_RANK_PEERS_MAX) {
+    } else if (l->open && !l->unfit &&
+               s->members.peer_count < SOURCE_RANK_PEERS_MAX) {
         s->members.peers[s->members.peer_count++] = l->node;
     }
 }
@@ -321,6 +323,7 @@ void cluster_status_write(struct cluster_status *s,
         hub_link_stat(hub, m->id, &stat);
         line.since_ms = now.mono_ms - membership_since_ms(members, i);
         line.open = stat.open;
+        line.unfit = stat.unfit;
         line.lag_ms = stat.lag_ms;
         line.inflight_bytes = stat.inflight_bytes;
         set_behind(&line, &lags->lags[i], now);

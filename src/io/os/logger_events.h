@@ -98,6 +98,10 @@
       "A change to the catalog, a sink or a revocation was applied, but "      \
       "fewer than cluster.copies nodes confirmed that it is on their disks. "  \
       "The other nodes copy it when they can.")                                \
+    X(CLUSTER_FIT,                                                             \
+      INFO,                                                                    \
+      "cluster.fit",                                                           \
+      "This node can show new events again, and is no longer isolated.")       \
     X(CLUSTER_FORKED,                                                          \
       ERROR,                                                                   \
       "cluster.forked",                                                        \
@@ -183,6 +187,12 @@
       "After a crash or a failed write, this node waits for a member that "    \
       "may hold its last events. Its publishes take two syncs until that "     \
       "member returns or is forgotten.")                                       \
+    X(CLUSTER_UNFIT,                                                           \
+      WARN,                                                                    \
+      "cluster.unfit",                                                         \
+      "This node cannot show new events, because of its links, its disk or "   \
+      "its clock. It is isolated, and sends its clients away. Run weir "       \
+      "status.")                                                               \
     X(CLUSTER_UNLINKED,                                                        \
       INFO,                                                                    \
       "cluster.unlinked",                                                      \
@@ -431,7 +441,7 @@
       WARN,                                                                    \
       "sink.yielded",                                                          \
       "This node gives up a sink's lease so that another node can try. It "    \
-      "cannot reach the endpoint, or its disk is full.")                       \
+      "cannot reach the endpoint, or it is isolated.")                         \
     X(CELL_DUPLICATE,                                                          \
       WARN,                                                                    \
       "cell.duplicate",                                                        \

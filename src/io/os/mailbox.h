@@ -29,7 +29,6 @@ enum mail_kind {
     MAIL_ALIVE,   /* to be sent back to the server's */
     MAIL_TASK,    /* struct survey_task, which goes back to the server's */
     MAIL_DRAIN,   /* no more connections, then end; again: end at once */
-    MAIL_REACH,   /* number: enum drain_isolation */
 
     /* For the cluster's. */
     MAIL_COMMITTED, /* the log has grown, or what nodes share changed */

@@ -39,21 +39,6 @@ static void tell_issuers(void *context, const struct issuer_set *issuers)
     }
 }
 
-static void on_isolated(void *context, bool isolated)
-{
-    const struct server_threads *threads = context;
-    const struct server_cluster *cluster = threads->common->options->cluster;
-    bool closes = cluster->when_isolated == SERVER_DISCONNECT;
-    struct mail mail = {.kind = MAIL_REACH, .number = DRAIN_LINKED};
-
-    if (isolated) {
-        mail.number = closes ? DRAIN_DISCONNECT : DRAIN_NOTIFY;
-    }
-    for (uint32_t i = 0; i < threads->shards->count; i++) {
-        mailbox_post(threads->shards->mailboxes[i], &mail, 1);
-    }
-}
-
 /* Every response to a change is a JSON object. AWS SDKs skip these members. */
 static void warn(struct buffer *json, unsigned copies, unsigned required)
 {
@@ -352,7 +337,8 @@ int server_cluster_open(struct server_threads *threads, struct why *why)
         .issuers = &common->issuers,
         .on_issuers = tell_issuers,
         .on_copies = on_copies,
-        .on_isolated = on_isolated,
+        .all_metrics = common->all_metrics,
+        .all_metrics_count = common->all_metrics_count,
         .surveys = threads->surveys,
         .on_survey = on_survey,
         .context = threads,

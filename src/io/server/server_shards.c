@@ -76,6 +76,11 @@ static void tell_news(enum shard_news news,
     } else if (news == SHARD_USER_NEAR_LIMIT) {
         logger_flood(
             LOGGER_FLOOD_USERS, 1, "user=\"%s\" limit=\"%s\"", name, reason);
+    } else if (news == SHARD_UNFIT || news == SHARD_FIT) {
+        logger_line(news == SHARD_FIT ? LOGGER_CLUSTER_FIT
+                                      : LOGGER_CLUSTER_UNFIT,
+                    "reason=\"%s\"",
+                    reason);
     } else if (news_table[news].form == NEWS_NAMED) {
         logger_flood_named(news_table[news].flood, name, reason);
     } else if (news_table[news].form == NEWS_FLOOD) {
@@ -141,6 +146,8 @@ static void complete(struct shard_options *o,
     o->all_metrics = common->all_metrics;
     o->all_metrics_count = common->all_metrics_count;
     o->clustered = common->options->cluster != NULL;
+    o->disconnects = o->clustered && common->options->cluster->when_isolated ==
+                                         SERVER_DISCONNECT;
 }
 
 void server_shards_start(struct server_shards *s,

@@ -33,6 +33,7 @@ struct shard_loop {
     uv_loop_t uv;
     uv_prepare_t turn_end; /* runs before the loop sleeps */
     uv_idle_t again;       /* runs while a fan-out or a replay continues */
+    uv_timer_t fitness_timer;
     uv_timer_t timer;
     uint64_t timer_at_ms; /* what the timer is set to; MOMENT_NEVER: off */
     uint64_t drain_until_ms;
@@ -139,6 +140,11 @@ static void on_silent(struct socket *s)
     on_ended(&s->stream, RC_EXPIRED);
 }
 
+static void on_fitness_timer(uv_timer_t *timer)
+{
+    step(timer->data, &(struct shard_input){.kind = SHARD_INPUT_FITNESS});
+}
+
 static void on_idle(uv_idle_t *handle)
 {
     (void)handle; /* its being active is what keeps the loop from sleeping */
@@ -174,6 +180,7 @@ static void finish(struct shard_loop *loop)
     uv_close((uv_handle_t *)&loop->turn_end, NULL);
     uv_close((uv_handle_t *)&loop->again, NULL);
     uv_close((uv_handle_t *)&loop->timer, NULL);
+    uv_close((uv_handle_t *)&loop->fitness_timer, NULL);
     socket_watch_stop(&loop->watch);
     mailbox_close(&loop->mailbox);
     poller_release(loop->poller);
@@ -444,12 +451,6 @@ static void take_mail(struct shard_loop *loop, const struct mail *mail)
     case MAIL_TASK:
         survey_task_add(&loop->surveys, mail->content);
         break;
-    case MAIL_REACH:
-        step(loop,
-             &(struct shard_input){.kind = SHARD_INPUT_ISOLATION,
-                                   .isolation =
-                                       (enum drain_isolation)mail->number});
-        break;
     case MAIL_DRAIN:
         begin_drain(loop);
         break;
@@ -525,7 +526,14 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
                        &loop->uv,
                        options->config->apis->limits->silence_timeout_ms,
                        on_silent);
-    loop->turn_end.data = loop->timer.data = loop;
+    check(uv_timer_init(&loop->uv, &loop->fitness_timer) == 0);
+    loop->turn_end.data = loop->timer.data = loop->fitness_timer.data = loop;
+    if (options->shard.clustered) {
+        check(uv_timer_start(&loop->fitness_timer,
+                             on_fitness_timer,
+                             DRAIN_LOOK_MS,
+                             DRAIN_LOOK_MS) == 0);
+    }
     check(uv_prepare_start(&loop->turn_end, on_turn_end) == 0);
     loop->shard = shard_new(&loop->options.shard);
     for (size_t port = 0; port < SERVER_PORTS; port++) {

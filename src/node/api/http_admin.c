@@ -31,9 +31,66 @@ static bool lacks_javascript(const struct shard_options *o)
                o->all_metrics, o->all_metrics_count, javascript_missing) > 0;
 }
 
-static bool is_stalled(const struct shard_options *o, struct moment now)
+/* Why clients, or publishers, are better sent elsewhere; status NULL: they may
+ * come. */
+struct fault {
+    const char *status;
+    const char *message;
+};
+
+static struct fault find_fault(const struct client *client, bool publishes)
 {
-    return disk_stall_any(o->all_metrics, o->all_metrics_count, now.mono_ms);
+    const struct shard_options *o = &client->shard->options;
+    struct metrics *const *all = o->all_metrics;
+    size_t count = o->all_metrics_count;
+    struct fitness f = shard_fitness(client->shard);
+
+    if (readiness(client) == SHARD_DIRECTORY) {
+        return (struct fault){"directory",
+                              "This node refuses publishes: its data files "
+                              "were deleted, replaced or made read-only"};
+    }
+    if (readiness(client) == SHARD_INCOMPATIBLE) {
+        return (struct fault){"version",
+                              "This node cannot link with its peers, which run "
+                              "an incompatible release: upgrade all nodes"};
+    }
+    if (readiness(client) == SHARD_ALONE) {
+        return (struct fault){"alone",
+                              "This node is configured to join a cluster but "
+                              "has not reached any member yet"};
+    }
+    if (readiness(client) == SHARD_STALE) {
+        return (struct fault){"stale",
+                              "This node may have values that the cluster has "
+                              "removed, and is comparing them with its peers"};
+    }
+    if (lacks_javascript(o)) {
+        return (struct fault){"javascript",
+                              "A namespace has JavaScript handlers, which this "
+                              "node cannot run: install weir-js"};
+    }
+    if (f.disk && (publishes || f.gives_way)) {
+        return (struct fault){
+            "disk",
+            f.fault == FITNESS_DISK_FULL
+                ? "This node cannot store publishes: its disk is full"
+                : "This node cannot store publishes: its disk has "
+                  "stopped responding"};
+    }
+    if (publishes && f.fault == FITNESS_CLOCK) {
+        return (struct fault){"clock",
+                              "This node refuses publishes: its clock differs "
+                              "from the other nodes"};
+    }
+    if (publishes && (f.fault == FITNESS_LINKS ||
+                      METRICS_SUM(all, count, copies_in_reach) <
+                          METRICS_SUM(all, count, copies_needed))) {
+        return (struct fault){"copies",
+                              "This node refuses publishes: too few nodes are "
+                              "reachable to store the required copies"};
+    }
+    return (struct fault){NULL, NULL};
 }
 
 static void tell(struct buffer *out, enum metrics_told metric, uint64_t value)
@@ -64,6 +121,7 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
 {
     const struct shard_options *options = &client->shard->options;
     struct buffer *text = &client->shard->text;
+    struct fitness f = shard_fitness(client->shard);
 
     buffer_clear(text);
     metrics_print(options->all_metrics, options->all_metrics_count, text);
@@ -74,10 +132,17 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
     metrics_family(text, METRICS_TOLD_build_info);
     metrics_sample(
         text, METRICS_TOLD_build_info, "version", PACKAGE_VERSION, 1);
+    tell(text, METRICS_TOLD_ready, find_fault(client, false).status == NULL);
     tell(text,
-         METRICS_TOLD_ready,
-         readiness(client) == SHARD_READY && !lacks_javascript(options));
-    tell(text, METRICS_TOLD_disk_stalled, is_stalled(options, now));
+         METRICS_TOLD_disk_stalled,
+         disk_stall_any(
+             options->all_metrics, options->all_metrics_count, now.mono_ms));
+    metrics_family(text, METRICS_TOLD_unfit);
+    metrics_sample(
+        text, METRICS_TOLD_unfit, "cause", "clock", f.fault == FITNESS_CLOCK);
+    metrics_sample(text, METRICS_TOLD_unfit, "cause", "disk", f.disk);
+    metrics_sample(
+        text, METRICS_TOLD_unfit, "cause", "links", f.fault == FITNESS_LINKS);
     tell(text, METRICS_TOLD_presence_bytes, roster_bytes(options->roster));
     tell(text,
          METRICS_TOLD_presence_bytes_max,
@@ -108,63 +173,6 @@ enum problem http_admin_live(struct client *client, struct moment now)
                 "application/json",
                 bytes_text("{\"status\":\"ok\"}\n"));
     return PROBLEM_NONE;
-}
-
-/* Why clients, or publishers, are better sent elsewhere; status NULL: they may
- * come. */
-struct fault {
-    const char *status;
-    const char *message;
-};
-
-static struct fault find_fault(const struct client *client, bool publishes)
-{
-    const struct shard_options *o = &client->shard->options;
-    struct metrics *const *all = o->all_metrics;
-    size_t count = o->all_metrics_count;
-
-    if (readiness(client) == SHARD_DIRECTORY) {
-        return (struct fault){"directory",
-                              "This node refuses publishes: its data files "
-                              "were deleted, replaced or made read-only"};
-    }
-    if (readiness(client) == SHARD_INCOMPATIBLE) {
-        return (struct fault){"version",
-                              "This node cannot link with its peers, which run "
-                              "an incompatible release: upgrade all nodes"};
-    }
-    if (readiness(client) == SHARD_ALONE) {
-        return (struct fault){"alone",
-                              "This node is configured to join a cluster but "
-                              "has not reached any member yet"};
-    }
-    if (readiness(client) == SHARD_STALE) {
-        return (struct fault){"stale",
-                              "This node may have values that the cluster has "
-                              "removed, and is comparing them with its peers"};
-    }
-    if (lacks_javascript(o)) {
-        return (struct fault){"javascript",
-                              "A namespace has JavaScript handlers, which this "
-                              "node cannot run: install weir-js"};
-    }
-    if (publishes && is_stalled(o, client->shard->now)) {
-        return (struct fault){"disk",
-                              "This node cannot store publishes: its disk has "
-                              "stopped responding"};
-    }
-    if (publishes && METRICS_SUM(all, count, cluster_clock_wrong) > 0) {
-        return (struct fault){"clock",
-                              "This node refuses publishes: its clock differs "
-                              "from the other nodes"};
-    }
-    if (publishes && METRICS_SUM(all, count, copies_in_reach) <
-                         METRICS_SUM(all, count, copies_needed)) {
-        return (struct fault){"copies",
-                              "This node refuses publishes: too few nodes are "
-                              "reachable to store the required copies"};
-    }
-    return (struct fault){NULL, NULL};
 }
 
 static enum problem answer(struct client *client,

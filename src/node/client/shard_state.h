@@ -14,6 +14,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/client_table.h"
 #include "src/node/common/call.h"
+#include "src/node/common/fitness.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/namespace.h"
 #include "src/node/config/shard_options.h"
@@ -25,7 +26,8 @@ struct shard {
     struct shard_options options;
     struct moment now;     /* of the step */
     bool draining;         /* the node stops */
-    bool isolated;         /* it reaches too few peers: drain.h */
+    bool isolated;         /* it cannot show new events: drain.h */
+    uint64_t isolated_ms;  /* when that is due; 0: it is not */
     struct buffer scratch; /* of one message, while it is looked at */
     struct buffer text;    /* of one answer, while it is made */
     uint64_t date_s;       /* that `date` is for; 0: none */
@@ -133,6 +135,13 @@ static inline void shard_tell(const struct shard *shard,
                               const char *reason)
 {
     shard_options_tell(&shard->options, news, name, reason);
+}
+
+static inline struct fitness shard_fitness(const struct shard *shard)
+{
+    const struct shard_options *o = &shard->options;
+
+    return fitness_of(o->all_metrics, o->all_metrics_count, shard->now.mono_ms);
 }
 
 /* Of the channel's namespace; NULL: there is none. */

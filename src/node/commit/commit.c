@@ -5,6 +5,7 @@
 #include "base/larger.h"
 #include "base/rc.h"
 #include "src/node/commit/commit_state.h"
+#include "src/node/common/fitness.h"
 #include "src/node/erasure/erasure_copies.h"
 
 #include <stdlib.h>
@@ -351,6 +352,7 @@ static void refuse(struct commit *c,
     if (!list_empty(&turn->foreign)) {
         c->blocked_until_ms = now.mono_ms + BLOCKED_MS;
     }
+    fitness_note_failure(c->options.metrics, now.mono_ms);
     c->full = true;
     metrics_set(c->options.metrics, log_write_failing, 1);
     batch_unref_all(&turn->foreign);

@@ -301,6 +301,7 @@
     X(build_info, "gauge", "Always 1; the label has the version of weir")      \
     X(ready, "gauge", "1 if /readyz reports ready, otherwise 0")               \
     X(disk_stalled, "gauge", "1 if the disk has not responded for 10 seconds") \
+    X(unfit, "gauge", "1 if the node cannot show new events, by cause")        \
     X(cluster_members, "gauge", "Cluster members by state")                    \
     X(cluster_member_linked,                                                   \
       "gauge",                                                                 \
@@ -449,6 +450,13 @@ struct metrics {
 #undef X
     atomic_uint_least64_t log_since_ms;  /* see disk_stall.h: the log thread */
     atomic_uint_least64_t file_since_ms; /* and any other */
+
+    /* For fitness.h. */
+    atomic_uint_least64_t full_since_ms; /* the first of the failed writes */
+    atomic_uint_least64_t full_last_ms;
+    atomic_uint_least64_t cut_off_since_ms; /* 0: it is not */
+    atomic_uint_least64_t fit_peers;
+
     atomic_uint_least64_t certificate_start_s; /* for capacity_table.h */
     struct metrics_namespace namespaces[METRICS_NAMESPACES_MAX + 1];
 };

@@ -205,6 +205,8 @@ enum shard_news {
     SHARD_SINK_REPEATED,
     SHARD_SINK_GAP,
     SHARD_SINK_YIELDED,
+    SHARD_UNFIT,
+    SHARD_FIT,
     SHARD_USER_NEAR_LIMIT,
     SHARD_NEWS_COUNT,
 };
@@ -284,6 +286,7 @@ struct shard_options {
     struct metrics *const *all_metrics; /* for /metrics */
     size_t all_metrics_count;
     bool clustered;      /* other nodes may have events that we still lack */
+    bool disconnects;    /* cluster.when_isolated is disconnect */
     bool compression;    /* take permessage-deflate when it is offered */
     bool development;    /* `weir dev`; see console.h and user_pool.h */
     bool metric_aliases; /* /metrics includes metrics_aliases.h */

@@ -151,7 +151,9 @@ bool http_query_avoids_node(struct client *client)
         }
     }
     client->keep_alive = false; /* so that a TCP balancer chooses again */
-    http_answer_finish(
-        client, client->shard->now, PROBLEM_QUORUM, NULL, bytes_of(NULL, 0));
+    (void)http_answer_refuse(
+        client,
+        PROBLEM_QUORUM,
+        "This node is isolated: it cannot show new events");
     return true;
 }

@@ -11,7 +11,7 @@
 
 #include <stdlib.h>
 
-#define ISOLATION_OVER_MS 10000
+#define ISOLATION_OVER_MS 5000
 
 struct drain {
     uint64_t *ids; /* of the clients that are to leave, in that order */
@@ -19,8 +19,9 @@ struct drain {
     size_t next;
     uint64_t begin_ms;
     uint64_t over_ms;
-    uint64_t batches; /* must be walked before the first client leaves */
-    bool disconnects; /* DRAIN_DISCONNECT */
+    uint64_t batches;        /* must be walked before the first client leaves */
+    bool disconnects;        /* the clients without `failover` */
+    enum connection_end end; /* what those are told */
 };
 
 /* Fisher and Yates. */
@@ -77,14 +78,33 @@ void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms)
     plan(shard, now, over_ms);
 }
 
-void drain_isolate(struct shard *shard,
-                   struct moment now,
-                   enum drain_isolation isolation)
+/* The isolation lasts until the node is fit, whatever becomes of its peers, so
+ * that one fault moves a client once. */
+void drain_follow_fitness(struct shard *shard, struct moment now)
 {
-    if (!shard->draining) {
-        shard->isolated = isolation != DRAIN_LINKED;
-        plan(shard, now, ISOLATION_OVER_MS);
-        shard->drain->disconnects = isolation == DRAIN_DISCONNECT;
+    struct fitness f = shard_fitness(shard);
+    bool changes;
+
+    if (!f.leaves) {
+        shard->isolated_ms = 0;
+    } else if (shard->isolated_ms == 0) {
+        shard->isolated_ms = now.mono_ms + DRAIN_GRACE_MS;
+    }
+    changes = shard->isolated ? f.fault == FITNESS_FIT
+                              : f.leaves && now.mono_ms >= shard->isolated_ms;
+    if (!changes || shard->draining) {
+        return;
+    }
+    shard->isolated = !shard->isolated;
+    plan(shard, now, ISOLATION_OVER_MS);
+    shard->drain->disconnects = shard->isolated && shard->options.disconnects;
+    shard->drain->end = f.fault == FITNESS_LINKS ? CONNECTION_END_ISOLATED
+                                                 : CONNECTION_END_UNFIT;
+    if (shard->options.index == 0) {
+        shard_tell(shard,
+                   shard->isolated ? SHARD_UNFIT : SHARD_FIT,
+                   NULL,
+                   fitness_reason(f.fault));
     }
 }
 
@@ -115,7 +135,7 @@ void drain_on(struct shard *shard, struct moment now)
         } else if (c == NULL || !client_subscribes(c)) {
             continue;
         } else if (drain->disconnects && !c->failover) {
-            connection_record_end(c, CONNECTION_END_ISOLATED, 1001);
+            connection_record_end(c, drain->end, 1001);
             leave(c, now);
         } else if (c->protocol->isolation != NULL) {
             c->protocol->isolation(c);

@@ -4,9 +4,10 @@
  * there are served as ever, but for new subscriptions: who wants one is sent
  * away at once, to have it elsewhere.
  *
- * A node that becomes isolated, or recovers, notifies its clients at the same
- * pace. It keeps accepting connections, because it may be the last one alive.
- */
+ * A node that has had to leave (fitness.h) for DRAIN_GRACE_MS is isolated. It
+ * notifies its clients of that, and of its recovery, at the same pace. It keeps
+ * accepting connections, because it may be the last one alive. Each shard looks
+ * for itself, since the other threads can be blocked by the disk. */
 #ifndef NODE_SHARD_DRAIN_H
 #define NODE_SHARD_DRAIN_H
 
@@ -17,11 +18,11 @@
 struct drain;
 struct shard;
 
-enum drain_isolation {
-    DRAIN_LINKED,
-    DRAIN_NOTIFY,
-    DRAIN_DISCONNECT, /* also close the clients without `failover`, once */
-};
+#define DRAIN_LOOK_MS 250
+
+/* Outlasts a blip, and lets a proxy see /readyz/publish fail in two checks that
+ * are 2 seconds apart, so that it does not send the clients back. */
+#define DRAIN_GRACE_MS 4500
 
 /* So much time for each client is enough: few are sent away faster than the
  * settings allow. */
@@ -33,10 +34,9 @@ enum drain_isolation {
  * shard's life. */
 void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms);
 
-/* Replaces an unfinished round of notices. A node that stops ignores it. */
-void drain_isolate(struct shard *shard,
-                   struct moment now,
-                   enum drain_isolation isolation);
+/* Begin or end the isolation if that is due, which replaces an unfinished round
+ * of notices. A node that stops ignores its fitness. */
+void drain_follow_fitness(struct shard *shard, struct moment now);
 
 void drain_free(struct drain *drain); /* accepts NULL */
 

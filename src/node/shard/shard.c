@@ -265,8 +265,8 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         sink_table_begin(shard);
         timers_tick_sinks(shard);
         break;
-    case SHARD_INPUT_ISOLATION:
-        drain_isolate(shard, now, in->isolation);
+    case SHARD_INPUT_FITNESS:
+        drain_follow_fitness(shard, now);
         break;
     case SHARD_INPUT_DRAIN:
         drain_begin(shard, now, in->drain_ms);

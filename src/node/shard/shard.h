@@ -53,10 +53,10 @@ enum shard_input_kind {
     SHARD_INPUT_ISSUERS,  /* these are believed now, and no others */
     SHARD_INPUT_RULES,    /* these hold now, and no others */
     SHARD_INPUT_CALL,     /* is back from its backend */
-    SHARD_INPUT_SINKS, /* work them from now on, with a TICK when the registry
-                          changes; once, one shard of a node */
-    SHARD_INPUT_DRAIN, /* the node stops: send everybody away; once */
-    SHARD_INPUT_ISOLATION, /* has begun or ended */
+    SHARD_INPUT_SINKS,   /* work them from now on, with a TICK when the registry
+                            changes; once, one shard of a node */
+    SHARD_INPUT_DRAIN,   /* the node stops: send everybody away; once */
+    SHARD_INPUT_FITNESS, /* in a cluster, every DRAIN_LOOK_MS */
 };
 
 struct shard_input {
@@ -83,7 +83,6 @@ struct shard_input {
         const struct config_snapshot *config; /* RULES: valid until the next */
         struct call *call;                    /* CALL */
         uint64_t drain_ms;                    /* DRAIN: over how long */
-        enum drain_isolation isolation;       /* ISOLATION */
     };
 };
 

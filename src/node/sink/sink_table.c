@@ -25,9 +25,6 @@
 #define CLAIM_MS 600      /* for the claims of others to be heard */
 #define UNUSABLE_MS 60000 /* before another try of what could not be begun */
 
-/* The disk counts as full for so long after the log refused a write. */
-#define DISK_FULL_MS 10000
-
 struct sink {
     struct map_node node;
     struct list entry;
@@ -50,10 +47,8 @@ struct sinks {
     struct map by_name;
     struct list all;
     uint64_t tend_ms;
-    uint64_t log_failures; /* that metric, when last read */
-    uint64_t disk_full_ms; /* until then */
-    uint64_t datagrams;    /* that metric, when last read */
-    uint64_t heard_ms;     /* when it changed last */
+    uint64_t datagrams; /* that metric, when last read */
+    uint64_t heard_ms;  /* when it changed last */
 };
 
 static struct sink *sink_at(struct list *entry)
@@ -145,28 +140,31 @@ static void renew(struct sink *s)
 
 /* Whether the node should keep or claim the lease, as far as its own trouble
  * goes. A node that is alone has nobody to leave it to. */
-static bool is_fit(struct sink *s, const struct sink_lease *lease, bool vacant)
+static bool may_hold(struct sink *s,
+                     const struct sink_lease *lease,
+                     bool vacant)
 {
     const struct shard *shard = s->record.shard;
+    struct fitness f = shard_fitness(shard);
     const struct sink_yield_view view = {
         .now_ms = shard->now.mono_ms,
         .holds = s->holds,
         .vacant = vacant && !s->holds,
         .failing = lease->failure[0] != '\0',
         .unreachable = s->work != NULL && sink_work_unreachable(s->work),
-        .disk_full = shard->now.mono_ms < shard->sinks->disk_full_ms,
+        .gives_way = f.gives_way && (shard->isolated || !s->holds),
     };
     bool was_leaving = s->yield.leaving;
-    bool fit = !shard->options.clustered || sink_yield_wants(&s->yield, &view);
+    bool may = !shard->options.clustered || sink_yield_wants(&s->yield, &view);
 
     if (s->yield.leaving && !was_leaving) {
         shard_tell(shard,
                    SHARD_SINK_YIELDED,
                    s->record.name,
-                   view.disk_full ? "this node's disk is full"
+                   view.gives_way ? fitness_reason(f.fault)
                                   : "this node cannot reach the endpoint");
     }
-    return fit;
+    return may;
 }
 
 /* A node that can get no new values could only overwrite newer ones. It notices
@@ -206,7 +204,7 @@ static bool tend_lease(struct sink *s, bool wanted)
     }
     over =
         shard->options.clustered && now_ms - s->lease_ms >= SINK_TABLE_LEASE_MS;
-    wanted &= is_fit(s, &lease, !others || over) && has_quorum(s, others);
+    wanted &= may_hold(s, &lease, !others || over) && has_quorum(s, others);
     if (s->holds && (others || over)) {
         s->holds = false;
         s->begin_ms = now_ms + RENEW_MS;
@@ -321,20 +319,6 @@ static void tend(struct sinks *table, struct sink *s)
     }
 }
 
-/* Failures from the time before the first sink may be long past. */
-static void watch_disk(struct shard *shard)
-{
-    const struct shard_options *o = &shard->options;
-    uint64_t failures =
-        METRICS_SUM(o->all_metrics, o->all_metrics_count, log_failures);
-
-    if (failures != shard->sinks->log_failures &&
-        !list_empty(&shard->sinks->all)) {
-        shard->sinks->disk_full_ms = shard->now.mono_ms + DISK_FULL_MS;
-    }
-    shard->sinks->log_failures = failures;
-}
-
 static void watch_peers(struct shard *shard)
 {
     const struct shard_options *o = &shard->options;
@@ -385,7 +369,6 @@ void sink_table_tick(struct shard *shard)
         {
             sink_at(entry)->defined = false;
         }
-        watch_disk(shard);
         watch_peers(shard);
         confirm_take_over(shard);
         for (size_t i = 0;

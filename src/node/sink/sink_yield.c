@@ -11,7 +11,7 @@
 static void forget_when_well(struct sink_yield *y,
                              const struct sink_yield_view *view)
 {
-    if (view->vacant || view->failing || view->disk_full) {
+    if (view->vacant || view->failing) {
         y->forget_ms = 0;
     } else if (y->forget_ms == 0) {
         y->forget_ms = view->now_ms + SINK_YIELD_FORGET_MS;
@@ -22,7 +22,7 @@ static void forget_when_well(struct sink_yield *y,
 
 static bool keeps(struct sink_yield *y, const struct sink_yield_view *view)
 {
-    if (y->leaving || (!view->unreachable && !view->disk_full)) {
+    if (y->leaving || !view->unreachable) {
         y->trouble_ms = 0;
     } else if (y->trouble_ms == 0) {
         y->trouble_ms =
@@ -35,12 +35,12 @@ static bool keeps(struct sink_yield *y, const struct sink_yield_view *view)
     return !y->leaving;
 }
 
-static uint64_t claim_delay_ms(struct sink_yield *y, bool disk_full)
+static uint64_t claim_delay_ms(struct sink_yield *y)
 {
     if (y->leaving) {
         return SINK_YIELD_LAST_RESORT_MS;
     }
-    return y->count > 0 || disk_full
+    return y->count > 0
                ? RELUCTANCE_MS + splitmix_below(&y->random, RELUCTANCE_MS)
                : 0;
 }
@@ -48,6 +48,11 @@ static uint64_t claim_delay_ms(struct sink_yield *y, bool disk_full)
 bool sink_yield_wants(struct sink_yield *y, const struct sink_yield_view *view)
 {
     forget_when_well(y, view);
+    if (view->gives_way) {
+        y->leaving = view->holds;
+        y->claim_ms = 0;
+        return false;
+    }
     if (view->holds) {
         y->claim_ms = 0;
         return keeps(y, view);
@@ -59,7 +64,7 @@ bool sink_yield_wants(struct sink_yield *y, const struct sink_yield_view *view)
         return false;
     }
     if (y->claim_ms == 0) {
-        y->claim_ms = view->now_ms + claim_delay_ms(y, view->disk_full);
+        y->claim_ms = view->now_ms + claim_delay_ms(y);
     }
     y->leaving = y->leaving && view->now_ms < y->claim_ms;
     return view->now_ms >= y->claim_ms;

@@ -27,7 +27,7 @@ struct sink_yield_view {
     bool vacant;      /* no node has it */
     bool failing;     /* its holder reports a failure */
     bool unreachable; /* this node gets no response from the receiver */
-    bool disk_full;
+    bool gives_way;   /* this node is unfit, and another is not (fitness.h) */
 };
 
 /* Begins zeroed, but for `random`. */

@@ -13,7 +13,7 @@ struct source_members {
     uint64_t self;
     bool joined; /* false while the node has yet to meet its cluster */
     size_t peer_count;
-    uint64_t peers[SOURCE_RANK_PEERS_MAX]; /* the other live nodes */
+    uint64_t peers[SOURCE_RANK_PEERS_MAX]; /* the other nodes that are fit */
     struct vector partitions; /* the most that any of them has of each */
 };
 

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A time in the metrics may be later than the reader's `now_ms`. */
+#include "src/node/common/fitness.h"
+
+#include "src/node/common/disk_stall.h"
+
+static bool has_lasted(uint64_t since_ms, uint64_t now_ms)
+{
+    return since_ms != 0 && now_ms >= since_ms + FITNESS_TROUBLE_MS;
+}
+
+void fitness_note_failure(struct metrics *metrics, uint64_t now_ms)
+{
+    if (now_ms >= metrics->full_last_ms + FITNESS_FAILURE_MS) {
+        metrics_set(metrics, full_since_ms, now_ms);
+    }
+    metrics_set(metrics, full_last_ms, now_ms);
+}
+
+struct fitness fitness_of(struct metrics *const *sets,
+                          size_t count,
+                          uint64_t now_ms)
+{
+    uint64_t failed_ms = METRICS_SUM(sets, count, full_last_ms);
+    bool cut_off =
+        has_lasted(METRICS_SUM(sets, count, cut_off_since_ms), now_ms);
+    struct fitness f = {.fault = cut_off ? FITNESS_LINKS : FITNESS_FIT};
+
+    /* The disk comes first, because a node with a full queue stops reading its
+     * links. The other threads do not carry events, so they get more time. */
+    if (has_lasted(METRICS_SUM(sets, count, log_since_ms), now_ms) ||
+        disk_stall_blocks_surveys(sets, count, now_ms)) {
+        f.fault = FITNESS_DISK_STALLED;
+    } else if (now_ms < failed_ms + FITNESS_FAILURE_MS &&
+               has_lasted(METRICS_SUM(sets, count, full_since_ms), failed_ms)) {
+        f.fault = FITNESS_DISK_FULL;
+    } else if (!cut_off && METRICS_SUM(sets, count, cluster_clock_wrong) > 0) {
+        f.fault = FITNESS_CLOCK;
+    }
+    f.disk = f.fault == FITNESS_DISK_STALLED || f.fault == FITNESS_DISK_FULL;
+    f.gives_way =
+        f.fault != FITNESS_FIT && METRICS_SUM(sets, count, fit_peers) > 0;
+    f.leaves = f.gives_way || cut_off;
+    return f;
+}
+
+const char *fitness_reason(enum fitness_fault fault)
+{
+    static const char *const reasons[] = {
+        [FITNESS_FIT] = "this node can show new events",
+        [FITNESS_DISK_STALLED] = "this node's disk has stopped responding",
+        [FITNESS_DISK_FULL] = "this node's disk is full",
+        [FITNESS_LINKS] = "this node hears too few of its peers",
+        [FITNESS_CLOCK] = "this node's clock differs from the other nodes",
+    };
+
+    return reasons[fault];
+}

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The one test of whether a node is fit: can it show new events? It cannot
+ * while its disk does not take them, or while it hears too few peers. With a
+ * wrong clock it refuses those of its own clients, which counts too.
+ *
+ * Each thread notes in its metrics since when it has had such trouble, and the
+ * reader judges the age, because the thread itself may be blocked. A node that
+ * is only busy stays fit, as each of its turns ends and its peers are heard.
+ *
+ * What follows from the result:
+ * - /readyz/publish fails at once, so that proxies stop choosing the node.
+ * - Pings tell the peers, which then take over the partitions of its sources
+ *   (source_rank.h) and do not count on it as a better place for their clients.
+ * - If the node should leave, it becomes *isolated* a little later, and sends
+ *   its clients away (drain.h).
+ * - If a peer is fit, an isolated node hands over its sinks, and a node whose
+ *   disk is at fault fails /readyz.
+ *
+ * All nodes have the same log, so their disks tend to fill or hang together.
+ * Then no peer is fit, and clients and sinks stay where they are. */
+#ifndef NODE_COMMON_FITNESS_H
+#define NODE_COMMON_FITNESS_H
+
+#include "src/node/common/metrics.h"
+
+/* Trouble makes a node unfit after this time. It spans two pings of a link. */
+#define FITNESS_TROUBLE_MS 4000
+
+/* Failed writes that are less than this apart are one trouble, even if others
+ * succeed between them, as they do while a full log deletes its oldest events.
+ */
+#define FITNESS_FAILURE_MS 15000
+
+enum fitness_fault {
+    FITNESS_FIT,
+    FITNESS_DISK_STALLED,
+    FITNESS_DISK_FULL,
+    FITNESS_LINKS,
+    FITNESS_CLOCK,
+};
+
+struct fitness {
+    enum fitness_fault fault;
+    bool disk;      /* the fault is one of the disk */
+    bool gives_way; /* it is unfit, and hears a peer that is fit */
+
+    /* Clients may find a better node: it gives way, or is cut off and cannot
+     * know. */
+    bool leaves;
+};
+
+/* For the log thread, with its own metrics: a write found no room. */
+void fitness_note_failure(struct metrics *metrics, uint64_t now_ms);
+
+/* `sets` are the metrics of all threads, and `now_ms` is monotonic. */
+struct fitness fitness_of(struct metrics *const *sets,
+                          size_t count,
+                          uint64_t now_ms);
+
+/* A clause for the log, such as "this node's disk is full". */
+const char *fitness_reason(enum fitness_fault fault);
+
+#endif
