@@ -5,6 +5,7 @@
 #     weir key issue --issuer issuer --monitor --id prometheus --valid 365d >key
 global:
   scrape_interval: 15s
+  evaluation_interval: 15s
 
 rule_files:
   - weir.rules.yml

@@ -226,7 +226,8 @@ groups:
           summary: '{{ $labels.instance }} acknowledges publishes slowly'
           description: >-
             The 99th percentile of publish latency is above one second. If
-            weir_copy_seconds is also high, check the other nodes and the
+            weir_backend_slow_calls_total rises for a handler, check that
+            handler. If weir_copy_seconds is high, check the other nodes and the
             network. Otherwise check this node's disk.
 
       - alert: WeirSinkFailing
@@ -353,10 +354,34 @@ groups:
             See source.bad_record in the node's log for offsets and reasons.
 
       - alert: WeirHandlerFails
-        expr: rate(weir_handler_failures_total[5m]) > 0
-        for: 10m
+        expr: >-
+          max by (job, kind, backend) (
+            weir_backend_failing{kind="handler"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: 'The handler {{ $labels.backend }} fails'
+          description: >-
+            Its endpoint, code or data source fails or hangs. `weir status` says
+            on how many nodes, and handler.failed in their logs has the reason.
+
+      - alert: WeirAuthFails
+        expr: >-
+          max by (job, kind, backend) (
+            weir_backend_failing{kind!="handler"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: 'The {{ $labels.kind }} {{ $labels.backend }} fails'
+          description: >-
+            Users get 503 unless a node has cached their decision or signing
+            key, so avoid restarts. See auth.failed in the nodes' logs.
+
+      - alert: WeirBackendSlow
+        expr: >-
+          max by (job, kind, backend) (weir_backend_slow) == 1
+          unless max by (job, kind, backend) (weir_backend_failing) == 1
         labels: {severity: warning}
         annotations:
-          summary: 'A handler is failing on {{ $labels.instance }}'
+          summary: 'The {{ $labels.kind }} {{ $labels.backend }} is slow'
           description: >-
-            See handler.failed in the node's log for the handler and the reason.
+            Its calls take more than a second, and users wait for them. Check
+            the backend, and whether calls queue behind its concurrency_max.

@@ -62,7 +62,8 @@ def sources(r):
 
 
 def backends(r):
-    node = Node(f'namespace "a" {{ on_publish.url = "{closed_url()}" }}').start()
+    url = closed_url()
+    node = Node(f'namespace "a" {{ on_publish.url = "{url}" }}').start()
     tap.equal(node.post("/a/b", 1).status, 502)
     r.http("GET", "/cluster/stats", node=node)
     record_metrics(r, node)
