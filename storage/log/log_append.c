@@ -233,7 +233,7 @@ bool log_append_prepare(struct log *log,
 {
     struct batch_size size = measure(log, events, count);
 
-    return !log->failed && !log->suspended && !size.too_large &&
+    return !log->failed && !size.too_large &&
            log_grow_prepare(log,
                             log->journaling.pages + COPIED_PAGES + size.pages);
 }
@@ -267,9 +267,6 @@ int log_append(struct log *log,
     check(!log->read_only && count > 0);
     if (log->failed) {
         return log_error_before(log, why);
-    }
-    if (log->suspended) {
-        return why_set(why, RC_DENIED, "the data directory is unusable");
     }
     check_names(log, events, count);
     if (size.too_large) {

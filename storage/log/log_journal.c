@@ -11,6 +11,7 @@
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_watch.h"
 
 #include <endian.h>
 #include <errno.h>
@@ -113,10 +114,10 @@ void log_journal_create(struct log *log)
     AUTO_FREE char *path = NULL;
     uint64_t bytes =
         smaller(log->budget.bytes_max / JOURNAL_PART, JOURNAL_BYTES_MAX);
-    struct stat file;
     int error;
 
-    if (log->format.journal || log->journal.fd >= 0 || log->suspended) {
+    if (log->format.journal || log->journal.fd >= 0 ||
+        log_watch_is_displaced(log)) {
         return;
     }
     if (log->journaling.retry > 0) {
@@ -124,7 +125,6 @@ void log_journal_create(struct log *log)
         return;
     }
     path = log_directory_path(log, JOURNAL_NAME);
-    log->journal_inode = 0;
     error = journal_create(
         &log->journal, path, bytes - bytes % JOURNAL_BLOCK_BYTES);
     if (error == 0) {
@@ -133,8 +133,6 @@ void log_journal_create(struct log *log)
     if (error != 0) {
         journal_remove(&log->journal, path);
         log->journaling.retry = RETRY_APPENDS;
-    } else if (fstat(log->journal.fd, &file) == 0) {
-        log->journal_inode = file.st_ino;
     }
     note_error(log, error);
 }
@@ -152,8 +150,7 @@ void log_journal_remove(struct log *log)
 {
     AUTO_FREE char *path = log_directory_path(log, JOURNAL_NAME);
 
-    log->journal_inode = 0;
-    journal_remove(&log->journal, log->suspended ? "" : path);
+    journal_remove(&log->journal, log_watch_is_displaced(log) ? "" : path);
 }
 
 static struct bytes encode_state(struct log *log,

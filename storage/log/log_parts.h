@@ -203,9 +203,8 @@ struct log {
     uint64_t page_bytes;
     uint64_t retire_place; /* see log_partition.c; 0: no walk is under way */
 
-    _Atomic uint64_t base_end;      /* see log_latest.h; any thread reads it */
-    _Atomic bool suspended;         /* see log_watch.h, also for the next */
-    _Atomic uint64_t journal_inode; /* 0: no journal is in use */
+    _Atomic uint64_t base_end; /* see log_latest.h; any thread reads it */
+    _Atomic uint64_t identity; /* of data.mdb (log_watch.h); 0: not watched */
 
     /* Of a node's last event when the log opened; UINT64_MAX: the last place.
      */

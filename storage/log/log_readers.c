@@ -9,6 +9,7 @@
 #include "base/larger.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
+#include "storage/log/log_watch.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -157,7 +158,7 @@ int log_readers_reopen(struct log *log, struct why *why)
 
     pthread_rwlock_wrlock(&log->map_lock);
     log_read_close(log);
-    error = log->suspended ? ESTALE : open_second_env(log, &env);
+    error = log_watch_is_displaced(log) ? ESTALE : open_second_env(log, &env);
     replaces = error == 0 || error == ENOTSUP || error == ENOMEM;
     if (replaces) {
         replace_env(log, env);
@@ -188,14 +189,17 @@ int log_readers_detach(struct log *log, const char *reason, struct why *why)
     int error;
 
     check(!log->read_only);
-    error = log->suspended ? ESTALE : replace_table(log, path, &env);
+    error =
+        log_watch_is_displaced(log) ? ESTALE : replace_table(log, path, &env);
     if (error == 0) {
         switch_env(log, env);
         report(log, reason, NULL);
         return 0;
     }
     mdb_env_close(env);
-    (void)unlink(path);
+    if (error != ESTALE) {
+        (void)unlink(path);
+    }
     log_error_why(log, error, "cannot replace lock.mdb of the log", &failure);
     report(log, reason, &failure);
     return why_set(why, log_error_rc(error), "%s", failure.text);

@@ -145,6 +145,8 @@ TAP_CASE(a_node_that_refuses_work_is_an_error)
 {
     expect(ONE("'readiness':'ok'"), "healthy");
     expect(ONE("'readiness':'alone'"), "unhealthy not_ready");
+    expect(ONE("'readiness':'directory','gauges':{'log_write_failing':1}"),
+           "unhealthy not_ready");
     expect(ONE("'readiness':'of a later release'"), "unhealthy not_ready");
     expect(GAUGES("'cluster_clock_wrong':1"), "unhealthy clock_wrong");
     expect(GAUGES("'copies_needed':2,'copies_in_reach':2"), "healthy");

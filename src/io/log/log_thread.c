@@ -5,18 +5,43 @@
 #include "base/alloc.h"
 #include "src/io/log/log_commit.h"
 #include "src/io/log/log_turn.h"
+#include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "storage/log/log_watch.h"
 
 #include <stdlib.h>
+#include <unistd.h>
+
+#define WATCH_MS 500
+
+/* An orderly stop would write to a directory that may now hold other data. */
+static void exit_if_lost(struct log_watch *watch, struct log *log)
+{
+    struct why why;
+
+    if (log_watch_check(watch, log, &why) != 0) {
+        logger_line(LOGGER_LOG_FAILED,
+                    "reason=\"%s\" action=\"the node exits\"",
+                    why.text);
+        _exit(1);
+    }
+}
 
 static void *run(void *argument)
 {
     struct log_thread *t = argument;
+    struct log_watch watch = {0};
+    uint64_t watch_ms = 0;
 
+    exit_if_lost(&watch, t->options.log);
     log_trimmer_configure(&t->trimmer);
     while (log_turn_take(t, log_turn_due_ms(t))) {
         log_turn_begin(t);
         log_turn_run(t);
+        if (t->now.mono_ms >= watch_ms) {
+            watch_ms = t->now.mono_ms + WATCH_MS;
+            exit_if_lost(&watch, t->options.log);
+        }
     }
     log_turn_finish(t);
     return NULL;

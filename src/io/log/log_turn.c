@@ -97,9 +97,6 @@ static void note_result(struct log_thread *t, int rc, const struct why *why)
     if (rc == RC_IO) {
         end_process(why);
     }
-    if (rc == RC_DENIED) {
-        return; /* server_shared_check() has logged it */
-    }
     if (rc != 0 && !t->refusing) {
         logger_line(LOGGER_LOG_REFUSES, "reason=\"%s\"", why->text);
     } else if (rc == 0 && t->refusing) {

@@ -520,8 +520,9 @@
     X(LOG_FAILED,                                                              \
       ERROR,                                                                   \
       "log.failed",                                                            \
-      "A disk write failed and the node exits. Unacknowledged publishes may "  \
-      "or may not be stored. Check the disk before you restart the node.")     \
+      "A disk write failed, or a data file or its volume is lost, and the "    \
+      "node exits. Unacknowledged publishes may or may not be stored. Check "  \
+      "the disk before you restart the node.")                                 \
     X(LOG_HIDDEN,                                                              \
       INFO,                                                                    \
       "log.hidden",                                                            \

@@ -246,9 +246,7 @@ static enum shard_readiness readiness(void *context)
 {
     const struct server_threads *threads = context;
 
-    return threads->common->shared.suspended
-               ? SHARD_DIRECTORY
-               : atomic_load(&threads->common->status.readiness);
+    return atomic_load(&threads->common->status.readiness);
 }
 
 static bool stopped(void *context, uint64_t origin)

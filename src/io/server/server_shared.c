@@ -16,6 +16,7 @@
 #include "src/node/mode/key_store.h"
 #include "src/node/scope/downtime.h"
 #include "storage/archive/archive_file.h"
+#include "storage/log/log_watch.h"
 
 #include <sodium.h>
 #include <sys/stat.h>
@@ -230,7 +231,8 @@ void server_shared_touch(struct server_shared *s)
 
     count_log_writes(s);
     s->file.touch = true;
-    if (!s->suspended && registry_file_save(&s->file, &why) != 0) {
+    if (!log_watch_is_displaced(s->log) &&
+        registry_file_save(&s->file, &why) != 0) {
         logger_flood(LOGGER_FLOOD_REGISTRY, 1, "reason=\"%s\"", why.text);
     }
 }
@@ -353,7 +355,7 @@ static void on_retire(uv_timer_t *timer)
         s->retire.spare_bytes = spare_bytes(s);
     }
     count_log_writes(s);
-    if (!s->suspended &&
+    if (!log_watch_is_displaced(s->log) &&
         erasure_retire_step(&s->retire, *s->config, now, &wait_ms, &why) != 0) {
         on_archive_failure(why.text);
     }
@@ -365,10 +367,13 @@ void server_shared_save(struct server_shared *s)
     uint64_t before = s->file.edition;
 
     atomic_store(&s->told, false);
-    if (s->suspended) {
+    metrics_set(s->metrics, file_since_ms, clock_now().mono_ms);
+    if (log_watch_is_displaced(s->log)) {
+        /* The log thread ends the node, unless this passes. */
+        (void)uv_timer_start(&s->resumes_timer, on_again, AGAIN_MS, 0);
+        metrics_set(s->metrics, file_since_ms, 0);
         return;
     }
-    metrics_set(s->metrics, file_since_ms, clock_now().mono_ms);
     count_log_writes(s);
     save_registry(s);
     if (s->file.edition != before && s->cluster != NULL) {
@@ -384,26 +389,19 @@ void server_shared_save(struct server_shared *s)
 void server_shared_check(struct server_shared *s)
 {
     struct stat file;
-    struct why why;
     size_t bytes;
-    bool was_suspended = s->suspended;
 
     metrics_set(s->metrics, file_since_ms, clock_now().mono_ms);
     bytes = stat(s->file.path, &file) == 0 ? (size_t)file.st_size : 0;
-    s->suspended = log_watch_check(&s->watch, s->log, &why) != 0;
     metrics_set(s->metrics, file_since_ms, 0);
-    if (s->suspended && !was_suspended) {
-        logger_line(LOGGER_LOG_REFUSES, "reason=\"%s\"", why.text);
-    } else if (was_suspended && !s->suspended) {
-        logger_line(LOGGER_LOG_ACCEPTS, "again=yes");
-    }
     s->file_bytes = s->file.bytes > 0 ? s->file.bytes : s->file_bytes;
-    if (s->file_bytes > 0 && bytes != s->file_bytes) {
+    if (s->file_bytes > 0 && bytes != s->file_bytes &&
+        !log_watch_is_displaced(s->log)) {
         logger_flood(LOGGER_FLOOD_REGISTRY, 1, "reason=\"its file changed\"");
         s->file.rewrite = true;
     }
     s->file_bytes = bytes;
-    if (was_suspended || s->file.rewrite) {
+    if (s->file.rewrite) {
         server_shared_save(s);
     }
 }

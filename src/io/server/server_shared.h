@@ -16,7 +16,6 @@
 #include "src/node/erasure/erasure_retire.h"
 #include "src/node/mode/keys_in_use.h"
 #include "src/node/sink/sink_parked.h"
-#include "storage/log/log_watch.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -57,8 +56,6 @@ struct server_shared {
     uv_timer_t resumes_timer;
     uint64_t resumes_saved_ms; /* or up to a burst earlier */
     bool resumes_failed;
-    struct log_watch watch;
-    atomic_bool suspended;   /* as the log is; nothing is saved meanwhile */
     size_t file_bytes;       /* that the registry's file should have */
     uv_timer_t again;        /* after a save that failed */
     struct metrics *metrics; /* the main thread's */
@@ -96,10 +93,11 @@ int server_shared_ready(struct server_shared *s, struct why *why);
 /* Record the log's last write in the registry, also without other changes. */
 void server_shared_touch(struct server_shared *s);
 
-/* Run log_watch_check(), and write a lost file of the registry again. */
+/* Write the registry's file again if it was deleted or replaced. */
 void server_shared_check(struct server_shared *s);
 
-/* What fails is logged, and tried again. */
+/* What fails is logged, and tried again. Nothing is written to a directory that
+ * is no longer the log's (log_watch.h). */
 void server_shared_save(struct server_shared *s);
 
 /* The same without the pause after a failure. Returns whether the registry, as

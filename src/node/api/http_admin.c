@@ -45,11 +45,6 @@ static struct fault find_fault(const struct client *client, bool publishes)
     size_t count = o->all_metrics_count;
     struct fitness f = shard_fitness(client->shard);
 
-    if (readiness(client) == SHARD_DIRECTORY) {
-        return (struct fault){"directory",
-                              "This node refuses publishes: its data files "
-                              "were deleted, replaced or made read-only"};
-    }
     if (readiness(client) == SHARD_INCOMPATIBLE) {
         return (struct fault){"version",
                               "This node cannot link with its peers, which run "

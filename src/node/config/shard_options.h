@@ -150,7 +150,6 @@ enum shard_readiness {
     SHARD_ALONE,        /* it must join a cluster and has never met a member */
     SHARD_INCOMPATIBLE, /* its peers speak another protocol version */
     SHARD_STALE,        /* it may have values that the cluster has removed */
-    SHARD_DIRECTORY,    /* its files were deleted, replaced or made read-only */
 };
 
 struct shard_cluster {

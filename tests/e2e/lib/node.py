@@ -33,6 +33,7 @@ if not os.access(PROGRAM, os.X_OK):
 
 _nodes = []
 _directories = []
+BEFORE_REMOVAL = []  # called when the nodes have ended
 
 
 def directory():
@@ -314,6 +315,8 @@ def _end_all():
             node.kill()
         if "ERROR: " in node.errors.text:  # as sanitizers say it
             wrong += node.errors.text[-4000:]
+    for call in BEFORE_REMOVAL:
+        call()
     for path in _directories:
         shutil.rmtree(path, ignore_errors=True)
     return wrong

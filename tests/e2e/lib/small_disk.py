@@ -3,7 +3,7 @@
 import os
 import subprocess
 
-from lib import tap
+from lib.node import BEFORE_REMOVAL
 from lib.tap import Skip
 
 _mounted = []
@@ -23,11 +23,10 @@ def mount(path, size_mb):
 
 
 def _unmount():
-    """Before the directories are removed; who still uses a disk keeps it."""
+    """Not before the nodes have ended: one that loses its disk exits."""
     for path in _mounted:
         subprocess.run(["umount", "-l", path], check=True)
     _mounted.clear()
-    return ""
 
 
-tap.AT_END.insert(0, _unmount)
+BEFORE_REMOVAL.append(_unmount)

@@ -279,7 +279,7 @@ static const char *unready_cause(struct bytes status)
     if (json_value_is(status, "alone")) {
         return "it has not reached any other node of its cluster";
     }
-    if (json_value_is(status, "directory")) {
+    if (json_value_is(status, "directory")) { /* only from 0.19.0 */
         return "its data files were deleted, replaced or made read-only";
     }
     if (json_value_is(status, "version")) {

@@ -168,8 +168,8 @@ static const char *readiness(const struct shard_options *o)
 {
     enum shard_readiness state = o->cluster.readiness(o->cluster.context);
 
-    if (state == SHARD_STALE || state == SHARD_DIRECTORY) {
-        return state == SHARD_STALE ? "stale" : "directory";
+    if (state == SHARD_STALE) {
+        return "stale";
     }
     if (state != SHARD_READY) {
         return state == SHARD_ALONE ? "alone" : "version";
