@@ -141,6 +141,31 @@ TAP_CASE(a_node_with_fewer_than_eight_free_descriptors_is_out_of_them)
            "unhealthy descriptors_exhausted");
 }
 
+#define BACKEND(kind, name, failing) \
+    ",'backends':[{'kind':'" kind "','name':'" name "','failing':" #failing "}]"
+#define RECHECKS ",'gauges':{'rechecks_failing':1}"
+
+TAP_CASE(a_backend_is_one_problem_in_its_worst_state)
+{
+    expect(TWO(BACKEND("provider", "p", false), ""), "degraded backend_slow");
+    expect(TWO(BACKEND("provider", "p", false), BACKEND("provider", "p", true)),
+           "unhealthy backend_failing");
+    expect(
+        TWO(BACKEND("provider", "p", true), BACKEND("authorizer", "p", true)),
+        "unhealthy backend_failing backend_failing");
+}
+
+TAP_CASE(waiting_rechecks_are_one_problem_unless_their_backend_is_named)
+{
+    expect(TWO(RECHECKS, RECHECKS), "degraded recheck_failing");
+    expect(TWO(RECHECKS, BACKEND("handler", "n.on_publish", true)),
+           "unhealthy backend_failing recheck_failing");
+    expect(TWO(RECHECKS, BACKEND("handler", "n.on_subscribe", true)),
+           "unhealthy backend_failing");
+    expect(TWO(RECHECKS, BACKEND("authorizer", "lambda", true)),
+           "unhealthy backend_failing");
+}
+
 TAP_CASE(a_node_that_refuses_work_is_an_error)
 {
     expect(ONE("'readiness':'ok'"), "healthy");
