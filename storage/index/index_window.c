@@ -97,6 +97,11 @@ void index_window_floors(struct index *i,
     map_each(&i->channels, follow, i);
 }
 
+const struct index_floor *index_window_floor(const struct index *i, size_t n)
+{
+    return &i->floors[n];
+}
+
 uint64_t index_window_first_engine(struct index *i, struct bytes name_space)
 {
     INDEX_HOLD(i);
@@ -161,6 +166,24 @@ uint64_t index_window_nearest(struct index *i,
     return (back ? larger : smaller)(
         index_prefix_nearest(i, bytes_of(prefix, len + 1), from, back),
         index_prefix_nearest(i, bytes_of(prefix, len + 2), from, back));
+}
+
+static uint64_t clamp(struct index *i, struct bytes name_space, uint64_t from)
+{
+    INDEX_HOLD(i);
+    const struct index_space *s = index_channel_space(i, name_space);
+
+    return from > s->last_place ? UINT64_MAX : larger(from, s->first_place);
+}
+
+uint64_t index_window_next(struct index *i,
+                           struct bytes name_space,
+                           uint64_t from)
+{
+    from = clamp(i, name_space, from);
+    return from == UINT64_MAX
+               ? from
+               : index_window_nearest(i, name_space, from, false);
 }
 
 void index_window_mark_aged(struct index *i,

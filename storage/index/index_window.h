@@ -22,6 +22,9 @@ void index_window_floors(struct index *i,
                          const struct index_floor *floors,
                          size_t count);
 
+/* The floor that was at position `n` in the last such list. */
+const struct index_floor *index_window_floor(const struct index *i, size_t n);
+
 /* No engine's record of the namespace has a lower place. Any thread. */
 uint64_t index_window_first_engine(struct index *i, struct bytes name_space);
 
@@ -55,6 +58,12 @@ uint64_t index_window_nearest(struct index *i,
                               struct bytes name_space,
                               uint64_t from,
                               bool back);
+
+/* The same forwards, but beyond the events that a full log has evicted. It is
+ * cheap for a namespace that has no event from `from` on. */
+uint64_t index_window_next(struct index *i,
+                           struct bytes name_space,
+                           uint64_t from);
 
 /* Mark a namespace's events in [from, until), which have expired by age. */
 void index_window_mark_aged(struct index *i,

@@ -398,12 +398,26 @@ uint64_t log_window_since(const struct log *log,
                           uint64_t sequence);
 
 /* The place of the first record that counts since `ms` or later, or the place
- * behind the last. With `nodes_only` it passes engines' records. RC_IO. */
+ * behind the last. RC_IO. */
 int log_window_first_since(struct log *log,
                            uint64_t ms,
-                           bool nodes_only,
                            uint64_t *ret,
                            struct why *why);
+
+/* A search for the end of one namespace's old events. */
+struct log_window_late {
+    struct bytes name_space;
+    uint64_t ms;                     /* what counts since earlier is old */
+    const struct vector *partitions; /* and so is what this covers; or NULL */
+    uint64_t place;   /* its events at lower places are known to be old */
+    uint64_t next_ms; /* since when the first other one counts; 0: none */
+};
+
+/* A node that catches up stores old events behind newer ones of other
+ * namespaces. Raise `late->place` past those, and no further. RC_IO. */
+int log_window_pass_late(struct log *log,
+                         struct log_window_late *late,
+                         struct why *why);
 
 /* Whether the event has left its window and no sink is owed it. `state` is what
  * index_state() says of it. */

@@ -19,12 +19,17 @@
  */
 #define AGINGS_MAX 31
 
+/* The index may name a place that is only near a namespace's next event. So
+ * many bytes are read from there before it is asked again. */
+#define NEAR_BYTES (16 * 1024)
+
 /* A namespace that has a window. */
 struct log_space {
     struct map_node node;
     struct list order;
     struct log_window window; /* its name is the node's key */
     uint64_t next_ms; /* since when the oldest there counts; 0: unknown */
+    uint64_t own_ms;  /* the same for the oldest of its own events */
 };
 
 static struct log_space *space_at(struct list *node)
@@ -133,7 +138,7 @@ void log_window_now(struct log *log, struct moment now)
     if (log_taken_now(&log->taken, now, log->last_place)) {
         list_each(node, &log->spaces.order)
         {
-            space_at(node)->next_ms = 0;
+            space_at(node)->next_ms = space_at(node)->own_ms = 0;
         }
     }
 }
@@ -162,7 +167,6 @@ struct aging {
     uint64_t from;
     uint64_t place; /* the first that is not too old, as far as was read */
     uint64_t next_ms;
-    bool nodes_only; /* set by the caller of find_old() */
 };
 
 static bool pass_old(uint64_t place, const struct record *record, void *context)
@@ -171,8 +175,7 @@ static bool pass_old(uint64_t place, const struct record *record, void *context)
     uint64_t ms = log_window_since(a->log, place, record->sequence);
 
     a->place = place;
-    if (ms >= a->before_ms &&
-        !(a->nodes_only && event_is_engine(record->sequence))) {
+    if (ms >= a->before_ms) {
         a->next_ms = ms;
         return false;
     }
@@ -196,31 +199,70 @@ static int find_old(struct log *log,
     for (size_t i = 0; i < old.count; i++) {
         struct vector_entry *e = &old.entries[i];
 
-        if (!ret->nodes_only || !event_is_engine(e->sequence)) {
-            e->sequence = smaller(e->sequence, (before_ms << 16) - 1);
-        }
+        e->sequence = smaller(e->sequence, (before_ms << 16) - 1);
     }
-    *ret = (struct aging){.log = log,
-                          .before_ms = before_ms,
-                          .from = from,
-                          .nodes_only = ret->nodes_only};
+    *ret = (struct aging){.log = log, .before_ms = before_ms, .from = from};
     ret->place = larger(larger(log_seek(log, &old), taken + 1), from);
     return log_read(log, ret->place, LOG_PAGE_BYTES_MAX, pass_old, ret, why);
 }
 
 int log_window_first_since(struct log *log,
                            uint64_t ms,
-                           bool nodes_only,
                            uint64_t *ret,
                            struct why *why)
 {
-    struct aging a = {.from = UINT64_MAX, .nodes_only = nodes_only};
+    struct aging a = {.from = UINT64_MAX};
     int rc = 0;
 
     while (rc == 0 && a.next_ms == 0 && a.place != a.from) {
         rc = find_old(log, a.place, ms, &a, why);
     }
     *ret = a.place;
+    return rc;
+}
+
+struct late_read {
+    const struct log *log;
+    struct log_window_late *late;
+    uint64_t next; /* the first place that was not read */
+};
+
+static bool pass_late(uint64_t place, const struct record *r, void *context)
+{
+    struct late_read *read = context;
+    struct log_window_late *late = read->late;
+    uint64_t ms = log_window_since(read->log, place, r->sequence);
+
+    read->next = place + 1;
+    if (r->gone ||
+        !bytes_equal(event_namespace(r->channel), late->name_space)) {
+        return true;
+    }
+    if (ms < late->ms ||
+        (late->partitions != NULL &&
+         r->sequence <= vector_get(late->partitions, r->origin))) {
+        late->place = place + 1;
+        return true;
+    }
+    late->next_ms = larger(ms, 1);
+    return false;
+}
+
+int log_window_pass_late(struct log *log,
+                         struct log_window_late *late,
+                         struct why *why)
+{
+    struct late_read read = {log, late, larger(late->place, 1)};
+    int rc = 0;
+
+    /* A read that finds no record leaves `next` as it was, which ends this. */
+    for (uint64_t from = 0;
+         rc == 0 && late->next_ms == 0 && from < read.next;) {
+        from = index_window_next(log->index, late->name_space, read.next);
+        if (from <= log->last_place) {
+            rc = log_read(log, from, NEAR_BYTES, pass_late, &read, why);
+        }
+    }
     return rc;
 }
 
@@ -241,42 +283,62 @@ bool log_window_is_dead(const struct log *log,
 }
 
 /* Namespaces with the same age limit soon expire at the same place, and then
- * share one read of the log. */
+ * share one read of the log. Each also reads its own oldest event, once. */
+static int expire(struct log *log,
+                  struct log_space *s,
+                  uint64_t before_ms,
+                  struct aging *shared,
+                  struct why *why)
+{
+    uint64_t from = index_expired_before(log->index, s->node.key);
+    struct log_window_late late = {
+        .name_space = s->node.key, .ms = before_ms, .place = from};
+    int rc = 0;
+
+    if (before_ms > s->next_ms) {
+        if (shared->before_ms != before_ms || shared->from != from) {
+            rc = find_old(log, from, before_ms, shared, why);
+        }
+        late.place = shared->place;
+        s->next_ms = shared->next_ms;
+    }
+    if (rc == 0 && before_ms > s->own_ms) {
+        rc = log_window_pass_late(log, &late, why);
+        s->own_ms = late.next_ms;
+    }
+    if (rc == 0 && late.place > from) {
+        index_expire_before(log->index, s->node.key, late.place);
+        index_window_mark_aged(log->index, s->node.key, from, late.place);
+    }
+    return rc;
+}
+
 int log_window_expire(struct log *log, uint64_t now_ms, struct why *why)
 {
     struct aging known[AGINGS_MAX] = {{0}};
+    int rc = 0;
 
     list_each(node, &log->spaces.order)
     {
         struct log_space *s = space_at(node);
         uint64_t age_max_ms = s->window.age_max_ms;
-        struct aging *a;
-        uint64_t from;
 
-        if (log->taken.paused || now_ms <= age_max_ms ||
-            now_ms - age_max_ms <= s->next_ms) {
-            continue;
+        if (rc == 0 && !log->taken.paused && now_ms > age_max_ms &&
+            now_ms - age_max_ms > smaller(s->next_ms, s->own_ms)) {
+            rc = expire(log,
+                        s,
+                        now_ms - age_max_ms,
+                        &known[age_max_ms % AGINGS_MAX],
+                        why);
         }
-        a = &known[age_max_ms % AGINGS_MAX];
-        from = index_expired_before(log->index, s->node.key);
-        if (a->before_ms != now_ms - age_max_ms || a->from != from) {
-            int rc = find_old(log, from, now_ms - age_max_ms, a, why);
-
-            if (rc != 0) {
-                return rc;
-            }
-        }
-        index_expire_before(log->index, s->node.key, a->place);
-        index_window_mark_aged(log->index, s->node.key, from, a->place);
-        s->next_ms = a->next_ms;
     }
-    return 0;
+    return rc;
 }
 
 int log_window_expire_all(struct log *log, uint64_t before_ms, struct why *why)
 {
     uint64_t place;
-    int rc = log_window_first_since(log, before_ms, false, &place, why);
+    int rc = log_window_first_since(log, before_ms, &place, why);
 
     list_each(node, &log->spaces.order)
     {
@@ -308,17 +370,19 @@ static int change(struct log *log,
                   struct index_change *ret,
                   struct why *why)
 {
-    uint64_t place = 0;
-    int rc = !log->taken.paused && now_ms > w->age_max_ms
-                 ? log_window_first_since(
-                       log, now_ms - w->age_max_ms, false, &place, why)
-                 : 0;
+    struct log_window_late late = {.name_space = s->node.key};
+    int rc = 0;
 
-    index_window_mark_aged(log->index, s->node.key, 0, place);
+    if (!log->taken.paused && now_ms > w->age_max_ms) {
+        late.ms = now_ms - w->age_max_ms;
+        rc = log_window_first_since(log, late.ms, &late.place, why);
+        rc = rc != 0 ? rc : log_window_pass_late(log, &late, why);
+    }
+    index_window_mark_aged(log->index, s->node.key, 0, late.place);
     s->window = *w;
     s->window.name_space = s->node.key;
-    s->next_ms = 0;
-    *ret = (struct index_change){s->node.key, w->channel, place};
+    s->next_ms = s->own_ms = 0;
+    *ret = (struct index_change){s->node.key, w->channel, late.place};
     return rc;
 }
 

@@ -18,7 +18,10 @@ struct record;
  * ahead makes nothing young, and a copy that came late is as old as the others.
  * What was taken is known to a second, and of what is older, to a sixteenth of
  * its age. An engine's event counts only from when this node took it, so a
- * producer's wrong clock neither expires it nor keeps it. */
+ * producer's wrong clock neither expires it nor keeps it.
+ *
+ * The events of a namespace expire in the order of their places. Those of other
+ * namespaces do not hold them up. */
 
 /* Say what time it is: before each append, so that its events are taken then.
  * Only the log thread, or before it runs. */

@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/larger.h"
+#include "storage/hold.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 #include "storage/upkeep/log_partition.h"
@@ -57,105 +58,66 @@ struct log_floor_ends log_floor_find_ends(struct log *log,
                                    bytes_from(buffer_view(room), len)};
 }
 
-/* The first record that counts since `ms`, and the first such one of a node. */
+/* The first record of any namespace that counts since `ms`. One change may
+ * delete thousands of namespaces, whose floors then share it. */
 struct boundary {
     uint64_t ms;
-    uint64_t any;
-    uint64_t of_node;
-    uint64_t place; /* the first that is too new for the last floor */
+    uint64_t place;
 };
 
-struct floor_search {
-    struct bytes name_space;
-    struct vector passed; /* records that do not end the floor */
-    uint64_t next;        /* the first place that was not read */
-    uint64_t found;       /* the place that ends the floor */
-};
-
-/* A partition belongs to one namespace, which a stand-in may not name. */
-static bool pass(uint64_t place, const struct record *record, void *context)
-{
-    struct floor_search *s = context;
-
-    s->next = place + 1;
-    if (record->sequence <= vector_get(&s->passed, record->origin)) {
-        return true;
-    }
-    if (!record->gone &&
-        bytes_equal(event_namespace(record->channel), s->name_space)) {
-        s->found = smaller(s->found, place);
-    }
-    (void)vector_set(&s->passed,
-                     record->origin,
-                     record->gone ? record->sequence : UINT64_MAX);
-    return false;
-}
-
-/* One change may delete thousands of namespaces, so `b` keeps the last result.
- */
-static int locate_time(struct log *log,
-                       uint64_t ms,
-                       struct boundary *b,
-                       struct why *why)
-{
-    int rc;
-
-    if (ms == b->ms) {
-        return 0;
-    }
-    *b = (struct boundary){.ms = ms};
-    if (ms == 0) {
-        return 0;
-    }
-    rc = log_window_first_since(log, ms, false, &b->any, why);
-    return rc != 0 ? rc
-                   : log_window_first_since(log, ms, true, &b->of_node, why);
-}
-
+/* Raise `late->place` to the end of the namespace's records that precede
+ * `late->ms`, or that `end` names. */
 static int locate(struct log *log,
-                  struct bytes name_space,
-                  uint64_t ms,
+                  struct log_window_late *late,
                   struct bytes end,
                   struct boundary *b,
                   struct why *why)
 {
-    int rc = locate_time(log, ms, b, why);
-    struct floor_search s = {.name_space = name_space, .found = b->of_node};
+    struct vector partitions;
+    int rc = 0;
 
-    s.next = index_window_first_engine(log->index, name_space);
-    if (rc == 0 && s.next < s.found) {
-        uint64_t end_ms;
+    if (late->ms == 0) {
+        return 0;
+    }
+    if (late->ms != b->ms) {
+        b->ms = late->ms;
+        rc = log_window_first_since(log, b->ms, &b->place, why);
+    }
+    partitions.count = 0;
+    if (rc == 0 &&
+        index_window_first_engine(log->index, late->name_space) != UINT64_MAX) {
+        uint64_t end_ms = window_read_end(end, &partitions);
 
-        log_seek_vector(log, &s.passed);
-        vector_remove_partitions(&s.passed);
-        end_ms = window_read_end(end, &s.passed);
-        rc = log_seek_since(log, end_ms, &s.passed, why);
+        rc = log_seek_since(log, end_ms, &partitions, why);
 
         /* With coarser marks, the next start would find an earlier place. */
-        log_taken_pin(&log->taken, log_window_taken_before(log, ms));
+        log_taken_pin(&log->taken, log_window_taken_before(log, late->ms));
         log_taken_pin(&log->taken, log_window_taken_before(log, end_ms));
     }
-    /* A read that finds no record leaves `next` as it was, which ends this. */
-    for (uint64_t from = 0; rc == 0 && from < s.next && s.next < s.found;) {
-        from = larger(s.next, log_seek(log, &s.passed));
-        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, pass, &s, why);
-    }
-    b->place = larger(b->any, s.found);
+    late->place = larger(late->place, b->place);
+    late->partitions = &partitions;
+    rc = rc != 0 ? rc : log_window_pass_late(log, late, why);
+    late->partitions = NULL;
     return rc;
 }
 
-/* A number that changes with each record that can extend a floor. A source that
- * is beyond all floors does not change it. */
-static uint64_t progress_of(const struct log *log, const struct vector *ends)
+/* A number that changes with each record that can extend a floor. An origin
+ * that is beyond all floors does not change it, unless one of them is open. */
+static uint64_t progress_of(struct log *log,
+                            const struct log_floor_state *state)
 {
-    uint64_t sum = 0;
+    HOLD(&log->known_lock);
+    uint64_t sum = log->damage.count; /* a repair brings a record back */
 
     for (size_t i = 0; i < log->origin_count; i++) {
         const struct log_origin *o = &log->origins[i];
 
-        sum += event_is_engine(o->sequence)
-                   ? smaller(o->sequence, vector_get(ends, o->origin))
-                   : o->last.place;
+        if (event_is_engine(o->sequence)) {
+            sum += smaller(o->sequence, vector_get(&state->ends, o->origin));
+        } else {
+            sum += state->open ? o->last.place
+                               : smaller(o->sequence, state->until_ms << 16);
+        }
     }
     return sum;
 }
@@ -185,36 +147,44 @@ int log_floor_apply(struct log *log,
     uint64_t digest = 0;
 
     if (!changed &&
-        (!state->open || state->progress == progress_of(log, &state->ends))) {
+        (count == 0 || state->progress == progress_of(log, state))) {
         return 0;
     }
     located = alloc_zero((count + 1) * sizeof(*located));
     state->open = false;
+    state->until_ms = 0;
     state->ends.count = 0;
     log_taken_unpin_all(&log->taken);
     for (size_t n = 0; n < count; n++) {
         const struct log_floor *f = &floors[n];
         const struct log_window *w = &f->window;
-        uint64_t old_ms = f->until_ms - smaller(f->until_ms, w->age_max_ms);
-        int rc =
-            locate(log, w->name_space, f->until_ms, f->ends.last, &end, why);
+        struct log_window_late last = {.name_space = w->name_space,
+                                       .ms = f->until_ms};
+        struct log_window_late old = {
+            .name_space = w->name_space,
+            .ms = f->until_ms - smaller(f->until_ms, w->age_max_ms)};
+        int rc;
 
-        if (rc == 0) {
-            rc = locate(log, w->name_space, old_ms, f->ends.aged, &aged, why);
+        if (!changed) { /* a node that catches up reads each record only once */
+            last.place = index_window_floor(log->index, n)->last_place + 1;
+            old.place = index_window_floor(log->index, n)->expired_before;
         }
+        rc = locate(log, &last, f->ends.last, &end, why);
+        rc = rc != 0 ? rc : locate(log, &old, f->ends.aged, &aged, why);
         if (rc != 0) {
             return rc;
         }
         located[n] =
             (struct index_floor){.name_space = w->name_space,
                                  .window = w->channel,
-                                 .last_place = larger(end.place, 1) - 1,
-                                 .expired_before = aged.place};
+                                 .last_place = larger(last.place, 1) - 1,
+                                 .expired_before = old.place};
         (void)window_read_end(f->ends.last, &state->ends);
-        state->open |= located[n].last_place >= log->last_place;
+        state->open |= end.place > log->last_place;
+        state->until_ms = larger(state->until_ms, f->until_ms);
         digest = add_to_digest(digest, &located[n]);
     }
-    state->progress = progress_of(log, &state->ends);
+    state->progress = progress_of(log, state);
     if (digest != state->digest) {
         state->digest = digest;
         index_window_floors(log->index, located, count);

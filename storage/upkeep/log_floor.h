@@ -2,10 +2,10 @@
 /* Applies floors (base/event/window.h) to a log. A floor names a time and the
  * ends of partitions, and the index needs places.
  *
- * A floor ends before the first record that is too new for it: a node's record
- * that counts since its time, or an engine's record of its own namespace that
- * follows its end of that partition. It passes the engine's records of other
- * namespaces, and all records that this log took before its time.
+ * A floor ends before the first record of its namespace that is too new for it:
+ * a node's record that counts since its time, or an engine's record that
+ * follows its end of that partition. It passes the records of other namespaces,
+ * and all records that this log took before its time.
  *
  * The log's marks of arrival say which those are. A floor of a source pins the
  * marks that it has used (storage/index/log_taken.h), so each start finds the
@@ -20,7 +20,8 @@
 struct log_floor_state {
     uint64_t digest;    /* of what the index has */
     uint64_t progress;  /* of the records that can extend a floor */
-    bool open;          /* a floor reaches the end of the log, so it may grow */
+    bool open;          /* the log has no record that is newer than a floor */
+    uint64_t until_ms;  /* the latest of all floors */
     struct vector ends; /* the highest of all floors */
 };
 

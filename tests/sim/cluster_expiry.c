@@ -97,34 +97,47 @@ static uint64_t window_of(const struct world_node *n,
                                         : n->scrub.window_max;
 }
 
+/* Whether `at` is too new for the floor of the namespace of `r`. */
+static bool ends_floor(const struct disk_record *at,
+                       const struct disk_record *r,
+                       const struct gone_window *k)
+{
+    return is_new(k, at->origin, at->sequence) &&
+           (at->gone || bytes_equal(event_namespace(bytes_text(at->channel)),
+                                    event_namespace(bytes_text(r->channel))));
+}
+
 /* A floor ends before the first record that is too new for it (log_floor.h).
  * That record may have been trimmed or moved since. */
-static size_t floor_end(const struct disk *d, const struct gone_window *k)
+static size_t floor_end(const struct disk *d,
+                        const struct disk_record *r,
+                        const struct gone_window *k)
 {
     size_t end = 0;
 
     if (has_new(k, &d->low) || has_new(k, &d->damaged)) {
         return 0;
     }
-    while (end < d->count &&
-           !is_new(k, d->records[end].origin, d->records[end].sequence) &&
+    while (end < d->count && !ends_floor(&d->records[end], r, k) &&
            d->records[end].place == d->records[0].place + end) {
         end++;
     }
     return end;
 }
 
-/* The first of `end` records that came after the change. An older event that
- * follows it was still in transit then, and had displaced nothing here. */
+/* The first of `end` records that ends the floor of `r` and came after the
+ * change. An older event that follows it was still in transit then, and had
+ * displaced nothing here. */
 static size_t first_since(const struct disk *d,
+                          const struct disk_record *r,
                           size_t end,
                           const struct gone_window *k)
 {
     for (size_t i = 0; i < end; i++) {
-        const struct disk_record *r = &d->records[i];
+        const struct disk_record *at = &d->records[i];
 
-        if (is_new(k, r->origin, r->sequence) &&
-            (event_is_engine(r->sequence) || r->stored_ms >= k->wall_ms)) {
+        if (ends_floor(at, r, k) &&
+            (event_is_engine(at->sequence) || at->stored_ms >= k->wall_ms)) {
             return i;
         }
     }
@@ -239,10 +252,10 @@ static bool is_floored(struct check *c,
     if (had_left_here(c, n, r, end, k)) {
         return true;
     }
-    if (count_later(d, r, first_since(d, end, k), k) < window) {
+    if (count_later(d, r, first_since(d, r, end, k), k) < window) {
         return false;
     }
-    return count_later(d, r, floor_end(d, k), k) >= window ||
+    return count_later(d, r, floor_end(d, r, k), k) >= window ||
            !(excuse_harm(delay_of(c, n, r, k),
                          count_later(d, r, stored_before(d, k), k) < window,
                          "a node got events only after a window had changed") ||

@@ -627,6 +627,101 @@ TAP_CASE(a_floor_grows_in_a_log_that_gets_its_records_later)
     fixture_close(log);
 }
 
+#define CHAT bytes_text("/chat/a")
+
+/* The log takes another node's event at HOUR_MS, which is dated `ms`. */
+static void take_copy(struct log *log,
+                      uint64_t origin,
+                      struct bytes channel,
+                      uint64_t ms)
+{
+    struct event *event = event_new(channel, bytes_text("1"));
+
+    log_window_now(
+        log, (struct moment){.mono_ms = 70000 + HOUR_MS, .wall_ms = HOUR_MS});
+    event->origin = origin;
+    event->predecessor = log_seek_last(log, origin);
+    event->sequence = larger(at_ms(ms), event->predecessor + 1);
+    fixture_put(log, event);
+}
+
+/* With many channels, the index knows only the blocks of a namespace. */
+TAP_CASE(late_events_expire_behind_newer_records_of_other_namespaces)
+{
+    const char *dir = fixture_dir();
+    struct log *log = open_with(dir, INDEX_UNLIMITED, INDEX_UNLIMITED, 4000);
+    struct log_window window = floor_of("default", 100, 5000).window;
+
+    take_record(log, OTHER, ENGINE, HOUR_MS);
+    for (uint64_t ms = 1000; ms < 1300; ms++) {
+        char name[32];
+
+        snprintf(name, sizeof(name), "/default/%u", (unsigned)ms);
+        expire_at(log, HOUR_MS);
+        take_copy(log, OTHER + 8, CHAT, HOUR_MS);
+        take_copy(log, OTHER + 16, ms % 10 == 9 ? A : bytes_text(name), ms);
+    }
+    take_copy(log, OTHER + 16, A, HOUR_MS - 1000);
+    expire_at(log, HOUR_MS);
+    tap_equal(held(log), 1);
+    tap_equal(log_window_change(log, &window, 1, HOUR_MS, NULL), 0);
+    tap_equal(held(log), 1);
+    fixture_close(log);
+
+    log = open_with(dir, INDEX_UNLIMITED, INDEX_UNLIMITED, 4000);
+    expire_at(log, HOUR_MS + 3000);
+    tap_equal(held(log), 1);
+    expire_at(log, HOUR_MS + 3001);
+    tap_equal(held(log), 0);
+    tap_equal(records_held(log, ENGINE), 1);
+    fixture_close(log);
+}
+
+/* A new log takes ten records, 2 s apart, and three that follow the floor. Each
+ * comes behind a newer event of another namespace. */
+static void check_floor_grows(struct log_floor floor, bool engine, size_t kept)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
+    struct log_floor_state state = {0};
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    uint64_t digest;
+
+    floor = floor_at(floor, engine ? 10 : 0, 20000, &room);
+    take_copy(log, OTHER + 8, CHAT, HOUR_MS);
+    tap_equal(log_floor_apply(log, &state, &floor, 1, true, NULL), 0);
+    for (uint64_t ms = 2000; ms <= 26000; ms += 2000) {
+        take_copy(log, OTHER + 8, CHAT, HOUR_MS);
+        if (engine) {
+            take_record(log, OTHER, ENGINE, ms);
+        } else {
+            take_copy(log, OTHER, ENGINE, ms);
+        }
+        tap_equal(log_floor_apply(log, &state, &floor, 1, false, NULL), 0);
+    }
+    tap_equal(records_held(log, ENGINE), kept + 3);
+
+    /* A start finds the same places, however far the log has grown. */
+    digest = state.digest;
+    take_copy(log, OTHER + 8, CHAT, HOUR_MS);
+    fixture_close(log);
+    log = fixture_open(dir);
+    state = (struct log_floor_state){0};
+    tap_equal(log_floor_apply(log, &state, &floor, 1, true, NULL), 0);
+    tap_equal(records_held(log, ENGINE), kept + 3);
+    tap_check(state.digest == digest);
+    fixture_close(log);
+}
+
+TAP_CASE(a_floor_grows_behind_newer_events_of_other_namespaces)
+{
+    for (int engine = 0; engine < 2; engine++) {
+        check_floor_grows(floor_of("engine", 2, INDEX_UNLIMITED), engine, 2);
+        check_floor_grows(floor_of("engine", INDEX_UNLIMITED, 6500), engine, 4);
+        check_floor_grows(floor_of("engine", 0, INDEX_UNLIMITED), engine, 0);
+    }
+}
+
 TAP_CASE(a_log_that_has_trimmed_a_source_still_gives_its_end_to_a_floor)
 {
     CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
