@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "src/io/log/log_commit.h"
 #include "src/io/log/log_turn.h"
+#include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
 #include "storage/log/log_watch.h"
@@ -15,16 +16,18 @@
 #define WATCH_MS 500
 
 /* An orderly stop would write to a directory that may now hold other data. */
-static void exit_if_lost(struct log_watch *watch, struct log *log)
+static void exit_if_lost(struct log_watch *watch, struct log_thread *t)
 {
     struct why why;
 
-    if (log_watch_check(watch, log, &why) != 0) {
+    metrics_set(t->options.metrics, log_since_ms, clock_now().mono_ms);
+    if (log_watch_check(watch, t->options.log, &why) != 0) {
         logger_line(LOGGER_LOG_FAILED,
                     "reason=\"%s\" action=\"the node exits\"",
                     why.text);
         _exit(1);
     }
+    metrics_set(t->options.metrics, log_since_ms, 0);
 }
 
 static void *run(void *argument)
@@ -33,14 +36,14 @@ static void *run(void *argument)
     struct log_watch watch = {0};
     uint64_t watch_ms = 0;
 
-    exit_if_lost(&watch, t->options.log);
+    exit_if_lost(&watch, t);
     log_trimmer_configure(&t->trimmer);
     while (log_turn_take(t, log_turn_due_ms(t))) {
         log_turn_begin(t);
         log_turn_run(t);
         if (t->now.mono_ms >= watch_ms) {
             watch_ms = t->now.mono_ms + WATCH_MS;
-            exit_if_lost(&watch, t->options.log);
+            exit_if_lost(&watch, t);
         }
     }
     log_turn_finish(t);
