@@ -6,7 +6,10 @@
 #include "base/splitmix.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
+#include "storage/upkeep/log_dropped.h"
 #include "storage/upkeep/log_latest.h"
+#include "tests/lib/damage.h"
+#include "tests/lib/log_check.h"
 #include "tests/lib/log_fixture.h"
 
 #define A FIXTURE_ORIGIN
@@ -629,6 +632,98 @@ TAP_CASE(an_eviction_is_a_gap_only_in_its_channel_and_up_to_its_event)
         log_seek_low_water(log, bytes_text("/rooms/early"), &low);
         tap_equal(vector_get(&low, A), 2);
         log = reopen(log, dir);
+    }
+    fixture_close(log);
+}
+
+/* Nobody had the time to read it and be told that it is damaged. */
+TAP_CASE(a_damaged_record_that_is_trimmed_is_gone_for_those_who_lack_it)
+{
+    for (uint64_t left = 4; left <= 5; left++) { /* the first that stays */
+        const char *dir = fixture_dir();
+        struct log *log = fixture_open(dir);
+        struct vector has = {0};
+        struct why why;
+
+        fixture_append(log, 1, 6, 40);
+        fixture_close(log);
+        tap_equal(damage_flip(dir, "\"3:", 1), 1);
+        log = fixture_open(dir);
+        tap_equal(log_trim(log, 1, left - 1, &why), (int)left - 1);
+        tap_check(vector_raise(&has, FIXTURE_ORIGIN, 2));
+        tap_check(log_check_lacks(log, fixture_channel(3), &has));
+        tap_check(vector_raise(&has, FIXTURE_ORIGIN, 3));
+        tap_check(!log_check_lacks(log, fixture_channel(3), &has));
+        fixture_close(log);
+    }
+}
+
+/* Events 2 and 3 are dropped, and have one stand-in at place 3. */
+static struct log *open_dropped(struct log_options *ret)
+{
+    static const char *const names[] = {"/k/a", "/x/a", "/y/a", "/x/a", "/y/a"};
+    const struct index_window one = {.events_max = 1,
+                                     .bytes_max = INDEX_UNLIMITED};
+    static struct log_window windows[2];
+    struct log_options options = fixture_options(fixture_dir());
+    struct log *log;
+
+    windows[0] = (struct log_window){bytes_text("x"), one, INDEX_UNLIMITED};
+    windows[1] = (struct log_window){bytes_text("y"), one, INDEX_UNLIMITED};
+    options.windows = windows;
+    options.window_count = 2;
+    log = fixture_open_with(&options);
+    for (uint64_t n = 0; n < 5; n++) {
+        struct event *event = event_new(bytes_text(names[n]), bytes_text("1"));
+
+        event->origin = FIXTURE_ORIGIN;
+        event->predecessor = n;
+        event->sequence = n + 1;
+        fixture_put(log, event);
+    }
+    fixture_append(log, 6, 40, 10);
+    /* The event at place 2 is dropped, and then joined with that at 3. */
+    for (int round = 0; round < 2; round++) {
+        fixture_close(log);
+        log = fixture_open_with(&options);
+        log->budget.bytes_max = 1;
+        tap_equal(log_trim(log, 0, 1, NULL), 1);
+    }
+    *ret = options;
+    return log;
+}
+
+TAP_CASE(the_gap_for_dropped_events_covers_their_damaged_stand_in)
+{
+    struct log_options options;
+    struct log *log = open_dropped(&options);
+    const struct vector after = {.count = 1, .entries = {{FIXTURE_ORIGIN, 1}}};
+    const struct log_reader reader = {bytes_text("/x/a"), 1, &after};
+    struct vector to = {0};
+
+    tap_check(damage_flip(options.dir, "/x/y", 1) > 0);
+    tap_equal(log_dropped_missed(log, &reader, 2, &to, NULL), 1);
+    tap_check(vector_get(&to, FIXTURE_ORIGIN) >= 2);
+    tap_check(vector_get(&to, FIXTURE_ORIGIN) < 4);
+    fixture_close(log);
+}
+
+TAP_CASE(dropped_events_are_found_where_their_stand_in_has_moved)
+{
+    struct log_options options;
+    struct log *log = open_dropped(&options);
+    const struct vector none = {0};
+
+    tap_equal(log_loss_report(log, bytes_text("/x/a"), &none).dropped_place, 3);
+    for (int round = 0; round < 2; round++) {
+        struct log_reader reader = {bytes_text("/x/a"), 1, &none};
+        struct vector to = {0};
+
+        tap_equal(log_dropped_missed(log, &reader, 3, &to, NULL), 1);
+        reader.channel = bytes_text("/x/quiet");
+        tap_equal(log_dropped_missed(log, &reader, 3, &to, NULL), 0);
+        fixture_close(log);
+        log = fixture_open_with(&options);
     }
     fixture_close(log);
 }
