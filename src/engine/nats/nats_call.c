@@ -120,13 +120,6 @@ void nats_call_api(const struct nats_call *call,
     nats_link_send(message, REQUEST_BYTES);
 }
 
-uint64_t nats_call_number(struct bytes object, const char *path)
-{
-    uint64_t number;
-
-    return text_decimal(json_value_at(object, path), &number) ? number : 0;
-}
-
 /* The line is "NATS/1.0 408 Request Timeout". */
 static char *parse_status(natsMsg *message, struct nats_call_response *r)
 {
@@ -170,8 +163,8 @@ static void dispatch(natsMsg *message)
     if (r.body.len == 0) {
         text = parse_status(message, &r);
     } else if (error.len > 0) {
-        r.error = nats_call_number(error, "code");
-        r.code = nats_call_number(error, "err_code");
+        r.error = json_value_number_at(error, "code");
+        r.code = json_value_number_at(error, "err_code");
         text = json_value_string(json_value_find(error, "description"));
     }
     r.failed = r.status != 0 || r.error != 0;

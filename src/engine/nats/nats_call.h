@@ -77,7 +77,4 @@ void nats_call_api(const struct nats_call *call,
                    const char *format,
                    ...) __attribute__((format(printf, 3, 4)));
 
-/* The number at a path such as "state.last_seq", or 0. */
-uint64_t nats_call_number(struct bytes object, const char *path);
-
 #endif

@@ -9,6 +9,7 @@
 #include "base/larger.h"
 #include "base/text.h"
 #include "proto/engine/engine_frame.h"
+#include "proto/json/json_value.h"
 
 #include <sys/random.h>
 
@@ -90,8 +91,8 @@ static void on_response(struct nats_call *call,
         return;
     }
     creating--;
-    c->start = nats_call_number(r->body, "delivered.stream_seq") + 1;
-    c->batch_max = nats_call_number(r->body, "config.max_batch");
+    c->start = json_value_number_at(r->body, "delivered.stream_seq") + 1;
+    c->batch_max = json_value_number_at(r->body, "config.max_batch");
     c->on_created(c, r->failed ? r->text : NULL);
 }
 

@@ -137,7 +137,7 @@ static void on_response(struct nats_call *call,
         fail(p, ENGINE_WRITE_UNKNOWN, "another stream has taken the subject");
         return;
     }
-    if (json_value_type(m[DUPLICATE]) == JSON_TRUE && p->doubt_ms == 0) {
+    if (json_value_true(m[DUPLICATE]) && p->doubt_ms == 0) {
         result.outcome = ENGINE_WRITE_REPEATED;
     }
     p->target->trouble.text[0] = '\0';
@@ -204,9 +204,9 @@ static char *choose_subject(struct bytes subjects)
     struct bytes rest;
     struct bytes item;
     struct json j;
-    bool is_list = json_value_open(&j, subjects, JSON_ARRAY_BEGIN);
 
-    while (is_list && json_value_item(&j, &item)) {
+    json_value_items(&j, subjects);
+    while (json_value_item(&j, &item)) {
         char *subject = json_value_string(item);
 
         if (subject != NULL && strpbrk(subject, "*>") == NULL) {
@@ -234,11 +234,10 @@ static bool configure(struct nats_publish_target *t, struct bytes config)
 
     free(t->subject);
     t->subject = choose_subject(json_value_find(config, "subjects"));
-    t->window_ms = nats_call_number(config, "duplicate_window") / 1000000;
+    t->window_ms = json_value_number_at(config, "duplicate_window") / 1000000;
     if (t->subject == NULL) {
         fault = "it has no subjects; it may be a mirror";
-    } else if (json_value_type(json_value_find(config, "no_ack")) ==
-               JSON_TRUE) {
+    } else if (json_value_true(json_value_find(config, "no_ack"))) {
         fault = "it does not acknowledge messages (no_ack)";
     } else {
         return true;

@@ -108,12 +108,10 @@ static bool is_from_leader(struct bytes cluster)
     if (leader.len <= strlen("\"\"")) {
         return false;
     }
-    if (json_value_open(
-            &j, json_value_find(cluster, "replicas"), JSON_ARRAY_BEGIN)) {
-        while (json_value_item(&j, &replica)) {
-            if (bytes_equal(json_value_find(replica, "name"), leader)) {
-                return false;
-            }
+    json_value_items(&j, json_value_find(cluster, "replicas"));
+    while (json_value_item(&j, &replica)) {
+        if (bytes_equal(json_value_find(replica, "name"), leader)) {
+            return false;
         }
     }
     return true;
@@ -129,9 +127,8 @@ static enum engine_frame_passed explain_missing(struct bytes config)
         json_value_given(json_value_find(mirror, "subject_transforms"))) {
         return ENGINE_FRAME_HOLES;
     }
-    return nats_call_number(config, "max_msgs_per_subject") > 0 ||
-                   json_value_type(json_value_find(
-                       config, "allow_rollup_hdrs")) == JSON_TRUE
+    return json_value_number_at(config, "max_msgs_per_subject") > 0 ||
+                   json_value_true(json_value_find(config, "allow_rollup_hdrs"))
                ? ENGINE_FRAME_SUPERSEDED
                : ENGINE_FRAME_DELETED;
 }
@@ -140,10 +137,10 @@ static struct nats_stream_state parse_state(struct bytes state,
                                             struct bytes created,
                                             struct bytes cluster)
 {
-    uint64_t messages = nats_call_number(state, "messages");
-    uint64_t last = nats_call_number(state, "last_seq");
+    uint64_t messages = json_value_number_at(state, "messages");
+    uint64_t last = json_value_number_at(state, "last_seq");
     uint64_t first =
-        messages > 0 ? nats_call_number(state, "first_seq") : last + 1;
+        messages > 0 ? json_value_number_at(state, "first_seq") : last + 1;
 
     return (struct nats_stream_state){
         .first = first,
@@ -155,7 +152,8 @@ static struct nats_stream_state parse_state(struct bytes state,
 
 static void check_replicas(const struct nats_stream *s, struct bytes config)
 {
-    if (!s->topic->warned && nats_call_number(config, "num_replicas") == 1) {
+    if (!s->topic->warned &&
+        json_value_number_at(config, "num_replicas") == 1) {
         s->topic->warned = true;
         engine_program_tell(ENGINE_FRAME_WARNING,
                             "the stream %s has a single replica, so the loss "
@@ -196,7 +194,7 @@ static void on_info(struct nats_call *call, const struct nats_call_response *r)
     s->highest = larger(s->highest, state.last);
     s->missing = false;
     s->topic->compacted =
-        nats_call_number(m[CONFIG], "max_msgs_per_subject") == 1;
+        json_value_number_at(m[CONFIG], "max_msgs_per_subject") == 1;
     if (json_value_is(json_value_find(m[CONFIG], "retention"), "limits")) {
         check_replicas(s, m[CONFIG]);
         finish(s, m[CONFIG]);

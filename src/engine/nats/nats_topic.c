@@ -80,25 +80,19 @@ struct nats_topic *nats_topic_new(struct bytes name,
     return &t->public;
 }
 
-static void name_stream(const struct topic_listing *t,
-                        uint32_t partition,
-                        char ret[NATS_TOPIC_STREAM_BYTES])
+void nats_topic_stream(const struct nats_topic *topic,
+                       uint32_t partition,
+                       char ret[NATS_TOPIC_STREAM_BYTES])
 {
+    /* `public` is its first member. */
+    const struct topic_listing *t = (const void *)topic;
+
     if (t->plain) {
         (void)snprintf(ret, NATS_TOPIC_STREAM_BYTES, "%s", t->name);
     } else {
         (void)snprintf(
             ret, NATS_TOPIC_STREAM_BYTES, "%s-%" PRIu32, t->name, partition);
     }
-}
-
-void nats_topic_stream(const struct nats_topic *topic,
-                       uint32_t partition,
-                       char ret[NATS_TOPIC_STREAM_BYTES])
-{
-    const void *listing = topic; /* `public` is its first member */
-
-    name_stream(listing, partition, ret);
 }
 
 static void finish(struct topic_listing *t)
@@ -149,7 +143,7 @@ static void request_creation(struct creation *c, uint64_t replicas)
     char name[NATS_TOPIC_STREAM_BYTES];
     char body[4 * NATS_TOPIC_STREAM_BYTES];
 
-    name_stream(c->topic, c->partition, name);
+    nats_topic_stream(&c->topic->public, c->partition, name);
     c->replicas = replicas;
     (void)snprintf(
         body,
@@ -221,10 +215,11 @@ static void on_created(struct nats_call *call,
     if (try_fewer(c, r)) {
         return;
     }
-    name_stream(t, c->partition, name);
+    nats_topic_stream(&t->public, c->partition, name);
     if (!r->failed) {
         t->created = true;
         t->unplaced_ms = c->replicas == REPLICAS ? 0 : t->unplaced_ms;
+        tell_creation(c, name);
     } else if (!r->silent && r->code != JSStreamNameExistErr &&
                (r->code != JSClusterNoPeersErr || c->replicas != REPLICAS ||
                 t->replicas != 0)) {
@@ -238,9 +233,6 @@ static void on_created(struct nats_call *call,
                       r->code == JSStreamMaxBytesRequiredErr
                           ? "; set the engine's option max_bytes"
                           : "");
-    }
-    if (!r->failed) {
-        tell_creation(c, name);
     }
     if (--t->creating == 0 && (t->created || t->gave_up)) {
         request_names(t, 0);
@@ -351,15 +343,12 @@ static void on_names(struct nats_call *call, const struct nats_call_response *r)
         finish(t);
         return;
     }
-    if (json_value_open(
-            &j, json_value_find(r->body, "streams"), JSON_ARRAY_BEGIN)) {
-        while (json_value_item(&j, &item) &&
-               json_value_type(item) == JSON_STRING) {
-            note_name(t, item);
-            offset++;
-        }
+    json_value_items(&j, json_value_find(r->body, "streams"));
+    while (json_value_item(&j, &item) && json_value_type(item) == JSON_STRING) {
+        note_name(t, item);
+        offset++;
     }
-    if (offset > t->offset && offset < nats_call_number(r->body, "total")) {
+    if (offset > t->offset && offset < json_value_number_at(r->body, "total")) {
         request_names(t, offset);
     } else {
         conclude(t);
