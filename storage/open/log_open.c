@@ -220,17 +220,6 @@ static int open_table(struct log *log)
                : errno;
 }
 
-static int open_env(struct log *log, struct why *why)
-{
-    int error = log->read_only ? open_table(log) : 0;
-
-    if (error == 0) {
-        error = log_directory_open_env(
-            log->dir, log->read_only ? MDB_RDONLY : 0, &log->env);
-    }
-    return error == 0 ? 0 : open_failed(log, error, why);
-}
-
 /* LMDB would run past the end of a file that was cut short, and die of it. */
 static int measure(struct log *log, struct why *why)
 {
@@ -255,6 +244,17 @@ static int measure(struct log *log, struct why *why)
                        (unsigned long long)used);
     }
     return 0;
+}
+
+static int open_env(struct log *log, struct why *why)
+{
+    int error = log->read_only ? open_table(log) : 0;
+
+    if (error == 0) {
+        error = log_directory_open_env(
+            log->dir, log->read_only ? MDB_RDONLY : 0, &log->env);
+    }
+    return error == 0 ? measure(log, why) : open_failed(log, error, why);
 }
 
 /* Identity and databases come in one transaction: a log has all of it, or is
@@ -368,9 +368,6 @@ static int open_beside(struct log *log,
         rc = open_env(log, why);
     }
     if (rc == 0) {
-        rc = measure(log, why);
-    }
-    if (rc == 0) {
         rc = load(log, &empty, why);
     }
     if (rc == 0 && empty) {
@@ -400,9 +397,6 @@ static int open_owned(struct log *log,
     }
     if (rc == 0) {
         rc = open_env(log, why);
-    }
-    if (rc == 0) {
-        rc = measure(log, why);
     }
     if (rc == 0) {
         rc = load(log, &empty, why);

@@ -172,14 +172,6 @@ static void on_refresh(rd_kafka_t *handle, const char *config, void *context)
     (void)handle, (void)config, (void)context;
 }
 
-/* Makes the library ask for tokens with
- * RD_KAFKA_EVENT_OAUTHBEARER_TOKEN_REFRESH.
- */
-static void kafka_token_install(rd_kafka_conf_t *conf)
-{
-    rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, on_refresh);
-}
-
 /* Returns NULL, or what is wrong. A FIFO must not block the program. */
 static const char *read_text(const char *path,
                              struct buffer *ret,
@@ -291,7 +283,7 @@ static void set_connection(rd_kafka_conf_t *conf,
     set(conf, "sasl.password", settings->password);
     if (engine_options_token_file(settings) != NULL) {
         set(conf, "sasl.mechanism", "OAUTHBEARER");
-        kafka_token_install(conf);
+        rd_kafka_conf_set_oauthbearer_token_refresh_cb(conf, on_refresh);
     }
 
     /* After this time the library drops the connection to a silent broker. */

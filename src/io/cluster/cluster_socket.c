@@ -235,13 +235,6 @@ static void connect_member(struct cluster_sockets *all,
     schedule(all, in_ms);
 }
 
-static size_t send_bytes(void *socket, struct bytes bytes)
-{
-    struct cluster_socket *s = socket;
-
-    return stream_send(&s->stream, bytes);
-}
-
 void cluster_socket_begin(struct cluster_sockets *all, uv_loop_t *loop)
 {
     list_init(&all->list);
@@ -268,7 +261,9 @@ void cluster_socket_flush(struct cluster_sockets *all)
     void *socket;
 
     while (hub_link_next_output(hub, &link, &socket, &bytes)) {
-        hub_link_sent(link, send_bytes(socket, bytes));
+        struct cluster_socket *s = socket;
+
+        hub_link_sent(link, stream_send(&s->stream, bytes));
     }
     while (hub_link_next_close(hub, &socket)) {
         close_socket(socket);

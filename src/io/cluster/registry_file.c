@@ -114,11 +114,9 @@ static bool take_pieces(struct buffer *in,
 /* Returns as read(). */
 static ssize_t read_more(int fd, struct buffer *in)
 {
-    ssize_t n;
+    uint8_t *room = buffer_reserve(in, READ_BYTES);
+    ssize_t n = TEMP_FAILURE_RETRY(read(fd, room, READ_BYTES));
 
-    do {
-        n = read(fd, buffer_reserve(in, READ_BYTES), READ_BYTES);
-    } while (n < 0 && errno == EINTR);
     buffer_advance(in, n > 0 ? (size_t)n : 0);
     return n;
 }
@@ -240,15 +238,10 @@ static void gather(const struct registry_file *f,
 /* What goes wrong here is found out by writing it anew. */
 static bool append(const char *path, struct bytes bytes)
 {
-    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
-    bool good = fd >= 0 &&
-                write(fd, bytes.data, bytes.len) == (ssize_t)bytes.len &&
-                fdatasync(fd) == 0;
+    CLEANUP(file_close) int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
 
-    if (fd >= 0) {
-        close(fd);
-    }
-    return good;
+    return fd >= 0 && write(fd, bytes.data, bytes.len) == (ssize_t)bytes.len &&
+           fdatasync(fd) == 0;
 }
 
 int registry_file_save(struct registry_file *f, struct why *why)
