@@ -89,6 +89,19 @@ bool json_value_item(struct json *j, struct bytes *ret)
     return true;
 }
 
+size_t json_value_count(struct bytes array)
+{
+    struct bytes item;
+    size_t count = 0;
+    struct json j;
+
+    json_value_items(&j, array);
+    while (json_value_item(&j, &item)) {
+        count++;
+    }
+    return count;
+}
+
 bool json_value_member(struct json *j,
                        struct json_token *ret_name,
                        struct bytes *ret)

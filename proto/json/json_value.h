@@ -39,6 +39,9 @@ bool json_value_open(struct json *j, struct bytes value, enum json_type type);
 /* The same for an array, where any other value counts as an empty one. */
 void json_value_items(struct json *j, struct bytes array);
 
+/* The number of items in an array; 0 for any other value. */
+size_t json_value_count(struct bytes array);
+
 /* The next member of the object, or item of the array; false at the end. */
 bool json_value_member(struct json *j,
                        struct json_token *ret_name,

@@ -87,4 +87,12 @@ TAP_CASE(a_value_of_another_type_reads_as_nothing)
     tap_equal_text(json_value_inside(bytes_text("\"a\\n\"")), "a\\n");
 }
 
+TAP_CASE(only_the_items_of_an_array_are_counted)
+{
+    tap_check(json_value_count(bytes_text("[1, [2, 3], {\"a\": 4}]")) == 3);
+    tap_check(json_value_count(bytes_text("[]")) == 0);
+    tap_check(json_value_count(bytes_text("{\"a\": 4}")) == 0);
+    tap_check(json_value_count(bytes_of(NULL, 0)) == 0);
+}
+
 TAP_MAIN()

@@ -18,14 +18,10 @@ static const struct options_entry entries[] = {
 
 static void print(const struct options *o, struct bytes response)
 {
+    size_t count = json_value_count(json_value_find(response, "responded"));
     struct bytes item;
-    size_t count = 0;
     struct json j;
 
-    json_value_items(&j, json_value_find(response, "responded"));
-    while (json_value_item(&j, &item)) {
-        count++;
-    }
     if (options_has(o, "json")) {
         say_json_line(response);
     } else {

@@ -163,14 +163,8 @@ static void add_connection(struct table *t, struct bytes connection)
 static void print_omitted(struct bytes user)
 {
     uint64_t total = json_value_number_at(user, "total");
-    uint64_t listed = 0;
-    struct bytes item;
-    struct json j;
+    uint64_t listed = json_value_count(json_value_find(user, "connections"));
 
-    json_value_items(&j, json_value_find(user, "connections"));
-    while (json_value_item(&j, &item)) {
-        listed++;
-    }
     if (total > listed) {
         printf("These are the most relevant %" PRIu64 " of %" PRIu64
                " connections.\n",

@@ -98,18 +98,11 @@ bool text_function_split(const struct text_call *c, struct buffer *out)
 
 bool text_function_length(const struct text_call *c, struct buffer *out)
 {
-    uint64_t count = 0;
-    struct bytes item;
-    struct json j;
-
-    if (!json_value_open(&j, c->second, JSON_ARRAY_BEGIN)) {
+    if (json_value_type(c->second) != JSON_ARRAY_BEGIN) {
         return template_fail(
             c->template, c->at[0], "Fn::Length: expected a list");
     }
-    while (json_value_item(&j, &item)) {
-        count++;
-    }
-    buffer_decimal(out, count);
+    buffer_decimal(out, json_value_count(c->second));
     return true;
 }
 
