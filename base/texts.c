@@ -33,6 +33,16 @@ void texts_add_all(struct texts *list, const struct texts *more)
     }
 }
 
+bool texts_has(const struct texts *list, struct bytes text)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (bytes_equal_text(text, list->items[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void texts_give(struct texts *list)
 {
     if (list->items == NULL) {

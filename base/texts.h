@@ -15,6 +15,7 @@ char *texts_string(struct bytes text);
 
 void texts_add(struct texts *list, struct bytes text); /* a copy */
 void texts_add_all(struct texts *list, const struct texts *more);
+bool texts_has(const struct texts *list, struct bytes text);
 struct texts texts_copy(const struct texts *list);
 void texts_done(struct texts *list); /* it is empty then */
 

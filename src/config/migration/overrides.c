@@ -228,12 +228,7 @@ void overrides_declare(struct overrides *o, const char *arn, const char *path)
 
     (void)overrides_named(o, OVERRIDES_FUNCTION, name);
     (void)overrides_find(o, OVERRIDES_FUNCTION, path);
-    for (size_t i = 0; i < paths->count; i++) {
-        if (strcmp(paths->items[i], path) == 0) {
-            return;
-        }
-    }
-    if (paths->count < PATHS_MAX) {
+    if (paths->count < PATHS_MAX && !texts_has(paths, bytes_text(path))) {
         texts_add(paths, bytes_text(path));
     }
 }

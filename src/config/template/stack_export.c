@@ -7,16 +7,6 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 
-static void remember(struct texts *imports, const char *name)
-{
-    for (size_t i = 0; i < imports->count; i++) {
-        if (strcmp(imports->items[i], name) == 0) {
-            return;
-        }
-    }
-    texts_add(imports, bytes_text(name));
-}
-
 /* A search that is much faster than parsing. An escape may hide the name. */
 static bool may_mention(struct bytes json, const char *name)
 {
@@ -68,7 +58,9 @@ bool stack_export_import(void *scope,
     if (r != NULL) { /* otherwise a nested stack may export it */
         values = json_value_find(r->spec, "exports");
         caveats = json_value_find(r->spec, "caveats");
-        remember(&s->stack->imports, name);
+        if (!texts_has(&s->stack->imports, bytes_text(name))) {
+            texts_add(&s->stack->imports, bytes_text(name));
+        }
     } else {
         s->template.work_bytes += values.len;
     }

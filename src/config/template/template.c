@@ -135,12 +135,8 @@ void template_warn(struct template *t, struct bytes at, const char *format, ...)
 
 void template_use_placeholder(struct template *t, const char *path)
 {
-    for (size_t i = 0; i < t->placeholders.count; i++) {
-        if (strcmp(t->placeholders.items[i], path) == 0) {
-            return;
-        }
-    }
-    if (t->placeholders.count < PLACEHOLDERS_MAX) {
+    if (t->placeholders.count < PLACEHOLDERS_MAX &&
+        !texts_has(&t->placeholders, bytes_text(path))) {
         texts_add(&t->placeholders, bytes_text(path));
     }
 }

@@ -243,15 +243,11 @@ static void add_server(const char *server, const char *announcer)
     bool address =
         server[0] == '[' || strspn(server, "0123456789.") == host.len;
 
-    for (size_t i = 0; i < servers.count; i++) {
-        if (strcmp(servers.items[i], server) == 0) {
-            return;
-        }
-    }
     if (server[0] == '[' && host.len >= 2) {
         host = bytes_of(server + 1, host.len - 2);
     }
-    if (servers.count < SERVERS_MAX) {
+    if (servers.count < SERVERS_MAX &&
+        !texts_has(&servers, bytes_text(server))) {
         texts_add(&servers, bytes_text(server));
         texts_add(&hosts,
                   announcer != NULL && address ? bytes_text(announcer) : host);

@@ -62,12 +62,7 @@ bool tenant_same_origin(const char *url, const char *other)
 
 bool tenant_is_listed(const struct auth_provider *p, struct bytes tenant)
 {
-    for (size_t i = 0; i < p->tenants.count; i++) {
-        if (bytes_equal_text(tenant, p->tenants.items[i])) {
-            return true;
-        }
-    }
-    return false;
+    return texts_has(&p->tenants, tenant);
 }
 
 static bool allows_any(const struct auth_provider *p)

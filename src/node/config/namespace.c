@@ -24,14 +24,10 @@ static void gather(struct namespace_table *t,
     t->copies = (unsigned)larger(t->copies, namespace_copies(rules));
     t->modes |= rules->publish_modes | rules->subscribe_modes;
     for (size_t i = 0; i < rules->origins.count; i++) {
-        size_t k = 0;
+        struct bytes origin = bytes_text(rules->origins.items[i]);
 
-        while (k < t->origins.count &&
-               strcmp(t->origins.items[k], rules->origins.items[i]) != 0) {
-            k++;
-        }
-        if (k == t->origins.count) {
-            texts_add(&t->origins, bytes_text(rules->origins.items[i]));
+        if (!texts_has(&t->origins, origin)) {
+            texts_add(&t->origins, origin);
         }
     }
 }

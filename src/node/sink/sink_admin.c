@@ -84,17 +84,14 @@ static int check_engine(const struct config_snapshot *config,
 {
     const char *engine = o->backend.engine;
 
-    for (size_t i = 0; engine != NULL && i < config->engines.count; i++) {
-        if (strcmp(config->engines.items[i], engine) == 0) {
-            return sink_loop_check(config, o, why);
-        }
+    if (engine != NULL && !texts_has(&config->engines, bytes_text(engine))) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "engine: the node's configuration file "
+                       "defines no engine '%s'",
+                       engine);
     }
-    return engine == NULL ? sink_loop_check(config, o, why)
-                          : why_set(why,
-                                    RC_MALFORMED,
-                                    "engine: the node's configuration file "
-                                    "defines no engine '%s'",
-                                    engine);
+    return sink_loop_check(config, o, why);
 }
 
 /* Asks the registry about added sinks: the rules may lack the latest. */
