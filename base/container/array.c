@@ -2,10 +2,24 @@
 /* The index arithmetic around memmove() and qsort(), with its bounds. */
 #include "base/container/array.h"
 
+#include "base/alloc.h"
 #include "base/check.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+void *array_grow(void *array,
+                 size_t count,
+                 size_t *capacity,
+                 size_t element_bytes)
+{
+    check(count <= *capacity);
+    if (count < *capacity) {
+        return array;
+    }
+    *capacity = 2 * count + 16;
+    return alloc_resize(array, *capacity * element_bytes);
+}
 
 void array_open(void *array, size_t count, size_t at, size_t element_bytes)
 {
@@ -21,6 +35,16 @@ void array_remove(void *array, size_t count, size_t at, size_t element_bytes)
 
     check(at < count);
     memmove(slot, slot + element_bytes, (count - at - 1) * element_bytes);
+}
+
+bool array_has_u64(const uint64_t *array, size_t count, uint64_t value)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (array[i] == value) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static int compare(const void *a, const void *b)

@@ -219,11 +219,7 @@ void registry_table_replace(struct registry *r,
     if (old != NULL) {
         release(r, old);
     } else {
-        if (r->count == r->capacity) {
-            r->capacity = r->capacity * 2 + 16;
-            r->entries = alloc_resize(
-                r->entries, r->capacity * sizeof(struct registry_entry *));
-        }
+        r->entries = ARRAY_GROW(r->entries, r->count, &r->capacity);
         ARRAY_OPEN(r->entries, r->count++, at);
     }
     r->entries[at] = e;

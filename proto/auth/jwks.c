@@ -6,6 +6,7 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/container/array.h"
 #include "base/hash.h"
 #include "base/input/plain_text.h"
 #include "base/rc.h"
@@ -196,10 +197,7 @@ struct jwks *jwks_parse(struct bytes text)
     }
     set = alloc_zero(sizeof(*set));
     while (json_value_item(&j, &jwk)) {
-        if (set->count == capacity) {
-            capacity = 2 * capacity + 4;
-            set->keys = alloc_resize(set->keys, capacity * sizeof(*set->keys));
-        }
+        set->keys = ARRAY_GROW(set->keys, set->count, &capacity);
         set->count += read_key(jwk, &set->keys[set->count]);
     }
     ERR_clear_error();

@@ -39,10 +39,7 @@ void block_set_add(struct block_set *s, uint64_t place)
     size_t at = rank_of(s, number);
 
     if (at == s->count || s->words[at].number != number) {
-        if (s->count == s->capacity) {
-            s->capacity = 2 * s->capacity + 16;
-            s->words = alloc_resize(s->words, s->capacity * sizeof(*s->words));
-        }
+        s->words = ARRAY_GROW(s->words, s->count, &s->capacity);
         ARRAY_OPEN(s->words, s->count++, at);
         s->words[at] = (struct block_set_word){.number = number};
     }

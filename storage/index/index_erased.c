@@ -3,6 +3,7 @@
 #include "storage/index/index_erased.h"
 
 #include "base/alloc.h"
+#include "base/container/array.h"
 #include "base/event/rank.h"
 #include "base/larger.h"
 #include "storage/index/index_prefix.h"
@@ -107,12 +108,7 @@ static bool is_prefix(struct bytes pattern)
 
 static bool has_partition(const struct erased_pattern *p, uint64_t partition)
 {
-    for (size_t n = 0; n < p->partition_count; n++) {
-        if (p->partitions[n] == partition) {
-            return true;
-        }
-    }
-    return false;
+    return array_has_u64(p->partitions, p->partition_count, partition);
 }
 
 /* Lower bounds for a pattern's events on disk. */

@@ -94,10 +94,7 @@ struct snapshot_survey {
 
 static void insert(struct wanted_list *l, size_t at, struct wanted item)
 {
-    if (l->count == l->capacity) {
-        l->capacity = 2 * l->capacity + 16;
-        l->items = alloc_resize(l->items, l->capacity * sizeof(item));
-    }
+    l->items = ARRAY_GROW(l->items, l->count, &l->capacity);
     ARRAY_OPEN(l->items, l->count++, at);
     l->items[at] = item;
 }

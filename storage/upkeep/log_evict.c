@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/container/array.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_window.h"
@@ -86,10 +87,7 @@ static struct log_evict_run *open_run(struct log_evict *e, uint64_t origin)
 
 static void keep(struct log_evict *e, const struct log_evict_run *run)
 {
-    if (e->run_count == e->run_capacity) {
-        e->run_capacity = 2 * e->run_capacity + 16;
-        e->runs = alloc_resize(e->runs, e->run_capacity * sizeof(e->runs[0]));
-    }
+    e->runs = ARRAY_GROW(e->runs, e->run_count, &e->run_capacity);
     e->runs[e->run_count++] = *run;
 }
 

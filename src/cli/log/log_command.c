@@ -3,6 +3,7 @@
  * nothing. */
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/container/array.h"
 #include "base/input/timestamp.h"
 #include "base/text.h"
 #include "src/cli/args/commands.h"
@@ -136,10 +137,7 @@ static void take_channel(const struct index_channel_stat *stat, void *context)
     struct channels *c = context;
     uint8_t *name = alloc_raw(stat->channel.len);
 
-    if (c->count == c->room) {
-        c->room = c->room * 2 + 64;
-        c->list = alloc_resize(c->list, c->room * sizeof(*c->list));
-    }
+    c->list = ARRAY_GROW(c->list, c->count, &c->room);
     c->list[c->count] = *stat;
     c->list[c->count].channel = bytes_keep(&name, stat->channel);
     c->count++;

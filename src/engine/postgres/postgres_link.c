@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/container/array.h"
 #include "base/hash.h"
 #include "base/larger.h"
 #include "src/engine/common/engine_program.h"
@@ -217,16 +218,6 @@ bool postgres_link_is_up(struct postgres_link *link)
     return link->connection != NULL;
 }
 
-static bool is_prepared(const struct postgres_link *link, uint64_t hash)
-{
-    for (size_t i = 0; i < link->prepared_count; i++) {
-        if (link->prepared[i] == hash) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Planning would cost most of an idle poll. A statement is named by its text,
  * so the name means the same on any connection that a pooler may choose. */
 static bool send_sql(const struct postgres_link *link,
@@ -236,6 +227,7 @@ static bool send_sql(const struct postgres_link *link,
 {
     PGconn *c = link->connection;
     uint64_t hash = hash_name(bytes_text(sql));
+    bool prepared = array_has_u64(link->prepared, link->prepared_count, hash);
     const char *data[POSTGRES_VALUES_MAX];
     int lengths[POSTGRES_VALUES_MAX];
     int formats[POSTGRES_VALUES_MAX];
@@ -249,13 +241,12 @@ static bool send_sql(const struct postgres_link *link,
     }
     pipeline->count++;
     if (values->count == 0 || link->unprepared ||
-        (!is_prepared(link, hash) &&
-         link->prepared_count + 2 > POSTGRES_LINK_PREPARED_MAX)) {
+        (!prepared && link->prepared_count + 2 > POSTGRES_LINK_PREPARED_MAX)) {
         return PQsendQueryParams(
             c, sql, values->count, NULL, data, lengths, formats, 1);
     }
     (void)snprintf(name, sizeof(name), "weir_%" PRIx64, hash);
-    if (!is_prepared(link, hash)) {
+    if (!prepared) {
         pipeline->prepares[pipeline->count++ - 1] = hash;
         if (!PQsendPrepare(c, name, sql, 0, NULL)) {
             return false;

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/container/array.h"
 #include "base/hash.h"
 #include "base/larger.h"
 #include "base/moment.h"
@@ -87,12 +88,8 @@ static bool is_news(struct engine_writer *w, uint64_t cause)
         w->log_ms = now_ms + LOG_INTERVAL_MS;
         w->cause_count = 0;
     }
-    for (size_t i = 0; i < w->cause_count; i++) {
-        if (w->causes[i] == cause) {
-            return false;
-        }
-    }
-    if (w->cause_count == LOG_CAUSES_MAX) {
+    if (w->cause_count == LOG_CAUSES_MAX ||
+        array_has_u64(w->causes, w->cause_count, cause)) {
         return false;
     }
     w->causes[w->cause_count++] = cause;

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/container/array.h"
 #include "src/node/access/access_call.h"
 #include "src/node/access/access_context.h"
 #include "src/node/access/access_question.h"
@@ -48,10 +49,7 @@ static struct access *add(struct subscription *s)
 
     a->subscription = s;
     a->row = t->accesses.count;
-    if (a->row == t->row_capacity) {
-        t->row_capacity = 2 * t->row_capacity + 16;
-        t->rows = alloc_resize(t->rows, t->row_capacity * sizeof(*t->rows));
-    }
+    t->rows = ARRAY_GROW(t->rows, a->row, &t->row_capacity);
     map_insert(
         &t->accesses, &a->node, bytes_of(&a->subscription, sizeof(void *)));
     s->decided = true;

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/buffer.h"
 #include "base/check.h"
+#include "base/container/array.h"
 #include "src/node/auth/grant_user.h"
 
 #include <stdlib.h>
@@ -102,10 +103,7 @@ static struct lease *lease_of(struct lease_table *t, const struct grant *grant)
     lease->problem = grant->terms.mode == AUTH_API_KEY ? PROBLEM_KEY_ENDED
                                                        : PROBLEM_TOKEN_ENDED;
     lease->row = (uint32_t)t->leases.count;
-    if (lease->row == t->row_capacity) {
-        t->row_capacity = 2 * t->row_capacity + 16;
-        t->rows = alloc_resize(t->rows, t->row_capacity * sizeof(*t->rows));
-    }
+    t->rows = ARRAY_GROW(t->rows, lease->row, &t->row_capacity);
     t->rows[lease->row].lease = lease;
     for (int i = 0; i < GRANT_NAME_COUNT; i++) {
         t->rows[lease->row].names[i] = (uint16_t)grant->terms.names[i];

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/container/array.h"
 #include "base/event/event.h"
 #include "cluster/shared/registry_archive.h"
 #include "src/node/cell/cell_announce.h"
@@ -93,12 +94,8 @@ static void take_bounds(struct cell_topic *t, const struct engine_frame *frame)
 
 static bool is_member(const struct source_members *members, uint64_t node)
 {
-    for (size_t i = 0; i < members->peer_count; i++) {
-        if (members->peers[i] == node) {
-            return true;
-        }
-    }
-    return node == members->self;
+    return node == members->self ||
+           array_has_u64(members->peers, members->peer_count, node);
 }
 
 static void take_own(struct cell_topic *t, const struct cell_entry *e)

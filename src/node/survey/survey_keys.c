@@ -3,6 +3,7 @@
 #include "src/node/survey/survey_keys.h"
 
 #include "base/alloc.h"
+#include "base/container/array.h"
 #include "proto/json/json_edit.h"
 #include "src/node/client/shard_state.h"
 
@@ -157,11 +158,7 @@ void survey_keys_add(struct survey_keys *keys,
     if (bytes_compare(key, buffer_view(&keys->after)) <= 0) {
         return;
     }
-    if (i == keys->capacity) {
-        keys->capacity = 2 * i + 64;
-        keys->order =
-            alloc_resize(keys->order, keys->capacity * sizeof(*keys->order));
-    }
+    keys->order = ARRAY_GROW(keys->order, i, &keys->capacity);
     keys->order[i] = keys->entries.len;
     keys->heap_count = ++keys->count;
     buffer_blob(&keys->entries, key);

@@ -3,6 +3,7 @@
  * only those that rank high enough for the list are rendered. */
 #include "src/node/monitor/explain/explain_user.h"
 
+#include "base/container/array.h"
 #include "base/larger.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
@@ -341,12 +342,8 @@ static bool concerns(const struct explain_subject *subject,
 /* `ring` has had `count` entries, and keeps the last ones. */
 static bool ring_has(const uint64_t *ring, size_t count, uint64_t client_id)
 {
-    for (size_t i = 0; i < count && i < EXPLAIN_USER_CONNECTIONS_MAX; i++) {
-        if (ring[i] == client_id) {
-            return true;
-        }
-    }
-    return false;
+    return array_has_u64(
+        ring, smaller(count, EXPLAIN_USER_CONNECTIONS_MAX), client_id);
 }
 
 /* A refused subscribe still counts while its WebSocket lasts, whatever the user
