@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/container/list.h"
 #include "base/event/event.h"
 #include "base/hash.h"
@@ -158,6 +159,28 @@ uint64_t registry_get(struct registry *r, const char *key, struct buffer *out)
     }
     guard_unlock(&r->guard, false);
     return version;
+}
+
+uint64_t registry_get_u64(struct registry *r, const char *key)
+{
+    CLEANUP(buffer_done)
+    struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    struct bytes rest;
+    uint64_t number;
+
+    (void)registry_get(r, key, &value);
+    rest = buffer_view(&value);
+    return bytes_take_u64(&rest, &number) ? number : 0;
+}
+
+void registry_put_u64(struct registry *r,
+                      uint64_t wall_ms,
+                      const char *key,
+                      uint64_t number)
+{
+    const uint64_t stored = htole64(number);
+
+    registry_put(r, wall_ms, key, bytes_of(&stored, sizeof(stored)));
 }
 
 /* The first from `*at` on that has a value, while keys begin with `prefix`. */

@@ -93,6 +93,14 @@ bool registry_copy_both_since(struct registry *r,
  * is no value. */
 uint64_t registry_get(struct registry *r, const char *key, struct buffer *out);
 
+/* A value that is one number, as buffer_u64() writes it. A value that is
+ * missing or shorter reads as 0. */
+uint64_t registry_get_u64(struct registry *r, const char *key);
+void registry_put_u64(struct registry *r,
+                      uint64_t wall_ms,
+                      const char *key,
+                      uint64_t number);
+
 /* Move `name` on to the next, in the order of bytes, that is a key with a value
  * when `prefix` stands before it; "" is before the first. False: none is. */
 bool registry_next(struct registry *r,

@@ -99,15 +99,10 @@ static void mark_key(struct bytes key, char ret[REGISTRY_KEY_BYTES_MAX])
 /* 0: the file has never defined it. */
 static uint64_t own_until_ms(struct registry *r, struct bytes key)
 {
-    CLEANUP(buffer_done) struct buffer mark = {.cap = REGISTRY_VALUE_BYTES_MAX};
     char name[REGISTRY_KEY_BYTES_MAX];
-    struct bytes value;
-    uint64_t ms;
 
     mark_key(key, name);
-    (void)registry_get(r, name, &mark);
-    value = buffer_view(&mark);
-    return bytes_take_u64(&value, &ms) ? ms : 0;
+    return registry_get_u64(r, name);
 }
 
 bool cell_entry_export(struct registry *r,
@@ -150,12 +145,10 @@ void cell_entry_mark(struct registry *r,
                      const char *prefix,
                      bool own)
 {
-    CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(uint64_t)};
     char name[REGISTRY_KEY_BYTES_MAX];
 
     if (own != (own_until_ms(r, bytes_text(prefix)) == MOMENT_NEVER)) {
         mark_key(bytes_text(prefix), name);
-        buffer_u64(&value, own ? MOMENT_NEVER : wall_ms);
-        registry_put(r, wall_ms, name, buffer_view(&value));
+        registry_put_u64(r, wall_ms, name, own ? MOMENT_NEVER : wall_ms);
     }
 }

@@ -204,15 +204,10 @@ uint64_t cell_mirror_follow(struct cell_mirror *m,
                             uint64_t wall_ms)
 {
     CLEANUP(buffer_done) struct buffer text = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    uint64_t horizon = 0;
-    struct bytes value;
+    uint64_t horizon = registry_get_u64(r, CELL_ENTRY_HORIZON);
 
-    (void)registry_get(r, CELL_ENTRY_HORIZON, &text);
-    value = buffer_view(&text);
-    (void)bytes_take_u64(&value, &horizon);
     if (registry_forgot_since(r, CELL_ENTRY_HORIZON)) {
         horizon = event_sequence_next(horizon, wall_ms);
-        buffer_clear(&text);
         put_horizon(&text, horizon);
         check(registry_merge(r, buffer_view(&text)) == 0);
     }

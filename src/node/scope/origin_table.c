@@ -39,18 +39,6 @@ static bool load(struct registry *r, uint64_t id, struct cursor_table *ret)
     return true;
 }
 
-static uint64_t used_id(struct registry *r)
-{
-    CLEANUP(buffer_done)
-    struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    struct bytes rest;
-    uint64_t id;
-
-    (void)registry_get(r, USED_KEY, &value);
-    rest = buffer_view(&value);
-    return bytes_take_u64(&rest, &id) ? id : 0;
-}
-
 const struct cursor_table *origin_table_used(struct origin_table *t)
 {
     struct registry *r = t->registry;
@@ -59,7 +47,8 @@ const struct cursor_table *origin_table_used(struct origin_table *t)
         uint64_t id;
 
         t->edition = registry_edition(r);
-        id = rollout_formats(r) >= RELEASE_0_18 ? used_id(r) : 0;
+        id = rollout_formats(r) >= RELEASE_0_18 ? registry_get_u64(r, USED_KEY)
+                                                : 0;
         if (id != t->used.id) {
             (void)load(r, id, &t->used);
         }
@@ -152,10 +141,10 @@ void origin_table_renew(struct registry *r,
     size_t common = 0;
 
     list_rows(have, &now);
-    if (load(r, id, &old) && old.count > 0 && id != used_id(r)) {
+    if (load(r, id, &old) && old.count > 0 &&
+        id != registry_get_u64(r, USED_KEY)) {
         if (!absent || has_new_node(&old, &now)) {
-            buffer_u64(&value, id);
-            registry_put(r, wall_ms, USED_KEY, buffer_view(&value));
+            registry_put_u64(r, wall_ms, USED_KEY, id);
         }
         return;
     }

@@ -155,19 +155,11 @@ static void follow_shared(struct source_reader *r, struct source_part *p)
 
 void source_epoch_follow(struct source_reader *r, struct source_part *p)
 {
-    CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(uint64_t)};
     const char *key = REGISTRY_KEY("source-loss/", p->origin);
-    struct bytes rest;
-    uint64_t epoch = 0;
+    uint64_t epoch = registry_get_u64(r->options.registry, key);
 
-    (void)registry_get(r->options.registry, key, &value);
-    rest = buffer_view(&value);
-    (void)bytes_take_u64(&rest, &epoch);
     if (p->epoch > epoch) {
-        buffer_clear(&value);
-        buffer_u64(&value, p->epoch);
-        registry_put(
-            r->options.registry, r->now.wall_ms, key, buffer_view(&value));
+        registry_put_u64(r->options.registry, r->now.wall_ms, key, p->epoch);
     }
     p->announced = source_state_stops(r) ? 0 : smaller(epoch, EVENT_EPOCH_MAX);
     if (p->search.lost == 0 && p->search.start == 0 && !source_state_stops(r) &&
