@@ -235,3 +235,24 @@ struct vector *vector_compact(const struct vector *v)
     vector_copy(ret, v);
     return ret;
 }
+
+bool vector_take_entry(struct bytes *rest, struct vector_entry *ret)
+{
+    return bytes_take_u64(rest, &ret->origin) &&
+           bytes_take_u64(rest, &ret->sequence);
+}
+
+void vector_put_entry(struct buffer *out, struct vector_entry entry)
+{
+    buffer_u64(out, entry.origin);
+    buffer_u64(out, entry.sequence);
+}
+
+void vector_put_entries(struct buffer *out,
+                        const struct vector_entry *entries,
+                        size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        vector_put_entry(out, entries[i]);
+    }
+}

@@ -6,6 +6,8 @@
 #ifndef BASE_EVENT_VECTOR_H
 #define BASE_EVENT_VECTOR_H
 
+#include "base/buffer.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -97,5 +99,14 @@ void vector_copy(struct vector *to, const struct vector *from);
 /* How many bytes from its start mean something: what is behind them may be
  * anything, so vectors are not compared by memcmp(). */
 size_t vector_bytes(const struct vector *v);
+
+/* An entry is stored and sent as its origin and its sequence, each as
+ * buffer_u64() writes it. vector_take_entry() returns false if `rest` has no
+ * whole entry. */
+bool vector_take_entry(struct bytes *rest, struct vector_entry *ret);
+void vector_put_entry(struct buffer *out, struct vector_entry entry);
+void vector_put_entries(struct buffer *out,
+                        const struct vector_entry *entries,
+                        size_t count);
 
 #endif

@@ -78,8 +78,7 @@ static inline uint64_t window_read_end(struct bytes end, struct vector *ret)
     uint64_t ms = 0;
 
     (void)bytes_take_u64(&end, &ms);
-    while (bytes_take_u64(&end, &e.origin) &&
-           bytes_take_u64(&end, &e.sequence)) {
+    while (vector_take_entry(&end, &e)) {
         (void)vector_raise(ret, e.origin, e.sequence);
     }
     return ms;

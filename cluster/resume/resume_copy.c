@@ -362,22 +362,13 @@ void resume_copy_detach(struct resume_store *s,
     }
 }
 
-void resume_copy_print_position(struct buffer *out, const struct vector *at)
-{
-    for (size_t i = 0; i < at->count; i++) {
-        buffer_u64(out, at->entries[i].origin);
-        buffer_u64(out, at->entries[i].sequence);
-    }
-}
-
 bool resume_copy_parse_position(struct bytes rest, struct vector *ret)
 {
     struct vector_entry e;
 
     ret->count = 0;
     while (rest.len > 0) {
-        if (!bytes_take_u64(&rest, &e.origin) ||
-            !bytes_take_u64(&rest, &e.sequence) ||
+        if (!vector_take_entry(&rest, &e) ||
             !vector_set(ret, e.origin, e.sequence)) {
             return false;
         }

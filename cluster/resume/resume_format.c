@@ -71,7 +71,7 @@ void resume_format_record(struct buffer *out,
     buffer_u64(out, v.first_claim);
     buffer_u64(out, r->written_ms);
     buffer_u64(out, r->window_ms);
-    resume_copy_print_position(out, at);
+    vector_put_entries(out, at->entries, at->count);
 }
 
 void resume_format_mark(struct buffer *out, const struct resume_mark *mark)
@@ -84,7 +84,7 @@ void resume_format_mark(struct buffer *out, const struct resume_mark *mark)
     buffer_u32(out,
                (uint32_t)(8 + mark->at->count * sizeof(*mark->at->entries)));
     buffer_u64(out, mark->written_ms);
-    resume_copy_print_position(out, mark->at);
+    vector_put_entries(out, mark->at->entries, mark->at->count);
 }
 
 static bool take_entry(struct bytes *rest, struct format_entry *ret)

@@ -68,7 +68,7 @@ static void send_position(struct resume_peer *p, const struct vector *at)
         buffer_append(&p->sent_at, raw);
         buffer_u32(&p->out, (uint32_t)(1 + raw.len));
         buffer_u8(&p->out, RESUME_ITEM_POSITION);
-        resume_copy_print_position(&p->out, at);
+        vector_put_entries(&p->out, at->entries, at->count);
     }
 }
 

@@ -289,7 +289,6 @@ void resume_copy_detach(struct resume_store *s,
                         struct resume_peer *source,
                         bool all);
 
-void resume_copy_print_position(struct buffer *out, const struct vector *at);
 bool resume_copy_parse_position(struct bytes rest, struct vector *ret);
 
 /* resume_room.c: what has to go. The first returns whether more is due. */

@@ -174,10 +174,7 @@ void peer_events_follow(struct peer_events_writer *w,
         buffer_u8(w->out, (uint8_t)(len | 0x80));
     }
     buffer_u8(w->out, (uint8_t)len);
-    for (size_t i = 0; i < after->count; i++) {
-        buffer_u64(w->out, after->entries[i].origin);
-        buffer_u64(w->out, after->entries[i].sequence);
-    }
+    vector_put_entries(w->out, after->entries, after->count);
 }
 
 uint8_t *peer_events_add(struct peer_events_writer *w, size_t len)

@@ -56,18 +56,14 @@ void log_pruned_write(const struct log_pruned *pruned, struct buffer *out)
 {
     buffer_u64(out, VECTOR_FLOOR);
     buffer_u64(out, pruned->unlisted);
-    for (size_t n = 0; n < pruned->count; n++) {
-        buffer_u64(out, pruned->last[n].origin);
-        buffer_u64(out, pruned->last[n].sequence);
-    }
+    vector_put_entries(out, pruned->last, pruned->count);
 }
 
 bool log_pruned_read(struct log_pruned *pruned, struct bytes entries)
 {
     struct vector_entry last;
 
-    while (bytes_take_u64(&entries, &last.origin) &&
-           bytes_take_u64(&entries, &last.sequence)) {
+    while (vector_take_entry(&entries, &last)) {
         log_pruned_note(pruned, last);
     }
     return entries.len == 0;

@@ -72,12 +72,6 @@ static int put_entries(struct log *log,
     return error;
 }
 
-static bool take_entry(struct bytes *value, struct vector_entry *ret)
-{
-    return bytes_take_u64(value, &ret->origin) &&
-           bytes_take_u64(value, &ret->sequence);
-}
-
 static bool load_vector(struct log *log, MDB_txn *txn)
 {
     struct vector_entry e;
@@ -87,7 +81,7 @@ static bool load_vector(struct log *log, MDB_txn *txn)
         value.len % VECTOR_ENTRY_BYTES != 0) {
         return false;
     }
-    while (take_entry(&value, &e)) {
+    while (vector_take_entry(&value, &e)) {
         log_origin_raise(log, e.origin, e.sequence);
     }
     log_loss_store_load(log, txn);
@@ -107,7 +101,7 @@ static void load_eager(struct log *log, MDB_txn *txn)
         get_u64(log, txn, KEY_EAGER, &node) && node == log->origin;
     if (log->sent_eagerly &&
         log_txn_get_key(txn, log->meta, KEY_HOLDERS, &value)) {
-        while (take_entry(&value, &e) && e.sequence == mdb_txn_id(txn)) {
+        while (vector_take_entry(&value, &e) && e.sequence == mdb_txn_id(txn)) {
             (void)vector_set(&log->holders, e.origin, 1);
         }
     }
@@ -156,7 +150,7 @@ bool log_meta_decode_shown(struct log *log, struct bytes value)
     struct vector_entry e;
 
     log->visible.vector.count = 0;
-    while (take_entry(&value, &e)) {
+    while (vector_take_entry(&value, &e)) {
         /* The origin may have been pruned since this was saved. */
         if (e.origin == previous.origin &&
             previous.sequence > log_seek_last(log, e.origin)) {

@@ -33,11 +33,11 @@ static void rule_make(struct rule *r, uint64_t id, uint64_t *random)
     *r = (struct rule){.names.cap = 64, .nodes.cap = 64, .bounds.cap = 64};
     r->bound = AT(1 + n % 9);
     buffer_u64(&r->nodes, NEAR);
-    erasure_add_pair(&r->bounds, (struct vector_entry){NEAR, r->bound});
+    vector_put_entry(&r->bounds, (struct vector_entry){NEAR, r->bound});
     if ((n >> 8) % 4 != 0) {
         r->name.origin = (n >> 16) % 3 * NEAR; /* a key, NEAR or FAR */
         r->name.sequence = AT(1 + (n >> 24) % 9);
-        erasure_add_pair(&r->names, r->name);
+        vector_put_entry(&r->names, r->name);
     }
     r->erasure = (struct erasure){id,
                                   1 + (n >> 32) % 9,
@@ -164,13 +164,13 @@ static struct erasure_table *foreign_table(uint64_t bound, uint64_t name)
     struct registry *r = registry_new(NEAR, (struct guard){0});
     struct erasure_table *t = erasure_table_new(1);
 
-    erasure_add_pair(&bounds, (struct vector_entry){PARTITION, bound});
+    vector_put_entry(&bounds, (struct vector_entry){PARTITION, bound});
     if (name != 0) {
         const struct vector_entry record = {PARTITION, name};
 
-        erasure_add_pair(&names, record);
+        vector_put_entry(&names, record);
         for (uint64_t i = 0; i < 2; i++) {
-            erasure_add_pair(
+            vector_put_entry(
                 &names,
                 (struct vector_entry){
                     ERASURE_NAME_KEY,
@@ -272,8 +272,8 @@ TAP_CASE(a_silent_nodes_retry_is_erased_without_the_first_event_for_an_hour)
                                    registry_new(NEAR, (struct guard){0}),
                                .log.copies = no_copies};
 
-    erasure_add_pair(&names, (struct vector_entry){NEAR, AT(1)});
-    erasure_add_pair(&names, (struct vector_entry){ERASURE_NAME_KEY, 7});
+    vector_put_entry(&names, (struct vector_entry){NEAR, AT(1)});
+    vector_put_entry(&names, (struct vector_entry){ERASURE_NAME_KEY, 7});
     buffer_u64(&nodes, NEAR);
     erasure_put(c.registry,
                 1,

@@ -554,7 +554,7 @@ static void put_erasure(struct registry *r, uint64_t place)
     CLEANUP(buffer_done) struct buffer names = {.cap = TEXT_BYTES};
 
     if (place > 0) {
-        erasure_add_pair(&names,
+        vector_put_entry(&names,
                          (struct vector_entry){world.origins[place], place});
     }
     erasure_put(r,

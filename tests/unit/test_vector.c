@@ -247,4 +247,20 @@ TAP_CASE(what_another_has_by_its_floor_alone_is_shed)
     tap_equal(vector_get(&v, 6), 11);
 }
 
+TAP_CASE(an_entry_is_written_as_two_little_endian_numbers)
+{
+    static const uint8_t expected[32] = {[0] = 1, [8] = 2, [16] = 3, [25] = 1};
+    const struct vector_entry entries[] = {{1, 2}, {3, 256}};
+    struct buffer out = {.cap = sizeof(expected)};
+    struct bytes rest = bytes_of(expected, sizeof(expected) - 1);
+    struct vector_entry e;
+
+    vector_put_entries(&out, entries, 2);
+    tap_check(
+        bytes_equal(buffer_view(&out), bytes_of(expected, sizeof(expected))));
+    buffer_done(&out);
+    tap_check(vector_take_entry(&rest, &e) && e.origin == 1 && e.sequence == 2);
+    tap_check(!vector_take_entry(&rest, &e));
+}
+
 TAP_MAIN()

@@ -207,7 +207,7 @@ static bool visit_record(void *context, const struct record *record)
         const struct erasure_event event = event_of(record);
 
         if (erasure_copies_concern(&s->copies, &event)) {
-            erasure_add_pair(
+            vector_put_entry(
                 &s->copied,
                 (struct vector_entry){record->origin, record->sequence});
         }
@@ -523,7 +523,7 @@ static void target_erasure(void *context, const struct erasure *e)
     if (map_find(&t->patterns, prefix) != NULL) {
         return;
     }
-    while (found && erasure_take_pair(&rest, &name)) {
+    while (found && vector_take_entry(&rest, &name)) {
         found = target_name(t, e, name);
     }
     if (!found) {
@@ -615,7 +615,7 @@ static void erase_copies(struct log_scrubber *s)
     struct bytes rest = buffer_view(&s->copied);
     struct vector_entry name;
 
-    while (erasure_take_pair(&rest, &name)) {
+    while (vector_take_entry(&rest, &name)) {
         struct event *event = c->log.record(c->log.context, name);
 
         s->erased_copies |= event != NULL &&

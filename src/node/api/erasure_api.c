@@ -157,7 +157,7 @@ static void audit_erasure(const struct client *client,
 
     channel_name_of(e->pattern, &channel);
     buffer_printf(&what, "%016" PRIx64, e->id);
-    while (erasure_take_pair(&names, &name)) {
+    while (vector_take_entry(&names, &name)) {
         uint8_t id[16];
 
         if (name.origin != ERASURE_NAME_KEY) {
@@ -221,7 +221,7 @@ static bool has_name(struct bytes names, struct vector_entry wanted)
 {
     struct vector_entry name;
 
-    while (erasure_take_pair(&names, &name)) {
+    while (vector_take_entry(&names, &name)) {
         if (name.origin == wanted.origin && name.sequence == wanted.sequence) {
             return true;
         }
@@ -235,10 +235,10 @@ static bool repeats_names(const struct erasure *e, const struct erasure *old)
     struct vector_entry name;
     bool same = true;
 
-    for (struct bytes rest = old->names; erasure_take_pair(&rest, &name);) {
+    for (struct bytes rest = old->names; vector_take_entry(&rest, &name);) {
         same &= name.origin == ERASURE_NAME_KEY || has_name(e->names, name);
     }
-    for (struct bytes rest = e->names; erasure_take_pair(&rest, &name);) {
+    for (struct bytes rest = e->names; vector_take_entry(&rest, &name);) {
         same &= has_name(old->names, name) &&
                 (name.origin == ERASURE_NAME_KEY ||
                  erasure_existed(old, name.origin, name.sequence) ||
@@ -458,7 +458,7 @@ static bool has_later_epoch(const struct shard *shard, struct bytes bounds)
     bool later = false;
 
     (void)lookup->vector(lookup->context, &have);
-    while (erasure_take_pair(&bounds, &bound)) {
+    while (vector_take_entry(&bounds, &bound)) {
         later |= event_epoch(bound.sequence) >
                  event_epoch(vector_get(&have, bound.origin));
     }

@@ -335,10 +335,10 @@ static bool expects_event(const struct shard_lookup *lookup,
     struct vector have;
 
     lookup->stored(lookup->context, &have);
-    for (struct bytes rest = e->bounds; erasure_take_pair(&rest, &pair);) {
+    for (struct bytes rest = e->bounds; vector_take_entry(&rest, &pair);) {
         (void)vector_set(&bounds, pair.origin, pair.sequence);
     }
-    for (struct bytes rest = e->names; erasure_take_pair(&rest, &pair);) {
+    for (struct bytes rest = e->names; vector_take_entry(&rest, &pair);) {
         if (pair.origin != ERASURE_NAME_KEY &&
             pair.sequence > vector_get(&have, pair.origin) &&
             pair.sequence <= vector_get(&bounds, pair.origin)) {
@@ -356,7 +356,7 @@ static void print_found(const struct shard_lookup *lookup,
     struct vector_entry name;
 
     json_edit_open(out, "found", '[');
-    for (struct bytes rest = e->names; erasure_take_pair(&rest, &name);) {
+    for (struct bytes rest = e->names; vector_take_entry(&rest, &name);) {
         struct event_location at = {0};
         uint8_t id[16];
 

@@ -19,18 +19,6 @@
 
 #define DAY_MS UINT64_C(86400000)
 
-bool erasure_take_pair(struct bytes *rest, struct vector_entry *ret)
-{
-    return bytes_take_u64(rest, &ret->origin) &&
-           bytes_take_u64(rest, &ret->sequence);
-}
-
-void erasure_add_pair(struct buffer *out, struct vector_entry pair)
-{
-    buffer_u64(out, pair.origin);
-    buffer_u64(out, pair.sequence);
-}
-
 struct bytes erasure_prefix(const struct erasure *e)
 {
     return bytes_of(e->pattern.data,
@@ -70,7 +58,7 @@ bool erasure_outlasts(const struct erasure *e,
     struct bytes name;
 
     /* A new history reads a record for as long as its date is recent. */
-    for (struct bytes rest = e->dates; erasure_take_pair(&rest, &date);) {
+    for (struct bytes rest = e->dates; vector_take_entry(&rest, &date);) {
         needed |=
             date.sequence >= before_ms && date.sequence > erasure_horizon_ms(e);
     }
@@ -105,7 +93,7 @@ bool erasure_existed(const struct erasure *e,
     struct bytes rest = e->bounds;
     struct vector_entry bound;
 
-    while (erasure_take_pair(&rest, &bound)) {
+    while (vector_take_entry(&rest, &bound)) {
         if (bound.origin == origin &&
             (sequence <= bound.sequence || is_spare_of_responder(e, origin))) {
             return sequence <= bound.sequence;
@@ -137,7 +125,7 @@ static bool existed_elsewhere(const struct erasure *e,
     if (event->time_ms > 0 && event->time_ms <= e->time_ms) {
         return true;
     }
-    while (erasure_take_pair(&rest, &bound)) {
+    while (vector_take_entry(&rest, &bound)) {
         if (bound.origin != event->origin) {
             continue;
         }
@@ -165,7 +153,7 @@ bool erasure_has_digest(const struct erasure *e, uint64_t digest)
     struct vector_entry name;
     bool has = false;
 
-    while (erasure_take_pair(&rest, &name)) {
+    while (vector_take_entry(&rest, &name)) {
         has |= name.origin == ERASURE_NAME_KEY && name.sequence == digest;
     }
     return has;
@@ -208,7 +196,7 @@ uint64_t erasure_find_pair(struct bytes pairs,
 {
     struct vector_entry pair;
 
-    while (erasure_take_pair(&pairs, &pair)) {
+    while (vector_take_entry(&pairs, &pair)) {
         if (pair.origin == origin) {
             return pair.sequence;
         }
@@ -222,7 +210,7 @@ static bool has_key(const struct erasure *e)
     struct vector_entry name;
     int count = 0;
 
-    for (struct bytes rest = e->names; erasure_take_pair(&rest, &name);) {
+    for (struct bytes rest = e->names; vector_take_entry(&rest, &name);) {
         count +=
             name.origin == ERASURE_NAME_KEY
                 ? 1
@@ -239,13 +227,13 @@ void erasure_shorten(struct erasure *e, bool retries_move, struct buffer *room)
     struct vector_entry bound;
 
     e->bounds.len = 0;
-    while (erasure_take_pair(&rest, &bound)) {
+    while (vector_take_entry(&rest, &bound)) {
         if (bound.sequence == 0 || is_spare_of_responder(e, bound.origin) ||
             erasure_find_pair(e->names, bound.origin, 0) != 0 ||
             (event_is_engine(bound.sequence)
                  ? all_partitions
                  : !erasure_existed(e, bound.origin, bound.sequence))) {
-            erasure_add_pair(room, bound);
+            vector_put_entry(room, bound);
         }
     }
     check(!room->overflowed);
@@ -271,11 +259,11 @@ static void encode_names(struct bytes pairs, bool foreign, struct buffer *out)
     struct vector_entry pair;
 
     buffer_u32(out, (uint32_t)(pairs.len - pairs.len % sizeof(pair)));
-    while (erasure_take_pair(&pairs, &pair)) {
+    while (vector_take_entry(&pairs, &pair)) {
         if (foreign && pair.origin != ERASURE_NAME_KEY) {
             pair.sequence = erasure_without_epoch(pair.sequence);
         }
-        erasure_add_pair(out, pair);
+        vector_put_entry(out, pair);
     }
 }
 

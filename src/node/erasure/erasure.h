@@ -64,10 +64,6 @@ struct erasure_event {
     uint64_t time_ms; /* counts for an engine's event only */
 };
 
-/* Take the next pair of `names` or `bounds`; false at the end. */
-bool erasure_take_pair(struct bytes *rest, struct vector_entry *ret);
-void erasure_add_pair(struct buffer *out, struct vector_entry pair);
-
 /* For searches, which end when it returns true. */
 typedef bool erasure_match(void *context, const struct erasure *e);
 

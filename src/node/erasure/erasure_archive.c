@@ -40,7 +40,7 @@ static uint64_t term_of(struct bytes row, enum row_kind kind)
     struct vector_entry name;
     struct bytes rest = row;
 
-    return erasure_take_pair(&rest, &name) && rest.len == 0 &&
+    return vector_take_entry(&rest, &name) && rest.len == 0 &&
                    name.origin != ERASURE_NAME_KEY &&
                    name.origin <= EVENT_ORIGIN_MAX &&
                    event_is_engine(name.sequence)
@@ -56,7 +56,7 @@ uint64_t erasure_archive_describe(struct bytes item, struct buffer *keys)
     struct bytes name;
     uint64_t ms = e.time_ms;
 
-    while (erasure_take_pair(&e.bounds, &bound)) {
+    while (vector_take_entry(&e.bounds, &bound)) {
         if (!event_is_engine(bound.sequence)) {
             ms = larger(ms, event_sequence_ms(bound.sequence));
         }

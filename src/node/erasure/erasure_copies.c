@@ -109,7 +109,7 @@ static bool put(struct erasure_copies *c,
     CLEANUP(buffer_done) struct buffer pair = {.cap = sizeof(name)};
     struct erasure e = {.time_ms = wall_ms, .pattern = copy->channel};
 
-    erasure_add_pair(&pair, name);
+    vector_put_entry(&pair, name);
     e.names = e.bounds = buffer_view(&pair);
     e.id = erasure_record_digest(name, copy->sequence);
     return add(c, &e, wall_ms);
@@ -127,8 +127,8 @@ static bool put_key(struct erasure_copies *c,
     if (keyless == NULL) {
         return false;
     }
-    erasure_add_pair(&names, name);
-    erasure_add_pair(
+    vector_put_entry(&names, name);
+    vector_put_entry(
         &names, (struct vector_entry){ERASURE_NAME_KEY, event->key_digest});
     e = *keyless;
     e.id = erasure_record_digest(name, keyless->id ^ name.sequence);

@@ -85,7 +85,7 @@ static void raise_newest(uint64_t newest[2], const struct erasure *e)
     struct vector_entry bound;
 
     newest[0] = larger(newest[0], e->time_ms << 16 | UINT16_MAX);
-    while (erasure_take_pair(&rest, &bound)) {
+    while (vector_take_entry(&rest, &bound)) {
         uint64_t *n = &newest[event_is_engine(bound.sequence)];
 
         *n = larger(*n, bound.sequence);
@@ -102,7 +102,7 @@ static void raise_horizon(struct erasure_table *t, const struct erasure *e)
     }
     if (t->histories.count > 0) {
         t->horizon_ms = larger(t->horizon_ms, e->time_ms);
-        while (erasure_take_pair(&rest, &date)) {
+        while (vector_take_entry(&rest, &date)) {
             t->horizon_ms = larger(t->horizon_ms, date.sequence);
         }
     }
@@ -150,7 +150,7 @@ static void add_entry(struct erasure_table *t,
     names = e->erasure.names;
     e->links = alloc_raw((1 + names.len / sizeof(name)) * sizeof(*e->links));
     link_row(t, e, prefix, names.len == 0);
-    while (erasure_take_pair(&names, &name)) {
+    while (vector_take_entry(&names, &name)) {
         link_row(t, e, bytes_of(&name, sizeof(name)), true);
     }
     raise_newest(t->newest, &e->erasure);

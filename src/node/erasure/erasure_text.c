@@ -19,7 +19,7 @@ static void print_names(struct bytes names, bool keys, struct buffer *out)
     struct vector_entry name;
 
     json_edit_open(out, keys ? "keys" : "identifiers", '[');
-    while (erasure_take_pair(&names, &name)) {
+    while (vector_take_entry(&names, &name)) {
         char text[TEXT_UUID_LEN];
         uint8_t id[16];
 
@@ -41,7 +41,7 @@ static void print_pairs(const char *name,
     struct vector all = {0};
     struct vector_entry pair;
 
-    while (erasure_take_pair(&pairs, &pair)) {
+    while (vector_take_entry(&pairs, &pair)) {
         (void)vector_set(&all, pair.origin, pair.sequence);
     }
     json_edit_open(out, name, '"');
@@ -155,9 +155,7 @@ static bool read_pairs(struct bytes text, struct buffer *out)
     if (cursor_parse(text, &all) != 0) {
         return false;
     }
-    for (size_t n = 0; n < all.count; n++) {
-        erasure_add_pair(out, all.entries[n]);
-    }
+    vector_put_entries(out, all.entries, all.count);
     return true;
 }
 

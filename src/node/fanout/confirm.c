@@ -361,8 +361,7 @@ void confirm_hand_over(struct shard *shard, const struct vector *decided)
 
         memcpy(&e, c->node.key.data, sizeof(e));
         if (vector_get(decided, e.origin) < e.sequence) {
-            buffer_u64(&part, e.origin);
-            buffer_u64(&part, e.sequence);
+            vector_put_entry(&part, e);
         }
         if (part.len == part.cap || (i == 0 && part.len > 0)) {
             (void)snprintf(
@@ -393,8 +392,7 @@ void confirm_take_over(struct shard *shard)
     for (struct bytes rest = buffer_view(&changes);
          bytes_take_blob(&rest, &name) && bytes_take_blob(&rest, &value);) {
         t->remove_ms = shard->now.mono_ms + HANDED_KEEP_MS;
-        while (bytes_take_u64(&value, &e.origin) &&
-               bytes_take_u64(&value, &e.sequence)) {
+        while (vector_take_entry(&value, &e)) {
             store(shard, e, t->delay_ms + CONFIRM_SPARE_MS, 0);
         }
     }

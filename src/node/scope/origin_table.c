@@ -30,9 +30,7 @@ static bool load(struct registry *r, uint64_t id, struct cursor_table *ret)
         return false;
     }
     rest = buffer_view(&rows);
-    while (ret->count < VECTOR_ORIGINS_MAX &&
-           bytes_take_u64(&rest, &row.origin) &&
-           bytes_take_u64(&rest, &row.sequence)) {
+    while (ret->count < VECTOR_ORIGINS_MAX && vector_take_entry(&rest, &row)) {
         ret->entries[ret->count++] = row;
     }
     ret->id = id;
@@ -155,10 +153,7 @@ void origin_table_renew(struct registry *r,
         now.count == 0 || rollout_formats(r) < RELEASE_0_18) {
         return;
     }
-    for (size_t i = 0; i < now.count; i++) {
-        buffer_u64(&value, now.entries[i].origin);
-        buffer_u64(&value, now.entries[i].sequence);
-    }
+    vector_put_entries(&value, now.entries, now.count);
     id = (id / HASH_RANGE + 1) * HASH_RANGE + hash_of(&value);
     registry_put(
         r, wall_ms, REGISTRY_KEY(ORIGIN_TABLE_PREFIX, id), buffer_view(&value));

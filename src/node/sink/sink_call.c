@@ -110,8 +110,7 @@ void sink_call_duplicate(const struct sink_sender *s, const struct event *event)
         vector_get(&s->sent, name.origin) < name.sequence) {
         return;
     }
-    buffer_u64(&list, name.origin);
-    buffer_u64(&list, name.sequence);
+    vector_put_entry(&list, name);
     buffer_consume(&list, list.len - smaller(list.len, bytes_max));
     sink_record_put(s->record, SINK_RECORD_SENT, "", buffer_view(&list));
 }

@@ -156,8 +156,7 @@ bool sink_copies_listed(const struct sink_copies *c,
 {
     struct vector_entry e;
 
-    while (bytes_take_u64(&list, &e.origin) &&
-           bytes_take_u64(&list, &e.sequence)) {
+    while (vector_take_entry(&list, &e)) {
         for (size_t i = 0; i < c->count; i++) {
             if (c->names[i].origin == e.origin &&
                 c->names[i].sequence == e.sequence) {

@@ -296,10 +296,7 @@ void sink_ledger_print(const struct sink_ledger *l, struct buffer *out)
         buffer_u8(out, l->gaps[i].unsure);
     }
     buffer_u16(out, (uint16_t)l->parked_count);
-    for (size_t i = 0; i < l->parked_count; i++) {
-        buffer_u64(out, l->parked[i].origin);
-        buffer_u64(out, l->parked[i].sequence);
-    }
+    vector_put_entries(out, l->parked, l->parked_count);
 }
 
 static bool take_vector(struct bytes *rest, struct vector **ret)
@@ -336,8 +333,7 @@ static bool take_parked(struct bytes *rest, struct sink_ledger *l)
 {
     struct vector_entry e;
 
-    if (!bytes_take_u64(rest, &e.origin) ||
-        !bytes_take_u64(rest, &e.sequence)) {
+    if (!vector_take_entry(rest, &e)) {
         return false;
     }
     add_parked(l, e);

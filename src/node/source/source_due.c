@@ -26,8 +26,7 @@ static void load(struct registry *registry, struct vector *ret)
     (void)registry_get(registry, KEY, &value);
     rest = buffer_view(&value);
     ret->count = 0;
-    for (struct vector_entry e; bytes_take_u64(&rest, &e.origin) &&
-                                bytes_take_u64(&rest, &e.sequence);) {
+    for (struct vector_entry e; vector_take_entry(&rest, &e);) {
         (void)vector_set(ret, e.origin, e.sequence);
     }
 }
@@ -38,10 +37,7 @@ static void save(struct registry *registry,
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = VALUE_BYTES_MAX};
 
-    for (size_t i = 0; i < due->count; i++) {
-        buffer_u64(&value, due->entries[i].origin);
-        buffer_u64(&value, due->entries[i].sequence);
-    }
+    vector_put_entries(&value, due->entries, due->count);
     registry_put(registry, wall_ms, KEY, buffer_view(&value));
 }
 
