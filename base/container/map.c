@@ -128,3 +128,19 @@ void *map_add(struct map *m, size_t size, struct bytes key)
     map_insert(m, entry, bytes_keep(&behind, key));
     return entry;
 }
+
+void map_delete(struct map *m, struct map_node *node)
+{
+    map_remove(m, node);
+    free(node);
+}
+
+void map_delete_all(struct map *m)
+{
+    for (size_t i = 0; i < m->slot_count; i++) {
+        while (m->slots[i] != NULL) {
+            map_delete(m, m->slots[i]);
+        }
+    }
+    map_done(m);
+}

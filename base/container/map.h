@@ -44,6 +44,11 @@ void *map_add(struct map *m, size_t size, struct bytes key);
 /* `node` must be in the map. */
 void map_remove(struct map *m, struct map_node *node);
 
+/* Remove and free one entry, or all, of those that map_add() made. The second
+ * also does what map_done() does, and the map may be used again. */
+void map_delete(struct map *m, struct map_node *node);
+void map_delete_all(struct map *m);
+
 /* Visit every node. The visitor may remove and free the one that it is given,
  * no other, and must not insert. */
 void map_each(const struct map *m,

@@ -211,8 +211,7 @@ void resume_copy_delete(struct resume_store *s, struct resume_copy *c)
         check(c->principal->records == 0 && list_empty(&c->principal->ended));
         s->largest = s->largest == c->principal ? NULL : s->largest;
         s->stat.bytes -= PRINCIPAL_BYTES;
-        map_remove(&s->principals, &c->principal->node);
-        free(c->principal);
+        map_delete(&s->principals, &c->principal->node);
     }
     list_remove(&c->change.node);
     free(c);

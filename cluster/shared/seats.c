@@ -51,8 +51,7 @@ static void free_if_unused(struct seats *all, struct seats_channel *channel)
 {
     if (channel->members.count == 0 && list_empty(&channel->watches)) {
         map_done(&channel->members);
-        map_remove(&all->channels, &channel->node);
-        free(channel);
+        map_delete(&all->channels, &channel->node);
     }
 }
 
@@ -233,8 +232,7 @@ void seats_remove(struct seats *all, struct seat *seat)
     note_change(all, member, before);
     free(seat);
     if (list_empty(&member->seats)) {
-        map_remove(&channel->members, &member->node);
-        free(member);
+        map_delete(&channel->members, &member->node);
     }
     free_if_unused(all, channel);
 }

@@ -407,7 +407,7 @@ TAP_CASE(an_arn_names_an_api_or_a_namespace)
 
 TAP_CASE(an_asset_is_found_by_its_location_before_its_file_name)
 {
-    CLEANUP(assets_done) struct map assets = {0};
+    CLEANUP(map_delete_all) struct map assets = {0};
 
     assets_index(&assets, bytes_text("{\"f\":0,\"s3:\\/\\/b/f\":1,\"f\":2}"));
     tap_equal_text(assets_find(&assets, "s3://b/f"), "1");

@@ -168,4 +168,22 @@ TAP_CASE(the_seed_decides_where_a_key_goes)
     map_done(&two);
 }
 
+TAP_CASE(a_map_is_empty_and_usable_after_its_entries_are_deleted)
+{
+    const int last = ENTRIES - 1;
+    struct bytes key = bytes_of(&last, sizeof(last));
+    struct map m;
+
+    map_init(&m, 7);
+    for (int round = 0; round < 2; round++) {
+        for (int i = 0; i < ENTRIES; i++) {
+            (void)map_add(&m, sizeof(struct map_node), bytes_of(&i, sizeof(i)));
+        }
+        map_delete(&m, map_find(&m, key));
+        tap_check(m.count == ENTRIES - 1 && map_find(&m, key) == NULL);
+        map_delete_all(&m);
+        tap_check(m.count == 0 && m.slots == NULL && m.seed == 7);
+    }
+}
+
 TAP_MAIN()

@@ -19,18 +19,6 @@ struct mapping_scan {
     struct buffer *warnings;
 };
 
-static void free_key(struct map_node *node, void *keys)
-{
-    map_remove(keys, node);
-    free(node);
-}
-
-static void keys_done(struct map *keys)
-{
-    map_each(keys, free_key, keys);
-    map_done(keys);
-}
-
 /* Whether `owner` was the first to claim the key. */
 static bool claim(struct map *keys, const char *name, size_t owner)
 {
@@ -108,7 +96,7 @@ void mapping_merge_print(const struct mapping_merge *merge,
                          struct buffer *out)
 {
     CLEANUP(buffer_wipe) struct buffer after = {.cap = out->cap};
-    CLEANUP(keys_done) struct map keys = {0};
+    CLEANUP(map_delete_all) struct map keys = {0};
     size_t line_breaks = merge->line_breaks;
     size_t comma = out->data[merge->offset] == ',';
     struct bytes item;
@@ -140,7 +128,7 @@ void mapping_merge_print(const struct mapping_merge *merge,
 /* Read the rest of the value whose first token has `type`. */
 static void scan(struct mapping_scan *s, enum json_type type)
 {
-    CLEANUP(keys_done) struct map keys = {0};
+    CLEANUP(map_delete_all) struct map keys = {0};
     struct json_pair pair;
 
     while (type == JSON_ARRAY_BEGIN) {

@@ -47,12 +47,6 @@ struct yaml_reading {
     struct why *why;
 };
 
-static void free_anchor(struct map_node *node, void *anchors)
-{
-    map_remove(anchors, node);
-    free(node);
-}
-
 static int refuse(const struct yaml_reading *r,
                   const yaml_event_t *event,
                   const char *sentence)
@@ -352,7 +346,7 @@ static void remember(struct yaml_reading *r, const char *name, size_t offset)
     struct yaml_anchor *anchor;
 
     if (earlier != NULL) {
-        free_anchor(earlier, &r->anchors);
+        map_delete(&r->anchors, earlier);
     }
     anchor = map_add(&r->anchors, sizeof(*anchor) + json.len, bytes_text(name));
     anchor->len = json.len;
@@ -484,8 +478,7 @@ int yaml_json(struct bytes yaml,
         &r.parser, yaml.len > 0 ? yaml.data : (const uint8_t *)"", yaml.len);
     map_init(&r.anchors, 0);
     rc = print_document(&r);
-    map_each(&r.anchors, free_anchor, &r.anchors);
-    map_done(&r.anchors);
+    map_delete_all(&r.anchors);
     regex_free(r.ambiguous);
     yaml_parser_delete(&r.parser);
     return rc;

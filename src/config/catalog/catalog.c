@@ -215,8 +215,7 @@ static void drop_record(struct map_node *node, void *catalog)
         catalog_list_append(&c->owned, record->resource);
     }
     catalog_list_free(&record->members);
-    map_remove(&c->records, node);
-    free(record);
+    map_delete(&c->records, node);
 }
 
 /* Read a record again. Its resource is an orphan until adopt_orphans(). */

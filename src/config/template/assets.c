@@ -24,18 +24,6 @@ void assets_index(struct map *assets, struct bytes object)
     }
 }
 
-static void free_asset(struct map_node *node, void *assets)
-{
-    map_remove(assets, node);
-    free(node);
-}
-
-void assets_done(struct map *assets)
-{
-    map_each(assets, free_asset, assets);
-    map_done(assets);
-}
-
 struct bytes assets_find(const struct map *assets, const char *location)
 {
     const struct asset *a = find(assets, location);

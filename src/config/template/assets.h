@@ -10,9 +10,8 @@
 #define ASSETS_OF_RESOURCE "#"
 
 /* Add the members of a JSON object to a zeroed map, which borrows their values.
- */
+ * map_delete_all() frees it. */
 void assets_index(struct map *assets, struct bytes object);
-void assets_done(struct map *assets);
 
 /* The JSON value for a whole location, or else for the file name at its end.
  * len 0: there is none. */

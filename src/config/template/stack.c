@@ -25,7 +25,7 @@ static void print_list(const char *name,
 /* An output whose name an earlier stack has used becomes STACK.NAME. */
 static void print_outputs(const struct stack_run *run, struct buffer *out)
 {
-    CLEANUP(assets_done) struct map seen = {0};
+    CLEANUP(map_delete_all) struct map seen = {0};
 
     for (size_t i = 0; i < run->stack_count; i++) {
         const struct stack *s = &run->stacks[i];

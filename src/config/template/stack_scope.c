@@ -454,8 +454,8 @@ void stack_scope_free_all(struct stack *stack)
         free(s->file);
         free(s->prefix);
         free(s->stack_name);
-        assets_done(&s->assets);
-        assets_done(&s->nested);
+        map_delete_all(&s->assets);
+        map_delete_all(&s->nested);
         buffer_done(&s->metadata);
         template_values_done(&s->parameters);
         template_values_done(&s->outputs);

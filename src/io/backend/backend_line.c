@@ -36,19 +36,10 @@ void backend_line_init_all(struct backend_lines *all,
     list_init(&all->ended);
 }
 
-static void free_entry(struct map_node *node, void *map)
-{
-    map_remove(map, node);
-    free(node);
-}
-
 static void free_line(struct map_node *node, void *lines)
 {
-    struct map *flows = &map_entry(node, struct backend_line, node)->flows;
-
-    map_each(flows, free_entry, flows);
-    map_done(flows);
-    free_entry(node, lines);
+    map_delete_all(&map_entry(node, struct backend_line, node)->flows);
+    map_delete(lines, node);
 }
 
 static void free_idle(struct map_node *node, void *lines)
@@ -150,7 +141,7 @@ static void leave_flow(struct backend_line *line, struct call *call)
         list_remove(&f->turn);
         if (f->open == 0) {
             line->heavy_count -= f->window > 0;
-            free_entry(&f->node, &line->flows);
+            map_delete(&line->flows, &f->node);
         }
     }
 }

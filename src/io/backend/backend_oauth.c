@@ -86,8 +86,7 @@ static void drop_token(struct token_entry *e)
 static void free_entry(struct map_node *node, void *entries)
 {
     drop_token(map_entry(node, struct token_entry, node));
-    map_remove(entries, node);
-    free(node);
+    map_delete(entries, node);
 }
 
 static void free_if_stale(struct map_node *node, void *entries)

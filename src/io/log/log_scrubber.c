@@ -533,12 +533,6 @@ static void target_erasure(void *context, const struct erasure *e)
     }
 }
 
-static void free_pattern(struct map_node *node, void *context)
-{
-    (void)context;
-    free(node);
-}
-
 void log_scrubber_target(struct log *log,
                          const struct erasure_table *table,
                          uint64_t edition)
@@ -548,8 +542,7 @@ void log_scrubber_target(struct log *log,
     log_stat(log, &t.stat);
     map_init(&t.patterns, table->entries.seed);
     erasure_table_since(table, edition, target_erasure, &t);
-    map_each(&t.patterns, free_pattern, NULL);
-    map_done(&t.patterns);
+    map_delete_all(&t.patterns);
 }
 
 static void begin_erasing(struct log_scrubber *s, uint64_t edition)

@@ -73,16 +73,9 @@ static struct recheck_writer *find(const struct recheck_log *log, uint64_t node)
     return (void *)map_find(&log->writers, bytes_of(&node, sizeof(node)));
 }
 
-static void free_writer(struct map_node *node, void *writers)
-{
-    map_remove(writers, node);
-    free(node);
-}
-
 void recheck_log_done(struct recheck_log *log)
 {
-    map_each(&log->writers, free_writer, &log->writers);
-    map_done(&log->writers);
+    map_delete_all(&log->writers);
 }
 
 /* Take the next readable entry of `changes`. */

@@ -179,8 +179,7 @@ static void remove_row(struct map_node *node, void *context)
     struct revocation_row *row = map_entry(node, struct revocation_row, node);
 
     heap_remove(&t->ends, &row->end);
-    map_remove(&t->rows, node);
-    free(node);
+    map_delete(&t->rows, node);
 }
 
 /* The registry decides, because another thread may just have extended one. A

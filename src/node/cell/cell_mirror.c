@@ -39,8 +39,7 @@ static void trim_version(struct map_node *node, void *context)
     const struct trim *trim = context;
 
     if (map_entry(node, struct version, by_key)->number < trim->first) {
-        map_remove(trim->versions, node);
-        free(node);
+        map_delete(trim->versions, node);
     }
 }
 
@@ -61,8 +60,7 @@ static void drop_archived(struct map_node *node, void *context)
     memcpy(key, node->key.data, node->key.len);
     if (map_entry(node, struct version, by_key)->erasure &&
         registry_get(trim->registry, key, NULL) == 0) {
-        map_remove(trim->versions, node);
-        free(node);
+        map_delete(trim->versions, node);
     }
 }
 
@@ -81,8 +79,7 @@ void cell_mirror_clear(struct cell_mirror *m)
 {
     uint64_t seed = m->versions.seed;
 
-    (void)cell_mirror_trim(m, UINT64_MAX);
-    map_done(&m->versions);
+    map_delete_all(&m->versions);
     for (size_t i = 0; i < CELL_MIRROR_GROUPS_MAX; i++) {
         end_group(&m->groups[i]);
     }

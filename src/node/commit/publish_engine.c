@@ -58,8 +58,7 @@ static void free_lane(struct map_node *node, void *context)
     publish_free_all(&lane->sent, e->options->intake);
     publish_free_all(&lane->waiting, e->options->intake);
     backend_unref(lane->backend);
-    map_remove(&e->lanes, node);
-    free(lane);
+    map_delete(&e->lanes, node);
 }
 
 void publish_engine_done(struct publish_engine *e)

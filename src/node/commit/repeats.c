@@ -34,16 +34,9 @@ void repeats_init(struct repeats *r, uint64_t seed)
     map_init(&r->events, seed);
 }
 
-static void free_visited(struct map_node *node, void *context)
-{
-    (void)context;
-    free(map_entry(node, struct repeat, node));
-}
-
 void repeats_done(struct repeats *r)
 {
-    map_each(&r->events, free_visited, NULL);
-    map_done(&r->events);
+    map_delete_all(&r->events);
 }
 
 const struct event *repeats_find(const struct repeats *r,

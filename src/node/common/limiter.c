@@ -157,8 +157,7 @@ void limiter_leave(struct limiter *l, uint64_t whose)
     site = (void *)map_find(&l->sites, key);
     check(site != NULL);
     if (--site->connections == 0) {
-        map_remove(&l->sites, &site->node);
-        free(site);
+        map_delete(&l->sites, &site->node);
     }
     guard_unlock(&l->guard, false);
 }

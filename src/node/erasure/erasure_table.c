@@ -47,8 +47,7 @@ static void remove_entry(struct map_node *node, void *context)
 
         list_remove(&e->links[n].node);
         if (--row->references == 0) {
-            map_remove(&t->rows, &row->node);
-            free(row);
+            map_delete(&t->rows, &row->node);
         }
     }
     t->named_count -= e->erasure.names.len > 0;
@@ -60,17 +59,10 @@ static void remove_entry(struct map_node *node, void *context)
     free(e);
 }
 
-static void remove_id(struct map_node *node, void *map)
-{
-    map_remove(map, node);
-    free(node);
-}
-
 void erasure_table_free(struct erasure_table *t)
 {
     if (t != NULL) {
-        map_each(&t->recalled, remove_id, &t->recalled);
-        map_done(&t->recalled);
+        map_delete_all(&t->recalled);
         map_each(&t->entries, remove_entry, t);
         map_done(&t->entries);
         map_done(&t->rows);
@@ -532,7 +524,7 @@ bool erasure_table_recall(struct erasure_table *t,
     }
     if (inherited && !archived) {
         if (t->recalled.count == ERASURE_TABLE_RECALLED_MAX) {
-            map_each(&t->recalled, remove_id, &t->recalled);
+            map_delete_all(&t->recalled);
         }
         (void)map_add(&t->recalled, sizeof(struct map_node), key);
     }

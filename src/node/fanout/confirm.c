@@ -69,12 +69,6 @@ static struct confirm_table *table_of(const struct shard *shard)
     return shard->fanout->deliveries.confirms;
 }
 
-static void free_entry(struct map_node *node, void *map)
-{
-    map_remove(map, node);
-    free(node);
-}
-
 static struct confirm_table *table_new(uint64_t seed)
 {
     struct confirm_table *t = alloc_zero(sizeof(*t));
@@ -93,11 +87,9 @@ void confirm_free(struct confirm_table *t)
     }
     heap_done(&t->needed);
     heap_done(&t->spare);
-    map_each(&t->patterns, free_entry, &t->patterns);
-    map_each(&t->confirmations, free_entry, &t->confirmations);
-    map_done(&t->patterns);
+    map_delete_all(&t->patterns);
+    map_delete_all(&t->confirmations);
     check(t->event_count == 0);
-    map_done(&t->confirmations);
     free(t);
 }
 
@@ -121,7 +113,7 @@ static void add_patterns(struct confirm_table *t, const struct sink_options *o)
 void confirm_configure(struct delivery_arena *a, const struct shard_options *o)
 {
     if (a->confirms != NULL) {
-        map_each(&a->confirms->patterns, free_entry, &a->confirms->patterns);
+        map_delete_all(&a->confirms->patterns);
     }
     for (size_t i = 0; i < o->config->sink_count; i++) {
         const struct config_sink *sink = o->config->sinks[i];
@@ -234,8 +226,8 @@ static void evict_spare(struct confirm_table *t)
     struct heap_node *oldest = heap_first(&t->spare);
 
     heap_remove(&t->spare, oldest);
-    free_entry(&list_entry(oldest, struct confirmation, expiry)->node,
-               &t->confirmations);
+    map_delete(&t->confirmations,
+               &list_entry(oldest, struct confirmation, expiry)->node);
 }
 
 /* A full table refuses the new event. If it evicted the oldest, then under a

@@ -200,8 +200,7 @@ struct scope *scope_ref(struct scope *scope)
 void scope_unref(struct scope *scope)
 {
     if (scope != NULL && --scope->references == 0) {
-        map_remove(scope->table, &scope->node);
-        free(scope);
+        map_delete(scope->table, &scope->node);
     }
 }
 

@@ -86,8 +86,7 @@ void stream_end_drop(struct subscription *s)
 
     if (w != NULL) {
         heap_remove(&all->timers, &w->timer);
-        map_remove(&all->by_subscription, &w->node);
-        free(w);
+        map_delete(&all->by_subscription, &w->node);
     }
 }
 

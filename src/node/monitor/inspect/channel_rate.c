@@ -254,18 +254,11 @@ static bool step_sample(struct shard *shard, struct survey_part *part)
     return true;
 }
 
-static void free_seen(struct map_node *node, void *context)
-{
-    (void)context;
-    free(map_entry(node, struct seen, node));
-}
-
 static void release_sample(void *state)
 {
     struct sample *s = state;
 
-    map_each(&s->seen, free_seen, NULL);
-    map_done(&s->seen);
+    map_delete_all(&s->seen);
 }
 
 static void merge_rankings(struct bytes question,
