@@ -53,6 +53,15 @@ static bool get_u64(struct log *log,
            value.len == sizeof(*ret) && bytes_take_u64(&value, ret);
 }
 
+/* It is no error if the key does not exist. */
+static int delete_key(struct log *log, MDB_txn *txn, const char *name)
+{
+    MDB_val key = log_txn_key(name);
+    int error = mdb_del(txn, log->meta, &key, NULL);
+
+    return error == MDB_NOTFOUND ? 0 : error;
+}
+
 static int put_entries(struct log *log,
                        MDB_txn *txn,
                        const char *name,
@@ -335,11 +344,10 @@ int log_meta_save_format(struct log *log,
 {
     uint64_t format = engine ? LOG_FORMAT_ENGINE : LOG_FORMAT_VERSION;
     unsigned raised = log->format.raised;
-    MDB_val key = log_txn_key(KEY_JOURNAL);
     int error = journal != NULL ? save_journal(log, txn, format, journal)
-                                : mdb_del(txn, log->meta, &key, NULL);
+                                : delete_key(log, txn, KEY_JOURNAL);
 
-    if (error == 0 || error == MDB_NOTFOUND) {
+    if (error == 0) {
         error = put_u64(log,
                         txn,
                         raised > 0 ? KEY_BASE_FORMAT : KEY_FORMAT,
@@ -534,14 +542,11 @@ int log_meta_save_visible(struct log *log,
                           struct event *const *events,
                           size_t count)
 {
-    MDB_val key = log_txn_key(KEY_SHOWN);
     uint64_t words[LOG_SHOWN_WORDS_MAX];
     size_t len;
-    int error;
 
     if (log->visible.all) {
-        error = mdb_del(txn, log->meta, &key, NULL);
-        return error == MDB_NOTFOUND ? 0 : error;
+        return delete_key(log, txn, KEY_SHOWN);
     }
     len = log_meta_encode_shown(log, events, count, words) * sizeof(words[0]);
     return log_txn_put_key(txn, log->meta, KEY_SHOWN, words, len);
@@ -563,11 +568,8 @@ int log_meta_create(struct log *log, MDB_txn *txn, uint64_t new_origin)
 
 int log_meta_rename(struct log *log, MDB_txn *txn, uint64_t new_origin)
 {
-    MDB_val key = log_txn_key(KEY_RESERVED);
-    int error = mdb_del(txn, log->meta, &key, NULL);
+    int error = delete_key(log, txn, KEY_RESERVED);
 
     check(event_origin_node(new_origin) == new_origin && new_origin != 0);
-    return error != 0 && error != MDB_NOTFOUND
-               ? error
-               : put_u64(log, txn, KEY_ORIGIN, new_origin);
+    return error != 0 ? error : put_u64(log, txn, KEY_ORIGIN, new_origin);
 }

@@ -16,16 +16,6 @@
 /* Enough for HOLE_VALUES_MAX placeholders and the log's state. */
 #define STORE_PAGES 64
 
-static void names_add(struct log_placeholder_names *names,
-                      uint64_t origin,
-                      const struct hole_values *values)
-{
-    for (size_t n = 0; n < values->count; n++) {
-        names->list[names->next++ % LOG_PLACEHOLDER_NAMES_MAX] =
-            (struct vector_entry){origin, values->sequences[n]};
-    }
-}
-
 static void add(struct hole_values *v, uint64_t sequence)
 {
     size_t at = v->count;
@@ -43,20 +33,6 @@ static void add(struct hole_values *v, uint64_t sequence)
 static bool is_in(const struct hole *range, uint64_t sequence)
 {
     return sequence > range->after && sequence <= range->until;
-}
-
-static void names_in(const struct log_placeholder_names *names,
-                     const struct hole *range,
-                     struct hole_values *ret)
-{
-    ret->count = 0;
-    for (size_t n = smaller(names->next, LOG_PLACEHOLDER_NAMES_MAX); n-- > 0;) {
-        struct vector_entry e = names->list[n];
-
-        if (e.origin == range->origin && is_in(range, e.sequence)) {
-            add(ret, e.sequence);
-        }
-    }
 }
 
 /* A sender's search among its damaged records. */
@@ -88,14 +64,6 @@ static void search_add(struct log_placeholder_search *s,
     s->end_known |= head.sequence == range->until;
     if (may_be_value || head.sequence > s->visible) {
         add(s->found, head.sequence);
-    }
-}
-
-/* The last event's head is unreadable, or it has just been repaired. */
-static void search_end(struct log_placeholder_search *s)
-{
-    if (!s->end_known) {
-        add(s->found, s->range->until);
     }
 }
 
@@ -139,7 +107,10 @@ void log_placeholder_find(struct log *log,
     if (index_latest_any(log->index)) {
         begin_search(log, &s);
         (void)log_read_events(log, search, &s);
-        search_end(&s);
+        /* The last event's head is unreadable, or it has just been repaired. */
+        if (!s.end_known) {
+            add(ret, range->until);
+        }
     }
 }
 
@@ -148,8 +119,12 @@ void log_placeholder_note(struct log *log,
                           const struct hole_values *values)
 {
     HOLD(&log->known_lock);
+    struct log_placeholder_names *names = &log->damage.awaited;
 
-    names_add(&log->damage.awaited, origin, values);
+    for (size_t n = 0; n < values->count; n++) {
+        names->list[names->next++ % LOG_PLACEHOLDER_NAMES_MAX] =
+            (struct vector_entry){origin, values->sequences[n]};
+    }
 }
 
 static void find_skipped(struct log *log,
@@ -160,8 +135,16 @@ static void find_skipped(struct log *log,
                                .after = log_seek_last(log, skip->origin),
                                .until = skip->sequence};
     HOLD(&log->known_lock);
+    const struct log_placeholder_names *names = &log->damage.awaited;
 
-    names_in(&log->damage.awaited, &range, ret);
+    ret->count = 0;
+    for (size_t n = smaller(names->next, LOG_PLACEHOLDER_NAMES_MAX); n-- > 0;) {
+        struct vector_entry e = names->list[n];
+
+        if (e.origin == range.origin && is_in(&range, e.sequence)) {
+            add(ret, e.sequence);
+        }
+    }
 }
 
 int log_placeholder_store(struct log *log, const struct vector_entry *skip)

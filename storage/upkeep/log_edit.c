@@ -29,12 +29,9 @@ struct record_change {
 
 static bool take_change(struct bytes *rest, struct record_change *ret)
 {
-    struct bytes one;
-
-    if (!bytes_take(rest, sizeof(*ret), &one)) {
+    if (!bytes_take_copy(rest, sizeof(*ret), ret)) {
         return false;
     }
-    memcpy(ret, one.data, sizeof(*ret));
     check(bytes_take(rest, ret->record.channel.len, &ret->record.channel));
     return true;
 }
