@@ -3,8 +3,8 @@
 # are being refused or soon will be. A `warning` can wait until working hours.
 #
 # With a scrape and evaluation interval of up to 15 seconds, one alert names a
-# fault's cause within a minute. A rule that mentions ALERTS stays quiet while an
-# earlier one names the cause, so the order matters. The subqueries count the
+# fault's cause within a minute. A rule that mentions ALERTS stays quiet while
+# an earlier one names the cause, so the order matters. The subqueries count the
 # seconds of a state that can come and go, whatever the interval is.
 groups:
   - name: weir
@@ -60,8 +60,8 @@ groups:
       # The expiry can make the scrapes fail too.
       - alert: WeirCertificateExpired
         expr: >-
-          last_over_time(weir_certificate_expiry_timestamp_seconds[1d]) <= time()
-          and on (job, instance) up
+          last_over_time(weir_certificate_expiry_timestamp_seconds[1d])
+          <= time() and on (job, instance) up
           unless on (job, instance) (
             up == 1 unless weir_certificate_expiry_timestamp_seconds)
         labels: {severity: critical}
