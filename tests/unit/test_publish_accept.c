@@ -91,7 +91,6 @@ TAP_CASE(what_is_admitted_waits_for_the_log_charged_to_the_intake)
     tap_equal(p->shard, 0);
     tap_equal(p->id_len, 0);
     tap_equal(atomic_load(&a.world->intake.bytes), p->bytes);
-    tap_equal(a.world->metrics.publishes, 1);
     attempt_done(&a, p);
 }
 
@@ -168,7 +167,6 @@ TAP_CASE(one_event_that_is_not_json_fails_the_whole_publish)
     add(&a, bytes_text("{"));
     tap_equal(publish(&a), PROBLEM_EVENT_NOT_JSON);
     tap_equal(atomic_load(&a.world->intake.bytes), 0);
-    tap_equal(a.world->metrics.publishes, 0);
     attempt_done(&a, NULL);
 }
 

@@ -94,11 +94,19 @@ static bool retries(struct client *c,
            event_stream_retry(c, c->shard->now, problem);
 }
 
+/* An admitted publish is counted where it is taken on. */
+static void count_refusal(struct client *c, const struct http_route *found)
+{
+    if (found != NULL && found->right == RIGHT_PUBLISH) {
+        shard_count(c->shard, publishes, 1);
+        shard_count(c->shard, publishes_refused, 1);
+    }
+}
+
 /* `whole`: with its body, without which there is no request after it. */
 static void route(struct client *c, struct moment now, bool whole)
 {
     enum http_request_method method = http_request_method(c->request);
-    bool post = method == HTTP_REQUEST_POST;
     bool get = method == HTTP_REQUEST_GET || method == HTTP_REQUEST_HEAD;
     enum problem problem = PROBLEM_ROUTE_UNKNOWN;
     const struct http_route *found = c->route;
@@ -124,7 +132,7 @@ static void route(struct client *c, struct moment now, bool whole)
     }
     if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING &&
         !retries(c, found, problem)) {
-        shard_count(c->shard, publishes_refused, post && !c->controls);
+        count_refusal(c, found);
         http_answer_problem(c, now, problem, NULL, allow);
     }
 }
@@ -187,7 +195,6 @@ static void judge(struct client *c, struct moment now)
 /* A node that has begun to stop meanwhile has sent its readers away. */
 static void judged(struct client *c, struct bytes message)
 {
-    bool post = http_request_method(c->request) == HTTP_REQUEST_POST;
     const struct http_route *found = http_route_find(c);
     struct moment now = c->shard->now;
     enum problem problem;
@@ -206,7 +213,7 @@ static void judged(struct client *c, struct bytes message)
     problem = c->shard->draining ? PROBLEM_BUSY : act(c, now, found);
     if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING &&
         !retries(c, found, problem)) {
-        shard_count(c->shard, publishes_refused, post);
+        count_refusal(c, found);
         http_answer_finish(
             c, now, problem, pending_words(c, problem), bytes_of(NULL, 0));
     } else if ((c->state == CLIENT_STREAM || c->websocket) && c->peer_done) {

@@ -164,6 +164,7 @@ static struct batch_errand *begin(struct client *c, size_t count)
 
     e->errand.protocol.answer = answer;
     e->count = count;
+    shard_count(c->shard, publishes, 1);
     return e;
 }
 

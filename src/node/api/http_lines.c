@@ -137,6 +137,7 @@ static enum problem offer(struct client *c,
         answer_line_error(line_slots_add(&e->slots, 0), problem, NULL);
         e->end.failed = true;
     }
+    shard_count(c->shard, publishes, 1);
     return PROBLEM_NONE;
 }
 

@@ -139,6 +139,7 @@ enum problem http_publish(struct client *client, struct moment now)
     }
     problem = http_publish_one(client, &ask, &msg);
     if (problem == PROBLEM_NONE) {
+        shard_count(client->shard, publishes, 1);
         http_answer_later(client);
     }
     return problem;

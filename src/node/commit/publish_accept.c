@@ -238,7 +238,6 @@ enum problem publish_accept_queue(struct publish_accept *accept,
     }
     publish->shares = &intake->shares;
     list_push_back(&accept->publishes, &publish->node);
-    metrics_add(accept->options->metrics, publishes, 1);
     return PROBLEM_NONE;
 }
 

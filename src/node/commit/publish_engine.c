@@ -128,7 +128,6 @@ enum problem publish_engine_queue(struct publish_engine *e, struct publish *p)
         list_push_back(&e->ready, &lane->in_ready);
     }
     list_push_back(&lane->waiting, &p->node);
-    metrics_add(e->options->metrics, publishes, 1);
     return PROBLEM_NONE;
 }
 

@@ -363,6 +363,7 @@ void http_answer_fault(struct client *client,
         out, "x-amzn-errortype", bytes_text("BadRequestException"));
     http_reply_body(out, buffer_view(text), client->head_only);
     check(!out->overflowed);
+    shard_count(client->shard, http_requests, 1);
     client_finish(client);
 }
 

@@ -101,6 +101,7 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     }
     if (problem == PROBLEM_NONE) {
         c->publishes_in_flight++;
+        shard_count(c->shard, publishes, 1);
     }
     if (pace_delay(c, problem, msg->text) != problem) {
         pace_report(c, auth.grant, &name, problem);
@@ -238,6 +239,7 @@ static void tell(struct client *c,
     if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING &&
         !ws_end_defer_refusal(c, msg, problem)) {
         if (msg->type == CLIENT_MSG_PUBLISH) {
+            shard_count(c->shard, publishes, 1);
             shard_count(c->shard, publishes_refused, 1);
             chain_refused(pace_chain(c, msg->chain), CHAIN_ADMISSION, problem);
         }
