@@ -8,8 +8,11 @@
 #include "storage/index/index.h"
 #include "storage/index/index_winner.h"
 
-/* A large channel holds more than this percentage of its namespace. */
-#define LARGE_PERCENT 5
+/* A large channel holds more than this part of its namespace. */
+#define LARGE_PART 22
+
+/* This part is enough in a flood on many channels at the same time. */
+#define WIDE_PART 50
 
 /* Large channels give way when they hold more than this together. It is below
  * half because a trim decides only between its steps. */
@@ -26,7 +29,9 @@
 /* One walk ends after this part of the largest channel. */
 #define WALK_PART 16
 
-#define LARGE_MAX (100 / LARGE_PERCENT)
+/* Many rooms that hold more than BUSY_ROOMS_PERCENT are no flood if they began
+ * within this oldest part of the namespace's events. */
+#define WIDE_START_PART 8
 
 /* So many appended bytes for each channel pay for a visit to all channels. */
 #define VISIT_BYTES 64
@@ -209,15 +214,20 @@ static uint64_t weight_of(const struct index_channel *c, bool in_memory)
                                      : c->bytes;
 }
 
-/* A large channel whose events are mostly older than those of the largest has
- * no part in the flood. It gives way only when it is about as large. */
+static uint64_t middle_of(struct index_channel *c)
+{
+    return index_channel_place(c, c->count / 2);
+}
+
+/* A large channel whose events are mostly older than those of the largest gives
+ * way only when it is about as large, and never if it precedes the flood. */
 static bool gives_way(struct index_channel *c, const struct index_cap *cap)
 {
     uint64_t weight = c != NULL ? weight_of(c, cap->in_memory) : 0;
 
-    return weight > cap->bytes &&
+    return weight > cap->bytes && middle_of(c) >= cap->since &&
            (weight > cap->largest - cap->largest / ALIKE_PART ||
-            index_channel_place(c, c->count / 2) >= cap->last);
+            middle_of(c) >= cap->last);
 }
 
 static void clear_large(struct map_node *node, void *context)
@@ -232,8 +242,8 @@ static void list_large(struct map_node *node, void *context)
     struct index_space *s = c->space;
 
     (void)context;
-    if (s->values == NULL && (c->bytes > s->bytes * LARGE_PERCENT / 100 ||
-                              c->count > s->count * LARGE_PERCENT / 100)) {
+    if (s->values == NULL &&
+        (c->bytes > s->bytes / WIDE_PART || c->count > s->count / WIDE_PART)) {
         buffer_blob(&s->large, node->key);
     }
 }
@@ -259,26 +269,31 @@ static struct index_space *review_large(struct index *i, struct bytes name)
 
 /* The large channels of a namespace. */
 struct large {
-    struct index_channel *channels[LARGE_MAX];
+    struct index_channel *channels[WIDE_PART];
     size_t count;
     struct index_channel *largest;
     uint64_t weight;
     uint64_t event_count;
 };
 
-/* Also sets `cap->largest`. */
+/* Those above `bytes`, unless most of their events precede `cap->since`. Sets
+ * `cap->bytes` and `cap->largest`. */
 static struct large find_large(struct index *i,
-                               struct bytes names,
+                               const struct index_space *s,
+                               uint64_t bytes,
                                struct index_cap *cap)
 {
+    struct bytes names = buffer_view(&s->large);
     struct large l = {0};
 
+    cap->bytes = larger(bytes, 1);
+    cap->largest = 0;
     for (struct bytes name; bytes_take_blob(&names, &name);) {
         struct index_channel *c = (void *)map_find(&i->channels, name);
         uint64_t weight = c != NULL ? weight_of(c, cap->in_memory) : 0;
 
-        if (weight > cap->bytes) {
-            check(l.count < LARGE_MAX);
+        if (weight > cap->bytes && middle_of(c) >= cap->since) {
+            check(l.count < WIDE_PART);
             l.channels[l.count++] = c;
             l.largest = weight > cap->largest ? c : l.largest;
             cap->largest = larger(cap->largest, weight);
@@ -289,6 +304,33 @@ static struct large find_large(struct index *i,
     return l;
 }
 
+/* The latest start of a channel during whose life channels of more than `bytes`
+ * in all got most of their events; or 0. Channels that merely follow each other
+ * have no such start, or the first of them would stay for ever. */
+static uint64_t find_start(const struct large *l,
+                           bool in_memory,
+                           uint64_t bytes)
+{
+    uint64_t start = 0;
+
+    for (size_t n = 0; n < l->count; n++) {
+        struct index_channel *c = l->channels[n];
+        uint64_t from = index_channel_place(c, c->count / WALK_PART);
+        uint64_t to = index_channel_place(c, c->count - 1);
+        uint64_t weight = 0;
+
+        for (size_t k = 0; k < l->count; k++) {
+            uint64_t middle = middle_of(l->channels[k]);
+
+            if (middle >= from && middle <= to) {
+                weight += weight_of(l->channels[k], in_memory);
+            }
+        }
+        start = weight > bytes ? larger(start, from) : start;
+    }
+    return start;
+}
+
 struct index_cap index_share_cap(struct index *i,
                                  struct bytes name_space,
                                  uint64_t head,
@@ -296,21 +338,29 @@ struct index_cap index_share_cap(struct index *i,
 {
     const struct index_space *s = review_large(i, name_space);
     const uint64_t all = in_memory ? s->memory : s->bytes;
-    struct index_cap cap = {.in_memory = in_memory,
-                            .bytes = larger(all * LARGE_PERCENT / 100, 1),
-                            .from = UINT64_MAX};
-    const struct large l = find_large(i, buffer_view(&s->large), &cap);
+    const uint64_t flood = all * FLOOD_PERCENT / 100;
+    struct index_cap cap = {.in_memory = in_memory, .from = UINT64_MAX};
+    struct large l = find_large(i, s, all / WIDE_PART, &cap);
     uint64_t spared = s->channel_count;
+    uint64_t busy_places = 0; /* in which busy rooms begin, from the head */
 
-    if (l.weight <= all * FLOOD_PERCENT / 100 || s->values != NULL) {
+    cap.since = find_start(&l, in_memory, flood);
+    l = find_large(i, s, all / LARGE_PART, &cap);
+    if (l.weight <= flood && cap.since > 0) {
+        l = find_large(i, s, all / WIDE_PART, &cap);
+        busy_places = s->count / WIDE_START_PART;
+    }
+    if (l.weight <= flood || s->values != NULL) {
         return (struct index_cap){0};
+    }
+    if (l.weight <= all * BUSY_ROOMS_PERCENT / 100) {
+        busy_places = (s->count - l.event_count) / 2;
     }
     cap.last = index_channel_place(l.largest, l.largest->count / WALK_PART);
     if (cap.largest > all * BUSY_ROOM_PERCENT / 100) {
         cap.bytes = all * BUSY_ROOM_PERCENT / 100; /* it gives way alone */
-    } else if (l.weight <= all * BUSY_ROOMS_PERCENT / 100 &&
-               cap.last <
-                   larger(s->from, head) + (s->count - l.event_count) / 2) {
+    } else if (busy_places > 0 &&
+               cap.last < larger(s->from, head) + busy_places) {
         /* A flood begins behind most other events. A busy room's are among the
          * oldest, so it loses its share when the head goes. */
         return (struct index_cap){0};

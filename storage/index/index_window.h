@@ -86,12 +86,13 @@ bool index_window_is_latest(struct index *i, struct bytes channel);
 struct bytes *index_window_names(struct index *i, size_t *ret_count);
 
 /* Which channels of a namespace give way in one transaction of a trim. The
- * oldest events go first, unless a few large channels hold more than about half
+ * oldest events go first, unless its large channels hold more than about half
  * of the namespace (index_share.c). Only the log thread. */
 struct index_cap {
     bool in_memory;
     uint64_t bytes;   /* smaller channels are spared; 0: all give way */
     uint64_t largest; /* what the largest channel holds */
+    uint64_t since;   /* channels that mostly precede this place are spared */
     uint64_t from;    /* the first event to evict */
     uint64_t last;    /* where a walk ends */
 };

@@ -653,16 +653,25 @@ TAP_CASE(a_lobby_with_half_of_the_traffic_is_no_flood)
     is_no_flood(PERCENTS(50));
     is_no_flood(PERCENTS(50, 10, 6, 3, 2));
     is_no_flood(PERCENTS(50, 20, 10, 10, 10));
+    is_no_flood(PERCENTS(50, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3));
+}
+
+/* So many rooms with that percentage each. The next call overwrites it. */
+static const unsigned *each(unsigned rooms, unsigned percent)
+{
+    static unsigned percents[101];
+
+    for (unsigned room = 0; room <= rooms; room++) {
+        percents[room] = room < rooms ? percent : 0;
+    }
+    return percents;
 }
 
 TAP_CASE(twenty_rooms_with_most_of_the_traffic_are_no_flood)
 {
-    unsigned percents[21] = {0};
-
-    for (unsigned room = 0; room < 20; room++) {
-        percents[room] = 4;
-    }
-    is_no_flood(percents);
+    is_no_flood(each(20, 4));
+    is_no_flood(each(24, 4));
+    is_no_flood(each(32, 3));
     is_no_flood(
         PERCENTS(22, 11, 7, 6, 4, 4, 3, 3, 2, 2, 2, 2, 2, 2, 2, 2, 1, 1, 1, 1));
 }
@@ -703,32 +712,59 @@ static const struct traffic floods[] = {
     {"f", PERCENTS(100), 20, SMALL},
     {"f", PERCENTS(60, 30, 10), 20000, 2 * SMALL},
     {"f", PERCENTS(17, 17, 17, 17, 16, 16), 400, 2 * SMALL},
+    {"f",
+     PERCENTS(6, 6, 6, 6, 6, 6, 6, 6, 6, 6, 5, 5, 5, 5, 5, 5, 5, 5),
+     200,
+     2 * SMALL},
 };
 
 TAP_CASE(a_flood_costs_quiet_rooms_at_most_half_of_a_log_that_they_had_filled)
 {
     const struct traffic full = {"b", PERCENTS(0), 400, SMALL};
+    const struct traffic one_room = {"b", PERCENTS(100), 400, SMALL};
 
     for (size_t n = 0; n < sizeof(floods) / sizeof(floods[0]); n++) {
         uint64_t left = left_after(full, floods[n]);
 
         tap_check(left >= 50 && left < 60);
     }
+    tap_check(left_after(one_room, floods[3]) >= 50);
 }
 
 TAP_CASE(a_flood_costs_a_smaller_history_nothing)
 {
     const struct traffic rooms = {"b", PERCENTS(0), 400, SMALL * 2 / 5};
-    const struct traffic one_room = {"b", PERCENTS(100), 400, SMALL / 4};
+    const struct traffic one_room = {"b", PERCENTS(100), 400, SMALL * 2 / 5};
+    const struct traffic few = {"b", each(5, 20), 400, SMALL * 2 / 5};
+    const struct traffic little = {"b", PERCENTS(0), 400, SMALL / 20};
 
     for (size_t n = 0; n < sizeof(floods) / sizeof(floods[0]); n++) {
         tap_equal(left_after(rooms, floods[n]), 100);
+        tap_equal(left_after(one_room, floods[n]), 100);
     }
-    tap_equal(left_after(one_room, floods[0]), 100);
-    tap_equal(
-        left_after(one_room,
-                   (struct traffic){"f", PERCENTS(50, 50), 400, 2 * SMALL}),
-        100);
+    tap_equal(left_after(few, floods[3]), 100);
+    tap_equal(left_after(little, floods[4]), 100);
+}
+
+/* Otherwise the first of them would stay for ever. */
+TAP_CASE(channels_that_follow_each_other_lose_the_oldest_first)
+{
+    for (unsigned events = 60; events <= 240; events *= 2) {
+        struct story s = story_new(fixture_dir(), 0);
+
+        for (unsigned n = 0; n < 5000; n++) {
+            char name[32];
+
+            snprintf(name, sizeof(name), "/chat/j%03u", n / events);
+            story_add_to(&s, name, LOUD, 0, 400);
+            if (n % 100 == 99) {
+                story_trim(&s);
+            }
+        }
+        tap_check(has_lost(s.log, "/chat/j000"));
+        tap_check(has_lost(s.log, "/chat/j005"));
+        story_done(&s);
+    }
 }
 
 TAP_MAIN()
