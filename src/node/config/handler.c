@@ -73,8 +73,10 @@ static const char *skip_text(const char *at)
         return at + strcspn(at, "\r\n") - 1;
     }
     if (*at == '/' && *end == '*') {
-        end = strstr(at + 2, "*/");
-        return end != NULL ? end + 1 : at + strlen(at) - 1;
+        while (end[1] != '\0' && (end[1] != '*' || end[2] != '/')) {
+            end++;
+        }
+        return end[1] != '\0' ? end + 2 : end;
     }
     if (*at != '"' && *at != '\'') {
         return at;
