@@ -19,11 +19,16 @@
 #include "src/node/sink/sink_yield.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define TEND_MS 200
 #define RENEW_MS 1000
 #define CLAIM_MS 600      /* for the claims of others to be heard */
 #define UNUSABLE_MS 60000 /* before another try of what could not be begun */
+
+/* The failure in a lease that a failing node has given up. The real one may
+ * quote an event, which nobody would cut out after an erasure. */
+#define HANDED_ON "the last node that ran the sink could not deliver"
 
 struct sink {
     struct map_node node;
@@ -38,6 +43,12 @@ struct sink {
     uint64_t lease;    /* the version that was seen last, */
     uint64_t lease_ms; /* and since when */
     uint64_t begin_ms; /* not before */
+
+    /* It took the lease with HANDED_ON, and had made so many attempts by then.
+     */
+    bool inherits_failure;
+    uint64_t attempts_before;
+
     struct sink_yield yield;
     struct sink_work *work;
     struct sink_attempts attempts; /* they outlast the lease */
@@ -132,6 +143,11 @@ static void renew(struct sink *s)
 
     if (s->work != NULL) {
         sink_work_report(s->work, &lease);
+        s->inherits_failure &=
+            lease.lag_ms > 0 && s->attempts.added == s->attempts_before;
+    }
+    if (s->inherits_failure) {
+        memcpy(lease.failure, HANDED_ON, sizeof(HANDED_ON));
     }
     sink_record_put_lease(&s->record, &lease);
     s->lease = sink_record_lease(&s->record, &lease);
@@ -208,21 +224,33 @@ static bool tend_lease(struct sink *s, bool wanted)
     if (s->holds && (others || over)) {
         s->holds = false;
         s->begin_ms = now_ms + RENEW_MS;
-    } else if (s->holds && (version == 0 || now_ms - s->lease_ms >= RENEW_MS)) {
+    } else if (s->holds &&
+               (lease.node == 0 || now_ms - s->lease_ms >= RENEW_MS)) {
         renew(s);
     } else if (!s->holds && wanted && (!others || over) &&
                now_ms >= s->begin_ms) {
         s->holds = true;
+        s->inherits_failure = lease.node == 0 && lease.failure[0] != '\0';
+        s->attempts_before = s->attempts.added;
         s->begin_ms = now_ms + (shard->options.clustered ? CLAIM_MS : 0);
         renew(s);
     }
     return wanted;
 }
 
+/* A sink that fails counts as failing until the next node's first attempt. */
 static void hand_back(struct sink *s)
 {
+    struct sink_lease lease;
+
     s->holds = false;
-    sink_record_remove(&s->record, SINK_RECORD_LEASE, "");
+    (void)sink_record_lease(&s->record, &lease);
+    if (s->defined && s->yield.leaving && lease.failure[0] != '\0') {
+        sink_record_put_lease(&s->record,
+                              &(struct sink_lease){.failure = HANDED_ON});
+    } else {
+        sink_record_remove(&s->record, SINK_RECORD_LEASE, "");
+    }
 }
 
 /* If a sink was removed and added again before the rules followed, the old
