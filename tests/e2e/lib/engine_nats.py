@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import shutil
+import signal
 import socket
 import ssl
 import subprocess
@@ -184,6 +185,14 @@ class Nats:
             self.api(f"STREAM.INFO.{stream}", accept=[NO_STREAM])
 
     heal = start
+
+    def reload(self):
+        """The running servers apply a changed `login` or `config`."""
+        for index, process in enumerate(self.processes):
+            if process:
+                path = self.directory / f"{index}.conf"
+                path.write_text(self.configuration(index))
+                process.send_signal(signal.SIGHUP)
 
     def stop(self):
         for process in filter(None, self.processes):

@@ -42,7 +42,8 @@ static void use_volume(void) {
     static long long free_us;
     long long now_us, end_us;
     struct timespec now;
-    if (!getenv("SYNC_US")) return;
+    pass("hung");
+    if (!getenv("SYNC_US") || (getenv("GATES") && !exists("slow"))) return;
     pthread_mutex_lock(&lock);
     clock_gettime(CLOCK_MONOTONIC, &now);
     now_us = now.tv_sec * 1000000LL + now.tv_nsec / 1000;
@@ -58,7 +59,9 @@ static int has_slow_writes(int fd) {
 static int sync_file(long call, int fd) {
     pass(NULL);
     if (!has_slow_writes(fd)) use_volume();
-    return syscall(call, fd);
+    if (!exists("failing")) return syscall(call, fd);
+    errno = EIO;
+    return -1;
 }
 int fsync(int fd) { return sync_file(SYS_fsync, fd); }
 int fdatasync(int fd) { return sync_file(SYS_fdatasync, fd); }
@@ -121,6 +124,14 @@ def slow_volume(node, sync_s, in_write=False):
     sync, as on a volume without a write cache."""
     _preload(node, f"SYNC_US={round(sync_s * 1e6)}",
              *["SLOW_DIRECT_WRITES=1"] * in_write)
+
+
+def faulty_volume(node, sync_s):
+    """Returns a directory. While it has the file "slow", "hung" or "failing",
+    the syncs of all threads take `sync_s` longer, block or fail with EIO."""
+    gates = directory()
+    _preload(node, f"GATES={gates}", f"SYNC_US={round(sync_s * 1e6)}")
+    return gates
 
 
 def is_blocked(node):

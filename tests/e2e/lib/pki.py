@@ -14,20 +14,22 @@ class Authority:
             "-addext", "keyUsage=keyCertSign")  # Python 3.13 requires it
 
     @staticmethod
-    def _create(name, *more):
+    def _create(name, *more, before=()):
         path = directory()
         subprocess.run(
-            ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+            [*before, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
              "ec_paramgen_curve:P-256", "-noenc", "-subj", f"/CN={name}",
              "-out", path / "certificate.pem", "-keyout", path / "key.pem",
              *more], check=True, capture_output=True)
         return path / "certificate.pem", path / "key.pem"
 
-    def issue(self, name):
-        """The files of a certificate for 127.0.0.1 and of its key."""
+    def issue(self, name, address="127.0.0.1", days=30, before=()):
+        """The files of a certificate and of its key. `before` is that of a
+        Clock, for a certificate that was issued at another time."""
         return self._create(name, "-CA", self.file, "-CAkey", self.key,
-                            "-addext", "subjectAltName=IP:127.0.0.1",
-                            "-addext", "basicConstraints=CA:FALSE")
+                            "-addext", f"subjectAltName=IP:{address}",
+                            "-addext", "basicConstraints=CA:FALSE",
+                            "-days", str(days), before=before)
 
     def server(self, client_certificates=False):
         """A server's TLS context, which may require a client certificate."""
