@@ -385,39 +385,28 @@ static void check_disk(struct health *h, const struct health_node *n)
     }
 }
 
-/* The problems that follow from the nodes' capacity entries.
- * Nodes send only figures, which keeps a survey small. The asked node words
- * them. */
-
-/* Members of one node in GET /cluster/stats. */
-struct health_capacity_node {
-    struct bytes node;
-    struct bytes capacity; /* an older release has only the gauges */
-    struct bytes gauges;
-    const char *name; /* for messages */
-    uint64_t now_ms;  /* Unix time */
-    bool disk_failed; /* already listed as a problem */
-};
-
+/* Nodes send only the figures of their capacity entries, which keeps a survey
+ * small. The asked node words them. */
 static const struct capacity_row unknown_row = {
     .resource = "unknown",
     .subject = "A resource",
     .remedy = "That node runs a newer release; ask it for details"};
 
-static void measure_gauges(const struct health_capacity_node *n,
+/* An older release sends no entries, only its gauges. */
+static void measure_gauges(const struct health *h,
+                           const struct health_node *n,
                            struct capacity_list *ret)
 {
     AUTO_FREE struct metrics *m = alloc_zero(sizeof(*m));
     const struct capacity_inputs in = {
-        .now_ms = n->now_ms,
+        .now_ms = h->now_ms,
         .metrics = &m,
         .metrics_count = 1,
-        .values.bytes = json_value_number_at(n->gauges, "log_value_bytes"),
-        .values.memory =
-            json_value_number_at(n->gauges, "log_value_index_bytes"),
-        .window_bytes = json_value_number_at(n->gauges, "log_window_bytes")};
+        .values.bytes = gauge(n, "log_value_bytes"),
+        .values.memory = gauge(n, "log_value_index_bytes"),
+        .window_bytes = gauge(n, "log_window_bytes")};
 
-#define READ(name) metrics_set(m, name, json_value_number_at(n->gauges, #name))
+#define READ(name) metrics_set(m, name, gauge(n, #name))
     READ(resume_open_bytes);
     READ(resume_bytes_max);
     READ(disk_size_bytes);
@@ -447,71 +436,62 @@ static void read_warnings(struct bytes array, struct capacity_list *ret)
     }
 }
 
+/* `n` is NULL for an entry of the whole cluster. */
 static void add_problem(struct health_list *list,
                         const struct capacity_entry *e,
-                        const struct health_capacity_node *n)
+                        const struct health_node *n)
 {
     const struct capacity_row *row = e->row;
+    struct health_about about = {.resource = row->resource, .name = e->name};
     char text[CAPACITY_TEXT_BYTES];
 
-    capacity_describe(e, n->name, text);
-    health_list_add(
-        list,
-        row->fatal && e->used >= e->limit ? HEALTH_ERROR : HEALTH_WARNING,
-        row->code != NULL ? row->code : "capacity_low",
-        (struct health_about){
-            .node = n->node, .resource = row->resource, .name = e->name},
-        "%s. %s.",
-        text,
-        row->remedy);
+    if (n != NULL) {
+        about.node = n->is[NODE];
+    }
+    capacity_describe(e, n != NULL ? n->name : NULL, text);
+    health_list_add(list,
+                    row->fatal && e->used >= e->limit ? HEALTH_ERROR
+                                                      : HEALTH_WARNING,
+                    row->code != NULL ? row->code : "capacity_low",
+                    about,
+                    "%s. %s.",
+                    text,
+                    row->remedy);
 }
 
-/* List the node's own problems, and collect those of the cluster in `shared`.
- */
-static void health_capacity_check(struct health_list *list,
-                                  const struct health_capacity_node *n,
-                                  struct capacity_list *shared)
+/* List the node's own problems, and collect those of the cluster in
+ * `h->shared`. `disk_failed`: that is listed already. */
+static void check_capacity(struct health *h,
+                           const struct health_node *n,
+                           bool disk_failed)
 {
     CLEANUP(capacity_list_done) struct capacity_list own = {0};
-    bool unprotected =
-        json_value_number_at(n->gauges, "resume_unprotected") > 0;
+    bool unprotected = gauge(n, "resume_unprotected") > 0;
 
-    if (n->capacity.len > 0) {
-        read_warnings(n->capacity, &own);
+    if (n->is[CAPACITY].len > 0) {
+        read_warnings(n->is[CAPACITY], &own);
     } else {
-        measure_gauges(n, &own);
+        measure_gauges(h, n, &own);
     }
     for (size_t i = 0; i < own.count; i++) {
         const struct capacity_entry *e = &own.entries[i];
 
         /* What has run out is not also running out. */
         if (!capacity_warns(e) ||
-            (n->disk_failed && strcmp(e->row->resource, "volume") == 0) ||
+            (disk_failed && strcmp(e->row->resource, "volume") == 0) ||
             (unprotected && strcmp(e->row->resource, "resume") == 0)) {
             continue;
         }
         if (e->row->shared) {
-            shared->row = e->row;
-            capacity_add(shared, e);
+            h->shared.row = e->row;
+            capacity_add(&h->shared, e);
         } else {
-            add_problem(list, e, n);
+            add_problem(&h->list, e, n);
         }
     }
 }
 
-/* List what was collected, and free it. */
-static void health_capacity_end(struct health_list *list,
-                                struct capacity_list *shared)
-{
-    for (size_t i = 0; i < shared->count; i++) {
-        add_problem(
-            list, &shared->entries[i], &(struct health_capacity_node){0});
-    }
-    capacity_list_done(shared);
-}
-
-/* The problems of sources, sinks and resume.
- * Every node reports each source, and the worst report counts. */
+/* Every node reports each source, and the worst report counts. */
 
 struct health_source {
     struct bytes name;
@@ -559,10 +539,9 @@ static void read_source(struct health_sources *all, struct bytes json)
     }
 }
 
-static void check_source(struct health_list *list,
+static void check_source(struct health *h,
                          const struct health_source *s,
-                         size_t node_count,
-                         uint64_t behind_ms_max)
+                         size_t node_count)
 {
     const struct health_about about = {.source = s->name};
     AUTO_FREE char *given = json_value_string(
@@ -571,7 +550,7 @@ static void check_source(struct health_list *list,
     bool everywhere = s->down_count >= node_count;
 
     if (s->stopped.len > 0) {
-        health_list_add(list,
+        health_list_add(&h->list,
                         HEALTH_ERROR,
                         "source_stopped",
                         about,
@@ -581,7 +560,7 @@ static void check_source(struct health_list *list,
         return;
     }
     if (s->down_count > 0) {
-        health_list_add(list,
+        health_list_add(&h->list,
                         everywhere ? HEALTH_ERROR : HEALTH_WARNING,
                         "source_down",
                         about,
@@ -592,15 +571,15 @@ static void check_source(struct health_list *list,
                         reason);
     } else if (s->slow) {
         health_list_add(
-            list,
+            &h->list,
             HEALTH_WARNING,
             "source_slow",
             about,
             "The engine of %.*s takes more than a second to respond.",
             HEALTH_NAME(s->name));
     }
-    if (!everywhere && s->lag_ms > behind_ms_max) {
-        health_list_add(list,
+    if (!everywhere && s->lag_ms > h->behind_ms_max) {
+        health_list_add(&h->list,
                         HEALTH_ERROR,
                         "source_behind",
                         about,
@@ -631,10 +610,9 @@ static void check_publishes(struct health_list *list,
 }
 
 /* `arrays` has the "sources" of each node that responded. */
-static void health_flows_sources(struct health_list *list,
-                                 const struct bytes *arrays,
-                                 size_t node_count,
-                                 uint64_t behind_ms_max)
+static void check_sources(struct health *h,
+                          const struct bytes *arrays,
+                          size_t node_count)
 {
     AUTO_FREE struct health_sources *all = alloc_zero(sizeof(*all));
     struct bytes item;
@@ -647,8 +625,8 @@ static void health_flows_sources(struct health_list *list,
         }
     }
     for (size_t i = 0; i < all->count; i++) {
-        check_source(list, &all->list[i], node_count, behind_ms_max);
-        check_publishes(list, &all->list[i], node_count);
+        check_source(h, &all->list[i], node_count);
+        check_publishes(&h->list, &all->list[i], node_count);
     }
 }
 
@@ -673,9 +651,7 @@ static void health_flows_topics(struct health_list *list, struct bytes nodes)
     }
 }
 
-static void check_sink(struct health_list *list,
-                       struct bytes json,
-                       uint64_t behind_ms_max)
+static void check_sink(struct health *h, struct bytes json)
 {
     const struct health_about about = {.sink = json_value_find(json, "name")};
     struct bytes state = json_value_find(json, "state");
@@ -683,7 +659,7 @@ static void check_sink(struct health_list *list,
     uint64_t parked = json_value_number_at(json, "parked");
 
     if (json_value_is(state, "failing")) {
-        health_list_add(list,
+        health_list_add(&h->list,
                         HEALTH_WARNING,
                         "sink_failing",
                         about,
@@ -691,21 +667,21 @@ static void check_sink(struct health_list *list,
                         HEALTH_NAME(about.sink));
     } else if (json_value_is(state, "waiting") &&
                json_value_true(json_value_find(json, "has_reason"))) {
-        health_list_add(list,
+        health_list_add(&h->list,
                         HEALTH_WARNING,
                         "sink_failing",
                         about,
                         "Sink %.*s cannot run. Its status shows why.",
                         HEALTH_NAME(about.sink));
     } else if (json_value_is(state, "paused")) {
-        health_list_add(list,
+        health_list_add(&h->list,
                         HEALTH_WARNING,
                         "sink_paused",
                         about,
                         "Sink %.*s is paused.",
                         HEALTH_NAME(about.sink));
-    } else if (lag_ms > behind_ms_max) {
-        health_list_add(list,
+    } else if (lag_ms > h->behind_ms_max) {
+        health_list_add(&h->list,
                         HEALTH_WARNING,
                         "sink_behind",
                         about,
@@ -714,7 +690,7 @@ static void check_sink(struct health_list *list,
                         (double)lag_ms / 1000);
     }
     if (parked > 0) {
-        health_list_add(list,
+        health_list_add(&h->list,
                         HEALTH_WARNING,
                         "sink_parked",
                         about,
@@ -724,57 +700,25 @@ static void check_sink(struct health_list *list,
     }
 }
 
-static void health_flows_sinks(struct health_list *list,
-                               struct bytes sinks,
-                               uint64_t behind_ms_max)
-{
-    struct bytes item;
-    struct json j;
-
-    json_value_items(&j, sinks);
-    while (json_value_item(&j, &item)) {
-        check_sink(list, item, behind_ms_max);
-    }
-}
-
-/* Whether one node can resume its readers. `name` is for messages. */
-static void health_flows_readers(struct health_list *list,
-                                 struct bytes node,
-                                 const char *name,
-                                 struct bytes gauges)
-{
-    uint64_t unprotected = json_value_number_at(gauges, "resume_unprotected");
-
-    if (unprotected > 0) {
-        health_list_add(
-            list,
-            HEALTH_WARNING,
-            "resume_unprotected",
-            (struct health_about){.node = node},
-            "Node %s has subscriptions that cannot be resumed (%" PRIu64
-            "). See resume.refused in its log for the limit.",
-            name,
-            unprotected);
-    }
-}
-
 static void check_resources(struct health *h, const struct health_node *n)
 {
     size_t errors = h->list.counts[HEALTH_ERROR];
+    uint64_t unprotected = gauge(n, "resume_unprotected");
     uint64_t files_max = gauge(n, "process_max_fds");
 
     check_disk(h, n);
-    health_flows_readers(&h->list, n->is[NODE], n->name, n->is[GAUGES]);
-    health_capacity_check(
-        &h->list,
-        &(struct health_capacity_node){
-            .node = n->is[NODE],
-            .capacity = n->is[CAPACITY],
-            .gauges = n->is[GAUGES],
-            .name = n->name,
-            .now_ms = h->now_ms,
-            .disk_failed = h->list.counts[HEALTH_ERROR] > errors},
-        &h->shared);
+    if (unprotected > 0) {
+        health_list_add(
+            &h->list,
+            HEALTH_WARNING,
+            "resume_unprotected",
+            about_node(n),
+            "Node %s has subscriptions that cannot be resumed (%" PRIu64
+            "). See resume.refused in its log for the limit.",
+            n->name,
+            unprotected);
+    }
+    check_capacity(h, n, h->list.counts[HEALTH_ERROR] > errors);
     if (files_max > 0 &&
         gauge(n, "process_open_fds") + DESCRIPTORS_SPARE > files_max) {
         health_list_add(&h->list,
@@ -934,6 +878,8 @@ void health_write(struct bytes stats,
     bool cut_off = false;
     bool all_sick = true;
     struct bytes is[4];
+    struct bytes sink;
+    struct json j;
 
     (void)json_value_pick(stats, names, is);
     health_list_init(&h->list);
@@ -958,12 +904,17 @@ void health_write(struct bytes stats,
             sources[responded++] = n->is[SOURCES];
         }
     }
-    health_capacity_end(&h->list, &h->shared);
+    for (size_t i = 0; i < h->shared.count; i++) {
+        add_problem(&h->list, &h->shared.entries[i], NULL);
+    }
+    capacity_list_done(&h->shared);
     check_backends(h, backends, responded);
     check_shared(h);
     check_config(h, stats);
-    health_flows_sources(&h->list, sources, responded, behind_ms_max);
+    check_sources(h, sources, responded);
     health_flows_topics(&h->list, is[1]);
-    health_flows_sinks(&h->list, is[3], behind_ms_max);
+    for (json_value_items(&j, is[3]); json_value_item(&j, &sink);) {
+        check_sink(h, sink);
+    }
     health_list_end(&h->list, out);
 }
