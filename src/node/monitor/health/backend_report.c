@@ -66,17 +66,11 @@ void backend_report_stats(struct backend_watch *w,
     buffer_u8(out, ']');
 }
 
-static void add(struct backend_report *r,
-                struct bytes item,
-                bool failing,
-                size_t node_count)
+static void add(struct backend_report *r, struct bytes item, bool failing)
 {
     struct bytes kind = json_value_find(item, "kind");
     struct bytes name = json_value_inside(json_value_find(item, "name"));
     struct backend_report_problem *p = r->problems;
-    const char *advice = json_value_is(kind, BACKEND_WATCH_HANDLER)
-                             ? " See handler.failed in the log."
-                             : " See auth.failed in the log.";
 
     while (p < r->problems + r->count &&
            !(bytes_equal(p->kind, kind) && bytes_equal_text(name, p->name))) {
@@ -92,17 +86,8 @@ static void add(struct backend_report *r,
                     bytes_ends_with(name, bytes_text(".on_subscribe")));
     p->kind = kind;
     p->failing = failing;
+    p->node_count++;
     (void)snprintf(p->name, sizeof(p->name), "%.*s", (int)name.len, name.data);
-    (void)snprintf(p->message,
-                   sizeof(p->message),
-                   "The %.*s %s %s on %zu of %zu nodes.%s",
-                   (int)json_value_inside(kind).len,
-                   json_value_inside(kind).data,
-                   p->name,
-                   failing ? "fails" : "takes over a second",
-                   ++p->node_count,
-                   node_count,
-                   failing ? advice : "");
 }
 
 void backend_report_merge(const struct bytes *arrays,
@@ -117,7 +102,7 @@ void backend_report_merge(const struct bytes *arrays,
             for (json_value_items(&j, arrays[i]); json_value_item(&j, &item);) {
                 if (json_value_true(json_value_find(item, "failing")) ==
                     failing) {
-                    add(ret, item, failing, node_count);
+                    add(ret, item, failing);
                 }
             }
         }

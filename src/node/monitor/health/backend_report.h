@@ -24,7 +24,6 @@ void backend_report_stats(struct backend_watch *w,
 struct backend_report_problem {
     struct bytes kind; /* a borrowed JSON string */
     char name[BACKEND_NAME_BYTES_MAX];
-    char message[256];
     size_t node_count; /* that report this state */
     bool failing;      /* otherwise slow */
 };

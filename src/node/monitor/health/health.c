@@ -757,13 +757,21 @@ static void check_backends(struct health *h,
     backend_report_merge(arrays, count, &r);
     for (size_t i = 0; i < r.count; i++) {
         const struct backend_report_problem *p = &r.problems[i];
+        const char *advice = json_value_is(p->kind, BACKEND_WATCH_HANDLER)
+                                 ? " See handler.failed in the log."
+                                 : " See auth.failed in the log.";
 
         health_list_add(&h->list,
                         p->failing ? HEALTH_ERROR : HEALTH_WARNING,
                         p->failing ? "backend_failing" : "backend_slow",
                         (struct health_about){.name = p->name},
-                        "%s",
-                        p->message);
+                        "The %.*s %s %s on %zu of %zu nodes.%s",
+                        HEALTH_NAME(p->kind),
+                        p->name,
+                        p->failing ? "fails" : "takes over a second",
+                        p->node_count,
+                        count,
+                        p->failing ? advice : "");
     }
     for (struct health_node *n = h->nodes; n < h->nodes + h->node_count; n++) {
         readers += gauge(n, "rechecks_failing");
