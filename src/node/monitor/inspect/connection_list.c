@@ -196,12 +196,12 @@ static void release(void *state)
     buffer_done(&l->row);
 }
 
-static uint64_t forgotten_ms_of(struct bytes array)
+static uint64_t forgotten_ms_of(struct bytes part)
 {
     struct bytes item;
     struct json j;
 
-    json_value_items(&j, array);
+    json_value_items(&j, json_value_find(part, "forgotten"));
     return json_value_item(&j, &item) ? json_value_number(item) : 0;
 }
 
@@ -213,9 +213,7 @@ static void merge(struct bytes question,
     uint64_t forgotten_ms = 0;
 
     for (size_t i = 0; i < count; i++) {
-        forgotten_ms =
-            larger(forgotten_ms,
-                   forgotten_ms_of(json_value_find(parts[i], "forgotten")));
+        forgotten_ms = larger(forgotten_ms, forgotten_ms_of(parts[i]));
     }
     survey_list_merge(&list_kind, question, parts, count, out);
     if (!out->overflowed) {
@@ -237,27 +235,16 @@ enum problem connection_list_show(struct client *client,
                                   struct bytes result,
                                   struct buffer *out)
 {
+    static const char *const internal[] = {"forgotten", NULL};
     AUTO_FREE char *node = json_value_string(json_value_find(question, "node"));
-    bool member = node == NULL;
-    uint64_t forgotten_ms = 0;
-    struct json_token name;
-    struct bytes value;
-    struct json j;
+    uint64_t forgotten_ms = forgotten_ms_of(result);
+    bool member =
+        node == NULL ||
+        bytes_contain_text(json_value_find(result, "responded"), node) ||
+        bytes_contain_text(json_value_find(result, "missing"), node);
 
     buffer_u8(out, '{');
-    (void)json_value_open(&j, result, JSON_OBJECT_BEGIN);
-    while (json_value_member(&j, &name, &value)) {
-        if (json_equal_text(name, "forgotten")) {
-            forgotten_ms = forgotten_ms_of(value);
-            continue;
-        }
-        if (!member && (json_equal_text(name, "responded") ||
-                        json_equal_text(name, "missing"))) {
-            member = bytes_contain_text(value, node);
-        }
-        json_edit_name(out, name.raw);
-        buffer_append(out, value);
-    }
+    json_edit_others(out, result, internal);
     if (forgotten_ms > 0) {
         json_edit_number(out, "forgotten_ms", forgotten_ms);
     }
