@@ -191,13 +191,16 @@ static void write_config(struct server_common *c, bool json, struct buffer *out)
     }
 }
 
-/* Add it to a form from cluster_status_copy(). Any thread. */
-static void server_status_show(struct server_common *c,
-                               enum shard_cluster_form form,
-                               struct buffer *out)
+/* Any thread. */
+static void show(void *context,
+                 enum shard_cluster_form form,
+                 struct buffer *out)
 {
+    const struct server_threads *threads = context;
+    struct server_common *c = threads->common;
     CLEANUP(capacity_list_done) struct capacity_list capacity = {0};
 
+    cluster_status_copy(&c->status, form, out);
     if (form == SHARD_CLUSTER_TEXT) {
         write_config(c, false, out);
     } else if (form == SHARD_CLUSTER_METRICS) {
@@ -211,16 +214,6 @@ static void server_status_show(struct server_common *c,
         capacity_write_json(&capacity, out);
         buffer_u8(out, '}');
     }
-}
-
-static void show(void *context,
-                 enum shard_cluster_form form,
-                 struct buffer *out)
-{
-    const struct server_threads *threads = context;
-
-    cluster_status_copy(&threads->common->status, form, out);
-    server_status_show(threads->common, form, out);
     source_board_show(source_loop_board(threads->sources), form, out);
     source_loop_show_cells(threads->sources, form, out);
 }

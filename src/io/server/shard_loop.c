@@ -307,15 +307,14 @@ static struct socket_limits shard_listen_bounds(
 }
 
 /* Connections inherit their options, which saves eight system calls each. */
-static void shard_listen_configure(const struct shard_loop_options *o,
-                                   struct acceptor acceptors[SERVER_PORTS])
+static void shard_listen_configure(struct shard_loop *loop)
 {
-    const struct socket_limits bounds = shard_listen_bounds(o);
+    const struct socket_limits bounds = shard_listen_bounds(&loop->options);
 
     for (size_t port = 0; port < SERVER_PORTS; port++) {
-        if (acceptors[port].fd >= 0) {
-            socket_configure(acceptors[port].fd, &bounds);
-            acceptor_changed(&acceptors[port]);
+        if (loop->acceptors[port].fd >= 0) {
+            socket_configure(loop->acceptors[port].fd, &bounds);
+            acceptor_changed(&loop->acceptors[port]);
         }
     }
 }
@@ -400,7 +399,7 @@ static void begin_listening(struct shard_loop *loop,
             shard_listen_is_secure(&loop->options, port) ? "" : BUSY);
     }
     free(ports);
-    shard_listen_configure(&loop->options, loop->acceptors);
+    shard_listen_configure(loop);
     if (loop->options.shard.index == SHARD_LOOP_OF_SINKS) {
         step(loop, &(struct shard_input){.kind = SHARD_INPUT_SINKS});
     }
@@ -421,7 +420,7 @@ static void take_config(struct shard_loop *loop, struct config_snapshot *config)
 
     loop->options.config = config;
     loop->watch.silence_ms = config->apis->limits->silence_timeout_ms;
-    shard_listen_configure(&loop->options, loop->acceptors);
+    shard_listen_configure(loop);
     step(loop,
          &(struct shard_input){.kind = SHARD_INPUT_RULES, .config = config});
     config_snapshot_unref(before);

@@ -310,9 +310,7 @@ static void merge_scope(struct bytes question,
         repeats = n == 0 || bytes_equal(id, repeats) ? id : bytes_of(NULL, 0);
     }
     buffer_u8(out, '{');
-    if (repeats.len > 0) {
-        json_edit_value(out, "repeats", repeats);
-    }
+    json_edit_value(out, "repeats", repeats);
     merge_vectors("cursor", parts, count, out);
     merge_vectors("dates", parts, count, out);
     merge_lists("keys", parts, count, out);

@@ -18,19 +18,6 @@
 
 #include <stddef.h>
 
-static enum shard_readiness readiness(const struct client *client)
-{
-    const struct shard_cluster *cluster = &client->shard->options.cluster;
-
-    return cluster->readiness(cluster->context);
-}
-
-static bool lacks_javascript(const struct shard_options *o)
-{
-    return METRICS_SUM(
-               o->all_metrics, o->all_metrics_count, javascript_missing) > 0;
-}
-
 /* Why clients, or publishers, are better sent elsewhere; status NULL: they may
  * come. */
 struct fault {
@@ -43,24 +30,25 @@ static struct fault find_fault(const struct client *client, bool publishes)
     const struct shard_options *o = &client->shard->options;
     struct metrics *const *all = o->all_metrics;
     size_t count = o->all_metrics_count;
+    enum shard_readiness readiness = o->cluster.readiness(o->cluster.context);
     struct fitness f = shard_fitness(client->shard);
 
-    if (readiness(client) == SHARD_INCOMPATIBLE) {
+    if (readiness == SHARD_INCOMPATIBLE) {
         return (struct fault){"version",
                               "This node cannot link with its peers, which run "
                               "an incompatible release: upgrade all nodes"};
     }
-    if (readiness(client) == SHARD_ALONE) {
+    if (readiness == SHARD_ALONE) {
         return (struct fault){"alone",
                               "This node is configured to join a cluster but "
                               "has not reached any member yet"};
     }
-    if (readiness(client) == SHARD_STALE) {
+    if (readiness == SHARD_STALE) {
         return (struct fault){"stale",
                               "This node may have values that the cluster has "
                               "removed, and is comparing them with its peers"};
     }
-    if (lacks_javascript(o)) {
+    if (METRICS_SUM(all, count, javascript_missing) > 0) {
         return (struct fault){"javascript",
                               "A namespace has JavaScript handlers, which this "
                               "node cannot run: install weir-js"};

@@ -179,18 +179,6 @@ const struct sink_attempt *sink_attempts_last(const struct sink_attempts *all,
     return NULL;
 }
 
-static void make_key(const struct sink_attempt *a,
-                     uint64_t node,
-                     char ret[SINK_ATTEMPTS_KEY_BYTES])
-{
-    (void)snprintf(ret,
-                   SINK_ATTEMPTS_KEY_BYTES,
-                   "%016" PRIx64 "%016" PRIx64 "%016" PRIx64,
-                   ~a->time_ms,
-                   node,
-                   ~a->number);
-}
-
 static void print_body(const struct buffer *body, struct buffer *out)
 {
     size_t len = smaller(body->len, SINK_ATTEMPTS_BODY_BYTES_MAX);
@@ -209,11 +197,13 @@ void sink_attempts_print(const struct sink_attempt *a,
                          enum sink_attempts_detail detail,
                          struct buffer *out)
 {
-    char key[SINK_ATTEMPTS_KEY_BYTES];
     uint8_t id[16];
 
-    make_key(a, node, key);
-    buffer_printf(out, "{\"key\":\"%s\"", key);
+    buffer_printf(out,
+                  "{\"key\":\"%016" PRIx64 "%016" PRIx64 "%016" PRIx64 "\"",
+                  ~a->time_ms,
+                  node,
+                  ~a->number);
     json_edit_number(out, "time_ms", a->time_ms);
     json_edit_number(out, "duration_ms", a->duration_ms);
     json_edit_hex(out, "node", node);

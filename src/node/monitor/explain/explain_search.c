@@ -247,13 +247,6 @@ static bool read_one(struct explain_search *s)
     return s->late < LATE_MAX && s->cost < s->cost_end;
 }
 
-/* A part that has overflowed makes its node "failed" in the result. */
-static bool fail(struct survey_part *part)
-{
-    part->out.overflowed = true;
-    return true;
-}
-
 bool explain_search_step(struct explain_search **state,
                          struct shard *shard,
                          struct survey_part *part)
@@ -282,7 +275,9 @@ bool explain_search_step(struct explain_search **state,
         return true;
     }
     if (s->cost > COST_MAX || (s->place == 0 && !begin_pattern(s))) {
-        return fail(part);
+        /* That makes the node "failed" in the result. */
+        part->out.overflowed = true;
+        return true;
     }
     erasure_table_follow(shard->options.erasures, shard->options.registry);
     for (size_t end = s->cost + CHANNEL_ROW_STEP_COST; s->cost < end;) {

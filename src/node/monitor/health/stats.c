@@ -117,15 +117,6 @@ static void copy_members(struct bytes object,
     }
 }
 
-static void copy_item(struct bytes object,
-                      const char *const *names,
-                      struct buffer *out)
-{
-    json_edit_item_object(out);
-    copy_members(object, names, out);
-    buffer_u8(out, '}');
-}
-
 static uint64_t sum(const struct shard_options *o, size_t offset)
 {
     return metrics_sum(o->all_metrics, o->all_metrics_count, offset);
@@ -194,7 +185,9 @@ static void write_peers(struct bytes cluster, struct buffer *out)
         if (json_value_given(json_value_find(member, "link")) &&
             (json_value_is(state, "alive") ||
              json_value_is(state, "suspect"))) {
-            copy_item(member, names, out);
+            json_edit_item_object(out);
+            copy_members(member, names, out);
+            buffer_u8(out, '}');
         }
     }
     buffer_u8(out, ']');
