@@ -56,11 +56,7 @@ void fetch_parameter(struct fetch *f, const char *name, const char *value)
 
 void fetch_option(struct fetch *f, const char *name)
 {
-    const char *value = options_value(f->options, name);
-
-    if (options_has(f->options, name)) {
-        fetch_parameter(f, name, value != NULL ? value : "true");
-    }
+    fetch_parameter(f, name, options_value(f->options, name));
 }
 
 static int request(struct fetch *f, struct bytes body)

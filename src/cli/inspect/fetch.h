@@ -31,7 +31,7 @@ void fetch_done(struct fetch *f);
 /* Add a query parameter, unless `value` is NULL. */
 void fetch_parameter(struct fetch *f, const char *name, const char *value);
 
-/* The same with the value of the option `name`; "true" for a flag. */
+/* The same with the value of the option `name`, which is not a flag. */
 void fetch_option(struct fetch *f, const char *name);
 
 /* GET, or POST with a body. It may be repeated. Returns 0, or the exit status
