@@ -114,38 +114,28 @@ static const struct resource *check_members(const struct plane *p,
     return r;
 }
 
-/* The resource of `c` that is refused, with the reason; NULL: none is. `next`
- * is compiled from `c`. `strict` is as for config_compile_new_error(). */
-static const struct resource *plane_validate(const struct plane *p,
-                                             const struct catalog *c,
-                                             const struct config_snapshot *next,
-                                             bool strict,
-                                             struct why *why)
-{
-    const struct config_error *error =
-        config_compile_new_error(next, p->config, strict);
-    const struct resource *r;
-
-    if (error != NULL) {
-        *why = error->why;
-        return catalog_same(c, error->resource);
-    }
-    r = compile_sources_find_moved(next, p->config, c, why);
-    if (r == NULL) {
-        r = compile_sources_find_mixed(next, p->config, c, why);
-    }
-    return r != NULL ? r : check_members(p, next, c, why);
-}
-
+/* The resource of `c` that is refused, with the reason; NULL: none is. */
 static const struct resource *validate(void *context,
                                        const struct catalog *c,
                                        struct why *why)
 {
     struct plane_work *w = context;
+    const struct plane *p = w->plane;
+    const struct config_error *error;
+    const struct resource *r;
 
     config_snapshot_unref(w->validated);
-    w->validated = config_compile(c, &w->node, w->plane->config);
-    return plane_validate(w->plane, c, w->validated, !w->from_file, why);
+    w->validated = config_compile(c, &w->node, p->config);
+    error = config_compile_new_error(w->validated, p->config, !w->from_file);
+    if (error != NULL) {
+        *why = error->why;
+        return catalog_same(c, error->resource);
+    }
+    r = compile_sources_find_moved(w->validated, p->config, c, why);
+    if (r == NULL) {
+        r = compile_sources_find_mixed(w->validated, p->config, c, why);
+    }
+    return r != NULL ? r : check_members(p, w->validated, c, why);
 }
 
 /* Who listens everywhere is reached by the name that the admin has used.
