@@ -90,7 +90,7 @@ struct hub_peers hub_links_exchange_fitness(struct hub *h,
         struct hub_link *l = list_entry(node, struct hub_link, node);
 
         if (l->peer != NULL) {
-            bool heard = link_heard_ms(l->link) > since_ms;
+            bool heard = link_answered_ms(l->link) > since_ms;
 
             link_set_unfit(l->link, unfit);
             peers.heard += heard;

@@ -168,6 +168,7 @@ static void on_pong(struct link *l,
 {
     uint64_t read = pong->nonce ^ BULK_MARK;
 
+    l->answered_ms = now.mono_ms;
     if (read > l->bulk_read && read <= l->bulk_marked) {
         l->bulk_read = read;
     }
@@ -444,6 +445,7 @@ void link_tick(struct link *l, struct moment now)
 
 void link_set_unfit(struct link *l, bool unfit)
 {
+    l->ping_due_ms = unfit != l->unfit ? 0 : l->ping_due_ms;
     l->unfit = unfit;
 }
 
@@ -452,9 +454,9 @@ bool link_peer_is_unfit(const struct link *l)
     return l->peer_unfit;
 }
 
-uint64_t link_heard_ms(const struct link *l)
+uint64_t link_answered_ms(const struct link *l)
 {
-    return l->heard_ms;
+    return larger(l->answered_ms, l->begun_ms);
 }
 
 bool link_is_open(const struct link *l)

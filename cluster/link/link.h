@@ -142,12 +142,13 @@ uint64_t link_deadline_ms(const struct link *l);
 void link_tick(struct link *l, struct moment now);
 
 /* Each ping says whether its sender is unable to show new events. A peer whose
- * release does not say so counts as fit. */
+ * release does not say so counts as fit. A change makes the next ping due. */
 void link_set_unfit(struct link *l, bool unfit);
 bool link_peer_is_unfit(const struct link *l);
 
-/* When the last chunk arrived, in mono_ms. */
-uint64_t link_heard_ms(const struct link *l);
+/* When the peer last responded to a ping, which proves both directions, in
+ * mono_ms. Before that, when the link began. */
+uint64_t link_answered_ms(const struct link *l);
 
 /* Whether HELLO of the peer is here, which proves that it has the secret. */
 bool link_is_open(const struct link *l);

@@ -231,6 +231,29 @@ SHARD_CASE(a_wrong_clock_isolates_a_node_only_if_a_peer_is_fit)
     tap_check(w->shard->isolated);
 }
 
+SHARD_CASE(a_disk_that_stays_slow_isolates_a_node_once)
+{
+    metrics_set(&w->metrics, fit_peers, 2);
+    for (size_t i = 0; i < 20; i++) {
+        fitness_note_setback(&w->metrics, FITNESS_DISK_SLOW, w->now.mono_ms);
+        look(w, 3000);
+        tap_equal(w->shard->isolated, i >= 3);
+    }
+    look(w, FITNESS_SETBACK_MS);
+    tap_check(!w->shard->isolated);
+}
+
+SHARD_CASE(peers_are_warned_before_a_node_is_unfit)
+{
+    struct fitness f;
+
+    metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);
+    tap_check(!shard_fitness(w->shard).doubtful);
+    look(w, FITNESS_SLOW_MS);
+    f = shard_fitness(w->shard);
+    tap_check(f.doubtful && f.fault == FITNESS_FIT);
+}
+
 SHARD_CASE(a_node_that_was_frozen_gets_time_to_recover)
 {
     metrics_set(&w->metrics, fit_peers, 2);

@@ -86,15 +86,15 @@ SHARD_CASE(publishers_are_sent_elsewhere_after_a_long_wait_for_the_disk)
 /* A node that gets no publishes could not find out that it has room again. */
 SHARD_CASE(a_full_disk_fails_the_check_only_while_writes_keep_failing)
 {
-    w->now.mono_ms += FITNESS_FAILURE_MS;
-    fitness_note_failure(&w->metrics, w->now.mono_ms);
+    w->now.mono_ms += FITNESS_SETBACK_MS;
+    fitness_note_setback(&w->metrics, FITNESS_DISK_FULL, w->now.mono_ms);
     w->now.mono_ms += FITNESS_TROUBLE_MS;
     answered(w, GET("/readyz/publish"), 200, "");
-    fitness_note_failure(&w->metrics, w->now.mono_ms);
+    fitness_note_setback(&w->metrics, FITNESS_DISK_FULL, w->now.mono_ms);
     answered(w, GET("/readyz/publish"), 503, "");
-    w->now.mono_ms += FITNESS_FAILURE_MS;
+    w->now.mono_ms += FITNESS_SETBACK_MS;
     answered(w, GET("/readyz/publish"), 200, "");
-    fitness_note_failure(&w->metrics, w->now.mono_ms);
+    fitness_note_setback(&w->metrics, FITNESS_DISK_FULL, w->now.mono_ms);
     answered(w, GET("/readyz/publish"), 200, "");
 }
 

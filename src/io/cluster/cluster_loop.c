@@ -101,8 +101,8 @@ static void watch_peers(struct cluster_loop *c)
     uint64_t silent_ms = now_ms - smaller(now_ms, FITNESS_TROUBLE_MS);
     struct fitness own =
         fitness_of(o->all_metrics, o->all_metrics_count, now_ms);
-    struct hub_peers peers = hub_links_exchange_fitness(
-        c->inlet.hub, own.fault != FITNESS_FIT, silent_ms);
+    struct hub_peers peers =
+        hub_links_exchange_fitness(c->inlet.hub, own.doubtful, silent_ms);
 
     metrics_set(o->metrics, fit_peers, peers.fit);
     if (is_enough(c, o->metrics->copies_in_reach)) {

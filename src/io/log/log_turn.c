@@ -8,6 +8,7 @@
 #include "src/io/log/peer_batch.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
+#include "src/node/common/fitness.h"
 #include "src/node/config/rollout.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_usage.h"
@@ -292,6 +293,9 @@ static void time_write(struct log_thread *t, uint64_t began_ms, bool wrote)
 {
     uint64_t now_ms = clock_now().mono_ms;
 
+    if (wrote && now_ms - began_ms >= FITNESS_SLOW_MS) {
+        fitness_note_setback(t->options.metrics, FITNESS_DISK_SLOW, now_ms);
+    }
     if (wrote && now_ms - began_ms > SLOW_WRITE_MS) {
         t->slow_score = smaller(t->slow_score + 1, 2 * SLOW_SCORE);
         t->slow_ms = now_ms;

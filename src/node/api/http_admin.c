@@ -58,8 +58,8 @@ static struct fault find_fault(const struct client *client, bool publishes)
             "disk",
             f.fault == FITNESS_DISK_FULL
                 ? "This node cannot store publishes: its disk is full"
-                : "This node cannot store publishes: its disk has "
-                  "stopped responding"};
+                : "This node cannot store publishes: its disk has stopped "
+                  "responding, or is too slow"};
     }
     if (publishes && f.fault == FITNESS_CLOCK) {
         return (struct fault){"clock",

@@ -26,14 +26,18 @@
 /* Trouble makes a node unfit after this time. It spans two pings of a link. */
 #define FITNESS_TROUBLE_MS 4000
 
-/* Failed writes that are less than this apart are one trouble, even if others
+/* A write that takes this long is a *setback*, as is one that fails. */
+#define FITNESS_SLOW_MS 2000
+
+/* Setbacks that are less than this apart are one trouble, even if writes
  * succeed between them, as they do while a full log deletes its oldest events.
  */
-#define FITNESS_FAILURE_MS 15000
+#define FITNESS_SETBACK_MS 15000
 
 enum fitness_fault {
     FITNESS_FIT,
     FITNESS_DISK_STALLED,
+    FITNESS_DISK_SLOW,
     FITNESS_DISK_FULL,
     FITNESS_LINKS,
     FITNESS_CLOCK,
@@ -47,10 +51,17 @@ struct fitness {
     /* Clients may find a better node: it gives way, or is cut off and cannot
      * know. */
     bool leaves;
+
+    /* What the peers are told: it is unfit, or its disk shows the first signs.
+     * If all disks fail together, each node thus knows before it is unfit. */
+    bool doubtful;
 };
 
-/* For the log thread, with its own metrics: a write found no room. */
-void fitness_note_failure(struct metrics *metrics, uint64_t now_ms);
+/* For the log thread, with its own metrics. `fault` is FITNESS_DISK_SLOW or
+ * FITNESS_DISK_FULL. */
+void fitness_note_setback(struct metrics *metrics,
+                          enum fitness_fault fault,
+                          uint64_t now_ms);
 
 /* `sets` are the metrics of all threads, and `now_ms` is monotonic. */
 struct fitness fitness_of(struct metrics *const *sets,
