@@ -16,10 +16,6 @@
 #define ARCHIVE_NAME "erasures.mdb"
 #define JOURNAL_NAME "journal"
 
-#define REMEDY                                                              \
-    "put the file or its volume back, restore a backup, or give a cluster " \
-    "node an empty directory"
-
 /* A copy on another volume may have the same inode number. */
 static uint64_t identity(const struct stat *file)
 {
@@ -96,7 +92,6 @@ static const char *find_fault(struct log_watch *w,
 
 int log_watch_check(struct log_watch *w, struct log *log, struct why *why)
 {
-    const char *remedy = REMEDY;
     const char *fault = NULL;
     const char *name;
     int fd;
@@ -111,16 +106,8 @@ int log_watch_check(struct log_watch *w, struct log *log, struct why *why)
     if (fault == NULL) {
         return 0;
     }
-    if (strcmp(name, JOURNAL_NAME) == 0 && log_finish(log, NULL) == 0) {
-        remedy = "no event is lost, so start the node again";
-    }
-    return why_set(why,
-                   RC_IO,
-                   "cannot use '%s/%s': %s; %s",
-                   log->dir,
-                   name,
-                   fault,
-                   remedy);
+    w->only_journal = strcmp(name, JOURNAL_NAME) == 0;
+    return why_set(why, RC_IO, "cannot use '%s/%s': %s", log->dir, name, fault);
 }
 
 bool log_watch_is_displaced(const struct log *log)

@@ -16,12 +16,12 @@
 struct log_watch {    /* zeroed at first */
     uint64_t archive; /* the file's identity; 0: it has not existed yet */
     size_t txn_id;
+    bool only_journal; /* is lost, so log_finish() can still save its events */
 };
 
 /* Compare the files with those of earlier calls, in the log's thread. A fault
  * counts only if it is still there after a pause, for which the call blocks.
- * RC_IO: the node must exit; `why` names the file and the remedy. If only the
- * journal is lost, the call first moves its events to data.mdb. */
+ * RC_IO: the node must exit, and `why` names the file. */
 int log_watch_check(struct log_watch *w, struct log *log, struct why *why);
 
 /* Whether the directory's path no longer leads to the log. Nothing may then be

@@ -15,6 +15,10 @@
 
 #define WATCH_MS 500
 
+#define REMEDY                                                              \
+    "put the file or its volume back, restore a backup, or give a cluster " \
+    "node an empty directory"
+
 /* An orderly stop would write to a directory that may now hold other data. */
 static void exit_if_lost(struct log_watch *watch, struct log_thread *t)
 {
@@ -22,9 +26,14 @@ static void exit_if_lost(struct log_watch *watch, struct log_thread *t)
 
     metrics_set(t->options.metrics, log_since_ms, clock_now().mono_ms);
     if (log_watch_check(watch, t->options.log, &why) != 0) {
+        bool saved =
+            watch->only_journal && log_finish(t->options.log, NULL) == 0;
+
         logger_line(LOGGER_LOG_FAILED,
-                    "reason=\"%s\" action=\"the node exits\"",
-                    why.text);
+                    "reason=\"%s; %s\" action=\"the node exits\"",
+                    why.text,
+                    saved ? "no event is lost, so start the node again"
+                          : REMEDY);
         _exit(1);
     }
     metrics_set(t->options.metrics, log_since_ms, 0);
