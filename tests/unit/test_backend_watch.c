@@ -145,6 +145,15 @@ TAP_CASE(exceptions_are_a_problem_only_if_several_callers_get_them)
     tap_equal(state(), FAILING);
 }
 
+TAP_CASE(exceptions_are_no_problem_while_other_calls_succeed)
+{
+    start();
+    for (uint64_t i = 1; i < 3000; i++, now_ms += 20) {
+        call(i % 3 == 1 ? FAST : THROWS, i);
+        tap_equal(state(), WELL);
+    }
+}
+
 TAP_CASE(a_quarter_of_all_calls_is_a_problem_and_a_tenth_is_none)
 {
     for (uint64_t every = 4; every <= 10; every += 6) {

@@ -97,6 +97,9 @@ static void observe(struct backend_watch_symptom *s,
         }
         return;
     }
+    if (weight == DOUBTFUL && now_ms < s->quiet_ms) {
+        return;
+    }
     s->bad += weight == CERTAIN || caller != s->caller;
     s->caller = caller;
     s->streak += (uint64_t)weight;

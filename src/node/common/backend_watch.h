@@ -39,7 +39,10 @@ enum backend_watch_result {
     BACKEND_WATCH_WORKED,  /* which includes a deliberate refusal */
     BACKEND_WATCH_IGNORED, /* the use says nothing about the backend */
     BACKEND_WATCH_FAILED,
-    BACKEND_WATCH_CALLER_FAILED, /* counts only for the second rule */
+
+    /* It may be a refusal, so it counts only for the second rule, and only if
+     * no use has been good for 20 seconds. */
+    BACKEND_WATCH_CALLER_FAILED,
 };
 
 enum backend_watch_value {

@@ -215,7 +215,8 @@ static void count_failure(struct handler_run *run, const char *reason)
     shard_count(run->shard, handler_failures, 1);
     namespace_metrics_add(o, slot, namespace_handler_failures, 1);
     shard_tell(run->shard, SHARD_HANDLER_FAILED, run->handler->name, reason);
-    run->use.result = run->denied ? run->use.result : BACKEND_WATCH_FAILED;
+    run->use.result =
+        run->may_deny ? BACKEND_WATCH_CALLER_FAILED : BACKEND_WATCH_FAILED;
 }
 
 static void fail(struct handler_run *run,
@@ -333,6 +334,14 @@ static void judge(struct handler_run *run,
     }
 }
 
+/* Functions throw to deny, and web frameworks respond with a client error. Such
+ * a status from AWS itself is about the node's credentials or the function. */
+static bool may_be_denial(const struct call *call)
+{
+    return call->status < 300 || (call->status >= 400 && call->status != 404 &&
+                                  call->backend->options.aws == NULL);
+}
+
 /* False: the call has brought no answer to go on with, and the run has ended.
  * Who says 401 or 403 is there, and is not passed by. */
 static bool read_answer(struct handler_run *run,
@@ -348,7 +357,8 @@ static bool read_answer(struct handler_run *run,
         bool denies = call_denied(call);
 
         run->outage = aws_call_is_outage(call);
-        run->denied = denies && call->backend->options.aws == NULL;
+        run->may_deny =
+            (!run->outage || call->status == 429) && may_be_denial(call);
         ret[ERROR] = bytes_of(NULL, 0); /* any framework's, and no reason */
         if (!refuse(run, ret)) {
             fail(run, denies ? HANDLER_CLOSED : hook_of(run)->fail, failure);

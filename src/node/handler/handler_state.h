@@ -53,10 +53,9 @@ struct handler_run {
     size_t charged;         /* to the handler */
     handler_done *done;     /* NULL: nobody waits */
     void *owner;
-    uint8_t part; /* which pattern of a reader it asks about */
-    bool outage;  /* of its endpoint, its worker or its data source */
-    bool
-        denied; /* its endpoint has responded with 401 or 403, and is not AWS */
+    uint8_t part;  /* which pattern of a reader it asks about */
+    bool outage;   /* of its endpoint, its worker or its data source */
+    bool may_deny; /* its failure may be meant as a refusal */
     struct backend_watch_use use;
     struct handler_caller *caller; /* NULL: there is no audit log */
 };
