@@ -235,12 +235,25 @@ SHARD_CASE(a_disk_that_stays_slow_isolates_a_node_once)
 {
     metrics_set(&w->metrics, fit_peers, 2);
     for (size_t i = 0; i < 20; i++) {
-        fitness_note_setback(&w->metrics, FITNESS_DISK_SLOW, w->now.mono_ms);
+        fitness_note_setback(
+            &w->metrics, FITNESS_DISK_SLOW, w->now.mono_ms, w->now.mono_ms);
         look(w, 3000);
         tap_equal(w->shard->isolated, i >= 3);
     }
     look(w, FITNESS_SETBACK_MS);
     tap_check(!w->shard->isolated);
+}
+
+SHARD_CASE(very_long_writes_in_a_row_are_one_trouble)
+{
+    for (size_t i = 0; i < 2; i++) {
+        uint64_t began_ms = w->now.mono_ms;
+
+        w->now.mono_ms += 2 * FITNESS_SETBACK_MS;
+        fitness_note_setback(
+            &w->metrics, FITNESS_DISK_SLOW, began_ms, w->now.mono_ms);
+    }
+    tap_equal(shard_fitness(w->shard).fault, FITNESS_DISK_SLOW);
 }
 
 SHARD_CASE(peers_are_warned_before_a_node_is_unfit)

@@ -294,7 +294,8 @@ static void time_write(struct log_thread *t, uint64_t began_ms, bool wrote)
     uint64_t now_ms = clock_now().mono_ms;
 
     if (wrote && now_ms - began_ms >= FITNESS_SLOW_MS) {
-        fitness_note_setback(t->options.metrics, FITNESS_DISK_SLOW, now_ms);
+        fitness_note_setback(
+            t->options.metrics, FITNESS_DISK_SLOW, began_ms, now_ms);
     }
     if (wrote && now_ms - began_ms > SLOW_WRITE_MS) {
         t->slow_score = smaller(t->slow_score + 1, 2 * SLOW_SCORE);

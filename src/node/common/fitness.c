@@ -11,10 +11,11 @@ static bool has_lasted(uint64_t since_ms, uint64_t now_ms)
 
 void fitness_note_setback(struct metrics *metrics,
                           enum fitness_fault fault,
+                          uint64_t began_ms,
                           uint64_t now_ms)
 {
     if (metrics->setback_ms == 0 ||
-        now_ms >= metrics->setback_ms + FITNESS_SETBACK_MS) {
+        began_ms >= metrics->setback_ms + FITNESS_SETBACK_MS) {
         metrics_set(metrics, setbacks_since_ms, now_ms);
     }
     metrics_set(metrics, setback_fault, fault);

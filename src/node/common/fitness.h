@@ -58,9 +58,10 @@ struct fitness {
 };
 
 /* For the log thread, with its own metrics. `fault` is FITNESS_DISK_SLOW or
- * FITNESS_DISK_FULL. */
+ * FITNESS_DISK_FULL, of a write from `began_ms` until now. */
 void fitness_note_setback(struct metrics *metrics,
                           enum fitness_fault fault,
+                          uint64_t began_ms,
                           uint64_t now_ms);
 
 /* `sets` are the metrics of all threads, and `now_ms` is monotonic. */
