@@ -79,6 +79,9 @@ TAP_CASE(a_member_that_does_not_respond_is_one_problem)
     expect(SILENT("alive", PEER("b", "none", 5000), "unlinked"),
            "unhealthy link_missing");
     expect(SILENT("left", "", "left"), "degraded node_left");
+    expect(SILENT("alive", PEER("b", "open", 0), "stopping"),
+           "degraded node_left");
+    expect(SILENT("alive", PEER("b", "none", 0), "left"), "degraded node_left");
     expect(SILENT("alive", PEER("b", "open", 0), "unsupported"),
            "degraded node_outdated");
 }
@@ -252,6 +255,15 @@ TAP_CASE(a_source_is_an_error_when_its_events_do_not_arrive)
            "unhealthy source_stopped");
     expect(TWO(SOURCE("up", 0), SOURCE("up','publish_failure':'no", 0)),
            "unhealthy publish_failing");
+}
+
+TAP_CASE(a_source_that_is_starting_is_no_problem)
+{
+    expect(TWO(SOURCE("down','reason':'" HEALTH_SOURCE_STARTING, 0),
+               SOURCE("up", 0)),
+           "healthy");
+    expect(TWO(SOURCE("down','reason':'refused", 0), SOURCE("up", 0)),
+           "degraded source_down");
 }
 
 TAP_CASE(members_of_unexpected_types_are_not_judged)

@@ -9,6 +9,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "src/node/monitor/health/health.h"
 #include "src/node/source/source_reader.h"
 #include "storage/upkeep/log_latest.h"
 
@@ -18,7 +19,8 @@
 
 #define PAUSE_MS_MIN 100
 #define PAUSE_MS_MAX 10000
-#define HOLD_MS 2 /* between two looks at a full intake */
+#define STARTING_MS 5000 /* for the first response of the engine */
+#define HOLD_MS 2        /* between two looks at a full intake */
 #define UNSENT_BYTES_MAX ((size_t)1 << 20)
 
 /* The log lines of one source. They give positions as the engine's own tools
@@ -202,6 +204,7 @@ struct source_feed {
     uv_timer_t hold;          /* active while the link is held */
     uint64_t start_ms;        /* of the program, or of the next one */
     uint64_t pause_ms;
+    uint64_t created_ms;
 };
 
 static uint64_t last(void *context, uint64_t origin)
@@ -417,6 +420,7 @@ struct source_feed *source_feed_new(struct source_feed_shared *shared,
     };
 
     f->shared = shared;
+    f->created_ms = uv_now(&shared->uv);
     f->lines.source = rules->source;
     f->reader = source_reader_new(&options, clock_now());
     check(uv_timer_init(&shared->uv, &f->hold) == 0);
@@ -502,8 +506,12 @@ const char *source_feed_reason(const struct source_feed *f,
     if (stat->up > 0) {
         return "";
     }
-    return f->lines.failed[0] != '\0' ? f->lines.failed
-                                      : "the engine has not responded yet";
+    if (f->lines.failed[0] != '\0') {
+        return f->lines.failed;
+    }
+    return uv_now(&f->shared->uv) < f->created_ms + STARTING_MS
+               ? HEALTH_SOURCE_STARTING
+               : "the engine has not responded yet";
 }
 
 void source_feed_publish_failure(const struct source_feed *f,

@@ -97,10 +97,10 @@ class Alarms(threading.Thread):
         done = subprocess.run(
             [PROGRAM, "status", node.url, "--key", node.key(), "--check",
              "--json"], capture_output=True, text=True, check=False)
-        if done.stdout:
-            return json.loads(done.stdout)["problems"]
         if node is self.world.restarting:  # it has stopped meanwhile
             return self.problems()
+        if done.stdout:
+            return json.loads(done.stdout)["problems"]
         return [{"code": "no status", "message": done.stderr}]
 
     def blames(self, report):

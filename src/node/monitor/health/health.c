@@ -90,7 +90,26 @@ static struct health_about about_node(const struct health_node *n)
     return (struct health_about){.node = n->is[NODE]};
 }
 
-static void read_nodes(struct health *h, struct bytes nodes)
+/* A survey can learn of an orderly stop before the membership does. */
+static bool is_stopping(const struct health_node *n, struct bytes missing)
+{
+    struct bytes entry;
+    struct json j;
+
+    for (json_value_items(&j, missing); json_value_item(&j, &entry);) {
+        struct bytes reason = json_value_find(entry, "reason");
+
+        if (bytes_equal(json_value_find(entry, "node"), n->is[NODE])) {
+            return json_value_is(reason, "stopping") ||
+                   json_value_is(reason, "left");
+        }
+    }
+    return false;
+}
+
+static void read_nodes(struct health *h,
+                       struct bytes nodes,
+                       struct bytes missing)
 {
     struct bytes json;
     struct json j;
@@ -101,6 +120,10 @@ static void read_nodes(struct health *h, struct bytes nodes)
         struct bytes place;
 
         (void)json_value_pick(json, field_names, n->is);
+        if (json_value_is(n->is[STATE], "alive") && is_stopping(n, missing)) {
+            n->is[STATE] = bytes_text("\"left\"");
+            n->is[SINCE] = bytes_text("0");
+        }
         n->alive = json_value_is(n->is[STATE], "alive");
         n->responded = n->is[PEERS].len > 0;
         h->member_count += !json_value_is(n->is[STATE], "left");
@@ -533,7 +556,9 @@ static void read_source(struct health_sources *all, struct bytes json)
     }
     if (json_value_is(is[1], "stopped")) {
         s->stopped = json;
-    } else if (json_value_is(is[1], "down")) {
+    } else if (json_value_is(is[1], "down") &&
+               !json_value_is(json_value_find(json, "reason"),
+                              HEALTH_SOURCE_STARTING)) {
         s->down = json;
         s->down_count++;
     }
@@ -893,7 +918,7 @@ void health_write(struct bytes stats,
     health_list_init(&h->list);
     h->behind_ms_max = behind_ms_max;
     h->now_ms = json_value_number(is[0]);
-    read_nodes(h, is[1]);
+    read_nodes(h, is[1], is[2]);
     for (size_t i = 0; i < h->node_count; i++) {
         read_peers(h, &h->nodes[i]);
     }

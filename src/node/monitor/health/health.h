@@ -9,6 +9,9 @@
 
 #include "base/buffer.h"
 
+/* The reason of a source that is down only because it has just been started. */
+#define HEALTH_SOURCE_STARTING "the node is connecting to the engine"
+
 /* Append {"status":...,"problems":[...]}. A lag above `behind_ms_max` is a
  * problem. What `stats` lacks is not judged. */
 void health_write(struct bytes stats,
