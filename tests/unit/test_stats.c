@@ -105,16 +105,16 @@ TAP_CASE(a_link_that_is_missing_between_two_other_nodes_is_listed_once)
            "unhealthy link_missing");
 }
 
-TAP_CASE(a_node_without_any_link_is_named_and_its_peers_are_not)
+TAP_CASE(a_node_without_any_link_is_named)
 {
 #define COPIES ",'gauges':{'copies_needed':2,'copies_in_reach':1}"
 #define OTHER(node, state) ",{'node':'" node "','state':'" state "'}"
     expect("'nodes':[" NODE("a", PEER("b", "open", 0), "") "," NODE(
                "b", PEER("a", "open", 0), "") OTHER("c", "alive") "]",
-           "unhealthy node_unlinked");
+           "unhealthy link_missing link_missing node_unlinked");
     expect("'nodes':[" NODE("a", "", COPIES) OTHER("b", "dead")
                OTHER("c", "suspect") "]",
-           "unhealthy node_unlinked");
+           "unhealthy node_unlinked too_few_copies node_dead node_suspect");
     expect("'nodes':[" NODE("a", "", COPIES) OTHER("b", "dead")
                OTHER("c", "left") "]",
            "unhealthy too_few_copies node_dead node_left");
@@ -158,15 +158,10 @@ TAP_CASE(a_backend_is_one_problem_in_its_worst_state)
         "unhealthy backend_failing backend_failing");
 }
 
-TAP_CASE(waiting_rechecks_are_one_problem_unless_their_backend_is_named)
+TAP_CASE(waiting_rechecks_are_listed_beside_their_backend)
 {
-    expect(TWO(RECHECKS, RECHECKS), "degraded recheck_failing");
-    expect(TWO(RECHECKS, BACKEND("handler", "n.on_publish", true)),
-           "unhealthy backend_failing recheck_failing");
-    expect(TWO(RECHECKS, BACKEND("handler", "n.on_subscribe", true)),
-           "unhealthy backend_failing");
     expect(TWO(RECHECKS, BACKEND("authorizer", "lambda", true)),
-           "unhealthy backend_failing");
+           "unhealthy backend_failing recheck_failing");
 }
 
 TAP_CASE(a_node_that_refuses_work_is_an_error)

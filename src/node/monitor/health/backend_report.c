@@ -81,9 +81,6 @@ static void add(struct backend_report *r, struct bytes item, bool failing)
         return;
     }
     r->count += p == r->problems + r->count;
-    r->stops_rechecks |=
-        failing && (json_value_is(kind, BACKEND_WATCH_AUTHORIZER) ||
-                    bytes_ends_with(name, bytes_text(".on_subscribe")));
     p->kind = kind;
     p->failing = failing;
     p->node_count++;

@@ -31,7 +31,6 @@ struct backend_report_problem {
 struct backend_report {
     struct backend_report_problem problems[BACKEND_REPORT_PROBLEMS_MAX];
     size_t count;
-    bool stops_rechecks; /* a backend fails that decides about readers */
 };
 
 /* Fill a zeroed report with one problem for each backend, the failing ones

@@ -160,12 +160,6 @@ static void read_peers(struct health *h, struct health_node *n)
     }
 }
 
-/* Of two nodes without a link, neither is the likelier cause. */
-static bool is_unlinked(const struct health *h, const struct health_node *n)
-{
-    return n->alive && !n->linked && h->member_count > 2;
-}
-
 static void check_state(struct health *h, const struct health_node *n)
 {
     uint64_t seconds = json_value_number(n->is[SINCE]) / 1000;
@@ -197,7 +191,8 @@ static void check_state(struct health *h, const struct health_node *n)
             " s ago. Start it, or remove it with 'weir cluster forget'.",
             n->name,
             seconds);
-    } else if (is_unlinked(h, n)) {
+    } else if (n->alive && !n->linked && h->member_count > 2) {
+        /* Of two nodes without a link, neither is the likelier cause. */
         health_list_add(&h->list,
                         HEALTH_ERROR,
                         "node_unlinked",
@@ -283,8 +278,7 @@ static void check_links(struct health *h, size_t index)
     for (size_t i = index + 1; a->alive && i < h->node_count; i++) {
         const struct health_node *b = &h->nodes[i];
 
-        if (b->alive && !is_unlinked(h, a) && !is_unlinked(h, b) &&
-            (lacks_link(a, i) || lacks_link(b, index))) {
+        if (b->alive && (lacks_link(a, i) || lacks_link(b, index))) {
             health_list_add(
                 &h->list,
                 HEALTH_ERROR,
@@ -339,8 +333,7 @@ static void check_service(struct health *h, const struct health_node *n)
             "nodes.",
             n->name);
     }
-    if (!is_unlinked(h, n) &&
-        (copies || gauge(n, "copies_in_reach") < gauge(n, "copies_needed"))) {
+    if (copies || gauge(n, "copies_in_reach") < gauge(n, "copies_needed")) {
         health_list_add(
             &h->list,
             HEALTH_ERROR,
@@ -729,9 +722,21 @@ static void check_resources(struct health *h, const struct health_node *n)
 {
     size_t errors = h->list.counts[HEALTH_ERROR];
     uint64_t unprotected = gauge(n, "resume_unprotected");
+    uint64_t waiting = gauge(n, "rechecks_failing");
     uint64_t files_max = gauge(n, "process_max_fds");
 
     check_disk(h, n);
+    if (waiting > 0) {
+        health_list_add(
+            &h->list,
+            HEALTH_WARNING,
+            "recheck_failing",
+            about_node(n),
+            "Node %s has readers that wait for a recheck (%" PRIu64
+            "), because onSubscribe or the authorizer is unavailable.",
+            n->name,
+            waiting);
+    }
     if (unprotected > 0) {
         health_list_add(
             &h->list,
@@ -770,14 +775,11 @@ static void check_node(struct health *h, size_t index, struct bytes missing)
     check_links(h, index);
 }
 
-/* Readers that wait for a recheck are only a symptom of a named backend. */
 static void check_backends(struct health *h,
                            const struct bytes *arrays,
                            size_t count)
 {
     struct backend_report r = {0};
-    struct health_about waits = {0};
-    uint64_t readers = 0;
 
     backend_report_merge(arrays, count, &r);
     for (size_t i = 0; i < r.count; i++) {
@@ -797,20 +799,6 @@ static void check_backends(struct health *h,
                         p->node_count,
                         count,
                         p->failing ? advice : "");
-    }
-    for (struct health_node *n = h->nodes; n < h->nodes + h->node_count; n++) {
-        readers += gauge(n, "rechecks_failing");
-        waits = gauge(n, "rechecks_failing") > 0 ? about_node(n) : waits;
-    }
-    if (readers > 0 && !r.stops_rechecks) {
-        health_list_add(
-            &h->list,
-            HEALTH_WARNING,
-            "recheck_failing",
-            waits,
-            "Readers wait for a recheck (%" PRIu64
-            "), because onSubscribe or the authorizer fails for them.",
-            readers);
     }
 }
 
@@ -908,7 +896,6 @@ void health_write(struct bytes stats,
     struct bytes sources[NODES_MAX] = {{0}};
     struct bytes backends[NODES_MAX] = {{0}};
     size_t responded = 0;
-    bool cut_off = false;
     bool all_sick = true;
     struct bytes is[4];
     struct bytes sink;
@@ -923,12 +910,7 @@ void health_write(struct bytes stats,
         read_peers(h, &h->nodes[i]);
     }
     for (size_t i = 0; i < h->node_count; i++) {
-        cut_off |= h->nodes[i].responded && is_unlinked(h, &h->nodes[i]);
-    }
-    for (size_t i = 0; i < h->node_count; i++) {
-        if (h->nodes[i].responded || !cut_off) {
-            check_node(h, i, is[2]);
-        }
+        check_node(h, i, is[2]);
         all_sick &= h->nodes[i].sick || !h->nodes[i].responded;
     }
     for (struct health_node *n = h->nodes; n < h->nodes + h->node_count; n++) {
