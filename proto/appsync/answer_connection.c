@@ -33,8 +33,6 @@ void answer_connection_ka_delayed(struct buffer *out,
 {
     buffer_text(out, "{\"type\":\"ka\",\"delayed\":");
     json_value_quote(id, out);
-    if (limit != NULL) {
-        json_edit_text(out, "limit", limit);
-    }
+    json_edit_text(out, "limit", limit);
     buffer_text(out, "}");
 }

@@ -63,7 +63,9 @@ void json_edit_string(struct buffer *out, const char *name, struct bytes text)
 
 void json_edit_text(struct buffer *out, const char *name, const char *text)
 {
-    json_edit_string(out, name, bytes_text(text));
+    if (text != NULL) {
+        json_edit_string(out, name, bytes_text(text));
+    }
 }
 
 void json_edit_flag(struct buffer *out, const char *name, bool value)

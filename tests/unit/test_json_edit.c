@@ -13,6 +13,7 @@ TAP_CASE(commas_stand_between_members_only)
 
     buffer_u8(&out, '{');
     json_edit_value(&out, "absent", bytes_of(NULL, 0));
+    json_edit_text(&out, "no text", NULL);
     json_edit_text(&out, "a\"", "ends in {");
     json_edit_name(&out, bytes_text("list"));
     buffer_u8(&out, '[');

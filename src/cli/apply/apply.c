@@ -148,12 +148,8 @@ static bool add_options(const struct options *o, struct buffer *out)
     }
     buffer_u8(out, ']');
     json_edit_open(out, "endpoints", '{');
-    if (options_has(o, "lambda-endpoint")) {
-        json_edit_text(out, "lambda", options_value(o, "lambda-endpoint"));
-    }
-    if (options_has(o, "dynamodb-endpoint")) {
-        json_edit_text(out, "dynamodb", options_value(o, "dynamodb-endpoint"));
-    }
+    json_edit_text(out, "lambda", options_value(o, "lambda-endpoint"));
+    json_edit_text(out, "dynamodb", options_value(o, "dynamodb-endpoint"));
     buffer_u8(out, '}');
     return add_pairs(o, "data-source", "dataSources", out) &&
            add_pairs(o, "import", "imports", out) &&

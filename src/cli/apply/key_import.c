@@ -129,12 +129,8 @@ static int run(const struct options *o)
     if (status != 0) {
         return status;
     }
-    if (options_has(o, "api")) {
-        json_edit_text(&body, "api", options_value(o, "api"));
-    }
-    if (options_has(o, "description")) {
-        json_edit_text(&body, "description", options_value(o, "description"));
-    }
+    json_edit_text(&body, "api", options_value(o, "api"));
+    json_edit_text(&body, "description", options_value(o, "description"));
     buffer_u8(&body, '}');
     if (body.overflowed) {
         return options_complain(o->command,

@@ -63,12 +63,8 @@ static int run(const struct options *o)
             o->command, "%s", channel_error(bytes_text(channel), room));
     }
     buffer_u8(&body, '{');
-    if (options_has(o, "user")) {
-        json_edit_text(&body, "user", options_value(o, "user"));
-    }
-    if (channel != NULL) {
-        json_edit_text(&body, "channel", channel);
-    }
+    json_edit_text(&body, "user", options_value(o, "user"));
+    json_edit_text(&body, "channel", channel);
     buffer_u8(&body, '}');
     node.timeout_ms = REQUEST_MS;
     status = endpoint_ask_as(

@@ -199,9 +199,7 @@ static int close_user(const struct options *o)
     fetch_init(&f, o, "/connections/close");
     buffer_u8(&body, '{');
     json_edit_text(&body, "user", options_value(o, "user"));
-    if (options_has(o, "api")) {
-        json_edit_text(&body, "api", options_value(o, "api"));
-    }
+    json_edit_text(&body, "api", options_value(o, "api"));
     buffer_u8(&body, '}');
     status = fetch_one(&f, buffer_view(&body));
     if (status != 0) {

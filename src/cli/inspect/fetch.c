@@ -144,9 +144,7 @@ static void join(const struct fetch_pages *pages, struct buffer *out)
     buffer_text(out, "{\"items\":[");
     buffer_append(out, buffer_view(&pages->items));
     buffer_u8(out, ']');
-    if (pages->next != NULL) {
-        json_edit_text(out, "next", pages->next);
-    }
+    json_edit_text(out, "next", pages->next);
     buffer_text(out, pages->others.len > 0 ? "," : "");
     buffer_append(out, buffer_view(&pages->others));
     buffer_text(out, ",\"missing\":[");

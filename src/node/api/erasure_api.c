@@ -635,9 +635,7 @@ static enum problem on_status(struct client *client,
         return PROBLEM_ERASURE_UNKNOWN;
     }
     json_edit_flag(out, "complete", print_pending(result, true, out) == 0);
-    if (cell != NULL) {
-        json_edit_text(out, "cell", cell);
-    }
+    json_edit_text(out, "cell", cell);
     buffer_u8(out, '}');
     return PROBLEM_NONE;
 }

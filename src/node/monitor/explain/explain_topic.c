@@ -235,9 +235,7 @@ static void explain_node_handler(const struct shard *shard,
     json_edit_hex(out, "node", shard->options.node);
     json_edit_number(out, "time_ms", r->time_ms);
     json_edit_number(out, "bytes", r->bytes);
-    if (r->channel != NULL) {
-        json_edit_text(out, "channel", r->channel);
-    }
+    json_edit_text(out, "channel", r->channel);
     buffer_text(out, "}]");
 }
 

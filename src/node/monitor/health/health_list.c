@@ -44,9 +44,7 @@ void health_list_add(struct health_list *list,
     json_edit_value(out, "peer", about.peer);
     json_edit_value(out, "source", about.source);
     json_edit_value(out, "sink", about.sink);
-    if (about.resource != NULL) {
-        json_edit_text(out, "resource", about.resource);
-    }
+    json_edit_text(out, "resource", about.resource);
     if (about.name != NULL && about.name[0] != '\0') {
         json_edit_text(out, "name", about.name);
     }

@@ -103,9 +103,7 @@ static void print_connection(const struct shard *shard,
         const char *limit = pace_limit(item->client);
 
         print_expiry(item->client, out);
-        if (limit != NULL) {
-            json_edit_text(out, "paced_by", limit);
-        }
+        json_edit_text(out, "paced_by", limit);
     }
     if (r->code != 0) {
         json_edit_number(out, "code", r->code);
