@@ -43,12 +43,9 @@ static int read_all(int from_fd,
     AUTO_FREE uint8_t *part = alloc_raw(PART_BYTES);
 
     for (;;) {
-        ssize_t n = read(from_fd, part, PART_BYTES);
+        ssize_t n = TEMP_FAILURE_RETRY(read(from_fd, part, PART_BYTES));
         int rc;
 
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
         if (n <= 0) {
             return n == 0 ? 0 : file_failed(why, "read", from);
         }

@@ -52,10 +52,8 @@ static int run(const char *const *words)
     if (rc != 0) {
         return NOT_THERE;
     }
-    while (waitpid(child, &status, 0) < 0) {
-        if (errno != EINTR) {
-            return 1;
-        }
+    if (TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) < 0) {
+        return 1;
     }
     return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }

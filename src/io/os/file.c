@@ -65,9 +65,9 @@ static int read_all(int fd,
     ssize_t n;
 
     do {
-        n = read(fd, some, sizeof(some));
+        n = TEMP_FAILURE_RETRY(read(fd, some, sizeof(some)));
         buffer_append(ret, bytes_of(some, n > 0 ? (size_t)n : 0));
-    } while (!ret->overflowed && (n > 0 || (n < 0 && errno == EINTR)));
+    } while (!ret->overflowed && n > 0);
     sodium_memzero(some, sizeof(some));
     if (ret->overflowed) {
         return RC_TOO_LARGE;
@@ -126,11 +126,8 @@ int file_read_text(const char *path, struct buffer *ret, struct why *why)
 int file_write_fd(int fd, struct bytes content)
 {
     while (content.len > 0) {
-        ssize_t n = write(fd, content.data, content.len);
+        ssize_t n = TEMP_FAILURE_RETRY(write(fd, content.data, content.len));
 
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
         if (n < 0) {
             return -1;
         }

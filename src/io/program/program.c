@@ -98,6 +98,5 @@ int program_start(const char *name,
 void program_end(pid_t pid)
 {
     (void)kill(pid, SIGKILL);
-    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
-    }
+    (void)TEMP_FAILURE_RETRY(waitpid(pid, NULL, 0));
 }
