@@ -101,7 +101,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
               verdict.ttl_ms <= AUTHORIZER_TTL_MS_MAX);
     }
     check(token_open(secret, in, (struct moment){0}, NULL) != 0);
-    (void)access_keys_parse(in, &rules->access_keys, NULL);
+    (void)access_keys_parse(in, NULL, &rules->access_keys, NULL);
     auth_rules_unref(rules);
     return 0;
 }

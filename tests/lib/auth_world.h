@@ -83,6 +83,7 @@ static inline void auth_world_init(struct auth_world *a)
     tap_equal(settings_load(s, &catalog, NULL), 0);
     tap_equal(access_keys_parse(bytes_text("[a]\naws_access_key_id = ANN\n"
                                            "aws_secret_access_key = secret"),
+                                NULL,
                                 &s->api.rules->access_keys,
                                 NULL),
               0);

@@ -291,7 +291,7 @@ static int compile_key(struct compile_context *c, void *value)
 static int compile_orphan(struct compile_context *c, void *value)
 {
     (void)value;
-    return compile_entry_exists(c, RESOURCE_API, c->resource->api)
+    return compile_entry_find(c, RESOURCE_API, c->resource->api) != NULL
                ? 0
                : compile_entry_refuse(
                      c, "there is no API %.50s", c->resource->api);
@@ -302,7 +302,7 @@ static int compile_association(struct compile_context *c, void *value)
     if (compile_orphan(c, value) != 0) {
         return RC_MALFORMED;
     }
-    return compile_entry_exists(c, RESOURCE_DOMAIN, c->resource->name)
+    return compile_entry_find(c, RESOURCE_DOMAIN, c->resource->name) != NULL
                ? 0
                : compile_entry_refuse(c, "there is no such domain name");
 }

@@ -111,19 +111,12 @@ void compile_entry_unref(struct compile_entry *e)
     free(e);
 }
 
-bool compile_entry_exists(struct compile_context *c,
-                          enum resource_kind kind,
-                          const char *name)
+const struct resource *compile_entry_find(struct compile_context *c,
+                                          enum resource_kind kind,
+                                          const char *name)
 {
     record(c, kind, name);
-    return catalog_find(c->catalog, kind, c->resource->api, name) != NULL;
-}
-
-const struct resource *compile_entry_source(struct compile_context *c,
-                                            const char *name)
-{
-    record(c, RESOURCE_SOURCE, name);
-    return catalog_find(c->catalog, RESOURCE_SOURCE, c->resource->api, name);
+    return catalog_find(c->catalog, kind, c->resource->api, name);
 }
 
 const struct aws_options *compile_entry_aws(struct compile_context *c)

@@ -52,14 +52,11 @@ struct compile_entry *compile_entry_make(struct compile_context *c,
                                          struct compile_entry *previous);
 void compile_entry_unref(struct compile_entry *e);
 
-/* Whether that resource exists; in the same API, if it is of a kind that is. */
-bool compile_entry_exists(struct compile_context *c,
-                          enum resource_kind kind,
-                          const char *name);
-
-/* That data source of the same API; NULL: there is none. */
-const struct resource *compile_entry_source(struct compile_context *c,
-                                            const char *name);
+/* That resource; of the same API, if it is of a kind that is in one. NULL:
+ * there is none. */
+const struct resource *compile_entry_find(struct compile_context *c,
+                                          enum resource_kind kind,
+                                          const char *name);
 
 /* The node's settings for AWS services. */
 const struct aws_options *compile_entry_aws(struct compile_context *c);

@@ -70,7 +70,9 @@ static int read_hook(struct compile_context *c,
     AUTO_FREE char *source_name =
         json_value_string(json_value_at(config, "integration.dataSourceName"));
     const struct resource *source =
-        source_name != NULL ? compile_entry_source(c, source_name) : NULL;
+        source_name != NULL
+            ? compile_entry_find(c, RESOURCE_SOURCE, source_name)
+            : NULL;
     bool direct = json_value_is(json_value_find(config, "behavior"), "DIRECT");
 
     if (!direct && exported.len > 0) {
@@ -122,18 +124,13 @@ static int read_namespace(
     if (compile_entry_modes(
             c, spec, "publishAuthModes", &n->rules.publish_modes) != 0 ||
         compile_entry_modes(
-            c, spec, "subscribeAuthModes", &n->rules.subscribe_modes) != 0 ||
-        read_hook(c,
-                  HANDLER_PUBLISH,
-                  n,
-                  &direct_count,
-                  &ret_sources[HANDLER_PUBLISH]) != 0 ||
-        read_hook(c,
-                  HANDLER_SUBSCRIBE,
-                  n,
-                  &direct_count,
-                  &ret_sources[HANDLER_SUBSCRIBE]) != 0) {
+            c, spec, "subscribeAuthModes", &n->rules.subscribe_modes) != 0) {
         return RC_MALFORMED;
+    }
+    for (size_t i = 0; i < HANDLER_OPERATIONS; i++) {
+        if (read_hook(c, i, n, &direct_count, &ret_sources[i]) != 0) {
+            return RC_MALFORMED;
+        }
     }
     if (direct_count == HANDLER_OPERATIONS && n->code != NULL) {
         return compile_entry_refuse(
@@ -289,7 +286,7 @@ static bool read_bus(struct compile_context *c,
         return false;
     }
     name = texts_string(channel_name_namespace(ret));
-    return compile_entry_exists(c, RESOURCE_NAMESPACE, name) &&
+    return compile_entry_find(c, RESOURCE_NAMESPACE, name) != NULL &&
            channel_name_scope(ret, scope_of(c->resource));
 }
 

@@ -18,7 +18,7 @@ static int check_namespaces(struct compile_context *c,
         (void)channel_name_parse_pattern(bytes_text(sink->channels.items[i]),
                                          &pattern);
         name = texts_string(channel_name_namespace(&pattern));
-        if (!compile_entry_exists(c, RESOURCE_NAMESPACE, name) &&
+        if (compile_entry_find(c, RESOURCE_NAMESPACE, name) == NULL &&
             (sink->api != NULL || !c->node->any_namespace)) {
             return compile_entry_refuse(
                 c, "channels: there is no namespace \"%s\"", name);
@@ -34,7 +34,7 @@ static int compile_declared(struct compile_context *c, void *value)
     CLEANUP(sink_options_done) struct sink_options sink = {0};
     const struct resource *r = c->resource;
 
-    if (!compile_entry_exists(c, RESOURCE_API, r->api)) {
+    if (compile_entry_find(c, RESOURCE_API, r->api) == NULL) {
         return compile_entry_refuse(c, "there is no API %.50s", r->api);
     }
     settings_value_begin(&settings_titled_sink, &sink);

@@ -184,16 +184,9 @@ static int take_line(struct auth_accounts *all,
 }
 
 int access_keys_parse(struct bytes text,
+                      const char *profile,
                       struct auth_accounts *ret,
                       struct why *why)
-{
-    return access_keys_parse_profile(text, NULL, ret, why);
-}
-
-int access_keys_parse_profile(struct bytes text,
-                              const char *profile,
-                              struct auth_accounts *ret,
-                              struct why *why)
 {
     bool wanted = true;
     struct bytes line;

@@ -11,17 +11,13 @@
 
 #define ACCESS_KEYS_BYTES_MAX ((size_t)1 << 20)
 
-/* Secrets are views of `text`. RC_MALFORMED, with a sentence that has the line
- * and nothing of what stands there. */
+/* Read one profile, or all if it is NULL. The others are skipped, since they
+ * may hold roles and other things that are not keys. Secrets are views of
+ * `text`. RC_MALFORMED, with a sentence that has the line and nothing of what
+ * stands there. */
 int access_keys_parse(struct bytes text,
+                      const char *profile,
                       struct auth_accounts *ret,
                       struct why *why);
-
-/* The same for one profile, or all if it is NULL. The others are skipped, since
- * they may hold roles and other things that are not keys. */
-int access_keys_parse_profile(struct bytes text,
-                              const char *profile,
-                              struct auth_accounts *ret,
-                              struct why *why);
 
 #endif

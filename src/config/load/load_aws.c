@@ -44,7 +44,7 @@ static int read_credentials(struct aws_options *o, struct why *why)
     int rc = file_read_text(o->credentials_file, &text, why);
 
     if (rc == 0) {
-        rc = access_keys_parse_profile(buffer_view(&text), profile, keys, why);
+        rc = access_keys_parse(buffer_view(&text), profile, keys, why);
     }
     if (rc == 0) {
         rc = keys->count == 1

@@ -343,8 +343,10 @@ static int read_access_keys(const char *path,
 
     if (rc == 0) {
         r->credentials = locked = alloc_secret(text.len);
-        rc = access_keys_parse(
-            bytes_keep(&locked, buffer_view(&text)), &r->access_keys, why);
+        rc = access_keys_parse(bytes_keep(&locked, buffer_view(&text)),
+                               NULL,
+                               &r->access_keys,
+                               why);
     }
     if (rc != 0) {
         return why_wrap(why, rc, "auth.iam.credentials_file");
