@@ -3,7 +3,9 @@
 #include "src/config/load/config_variable.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/text.h"
+#include "base/texts.h"
 #include "src/config/settings/config_text.h"
 
 #include <stdlib.h>
@@ -23,7 +25,7 @@ static bool is_value(struct bytes text)
 
 static int put_variable(struct bytes name, struct buffer *out, struct why *why)
 {
-    char text[NAME_BYTES_MAX + 1];
+    AUTO_FREE char *text = texts_string(name);
     const char *value;
 
     if (name.len == 0 || name.len > NAME_BYTES_MAX ||
@@ -33,8 +35,6 @@ static int put_variable(struct bytes name, struct buffer *out, struct why *why)
                        "${NAME} needs the name of an environment variable; "
                        "write $${ for a literal ${");
     }
-    memcpy(text, name.data, name.len);
-    text[name.len] = '\0';
     value = getenv(text);
     if (value == NULL) {
         return why_set(
@@ -53,23 +53,18 @@ static int put_variable(struct bytes name, struct buffer *out, struct why *why)
 
 static int replace(struct bytes value, struct buffer *out, struct why *why)
 {
-    static const struct bytes variable = BYTES_LITERAL("${");
-
     while (value.len > 0) {
         struct bytes taken;
 
         if (text_take_prefix(&value, "$${")) {
-            buffer_append(out, variable);
-        } else if (bytes_starts_with(value, variable)) {
-            const uint8_t *end = memchr(value.data, '}', value.len);
+            buffer_text(out, "${");
+        } else if (text_take_prefix(&value, "${")) {
             int rc;
 
-            if (end == NULL) {
+            if (!bytes_contain_text(value, "}")) {
                 return why_set(why, RC_MALFORMED, "'${' has no closing '}'");
             }
-            value = bytes_from(value, variable.len);
-            check(bytes_take(&value, (size_t)(end - value.data), &taken));
-            value = bytes_from(value, 1);
+            check(bytes_split(&value, '}', &taken));
             rc = put_variable(taken, out, why);
             if (rc != 0) {
                 return rc;

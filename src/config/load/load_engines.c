@@ -3,6 +3,8 @@
 #include "src/config/load/load_engines.h"
 
 #include "base/alloc.h"
+#include "base/container/array.h"
+#include "base/text.h"
 #include "proto/appsync/url.h"
 #include "src/config/settings/settings_engine.h"
 #include "src/config/settings/settings_source.h"
@@ -10,9 +12,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-
-#define CELL_NAME_CHARACTERS \
-    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 
 struct load_engines_line {
     const struct settings_table *table;
@@ -40,15 +39,11 @@ void load_engines_note(struct load_engines_lines *lines,
                       : table == &settings_titled_namespace ? s->namespace_count
                       : table == &settings_titled_sink      ? s->sink_count
                                                             : of_cell;
-    size_t at = lines->count;
 
     if (sections == 0) {
         return;
     }
-    if ((at & (at - 1)) == 0) { /* 0, or a power of two */
-        lines->items =
-            alloc_resize(lines->items, (2 * at + 1) * sizeof(*lines->items));
-    }
+    lines->items = ARRAY_GROW(lines->items, lines->count, &lines->capacity);
     lines->items[lines->count++] =
         (struct load_engines_line){table, sections - 1, alloc_text(name), line};
 }
@@ -200,7 +195,7 @@ static int check_cell_options(const struct settings *s, struct why *why)
                    : why_set(why, RC_MALFORMED, "cell.name: required");
     }
     if (strlen(o->name) > CELL_OPTIONS_NAME_BYTES_MAX ||
-        o->name[strspn(o->name, CELL_NAME_CHARACTERS)] != '\0') {
+        !text_is_word(bytes_text(o->name), "-_")) {
         return why_set(why,
                        RC_MALFORMED,
                        "cell.name: must be 1 to %d letters, digits, hyphens "

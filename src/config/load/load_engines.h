@@ -10,6 +10,7 @@
 struct load_engines_lines {
     struct load_engines_line *items;
     size_t count;
+    size_t capacity;
 };
 
 /* Note a setting or subsection of the section of `table` that was added to `s`

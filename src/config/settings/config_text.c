@@ -77,7 +77,6 @@ static int take_quoted(struct config_text *t,
                        struct why *why)
 {
     struct bytes start;
-    size_t len = 0;
 
     step(t);
     start = t->rest;
@@ -93,10 +92,9 @@ static int take_quoted(struct config_text *t,
                 "a quoted string cannot contain a control character");
         }
         step(t);
-        len++;
     }
+    *ret = bytes_of(start.data, start.len - t->rest.len);
     step(t);
-    *ret = bytes_of(start.data, len);
     return 0;
 }
 

@@ -5,15 +5,13 @@
 #include "base/address.h"
 #include "base/alloc.h"
 #include "base/input/meant.h"
+#include "base/text.h"
 #include "proto/engine/engine_options.h"
 #include "src/config/settings/settings.h"
 #include "src/config/settings/settings_value.h"
 
 #include <stdlib.h>
 #include <string.h>
-
-#define NAME_CHARACTERS \
-    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 
 int settings_engine_add(struct settings *s,
                         struct bytes name,
@@ -22,16 +20,14 @@ int settings_engine_add(struct settings *s,
 {
     struct engine_settings e = {0};
 
-    if (name.len < sizeof(e.name)) {
-        memcpy(e.name, name.data, name.len);
-    }
-    if (name.len == 0 || strspn(e.name, NAME_CHARACTERS) != name.len) {
+    if (name.len >= sizeof(e.name) || !text_is_word(name, "_-")) {
         return why_set(why,
                        RC_MALFORMED,
                        "the name of an engine must be 1 to %d letters, digits, "
                        "'_' and '-'",
                        ENGINE_SETTINGS_NAME_BYTES_MAX);
     }
+    memcpy(e.name, name.data, name.len);
     if (settings_engine_find(s->engines, s->engine_count, e.name, NULL) !=
         NULL) {
         return why_set(why, RC_EXISTS, "engine '%s' is defined twice", e.name);
@@ -142,8 +138,7 @@ static bool is_table(const char *topic)
 /* NULL: the name is valid. A stream's name may get "-4095" appended. */
 static const char *topic_rule(enum engine_kind kind, const char *topic)
 {
-    size_t len = strlen(topic);
-    bool plain = len <= 249 && strspn(topic, NAME_CHARACTERS ".") == len;
+    bool plain = strlen(topic) <= 249 && text_is_word(bytes_text(topic), "_-.");
 
     if (kind == ENGINE_POSTGRES) {
         return is_table(topic) ? NULL
