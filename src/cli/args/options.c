@@ -215,10 +215,9 @@ static int complain_of(const struct options *o, struct bytes typed)
 static int take_option(struct options *o, int argc, char **argv, int *at)
 {
     const char *word = argv[*at];
-    const char *equals = strchr(word, '=');
-    size_t len = equals == NULL ? strlen(word) : (size_t)(equals - word);
+    size_t len = strcspn(word, "=");
     const struct options_entry *entry = NULL;
-    const char *value = equals == NULL ? NULL : equals + 1;
+    const char *value = word[len] == '=' ? word + len + 1 : NULL;
 
     if (strcmp(word, "-h") == 0) {
         return options_add(o, "help", NULL);

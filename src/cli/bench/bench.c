@@ -166,23 +166,22 @@ static int measure_and_report(const struct bench_settings *s)
     AUTO_FREE struct bench_report *report = alloc_zero(sizeof(*report));
     CLEANUP(buffer_done) struct buffer text = {.cap = REPORT_BYTES_MAX};
     struct why why;
-    int status = 1;
 
     if (measure(s, report, &why) != 0) {
         say_line("weir", "%s", why.text);
-    } else {
-        if (s->json) {
-            bench_report_json(s, report, &text);
-        } else {
-            bench_report_text(s, report, &text);
-        }
-        (void)fwrite(text.data, 1, text.len, stdout);
-        status = bench_report_faulty(report) ? 1 : 0;
-        if (status != 0) {
-            (void)fputs("weir: the benchmark detected errors\n", stderr);
-        }
+        return 1;
     }
-    return status;
+    if (s->json) {
+        bench_report_json(s, report, &text);
+    } else {
+        bench_report_text(s, report, &text);
+    }
+    (void)fwrite(text.data, 1, text.len, stdout);
+    if (bench_report_faulty(report)) {
+        (void)fputs("weir: the benchmark detected errors\n", stderr);
+        return 1;
+    }
+    return 0;
 }
 
 static int run(const struct options *o)

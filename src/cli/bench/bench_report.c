@@ -135,11 +135,7 @@ static void collect(struct figures *f,
 
 static void value_write(const struct figure *figure, struct buffer *out)
 {
-    if (figure->whole) {
-        buffer_printf(out, "%.0f", figure->value);
-    } else {
-        buffer_printf(out, "%.3f", figure->value);
-    }
+    buffer_printf(out, "%.*f", figure->whole ? 0 : 3, figure->value);
 }
 
 /* Three digits and the largest unit in which it is at least one. */

@@ -25,21 +25,12 @@
 #define WAIT_S 30
 #define LOOK_US 20000
 
-#define DIR_OPTION                                                   \
-    {                                                                \
-        "dir", "DIR",                                                \
-            "Node directory (default: weir/dev in the user's cache " \
-            "directory).",                                           \
-            false                                                    \
-    }
-#define JSON_OPTION                                                            \
-    {                                                                          \
-        "json", NULL, "Print one JSON object instead of shell exports.", false \
-    }
-
 static const struct options_entry entries[] = {
-    DIR_OPTION,
-    JSON_OPTION,
+    {"dir",
+     "DIR",
+     "Node directory (default: weir/dev in the user's cache directory).",
+     false},
+    {"json", NULL, "Print one JSON object instead of shell exports.", false},
     /* From here on they are those of weir serve. */
     {"admin-listen",
      "HOST:PORT",

@@ -120,8 +120,7 @@ static int ask_node(const struct options *o,
     if (status != 0) {
         return status;
     }
-    if (bytes_equal_text(json_value_find(buffer_view(&answer), "allowed"),
-                         "true")) {
+    if (json_value_true(json_value_find(buffer_view(&answer), "allowed"))) {
         printf("yes: the node allows it\n");
         return 0;
     }

@@ -131,21 +131,21 @@ const struct command key_issue_command = {
     .run = run,
 };
 
-/* Read the patterns given as option `name`. */
+/* Add the patterns of the option that is named after `right` to `grants`. */
 static int take_grants(const struct options *o,
-                       const char *name,
-                       struct channel_name *ret,
-                       size_t *ret_count)
+                       enum right right,
+                       struct api_key_grants *grants)
 {
-    size_t count = 0;
-    const char *text = options_value_at(o, name, 0);
+    const char *name = rights_name(right);
+    const char *text;
 
-    for (; text != NULL; text = options_value_at(o, name, count)) {
-        if (count == API_KEY_GRANTS_MAX) {
+    while ((text = options_value_at(o, name, grants->count)) != NULL) {
+        if (grants->count == API_KEY_GRANTS_MAX) {
             return options_complain(
                 o->command, "more than %d --%s", API_KEY_GRANTS_MAX, name);
         }
-        if (channel_name_parse_grant(bytes_text(text), &ret[count]) != 0) {
+        if (channel_name_parse_grant(bytes_text(text),
+                                     &grants->patterns[grants->count]) != 0) {
             return options_complain(
                 o->command,
                 "--%s: '%s' is neither a channel such as /orders/new nor a "
@@ -153,9 +153,8 @@ static int take_grants(const struct options *o,
                 name,
                 text);
         }
-        count++;
+        grants->count++;
     }
-    *ret_count = count;
     return 0;
 }
 
@@ -325,11 +324,8 @@ static int take_key(const struct options *o,
 
     for (enum right right = 0; status == 0 && right < RIGHTS_OF_CHANNELS;
          right++) {
-        struct api_key_grants *grants = &key->grants[right];
-
-        status = take_grants(
-            o, rights_name(right), grants->patterns, &grants->count);
-        count += grants->count;
+        status = take_grants(o, right, &key->grants[right]);
+        count += key->grants[right].count;
     }
     if (status == 0) {
         status = take_bounds(o, key);

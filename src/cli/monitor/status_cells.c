@@ -84,8 +84,6 @@ int status_cells_run(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer answer = {0};
     struct bytes report;
-    struct bytes problem;
-    struct json j;
     int status;
 
     if (options_has(o, "short") || options_has(o, "strict") ||
@@ -115,6 +113,6 @@ int status_cells_run(const struct options *o)
         print_tables(report);
         print_problems(report);
     }
-    json_value_items(&j, json_value_find(report, "problems"));
-    return options_has(o, "check") && json_value_item(&j, &problem);
+    return options_has(o, "check") &&
+           json_value_count(json_value_find(report, "problems")) > 0;
 }

@@ -119,7 +119,7 @@ static void top_terminal_draw(struct bytes lines)
     struct bytes line;
     size_t row = 1;
 
-    for (; lines.len > 0 && bytes_split(&lines, '\n', &line); row++) {
+    for (; bytes_split(&lines, '\n', &line); row++) {
         buffer_printf(&out, "\033[%zu;1H" ERASE_LINE, row);
         buffer_append(&out, line);
     }

@@ -352,9 +352,7 @@ static void clip(struct bytes text,
 {
     struct bytes line;
 
-    for (size_t i = 0;
-         i < size.rows && text.len > 0 && bytes_split(&text, '\n', &line);
-         i++) {
+    for (size_t i = 0; i < size.rows && bytes_split(&text, '\n', &line); i++) {
         size_t len = smaller(line.len, size.columns);
 
         while (len > 0 && len < line.len && (line.data[len] & 0xc0) == 0x80) {
