@@ -4,6 +4,7 @@
 
 #include "base/buffer.h"
 #include "base/cleanup.h"
+#include "base/container/array.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "base/texts.h"
@@ -47,10 +48,8 @@ static const char *ambiguity(struct bytes object)
             return "the token has more than 256 claims";
         }
         seen[count] = hash_checksum(json_text(name, &scratch));
-        for (size_t i = 0; i < count; i++) {
-            if (seen[i] == seen[count]) {
-                return "the token has a claim or header parameter twice";
-            }
+        if (array_has_u64(seen, count, seen[count])) {
+            return "the token has a claim or header parameter twice";
         }
     }
     return NULL;

@@ -245,25 +245,21 @@ static void on_mail(void *context)
     for (size_t i = 0; i < count; i++) {
         if (mail[i].kind == MAIL_CALL) {
             take_call(loop, mail[i].content);
-            continue;
-        }
-        if (mail[i].kind == MAIL_TLS) {
+        } else if (mail[i].kind == MAIL_TLS) {
             backend_http_renew(loop->http);
             backend_aws_renew(loop->aws);
-            continue;
-        }
-        if (mail[i].kind == MAIL_RULES) {
+        } else if (mail[i].kind == MAIL_RULES) {
             engine_writer_configure(loop->engines, mail[i].content);
-            continue;
+        } else {
+            check(mail[i].kind == MAIL_LEAVE);
+            backend_http_close(loop->http);
+            backend_oauth_close(loop->oauth);
+            backend_aws_close(loop->aws);
+            worker_pool_close(loop->workers);
+            engine_writer_close(loop->engines);
+            uv_close((uv_handle_t *)&loop->turn_end, NULL);
+            mailbox_close(&loop->mailbox);
         }
-        check(mail[i].kind == MAIL_LEAVE);
-        backend_http_close(loop->http);
-        backend_oauth_close(loop->oauth);
-        backend_aws_close(loop->aws);
-        worker_pool_close(loop->workers);
-        engine_writer_close(loop->engines);
-        uv_close((uv_handle_t *)&loop->turn_end, NULL);
-        mailbox_close(&loop->mailbox);
     }
 }
 

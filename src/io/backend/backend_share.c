@@ -39,10 +39,9 @@ static void forget(struct map_node *node, void *context)
 
     s->bytes -= list_empty(&subject->kept) ? 0 : size_of(subject);
     list_remove(&subject->kept);
-    map_remove(&s->subjects, node);
     buffer_done(&subject->answer);
     free(subject->failure);
-    free(subject);
+    map_delete(&s->subjects, node);
 }
 
 void backend_share_done(struct backend_share *s)

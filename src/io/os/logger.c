@@ -302,7 +302,6 @@ static void write_json(const struct logger_entry *e,
 {
     for (size_t most = JSON_VALUE_BYTES_MAX; most > 0; most /= 2) {
         struct logger_json j = {{.cap = JSON_LINE_BYTES_MAX}, e, most, false};
-        bool fits;
 
         buffer_u8(&j.out, '{');
         json_edit_text(&j.out, "time", e->time);
@@ -313,14 +312,12 @@ static void write_json(const struct logger_entry *e,
             json_edit_number(&j.out, "times", e->times);
         }
         buffer_text(&j.out, j.truncated ? ",\"truncated\":true}\n" : "}\n");
-        fits = !j.out.overflowed;
-        if (fits) {
+        if (!j.out.overflowed) {
             put(buffer_view(&j.out));
-        }
-        buffer_done(&j.out);
-        if (fits) {
+            buffer_done(&j.out);
             return;
         }
+        buffer_done(&j.out);
     }
 }
 
