@@ -288,6 +288,7 @@ class Drill:
         tap.say(f"{self.row.name}: {', '.join(self.figures)}")
         if self.complaints:
             tap.say(f"the victim is {self.world.victim.host}")
+            tap.say((self.world.proxy.path / "said").read_text()[-3000:])
             for node in self.world.cluster:
                 tap.say(f"{node.host}:\n{node.said[-3000:]}")
         tap.true(not self.complaints, "\n".join(self.complaints))
