@@ -78,6 +78,21 @@ void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms)
     plan(shard, now, over_ms);
 }
 
+/* A response that waits for a hung disk may never come, and leave() would wait
+ * for it. A lost connection tells the publisher that the outcome is unknown. */
+static void abort_waiting(struct shard *shard)
+{
+    for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
+        struct client *c = shard->clients.slots[i];
+
+        if (c != NULL && (c->state == CLIENT_HTTP_WAITING ||
+                          (c->publishes_in_flight > 0 && !c->failover))) {
+            connection_record_end(c, CONNECTION_END_UNFIT, 1006);
+            client_abort(c);
+        }
+    }
+}
+
 /* The isolation lasts until the node is fit, whatever becomes of its peers, so
  * that one fault moves a client once. */
 void drain_follow_fitness(struct shard *shard, struct moment now)
@@ -100,6 +115,9 @@ void drain_follow_fitness(struct shard *shard, struct moment now)
     shard->drain->disconnects = shard->isolated && shard->options.disconnects;
     shard->drain->end = f.fault == FITNESS_LINKS ? CONNECTION_END_ISOLATED
                                                  : CONNECTION_END_UNFIT;
+    if (shard->drain->disconnects && f.fault == FITNESS_DISK_STALLED) {
+        abort_waiting(shard);
+    }
     if (shard->options.index == 0) {
         shard_tell(shard,
                    shard->isolated ? SHARD_UNFIT : SHARD_FIT,
