@@ -48,7 +48,7 @@ class Row:
     backoff_s: int = 0  # after the repair, they may wait so much longer
     # The users for whom the promise does not hold, with their own limits.
     misses: dict = dataclasses.field(default_factory=dict)
-    # A vaguer problem that the status may show instead, against the promise.
+    # Less exact problems that the status may show instead, against the promise.
     instead: str = ""
 
 
@@ -83,7 +83,7 @@ class Alarms(threading.Thread):
         self.expected = set(f"{row.problems} {row.alerts}".split())
         self.allowed = {word.split(":")[0]
                         for word in self.expected | set(row.also.split())}
-        self.allowed.add(row.instead)
+        self.allowed.update(row.instead.split())
         self.polls = []  # the time, and the names that were shown
         self.wrong = {}  # for each name, the time and the first report
         self.ended = threading.Event()
@@ -213,7 +213,7 @@ class Drill:
         if self.row.instead:
             self.figures.append(
                 f"the status MISSES THE PROMISE with {self.row.instead}")
-        if self.row.instead in shown:
+        if shown & set(self.row.instead.split()):
             shown = shown | set(self.row.problems.split())
         if lacking := self.alarms.expected - shown:
             self.complaints.append(
