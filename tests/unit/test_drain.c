@@ -231,28 +231,31 @@ SHARD_CASE(a_wrong_clock_isolates_a_node_only_if_a_peer_is_fit)
     tap_check(w->shard->isolated);
 }
 
+static void take_turn(struct shard_world *w, uint64_t ms)
+{
+    metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);
+    look(w, ms);
+    fitness_end_turn(&w->metrics, w->now.mono_ms);
+}
+
 SHARD_CASE(a_disk_that_stays_slow_isolates_a_node_once)
 {
     metrics_set(&w->metrics, fit_peers, 2);
     for (size_t i = 0; i < 20; i++) {
-        fitness_note_setback(
-            &w->metrics, FITNESS_DISK_SLOW, w->now.mono_ms, w->now.mono_ms);
-        look(w, 3000);
-        tap_equal(w->shard->isolated, i >= 3);
+        take_turn(w, 3000);
+        tap_equal(w->shard->isolated, i >= 4);
     }
     look(w, FITNESS_SETBACK_MS);
     tap_check(!w->shard->isolated);
 }
 
-SHARD_CASE(very_long_writes_in_a_row_are_one_trouble)
+SHARD_CASE(an_isolation_outlasts_the_turn_that_caused_it)
 {
-    for (size_t i = 0; i < 2; i++) {
-        uint64_t began_ms = w->now.mono_ms;
-
-        w->now.mono_ms += 2 * FITNESS_SETBACK_MS;
-        fitness_note_setback(
-            &w->metrics, FITNESS_DISK_SLOW, began_ms, w->now.mono_ms);
-    }
+    metrics_set(&w->metrics, fit_peers, 2);
+    take_turn(w, 2 * FITNESS_SETBACK_MS);
+    look(w, 1000);
+    tap_check(w->shard->isolated);
+    take_turn(w, 2 * FITNESS_SETBACK_MS);
     tap_equal(shard_fitness(w->shard).fault, FITNESS_DISK_SLOW);
 }
 
@@ -277,12 +280,13 @@ SHARD_CASE(a_node_that_was_frozen_gets_time_to_recover)
     tap_check(!w->shard->isolated);
 }
 
-SHARD_CASE(a_node_whose_turns_are_long_but_end_is_not_isolated)
+SHARD_CASE(a_node_whose_turns_are_long_but_rare_is_not_isolated)
 {
     metrics_set(&w->metrics, fit_peers, 2);
     for (size_t i = 0; i < 10; i++) {
-        metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);
-        look(w, 2 * FITNESS_TROUBLE_MS);
+        take_turn(w, 2 * FITNESS_TROUBLE_MS);
+        tap_check(!w->shard->isolated);
+        look(w, FITNESS_SETBACK_MS);
         tap_check(!w->shard->isolated);
     }
 }

@@ -87,17 +87,14 @@ SHARD_CASE(publishers_are_sent_elsewhere_after_a_long_wait_for_the_disk)
 SHARD_CASE(a_full_disk_fails_the_check_only_while_writes_keep_failing)
 {
     w->now.mono_ms += FITNESS_SETBACK_MS;
-    fitness_note_setback(
-        &w->metrics, FITNESS_DISK_FULL, w->now.mono_ms, w->now.mono_ms);
+    fitness_note_failure(&w->metrics, w->now.mono_ms);
     w->now.mono_ms += FITNESS_TROUBLE_MS;
     answered(w, GET("/readyz/publish"), 200, "");
-    fitness_note_setback(
-        &w->metrics, FITNESS_DISK_FULL, w->now.mono_ms, w->now.mono_ms);
+    fitness_note_failure(&w->metrics, w->now.mono_ms);
     answered(w, GET("/readyz/publish"), 503, "");
     w->now.mono_ms += FITNESS_SETBACK_MS;
     answered(w, GET("/readyz/publish"), 200, "");
-    fitness_note_setback(
-        &w->metrics, FITNESS_DISK_FULL, w->now.mono_ms, w->now.mono_ms);
+    fitness_note_failure(&w->metrics, w->now.mono_ms);
     answered(w, GET("/readyz/publish"), 200, "");
 }
 

@@ -293,10 +293,6 @@ static void time_write(struct log_thread *t, uint64_t began_ms, bool wrote)
 {
     uint64_t now_ms = clock_now().mono_ms;
 
-    if (wrote && now_ms - began_ms >= FITNESS_SLOW_MS) {
-        fitness_note_setback(
-            t->options.metrics, FITNESS_DISK_SLOW, began_ms, now_ms);
-    }
     if (wrote && now_ms - began_ms > SLOW_WRITE_MS) {
         t->slow_score = smaller(t->slow_score + 1, 2 * SLOW_SCORE);
         t->slow_ms = now_ms;
@@ -545,5 +541,5 @@ void log_turn_run(struct log_thread *t)
         retire(t);
     }
     scrub(t, t->appends);
-    metrics_set(t->options.metrics, log_since_ms, 0);
+    fitness_end_turn(t->options.metrics, clock_now().mono_ms);
 }

@@ -352,8 +352,7 @@ static void refuse(struct commit *c,
     if (!list_empty(&turn->foreign)) {
         c->blocked_until_ms = now.mono_ms + BLOCKED_MS;
     }
-    fitness_note_setback(
-        c->options.metrics, FITNESS_DISK_FULL, now.mono_ms, now.mono_ms);
+    fitness_note_failure(c->options.metrics, now.mono_ms);
     c->full = true;
     metrics_set(c->options.metrics, log_write_failing, 1);
     batch_unref_all(&turn->foreign);

@@ -9,10 +9,10 @@ static bool has_lasted(uint64_t since_ms, uint64_t now_ms)
     return since_ms != 0 && now_ms >= since_ms + FITNESS_TROUBLE_MS;
 }
 
-void fitness_note_setback(struct metrics *metrics,
-                          enum fitness_fault fault,
-                          uint64_t began_ms,
-                          uint64_t now_ms)
+static void note_setback(struct metrics *metrics,
+                         enum fitness_fault fault,
+                         uint64_t began_ms,
+                         uint64_t now_ms)
 {
     if (metrics->setback_ms == 0 ||
         began_ms >= metrics->setback_ms + FITNESS_SETBACK_MS) {
@@ -20,6 +20,19 @@ void fitness_note_setback(struct metrics *metrics,
     }
     metrics_set(metrics, setback_fault, fault);
     metrics_set(metrics, setback_ms, now_ms);
+}
+
+void fitness_note_failure(struct metrics *metrics, uint64_t now_ms)
+{
+    note_setback(metrics, FITNESS_DISK_FULL, now_ms, now_ms);
+}
+
+void fitness_end_turn(struct metrics *metrics, uint64_t now_ms)
+{
+    if (now_ms >= metrics->log_since_ms + FITNESS_SLOW_MS) {
+        note_setback(metrics, FITNESS_DISK_SLOW, metrics->log_since_ms, now_ms);
+    }
+    metrics_set(metrics, log_since_ms, 0);
 }
 
 struct fitness fitness_of(struct metrics *const *sets,

@@ -26,7 +26,8 @@
 /* Trouble makes a node unfit after this time. It spans two pings of a link. */
 #define FITNESS_TROUBLE_MS 4000
 
-/* A write that takes this long is a *setback*, as is one that fails. */
+/* A turn of the log that takes this long is a *setback*, as is a failed write.
+ */
 #define FITNESS_SLOW_MS 2000
 
 /* Setbacks that are less than this apart are one trouble, even if writes
@@ -57,12 +58,10 @@ struct fitness {
     bool doubtful;
 };
 
-/* For the log thread, with its own metrics. `fault` is FITNESS_DISK_SLOW or
- * FITNESS_DISK_FULL, of a write from `began_ms` until now. */
-void fitness_note_setback(struct metrics *metrics,
-                          enum fitness_fault fault,
-                          uint64_t began_ms,
-                          uint64_t now_ms);
+/* For the log thread, with its own metrics: a write has found no room, and the
+ * turn that began at `log_since_ms` has ended. */
+void fitness_note_failure(struct metrics *metrics, uint64_t now_ms);
+void fitness_end_turn(struct metrics *metrics, uint64_t now_ms);
 
 /* `sets` are the metrics of all threads, and `now_ms` is monotonic. */
 struct fitness fitness_of(struct metrics *const *sets,

@@ -93,8 +93,8 @@ static void abort_waiting(struct shard *shard)
     }
 }
 
-/* The isolation lasts until the node is fit, whatever becomes of its peers, so
- * that one fault moves a client once. */
+/* The isolation lasts until the node is fit beyond doubt, whatever becomes of
+ * its peers, so that one fault moves a client once. */
 void drain_follow_fitness(struct shard *shard, struct moment now)
 {
     struct fitness f = shard_fitness(shard);
@@ -105,7 +105,7 @@ void drain_follow_fitness(struct shard *shard, struct moment now)
     } else if (shard->isolated_ms == 0) {
         shard->isolated_ms = now.mono_ms + DRAIN_GRACE_MS;
     }
-    changes = shard->isolated ? f.fault == FITNESS_FIT
+    changes = shard->isolated ? !f.doubtful
                               : f.leaves && now.mono_ms >= shard->isolated_ms;
     if (!changes || shard->draining) {
         return;
