@@ -69,6 +69,14 @@ static void expect(const char *members, const char *wanted)
     "'sinks':[{'name':'s','state':'" state "','lag_ms':" #ms \
     ",'parked':" #parked "}]"
 
+TAP_CASE(an_unfit_member_that_does_not_respond_has_a_slow_disk)
+{
+    expect(SILENT("alive','unfit':true,'address':'",
+                  PEER("b", "open", 0),
+                  "timeout"),
+           "unhealthy disk_slow");
+}
+
 TAP_CASE(a_member_that_does_not_respond_is_one_problem)
 {
     expect(SILENT("dead", "", "dead"), "unhealthy node_dead");
@@ -129,7 +137,7 @@ TAP_CASE(a_node_with_an_error_is_not_also_behind_and_blames_no_source)
 {
 #define LAGGING(more)                                                         \
     "'nodes':[" NODE("a", PEER("b", "open", 5000), SOURCE("up", 0)) "," NODE( \
-        "b", PEER("a", "open", 0), SOURCE("down", 5000) more) "]"
+        "b", PEER("a", "open", 0), SOURCE("down", 5000) "" more) "]"
     expect(LAGGING(""), "unhealthy node_behind source_behind source_down");
     expect(LAGGING(",'disk_stalled':true"), "unhealthy disk_stalled");
     expect(LAGGING(",'gauges':{'log_write_failing':1}"), "unhealthy disk_full");

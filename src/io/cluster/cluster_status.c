@@ -107,6 +107,9 @@ static void write_json(struct buffer *out, const struct line *l)
                       l->lag_ms,
                       l->inflight_bytes);
     }
+    if (l->unfit) {
+        json_edit_flag(out, "unfit", true);
+    }
     if (l->basis != CLUSTER_BASIS_NONE) {
         json_edit_number(out, "behind_ms", l->behind_ms);
         json_edit_number(out, "behind_events", l->behind_events);

@@ -15,7 +15,6 @@
 #include "src/io/server/server_common.h"
 #include "src/io/server/server_limits.h"
 #include "src/node/common/disk_stall.h"
-#include "src/node/common/fitness.h"
 #include "storage/index/index_usage.h"
 
 #include <stdio.h>
@@ -79,26 +78,16 @@ static void on_copies(void *context, void *change, unsigned copies)
                  1);
 }
 
-/* A main thread that waits for the disk cannot say so itself. If the log finds
- * the disk slow too, even a wait that has just begun will outlast the survey.
- */
-static bool main_is_stalled(const struct server_common *c)
-{
-    uint64_t now_ms = clock_now().mono_ms;
-    struct fitness f = fitness_of(c->all_metrics, c->all_metrics_count, now_ms);
-
-    return disk_stall_blocks_surveys(&c->server_metrics, 1, now_ms) ||
-           (c->server_metrics->file_since_ms != 0 && f.disk &&
-            f.fault != FITNESS_DISK_FULL);
-}
-
+/* A main thread that waits for the disk cannot say so itself. */
 static void on_survey(void *context,
                       uint64_t node,
                       const struct peer_frame *frame)
 {
     const struct server_threads *threads = context;
 
-    if (frame->kind == PEER_SURVEY && main_is_stalled(threads->common)) {
+    if (frame->kind == PEER_SURVEY &&
+        disk_stall_blocks_surveys(
+            &threads->common->server_metrics, 1, clock_now().mono_ms)) {
         const struct peer_survey refusal = {.number = frame->survey.number,
                                             .outcome =
                                                 PEER_OUTCOME_DISK_STALLED};

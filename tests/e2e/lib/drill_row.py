@@ -48,8 +48,6 @@ class Row:
     backoff_s: int = 0  # after the repair, they may wait so much longer
     # The users for whom the promise does not hold, with their own limits.
     misses: dict = dataclasses.field(default_factory=dict)
-    # Less exact problems that the status may show instead, against the promise.
-    instead: str = ""
 
 
 class Delays(threading.Thread):
@@ -83,7 +81,6 @@ class Alarms(threading.Thread):
         self.expected = set(f"{row.problems} {row.alerts}".split())
         self.allowed = {word.split(":")[0]
                         for word in self.expected | set(row.also.split())}
-        self.allowed.update(row.instead.split())
         self.polls = []  # the time, and the names that were shown
         self.wrong = {}  # for each name, the time and the first report
         self.ended = threading.Event()
@@ -210,11 +207,6 @@ class Drill:
                 took_s = max(map(self.alarms.first, names)) - self.began
                 self.figures.append(f"{kind} {took_s:.0f} s")
         shown = self.alarms.shown_at(self.repaired)
-        if self.row.instead:
-            self.figures.append(
-                f"the status MISSES THE PROMISE with {self.row.instead}")
-        if shown & set(self.row.instead.split()):
-            shown = shown | set(self.row.problems.split())
         if lacking := self.alarms.expected - shown:
             self.complaints.append(
                 f"after {NAMED_S:.0f} s, {sorted(lacking)} is not shown")

@@ -36,6 +36,7 @@ enum field {
     VERSION,
     READINESS,
     DISK_STALLED,
+    UNFIT,
     GAUGES,
     PEERS,
     SOURCES,
@@ -52,6 +53,7 @@ static const char *const field_names[] = {"node",
                                           "version",
                                           "readiness",
                                           "disk_stalled",
+                                          "unfit",
                                           "gauges",
                                           "peers",
                                           "sources",
@@ -254,6 +256,16 @@ static void check_missing(struct health *h,
                 n->name);
         } else if (json_value_is(reason, "disk_stalled")) {
             add_stalled(h, n);
+        } else if (json_value_true(n->is[UNFIT]) &&
+                   json_value_is(reason, "timeout")) {
+            /* It still pings, and of the faults only a disk delays a report. */
+            health_list_add(&h->list,
+                            HEALTH_ERROR,
+                            "disk_slow",
+                            about_node(n),
+                            "The disk of node %s is so slow that the node did "
+                            "not report its state.",
+                            n->name);
         } else if (!json_value_is(reason, "unlinked")) {
             health_list_add(&h->list,
                             HEALTH_ERROR,
