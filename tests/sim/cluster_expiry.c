@@ -103,8 +103,9 @@ static bool ends_floor(const struct disk_record *at,
                        const struct gone_window *k)
 {
     return is_new(k, at->origin, at->sequence) &&
-           (at->gone || bytes_equal(event_namespace(bytes_text(at->channel)),
-                                    event_namespace(bytes_text(r->channel))));
+           (at->gone || (at->channel[0] != '\0' &&
+                         bytes_equal(event_namespace(bytes_text(at->channel)),
+                                     event_namespace(bytes_text(r->channel)))));
 }
 
 /* A floor ends before the first record that is too new for it (log_floor.h).
