@@ -57,6 +57,8 @@ def sources(r):
     node.signal(signal.SIGHUP)
     tap.wait_until(lambda: "sources" in r.http("GET", "/cluster", node=node),
                    "the source's state", SETTLE_S)
+    tap.wait_until(lambda: b"source_down" in node.get("/cluster/stats").body,
+                   "its first failure", SETTLE_S)
     r.client("status --json", node=node)
     record_metrics(r, node)
 
