@@ -233,8 +233,8 @@ static void timeout(struct client *client, struct moment now)
     http_answer_fault(client, now, 408, "The request took too long to arrive");
 }
 
-/* A head has come. False: it is answered already. No limit on connections fails
- * a liveness probe. */
+/* A head has come. False: it is answered already. A full node still passes a
+ * liveness probe. */
 static bool is_welcome(struct client *c, struct moment now)
 {
     enum problem problem = arrival_request(c);
@@ -245,7 +245,7 @@ static bool is_welcome(struct client *c, struct moment now)
     if (problem != PROBLEM_NONE) {
         c->keep_alive = false;
         c->head_only = http_request_method(c->request) == HTTP_REQUEST_HEAD;
-        if (c->unwelcome &&
+        if (problem == PROBLEM_NODE_FULL &&
             bytes_equal_text(http_request_path(c->request), "/livez")) {
             (void)http_admin_live(c, now);
         } else {
