@@ -201,6 +201,26 @@ static void cover(struct sim_source_client *c,
     }
 }
 
+/* A stream of all that is retained is not due what its node has evicted before
+ * it began, even if older records of another channel remain. */
+static void cover_evicted(struct sim_source_client *c)
+{
+    const struct disk *d = &c->client.all->world->nodes[c->client.node].disk;
+
+    for (size_t i = 0; i < MODEL_PARTITIONS && !c->all->has_epochs; i++) {
+        for (const struct disk_record *r = d->records;
+             r < d->records + d->count;
+             r++) {
+            for (uint64_t n = event_number(r->predecessor) + 1;
+                 r->gone && r->origin == c->all->origins[i] &&
+                 n <= event_number(r->sequence);
+                 n++) {
+                c->covered[i][c->all->topic[i].writes[n]] = true;
+            }
+        }
+    }
+}
+
 static void take_event(struct sim_source_client *c,
                        const struct message *m,
                        struct bytes cursor)
@@ -269,6 +289,7 @@ static void take_message(struct sim_source_client *c, struct bytes text)
     } else {
         if (c->cursor_len == 0) {
             cover(c, bytes_of(NULL, 0), id);
+            cover_evicted(c);
         }
         advance(c, id, c->cursor_len == 0, 0);
     }
