@@ -150,7 +150,7 @@ channels:
             limit: {type: string, description: What delays it; needs a window.}
             isolated:
               const: true
-              description: The node reaches too few peers. A `ka` with neither
+              description: The node cannot show new events. A `ka` with neither
                 this nor `delayed` ends that. Needs the use of an extension.
       subscribe:
         summary: With the `id` and channel of a subscription, it renews that.

@@ -141,8 +141,9 @@ void link_output_sent(struct link *l, size_t n);
 uint64_t link_deadline_ms(const struct link *l);
 void link_tick(struct link *l, struct moment now);
 
-/* Each ping says whether its sender is unable to show new events. A peer whose
- * release does not say so counts as fit. A change makes the next ping due. */
+/* Each ping says whether its sender cannot show new events, or soon may not. A
+ * peer whose release does not say so counts as fit. A change makes the next
+ * ping due. */
 void link_set_unfit(struct link *l, bool unfit);
 bool link_peer_is_unfit(const struct link *l);
 

@@ -4,10 +4,11 @@
  * there are served as ever, but for new subscriptions: who wants one is sent
  * away at once, to have it elsewhere.
  *
- * A node that has had to leave (fitness.h) for DRAIN_GRACE_MS is isolated. It
- * notifies its clients of that, and of its recovery, at the same pace. It keeps
- * accepting connections, because it may be the last one alive. Each shard looks
- * for itself, since the other threads can be blocked by the disk. */
+ * A node becomes isolated when its clients have had a reason to leave
+ * (fitness.h) for DRAIN_GRACE_MS. It notifies them of that, and of its
+ * recovery, at the same pace. It keeps accepting connections, because it may be
+ * the last one alive. Each shard checks for itself, since the disk can block
+ * the other threads. */
 #ifndef NODE_SHARD_DRAIN_H
 #define NODE_SHARD_DRAIN_H
 

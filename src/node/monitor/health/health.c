@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One cause gives one problem: a dead node is not also unlinked and behind, and
  * what many nodes report of a peer or a source is listed once. A node with an
- * error of its own cannot judge its sources and backends, and one without any
- * link cannot judge its peers. */
+ * error of its own cannot judge its sources and backends. */
 #include "src/node/monitor/health/health.h"
 
 #include "base/alloc.h"
