@@ -328,6 +328,8 @@ const OPEN_TIMEOUT_MS = 10000; // until connection_ack
 const RENEW_AHEAD_MS = 120000; // a background tab's timer can be a minute late
 const RENEW_MS_MIN = 250;
 const IDLE_PROBE_MS = 30000; // a node sends a keep-alive every 25 s
+// A client with several URLs has no proxy that could notice a frozen node.
+const DIRECT_PROBE_MS = 7000;
 const SLOW_BYTES_PER_MS = 16; // the upload rate to allow for
 const SLOW_LINK_MS = 300000; // for how long a slow download is remembered
 const SLEPT_MS = 10000; // a tick so late says that the machine slept
@@ -339,6 +341,7 @@ class Connection {
     #on;
     #timer;
     #timeoutMs = Infinity;
+    #idleProbeMs;
     #tickedAt = Date.now();
     #silentMs = 0; // since the last sign of life
     #waitedMs = 0; // the part of that time in which a request has waited
@@ -358,12 +361,13 @@ class Connection {
     renewals = 0; // tries to replace the key
     windowBytes = 0; // announced by a node from 0.18.0 on
 
-    constructor({url, key, WebSocket, probeTimeoutMs, on, query = ''}) {
+    constructor({url, key, WebSocket, probeTimeoutMs, direct, on, query = ''}) {
         this.url = url;
         this.key = this.#firstKey = key;
         this.user = readToken(key).user;
         this.authorization = {'host': new URL(url).host, ...shown(key)};
         this.probeTimeoutMs = probeTimeoutMs;
+        this.#idleProbeMs = direct ? DIRECT_PROBE_MS : IDLE_PROBE_MS;
         this.#on = on;
         if (!WebSocket) {
             throw new TypeError('this platform has no WebSocket: pass the ' +
@@ -502,7 +506,8 @@ class Connection {
             this.#probedMs += ms;
             this.#endIfDead(this.#probedMs);
         } else if (elapsed > SLEPT_MS || this.#waitedMs >= WAITING_PROBE_MS ||
-            this.#silentMs >= Math.min(IDLE_PROBE_MS, this.#timeoutMs / 2) ||
+            this.#silentMs >= Math.min(this.#idleProbeMs,
+                this.#timeoutMs / 2) ||
             this.probeTimeoutMs > PROBE_TIMEOUT_MS &&
                 this.#probeSentAt === null && this.#on.caughtUp()) {
             this.check();
@@ -2808,6 +2813,7 @@ class Weir {
             query,
             WebSocket: this.#options.WebSocket || globalThis.WebSocket,
             probeTimeoutMs: this.#probeTimeoutMs,
+            direct: this.#urls.length > 1,
             on: {
                 expiring: typeof this.#options.apiKey === 'function' &&
                     (() => this.#renewal.renewEarly(connection)),

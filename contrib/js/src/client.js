@@ -459,6 +459,7 @@ export class Weir {
             query,
             WebSocket: this.#options.WebSocket || globalThis.WebSocket,
             probeTimeoutMs: this.#probeTimeoutMs,
+            direct: this.#urls.length > 1,
             on: {
                 expiring: typeof this.#options.apiKey === 'function' &&
                     (() => this.#renewal.renewEarly(connection)),

@@ -12,6 +12,8 @@ const OPEN_TIMEOUT_MS = 10000; // until connection_ack
 const RENEW_AHEAD_MS = 120000; // a background tab's timer can be a minute late
 const RENEW_MS_MIN = 250;
 const IDLE_PROBE_MS = 30000; // a node sends a keep-alive every 25 s
+// A client with several URLs has no proxy that could notice a frozen node.
+const DIRECT_PROBE_MS = 7000;
 const SLOW_BYTES_PER_MS = 16; // the upload rate to allow for
 const SLOW_LINK_MS = 300000; // for how long a slow download is remembered
 const SLEPT_MS = 10000; // a tick so late says that the machine slept
@@ -37,6 +39,7 @@ export class Connection {
     #on;
     #timer;
     #timeoutMs = Infinity;
+    #idleProbeMs;
     #tickedAt = Date.now();
     #silentMs = 0; // since the last sign of life
     #waitedMs = 0; // the part of that time in which a request has waited
@@ -65,15 +68,16 @@ export class Connection {
 
     /**
      * @param {{url: string, key: string, WebSocket: any, on: Listeners,
-     *     probeTimeoutMs: number, query?: string}} options
+     *     probeTimeoutMs: number, direct: boolean, query?: string}} options
      */
-    constructor({url, key, WebSocket, probeTimeoutMs, on, query = ''}) {
+    constructor({url, key, WebSocket, probeTimeoutMs, direct, on, query = ''}) {
         this.url = url;
         this.key = this.#firstKey = key;
         this.user = readToken(key).user;
         /** @type {Record<string, string>} */
         this.authorization = {'host': new URL(url).host, ...shown(key)};
         this.probeTimeoutMs = probeTimeoutMs;
+        this.#idleProbeMs = direct ? DIRECT_PROBE_MS : IDLE_PROBE_MS;
         this.#on = on;
         if (!WebSocket) {
             throw new TypeError('this platform has no WebSocket: pass the ' +
@@ -221,7 +225,8 @@ export class Connection {
             this.#probedMs += ms;
             this.#endIfDead(this.#probedMs);
         } else if (elapsed > SLEPT_MS || this.#waitedMs >= WAITING_PROBE_MS ||
-            this.#silentMs >= Math.min(IDLE_PROBE_MS, this.#timeoutMs / 2) ||
+            this.#silentMs >= Math.min(this.#idleProbeMs,
+                this.#timeoutMs / 2) ||
             this.probeTimeoutMs > PROBE_TIMEOUT_MS &&
                 this.#probeSentAt === null && this.#on.caughtUp()) {
             this.check();

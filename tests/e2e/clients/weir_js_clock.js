@@ -59,12 +59,22 @@ const liveness = {
         assert.ok(socket.closed);
         same(world.sent.at(-1).authorization['x-api-key'], 'new');
     },
-    async 'a dead connection is left in 10 s, or in 40 s when idle'() {
+    async 'with one URL, an idle connection is probed after 30 s'() {
+        const world = await opened({urls: URLS.slice(0, 1)});
+        const sent = world.sent.length;
+
+        world.socket.frozen = true;
+        await world.pass(29000);
+        same([world.sent.length, world.sockets.length], [sent, 1]);
+        await world.pass(11000);
+        same(world.sockets.length, 2);
+    },
+    async 'a dead connection is left in 10 s, or in 13 s when idle'() {
         for (const ack of [NEW_NODE, {}]) {
             const world = await opened({}, ack);
             const {weir, page} = world;
 
-            for (const [ms, act] of [[40000, () => {}],
+            for (const [ms, act] of [[13000, () => {}],
                 [10000, () => weir.publish('/a', 1)],
                 [10000, () => weir.subscribe('/a').ready],
                 [6000, () => page.dispatchEvent(new Event('visibilitychange'))],

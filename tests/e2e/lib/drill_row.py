@@ -46,8 +46,6 @@ class Row:
     backend: str = ""   # the name of what is at fault; without it, the victim
     needs: str = ""     # the users whom no node can serve during the fault
     backoff_s: int = 0  # after the repair, they may wait so much longer
-    # The users for whom the promise does not hold, with their own limits.
-    misses: dict = dataclasses.field(default_factory=dict)
 
 
 class Delays(threading.Thread):
@@ -227,8 +225,7 @@ class Drill:
             waits[user], begin = longest_wait(
                 attempts, self.world.disturbed,
                 self.repaired if excused else -math.inf)
-            limit_s = (self.row.misses[user] * SCALE if user in self.row.misses
-                       else SERVED_S + excused * self.row.backoff_s)
+            limit_s = SERVED_S + excused * self.row.backoff_s
             if waits[user] > limit_s + self.delays.within(begin, limit_s):
                 errors = [one.error for one in attempts if one.error]
                 self.complaints.append(
@@ -236,14 +233,12 @@ class Drill:
                     f"{begin - self.began:.0f} s on; {len(errors)} failures "
                     f"{errors[-1:]}")
         needs = self.row.needs.split()
-        kept = set(USERS) - {*needs, *self.row.misses}
+        kept = set(USERS) - set(needs)
         self.figures.insert(0, f"served {max(map(waits.get, kept)):.1f} s")
         if needs:
             self.figures.append(f"{' and '.join(needs)} served "
                                 f"{max(map(waits.get, needs)):.1f} s after the "
                                 "repair")
-        self.figures += [f"{user} MISSES THE PROMISE with {waits[user]:.1f} s"
-                         for user in self.row.misses]
         tap.say(", ".join(f"{user} {wait_s:.1f}"
                           for user, wait_s in waits.items()))
 
