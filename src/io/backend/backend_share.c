@@ -2,10 +2,8 @@
 /* A subject is under way until it is among the kept. */
 #include "src/io/backend/backend_share.h"
 
-#include "base/alloc.h"
 #include "base/buffer.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 struct share_subject {
@@ -15,7 +13,7 @@ struct share_subject {
     uint64_t answered_ms;
     uint64_t lasts_ms;
     int status;
-    char *failure;
+    char failure[CALL_FAILURE_BYTES_MAX];
     struct buffer answer;
 };
 
@@ -29,7 +27,7 @@ void backend_share_init(struct backend_share *s, uint64_t seed)
 
 static size_t size_of(const struct share_subject *subject)
 {
-    return sizeof(*subject) + CALL_FAILURE_BYTES_MAX + subject->answer.len;
+    return sizeof(*subject) + subject->answer.len;
 }
 
 static void forget(struct map_node *node, void *context)
@@ -40,7 +38,6 @@ static void forget(struct map_node *node, void *context)
     s->bytes -= list_empty(&subject->kept) ? 0 : size_of(subject);
     list_remove(&subject->kept);
     buffer_done(&subject->answer);
-    free(subject->failure);
     map_delete(&s->subjects, node);
 }
 
@@ -116,7 +113,7 @@ void backend_share_end(struct backend_share *s,
     subject->answered_ms = now_ms;
     subject->lasts_ms = call->lasts_ms;
     subject->status = call->status;
-    subject->failure = alloc_text(call->failure);
+    memcpy(subject->failure, call->failure, sizeof(call->failure));
     buffer_init(&subject->answer, call->answer.len);
     buffer_append(&subject->answer, buffer_view(&call->answer));
     while ((node = list_pop_front(&subject->waiting)) != NULL) {

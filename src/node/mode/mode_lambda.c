@@ -191,20 +191,16 @@ static void settle(struct modes *m, const struct grant *g, enum problem problem)
 {
     const struct auth_rules *rules =
         apis_authorizer(m->options->config, g->terms.source);
+    uint64_t doubt_ms = g->doubt_ms;
 
     if (problem == PROBLEM_AUTHORIZER && rules != NULL &&
         rules->options.lambda_fail == AUTH_FAIL_KEEP) {
-        lease_settle(m->leases,
-                     &g->terms,
-                     PROBLEM_NONE,
-                     m->now->wall_ms + DOUBT_FAILED_MS);
-    } else {
-        lease_settle(m->leases,
-                     &g->terms,
-                     problem == PROBLEM_UNAUTHORIZED ? PROBLEM_REVOKED
-                                                     : problem,
-                     g->doubt_ms);
+        problem = PROBLEM_NONE;
+        doubt_ms = m->now->wall_ms + DOUBT_FAILED_MS;
+    } else if (problem == PROBLEM_UNAUTHORIZED) {
+        problem = PROBLEM_REVOKED;
     }
+    lease_settle(m->leases, &g->terms, problem, doubt_ms);
 }
 
 /* Denials are kept apart, so that no flood of them pushes out a yes. */
@@ -215,11 +211,11 @@ static void on_verdict(void *owner, const struct call *call)
     struct grant_cache_key key = key_of(m, i->node.key);
     uint64_t left_ms = call->lasts_ms - call->age_ms;
     struct lambda_verdict *verdict;
-    enum problem problem;
     struct grant g;
     struct bytes token = grant_of(&key, &g);
+    enum problem problem = read_verdict(m, call, &g);
+    bool allowed = problem == PROBLEM_NONE;
 
-    problem = read_verdict(m, call, &g);
     g.doubt_ms =
         m->now->wall_ms +
         (call->lasts_ms > 0 ? larger(left_ms, DOUBT_MS_MIN) : DOUBT_MS);
@@ -227,17 +223,13 @@ static void on_verdict(void *owner, const struct call *call)
     buffer_init(&i->question, i->question.cap);
     if (problem == PROBLEM_UNAUTHORIZED && mode_lambda_has_expired(m, token)) {
         settle(m, &g, PROBLEM_TOKEN_ENDED);
-    } else if (problem == PROBLEM_NONE || i->doubt ||
+    } else if (allowed || i->doubt ||
                (problem == PROBLEM_UNAUTHORIZED && !i->keeps_lease)) {
         settle(m, &g, problem);
     }
-    grant_cache_remove(problem == PROBLEM_NONE ? &m->denials : &m->grants,
-                       &key);
-    verdict =
-        grant_cache_add(problem == PROBLEM_NONE ? &m->grants : &m->denials,
-                        &key,
-                        &g,
-                        sizeof(*verdict));
+    grant_cache_remove(allowed ? &m->denials : &m->grants, &key);
+    verdict = grant_cache_add(
+        allowed ? &m->grants : &m->denials, &key, &g, sizeof(*verdict));
     verdict->problem = problem;
     verdict->number = ++m->verdicts;
     verdict->stale_ms = m->now->mono_ms + left_ms;

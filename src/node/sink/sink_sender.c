@@ -309,12 +309,17 @@ static void on_checked(void *owner, const struct call *call)
     s->answered(s);
 }
 
+/* Without a batch, the request is the check. */
 static void send_events(struct sink_sender *s,
-                        struct call *call,
-                        enum sink_pace_kind kind,
+                        struct sink_batch *b,
                         const struct event *const *events,
                         size_t count)
 {
+    struct call_table *calls = &s->record->shard->calls;
+    struct call *call = b != NULL ? call_new(calls, s->backend, on_answer, b)
+                                  : call_new(calls, s->backend, on_checked, s);
+    enum sink_pace_kind kind = b != NULL ? kind_of(b) : SINK_PACE_RETRY;
+
     if (count == 0) {
         event_uuid(event_origin_new(s->pace.random),
                    event_sequence_next(0, s->record->shard->now.wall_ms),
@@ -331,8 +336,6 @@ static void send_events(struct sink_sender *s,
 
 static void send_batch(struct sink_sender *s, struct sink_batch *b)
 {
-    struct call *call =
-        call_new(&s->record->shard->calls, s->backend, on_answer, b);
     AUTO_FREE const struct event **events =
         alloc_zero(b->count * sizeof(const struct event *));
 
@@ -340,7 +343,7 @@ static void send_batch(struct sink_sender *s, struct sink_batch *b)
         sink_call_name(s, b->items[i]);
         events[i] = b->items[i]->event;
     }
-    send_events(s, call, kind_of(b), events, b->count);
+    send_events(s, b, events, b->count);
     b->sender = s;
     b->request = s->requests;
     b->sent_ms = now_of(s);
@@ -370,12 +373,7 @@ static void send_check(struct sink_sender *s)
     } else if (s->call_count < s->options->backend.concurrency_max &&
                is_due(s, sink_pace_allowed_ms(&s->pace))) {
         sink_check_sent(&s->check, now_of(s));
-        send_events(
-            s,
-            call_new(&s->record->shard->calls, s->backend, on_checked, s),
-            SINK_PACE_RETRY,
-            &event,
-            event != NULL);
+        send_events(s, NULL, &event, event != NULL);
     }
 }
 
