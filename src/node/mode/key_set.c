@@ -24,6 +24,7 @@
 
 #define TIMEOUT_MS 10000
 #define IDLE_MS UINT64_C(3600000)
+#define NO_KEY "the JWK Set has no usable signing key"
 
 /* NULL: the settings have none any more. */
 static const struct auth_provider *provider_of(const struct key_set *set)
@@ -164,54 +165,48 @@ void key_set_keep(struct key_set *set, uint64_t end_ms)
     set->kept_ms = larger(set->kept_ms, now->mono_ms + end_ms - now->wall_ms);
 }
 
-/* An empty `text` is a failure. */
-static void finish(struct key_set *set, struct bytes text)
-{
-    const struct auth_provider *p = provider_of(set);
-    struct key_store_result result = {.text = text};
-
-    if (p != NULL) {
-        result.refresh_ms = p->refresh_ms;
-        result.refresh_min_ms = p->refresh_min_ms;
-        result.retry = set->keys != NULL || strcmp(set->issuer, p->issuer) == 0;
-    }
-    set->fetching = false;
-    backend_watch_end(
-        set->modes->options->backends, &set->use, set->modes->now->mono_ms);
-    key_store_finish(set->entry, &result, set->modes->now->mono_ms);
-    key_set_follow(set->modes);
-}
-
-static void fail(struct key_set *set,
-                 const struct call *call,
-                 const char *reason)
+/* `failure` is NULL after a success. An empty `keys` keeps the known ones. */
+static void finish(struct key_set *set,
+                   const struct call *call,
+                   struct bytes keys,
+                   const char *failure)
 {
     const struct shard_options *options = set->modes->options;
     const struct auth_provider *p = provider_of(set);
+    struct key_store_result result = {.text = keys};
     char text[TENANT_BYTES_MAX + 2 * CALL_FAILURE_BYTES_MAX];
     struct bytes tenant;
 
-    if (p != NULL && tenant_has_own_keys(p) &&
-        tenant_match(p, set->issuer, &tenant)) {
-        (void)snprintf(text,
-                       sizeof(text),
-                       "tenant %.*s: %s",
-                       (int)tenant.len,
-                       (const char *)tenant.data,
-                       reason);
-        reason = text;
-    }
     if (p != NULL) {
+        result.refresh_ms = failure != NULL ? p->refresh_min_ms : p->refresh_ms;
+        result.refresh_min_ms = p->refresh_min_ms;
+        result.retry = set->keys != NULL || strcmp(set->issuer, p->issuer) == 0;
+    }
+    if (p != NULL && failure != NULL) {
+        if (tenant_has_own_keys(p) && tenant_match(p, set->issuer, &tenant)) {
+            (void)snprintf(text,
+                           sizeof(text),
+                           "tenant %.*s: %s",
+                           (int)tenant.len,
+                           (const char *)tenant.data,
+                           failure);
+            failure = text;
+        }
         metrics_add(options->metrics, provider_failures, 1);
-        shard_options_tell(options, SHARD_AUTH_FAILED, p->name, reason);
+        shard_options_tell(options, SHARD_AUTH_FAILED, p->name, failure);
         /* Anybody may own an unlisted tenant, and delete it. */
         set->use.result = set->unlisted && !aws_call_is_outage(call)
                               ? BACKEND_WATCH_CALLER_FAILED
                               : BACKEND_WATCH_FAILED;
     }
-    finish(set, bytes_of(NULL, 0));
+    set->fetching = false;
+    backend_watch_end(options->backends, &set->use, set->modes->now->mono_ms);
+    key_store_finish(set->entry, &result, set->modes->now->mono_ms);
+    key_set_follow(set->modes);
 }
 
+/* A set without a usable key is a failure, but it still replaces the known
+ * keys, because the provider has withdrawn them. */
 static void on_keys(void *owner, const struct call *call)
 {
     struct bytes text = buffer_view(&call->answer);
@@ -219,10 +214,10 @@ static void on_keys(void *owner, const struct call *call)
     struct jwks *keys = call_succeeded(call, failure) ? jwks_parse(text) : NULL;
 
     if (keys == NULL) {
-        fail(owner, call, failure);
+        finish(owner, call, bytes_of(NULL, 0), failure);
     } else {
+        finish(owner, call, text, jwks_count(keys) == 0 ? NO_KEY : NULL);
         jwks_free(keys);
-        finish(owner, text);
     }
 }
 
@@ -251,28 +246,25 @@ static void on_configuration(void *owner, const struct call *call)
     struct key_set *set = owner;
     AUTO_FREE char *url = json_value_string(json_value_find(text, "jwks_uri"));
     char failure[CALL_FAILURE_BYTES_MAX] = "";
+    const char *reason;
 
     if (provider_of(set) == NULL || !call_succeeded(call, failure)) {
-        fail(set, call, failure);
+        reason = failure;
     } else if (!json_value_is(json_value_find(text, "issuer"), set->issuer)) {
-        fail(set,
-             call,
-             "the provider's openid-configuration has a different issuer");
+        reason = "the provider's openid-configuration has a different issuer";
     } else if (!backend_url_valid(url) ||
                (strncmp(set->issuer, "https", 5) == 0 &&
                 strncmp(url, "https", 5) != 0)) {
-        fail(set,
-             call,
-             "the provider's jwks_uri is not a URL, or is less secure than the "
-             "issuer URL");
+        reason = "the provider's jwks_uri is not a URL, or is less secure than "
+                 "the issuer URL";
     } else if (set->unlisted && !tenant_same_origin(url, set->issuer)) {
-        fail(set,
-             call,
-             "its jwks_uri is on another host than its issuer; list the "
-             "tenant by name, or set jwks");
+        reason = "its jwks_uri is on another host than its issuer; list the "
+                 "tenant by name, or set jwks";
     } else {
         get(set, url, NULL, on_keys);
+        return;
     }
+    finish(set, call, bytes_of(NULL, 0), reason);
 }
 
 static void fetch_if_due(struct key_set *set)
