@@ -288,7 +288,7 @@ struct backend_loop *backend_loop_start(
     loop->workers =
         worker_pool_new(&loop->uv, &loop->options.workers, options->metrics);
     loop->engines = engine_writer_open(
-        &loop->uv, options->metrics, options->topics, &loop->answered);
+        &loop->uv, options->metrics, options->topics, &loop->lines.ended);
     machine_start_thread(&loop->thread, "weir backends", run, loop);
     return loop;
 }

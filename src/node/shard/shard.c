@@ -32,6 +32,7 @@
 #include "src/node/http/http_parser.h"
 #include "src/node/http/line_request.h"
 #include "src/node/mode/modes.h"
+#include "src/node/monitor/health/backend_report.h"
 #include "src/node/presence/presence.h"
 #include "src/node/presence/presence_event.h"
 #include "src/node/presence/presence_text.h"
@@ -256,6 +257,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         timers_tick_sinks(shard);
         break;
     case SHARD_INPUT_CALL:
+        backend_report_call(shard->options.backends, in->call, now.mono_ms);
         call_end(in->call);
         walk_answer(shard, now, &shard->publishes->engine.ended);
         authorize_wake(shard);

@@ -9,13 +9,45 @@
 
 #include <assert.h>
 #include <stdio.h>
+#include <string.h>
 
 #define LABELS_BYTES (BACKEND_NAME_BYTES_MAX + 48)
+
+/* The kinds that are only counted and timed. They are public labels. */
+#define SINK "sink"
+#define ENGINE "engine"
 
 /* The metrics are in the order of the values. */
 static_assert(METRICS_TOLD_backend_call_ms - METRICS_TOLD_backend_failing ==
                   BACKEND_WATCH_VALUES - 1,
               "each value has a metric");
+
+/* A publish that needs no write makes a call without a body. */
+void backend_report_call(struct backend_watch *w,
+                         const struct call *call,
+                         uint64_t now_ms)
+{
+    const struct backend *b = call->backend;
+    struct backend_watch_use use = {0};
+
+    if (call->use == NULL && b != NULL && call->body.len > 0) {
+        const char *kind = b->options.engine != NULL ? ENGINE : SINK;
+
+        backend_watch_begin(w, &use, kind, b->name, now_ms);
+        use.took_ms = call->took_ms;
+        if (call->status / 100 != 2) {
+            use.result = BACKEND_WATCH_FAILED;
+        }
+        backend_watch_end(w, &use, now_ms);
+    }
+}
+
+/* Sinks and sources have problems and gauges of their own. */
+static bool is_shown(const struct backend_watch_entry *e, unsigned value)
+{
+    return value > BACKEND_WATCH_SLOW ||
+           (strcmp(e->kind, SINK) != 0 && strcmp(e->kind, ENGINE) != 0);
+}
 
 void backend_report_metrics(struct backend_watch *w,
                             uint64_t now_ms,
@@ -36,7 +68,9 @@ void backend_report_metrics(struct backend_watch *w,
                            "kind=\"%s\",backend=\"%s\"",
                            e->kind,
                            e->name);
-            metrics_labeled(out, told, labels, e->values[value]);
+            if (is_shown(e, value)) {
+                metrics_labeled(out, told, labels, e->values[value]);
+            }
         }
     }
 }
@@ -54,7 +88,7 @@ void backend_report_stats(struct backend_watch *w,
         for (size_t i = 0; i < all->count; i++) {
             const struct backend_watch_entry *e = &all->entries[i];
 
-            if (e->values[v] > 0 && out->len < end) {
+            if (e->values[v] > 0 && is_shown(e, v) && out->len < end) {
                 json_edit_item_object(out);
                 json_edit_text(out, "kind", e->kind);
                 json_edit_text(out, "name", e->name);

@@ -7,8 +7,15 @@
 
 #include "base/buffer.h"
 #include "src/node/common/backend_watch.h"
+#include "src/node/common/call.h"
 
 #define BACKEND_REPORT_PROBLEMS_MAX 32 /* of a cluster */
+
+/* Count and time a returned call that belongs to no use: a sink's request, or a
+ * write to an engine. Such a backend is never reported as failing or slow. */
+void backend_report_call(struct backend_watch *w,
+                         const struct call *call,
+                         uint64_t now_ms);
 
 void backend_report_metrics(struct backend_watch *w,
                             uint64_t now_ms,
