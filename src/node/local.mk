@@ -145,8 +145,6 @@ libnode_a_SOURCES = \
 	%D%/common/call.h \
 	%D%/common/chain.c \
 	%D%/common/chain.h \
-	%D%/common/disk_stall.c \
-	%D%/common/disk_stall.h \
 	%D%/common/engine_call.c \
 	%D%/common/engine_call.h \
 	%D%/common/fitness.c \

@@ -14,7 +14,7 @@
 #include "src/io/server/server.h"
 #include "src/io/server/server_common.h"
 #include "src/io/server/server_limits.h"
-#include "src/node/common/disk_stall.h"
+#include "src/node/common/fitness.h"
 #include "storage/index/index_usage.h"
 
 #include <stdio.h>
@@ -84,10 +84,10 @@ static void on_survey(void *context,
                       const struct peer_frame *frame)
 {
     const struct server_threads *threads = context;
+    struct metrics *own = threads->common->server_metrics;
 
     if (frame->kind == PEER_SURVEY &&
-        disk_stall_blocks_surveys(
-            &threads->common->server_metrics, 1, clock_now().mono_ms)) {
+        fitness_of(&own, 1, clock_now().mono_ms).blocked) {
         const struct peer_survey refusal = {.number = frame->survey.number,
                                             .outcome =
                                                 PEER_OUTCOME_DISK_STALLED};

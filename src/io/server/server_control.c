@@ -12,7 +12,7 @@
 #include "src/io/server/server_expiry.h"
 #include "src/io/tls/tls_self_test.h"
 #include "src/node/api/control_api.h"
-#include "src/node/common/disk_stall.h"
+#include "src/node/common/fitness.h"
 #include "src/node/config/apis.h"
 
 #include <stdio.h>
@@ -53,7 +53,7 @@ static void await_log(const struct server_threads *threads)
 
     log_inbox_await_config(log_thread_inbox(threads->log_thread),
                            (since_ms > 0 ? since_ms : clock_now().mono_ms) +
-                               DISK_STALL_MS);
+                               FITNESS_STALL_MS);
 }
 
 void server_control_follow(const struct server_control *c)

@@ -7,7 +7,6 @@
 #include "cluster/shared/roster.h"
 #include "config.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/common/disk_stall.h"
 #include "src/node/common/metrics.h"
 #include "src/node/common/metrics_aliases.h"
 #include "src/node/config/apis.h"
@@ -116,10 +115,7 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
     metrics_sample(
         text, METRICS_TOLD_build_info, "version", PACKAGE_VERSION, 1);
     tell(text, METRICS_TOLD_ready, find_fault(client, false).status == NULL);
-    tell(text,
-         METRICS_TOLD_disk_stalled,
-         disk_stall_any(
-             options->all_metrics, options->all_metrics_count, now.mono_ms));
+    tell(text, METRICS_TOLD_disk_stalled, f.stalled);
     metrics_family(text, METRICS_TOLD_unfit);
     metrics_sample(
         text, METRICS_TOLD_unfit, "cause", "clock", f.fault == FITNESS_CLOCK);

@@ -2,11 +2,9 @@
 /* A time in the metrics may be later than the reader's `now_ms`. */
 #include "src/node/common/fitness.h"
 
-#include "src/node/common/disk_stall.h"
-
-static bool has_lasted(uint64_t since_ms, uint64_t now_ms)
+static bool has_lasted(uint64_t since_ms, uint64_t span_ms, uint64_t now_ms)
 {
-    return since_ms != 0 && now_ms >= since_ms + FITNESS_TROUBLE_MS;
+    return since_ms != 0 && now_ms >= since_ms + span_ms;
 }
 
 static void note_setback(struct metrics *metrics,
@@ -41,19 +39,24 @@ struct fitness fitness_of(struct metrics *const *sets,
 {
     uint64_t turn_ms = METRICS_SUM(sets, count, log_since_ms);
     uint64_t setback_ms = METRICS_SUM(sets, count, setback_ms);
+    uint64_t series_ms = METRICS_SUM(sets, count, setbacks_since_ms);
+    uint64_t cut_off_ms = METRICS_SUM(sets, count, cut_off_since_ms);
     bool set_back = setback_ms != 0 && now_ms < setback_ms + FITNESS_SETBACK_MS;
-    bool cut_off =
-        has_lasted(METRICS_SUM(sets, count, cut_off_since_ms), now_ms);
+    bool cut_off = has_lasted(cut_off_ms, FITNESS_TROUBLE_MS, now_ms);
     struct fitness f = {.fault = cut_off ? FITNESS_LINKS : FITNESS_FIT};
+
+    for (size_t i = 0; i < count; i++) {
+        f.blocked |=
+            has_lasted(sets[i]->file_since_ms, FITNESS_STALL_MS, now_ms);
+    }
+    f.stalled = f.blocked || has_lasted(turn_ms, FITNESS_STALL_MS, now_ms);
 
     /* The disk comes first, because a node with a full queue stops reading its
      * links. The other threads do not carry events, so they get more time. */
-    if (has_lasted(turn_ms, now_ms) ||
-        disk_stall_blocks_surveys(sets, count, now_ms)) {
+    if (f.blocked || has_lasted(turn_ms, FITNESS_TROUBLE_MS, now_ms)) {
         f.fault = FITNESS_DISK_STALLED;
     } else if (set_back &&
-               has_lasted(METRICS_SUM(sets, count, setbacks_since_ms),
-                          setback_ms)) {
+               has_lasted(series_ms, FITNESS_TROUBLE_MS, setback_ms)) {
         f.fault = (enum fitness_fault)METRICS_SUM(sets, count, setback_fault);
     } else if (!cut_off && METRICS_SUM(sets, count, cluster_clock_wrong) > 0) {
         f.fault = FITNESS_CLOCK;
@@ -63,7 +66,7 @@ struct fitness fitness_of(struct metrics *const *sets,
         f.fault != FITNESS_FIT && METRICS_SUM(sets, count, fit_peers) > 0;
     f.leaves = f.gives_way || cut_off;
     f.doubtful = f.fault != FITNESS_FIT || set_back ||
-                 (turn_ms != 0 && now_ms >= turn_ms + FITNESS_SLOW_MS);
+                 has_lasted(turn_ms, FITNESS_SLOW_MS, now_ms);
     return f;
 }
 

@@ -26,6 +26,9 @@
 /* Trouble makes a node unfit after this time. It spans two pings of a link. */
 #define FITNESS_TROUBLE_MS 4000
 
+/* A thread that has waited this long for the disk is reported as stalled. */
+#define FITNESS_STALL_MS 10000
+
 /* A turn of the log that takes this long is a *setback*, as is a failed write.
  */
 #define FITNESS_SLOW_MS 2000
@@ -47,6 +50,8 @@ enum fitness_fault {
 struct fitness {
     enum fitness_fault fault;
     bool disk;      /* the fault is one of the disk */
+    bool stalled;   /* a thread has waited FITNESS_STALL_MS for it */
+    bool blocked;   /* one other than the log's has, so surveys cannot run */
     bool gives_way; /* it is unfit, and hears a peer that is fit */
 
     /* Clients may find a better node: it gives way, or is cut off and cannot

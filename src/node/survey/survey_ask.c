@@ -7,7 +7,6 @@
 #include "src/node/client/errand.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/call.h"
-#include "src/node/common/disk_stall.h"
 #include "src/node/http/http_answer.h"
 
 #include <inttypes.h>
@@ -105,9 +104,7 @@ enum problem survey_ask_keeping(struct client *client,
         return http_answer_refuse(
             client, PROBLEM_QUERY_MALFORMED, "The query is too long");
     }
-    if (disk_stall_blocks_surveys(shard->options.all_metrics,
-                                  shard->options.all_metrics_count,
-                                  shard->now.mono_ms)) {
+    if (shard_fitness(shard).blocked) {
         return http_answer_refuse(client,
                                   PROBLEM_DISK_STALLED,
                                   "The disk of node %016" PRIx64

@@ -8,7 +8,6 @@
 #include "proto/json/json_value.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/common/disk_stall.h"
 #include "src/node/monitor/health/backend_report.h"
 #include "src/node/monitor/health/health.h"
 #include "src/node/sink/sink_status.h"
@@ -293,11 +292,7 @@ static bool step(struct shard *shard, struct survey_part *part)
     buffer_text(out, "{\"nodes\":[{");
     json_edit_number(out, "time_ms", shard->now.wall_ms);
     json_edit_text(out, "readiness", readiness(o));
-    json_edit_flag(out,
-                   "disk_stalled",
-                   disk_stall_any(o->all_metrics,
-                                  o->all_metrics_count,
-                                  shard->now.mono_ms));
+    json_edit_flag(out, "disk_stalled", shard_fitness(shard).stalled);
     write_values(o, "gauges", gauges, out);
     write_values(o, "counters", counters, out);
     write_latencies(o, out);
