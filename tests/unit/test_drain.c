@@ -231,6 +231,39 @@ SHARD_CASE(a_wrong_clock_isolates_a_node_only_if_a_peer_is_fit)
     tap_check(w->shard->isolated);
 }
 
+/* Returns whether a survey outlasts the isolation that ends a publish. */
+static bool survey_stays(bool main_thread_waits)
+{
+    struct shard_world *w = shard_world_new(NULL);
+    struct shard_peer *publisher = shard_world_connect(w);
+    struct shard_peer *reader;
+    bool stays;
+
+    w->key = shard_world_key(w, "/*", NULL, true, 0);
+    reader = asker(w, "/cluster/stats");
+    tap_equal(reader->client->state, CLIENT_HTTP_WAITING);
+    post(publisher);
+    shard_world_turn(w);
+    w->shard->options.disconnects = true;
+    metrics_set(&w->metrics, fit_peers, 1);
+    metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);
+    look(w, FITNESS_TROUBLE_MS);
+    metrics_set(
+        &w->metrics, file_since_ms, main_thread_waits ? w->now.mono_ms : 0);
+    look(w, DRAIN_GRACE_MS + DRAIN_LOOK_MS);
+    shard_world_turn(w);
+    tap_check(w->shard->isolated && publisher->closed);
+    stays = !reader->closed;
+    shard_world_free(w);
+    return stays;
+}
+
+TAP_CASE(a_hung_disk_ends_only_the_requests_that_it_can_hold)
+{
+    tap_check(survey_stays(false));
+    tap_check(!survey_stays(true));
+}
+
 static void take_turn(struct shard_world *w, uint64_t ms)
 {
     metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/splitmix.h"
+#include "proto/http/http_request.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/presence/connection_record.h"
 #include "src/node/shard/walk.h"
@@ -78,6 +79,17 @@ void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms)
     plan(shard, now, over_ms);
 }
 
+/* A read needs no write of the log. It may need the main thread, which a hung
+ * disk holds only while it writes a file. */
+static bool may_hang(const struct client *c)
+{
+    const struct shard_options *o = &c->shard->options;
+
+    return c->request == NULL ||
+           http_request_method(c->request) != HTTP_REQUEST_GET ||
+           METRICS_SUM(o->all_metrics, o->all_metrics_count, file_since_ms) > 0;
+}
+
 /* A response that waits for a hung disk may never come, and leave() would wait
  * for it. A lost connection tells the publisher that the outcome is unknown. */
 static void abort_waiting(struct shard *shard)
@@ -85,7 +97,7 @@ static void abort_waiting(struct shard *shard)
     for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
         struct client *c = shard->clients.slots[i];
 
-        if (c != NULL && (c->state == CLIENT_HTTP_WAITING ||
+        if (c != NULL && ((c->state == CLIENT_HTTP_WAITING && may_hang(c)) ||
                           (c->publishes_in_flight > 0 && !c->failover))) {
             connection_record_end(c, CONNECTION_END_UNFIT, 1006);
             client_abort(c);
