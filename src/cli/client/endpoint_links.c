@@ -56,7 +56,7 @@ static void on_keepalive(struct endpoint_link *link, bool isolated)
     if (isolated != (link->isolated > 0)) {
         say_line("weir",
                  isolated ? "%s is isolated: events may be delayed"
-                          : "%s has peers: events are no longer delayed",
+                          : "%s is fit again: events are no longer delayed",
                  link->server.authority);
     }
     if (!isolated) {
