@@ -1661,7 +1661,8 @@ components:
           description: Each has the columns of `weir status`, with `since_ms`
             for `for`, `lag_ms`, `behind_ms`, `behind_events` for `backlog`,
             and `clock_ms`, and also `inflight_bytes`. `unfit` is true if its
-            pings say that it is, or may soon be. `behind_basis` says what
+            pings say that it is, or may soon be, and `disk_failed` if it has
+            exited because of its disk. `behind_basis` says what
             that node is taken to have. That is what it announces (`link`),
             what it had announced when its link closed (`last_link`), or all
             from before this node's start, since which they have had no link

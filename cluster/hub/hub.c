@@ -172,6 +172,8 @@ static void take_member_event(struct hub *h,
         told.kind = HUB_DUPLICATE;
         break;
     case MEMBERSHIP_FORGOTTEN:
+        vector_remove(&h->failed_runs, told.node);
+        break;
     case MEMBERSHIP_JOINED:
     case MEMBERSHIP_RETURNED:
     case MEMBERSHIP_SUSPECTED:

@@ -291,11 +291,12 @@ struct membership *hub_membership_mutable(struct hub *h);
 const struct seal_counters *hub_seal_counters(const struct hub *h);
 
 struct hub_link_stat {
-    bool open;       /* else the rest is zero */
-    bool latest;     /* the member has PEER_FEATURE_LATEST */
-    bool release;    /* it has PEER_FEATURE_RELEASE */
-    bool unfit;      /* see link_peer_is_unfit() */
-    uint64_t lag_ms; /* the round trip of the last ping */
+    bool disk_failed; /* its last ping said so, and it has not started again */
+    bool open;        /* else the rest is zero */
+    bool latest;      /* the member has PEER_FEATURE_LATEST */
+    bool release;     /* it has PEER_FEATURE_RELEASE */
+    bool unfit;       /* see link_peer_fitness() */
+    uint64_t lag_ms;  /* the round trip of the last ping */
     size_t inflight_bytes;
     struct vector have; /* on the member's disk, as it said */
 };
@@ -329,16 +330,15 @@ bool hub_clock_is_wrong(const struct hub *h);
 uint64_t hub_link_ends(const struct hub *h, enum link_end end);
 size_t hub_links_open_count(const struct hub *h);
 
-/* Let the next pings say whether this node is `unfit`. Returns how many peers
+/* Let the next pings carry this node's `own` fitness. Returns how many peers
  * were heard after the monotonic time `since_ms`, and how many of those are
- * fit.
- */
+ * fit. */
 struct hub_peers {
     size_t heard;
     size_t fit;
 };
 struct hub_peers hub_links_exchange_fitness(struct hub *h,
-                                            bool unfit,
+                                            enum peer_fitness own,
                                             uint64_t since_ms);
 
 #endif

@@ -48,6 +48,9 @@ static void end_link(struct hub *h, struct moment now, struct hub_link *l)
     }
     if (l->peer != NULL) {
         event.kind = HUB_UNLINKED;
+        if (link_peer_fitness(l->link) == PEER_DISK_FAILED) {
+            (void)vector_set(&h->failed_runs, l->member, l->run);
+        }
         replication_close(h->replication, now.mono_ms, l->peer);
         l->peer = NULL;
         resume_link_close(h->options.resumes, l->resumes);
@@ -413,13 +416,15 @@ void hub_link_stat(const struct hub *h,
                    struct hub_link_stat *ret)
 {
     const struct hub_link *l = hub_links_find(h, node);
+    const struct gossip_member *m = membership_find(h->membership, node);
 
     *ret = (struct hub_link_stat){0};
+    ret->disk_failed = m != NULL && vector_get(&h->failed_runs, node) == m->run;
     if (l != NULL && l->peer != NULL) {
         ret->open = true;
         ret->latest = !l->drops_values;
         ret->release = l->release;
-        ret->unfit = link_peer_is_unfit(l->link);
+        ret->unfit = link_peer_fitness(l->link) != PEER_FIT;
         ret->lag_ms = link_lag_ms(l->link);
         ret->inflight_bytes = link_inflight_bytes(l->link);
         vector_copy(&ret->have, replication_peer_have(l->peer));

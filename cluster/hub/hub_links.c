@@ -80,7 +80,7 @@ bool hub_links_with_unsuspected(const struct hub *h)
 }
 
 struct hub_peers hub_links_exchange_fitness(struct hub *h,
-                                            bool unfit,
+                                            enum peer_fitness own,
                                             uint64_t since_ms)
 {
     struct hub_peers peers = {0};
@@ -92,9 +92,9 @@ struct hub_peers hub_links_exchange_fitness(struct hub *h,
         if (l->peer != NULL) {
             bool heard = link_answered_ms(l->link) > since_ms;
 
-            link_set_unfit(l->link, unfit);
+            link_set_fitness(l->link, own);
             peers.heard += heard;
-            peers.fit += heard && !link_peer_is_unfit(l->link);
+            peers.fit += heard && link_peer_fitness(l->link) == PEER_FIT;
         }
     }
     return peers;

@@ -106,6 +106,7 @@ struct hub {
     uint64_t connect_due_ms;
     uint64_t incompatible[MEMBERSHIP_MEMBERS_MAX]; /* see hub_version.c */
     size_t incompatible_count;
+    struct vector failed_runs; /* by member: a run that ended for its disk */
     uint64_t replication_due_ms;
     struct list changes;      /* that wait for copies, oldest first */
     uint64_t awaited_edition; /* of the newest, as a nonce */

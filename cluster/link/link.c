@@ -195,7 +195,7 @@ static int on_any(struct link *l,
         return on_hello(l, &frame->hello, now);
     }
     if (frame->kind == PEER_PING) {
-        l->peer_unfit = frame->unfit;
+        l->peer_fitness = frame->fitness;
         on_ping(l, frame->nonce, now);
     } else if (frame->kind == PEER_PONG) {
         on_pong(l, frame, now);
@@ -308,7 +308,7 @@ bool link_takes_news(const struct link *l)
 static void mark_bulk(struct link *l)
 {
     const struct peer_frame ping = {.kind = PEER_PING,
-                                    .unfit = l->unfit,
+                                    .fitness = l->fitness,
                                     .nonce = BULK_MARK | l->bulk_sent};
 
     l->bulk_marked = l->bulk_sent;
@@ -419,7 +419,7 @@ uint64_t link_deadline_ms(const struct link *l)
 
 void link_tick(struct link *l, struct moment now)
 {
-    struct peer_frame ping = {.kind = PEER_PING, .unfit = l->unfit};
+    struct peer_frame ping = {.kind = PEER_PING, .fitness = l->fitness};
 
     if (now.mono_ms < link_deadline_ms(l)) {
         return;
@@ -443,15 +443,15 @@ void link_tick(struct link *l, struct moment now)
     l->ping_due_ms = now.mono_ms + l->settings.ping_interval_ms;
 }
 
-void link_set_unfit(struct link *l, bool unfit)
+void link_set_fitness(struct link *l, enum peer_fitness fitness)
 {
-    l->ping_due_ms = unfit != l->unfit ? 0 : l->ping_due_ms;
-    l->unfit = unfit;
+    l->ping_due_ms = fitness != l->fitness ? 0 : l->ping_due_ms;
+    l->fitness = fitness;
 }
 
-bool link_peer_is_unfit(const struct link *l)
+uint32_t link_peer_fitness(const struct link *l)
 {
-    return l->peer_unfit;
+    return l->peer_fitness;
 }
 
 uint64_t link_answered_ms(const struct link *l)

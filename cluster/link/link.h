@@ -141,11 +141,10 @@ void link_output_sent(struct link *l, size_t n);
 uint64_t link_deadline_ms(const struct link *l);
 void link_tick(struct link *l, struct moment now);
 
-/* Each ping says whether its sender cannot show new events, or soon may not. A
- * peer whose release does not say so counts as fit. A change makes the next
- * ping due. */
-void link_set_unfit(struct link *l, bool unfit);
-bool link_peer_is_unfit(const struct link *l);
+/* Each ping says how fit its sender is. A peer whose release does not say so
+ * counts as fit. A change makes the next ping due. */
+void link_set_fitness(struct link *l, enum peer_fitness fitness);
+uint32_t link_peer_fitness(const struct link *l); /* enum peer_fitness */
 
 /* When the peer last responded to a ping, which proves both directions, in
  * mono_ms. Before that, when the link began. */

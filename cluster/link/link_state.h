@@ -43,8 +43,8 @@ struct link {
     uint64_t distance_ms;
     uint64_t pong_count;
     struct peer_clock peer_clock;
-    bool unfit;      /* what our pings say */
-    bool peer_unfit; /* what the peer's last ping said */
+    enum peer_fitness fitness; /* what our pings say */
+    uint32_t peer_fitness;     /* what the peer's last ping said */
 };
 
 #endif

@@ -124,6 +124,19 @@ groups:
             The node has waited 10 seconds for data_dir and cannot store events.
             Check the volume and the kernel log, or stop the node.
 
+      - alert: WeirDiskFailed
+        expr: >-
+          count by (job, node, address) (
+            weir_cluster_member_linked{cause="disk"})
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The disk of node {{ $labels.node }} ({{ $labels.address }}) has
+            failed
+          description: >-
+            The node has exited, because a write failed or its data files are
+            gone. See log.failed in its log.
+
       - alert: WeirDiskSlow
         expr: weir_disk_slow == 1 unless weir_disk_stalled == 1
         labels: {severity: warning}
@@ -167,8 +180,8 @@ groups:
           summary: 'Node {{ $labels.node }} ({{ $labels.address }}) is dead'
           description: >-
             It has exited, is frozen, or cannot be reached at all. Its log says
-            why it exited, such as log.failed for a failing disk. Start it, or
-            remove it with `weir cluster forget` if it is gone permanently.
+            why it exited. Start it, or remove it with `weir cluster forget` if
+            it is gone permanently.
 
       - alert: WeirRunningOut
         expr: weir_capacity_used >= 0.8 * weir_capacity_limit

@@ -140,7 +140,7 @@ static bool unpack_nonce(const void *from, struct peer_frame *ret)
 
     ret->nonce = message->nonce;
     ret->wall_ms = message->wall_ms;
-    ret->unfit = message->unfit != 0;
+    ret->fitness = message->fitness;
     return true;
 }
 

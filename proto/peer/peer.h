@@ -202,7 +202,14 @@ enum peer_goodbye {
     PEER_GOODBYE_DUPLICATE = 3, /* another link joins the two already */
 };
 
-/* What is wrong with the peer; likewise. */
+/* What a ping says of its sender. Other numbers count as PEER_UNFIT. */
+enum peer_fitness {
+    PEER_FIT = 0,
+    PEER_UNFIT = 1,       /* it cannot show new events, or soon may not */
+    PEER_DISK_FAILED = 2, /* it exits now, because its log has failed */
+};
+
+/* What is wrong with the peer. Unknown numbers count as the first. */
 enum peer_fault {
     PEER_FAULT_OTHER = 0,
     PEER_FAULT_MALFORMED = 1,
@@ -234,7 +241,7 @@ struct peer_frame {
         struct {
             uint64_t nonce;   /* PING, PONG, SYNC and SYNCED */
             uint64_t wall_ms; /* PONG: the sender's clock */
-            bool unfit;       /* PING: the sender cannot show new events */
+            uint32_t fitness; /* PING: enum peer_fitness */
         };
         uint32_t goodbye; /* enum peer_goodbye, or not known here */
         struct peer_error error;

@@ -142,7 +142,7 @@ static void pack_nonce(const struct peer_frame *frame, struct buffer *out)
 
     message.nonce = frame->nonce;
     message.wall_ms = frame->wall_ms;
-    message.unfit = frame->unfit;
+    message.fitness = frame->fitness;
     put(frame, &message.base, out);
 }
 

@@ -195,11 +195,11 @@ TAP_CASE(pings_goodbyes_and_errors_come_back)
     struct peer_frame sent = {.kind = PEER_PING, .nonce = UINT64_MAX};
     struct peer_frame got = back(&sent);
 
-    tap_check(got.nonce == UINT64_MAX && !got.unfit);
+    tap_check(got.nonce == UINT64_MAX && got.fitness == PEER_FIT);
     peer_frame_done(&got);
-    sent.unfit = true;
+    sent.fitness = PEER_DISK_FAILED;
     got = back(&sent);
-    tap_check(got.unfit);
+    tap_equal(got.fitness, PEER_DISK_FAILED);
     peer_frame_done(&got);
     sent = (struct peer_frame){
         .kind = PEER_PONG, .nonce = 0, .wall_ms = 1764000000000};

@@ -77,6 +77,12 @@ TAP_CASE(an_unfit_member_that_does_not_respond_has_a_slow_disk)
            "unhealthy disk_slow");
 }
 
+TAP_CASE(the_failed_disk_of_a_dead_member_is_named_too)
+{
+    expect(SILENT("dead','disk_failed':true,'address':'", "", "dead"),
+           "unhealthy node_dead disk_failed");
+}
+
 TAP_CASE(a_member_that_does_not_respond_is_one_problem)
 {
     expect(SILENT("dead", "", "dead"), "unhealthy node_dead");

@@ -215,7 +215,7 @@ static void print_narrow(struct bytes members)
     printf("\n");
 }
 
-/* No column shows these problems: the member is alive and linked. */
+/* No column shows these problems. */
 static void print_unseen(struct bytes problems)
 {
     struct bytes problem;
@@ -223,6 +223,7 @@ static void print_unseen(struct bytes problems)
 
     for (json_value_items(&j, problems); json_value_item(&j, &problem);) {
         if (json_value_is(json_value_find(problem, "code"), "disk_stalled") ||
+            json_value_is(json_value_find(problem, "code"), "disk_failed") ||
             json_value_given(json_value_find(problem, "name")) ||
             json_value_given(json_value_find(problem, "resource"))) {
             status_terminal_print(

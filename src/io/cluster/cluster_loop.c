@@ -101,8 +101,11 @@ static void watch_peers(struct cluster_loop *c)
     uint64_t silent_ms = now_ms - smaller(now_ms, FITNESS_TROUBLE_MS);
     struct fitness own =
         fitness_of(o->all_metrics, o->all_metrics_count, now_ms);
-    struct hub_peers peers =
-        hub_links_exchange_fitness(c->inlet.hub, own.doubtful, silent_ms);
+    enum peer_fitness told = own.doubtful ? PEER_UNFIT : PEER_FIT;
+    struct hub_peers peers = hub_links_exchange_fitness(
+        c->inlet.hub,
+        o->log_inbox->failed ? PEER_DISK_FAILED : told,
+        silent_ms);
 
     metrics_set(o->metrics, fit_peers, peers.fit);
     if (is_enough(c, o->metrics->copies_in_reach)) {
@@ -233,6 +236,9 @@ static void step(void *context, struct hub_input *in)
 
     check(!c->stepping);
     c->stepping = true;
+    if (c->options.log_inbox->failed) {
+        watch_peers(c); /* the process ends before the next status is due */
+    }
     hub_step(c->inlet.hub, now, in);
     c->log.inbox->clock_unchecked =
         cluster_clock_check(&c->clock, c->inlet.hub, now);

@@ -56,10 +56,7 @@ struct line {
     uint64_t since_ms;
     const char *address;
     const char *urls;
-    bool open; /* its link; never of ourselves */
-    bool unfit;
-    uint64_t lag_ms;
-    size_t inflight_bytes;
+    struct hub_link_stat link; /* never open for ourselves */
     int64_t clock_ms; /* ahead of the cluster's clock; below 0: behind */
     bool clock_known;
     enum cluster_basis basis; /* of the next two */
@@ -103,12 +100,11 @@ static void write_json(struct buffer *out, const struct line *l)
         buffer_printf(out,
                       ",\"link\":\"%s\",\"lag_ms\":%" PRIu64
                       ",\"inflight_bytes\":%zu",
-                      l->open ? "open" : "none",
-                      l->lag_ms,
-                      l->inflight_bytes);
-    }
-    if (l->unfit) {
-        json_edit_flag(out, "unfit", true);
+                      l->link.open ? "open" : "none",
+                      l->link.lag_ms,
+                      l->link.inflight_bytes);
+        json_edit_flag(out, "unfit", l->link.unfit);
+        json_edit_flag(out, "disk_failed", l->link.disk_failed);
     }
     if (l->basis != CLUSTER_BASIS_NONE) {
         json_edit_number(out, "behind_ms", l->behind_ms);
@@ -136,12 +132,8 @@ static void set_behind(struct line *l,
     }
 }
 
-/* How many members are in each state. */
-struct states {
-    size_t counts[GOSSIP_FORGOTTEN + 1];
-};
-
-static void write_states(struct buffer *out, const struct states *states)
+/* `states` has the number of members in each state. */
+static void write_states(struct buffer *out, const size_t *states)
 {
     metrics_family(out, METRICS_TOLD_cluster_members);
     for (enum gossip_state i = GOSSIP_ALIVE; i <= GOSSIP_FORGOTTEN; i++) {
@@ -149,7 +141,7 @@ static void write_states(struct buffer *out, const struct states *states)
                        METRICS_TOLD_cluster_members,
                        "state",
                        gossip_state_name(i),
-                       states->counts[i]);
+                       states[i]);
     }
 }
 
@@ -180,7 +172,7 @@ static void begin(struct cluster_status *s, uint64_t self)
 /* Whose API keys are believed stands behind the members. */
 static void end(struct cluster_status *s,
                 const struct issuer_set *issuers,
-                const struct states *states)
+                const size_t *states)
 {
     CLEANUP(buffer_done) struct buffer keys;
     struct buffer *json = &s->forms[SHARD_CLUSTER_JSON];
@@ -188,8 +180,7 @@ static void end(struct cluster_status *s,
     buffer_init(&keys, ISSUER_SET_BELIEVED_MAX * ISSUER_SET_KEY_BYTES);
     issuer_set_believed(issuers, &keys);
     s->issuer_count = keys.len / ISSUER_SET_KEY_BYTES;
-    s->live_count =
-        states->counts[GOSSIP_ALIVE] + states->counts[GOSSIP_SUSPECT];
+    s->live_count = states[GOSSIP_ALIVE] + states[GOSSIP_SUSPECT];
     buffer_text(json, "],\"issuers\":[");
     for (size_t at = 0; at < keys.len; at += ISSUER_SET_KEY_BYTES) {
         char key[ISSUER_PUBLIC_TEXT_BYTES];
@@ -227,18 +218,19 @@ static void write_behind(struct cluster_status *s, const struct line *l)
 /* With its own ID, a rule can tell whether a node that its peers miss runs. */
 static void write_link(struct cluster_status *s, const struct line *l)
 {
-    char labels[CLUSTER_ADDRESS_TEXT_BYTES + 64];
+    char labels[CLUSTER_ADDRESS_TEXT_BYTES + 96];
 
     (void)snprintf(labels,
                    sizeof(labels),
-                   "node=\"%016" PRIx64 "\",address=\"%s\",state=\"%s\"",
+                   "node=\"%016" PRIx64 "\",address=\"%s\",state=\"%s\"%s",
                    l->node,
                    l->address[0] != '\0' ? l->address : "none",
-                   l->self ? "self" : l->state);
+                   l->self ? "self" : l->state,
+                   l->link.disk_failed ? ",cause=\"disk\"" : "");
     metrics_labeled(&s->links,
                     METRICS_TOLD_cluster_member_linked,
                     labels,
-                    l->open || l->self);
+                    l->link.open || l->self);
 }
 
 static void add(struct cluster_status *s, const struct line *l)
@@ -259,7 +251,7 @@ static void add(struct cluster_status *s, const struct line *l)
     }
     if (l->self) {
         s->members.self = l->node;
-    } else if (l->open && !l->unfit &&
+    } else if (l->link.open && !l->link.unfit &&
                s->members.peer_count < SOURCE_RANK_PEERS_MAX) {
         s->members.peers[s->members.peer_count++] = l->node;
     }
@@ -302,7 +294,7 @@ void cluster_status_write(struct cluster_status *s,
     const struct membership *members = hub_membership(hub);
     uint64_t self = hub_identity(hub);
     const struct gossip_member *m;
-    struct states states = {{0}};
+    size_t states[GOSSIP_FORGOTTEN + 1] = {0};
 
     cluster_members_measure(lags, hub);
     pthread_mutex_lock(&s->lock);
@@ -315,7 +307,6 @@ void cluster_status_write(struct cluster_status *s,
                   hub_clock_is_wrong(hub) ? "true" : "false");
     for (size_t i = 0; (m = membership_at(members, i)) != NULL; i++) {
         char address[CLUSTER_ADDRESS_TEXT_BYTES];
-        struct hub_link_stat stat;
         struct line line = {.node = m->id,
                             .self = m->id == self,
                             .state = gossip_state_name(m->state),
@@ -323,19 +314,13 @@ void cluster_status_write(struct cluster_status *s,
                             .urls = m->urls};
 
         cluster_address_print(&m->address, address);
-        hub_link_stat(hub, m->id, &stat);
+        hub_link_stat(hub, m->id, &line.link);
         line.since_ms = now.mono_ms - membership_since_ms(members, i);
-        line.open = stat.open;
-        line.unfit = stat.unfit;
-        line.lag_ms = stat.lag_ms;
-        line.inflight_bytes = stat.inflight_bytes;
         set_behind(&line, &lags->lags[i], now);
         line.clock_known = hub_clock(hub, now, m->id, &line.clock_ms);
         line.reachable = m->state == GOSSIP_ALIVE || m->state == GOSSIP_SUSPECT;
-        states.counts[m->state]++;
-        if (stat.open) {
-            add_partitions(&s->members.partitions, &stat.have);
-        }
+        states[m->state]++;
+        add_partitions(&s->members.partitions, &line.link.have);
         add(s, &line);
     }
     if (hub_clock_is_wrong(hub)) {
@@ -344,7 +329,7 @@ void cluster_status_write(struct cluster_status *s,
                     "It refuses publishes until the clock is corrected.\n");
     }
     write_awaited(s, hub);
-    end(s, hub_issuers(hub), &states);
+    end(s, hub_issuers(hub), states);
     pthread_mutex_unlock(&s->lock);
 }
 
@@ -377,14 +362,14 @@ void cluster_status_write_alone(struct cluster_status *s,
                               .address = "",
                               .urls = urls,
                               .reachable = true};
-    const struct states states = {.counts = {[GOSSIP_ALIVE] = 1}};
+    const size_t states[GOSSIP_FORGOTTEN + 1] = {[GOSSIP_ALIVE] = 1};
 
     pthread_mutex_lock(&s->lock);
     begin(s, identity);
     buffer_text(&s->forms[SHARD_CLUSTER_JSON],
                 ",\"size\":1,\"reachable\":1,\"members\":[");
     add(s, &line);
-    end(s, issuers, &states);
+    end(s, issuers, states);
     pthread_mutex_unlock(&s->lock);
 }
 

@@ -78,6 +78,7 @@ struct log_inbox {
     _Atomic uint64_t forgotten_version; /* see log_crowd_set_complete() */
 
     atomic_bool clock_unchecked; /* see src/io/cluster/cluster_clock.h */
+    atomic_bool failed;          /* see log_turn_exit() */
 
     struct registry *registry; /* NULL: no catalog comes from peers */
     _Atomic uint64_t edition;  /* the last that the log thread has applied */

@@ -11,7 +11,6 @@
 #include "storage/log/log_watch.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 #define WATCH_MS 500
 
@@ -34,7 +33,7 @@ static void exit_if_lost(struct log_watch *watch, struct log_thread *t)
                     why.text,
                     saved ? "no event is lost, so start the node again"
                           : REMEDY);
-        _exit(1);
+        log_turn_exit(t);
     }
     metrics_set(t->options.metrics, log_since_ms, 0);
 }

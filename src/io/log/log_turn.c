@@ -30,6 +30,10 @@
 #define SLOW_SCORE 3
 #define SLOW_IDLE_MS 30000
 
+/* For the cluster thread to send a ping, and for the peers to read it before
+ * the exit resets the connections. */
+#define LAST_PING_MS 250
+
 /* The cluster thread takes a moment to notice a jump of the clock. */
 static void follow_clock(struct log_thread *t)
 {
@@ -79,16 +83,31 @@ bool log_turn_take(struct log_thread *t, uint64_t until_ms)
     return goes_on || commit_waiting(t->commit);
 }
 
+static void wake_cluster(const struct log_thread *t)
+{
+    if (t->on_append != NULL) {
+        t->on_append(t->on_append_context);
+    }
+}
+
+void log_turn_exit(struct log_thread *t)
+{
+    t->inbox.failed = true;
+    wake_cluster(t);
+    (void)usleep(t->options.clustered ? LAST_PING_MS * 1000 : 0);
+    _exit(1);
+}
+
 /* What reached the disk is unknown, and asking again cannot tell (fsync(2) may
  * forget the error): the only honest thing is to end, and to start again from
  * what is there. */
-static _Noreturn void end_process(const struct why *why)
+static _Noreturn void end_process(struct log_thread *t, const struct why *why)
 {
     logger_line(LOGGER_LOG_FAILED,
                 "reason=\"%s\" action=\"the node exits; unacknowledged "
                 "publishes may or may not be stored\"",
                 why->text);
-    _exit(1);
+    log_turn_exit(t);
 }
 
 /* What the log says to the turn; a full one is told of once, until it takes
@@ -96,7 +115,7 @@ static _Noreturn void end_process(const struct why *why)
 static void note_result(struct log_thread *t, int rc, const struct why *why)
 {
     if (rc == RC_IO) {
-        end_process(why);
+        end_process(t, why);
     }
     if (rc != 0 && !t->refusing) {
         logger_line(LOGGER_LOG_REFUSES, "reason=\"%s\"", why->text);
@@ -113,7 +132,7 @@ static void follow_registry(struct log_thread *t, bool review)
 
     if (log_scrubber_follow(t->options.scrubber, &why) != 0 ||
         (review && log_trimmer_review(&t->trimmer, &why) != 0)) {
-        end_process(&why);
+        end_process(t, &why);
     }
 }
 
@@ -124,7 +143,7 @@ static void scrub(struct log_thread *t, bool busy)
     if ((log_trimmer_lacks_catalog(&t->trimmer) &&
          log_trimmer_review(&t->trimmer, &why) != 0) ||
         log_scrubber_step(t->options.scrubber, busy, &why) != 0) {
-        end_process(&why);
+        end_process(t, &why);
     }
 }
 
@@ -189,19 +208,12 @@ static bool ask_cluster(struct log_thread *t)
     return is_new;
 }
 
-static void wake_cluster(const struct log_thread *t)
-{
-    if (t->on_append != NULL) {
-        t->on_append(t->on_append_context);
-    }
-}
-
 static void tell_pruned(struct log_thread *t, int count, struct why *why)
 {
     struct vector have;
 
     if (count == RC_IO) {
-        end_process(why);
+        end_process(t, why);
     }
     if (count > 0) {
         log_seek_vector(t->options.log, &have);
@@ -240,7 +252,7 @@ static bool set_holders(struct log_thread *t, bool sends)
 
     check(!commit_request(t->commit).in_doubt);
     if (rc == RC_IO) {
-        end_process(&why);
+        end_process(t, &why);
     }
     return rc == 0;
 }
@@ -288,7 +300,9 @@ void log_turn_begin(struct log_thread *t)
 }
 
 /* A slow write of events raises the score, and a fast one lowers it, so a
- * single pause of the process or the disk is not reported. */
+ * single pause of the process or the disk is not reported. This only warns. The
+ * setbacks of fitness.h, which move clients, are longer and outlast fast
+ * writes. */
 static void time_write(struct log_thread *t, uint64_t began_ms, bool wrote)
 {
     uint64_t now_ms = clock_now().mono_ms;
@@ -315,7 +329,7 @@ static void commit(struct log_thread *t, struct moment now, bool appends)
     if (appends && (rc != 0 || appended > 0)) {
         note_result(t, rc, &t->why);
     } else if (rc == RC_IO) {
-        end_process(&t->why);
+        end_process(t, &t->why);
     }
     if (appended > 0 && t->options.clustered) {
         log_inbox_written(&t->inbox, now.mono_ms);
@@ -413,7 +427,7 @@ static void save_visible(struct log_thread *t)
     struct why why;
 
     if (log_visible_save(t->options.log, &why) == RC_IO) {
-        end_process(&why);
+        end_process(t, &why);
     }
 }
 
@@ -423,7 +437,7 @@ static void trim(struct log_thread *t)
 
     follow_registry(t, true);
     if (log_trimmer_run(&t->trimmer, t->appended, t->refusing, &why) != 0) {
-        end_process(&why);
+        end_process(t, &why);
     }
     if (t->appended == 0) {
         save_visible(t);
@@ -448,7 +462,7 @@ static void change_windows(struct log_thread *t)
     log_sources_configure(t->options.log, t->work.config);
     if (log_scrubber_configure(t->options.scrubber, t->work.config, &why) !=
         0) {
-        end_process(&why);
+        end_process(t, &why);
     }
     if (t->work.config->source_count > 0) {
         wake_cluster(t);
@@ -474,7 +488,7 @@ static void mend(struct log_thread *t)
     count = log_mend_run(t->options.log, m, t->options.scrubber, &why);
     free(m);
     if (count == RC_IO) {
-        end_process(&why);
+        end_process(t, &why);
     }
     if (count > 0) {
         atomic_fetch_add(&t->inbox.mended, (size_t)count);
@@ -514,7 +528,7 @@ void log_turn_finish(struct log_thread *t)
     }
     rc = log_finish(t->options.log, &why);
     if (rc == RC_IO) {
-        end_process(&why);
+        end_process(t, &why);
     }
     if (rc != 0) {
         logger_line(LOGGER_LOG_JOURNAL,

@@ -67,6 +67,11 @@ void log_turn_run(struct log_thread *t);
 /* After the last turn: save what is visible, and empty the journal. */
 void log_turn_finish(struct log_thread *t);
 
+/* End the process, because the log has failed. A cluster node first lets its
+ * pings say so (PEER_DISK_FAILED), for a short time that does not depend on the
+ * peers. No turn runs meanwhile, so nothing more is acknowledged or shown. */
+_Noreturn void log_turn_exit(struct log_thread *t);
+
 /* For commit_options.answer: post a batch to the shards that it responds to. */
 void log_turn_answer(void *context, struct batch *batch);
 

@@ -305,7 +305,8 @@
     X(cluster_members, "gauge", "Cluster members by state")                    \
     X(cluster_member_linked,                                                   \
       "gauge",                                                                 \
-      "1 if this node has a link to the member; its own state is self")        \
+      "1 if this node has a link to the member; its own state is self. A "     \
+      "member that exited because of its disk has the label cause")            \
     X(cluster_peer_behind_ms,                                                  \
       "gauge",                                                                 \
       "Age of the oldest event that this node has and the peer lacks")         \
@@ -448,7 +449,7 @@ struct metrics {
 #define X(name, kind, help) struct metrics_times name;
     METRICS_TIMES_MAP(X)
 #undef X
-    atomic_uint_least64_t log_since_ms;  /* see disk_stall.h: the log thread */
+    atomic_uint_least64_t log_since_ms;  /* see fitness.h: the log thread */
     atomic_uint_least64_t file_since_ms; /* and any other */
 
     /* For fitness.h. */

@@ -26,6 +26,8 @@
 /* The count is a sample, and connections come and go at the limit. */
 #define DESCRIPTORS_SPARE 8
 
+#define STALLED "has stopped responding, so the node cannot store events"
+
 enum field {
     NODE,
     STATE,
@@ -35,6 +37,7 @@ enum field {
     VERSION,
     READINESS,
     DISK_STALLED,
+    DISK_FAILED,
     UNFIT,
     GAUGES,
     PEERS,
@@ -52,6 +55,7 @@ static const char *const field_names[] = {"node",
                                           "version",
                                           "readiness",
                                           "disk_stalled",
+                                          "disk_failed",
                                           "unfit",
                                           "gauges",
                                           "peers",
@@ -217,15 +221,19 @@ static void check_lag(struct health *h, const struct health_node *n)
     }
 }
 
-static void add_stalled(struct health *h, const struct health_node *n)
+/* `state` continues "The disk of node N". */
+static void add_disk(struct health *h,
+                     const struct health_node *n,
+                     const char *code,
+                     const char *state)
 {
     health_list_add(&h->list,
                     HEALTH_ERROR,
-                    "disk_stalled",
+                    code,
                     about_node(n),
-                    "The disk of node %s has stopped responding, so the node "
-                    "cannot store events.",
-                    n->name);
+                    "The disk of node %s %s.",
+                    n->name,
+                    state);
 }
 
 /* A missing link is reported as such. */
@@ -254,17 +262,11 @@ static void check_missing(struct health *h,
                 "lag were checked.",
                 n->name);
         } else if (json_value_is(reason, "disk_stalled")) {
-            add_stalled(h, n);
+            add_disk(h, n, "disk_stalled", STALLED);
         } else if (json_value_true(n->is[UNFIT]) &&
                    json_value_is(reason, "timeout")) {
             /* It still pings, and of the faults only a disk delays a report. */
-            health_list_add(&h->list,
-                            HEALTH_ERROR,
-                            "disk_slow",
-                            about_node(n),
-                            "The disk of node %s is so slow that the node did "
-                            "not report its state.",
-                            n->name);
+            add_disk(h, n, "disk_slow", "is so slow that it delays the report");
         } else if (!json_value_is(reason, "unlinked")) {
             health_list_add(&h->list,
                             HEALTH_ERROR,
@@ -362,25 +364,19 @@ static void check_disk(struct health *h, const struct health_node *n)
     uint64_t left = gauge(n, "disk_free_bytes");
     uint64_t corrupt = gauge(n, "log_corrupt_records");
 
-    if (bytes_equal_text(n->is[DISK_STALLED], "true")) {
-        add_stalled(h, n);
+    if (json_value_true(n->is[DISK_FAILED])) {
+        add_disk(h,
+                 n,
+                 "disk_failed",
+                 "has failed or lost its data files, so the node has exited. "
+                 "See log.failed in its log");
+    } else if (json_value_true(n->is[DISK_STALLED])) {
+        add_disk(h, n, "disk_stalled", STALLED);
     } else if (gauge(n, "log_write_failing") > 0 &&
                !json_value_is(n->is[READINESS], "directory")) {
-        health_list_add(
-            &h->list,
-            HEALTH_ERROR,
-            "disk_full",
-            about_node(n),
-            "Node %s could not write its last events: its disk is full or "
-            "failing.",
-            n->name);
+        add_disk(h, n, "disk_full", "is full or failing, and refuses events");
     } else if (size > 0 && left < DISK_FULL_BYTES) {
-        health_list_add(&h->list,
-                        HEALTH_ERROR,
-                        "disk_full",
-                        about_node(n),
-                        "The disk of node %s is full.",
-                        n->name);
+        add_disk(h, n, "disk_full", "is full");
     } else if (gauge(n, "disk_slow") > 0) {
         health_list_add(&h->list,
                         HEALTH_WARNING,
