@@ -364,7 +364,7 @@
       "Namespaces whose metrics are added up under the label (other)")         \
     X(backend_failing, "gauge", "1 if a backend fails or hangs, otherwise 0")  \
     X(backend_slow, "gauge", "1 if a backend works but is slow, otherwise 0")  \
-    X(backend_calls, "counter", "Invocations, decisions or key fetches")       \
+    X(backend_calls, "counter", "Calls to a backend, failed or not")           \
     X(backend_failed_calls, "counter", "Backend calls that failed")            \
     X(backend_slow_calls, "counter", "Backend calls that took over a second")  \
     X(backend_call_ms, "counter", "Time that a backend's calls took")          \
