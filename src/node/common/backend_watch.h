@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The health of the backends on which clients wait: handlers, authorizers and
- * identity providers. All shards share one watch under its guard. It also counts
- * the calls to sinks and engines, whose problems backend_report.h leaves out.
+ * identity providers. All shards share one watch under its guard. It also
+ * counts the calls to sinks and engines, whose problems backend_report.h leaves
+ * out.
  *
  * A *use* is one invocation of a handler, one decision or one fetch of keys,
  * and may take several calls. A use is bad if it fails. Judged separately, it
