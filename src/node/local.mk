@@ -490,6 +490,7 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_work.h \
 	%D%/sink/sink_yield.c \
 	%D%/sink/sink_yield.h \
+	%D%/source/source_aged.h \
 	%D%/source/source_digest.c \
 	%D%/source/source_digest.h \
 	%D%/source/source_due.c \

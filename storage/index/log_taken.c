@@ -34,8 +34,7 @@ static void thin(struct log_taken *t)
 
     for (size_t n = 0; n < t->count; n++) {
         if (kept > 0 && n + 1 < t->count &&
-            ((t->marks[n].held_ms < t->clock_ms && !t->marks[n].pinned) ||
-             t->count == LOG_TAKEN_MARKS_MAX) &&
+            (!t->marks[n].pinned || t->count == LOG_TAKEN_MARKS_MAX) &&
             (t->marks[n + 1].ms - t->marks[kept - 1].ms) * LOG_TAKEN_AGE_PART <=
                 t->clock_ms - t->marks[n + 1].ms) {
             continue;
@@ -78,7 +77,7 @@ bool log_taken_now(struct log_taken *t, struct moment now, uint64_t last_place)
         return was_set;
     }
     end_last(t, last_place);
-    /* At a start, no mark is held or pinned yet. */
+    /* At a start, no mark is pinned yet. */
     if (ran || t->count == LOG_TAKEN_MARKS_MAX) {
         thin(t);
     }
@@ -110,18 +109,6 @@ uint64_t log_taken_before(const struct log_taken *t, uint64_t ms)
         count--;
     }
     return count == 0 ? 0 : t->marks[count - 1].place;
-}
-
-void log_taken_hold(struct log_taken *t, uint64_t ms)
-{
-    size_t young = RANK_OF(t->marks, t->count, ms, ms + t->ahead_ms);
-
-    if (young > 0 && young < t->count) {
-        struct log_taken_mark *m = &t->marks[young - 1];
-        uint64_t rest_ms = on_wall(t, m[1].ms) - ms + LOG_TAKEN_STEP_MS;
-
-        m->held_ms = larger(m->held_ms, t->clock_ms + rest_ms);
-    }
 }
 
 void log_taken_pin(struct log_taken *t, uint64_t place)

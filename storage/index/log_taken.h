@@ -27,8 +27,7 @@
 struct log_taken_mark {
     uint64_t place;
     uint64_t ms;
-    uint64_t held_ms; /* see log_taken_hold(); it is not saved */
-    bool pinned;      /* see log_taken_pin(); nor is this */
+    bool pinned; /* see log_taken_pin(); it is not saved */
 };
 
 struct log_taken {
@@ -54,11 +53,6 @@ uint64_t log_taken_ms(const struct log_taken *t, uint64_t place);
 /* A place up to which all was taken before `ms`, of the same clock; 0: none is
  * known. It may be behind the log's last. */
 uint64_t log_taken_before(const struct log_taken *t, uint64_t ms);
-
-/* Events expire because they were taken before `ms`. Keep the last mark that
- * says so until the next one is as old. Without it they would seem younger, and
- * return when the log opens again. Only the log thread, which needs no lock. */
-void log_taken_hold(struct log_taken *t, uint64_t ms);
 
 /* The events up to `place` must not seem younger, however old they get. Keep
  * their mark until log_taken_unpin_all(), or until the marks have no room left.

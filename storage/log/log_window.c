@@ -194,7 +194,6 @@ static int find_old(struct log *log,
     uint64_t taken = log_window_taken_before(log, before_ms);
     struct vector old;
 
-    log_taken_hold(&log->taken, before_ms);
     log_seek_vector(log, &old);
     for (size_t i = 0; i < old.count; i++) {
         struct vector_entry *e = &old.entries[i];
@@ -231,7 +230,9 @@ static bool pass_late(uint64_t place, const struct record *r, void *context)
 {
     struct late_read *read = context;
     struct log_window_late *late = read->late;
+    const struct log_owed *owed = &read->log->expiry.owed;
     uint64_t ms = log_window_since(read->log, place, r->sequence);
+    uint64_t dated_ms = smaller(ms, event_time_ms(r->sequence, r->time_ms));
 
     read->next = place + 1;
     if (r->gone ||
@@ -239,12 +240,15 @@ static bool pass_late(uint64_t place, const struct record *r, void *context)
         return true;
     }
     if (ms < late->ms ||
+        (dated_ms < late->ms && owed->aged != NULL &&
+         r->sequence <= owed->aged(owed->context, r->origin)) ||
         (late->partitions != NULL &&
          r->sequence <= vector_get(late->partitions, r->origin))) {
         late->place = place + 1;
         return true;
     }
-    late->next_ms = larger(ms, 1);
+    /* From then on, another node can report it as aged at any moment. */
+    late->next_ms = larger(dated_ms, 1);
     return false;
 }
 

@@ -17,8 +17,13 @@ struct record;
  * when this node took it, by its own, whichever is earlier: a clock that was
  * ahead makes nothing young, and a copy that came late is as old as the others.
  * What was taken is known to a second, and of what is older, to a sixteenth of
- * its age. An engine's event counts only from when this node took it, so a
+ * its age. An engine's event counts from when this node took it, so a
  * producer's wrong clock neither expires it nor keeps it.
+ *
+ * A node can take such an event long after its peers. So once the event has
+ * aged out on any node (struct log_owed), it counts from the engine's time if
+ * that is earlier. Both must agree, so neither a peer's clock or window nor a
+ * producer's clock can expire it alone.
  *
  * The events of a namespace expire in the order of their places. Those of other
  * namespaces do not hold them up. */
@@ -58,7 +63,8 @@ int log_window_change(struct log *log,
                       uint64_t now_ms,
                       struct why *why);
 
-/* Expired events that must keep their content. Zeroed, there are none. */
+/* What expiry must know of peers and sinks. Zeroed, no expired event must keep
+ * its content, and none has aged out elsewhere. */
 struct log_owed {
     uint64_t linked_from; /* the first place that a linked peer lacks; or 0 */
     uint64_t any_from;    /* the same for any member */
@@ -70,6 +76,9 @@ struct log_owed {
 
     /* Whether a sink still needs an event of a namespace without history. */
     bool (*to_sink)(void *context, const struct record *record);
+
+    /* The last sequence of a partition that has aged out on any node; or 0. */
+    uint64_t (*aged)(void *context, uint64_t origin);
     void *context;
 };
 

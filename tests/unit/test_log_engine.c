@@ -88,6 +88,63 @@ TAP_CASE(an_age_limit_ignores_the_producers_clock)
     fixture_close(log);
 }
 
+/* `context` is the number of the last record that has aged out. */
+static uint64_t aged_number(void *context, uint64_t origin)
+{
+    return origin == PARTITION ? NUMBER(*(uint64_t *)context) : 0;
+}
+
+/* Five records that the engine dated a minute apart, all taken at NOW_MS. */
+static struct log *open_late(uint64_t first_ms, uint64_t *aged)
+{
+    const struct log_window window = {.name_space = bytes_text("orders"),
+                                      .channel = {.events_max = INDEX_UNLIMITED,
+                                                  .bytes_max = INDEX_UNLIMITED},
+                                      .age_max_ms = HOUR_MS};
+    struct log *log = fixture_open(fixture_dir());
+
+    log_window_owe(log,
+                   &(struct log_owed){.aged = aged_number, .context = aged});
+    tap_equal(log_window_change(log, &window, 1, 0, NULL), 0);
+    set_clock(log, NOW_MS);
+    for (uint64_t n = 0; n < 5; n++) {
+        put(log, n + 1, first_ms + n * 60000);
+    }
+    return log;
+}
+
+static size_t held_at(struct log *log, uint64_t now_ms)
+{
+    uint64_t places[8];
+
+    set_clock(log, now_ms);
+    tap_equal(log_window_expire(log, now_ms, NULL), 0);
+    return index_last(log_index(log), bytes_text("/orders/a"), places, 8);
+}
+
+TAP_CASE(a_late_record_expires_when_it_has_aged_out_on_another_node)
+{
+    uint64_t aged = 0;
+    struct log *log = open_late(NOW_MS - 2 * HOUR_MS, &aged);
+
+    for (; aged <= 5; aged++) {
+        tap_equal(held_at(log, NOW_MS), 5 - aged);
+    }
+    fixture_close(log);
+}
+
+/* The other node's clock is ahead, or its window is shorter. */
+TAP_CASE(another_node_expires_no_record_that_the_engine_dates_in_the_window)
+{
+    uint64_t aged = 5;
+    struct log *log = open_late(NOW_MS - HOUR_MS, &aged);
+
+    for (uint64_t n = 0; n <= 5; n++) {
+        tap_equal(held_at(log, NOW_MS + n * 60000), 5 - n);
+    }
+    fixture_close(log);
+}
+
 static unsigned format_of(const char *dir)
 {
     struct log *log = fixture_open(dir);

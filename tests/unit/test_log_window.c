@@ -761,27 +761,6 @@ TAP_CASE(a_floor_spares_a_new_partition_and_a_topic_that_was_created_again)
     }
 }
 
-/* A start knows only the marks, so they must not say less than before. */
-TAP_CASE(an_engine_record_that_is_too_old_never_seems_younger)
-{
-    const struct log_window window = {.name_space = bytes_text("engine"),
-                                      .channel = {.events_max = INDEX_UNLIMITED,
-                                                  .bytes_max = INDEX_UNLIMITED},
-                                      .age_max_ms = 130000};
-    struct log *log = fixture_open(fixture_dir());
-
-    tap_equal(log_window_change(log, &window, 1, 0, NULL), 0);
-    for (uint64_t ms = 1000; ms < 2 * window.age_max_ms; ms += 1000) {
-        uint64_t old_ms = ms - smaller(ms, window.age_max_ms);
-
-        take_record(log, OTHER, ENGINE, ms);
-        expire_at(log, ms);
-        tap_check(log_window_taken_before(log, old_ms) + 1 >=
-                  index_expired_before(log_index(log), window.name_space));
-    }
-    fixture_close(log);
-}
-
 TAP_CASE(age_is_found_far_behind_the_last_mark)
 {
     struct log *log =

@@ -13,9 +13,11 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/config/apis.h"
+#include "src/node/config/source_rules.h"
 #include "src/node/erasure/erasure_copies.h"
 #include "src/node/erasure/floor.h"
 #include "src/node/sink/sink_record.h"
+#include "src/node/source/source_aged.h"
 #include "storage/index/index_usage.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_erased.h"
@@ -125,24 +127,6 @@ static void configure_sinks(struct log_sinks *s,
     follow_sinks(s, registry);
 }
 
-/* For struct log_owed; `context` is a struct log_sinks. */
-static bool is_owed_to_sink(void *context, const struct record *record)
-{
-    const struct log_sinks *s = context;
-
-    for (size_t n = 0; n < s->count; n++) {
-        const struct log_sink *item = &s->items[n];
-
-        if (item->cursor != NULL &&
-            vector_get(item->cursor, record->origin) < record->sequence &&
-            channel_name_covers(channel_name_view(&item->pattern),
-                                record->channel)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 enum stage { STAGE_IDLE, STAGE_SCRUB, STAGE_WIPE };
 
 struct log_scrubber {
@@ -178,6 +162,61 @@ struct log_scrubber {
     uint64_t blanked;
     uint64_t wiped;
 };
+
+/* For struct log_owed; `context` is the scrubber. */
+static bool is_owed_to_sink(void *context, const struct record *record)
+{
+    const struct log_sinks *s = &((struct log_scrubber *)context)->sinks;
+
+    for (size_t n = 0; n < s->count; n++) {
+        const struct log_sink *item = &s->items[n];
+
+        if (item->cursor != NULL &&
+            vector_get(item->cursor, record->origin) < record->sequence &&
+            channel_name_covers(channel_name_view(&item->pattern),
+                                record->channel)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t log_scrubber_aged(void *context, uint64_t origin)
+{
+    struct registry *r = log_scrubber_registry(context);
+
+    return r != NULL ? registry_get_u64(r, SOURCE_AGED_KEY_OF(origin)) : 0;
+}
+
+/* The marks of arrival are coarse, so a key changes about 16 times in a window,
+ * and at most once a second. If a node overwrites a higher number that it has
+ * not heard of, the other node writes that again. */
+int log_scrubber_share_aged(struct log_scrubber *s, struct why *why)
+{
+    const struct config_snapshot *config = s->sinks.config;
+    uint64_t now_ms = clock_now().wall_ms;
+
+    for (size_t i = 0; config != NULL && i < config->source_count; i++) {
+        const struct namespace_rules *n = config->sources[i];
+        uint64_t place = log_window_taken_before(
+            s->options.log, now_ms - smaller(now_ms, n->window.age_max_ms));
+        struct vector old;
+
+        if (log_seek_passed(s->options.log, place, &old, why) != 0) {
+            return RC_IO;
+        }
+        for (size_t p = 0; p < n->source->count; p++) {
+            uint64_t id = n->source->partitions[p].origin;
+            uint64_t last = vector_get(&old, id);
+
+            if (last > 0 && last > log_scrubber_aged(s, id)) {
+                registry_put_u64(
+                    s->options.registry, now_ms, SOURCE_AGED_KEY_OF(id), last);
+            }
+        }
+    }
+    return 0;
+}
 
 static struct erasure_event event_of(const struct record *r)
 {
@@ -233,8 +272,8 @@ struct log_scrubber *log_scrubber_new(const struct log_scrubber_options *o)
                                         .registry = o->registry,
                                         .log = log_view_lookup(o->log)};
     buffer_init(&s->copied, SIZE_MAX / 4);
-    s->owed =
-        (struct log_owed){.to_sink = is_owed_to_sink, .context = &s->sinks};
+    s->owed = (struct log_owed){
+        .to_sink = is_owed_to_sink, .aged = log_scrubber_aged, .context = s};
     s->pass_ms = next_pass_ms(s);
     s->erasing = (struct log_scrub){.task = INDEX_TO_ERASE,
                                     .is_erased = visit_record,

@@ -79,6 +79,14 @@ int log_scrubber_review(struct log_scrubber *s,
                         uint64_t removals_from,
                         struct why *why);
 
+/* Note in the registry how far the sources' partitions have aged out on this
+ * node (src/node/source/source_aged.h). RC_IO. */
+int log_scrubber_share_aged(struct log_scrubber *s, struct why *why);
+
+/* The last sequence of a partition that any node has noted; 0: none. `context`
+ * is the scrubber. */
+uint64_t log_scrubber_aged(void *context, uint64_t origin);
+
 /* A repair is about to write records that may be erased. */
 void log_scrubber_repairing(struct log_scrubber *s);
 

@@ -99,6 +99,7 @@ int log_trimmer_review(struct log_trimmer *t, struct why *why)
     }
     /* A starting node has expired nothing while its clock was unchecked. */
     if (log_window_expire(t->log, clock_now().wall_ms, why) != 0 ||
+        log_scrubber_share_aged(t->scrubber, why) != 0 ||
         hide_backlog(t, why) != 0) {
         return RC_IO;
     }

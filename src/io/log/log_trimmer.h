@@ -28,7 +28,8 @@ bool log_trimmer_lacks_catalog(struct log_trimmer *t);
 /* Before a single node has readers: hide what expired while it was stopped. */
 void log_trimmer_start(struct log_trimmer *t);
 
-/* log_scrubber_review() with what the cluster is owed. RC_IO. */
+/* Expire events, tell the peers how far sources have aged out, and call
+ * log_scrubber_review() with what the cluster is owed. RC_IO. */
 int log_trimmer_review(struct log_trimmer *t, struct why *why);
 
 /* Tell the log what the registry needs and allows. Each run does it too. */

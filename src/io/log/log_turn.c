@@ -64,6 +64,11 @@ bool log_turn_take(struct log_thread *t, uint64_t until_ms)
     while ((node = list_pop_front(&t->work.batches)) != NULL) {
         struct batch *batch = list_entry(node, struct batch, node);
 
+        if (batch_is_engine(batch) &&
+            log_scrubber_aged(t->options.scrubber, batch->origin) >
+                log_seek_last(t->options.log, batch->origin)) {
+            t->trimmed_ms = 0; /* its records may expire in this turn */
+        }
         if (!batch_is_engine(batch) ||
             log_sources_admit(&t->sources, t->options.log, batch->origin)) {
             commit_store(t->commit, batch);
@@ -341,7 +346,8 @@ static void commit(struct log_thread *t, struct moment now, bool appends)
                     "events=%zu reason=\"durability is memory\"",
                     lost);
     }
-    follow_registry(t, false); /* a floor may cover the new events */
+    /* A floor may cover the new events, or they have aged out at a peer. */
+    follow_registry(t, t->trimmed_ms == 0);
     deliver(t);
     if (t->work.shown != NULL) {
         t->trimmer.joining = false;

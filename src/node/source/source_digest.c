@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "cluster/shared/registry_key.h"
+#include "src/node/source/source_aged.h"
 #include "src/node/source/source_record.h"
 
 #include <string.h>
@@ -331,14 +332,14 @@ void source_digest_tick(struct source_reader *r,
 
 void source_digest_retire(const struct source_reader *r, uint64_t wall_ms)
 {
+    const char *kinds[] = {LAST_KEY, START_KEY, SHARED_KEY, SOURCE_AGED_KEY};
     struct registry *registry = r->options.registry;
 
     for (size_t i = 0; i < r->source->count; i++) {
-        uint64_t origin = r->source->partitions[i].origin;
+        uint64_t id = r->source->partitions[i].origin;
 
-        registry_key_remove(registry, wall_ms, REGISTRY_KEY(LAST_KEY, origin));
-        registry_key_remove(registry, wall_ms, REGISTRY_KEY(START_KEY, origin));
-        registry_key_remove(
-            registry, wall_ms, REGISTRY_KEY(SHARED_KEY, origin));
+        for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
+            registry_key_remove(registry, wall_ms, REGISTRY_KEY(kinds[k], id));
+        }
     }
 }

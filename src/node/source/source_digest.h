@@ -71,7 +71,7 @@ uint64_t source_digest_conflict(const struct source_reader *r,
                                 uint64_t epoch,
                                 uint64_t *ret_ms);
 
-/* Removes the registry's digests of the source. */
+/* Removes the registry's keys of the source's partitions. */
 void source_digest_retire(const struct source_reader *r, uint64_t wall_ms);
 
 /* Whether damage has left nothing to compare with that record. The engine may
