@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/inlining.h"
 #include "base/input/plain_text.h"
+#include "base/larger.h"
 #include "base/splitmix.h"
 #include "base/text.h"
 #include "proto/appsync/answer.h"
@@ -42,6 +43,9 @@
 /* Bounds the copies of a raw event in memory, and the work of one step. Each
  * channel also counts a part of the request, for checking its signature. */
 #define STEP_BYTES ((size_t)1 << 20)
+
+/* What a refused channel counts, because nothing else slows its sender down. */
+#define REFUSAL_BYTES (STEP_BYTES / 16)
 
 struct batch_errand {
     struct errand errand;
@@ -104,7 +108,9 @@ static void finish(struct client *client, struct moment now)
         }
     }
     buffer_clear(text);
-    answer_publish_result(text, bytes_of(NULL, 0), e->outcomes, e->count);
+    if (e->problem == PROBLEM_NONE) {
+        answer_publish_result(text, bytes_of(NULL, 0), e->outcomes, e->count);
+    }
     shard_count(client->shard, publishes_refused, e->problem != PROBLEM_NONE);
     http_answer_finish(client, now, e->problem, &e->words, buffer_view(text));
     close_errand(client);
@@ -315,6 +321,36 @@ static struct bytes raw_event(struct client *c, bool text)
     return buffer_view(&c->shard->scratch);
 }
 
+/* The first channel in `rest` has met a limit. Those that follow it in the same
+ * namespace get that result without being judged, unless the limit depends on
+ * the channel. */
+static void raw_skip(struct client *c, struct bytes rest, enum problem problem)
+{
+    struct batch_errand *e = errand_of(c);
+    struct channel_name name;
+    struct bytes channel;
+    struct bytes prefix;
+
+    if (limit_name(problem) == NULL || problem == PROBLEM_LIMIT_VALUE_BYTES ||
+        problem == PROBLEM_LIMIT_VALUE_MEMORY ||
+        problem == PROBLEM_LIMIT_NAMESPACE_CHANNELS) {
+        return;
+    }
+    check(http_query_next(c, &rest, "channel", &channel));
+    check(channel_name_parse(channel, &name) == 0);
+    prefix = channel_name_view(&name);
+    prefix.len = smaller(prefix.len, channel_name_namespace(&name).len + 2);
+    while (bytes_ends_with(prefix, bytes_text("/")) &&
+           http_query_next(c, &rest, "channel", &channel) &&
+           bytes_starts_with(channel, prefix)) {
+        struct answer_outcome *o = &e->outcomes[++e->next];
+
+        o->problem = problem;
+        splitmix_uuid(&c->shard->publishes->random, o->identifier);
+        e->query = rest;
+    }
+}
+
 /* Publish to the next few channels, once the previous ones have results. */
 static void raw_step(struct client *c, struct bytes none)
 {
@@ -329,13 +365,15 @@ static void raw_step(struct client *c, struct bytes none)
     for (size_t cost = 0; e->next < e->count && cost < STEP_BYTES; e->next++) {
         enum problem problem = c->shard->draining ? PROBLEM_BUSY : e->stop;
         bool overdue = c->delays == PACE_DELAYS_MAX;
-        struct bytes rest = e->query;
+        struct bytes query = e->query;
+        struct bytes rest = query;
 
         if (problem == PROBLEM_NONE) {
             check(http_query_next(c, &rest, "channel", &msg.channel));
             msg.idempotency.count = 0;
             problem = http_publish_one(c, &e->ask, &msg);
             cost += msg.events[0].len + http_request_held(c->request) / 8;
+            cost += problem != PROBLEM_NONE ? REFUSAL_BYTES : 0;
         }
         if (problem == PROBLEM_PENDING ||
             (problem == PROBLEM_BUSY && e->awaited > 0)) {
@@ -347,6 +385,9 @@ static void raw_step(struct client *c, struct bytes none)
         if (problem != PROBLEM_NONE) {
             e->stop = overdue ? problem : e->stop;
             raw_fail(c, e->next, problem);
+        }
+        if (problem != PROBLEM_NONE && e->stop == PROBLEM_NONE) {
+            raw_skip(c, query, problem);
         }
     }
     if (e->next == e->count) {

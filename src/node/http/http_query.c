@@ -78,6 +78,11 @@ bool http_query_next(struct client *c,
                      struct bytes *ret)
 {
     for (struct bytes pair, name; bytes_split(rest, '&', &pair);) {
+        /* A raw publish has 1,000 parameters, so few may be decoded. */
+        if (pair.len == 0 ||
+            (pair.data[0] != (uint8_t)wanted[0] && pair.data[0] != '%')) {
+            continue;
+        }
         *ret = name = pair;
         (void)bytes_split(ret, '=', &name);
         buffer_clear(&c->shard->text);
