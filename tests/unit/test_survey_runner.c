@@ -53,14 +53,20 @@ static void end(void)
 }
 
 /* Its status is 0 while the survey runs. */
-static struct call *client_asks(const struct survey_topic *topic)
+static struct call *user_asks(uint32_t user, const struct survey_topic *topic)
 {
     struct call *call = call_new(&calls, NULL, NULL, NULL);
 
+    call->user = user;
     call->survey = topic;
     buffer_text(&call->body, "{}");
     survey_runner_call(&runner, call);
     return call;
+}
+
+static struct call *client_asks(const struct survey_topic *topic)
+{
+    return user_asks(0, topic);
 }
 
 static void peer_asks(const struct survey_topic *topic)
@@ -94,6 +100,20 @@ TAP_CASE(each_topic_has_its_own_bound_for_clients)
     }
     tap_equal(client_asks(&connection_list_topic)->status, 429);
     tap_equal(client_asks(&connection_close_topic)->status, 0);
+    end();
+}
+
+TAP_CASE(one_user_leaves_room_for_the_survey_of_another)
+{
+    enum { EVE = 1, BOB = 3 };
+
+    begin(NULL);
+    for (int i = 0; i < BOUND - 1; i++) {
+        tap_equal(user_asks(EVE, &connection_list_topic)->status, 0);
+    }
+    tap_equal(user_asks(EVE, &connection_list_topic)->status, 429);
+    tap_equal(user_asks(EVE, &connection_close_topic)->status, 0);
+    tap_equal(user_asks(BOB, &connection_list_topic)->status, 0);
     end();
 }
 

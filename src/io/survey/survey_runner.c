@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/container/share.h"
 #include "base/larger.h"
 #include "src/node/api/survey_topics.h"
 #include "src/node/common/call.h"
@@ -14,7 +15,8 @@
 #include <stdlib.h>
 
 /* Of each topic, so that polls which wait for a frozen peer leave room for an
- * admin's close and a health check. As many again run for this node's peers. */
+ * admin's close and a health check. As many again run for this node's peers.
+ * Users who may erase or recheck start surveys too, so each has a share. */
 #define JOBS_MAX 32
 
 /* Commands wait ten seconds, and `weir explain` needs two surveys. */
@@ -26,6 +28,7 @@ struct survey_job {
     struct buffer question;
     uint64_t number;
     uint64_t peer; /* that asks; 0: a client of this node */
+    uint32_t user; /* of that client; see share_user() */
 
     struct survey_task *tasks;
     size_t task_count;
@@ -107,9 +110,11 @@ static void on_timer(uv_timer_t *timer)
 
 static bool is_full(const struct survey_runner *r,
                     const struct survey_topic *topic,
-                    bool for_peers)
+                    bool for_peers,
+                    uint32_t user)
 {
     size_t count = 0;
+    size_t own = 0;
 
     list_each(node, &r->jobs)
     {
@@ -117,8 +122,9 @@ static bool is_full(const struct survey_runner *r,
             list_entry(node, struct survey_job, node);
 
         count += job->topic == topic && (job->peer != 0) == for_peers;
+        own += job->topic == topic && user != 0 && job->user == user;
     }
-    return count >= JOBS_MAX;
+    return !share_allows(own, count + 1, JOBS_MAX);
 }
 
 static struct survey_job *start_job(struct survey_runner *r,
@@ -168,13 +174,14 @@ void survey_runner_call(struct survey_runner *r, struct call *call)
         call->survey->timeout_ms > 0 ? call->survey->timeout_ms : TIMEOUT_MS;
     struct survey_job *job;
 
-    if (is_full(r, call->survey, false)) {
+    if (is_full(r, call->survey, false, call->user)) {
         return_call(r, call, 429);
         return;
     }
     job = start_job(r, call->survey, buffer_view(&call->body));
     job->number = ++r->number;
     job->call = call;
+    job->user = call->user;
     uv_update_time(r->timer.loop);
     job->due_ms = uv_now(r->timer.loop) + timeout_ms;
     job->members_known = r->options.cluster == NULL;
@@ -265,7 +272,7 @@ static void take_question(struct survey_runner *r,
         refusal.outcome = PEER_OUTCOME_FAILED;
     } else if (r->stopping) {
         refusal.outcome = PEER_OUTCOME_STOPPING;
-    } else if (is_full(r, topic, true)) {
+    } else if (is_full(r, topic, true, 0)) {
         refusal.outcome = PEER_OUTCOME_BUSY;
     } else {
         struct survey_job *job = start_job(r, topic, question);

@@ -39,7 +39,8 @@ void survey_runner_close(struct survey_runner *r);
 void survey_runner_done(struct survey_runner *r);
 
 /* A shard's call with a `survey`. It goes back with the status 200, 429 if too
- * many of its topic run, or 500 if the result is too large. */
+ * many of its topic run, in all or for its user, or 500 if the result is too
+ * large. */
 void survey_runner_call(struct survey_runner *r, struct call *call);
 
 /* MAIL_TASK from a shard, or MAIL_SURVEY from the cluster's thread. */

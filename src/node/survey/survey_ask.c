@@ -121,6 +121,7 @@ enum problem survey_ask_keeping(struct client *client,
     buffer_append(&e->kept, kept);
     e->call = call_new(&shard->calls, NULL, on_result, client);
     e->call->survey = topic;
+    e->call->user = client->user;
     buffer_append(&e->call->body, question);
     http_answer_later(client);
     return PROBLEM_NONE;
