@@ -18,13 +18,14 @@
 
 #define KEY_DAYS 365
 #define DAY_S UINT64_C(86400)
-#define URL "http://127.0.0.1:8080"
+#define URL "http://127.0.0.1:%s"
 
 static int run(const struct options *o);
 
 static const struct options_entry entries[] = {
     {"jwt", "ISSUER", "Accept users' JWTs, signed with jwt.secret.", false},
     {"origin", "ORIGIN", "Allow only pages from these origins.", true},
+    {"node", "HOST", "A node of the cluster; name this one first.", true},
 };
 
 const struct command init_command = {
@@ -91,9 +92,10 @@ static int make_key(const char *dir,
     int rc = file_join(dir, name, path, why);
 
     (void)snprintf(key.id, sizeof(key.id), "%s", name);
-    return rc == 0 ? key_file_make(
-                         path, issuer, !rights_of_operator(role), &key, why)
-                   : rc;
+    return rc != 0 || file_exists(path)
+               ? rc
+               : key_file_make(
+                     path, issuer, !rights_of_operator(role), &key, why);
 }
 
 /* As a value in weir.conf, where ${ would begin a variable. */
@@ -123,6 +125,31 @@ static int make_secret(const char *dir, struct why *why)
                : file_create(path, 0600, bytes_text(hex), why);
 }
 
+/* The node runs as a service, and serves clients only over TLS. Its address
+ * limit has room for 500 users with all of their connections. */
+static void print_cluster(const struct options *o, struct buffer *text)
+{
+    const char *host = options_value(o, "node");
+
+    buffer_printf(text,
+                  "search_working_directory = false\n"
+                  "data_dir = \"/var/lib/weir\"\n"
+                  "listen = none # no plain HTTP\n"
+                  "admin.listen = 127.0.0.1:8090 # the console\n"
+                  "limits.address_connections_max = 10000\n\n"
+                  "tls.listen = \"%s:8443\"\n"
+                  "tls { certificate = cert.pem; key = key.pem }\n\n"
+                  "cluster.listen = \"%s:7946\"\n"
+                  "cluster.secret_file = secret\n"
+                  "cluster.join = [",
+                  host,
+                  host);
+    for (size_t i = 0; (host = options_value_at(o, "node", i)); i++) {
+        buffer_printf(text, "%s\"%s:7946\"", i == 0 ? "" : ", ", host);
+    }
+    buffer_text(text, "]\n");
+}
+
 static int make_config(const struct options *o,
                        const char *dir,
                        struct why *why)
@@ -133,11 +160,16 @@ static int make_config(const struct options *o,
     char path[FILE_PATH_BYTES_MAX];
     int rc = file_join(dir, "weir.conf", path, why);
 
+    buffer_text(&text,
+                "# weir.conf(5) explains all settings; weir serve "
+                "--sample-config prints them.\n");
+    if (options_has(o, "node")) {
+        print_cluster(o, &text);
+    } else {
+        buffer_printf(
+            &text, "data_dir = \"%s/data\"\nlisten = 127.0.0.1:8080\n", value);
+    }
     buffer_printf(&text,
-                  "# weir.conf(5) explains all settings; weir serve "
-                  "--sample-config prints them.\n"
-                  "data_dir = \"%s/data\"\n"
-                  "listen = 127.0.0.1:8080\n"
                   "cluster.when_isolated = disconnect # once it has peers\n\n"
                   "# Trusted issuers. To issue a key: weir key issue --issuer "
                   "'%s/issuer'\n"
@@ -151,7 +183,6 @@ static int make_config(const struct options *o,
                   "namespace \"default\" {\n"
                   "    user_limit { events = 100; bytes = 1M; period = 10s }\n"
                   "}\n",
-                  value,
                   dir,
                   value);
     for (size_t i = 0; (origin = options_value_at(o, "origin", i)); i++) {
@@ -176,13 +207,16 @@ static int make_config(const struct options *o,
                       value);
         rc = make_secret(dir, why);
     }
-    return rc == 0 ? file_create(path, 0644, buffer_view(&text), why) : rc;
+    rc = rc == 0 ? file_create(path, 0644, buffer_view(&text), why) : rc;
+    return rc == 0 ? 0
+                   : why_wrap(why, rc, "only the issuer and keys are set up");
 }
 
 static int run(const struct options *o)
 {
     char dir[FILE_PATH_BYTES_MAX];
     char issuer[FILE_PATH_BYTES_MAX];
+    const char *port = options_has(o, "node") ? "8090" : "8080";
     struct why why;
     int rc;
 
@@ -194,6 +228,9 @@ static int run(const struct options *o)
 
         if (!text_is_word(bytes_text(value), "-._~:/@[]*")) {
             fault = "expected letters, digits or -._~:/@[]*";
+        } else if (strcmp(name, "node") == 0 && strchr(value, ':') != NULL &&
+                   !bytes_ends_with(bytes_text(value), bytes_text("]"))) {
+            fault = "expected a host without a port, or [IPv6]";
         }
         if (fault != NULL) {
             return options_complain(o->command, "--%s: %s", name, fault);
@@ -201,7 +238,7 @@ static int run(const struct options *o)
     }
     rc = find(o->operands[0], dir, &why);
     rc = rc != 0 ? rc : file_join(dir, "issuer", issuer, &why);
-    rc = rc != 0 ? rc : issuer_create(issuer, &why);
+    rc = rc != 0 || file_exists(issuer) ? rc : issuer_create(issuer, &why);
     rc = rc != 0 ? rc : make_key(dir, issuer, "admin-key", RIGHT_ADMIN, &why);
     rc = rc != 0 ? rc
                  : make_key(dir, issuer, "monitor-key", RIGHT_MONITOR, &why);
@@ -217,6 +254,8 @@ static int run(const struct options *o)
            KEY_DAYS,
            dir,
            dir,
-           dir);
+           port,
+           dir,
+           port);
     return 0;
 }
