@@ -490,6 +490,11 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "The revocation limit is reached: repeat the request with "
               "--force (in JSON, set force to true), and raise "
               "limits.revocations_max"),
+    /* It can last for hours, and clients retry 429 and LimitExceededError. */
+    [PROBLEM_LIMIT_USER_QUOTA] =
+        ALIKE(403,
+              "QuotaExceededError",
+              "Quota exceeded: " PROBLEM_USER_QUOTA_SETTING),
 #define X(name, setting)     \
     [PROBLEM_LIMIT_##name] = \
         ALIKE(429, "LimitExceededError", "Limit exceeded: " setting),

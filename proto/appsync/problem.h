@@ -22,10 +22,14 @@
     X(NAMESPACE_CHANNELS, "the namespace's channels_max")                     \
     X(VALUE_BYTES, "the value quota, a quarter of log.bytes_max")             \
     X(VALUE_MEMORY, "the value quota, three quarters of log.index_bytes_max") \
+    X(VALUE_USERS, "the users' part of the value quota")                      \
     X(USER_CONNECTIONS, "limits.user_connections_max")                        \
     X(ADDRESS_CONNECTIONS, "limits.address_connections_max")                  \
     X(ADDRESS_CONNECTS, "limits.address_connections_per_second")              \
     X(WEBSOCKETS, "limits.websockets_per_second")
+
+/* The setting of PROBLEM_LIMIT_USER_QUOTA, which has another status. */
+#define PROBLEM_USER_QUOTA_SETTING "the namespace's user_limit.bytes_per_day"
 
 enum problem {
     PROBLEM_NONE,
@@ -142,7 +146,8 @@ enum problem {
 #define X(name, setting) PROBLEM_LIMIT_##name,
     PROBLEM_LIMIT_MAP(X)
 #undef X
-        PROBLEM_COUNT,
+        PROBLEM_LIMIT_USER_QUOTA,
+    PROBLEM_COUNT,
 };
 
 /* What is said of one case in place of what the table has; "": that. */

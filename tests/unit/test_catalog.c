@@ -389,6 +389,36 @@ TAP_CASE(iteration_yields_the_resources_of_one_kind_and_api_in_order)
     expect_names(&c, RESOURCE_SINK, NULL, "", "hjl");
 }
 
+TAP_CASE(a_namespace_is_stored_with_a_spec_for_each_release)
+{
+    static const char *const blobs[] = {
+        "{\"settings\":{},\"tags\":{}}", /* for 0.18.0 */
+        "",
+        "{\"settings\":{\"user_limit\":{\"events\":1}},\"tags\":{}}", /* 0.19.0
+                                                                       */
+        "{\"settings\":{\"user_limit\":{\"events\":1,\"bytes_per_day\":2}},"
+        "\"tags\":{\"weir:user_limit.bytes_per_day\":\"3\"}}"};
+    struct resource r = {.kind = RESOURCE_NAMESPACE,
+                         .api = "a",
+                         .name = "n",
+                         .stack = "",
+                         .spec = bytes_text(blobs[3])};
+    SCRATCH(expected);
+    SCRATCH(kept);
+
+    resource_put_identity(&r, &expected);
+    resource_put_text("", &expected);
+    buffer_u64(&expected, 0);
+    buffer_u64(&expected, 0);
+    for (size_t i = 0; i < 4; i++) {
+        buffer_blob(&expected, bytes_text(blobs[i]));
+    }
+    resource_put(&r, &kept);
+    tap_check(bytes_equal(buffer_view(&kept), buffer_view(&expected)));
+    tap_check(resource_take(buffer_view(&expected), &r));
+    tap_equal_text(r.spec, blobs[3]);
+}
+
 TAP_CASE(an_arn_names_an_api_or_a_namespace)
 {
     struct resource r;

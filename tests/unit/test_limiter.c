@@ -55,6 +55,48 @@ TAP_CASE(a_crowd_does_not_have_one_forgiven_who_owes_more)
     limiter_free(l);
 }
 
+#define HOUR_MS UINT64_C(3600000)
+
+TAP_CASE(a_quota_passes_at_once_and_refills_in_a_day)
+{
+    const uint64_t sizes[] = {2400, 24 << 20, UINT64_C(8) << 30};
+
+    for (size_t i = 0; i < 3; i++) {
+        const struct limiter_quota q = {1, sizes[i]};
+        struct limiter *l = limiter_new(1, (struct guard){0});
+        uint64_t all = q.per_day;
+
+        tap_check(!limiter_spend_quota(l, 0, q, all + 1, LIMITER_TRY));
+        tap_check(limiter_spend_quota(l, 0, q, all, LIMITER_TRY));
+        tap_check(!limiter_spend_quota(l, 0, q, 1, LIMITER_TRY));
+        tap_check(
+            !limiter_spend_quota(l, 6 * HOUR_MS - 1, q, all / 4, LIMITER_TRY));
+        tap_check(limiter_spend_quota(l, 6 * HOUR_MS, q, all / 4, LIMITER_TRY));
+        tap_check(
+            limiter_spend_quota(l, 30 * HOUR_MS, q, 9 * all, LIMITER_OWE));
+        tap_check(
+            !limiter_spend_quota(l, 54 * HOUR_MS - 1, q, 0, LIMITER_LOOK));
+        tap_check(limiter_spend_quota(l, 54 * HOUR_MS, q, 0, LIMITER_LOOK));
+        limiter_free(l);
+    }
+}
+
+TAP_CASE(a_million_light_users_do_not_renew_the_quotas_of_heavy_ones)
+{
+    struct limiter *l = limiter_new(1, (struct guard){0});
+    struct limiter_quota q = {.per_day = 20 << 20};
+
+    for (q.whose = 1; q.whose <= 1001000; q.whose++) {
+        uint64_t amount = q.whose <= 1000 ? q.per_day : 100000;
+
+        tap_check(limiter_spend_quota(l, 0, q, amount, LIMITER_TRY));
+    }
+    for (q.whose = 1; q.whose <= 1000; q.whose++) {
+        tap_check(!limiter_spend_quota(l, 0, q, 1000, LIMITER_TRY));
+    }
+    limiter_free(l);
+}
+
 TAP_CASE(the_connections_of_100000_users_are_counted_exactly_and_freed)
 {
     struct limiter *l = limiter_new(1, (struct guard){0});

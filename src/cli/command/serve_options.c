@@ -22,7 +22,10 @@
 #include "src/io/tls/tls_context.h"
 #include "src/node/config/auth_rules.h"
 
+#include <inttypes.h>
 #include <time.h>
+
+#define FEW_USERS 20
 
 static void print_settings(void (*print)(struct buffer *out))
 {
@@ -337,6 +340,24 @@ static void say_doubt(const char *setting, const char *reason)
     say_line("weir serve", "warning: %s: %s", setting, reason);
 }
 
+/* A note and no warning, because an application may trust its users. */
+static void say_users_to_fill(const struct settings *s)
+{
+    uint64_t users = settings_doubts_users_to_fill(s);
+
+    if (users < FEW_USERS) {
+        say_line("weir serve",
+                 "note: %" PRIu64 " %s can fill the log in a day%s; set or "
+                                  "lower bytes_per_day, or raise log.bytes_max",
+                 users,
+                 users == 1 ? "user within the limits"
+                            : "users within their limits",
+                 users > 1 && s->cluster.listen.host[0] != '\0'
+                     ? ", or fewer through several nodes"
+                     : "");
+    }
+}
+
 /* Root reads every file, but a service manager starts the node as its user. */
 static void say_verdict(const char *config, const struct settings *s)
 {
@@ -377,6 +398,7 @@ static int read_config(const struct options *o, struct settings *s)
     }
     settings_doubts_tell(s, false, say_doubt);
     settings_doubts_check(s, say_doubt);
+    say_users_to_fill(s);
     plane_check((struct plane_source){s, &said}, &warnings);
     for (size_t i = 0; i < warnings.count; i++) {
         say_line("weir serve", "warning: %s", warnings.items[i]);

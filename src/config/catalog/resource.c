@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is kept, with texts as blobs that end in a NUL:
  *     u8 kind, api, name, stack, u64 created_s, u64 modified_s, spec, made
- * Releases up to 0.18.0 do not serve a namespace with an unknown setting. The
- * stored `spec` therefore omits user_limit, and in that case the complete spec
- * follows `made`, where those releases ignore it. */
+ * A release does not serve a namespace with an unknown setting, but ignores
+ * blobs after those that it knows. The stored `spec` therefore omits
+ * user_limit, for 0.18.0. If the namespace has it, a spec without bytes_per_day
+ * follows `made`, for 0.19.0, and if it has that too, the complete spec. */
 #include "src/config/catalog/resource.h"
 
 #include "base/alloc.h"
@@ -83,19 +84,20 @@ bool resource_take_identity(struct bytes *rest, struct resource *ret)
            resource_take_text(rest, &ret->name);
 }
 
-static void print_without_user_limit(struct bytes object, struct buffer *out)
+static void print_without(struct bytes object,
+                          const char *setting,
+                          struct buffer *out)
 {
     buffer_u8(out, '{');
     for (JSON_WALK(m, object); json_walk_next(&m);) {
         struct bytes name = bytes_text(m.name);
 
-        if (bytes_starts_with(name, bytes_text("user_limit")) ||
-            bytes_starts_with(name, bytes_text("weir:user_limit"))) {
+        if (bytes_contain_text(name, setting)) {
             continue;
         }
         json_edit_name(out, name);
         if (json_value_type(m.value) == JSON_OBJECT_BEGIN) {
-            print_without_user_limit(m.value, out);
+            print_without(m.value, setting, out);
         } else {
             buffer_append(out, m.value);
         }
@@ -103,21 +105,31 @@ static void print_without_user_limit(struct bytes object, struct buffer *out)
     buffer_u8(out, '}');
 }
 
-void resource_put(const struct resource *r, struct buffer *out)
+/* Returns false if that is the complete spec. */
+static bool put_spec_without(const struct resource *r,
+                             const char *setting,
+                             struct buffer *out)
 {
     CLEANUP(buffer_wipe) struct buffer older = {.cap = 2 * SHAPE_BYTES_MAX};
 
-    if (r->kind == RESOURCE_NAMESPACE &&
-        bytes_contain_text(r->spec, "user_limit")) {
-        print_without_user_limit(r->spec, &older);
+    if (r->kind == RESOURCE_NAMESPACE && bytes_contain_text(r->spec, setting)) {
+        print_without(r->spec, setting, &older);
     }
+    buffer_blob(out, older.len > 0 ? buffer_view(&older) : r->spec);
+    return older.len > 0;
+}
+
+void resource_put(const struct resource *r, struct buffer *out)
+{
+    bool has_user_limit;
+
     resource_put_identity(r, out);
     resource_put_text(r->stack, out);
     buffer_u64(out, r->created_s);
     buffer_u64(out, r->modified_s);
-    buffer_blob(out, older.len > 0 ? buffer_view(&older) : r->spec);
+    has_user_limit = put_spec_without(r, "user_limit", out);
     buffer_blob(out, r->made);
-    if (older.len > 0) {
+    if (has_user_limit && put_spec_without(r, "bytes_per_day", out)) {
         buffer_blob(out, r->spec);
     }
 }
@@ -130,6 +142,7 @@ bool resource_take(struct bytes kept, struct resource *ret)
            bytes_take_u64(&kept, &ret->modified_s) &&
            bytes_take_blob(&kept, &ret->spec) &&
            bytes_take_blob(&kept, &ret->made) &&
+           (kept.len == 0 || bytes_take_blob(&kept, &ret->spec)) &&
            (kept.len == 0 || bytes_take_blob(&kept, &ret->spec)) &&
            json_valid(ret->spec);
 }

@@ -9,6 +9,7 @@
 #include "base/input/plain_text.h"
 #include "base/text.h"
 #include "base/texts.h"
+#include "proto/appsync/client_msg.h"
 #include "proto/bridge/signature.h"
 #include "src/config/load/load_engines.h"
 #include "src/config/settings/settings_table.h"
@@ -19,6 +20,8 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+
+#define DAY_S UINT64_C(86400)
 
 const char *settings_doubts_origin(const char *origin)
 {
@@ -295,6 +298,12 @@ static void doubt_backends(const struct settings *s, doubt_teller *tell)
     }
 }
 
+static bool has_user_limit(const struct namespace_rules *r)
+{
+    return (r->user_limit.events | r->user_limit.bytes |
+            r->user_limit.bytes_per_day) != 0;
+}
+
 /* The first setting that limits or handles only what clients publish. */
 static const char *publish_setting(const struct settings_namespace *n)
 {
@@ -304,10 +313,10 @@ static const char *publish_setting(const struct settings_namespace *n)
            : n->hooks[HANDLER_PUBLISH].backend.url != NULL ? "on_publish.url"
            : r->rates.events_per_s > 0                     ? "events_per_second"
            : r->rates.bytes_per_s > 0                      ? "bytes_per_second"
-           : r->user_limit.events + r->user_limit.bytes > 0 ? "user_limit"
-           : r->log_bytes_max > 0                           ? "log_bytes_max"
-           : r->channels_max > 0                            ? "channels_max"
-                                                            : NULL;
+           : has_user_limit(r)                             ? "user_limit"
+           : r->log_bytes_max > 0                          ? "log_bytes_max"
+           : r->channels_max > 0                           ? "channels_max"
+                                                           : NULL;
 }
 
 /* A node without an engine's program still serves what it has. */
@@ -395,10 +404,10 @@ void settings_doubts_check(const struct settings *s, doubt_teller *tell)
 
     for (size_t i = 0; i < s->namespace_count; i++) {
         const struct namespace_rules *r = &s->namespaces[i].rules;
-        uint64_t any = r->user_limit.events | r->user_limit.bytes |
-                       r->rates.events_per_s | r->rates.bytes_per_s |
-                       l->key.events_per_s | l->key.bytes_per_s |
-                       l->address.events_per_s | l->address.bytes_per_s;
+        uint64_t any = has_user_limit(r) | r->rates.events_per_s |
+                       r->rates.bytes_per_s | l->key.events_per_s |
+                       l->key.bytes_per_s | l->address.events_per_s |
+                       l->address.bytes_per_s;
         AUTO_FREE char *name = texts_string(r->window.name_space);
         AUTO_FREE char *warning = handler_code_warning(s->namespaces[i].code);
 
@@ -410,10 +419,44 @@ void settings_doubts_check(const struct settings *s, doubt_teller *tell)
                  "user_limit",
                  "users may publish to namespace \"%s\" without a "
                  "limit; add, for example, user_limit { events = "
-                 "100; bytes = 1M; period = 10s }",
+                 "100; bytes = 1M; period = 10s; bytes_per_day = 20M }",
                  name);
         }
     }
+}
+
+/* What one user may add to the namespace's history in a day. 0: nothing, or
+ * users have no limit, which is a warning, or the namespace's own limits keep
+ * them from filling the log. */
+static uint64_t user_bytes_per_day(const struct settings *s,
+                                   const struct settings_namespace *n)
+{
+    const struct namespace_rules *r = &n->rules;
+    const struct namespace_user_limit *l = &r->user_limit;
+    uint64_t in_period =
+        limiter_stricter(l->bytes, l->events * CLIENT_MSG_EVENT_BYTES_MAX);
+    uint64_t by_rate =
+        limiter_stricter(in_period * (DAY_S * 1000 / l->period_ms),
+                         s->api.limits.key.bytes_per_s * DAY_S);
+    uint64_t of_all =
+        limiter_stricter(r->log_bytes_max, r->rates.bytes_per_s * DAY_S);
+
+    if (!users_publish(s, n) || !r->history || r->keep != NAMESPACE_KEEP_ALL ||
+        (of_all > 0 && of_all < s->server.log.bytes_max)) {
+        return 0;
+    }
+    return limiter_stricter(l->bytes_per_day, by_rate);
+}
+
+uint64_t settings_doubts_users_to_fill(const struct settings *s)
+{
+    uint64_t log_bytes = s->server.log.bytes_max;
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        bytes += smaller(user_bytes_per_day(s, &s->namespaces[i]), log_bytes);
+    }
+    return bytes > 0 ? (log_bytes + bytes - 1) / bytes : UINT64_MAX;
 }
 
 void settings_doubts_tell(const struct settings *s,

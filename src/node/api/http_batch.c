@@ -333,6 +333,7 @@ static void raw_skip(struct client *c, struct bytes rest, enum problem problem)
 
     if (limit_name(problem) == NULL || problem == PROBLEM_LIMIT_VALUE_BYTES ||
         problem == PROBLEM_LIMIT_VALUE_MEMORY ||
+        problem == PROBLEM_LIMIT_VALUE_USERS ||
         problem == PROBLEM_LIMIT_NAMESPACE_CHANNELS) {
         return;
     }

@@ -2,6 +2,7 @@
 /* A limit that is not set costs a comparison. */
 #include "src/node/client/limit.h"
 
+#include "base/event/usage.h"
 #include "base/hash.h"
 #include "src/node/auth/grant_user.h"
 #include "src/node/client/authorize.h"
@@ -27,6 +28,7 @@ void limit_count_refusal(const struct client *c, enum problem problem)
     COUNT(CONNECTION_PUBLISHES, connection_publishes);
     COUNT(USER_EVENTS, user_events);
     COUNT(USER_BYTES, user_bytes);
+    COUNT(USER_QUOTA, user_quota);
     COUNT(USER_CONNECTIONS, user_connections);
     COUNT(KEY_EVENTS, key_events);
     COUNT(KEY_BYTES, key_bytes);
@@ -66,6 +68,7 @@ bool limit_is_rate(enum problem problem)
 const char *limit_name(enum problem problem)
 {
     static const char *const limits[PROBLEM_COUNT] = {
+        [PROBLEM_LIMIT_USER_QUOTA] = PROBLEM_USER_QUOTA_SETTING,
 #define X(name, setting) [PROBLEM_LIMIT_##name] = (setting),
         PROBLEM_LIMIT_MAP(X)
 #undef X
@@ -226,6 +229,46 @@ static enum problem find_room(const struct client *c,
                : PROBLEM_NONE;
 }
 
+/* As in add_user(), a debt does not outlast the limit that caused it. */
+struct limiter_quota limit_quota(const struct authorization *auth)
+{
+    uint64_t max = auth->rules->user_limit.bytes_per_day;
+    uint64_t key[] = {auth->grant->user, auth->rules->name, max};
+
+    if (max == 0 || !is_user(auth->grant)) {
+        return (struct limiter_quota){0};
+    }
+    return (struct limiter_quota){hash_checksum(bytes_of(key, sizeof(key))),
+                                  max};
+}
+
+/* This precedes the user's rates, so that a paced client does not wait for a
+ * refusal, and the handler, which should not see what cannot be stored. */
+static enum problem check_quota(const struct client *c,
+                                const struct authorization *auth,
+                                const struct channel_name *channel,
+                                const struct client_msg *msg)
+{
+    struct limiter *limiter = c->shard->options.limiter;
+    struct limiter_quota quota = limit_quota(auth);
+    uint64_t margin = quota.per_day - WARNING_LEVEL(quota.per_day);
+    uint64_t now_ms = c->shard->now.mono_ms;
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < msg->event_count; i++) {
+        bytes += USAGE_RECORD_BYTES + channel->len + msg->events[i].len;
+    }
+    if (quota.per_day == 0 ||
+        limiter_spend_quota(
+            limiter, now_ms, quota, bytes + margin, LIMITER_LOOK)) {
+        return PROBLEM_NONE;
+    }
+    warn(c->shard, auth->grant, PROBLEM_LIMIT_USER_QUOTA);
+    return limiter_spend_quota(limiter, now_ms, quota, bytes, LIMITER_LOOK)
+               ? PROBLEM_NONE
+               : refuse(c, PROBLEM_LIMIT_USER_QUOTA);
+}
+
 enum problem limit_publish(struct client *client,
                            const struct authorization *auth,
                            const struct channel_name *channel,
@@ -243,6 +286,9 @@ enum problem limit_publish(struct client *client,
         problem = refuse(client, PROBLEM_LIMIT_CONNECTION_PUBLISHES);
     } else if (use != LIMITER_OWE) {
         problem = find_room(client, auth->rules, channel);
+    }
+    if (problem == PROBLEM_NONE && auth->rules->user_limit.bytes_per_day > 0) {
+        problem = check_quota(client, auth, channel, msg);
     }
     if (problem == PROBLEM_NONE) {
         problem = pay_rates(client, auth, msg, use);

@@ -19,6 +19,7 @@
 #include "proto/appsync/problem.h"
 #include "src/node/common/chain.h"
 #include "src/node/common/intake.h"
+#include "src/node/common/limiter.h"
 
 /* What the namespace's onPublish handler did to an event. */
 enum publish_handled {
@@ -65,8 +66,9 @@ struct publish {
     struct problem_words *words; /* of that; owned, as those of items */
     publish_done *done;          /* of the node's own, in place of a client */
     void *owner;
-    struct chain_id chain; /* holds a reference to its table */
-    uint16_t metrics_slot; /* see namespace_metrics.h */
+    struct limiter_quota quota; /* its user's bytes_per_day, if it has one */
+    struct chain_id chain;      /* holds a reference to its table */
+    uint16_t metrics_slot;      /* see namespace_metrics.h */
     size_t count;
     size_t count_max;
     size_t id_len; /* 0: over HTTP */

@@ -15,6 +15,11 @@
 
 #include <stdlib.h>
 
+/* What a new channel adds to the cost of a publish. Its entry in the index has
+ * about a quarter of this, and by default the index has a quarter of the log's
+ * size. Tiny events on many channels would otherwise fill the index first. */
+#define NEW_CHANNEL_BYTES 512
+
 struct publish_accept *publish_accept_new(const struct shard_options *options)
 {
     struct publish_accept *accept = alloc_zero(sizeof(*accept));
@@ -123,7 +128,13 @@ enum problem publish_accept_make(struct publish_accept *accept,
  * times the node's quota of bytes on, a value also cannot grow. Publishes on
  * their way to the log are not counted.
  * Below the node's quota, only a namespace with its own limits pays for a
- * lookup in the index. */
+ * lookup in the index.
+ *
+ * Users with a daily quota can neither add nor enlarge a value once the node's
+ * free quota is down to a sixteenth of the whole plus an eighth of what their
+ * namespace holds. So one namespace's users stop at 83 %, after the warning at
+ * 80 %, each further namespace leaves room again, and the last sixteenth is the
+ * backends'. */
 
 /* The event that would become the channel's winner; NULL: there is none. */
 static const struct event *last_event(const struct publish *p)
@@ -141,6 +152,40 @@ static const struct event *last_event(const struct publish *p)
 static bool reaches(uint64_t used, uint64_t max)
 {
     return max > 0 && used >= max;
+}
+
+static uint64_t record_bytes(const struct event *e)
+{
+    return USAGE_RECORD_BYTES + e->channel.len + e->content.len +
+           (e->key.len > 0) + e->key.len;
+}
+
+static bool enlarges(const struct event *e, uint64_t own_bytes)
+{
+    return !event_removes(e->content, false) && own_bytes < record_bytes(e);
+}
+
+static bool reaches_users_part(uint64_t all, uint64_t space, uint64_t max)
+{
+    return reaches(all + space / 8, max - max / 16);
+}
+
+/* The index memory of a namespace is estimated from the mean value. */
+static bool exceeds_users_part(const struct shard_options *o,
+                               const struct event *e)
+{
+    const struct shard_lookup *log = &o->lookup;
+    uint64_t own;
+    struct usage_values all =
+        log->usage->values(log->context, bytes_of(NULL, 0), NULL);
+    struct usage_values space =
+        log->usage->values(log->context, e->channel, &own);
+    uint64_t memory = all.memory / larger(all.count, 1) * space.count;
+    bool full = reaches_users_part(all.bytes, space.bytes, o->values_bytes_max);
+
+    return own > 0 ? full && enlarges(e, own)
+                   : full || reaches_users_part(
+                                 all.memory, memory, o->values_memory_max);
 }
 
 static enum problem judge(const struct shard_options *o, const struct event *e)
@@ -162,9 +207,7 @@ static enum problem judge(const struct shard_options *o, const struct event *e)
     space = log->usage->values(log->context, e->channel, &own);
     if (own > 0) {
         return reaches(all.bytes, o->values_bytes_max / 2 * 3) &&
-                       !event_removes(e->content, false) &&
-                       own < USAGE_RECORD_BYTES + e->channel.len +
-                                 e->content.len + (e->key.len > 0) + e->key.len
+                       enlarges(e, own)
                    ? PROBLEM_LIMIT_VALUE_BYTES
                    : PROBLEM_NONE;
     }
@@ -193,6 +236,8 @@ static void count(const struct shard_options *o,
         metrics_add(o->metrics, limited_namespace_log, 1);
     } else if (problem == PROBLEM_LIMIT_NAMESPACE_CHANNELS) {
         metrics_add(o->metrics, limited_namespace_channels, 1);
+    } else if (problem == PROBLEM_LIMIT_USER_QUOTA) {
+        metrics_add(o->metrics, limited_user_quota, 1);
     } else {
         metrics_add(o->metrics, limited_values, 1);
     }
@@ -201,28 +246,65 @@ static void count(const struct shard_options *o,
     }
 }
 
+/* What the publish takes in the log. */
+static uint64_t quota_cost(const struct shard_lookup *log,
+                           const struct publish *p)
+{
+    struct bytes channel = publish_channel(p);
+    uint64_t channels = 0;
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < p->count; i++) {
+        bytes +=
+            p->items[i].event != NULL ? record_bytes(p->items[i].event) : 0;
+    }
+    if (channel.len > 0) {
+        (void)log->holds(log->context, channel, &channels);
+    }
+    return bytes + (channels > 0 ? NEW_CHANNEL_BYTES : 0);
+}
+
+/* limit_publish() has found room for the publish as it arrived. A handler may
+ * have acted on it since, so it is refused only if the user's other publishes
+ * have overdrawn the quota meanwhile. */
+static enum problem judge_user(const struct shard_options *o,
+                               const struct publish *p,
+                               const struct event *last)
+{
+    if (!limiter_spend_quota(
+            o->limiter, p->taken_ms, p->quota, 0, LIMITER_LOOK)) {
+        return PROBLEM_LIMIT_USER_QUOTA;
+    }
+    return p->latest && exceeds_users_part(o, last) ? PROBLEM_LIMIT_VALUE_USERS
+                                                    : PROBLEM_NONE;
+}
+
 /* For a publish as its handler has left it. It counts a refusal. */
 static enum problem publish_quota_check(const struct shard_options *options,
                                         const struct publish *p)
 {
     const struct event *e = last_event(p);
-    enum problem problem = e != NULL ? judge(options, e) : PROBLEM_NONE;
+    enum problem problem =
+        e != NULL && p->latest ? judge(options, e) : PROBLEM_NONE;
 
+    if (problem == PROBLEM_NONE && e != NULL && p->quota.per_day > 0) {
+        problem = judge_user(options, p, e);
+    }
     if (problem != PROBLEM_NONE) {
         count(options, e->channel, problem);
     }
     return problem;
 }
 
-enum problem publish_accept_queue(struct publish_accept *accept,
-                                  struct publish *publish)
+static enum problem queue(struct publish_accept *accept,
+                          struct publish *publish)
 {
     struct intake *intake = accept->options->intake;
 
     if (publish->bytes > PUBLISH_BYTES_MAX) {
         return PROBLEM_BODY_TOO_LARGE;
     }
-    if (publish->latest) {
+    if (publish->latest || publish->quota.per_day > 0) {
         enum problem problem = publish_quota_check(accept->options, publish);
 
         if (problem != PROBLEM_NONE) {
@@ -239,6 +321,21 @@ enum problem publish_accept_queue(struct publish_accept *accept,
     publish->shares = &intake->shares;
     list_push_back(&accept->publishes, &publish->node);
     return PROBLEM_NONE;
+}
+
+enum problem publish_accept_queue(struct publish_accept *accept,
+                                  struct publish *publish)
+{
+    const struct shard_options *o = accept->options;
+    enum problem problem = queue(accept, publish);
+
+    if (problem == PROBLEM_NONE && publish->quota.per_day > 0) {
+        uint64_t bytes = quota_cost(&o->lookup, publish);
+
+        (void)limiter_spend_quota(
+            o->limiter, publish->taken_ms, publish->quota, bytes, LIMITER_OWE);
+    }
+    return problem;
 }
 
 enum problem publish_accept_own(struct publish_accept *accept,

@@ -148,6 +148,7 @@
       "Refusals by limits.connection_publishes_per_second")                    \
     X(limited_user_events, "counter", "Refusals by user_limit.events")         \
     X(limited_user_bytes, "counter", "Refusals by user_limit.bytes")           \
+    X(limited_user_quota, "counter", "Refusals by user_limit.bytes_per_day")   \
     X(limited_user_connections,                                                \
       "counter",                                                               \
       "Refusals by limits.user_connections_max")                               \

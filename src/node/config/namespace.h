@@ -52,6 +52,7 @@ struct namespace_user_limit {
     uint64_t events;
     uint64_t bytes;
     uint64_t period_ms;
+    uint64_t bytes_per_day; /* of the log, whatever the period is */
 };
 
 struct namespace_rules {

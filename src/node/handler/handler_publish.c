@@ -14,6 +14,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/client_table.h"
+#include "src/node/client/limit.h"
 #include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
@@ -394,6 +395,9 @@ static inline enum problem submit(struct client *client,
         return problem;
     }
     p->client_id = client->id;
+    if (rules->user_limit.bytes_per_day > 0) {
+        p->quota = limit_quota(auth);
+    }
     p->user = client->user;
     if (client->windowed && msg->chain != 0) {
         p->chain = pace_chain(client, msg->chain);
