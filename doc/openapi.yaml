@@ -1237,7 +1237,8 @@ components:
         - 400: the request is malformed; see the message.
         - 401: the credential is missing, invalid, expired or lacks `monitor`
           or `admin`, or the namespace is unknown.
-        - 403: wrong mode or origin, missing permission, or a handler refused.
+        - 403: wrong mode or origin, missing permission, a handler refused, or
+          the user's daily quota is used up.
         - 404: the API, or what the request names, does not exist.
         - 409: the change conflicts with the present state or a limit.
         - 408, 413, 414, 431: the request is too slow or too large.
