@@ -199,7 +199,7 @@ int log_scrubber_share_aged(struct log_scrubber *s, struct why *why)
     for (size_t i = 0; config != NULL && i < config->source_count; i++) {
         const struct namespace_rules *n = config->sources[i];
         uint64_t place = log_window_taken_before(
-            s->options.log, now_ms - smaller(now_ms, n->window.age_max_ms));
+            s->options.log, now_ms - smaller(now_ms, n->source_age_ms));
         struct vector old;
 
         if (log_seek_passed(s->options.log, place, &old, why) != 0) {
@@ -394,6 +394,14 @@ static int change_windows(struct log_scrubber *s,
         config_snapshot_windows(config, &count);
     int rc;
 
+    /* A trim applies log.age_max only by this node's times of arrival. */
+    for (struct log_window *w = windows; w < windows + count; w++) {
+        const struct namespace_rules *n = apis_namespace(config, w->name_space);
+
+        if (n != NULL && n->source != NULL && n->history) {
+            w->age_max_ms = n->source_age_ms;
+        }
+    }
     configure_sinks(&s->sinks, config, s->options.registry);
     owe(s);
     rc = log_window_change(
