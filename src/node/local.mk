@@ -91,6 +91,8 @@ libnode_a_SOURCES = \
 	%D%/client/errand.h \
 	%D%/client/limit.c \
 	%D%/client/limit.h \
+	%D%/client/owner.c \
+	%D%/client/owner.h \
 	%D%/client/pace.c \
 	%D%/client/pace.h \
 	%D%/client/pending.c \
@@ -422,6 +424,8 @@ libnode_a_SOURCES = \
 	%D%/scope/scope.h \
 	%D%/scope/scope_check.c \
 	%D%/scope/scope_check.h \
+	%D%/shard/crowd.c \
+	%D%/shard/crowd.h \
 	%D%/shard/deadline.c \
 	%D%/shard/deadline.h \
 	%D%/shard/drain.c \

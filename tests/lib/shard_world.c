@@ -273,6 +273,7 @@ static void make_shard(struct shard_world *w)
                                     .authority = w->authority,
                                     .intake = &w->intake,
                                     .unfinished = &w->unfinished,
+                                    .responses = &w->responses,
                                     .lookup = lookup(w),
                                     .cluster = {.context = w,
                                                 .show = show_cluster,

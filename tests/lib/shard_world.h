@@ -73,6 +73,7 @@ struct shard_world {
     struct namespace_table namespaces;
     struct intake intake;
     struct intake unfinished;
+    struct intake responses;
     struct share_period erasure_shares;
     struct metrics metrics;
     struct metrics *all_metrics[1];

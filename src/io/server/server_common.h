@@ -47,7 +47,9 @@ struct server_common {
     struct intake intake;      /* of what clients publish */
     struct intake unfinished;  /* of what has not wholly come from them */
     struct intake peer_intake; /* of what the cluster's other nodes send */
+    struct intake responses;   /* of large ones that clients have yet to read */
     struct share_period erasure_shares;
+    struct shares connection_shares;
     atomic_size_t connections; /* of clients */
 
     atomic_size_t erasure_bytes; /* of the main thread's table */

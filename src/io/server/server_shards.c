@@ -142,6 +142,9 @@ static void complete(struct shard_options *o,
     o->erasure_shares = &common->erasure_shares;
     o->intake = &common->intake;
     o->unfinished = &common->unfinished;
+    o->responses = &common->responses;
+    o->connection_shares = &common->connection_shares;
+    o->connections = &common->connections;
     o->metrics = common->shard_metrics[index];
     o->all_metrics = common->all_metrics;
     o->all_metrics_count = common->all_metrics_count;

@@ -321,9 +321,9 @@ static struct bytes raw_event(struct client *c, bool text)
     return buffer_view(&c->shard->scratch);
 }
 
-/* The first channel in `rest` has met a limit. Those that follow it in the same
- * namespace get that result without being judged, unless the limit depends on
- * the channel. */
+/* The first channel in `rest` has met a limit that does not depend on the
+ * channel. Those that follow it in the same namespace get that result without
+ * being judged. */
 static void raw_skip(struct client *c, struct bytes rest, enum problem problem)
 {
     struct batch_errand *e = errand_of(c);
@@ -331,12 +331,6 @@ static void raw_skip(struct client *c, struct bytes rest, enum problem problem)
     struct bytes channel;
     struct bytes prefix;
 
-    if (limit_name(problem) == NULL || problem == PROBLEM_LIMIT_VALUE_BYTES ||
-        problem == PROBLEM_LIMIT_VALUE_MEMORY ||
-        problem == PROBLEM_LIMIT_VALUE_USERS ||
-        problem == PROBLEM_LIMIT_NAMESPACE_CHANNELS) {
-        return;
-    }
     check(http_query_next(c, &rest, "channel", &channel));
     check(channel_name_parse(channel, &name) == 0);
     prefix = channel_name_view(&name);
@@ -387,7 +381,9 @@ static void raw_step(struct client *c, struct bytes none)
             e->stop = overdue ? problem : e->stop;
             raw_fail(c, e->next, problem);
         }
-        if (problem != PROBLEM_NONE && e->stop == PROBLEM_NONE) {
+        if (e->stop == PROBLEM_NONE &&
+            (limit_is_rate(problem) || problem == PROBLEM_LIMIT_USER_QUOTA ||
+             problem == PROBLEM_LIMIT_NAMESPACE_LOG)) {
             raw_skip(c, query, problem);
         }
     }

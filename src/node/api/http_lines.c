@@ -13,6 +13,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/errand.h"
 #include "src/node/client/limit.h"
+#include "src/node/client/owner.h"
 #include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
@@ -129,7 +130,8 @@ static enum problem offer(struct client *c,
     if (problem == PROBLEM_NONE) {
         (void)line_slots_add(&e->slots, line.len);
     } else if (!e->ended && (problem == PROBLEM_UNAUTHORIZED ||
-                             problem == PROBLEM_TOKEN_ENDED)) {
+                             problem == PROBLEM_TOKEN_ENDED ||
+                             problem == PROBLEM_LIMIT_USER_CONNECTIONS)) {
         return problem;
     } else {
         shard_count(c->shard, publishes_refused, 1);
@@ -157,6 +159,7 @@ static void cut(struct client *c, enum problem problem, const char *reason)
 {
     struct lines_errand *e = errand_of(c);
     struct problem_words words = {0};
+    bool limited = problem == PROBLEM_LIMIT_USER_CONNECTIONS;
 
     c->keep_alive = false;
     if (!e->ended || e->busy) {
@@ -166,7 +169,7 @@ static void cut(struct client *c, enum problem problem, const char *reason)
         (void)snprintf(words.message,
                        sizeof(words.message),
                        "The server stopped reading: %s",
-                       reason);
+                       limited ? problem_message_http(problem) : reason);
         answer_http_error(line_slots_add(&e->slots, 0), problem, &words);
         e->busy = false;
         line_request_discard(&e->request, c->shard->now);
@@ -257,6 +260,7 @@ static void flush(struct client *c, struct moment now)
         close_errand(c);
         c->keep_alive = c->keep_alive && !c->shard->draining;
         http_answer_done(c, now);
+        owner_settle(c);
         client_send(c);
         client_resume(c);
     } else if (due_ms != MOMENT_NEVER) {

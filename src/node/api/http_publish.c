@@ -206,6 +206,10 @@ enum problem http_publish_line(struct client *c,
                                                .channel = name,
                                                .streamed = true},
                             auth);
+    /* An authorizer may name the user only now that it has a channel. */
+    if (problem == PROBLEM_NONE) {
+        problem = limit_enter_request(c, auth->grant, LIMIT_LINES);
+    }
     if (problem != PROBLEM_NONE) {
         return problem;
     }
@@ -231,19 +235,19 @@ enum problem http_publish_line_query(struct client *c,
                                      struct channel_name *ret_channel,
                                      bool *ret_end)
 {
+    struct mode_ask ask = {
+        .right = RIGHT_PUBLISH, .early = true, .streamed = true};
     struct authorization auth;
     enum problem problem = http_query_channel(c, RIGHT_PUBLISH, ret_channel);
 
     if (problem == PROBLEM_NONE) {
         problem = http_query_end(c, ret_channel->len > 0, ret_end);
     }
-    if (problem != PROBLEM_NONE || ret_channel->len == 0) {
-        return problem;
+    if (problem == PROBLEM_NONE) {
+        ask.channel = ret_channel->len > 0 ? ret_channel : NULL;
+        problem = authorize_ask(c, &ask, &auth);
     }
-    return authorize_ask(c,
-                         &(struct mode_ask){.right = RIGHT_PUBLISH,
-                                            .channel = ret_channel,
-                                            .early = true,
-                                            .streamed = true},
-                         &auth);
+    return problem == PROBLEM_NONE
+               ? limit_enter_request(c, auth.grant, LIMIT_LINES)
+               : problem;
 }

@@ -7,6 +7,7 @@
 #include "src/node/access/access_call.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/owner.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
@@ -44,6 +45,9 @@ enum problem presence_api(struct client *client, struct moment now)
         &shard->options, channel_name_view(&name), 0, &view);
     presence_text_whole(channel_name_view(&name), &view, &shard->text);
     buffer_done(&view.members);
+    if (!owner_charge(client, shard->text.len)) {
+        return PROBLEM_BUSY;
+    }
     http_answer(
         client, now, 200, "application/json", buffer_view(&shard->text));
     return PROBLEM_NONE;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A proxy's own connections are not counted; its clients' are, once they ask
- * for something that stays. */
+ * for something that stays: here for a WebSocket or stream, and otherwise in
+ * limit_enter_request(). */
 #include "src/node/client/arrival.h"
 
 #include "base/hash.h"

@@ -17,6 +17,7 @@
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
+#include "src/node/client/owner.h"
 #include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/intake.h"
@@ -512,7 +513,9 @@ enum problem authorize_ask(struct client *client,
             warn_if_dev_only(
                 shard, ret->rules, channel_name_namespace(ask->channel));
         }
-        client->user = shard_user(client, answer.grant->user);
+        if (client->user != shard_user(client, answer.grant->user)) {
+            owner_set(client, shard_user(client, answer.grant->user));
+        }
         if (client->user != shard->options.intake->last_user &&
             ask->right == RIGHT_PUBLISH && !ask->early) {
             note_publisher(client, shard->options.intake);

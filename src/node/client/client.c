@@ -465,8 +465,9 @@ bool client_wants_read(const struct client *c)
         return !c->held && c->in.len == 0 &&
                c->out.len <= limits->send_buffer_max;
     case CLIENT_HTTP_WAITING:
-    case CLIENT_HISTORY:
         return false;
+    case CLIENT_HISTORY:
+        return c->in.len == 0; /* to notice the end of a poll's client */
     case CLIENT_STREAM:
         return true; /* to notice the peer's end; the bytes are dropped */
     case CLIENT_WS_OPEN:

@@ -102,7 +102,9 @@ struct client_rare {
     uint64_t paced_ms;
     struct chain_table *chains; /* may be NULL */
 
-    uint64_t counted_user; /* see limit_enter_user(); 0: none */
+    uint64_t counted_user;   /* see limit_enter_user(); 0: none */
+    uint32_t response_bytes; /* see owner_charge() */
+    uint32_t response_user;
 
     /* For pending.h. */
     struct list pending;

@@ -7,6 +7,7 @@
 #include "src/node/auth/grant_user.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
 #include "src/node/config/shard_options.h"
@@ -296,6 +297,20 @@ enum problem limit_publish(struct client *client,
     return problem;
 }
 
+static enum problem enter_address(struct client *client)
+{
+    struct limiter *l = client->shard->options.limiter;
+    size_t max = client->shard->options.rules.limits->address_connections_max;
+
+    if (max == 0 || client->counted) {
+        return PROBLEM_NONE;
+    }
+    client->counted =
+        limiter_enter(l, limiter_whose(l, &client->address), max) > 0;
+    return client->counted ? PROBLEM_NONE
+                           : refuse(client, PROBLEM_LIMIT_ADDRESS_CONNECTIONS);
+}
+
 enum problem limit_enter(struct client *client)
 {
     const struct shard_options *options = &client->shard->options;
@@ -311,15 +326,7 @@ enum problem limit_enter(struct client *client)
             limits->address_connections_per_s);
     }
     problem = pay(client, &bill, LIMITER_TRY);
-    if (problem != PROBLEM_NONE || limits->address_connections_max == 0) {
-        return problem;
-    }
-    client->counted =
-        limiter_enter(options->limiter,
-                      limiter_whose(options->limiter, &client->address),
-                      limits->address_connections_max) > 0;
-    return client->counted ? PROBLEM_NONE
-                           : refuse(client, PROBLEM_LIMIT_ADDRESS_CONNECTIONS);
+    return problem == PROBLEM_NONE ? enter_address(client) : problem;
 }
 
 void limit_leave(struct client *client)
@@ -332,11 +339,13 @@ void limit_leave(struct client *client)
     }
 }
 
-enum problem limit_enter_user(struct client *client, const struct grant *grant)
+static enum problem enter_user(struct client *client,
+                               const struct grant *grant,
+                               enum limit_kind kind)
 {
     const struct shard_options *options = &client->shard->options;
     size_t max = options->rules.limits->user_connections_max;
-    uint64_t whose = grant->user + shard_api_of(client)->api.mark;
+    uint64_t whose = grant->user + shard_api_of(client)->api.mark + kind;
     size_t count;
 
     if (max == 0 || !is_user(grant)) {
@@ -346,6 +355,7 @@ enum problem limit_enter_user(struct client *client, const struct grant *grant)
     if (client_rare(client)->counted_user == whose) {
         return PROBLEM_NONE;
     }
+    max *= kind == LIMIT_PAGE ? LIMIT_PAGES_PER_SOCKET : 1;
     count = limiter_enter(options->limiter, whose, max);
     if (count == 0) {
         return refuse(client, PROBLEM_LIMIT_USER_CONNECTIONS);
@@ -356,6 +366,24 @@ enum problem limit_enter_user(struct client *client, const struct grant *grant)
         warn(client->shard, grant, PROBLEM_LIMIT_USER_CONNECTIONS);
     }
     return PROBLEM_NONE;
+}
+
+enum problem limit_enter_user(struct client *client, const struct grant *grant)
+{
+    return enter_user(client, grant, LIMIT_SOCKET);
+}
+
+enum problem limit_enter_request(struct client *client,
+                                 const struct grant *grant,
+                                 enum limit_kind kind)
+{
+    struct client_refusal r = {.right = RIGHT_CONNECT, .grant = grant};
+
+    r.problem = grant != NULL ? enter_user(client, grant, kind) : PROBLEM_NONE;
+    if (r.problem == PROBLEM_NONE && client->forwarded) {
+        r.problem = enter_address(client);
+    }
+    return client_record_refusal(client, &r);
 }
 
 void limit_leave_user(struct client *client)

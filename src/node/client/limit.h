@@ -43,6 +43,25 @@ void limit_leave(struct client *client);
 enum problem limit_enter_user(struct client *client, const struct grant *grant);
 void limit_leave_user(struct client *client);
 
+/* Each kind has its own count for limits.user_connections_max, so that a user
+ * with all permitted sockets can still poll, publish and page. */
+enum limit_kind {
+    LIMIT_SOCKET, /* a WebSocket or event stream */
+    LIMIT_POLL,
+    LIMIT_LINES, /* an NDJSON publish */
+    LIMIT_PAGE,  /* any other request for history */
+};
+
+/* A tab may load several pages at once, so their allowance is a multiple. */
+#define LIMIT_PAGES_PER_SOCKET 4
+
+/* Count a request that stays, for its user and, behind a proxy, its address,
+ * until owner_end_request(). A second call changes nothing. `grant` is NULL if
+ * the user is not known yet. A refusal is recorded. */
+enum problem limit_enter_request(struct client *client,
+                                 const struct grant *grant,
+                                 enum limit_kind kind);
+
 /* May it, which was just authorized, become a WebSocket? */
 enum problem limit_websocket(struct client *client);
 

@@ -35,6 +35,7 @@ struct shard {
 
     struct client_table clients;
     struct client_queues queues;
+    bool crowd_changed; /* a connection is new, or has a new user: crowd.h */
     struct client_records *records; /* client_record.h; may be NULL */
     struct buffer *offered;         /* to a socket, until shard_sent() */
     uint64_t sent_bytes; /* copied to the metric after a run of writes */

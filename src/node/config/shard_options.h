@@ -30,6 +30,7 @@ struct intake;
 struct key_store;
 struct registry;
 struct roster;
+struct shares;
 struct usage_lookup;
 
 /* What the shard may ask of the log at once: all of it is in memory or a few
@@ -281,6 +282,9 @@ struct shard_options {
     struct authority *authority; /* this shard's own: it holds a cache */
     struct intake *intake;
     struct intake *unfinished;          /* the node's, see unfinished.h */
+    struct intake *responses;           /* see owner.h; may be NULL */
+    struct shares *connection_shares;   /* likewise */
+    const atomic_size_t *connections;   /* of the node; NULL without those */
     struct metrics *metrics;            /* this shard's own */
     struct metrics *const *all_metrics; /* for /metrics */
     size_t all_metrics_count;

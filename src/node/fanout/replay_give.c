@@ -158,13 +158,16 @@ static size_t give(struct shard *shard,
 
     do {
         struct replay *replay = replay_queue_member(page->group);
+        const struct client *client;
 
         if (replay == NULL) {
             break;
         }
+        client = replay->subscription->client;
         list_remove(&replay->wait_node);
-        given += page->bytes > GIVEN_BYTES_MIN ? page->bytes : GIVEN_BYTES_MIN;
         give_one(replay, page, live, now);
+        /* A short page can complete a long response of history. */
+        given += larger(larger(page->bytes, client->out.len), GIVEN_BYTES_MIN);
     } while (given < REPLAY_GIVE_BYTES_MAX);
     return given;
 }

@@ -12,6 +12,9 @@
 #include "src/node/access/access_call.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client_record.h"
+#include "src/node/client/limit.h"
+#include "src/node/client/owner.h"
+#include "src/node/client/pace.h"
 #include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
@@ -31,6 +34,9 @@
 #define WAIT_SECONDS_MAX 60
 /* Proxies give up after 50 s and more. */
 #define HISTORY_WAIT_MS_DEFAULT 45000
+
+/* A page's wait for memory grows by this each time, to 37 s in all. */
+#define DELAY_STEP_MS UINT64_C(20)
 
 /* A page of `before` must not be cut short, so its events are chosen to fit.
  * The request waits BEFORE_WAIT_MS for a node that lacks some of them. */
@@ -54,6 +60,7 @@ struct history {
     struct buffer body;
     bool full; /* it reads on only to see whether an event follows */
     bool more;
+    bool from_now;             /* a poll without a cursor */
     bool backward;             /* it has `before` */
     bool begun;                /* `body` has an item */
     struct vector *previous;   /* compact; NULL: the response has none */
@@ -152,6 +159,7 @@ static struct history *new_history(const struct history_request *request,
     uint64_t wait_ms = request->wait_s * 1000;
 
     h->limit = request->limit;
+    h->from_now = wait_ms > 0 && request->begin.kind != REPLAY_AFTER;
     h->backward = request->backward;
     if (wait_ms_max == 0) {
         wait_ms_max = HISTORY_WAIT_MS_DEFAULT;
@@ -221,6 +229,7 @@ static void leave(struct client *c,
         subscriber_referral(c->history->subscription, problem, &referral),
         answer);
     subscriber_drop(c->history->subscription);
+    owner_settle(c);
     client_resume(c);
 }
 
@@ -321,6 +330,26 @@ static bool gap(struct subscription *s,
     return true;
 }
 
+/* Start the request again later, because its page has found no memory. */
+static enum problem delay(struct client *c)
+{
+    uint64_t wait_ms = ++c->delays * DELAY_STEP_MS;
+
+    pace_postpone(c, bytes_of(NULL, 0), c->shard->now.mono_ms + wait_ms);
+    return PROBLEM_PENDING;
+}
+
+/* A poll without a cursor would miss events if it started again. */
+static void drop_page(struct subscription *s, struct moment now)
+{
+    if (s->client->history->from_now) {
+        history_fail(s->client, now, PROBLEM_BUSY);
+    } else {
+        (void)delay(s->client);
+        subscriber_drop(s);
+    }
+}
+
 /* A page is answered when an event follows that does not fit, or at the end,
  * also when its cursor covers what has yet to come here; one that waits does so
  * live, or until that has come. */
@@ -338,6 +367,10 @@ static bool page_end(struct subscription *s,
         answer(s->client, now, s->replay->at, true);
         return false;
     }
+    if (!owner_charge(s->client, h->body.len)) {
+        drop_page(s, now);
+        return false;
+    }
     if (s->latest) {
         replay_ended_update(&f->ended, &f->page, &h->ended);
     }
@@ -350,7 +383,7 @@ static bool page_end(struct subscription *s,
         present = f->page.next.place > s->replay->stored_place &&
                   !f->page.waits && !f->page.nulls_left;
     }
-    if (!present || waits) {
+    if (!present || (waits && !s->client->peer_done)) {
         return true;
     }
     vector_copy(&behind, at);
@@ -396,6 +429,13 @@ void history_timeout(struct client *client, struct moment now)
            now,
            replay != NULL ? replay->at : &client->shard->fanout->vector,
            replay != NULL && client->history->count > 0);
+}
+
+void history_input_ended(struct client *client, struct moment now)
+{
+    if (client->history->subscription->replay == NULL) {
+        history_timeout(client, now);
+    }
 }
 
 #define FORMAT                                                        \
@@ -473,6 +513,14 @@ enum problem history_open(struct client *client, struct moment now)
     struct replay_start start;
     enum problem problem = read_query(client, &request);
 
+    /* After a delay, the largest page is reserved, so that it is read once. */
+    if (client->delays > 0 && !owner_charge(client, BODY_BYTES_MAX)) {
+        if (client->delays < PACE_DELAYS_MAX) {
+            return delay(client);
+        }
+        problem = PROBLEM_BUSY;
+    }
+    client->delays = 0;
     if (problem == PROBLEM_NONE) {
         problem = authorize(client, RIGHT_HISTORY, &request.pattern, &auth);
     }
@@ -497,6 +545,10 @@ enum problem history_open(struct client *client, struct moment now)
                                     &request.begin,
                                     request.options.until_end,
                                     &start);
+    }
+    if (problem == PROBLEM_NONE) {
+        problem = limit_enter_request(
+            client, auth.grant, request.wait_s > 0 ? LIMIT_POLL : LIMIT_PAGE);
     }
     if (problem == PROBLEM_NONE) {
         begin(client, now, auth.grant, &request, &start);

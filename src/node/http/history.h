@@ -5,7 +5,10 @@
  * complete or an error, because its client continues only with `previous`.
  *
  * The gaps of one page merge. The reason is `corrupt` if any of them has it,
- * and `erased` only if all have it. */
+ * and `erased` only if all have it.
+ *
+ * If the budget of owner.h has no room for a page, the page is dropped, and the
+ * request starts again when there is room. */
 #ifndef NODE_HTTP_HISTORY_H
 #define NODE_HTTP_HISTORY_H
 
@@ -23,6 +26,10 @@ enum problem history_open(struct client *client, struct moment now);
  * waited as long as it wanted, or the node stops. With `before`, that is a 503.
  */
 void history_timeout(struct client *client, struct moment now);
+
+/* The peer of a client in CLIENT_HISTORY sends no more, and may have gone. It
+ * still gets its page, but a poll no longer waits for an event. */
+void history_input_ended(struct client *client, struct moment now);
 
 /* Answer a client in CLIENT_HISTORY with what is wrong. */
 void history_fail(struct client *client,

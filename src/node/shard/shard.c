@@ -16,6 +16,7 @@
 #include "src/node/client/client_record.h"
 #include "src/node/client/client_table.h"
 #include "src/node/client/limit.h"
+#include "src/node/client/owner.h"
 #include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
@@ -29,6 +30,7 @@
 #include "src/node/fanout/replay_give.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/handler/handler_run.h"
+#include "src/node/http/history.h"
 #include "src/node/http/http_parser.h"
 #include "src/node/http/line_request.h"
 #include "src/node/mode/modes.h"
@@ -37,6 +39,7 @@
 #include "src/node/presence/presence_event.h"
 #include "src/node/presence/presence_text.h"
 #include "src/node/resume/resume_table.h"
+#include "src/node/shard/crowd.h"
 #include "src/node/shard/deadline.h"
 #include "src/node/shard/receive.h"
 #include "src/node/shard/rules.h"
@@ -103,8 +106,9 @@ static void empty(struct client *c)
         c->protocol->close(c);
     }
     unfinished_release(c);
+    owner_end_request(c);
+    owner_set(c, shard_user(c, 0));
     limit_leave(c);
-    limit_leave_user(c);
 }
 
 void shard_free(struct shard *shard)
@@ -156,6 +160,7 @@ static struct client *open_client(struct shard *shard,
     c->at_admin = in->at_admin;
     c->refusal = in->surplus ? PROBLEM_NODE_FULL : PROBLEM_NONE;
     arrival_open(c, &in->address);
+    shard->crowd_changed = true;
     shard_count(shard, connections_opened, 1);
     shard_count(shard, connections_open, 1);
     return c;
@@ -186,7 +191,9 @@ static void end_of_input(struct client *c, bool reset)
         client_abort(c);
     } else if (c->duplex && c->state != CLIENT_CLOSING) {
         c->protocol->duplex->input_ended(c, c->shard->now);
-    } else if (c->state == CLIENT_HTTP_WAITING || c->state == CLIENT_HISTORY) {
+    } else if (c->state == CLIENT_HISTORY) {
+        history_input_ended(c, c->shard->now);
+    } else if (c->state == CLIENT_HTTP_WAITING) {
         c->keep_alive = false;
     } else if (c->out.len > 0) {
         client_finish(c);
@@ -294,6 +301,9 @@ void shard_acknowledge(struct shard *shard, struct moment now)
 {
     shard->now = now;
     walk_acknowledge(shard, now);
+    if (shard->crowd_changed) {
+        crowd_thin(shard);
+    }
     end_step(shard, now);
 }
 
@@ -382,6 +392,7 @@ static void drained(struct client *c, struct moment now, size_t taken)
         buffer_done(&c->out);
         if (c->rare != NULL) {
             c->rare->backlog_ms = 0;
+            owner_settle(c);
         }
     }
     if (c->state == CLIENT_CLOSING) {

@@ -106,7 +106,8 @@ bool shard_survey(struct shard *shard,
 /* When to call with TICK next, on the monotonic clock; MOMENT_NEVER. */
 uint64_t shard_deadline_ms(const struct shard *shard);
 
-/* Respond to the publishers of batches that have arrived; see walk.h. */
+/* Respond to the publishers of batches that have arrived (walk.h), and make
+ * room on a node that is nearly full (crowd.h). */
 void shard_acknowledge(struct shard *shard, struct moment now);
 
 /* Let those batches join a fan-out in progress. Call it once owed output is

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a connection holds in the name of its user: the connection itself, and a
+ * response that is larger than its send buffer. Both have shares (share.h) in
+ * the whole node, whatever limits are set.
+ *
+ * A connection belongs to the user of its latest grant. Without one, or with an
+ * API key, it is a user by itself. crowd.h enforces the share of connections.
+ *
+ * Large responses have a budget of half of limits.unfinished_bytes_max. It is
+ * separate from that of input, so that neither kind can starve the other. One
+ * user gets about half of it, because nobody can take back a response that has
+ * begun. */
+#ifndef NODE_CLIENT_OWNER_H
+#define NODE_CLIENT_OWNER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct client;
+
+/* Count the connection for `user`, a value of shard_user(), from now on. */
+void owner_set(struct client *client, uint32_t user);
+
+/* Raise the charge for its response to `bytes`. False: there is no room, and
+ * nothing has changed. */
+bool owner_charge(struct client *client, size_t bytes);
+
+/* Release that charge, and the counts of limit_enter_request(). */
+void owner_end_request(struct client *client);
+
+/* The same, if the request has ended and the rest of its response fits into the
+ * send buffer. The shard calls it when the output of a client with a `rare` has
+ * drained. */
+void owner_settle(struct client *c);
+
+#endif
