@@ -24,6 +24,7 @@ struct access_table *access_table_new(uint64_t seed)
     map_init(&t->accesses, seed);
     map_init(&t->contexts, seed);
     list_init(&t->requests);
+    heap_init(&t->expiries);
     list_init(&t->lanes);
     list_init(&t->asking);
     return t;
@@ -35,6 +36,7 @@ void access_table_free(struct access_table *t)
     access_question_done(t);
     map_done(&t->accesses);
     map_done(&t->contexts);
+    heap_done(&t->expiries);
     for (size_t i = 0; i < ACCESS_RECENT_MAX; i++) {
         free(t->recent[i]);
     }
@@ -52,6 +54,8 @@ static struct access *add(struct subscription *s)
     t->rows = ARRAY_GROW(t->rows, a->row, &t->row_capacity);
     map_insert(
         &t->accesses, &a->node, bytes_of(&a->subscription, sizeof(void *)));
+    heap_node_init(&a->expiry);
+    access_question_set_expiry(a, MOMENT_NEVER);
     s->decided = true;
     return a;
 }
@@ -89,25 +93,13 @@ void access_admit(struct subscription *s,
         subscriber_restrict(s, pending_running(s->client)->call.not_before_ms);
         access_context_keep(a, grant, msg, false);
     }
+    if (handled && a->question == NULL) {
+        access_question_set_expiry(a, MOMENT_NEVER);
+    }
     for (size_t i = 0; i < s->link_count; i++) {
         if (access_call_is_void(s->client) || lambda_void_includes(grants[i])) {
             access_question_add(a, 1U << i, ACCESS_RECHECK_USER);
         }
-    }
-}
-
-void access_renew(struct subscription *s,
-                  const struct grant *grant,
-                  const struct client_msg *msg)
-{
-    struct access *a = access_of(s);
-
-    if (a == NULL) {
-        return;
-    }
-    set_user(a, grant);
-    if (a->context != NULL) {
-        access_context_keep(a, grant, msg, true);
     }
 }
 
@@ -118,19 +110,27 @@ static bool has_handler(const struct subscription *s, size_t part)
                event_namespace(s->links[part].topic->node.key))) != NULL;
 }
 
-void access_ask_again(struct subscription *s,
-                      const struct grant *grant,
-                      const struct client_msg *msg)
+void access_renew(struct subscription *s,
+                  const struct grant *grant,
+                  const struct client_msg *msg,
+                  uint64_t former_end_ms)
 {
     struct access *a = access_of(s);
+    bool subscribes = msg->type == CLIENT_MSG_SUBSCRIBE;
+    bool own = subscribes && bytes_equal(msg->id, subscription_id(s));
 
     check(s->link_count == 1);
-    if (a != NULL && has_handler(s, 0)) {
-        set_user(a, grant);
-        access_context_keep(a, grant, msg, false);
-        if (a->context != NULL) {
-            access_question_add(a, 1, ACCESS_RENEWAL);
+    if (a == NULL || (own && pending_is_decided(s->client))) {
+        return;
+    }
+    set_user(a, grant);
+    if (a->context != NULL || has_handler(s, 0)) {
+        access_context_keep(a, grant, msg, !own && a->context != NULL);
+        if (a->expiry.due == MOMENT_NEVER) {
+            access_question_set_expiry(a, former_end_ms);
         }
+        access_question_add(
+            a, 1, subscribes && !own ? ACCESS_EXTENSION : ACCESS_RENEWAL);
     }
 }
 
@@ -163,6 +163,7 @@ void access_drop(struct subscription *s)
     }
     access_question_cancel(a);
     access_context_release(a);
+    heap_remove(&t->expiries, &a->expiry);
     map_remove(&t->accesses, &a->node);
     t->rows[a->row] = t->rows[t->accesses.count];
     t->rows[a->row].access->row = a->row;

@@ -10,7 +10,12 @@
  * A recheck during a question does not discard the answer, which still allows
  * the events from before that recheck. So frequent rechecks starve nobody.
  *
- * A renewal queues the same question, but does not suspend its reader. */
+ * A renewal queues the same question. Its reader continues until the *expiry*,
+ * the end of the last credential that the handler has allowed. If the answer is
+ * still missing then, the reader waits for it, unless the handler is down.
+ *
+ * A subscribe also *extends* its user's other subscriptions. Its credential may
+ * be meant for its own channel only, so a denial ends those at their expiry. */
 #ifndef NODE_ACCESS_ACCESS_H
 #define NODE_ACCESS_ACCESS_H
 
@@ -33,15 +38,12 @@ void access_admit(struct subscription *s,
                   const struct client_msg *msg,
                   const struct lease_further *further);
 
-/* It now holds the lease of the credential in `msg`. */
+/* It now holds the lease of the credential in `msg`, instead of one that ends
+ * at `former_end_ms`. Ask onSubscribe about that, unless `msg` has done so. */
 void access_renew(struct subscription *s,
                   const struct grant *grant,
-                  const struct client_msg *msg);
-
-/* Its user has renewed it with a subscribe: ask onSubscribe about that. */
-void access_ask_again(struct subscription *s,
-                      const struct grant *grant,
-                      const struct client_msg *msg);
+                  const struct client_msg *msg,
+                  uint64_t former_end_ms);
 
 /* The configuration has changed, and may have given it a handler. */
 void access_review(struct subscription *s);

@@ -36,6 +36,7 @@ struct access_lane {
     size_t asking;
     size_t asking_max;
     uint64_t rest_ms;
+    bool down; /* its last answer was an outage, or `fail = open` applied */
 };
 
 struct access_question {
@@ -46,6 +47,7 @@ struct access_question {
     struct access *access; /* NULL: it has ended while this was asking */
     uint32_t voided;       /* the parts for the next attempt */
     bool rechecked;        /* otherwise only renewed */
+    bool extended;         /* the last cause was ACCESS_EXTENSION */
     uint32_t retry_ms;
     uint64_t end_ms; /* unless 0: it is denied, and ends by then */
 
@@ -161,7 +163,8 @@ void access_question_add(struct access *a,
         q->place = shard->fanout->place;
     }
     q->voided |= parts;
-    if (cause != ACCESS_RENEWAL) {
+    q->extended = cause == ACCESS_EXTENSION;
+    if (cause > ACCESS_RENEWAL) {
         q->rechecked = true;
         subscriber_suspend(a->subscription, SUSPEND_RECHECK);
     }
@@ -181,6 +184,14 @@ void access_question_cancel(struct access *a)
     } else if (q != NULL) {
         q->access = NULL;
     }
+}
+
+void access_question_set_expiry(struct access *a, uint64_t wall_ms)
+{
+    struct heap *expiries = &a->subscription->client->shard->accesses->expiries;
+
+    heap_remove(expiries, &a->expiry);
+    heap_insert(expiries, &a->expiry, wall_ms);
 }
 
 /* A client without extensions loses its connection with any subscription. */
@@ -274,12 +285,34 @@ static bool defer_denial(struct access_question *q)
     return true;
 }
 
+/* Whether a denial leaves the reader the rest of its former credential. */
+static bool awaits_expiry(const struct access_question *q)
+{
+    return q->extended && !q->rechecked && !problem_is_transient(q->problem) &&
+           q->access->expiry.slot != HEAP_NO_SLOT;
+}
+
+/* Apply an answer to the reader's expiry. */
+static void settle_expiry(struct access_question *q)
+{
+    q->lane->down = q->problem == PROBLEM_HANDLER_OUTAGE ||
+                    (q->problem == PROBLEM_NONE && q->unsure != 0);
+    if (q->lane->down && !q->rechecked) {
+        subscriber_continue(q->access->subscription, SUSPEND_RECHECK);
+    } else if (q->problem == PROBLEM_NONE && (q->voided | q->unsure) == 0) {
+        access_question_set_expiry(q->access, MOMENT_NEVER);
+    } else if (awaits_expiry(q)) {
+        q->problem = PROBLEM_NONE;
+    }
+}
+
 /* A history request has no other way to report a failure than to end. */
 static void conclude(struct access_question *q, access_question_end *end)
 {
     struct subscription *s = q->access->subscription;
     uint64_t now_ms = s->client->shard->now.mono_ms;
 
+    settle_expiry(q);
     if (q->problem != PROBLEM_NONE) {
         if (defer_denial(q)) {
             return;
@@ -346,6 +379,24 @@ static uint64_t lane_due_ms(const struct access_lane *lane)
                : MOMENT_NEVER;
 }
 
+static uint64_t next_expiry_ms(const struct access_table *t)
+{
+    return t->expiries.count > 0 ? heap_first(&t->expiries)->due : MOMENT_NEVER;
+}
+
+/* Without a question, the handler has denied the current credential. */
+static void expire(struct access *a, access_question_end *end)
+{
+    struct subscription *s = a->subscription;
+
+    heap_remove(&s->client->shard->accesses->expiries, &a->expiry);
+    if (a->question == NULL && client_subscribes(s->client)) {
+        end(s, PROBLEM_TOKEN_ENDED);
+    } else if (a->question != NULL && !a->question->lane->down) {
+        subscriber_suspend(s, SUSPEND_RECHECK);
+    }
+}
+
 void access_question_tick(struct shard *shard, access_question_end *end)
 {
     struct access_table *t = shard->accesses;
@@ -376,12 +427,16 @@ void access_question_tick(struct shard *shard, access_question_end *end)
             free_lane(lane);
         }
     }
+    while (next_expiry_ms(t) <= shard->now.wall_ms) {
+        expire(list_entry(heap_first(&t->expiries), struct access, expiry),
+               end);
+    }
 }
 
 uint64_t access_question_due_ms(const struct shard *shard)
 {
     const struct access_table *t = shard->accesses;
-    uint64_t due_ms = MOMENT_NEVER;
+    uint64_t due_ms = moment_mono_ms(shard->now, next_expiry_ms(t));
 
     list_each(node, &t->lanes)
     {
@@ -402,7 +457,7 @@ void access_question_check(const struct access *a)
     const struct subscription *s = a->subscription;
 
     check(!(s->suspended & SUSPEND_RECHECK) || !client_subscribes(s->client) ||
-          (q != NULL && q->rechecked));
+          (q != NULL && (q->rechecked || a->expiry.slot == HEAP_NO_SLOT)));
     if (q != NULL) {
         check(q->access == a && q->lane->asking <= q->lane->asking_max);
         check(q->call.awaited == (q->problem == PROBLEM_PENDING));

@@ -16,7 +16,12 @@ struct shard;
 #define ACCESS_QUESTION_CONCURRENCY 32
 
 /* In the order of rising priority. */
-enum access_cause { ACCESS_RENEWAL, ACCESS_RECHECK_ALL, ACCESS_RECHECK_USER };
+enum access_cause {
+    ACCESS_EXTENSION,
+    ACCESS_RENEWAL,
+    ACCESS_RECHECK_ALL,
+    ACCESS_RECHECK_USER,
+};
 
 /* Ask about those parts. A recheck suspends the reader until they are allowed.
  */
@@ -25,6 +30,8 @@ void access_question_add(struct access *a,
                          enum access_cause cause);
 
 void access_question_cancel(struct access *a); /* it may have none */
+
+void access_question_set_expiry(struct access *a, uint64_t wall_ms);
 
 /* Ask what is due, and act on the answers. `end` ends a subscription. */
 typedef void access_question_end(struct subscription *s, enum problem problem);

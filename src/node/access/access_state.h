@@ -30,6 +30,10 @@ struct access {
     struct access_question *question; /* NULL: no part is void */
     uint64_t principal;               /* resume_denial_principal() */
     size_t row;
+
+    /* See access.h. It is due at MOMENT_NEVER if the handler has allowed the
+     * current credential, and leaves the heap when its time has passed. */
+    struct heap_node expiry;
 };
 
 /* A search for a user reads this dense array. */
@@ -59,6 +63,7 @@ struct access_table {
     uint64_t overflow_until_ms; /* of the last one that has left the ring */
 
     /* access_question.c */
+    struct heap expiries; /* in wall time */
     struct list lanes;
     struct list asking;
     bool answered;     /* by a handler, since the last tick */

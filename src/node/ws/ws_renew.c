@@ -80,13 +80,17 @@ static void note_user(struct shard *shard,
     }
 }
 
-static void hold_subscription(struct subscription *s, const struct grant *g)
+static void hold_subscription(struct subscription *s,
+                              const struct grant *g,
+                              const struct client_msg *msg)
 {
     struct shard *shard = s->client->shard;
+    uint64_t former_end_ms = lease_terms(&s->lease)->end_ms;
 
     note_user(shard, &s->lease, g);
     lease_hold(&shard->leases, &s->lease, LEASE_SUBSCRIPTION, g);
     presence_renew(s, g);
+    access_renew(s, g, msg, former_end_ms);
 }
 
 static void renew_subscriptions(struct client *c,
@@ -102,8 +106,7 @@ static void renew_subscriptions(struct client *c,
         if (outlasts(g, &s->lease) && (!own_only || is_own(&s->lease, g)) &&
             allows(s, g)) {
             s->renewed = true;
-            hold_subscription(s, g);
-            access_renew(s, g, msg);
+            hold_subscription(s, g, msg);
         }
     }
 }
@@ -133,7 +136,9 @@ void ws_renew_own(struct client *client,
     renew_subscriptions(client, g, msg, true);
 }
 
-bool ws_renew_subscription(struct subscription *s, const struct grant *g)
+bool ws_renew_subscription(struct subscription *s,
+                           const struct grant *g,
+                           const struct client_msg *msg)
 {
     struct client *c = s->client;
 
@@ -144,6 +149,6 @@ bool ws_renew_subscription(struct subscription *s, const struct grant *g)
         lease_terms(&c->lease)->mode == g->terms.mode) {
         hold(c, g);
     }
-    hold_subscription(s, g);
+    hold_subscription(s, g, msg);
     return true;
 }

@@ -24,7 +24,9 @@ void ws_renew_own(struct client *client,
 
 /* By a subscribe with the id and the channel of this one: it, and the
  * connection if both held the same. False: the credential is not another. */
-bool ws_renew_subscription(struct subscription *s, const struct grant *g);
+bool ws_renew_subscription(struct subscription *s,
+                           const struct grant *g,
+                           const struct client_msg *msg);
 
 bool ws_renew_is_same_user(const struct subscription *s, const struct grant *g);
 

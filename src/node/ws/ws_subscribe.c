@@ -191,16 +191,13 @@ static enum problem renew(struct subscription *s,
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    renews = ws_renew_subscription(s, grant) || (s->renewed && !updates);
+    renews = ws_renew_subscription(s, grant, msg) || (s->renewed && !updates);
     if (!renews && !updates && !ws_end_is_amplify_subscribe(msg)) {
         return PROBLEM_SUBSCRIPTION_EXISTS;
     }
     s->more_rights = renewal_rights(s, msg) & CHANNEL_RIGHTS;
     s->client->extended |= !ws_end_is_amplify_subscribe(msg);
     access_admit(s, &grant, msg, NULL);
-    if (renews && !pending_is_decided(s->client)) {
-        access_ask_again(s, grant, msg);
-    }
     ws_renew_own(s->client, grant, msg);
     answer_success(
         ws_output_begin(s->client), "subscribe_success", subscription_id(s));
