@@ -1469,7 +1469,8 @@ components:
     Presence:
       type: object
       description: The whole list is in `members`, and a change in `joined` and
-        `left`. Above `presence_members_max`, there is only `count`.
+        `left`. Above `presence_members_max` members, each user is listed once.
+        Above that many users, there is only `count`.
       required: [channel, count]
       properties:
         channel: {type: string}

@@ -22,9 +22,12 @@ struct roster;
 
 struct roster_claim {
     struct bytes channel;
-    struct bytes member; /* tells it from the others there */
-    struct bytes text;   /* what they are told of it */
-    uint64_t since_ms;   /* Unix time */
+
+    /* Tells it from the others there. It is the start of a JSON object, which
+     * from "user" on is the same for all members of one user. */
+    struct bytes member;
+    struct bytes text; /* what the others are told of it */
+    uint64_t since_ms; /* Unix time */
 
     /* For roster_enter(). */
     uint32_t user;     /* see share_user(); 0: it has no share */
@@ -79,8 +82,9 @@ void roster_take_changed(struct roster *r,
 struct roster_view {
     uint64_t edition; /* of the channel's last change; 0: it is empty */
     size_t count;
-    /* Unless there are too many: blob member, blob text (buffer_blob()) of
-     * each, in the order of the first. */
+    /* Unless there are too many users: blob member, blob text (buffer_blob())
+     * of each, in the order of the first. If only the members are too many,
+     * each user's oldest stands for all. */
     struct buffer members;
 };
 

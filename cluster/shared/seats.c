@@ -7,22 +7,28 @@
 #include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/container/share.h"
+#include "base/hash.h"
 #include "base/larger.h"
 #include "cluster/shared/roster.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define JOURNAL_BYTES_MAX ((size_t)16 << 20)
+#define USER ",\"user\":"
 
 struct seats_channel {
     struct map_node node;
     struct map members;
+    struct list arrivals; /* the members, the oldest first */
     struct list watches;
     uint64_t edition;
 };
 
 struct seats_member {
     struct map_node node;
+    struct list arrival;
+    uint64_t user; /* see user_of() */
     struct seats_channel *channel;
     struct list seats;
     struct seat *finger; /* the last that arrived out of order, or NULL */
@@ -42,6 +48,7 @@ static struct seats_channel *channel_of(struct seats *all, struct bytes name)
     if (channel == NULL) {
         channel = map_add(&all->channels, sizeof(*channel), name);
         map_init(&channel->members, all->channels.seed);
+        list_init(&channel->arrivals);
         list_init(&channel->watches);
     }
     return channel;
@@ -84,6 +91,18 @@ static void mark_watches(struct seats_channel *channel)
     }
 }
 
+/* See roster_claim.member. The client's own text comes before the user, and its
+ * quotes are escaped. Visitors can share an API key, so each is a user. */
+static uint64_t user_of(const struct seats *all, struct bytes member)
+{
+    const uint8_t *at = memmem(member.data, member.len, USER, strlen(USER));
+
+    if (at != NULL && !bytes_contain_text(member, ",\"mode\":\"API_KEY\"")) {
+        member = bytes_from(member, (size_t)(at - member.data));
+    }
+    return hash_table(member, all->channels.seed);
+}
+
 static struct seats_member *member_of(struct seats *all,
                                       const struct roster_claim *claim)
 {
@@ -94,6 +113,8 @@ static struct seats_member *member_of(struct seats *all,
     if (member == NULL) {
         member = map_add(&channel->members, sizeof(*member), claim->member);
         member->channel = channel;
+        member->user = user_of(all, claim->member);
+        list_push_back(&channel->arrivals, &member->arrival);
         list_init(&member->seats);
     }
     return member;
@@ -104,37 +125,32 @@ static struct seat *seat_at(struct list *node)
     return list_entry(node, struct seat, in_member);
 }
 
-struct seats_tally {
-    uint32_t user;
-    size_t members;
-};
-
-static void tally(struct map_node *node, void *context)
+static struct seats_member *member_at(struct list *node)
 {
-    struct seats_member *member = map_entry(node, struct seats_member, node);
-    struct seats_tally *t = context;
-
-    t->members += seat_at(member->seats.prev)->user == t->user;
+    return list_entry(node, struct seats_member, arrival);
 }
 
 /* A list is short, so a user may hold only about as many places as stay free.
- * One who is alone in the channel takes the list from nobody. */
+ * That does not bind one who is alone in the channel or uses several nodes, so
+ * list_members() has the last word. */
 bool seats_list_allows(const struct seats *all,
                        const struct roster_claim *claim)
 {
     const struct seats_channel *c =
         (void *)map_find(&all->channels, claim->channel);
-    struct seats_tally own = {claim->user, 0};
+    size_t own = 0;
     size_t count = c != NULL ? c->members.count : 0;
 
     if (count <= claim->listed_max / 2 || count > claim->listed_max ||
         map_find(&c->members, claim->member) != NULL) {
         return true;
     }
-    map_each(&c->members, tally, &own);
-    return own.members == count ||
-           share_allows(
-               own.members, 0, (claim->listed_max - count) / SHARE_RATIO);
+    list_each(node, &c->arrivals)
+    {
+        own += seat_at(member_at(node)->seats.prev)->user == claim->user;
+    }
+    return own == count ||
+           share_allows(own, 0, (claim->listed_max - count) / SHARE_RATIO);
 }
 
 /* len 0: it has no seat. */
@@ -232,6 +248,7 @@ void seats_remove(struct seats *all, struct seat *seat)
     note_change(all, member, before);
     free(seat);
     if (list_empty(&member->seats)) {
+        list_remove(&member->arrival);
         map_delete(&channel->members, &member->node);
     }
     free_if_unused(all, channel);
@@ -279,36 +296,41 @@ void seats_changes(struct seats *all, struct buffer *ret)
     all->journals = true;
 }
 
-struct seats_row {
-    struct bytes member;
-    struct bytes text;
-};
-
-static void gather(struct map_node *node, void *context)
-{
-    struct seats_row **next = context;
-
-    *(*next)++ = (struct seats_row){
-        node->key, text_of(map_entry(node, struct seats_member, node))};
-}
-
 static int compare(const void *a, const void *b)
 {
-    return bytes_compare(((const struct seats_row *)a)->member,
-                         ((const struct seats_row *)b)->member);
+    return bytes_compare((*(struct seats_member *const *)a)->node.key,
+                         (*(struct seats_member *const *)b)->node.key);
 }
 
-static void list_members(const struct map *members, struct buffer *out)
+/* Of too many members, only each user's oldest is listed. The walk ends as soon
+ * as the users are too many, so a large channel costs no more than a full list.
+ */
+static void list_members(const struct seats_channel *c,
+                         size_t max,
+                         struct buffer *out)
 {
-    AUTO_FREE struct seats_row *rows =
-        alloc_raw(members->count * sizeof(*rows));
-    struct seats_row *next = rows;
+    AUTO_FREE struct seats_member **rows =
+        alloc_raw(smaller(c->members.count, max) * sizeof(*rows));
+    size_t count = 0;
 
-    map_each(members, gather, &next);
-    qsort(rows, members->count, sizeof(*rows), compare);
-    for (size_t i = 0; i < members->count; i++) {
-        buffer_blob(out, rows[i].member);
-        buffer_blob(out, rows[i].text);
+    list_each(node, &c->arrivals)
+    {
+        size_t i = c->members.count > max ? 0 : count;
+
+        while (i < count && rows[i]->user != member_at(node)->user) {
+            i++;
+        }
+        if (i == max) {
+            return;
+        }
+        if (i == count) {
+            rows[count++] = member_at(node);
+        }
+    }
+    qsort(rows, count, sizeof(*rows), compare);
+    for (size_t i = 0; i < count; i++) {
+        buffer_blob(out, rows[i]->node.key);
+        buffer_blob(out, text_of(rows[i]));
     }
 }
 
@@ -329,8 +351,8 @@ bool seats_look(const struct seats *all,
     ret->edition = found->edition;
     ret->count = found->members.count;
     buffer_clear(&ret->members);
-    if (ret->count <= members_max) {
-        list_members(&found->members, &ret->members);
+    if (ret->count > 0 && members_max > 0) {
+        list_members(found, members_max, &ret->members);
     }
     return true;
 }

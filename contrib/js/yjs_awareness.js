@@ -183,8 +183,10 @@ export class Peers {
     }
 
     /** @param {Presence<any>} presence */
-    #onPresence({members}) {
-        const providers = members?.filter(({info}) => isCount(info?.client));
+    #onPresence({count, members}) {
+        // A list with one member for each user lacks the other tabs.
+        const providers = (members?.length === count ? members : null)
+            ?.filter(({info}) => isCount(info?.client));
         const needed = providers ? this.#list(providers) : this.#listed;
 
         this.#listed = Boolean(providers);

@@ -159,8 +159,8 @@ static const struct settings_entry namespace_entries[] = {
              "closes.", AGAIN),
     NUMBER("presence_members_max", rules.presence_members_max, "100", 0,
            NAMESPACE_MEMBERS_MAX,
-           "Maximum number of members listed for a channel. Above it, only the "
-           "count is reported.",
+           "Maximum number of members listed for a channel. Above it, each "
+           "user is listed once, or only the count is reported.",
            AGAIN),
     PATH("code", code_file, "",
          "APPSYNC_JS file that exports onPublish, onSubscribe or both. "

@@ -341,5 +341,5 @@ bool presence_text_change(struct bytes channel,
     count = print_apart("joined", are, were, true, out);
     count += print_apart("left", were, are, false, out);
     buffer_u8(out, '}');
-    return count > 0;
+    return count > 0 || before->count != after->count;
 }
