@@ -16,7 +16,7 @@ BENCH_TARGETS = $(BUDGET_TARGETS) %D%/bench_auth %D%/load
 	%D%/load_user.c
 EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/compare %D%/comparison %D%/distance %D%/engine_ratios %D%/hostile \
-	%D%/fairness \
+	%D%/fairness %D%/fairness_floods.py %D%/heavy_use %D%/public_node.py \
 	%D%/answers %D%/answers.mjs %D%/crowd %D%/crowd_world.py \
 	%D%/backup_load %D%/delete_ratios \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
