@@ -31,9 +31,14 @@ def auth(*modes, more=""):
 def init_limits(program=PROGRAM):
     """The node's limits and the `user_limit` section, as that program writes
     them. So each release runs with the limits that it knows."""
+    def init(*words):
+        return subprocess.run([program, "init", *words], check=True, text=True,
+                              capture_output=True).stdout
+
+    # Only the file for a cluster has an address limit. It is never started.
     path = directory()
-    subprocess.run([program, "init", "--jwt", "app", path], check=True,
-                   capture_output=True)
+    cluster = ["--node", "127.0.0.1"] * ("--node" in init("--help"))
+    init("--jwt", "app", *cluster, path)
     text = re.sub(r"#.*", "", (path / "weir.conf").read_text())
     limits = re.findall(r"(?m)^limits(?:\..*|\s*\{[^}]*\})", text)
     section = re.search(r"user_limit\s*\{[^}]*\}", text)
