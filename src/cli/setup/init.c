@@ -181,7 +181,8 @@ static int make_config(const struct options *o,
                   "# The first segment of a channel, such as /default/room, is "
                   "its namespace.\n"
                   "namespace \"default\" {\n"
-                  "    user_limit { events = 100; bytes = 1M; period = 10s }\n"
+                  "    user_limit { events = 100; bytes = 1M; period = 10s; "
+                  "bytes_per_day = 20M }\n"
                   "}\n",
                   dir,
                   value);
