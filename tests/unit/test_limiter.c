@@ -27,7 +27,8 @@ TAP_CASE(a_second_passes_at_once_and_then_the_rate)
 
 TAP_CASE(what_one_limit_refuses_costs_nothing_of_another)
 {
-    const struct limiter_cost costs[] = {{1, 1, 2, 0}, {2, 50, 10, 0}};
+    const struct limiter_cost costs[] = {{1, 1, 2, 0, false},
+                                         {2, 50, 10, 0, false}};
     struct limiter *l = limiter_new(1, (struct guard){0});
 
     tap_equal(limiter_spend(l, at(0), costs, 2, LIMITER_LOOK), 2);
@@ -42,12 +43,12 @@ TAP_CASE(what_one_limit_refuses_costs_nothing_of_another)
 
 TAP_CASE(a_crowd_does_not_have_one_forgiven_who_owes_more)
 {
-    const struct limiter_cost much = {1, 100, 100, 0};
+    const struct limiter_cost much = {1, 100, 100, 0, false};
     struct limiter *l = limiter_new(1, (struct guard){0});
 
     tap_equal(limiter_spend(l, at(0), &much, 1, LIMITER_TRY), 1);
     for (uint64_t i = 2; i < 4 * LIMITER_SLOTS; i++) {
-        const struct limiter_cost little = {i, 1, 100, 0};
+        const struct limiter_cost little = {i, 1, 100, 0, false};
 
         tap_equal(limiter_spend(l, at(0), &little, 1, LIMITER_TRY), 1);
     }
@@ -57,26 +58,30 @@ TAP_CASE(a_crowd_does_not_have_one_forgiven_who_owes_more)
 
 #define HOUR_MS UINT64_C(3600000)
 
-TAP_CASE(a_quota_passes_at_once_and_refills_in_a_day)
+static bool spend_daily(struct limiter *l,
+                        uint64_t ms,
+                        uint64_t whose,
+                        uint64_t amount,
+                        uint64_t max)
+{
+    const struct limiter_cost cost = {whose, amount, max, 0, true};
+
+    return limiter_spend(l, at(ms), &cost, 1, LIMITER_TRY) == 1;
+}
+
+TAP_CASE(a_daily_quota_passes_at_once_and_refills_evenly)
 {
     const uint64_t sizes[] = {2400, 24 << 20, UINT64_C(8) << 30};
 
     for (size_t i = 0; i < 3; i++) {
-        const struct limiter_quota q = {1, sizes[i]};
         struct limiter *l = limiter_new(1, (struct guard){0});
-        uint64_t all = q.per_day;
+        uint64_t max = sizes[i];
 
-        tap_check(!limiter_spend_quota(l, 0, q, all + 1, LIMITER_TRY));
-        tap_check(limiter_spend_quota(l, 0, q, all, LIMITER_TRY));
-        tap_check(!limiter_spend_quota(l, 0, q, 1, LIMITER_TRY));
-        tap_check(
-            !limiter_spend_quota(l, 6 * HOUR_MS - 1, q, all / 4, LIMITER_TRY));
-        tap_check(limiter_spend_quota(l, 6 * HOUR_MS, q, all / 4, LIMITER_TRY));
-        tap_check(
-            limiter_spend_quota(l, 30 * HOUR_MS, q, 9 * all, LIMITER_OWE));
-        tap_check(
-            !limiter_spend_quota(l, 54 * HOUR_MS - 1, q, 0, LIMITER_LOOK));
-        tap_check(limiter_spend_quota(l, 54 * HOUR_MS, q, 0, LIMITER_LOOK));
+        tap_check(spend_daily(l, 0, 1, max / 2, max));
+        tap_check(spend_daily(l, 0, 1, max / 2, max));
+        tap_check(!spend_daily(l, 0, 1, 40, max));
+        tap_check(!spend_daily(l, 6 * HOUR_MS - 1, 1, max / 4, max));
+        tap_check(spend_daily(l, 6 * HOUR_MS, 1, max / 4, max));
         limiter_free(l);
     }
 }
@@ -84,15 +89,13 @@ TAP_CASE(a_quota_passes_at_once_and_refills_in_a_day)
 TAP_CASE(a_million_light_users_do_not_renew_the_quotas_of_heavy_ones)
 {
     struct limiter *l = limiter_new(1, (struct guard){0});
-    struct limiter_quota q = {.per_day = 20 << 20};
+    const uint64_t max = 20 << 20;
 
-    for (q.whose = 1; q.whose <= 1001000; q.whose++) {
-        uint64_t amount = q.whose <= 1000 ? q.per_day : 100000;
-
-        tap_check(limiter_spend_quota(l, 0, q, amount, LIMITER_TRY));
+    for (uint64_t user = 1; user <= 1001000; user++) {
+        tap_check(spend_daily(l, 0, user, user <= 1000 ? max : 100000, max));
     }
-    for (q.whose = 1; q.whose <= 1000; q.whose++) {
-        tap_check(!limiter_spend_quota(l, 0, q, 1000, LIMITER_TRY));
+    for (uint64_t user = 1; user <= 1000; user++) {
+        tap_check(!spend_daily(l, 0, user, 1000, max));
     }
     limiter_free(l);
 }

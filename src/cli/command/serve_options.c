@@ -22,7 +22,6 @@
 #include "src/io/tls/tls_context.h"
 #include "src/node/config/auth_rules.h"
 
-#include <inttypes.h>
 #include <time.h>
 
 #define FEW_USERS 20
@@ -341,20 +340,15 @@ static void say_doubt(const char *setting, const char *reason)
 }
 
 /* A note and no warning, because an application may trust its users. */
-static void say_users_to_fill(const struct settings *s)
+static void say_users_to_fill(uint64_t users)
 {
-    uint64_t users = settings_doubts_users_to_fill(s);
-
     if (users < FEW_USERS) {
-        say_line("weir serve",
-                 "note: %" PRIu64 " %s can fill the log in a day%s; set or "
-                                  "lower bytes_per_day, or raise log.bytes_max",
-                 users,
-                 users == 1 ? "user within the limits"
-                            : "users within their limits",
-                 users > 1 && s->cluster.listen.host[0] != '\0'
-                     ? ", or fewer through several nodes"
-                     : "");
+        say_line(
+            "weir serve",
+            "note: %d user%s within the limits of one node can fill the log in "
+            "a day; set or lower bytes_per_day, or raise log.bytes_max",
+            (int)users,
+            users == 1 ? "" : "s");
     }
 }
 
@@ -398,7 +392,7 @@ static int read_config(const struct options *o, struct settings *s)
     }
     settings_doubts_tell(s, false, say_doubt);
     settings_doubts_check(s, say_doubt);
-    say_users_to_fill(s);
+    say_users_to_fill(settings_doubts_users_to_fill(s));
     plane_check((struct plane_source){s, &said}, &warnings);
     for (size_t i = 0; i < warnings.count; i++) {
         say_line("weir serve", "warning: %s", warnings.items[i]);

@@ -12,6 +12,7 @@
 #include "proto/appsync/client_msg.h"
 #include "proto/bridge/signature.h"
 #include "src/config/load/load_engines.h"
+#include "src/config/settings/settings_rows.h"
 #include "src/config/settings/settings_table.h"
 #include "src/io/os/file.h"
 #include "src/io/os/machine.h"
@@ -20,8 +21,6 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-
-#define DAY_S UINT64_C(86400)
 
 const char *settings_doubts_origin(const char *origin)
 {
@@ -425,38 +424,25 @@ void settings_doubts_check(const struct settings *s, doubt_teller *tell)
     }
 }
 
-/* What one user may add to the namespace's history in a day. 0: nothing, or
- * users have no limit, which is a warning, or the namespace's own limits keep
- * them from filling the log. */
-static uint64_t user_bytes_per_day(const struct settings *s,
-                                   const struct settings_namespace *n)
-{
-    const struct namespace_rules *r = &n->rules;
-    const struct namespace_user_limit *l = &r->user_limit;
-    uint64_t in_period =
-        limiter_stricter(l->bytes, l->events * CLIENT_MSG_EVENT_BYTES_MAX);
-    uint64_t by_rate =
-        limiter_stricter(in_period * (DAY_S * 1000 / l->period_ms),
-                         s->api.limits.key.bytes_per_s * DAY_S);
-    uint64_t of_all =
-        limiter_stricter(r->log_bytes_max, r->rates.bytes_per_s * DAY_S);
-
-    if (!users_publish(s, n) || !r->history || r->keep != NAMESPACE_KEEP_ALL ||
-        (of_all > 0 && of_all < s->server.log.bytes_max)) {
-        return 0;
-    }
-    return limiter_stricter(l->bytes_per_day, by_rate);
-}
-
+/* Superseded values and events without history leave a full log first, and a
+ * namespace with log_bytes_max refuses publishes instead of filling it. */
 uint64_t settings_doubts_users_to_fill(const struct settings *s)
 {
-    uint64_t log_bytes = s->server.log.bytes_max;
     uint64_t bytes = 0;
 
     for (size_t i = 0; i < s->namespace_count; i++) {
-        bytes += smaller(user_bytes_per_day(s, &s->namespaces[i]), log_bytes);
+        const struct namespace_rules *r = &s->namespaces[i].rules;
+        const struct namespace_user_limit *l = &r->user_limit;
+        uint64_t by_rate =
+            limiter_stricter(l->bytes, l->events * CLIENT_MSG_EVENT_BYTES_MAX) *
+            (DAY / l->period_ms);
+
+        if (users_publish(s, &s->namespaces[i]) && r->history &&
+            r->keep == NAMESPACE_KEEP_ALL && r->log_bytes_max == 0) {
+            bytes += limiter_stricter(l->bytes_per_day, by_rate);
+        }
     }
-    return bytes > 0 ? (log_bytes + bytes - 1) / bytes : UINT64_MAX;
+    return bytes > 0 ? (s->server.log.bytes_max - 1) / bytes + 1 : UINT64_MAX;
 }
 
 void settings_doubts_tell(const struct settings *s,

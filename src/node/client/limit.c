@@ -147,8 +147,38 @@ static void add_user(struct shard *shard,
     cost->burst = period_us;
 }
 
+/* As in add_user(), a debt does not outlast the limit that caused it. */
+struct limiter_cost limit_quota(const struct authorization *auth)
+{
+    uint64_t max = auth->rules->user_limit.bytes_per_day;
+    uint64_t key[] = {auth->grant->user, auth->rules->name, max};
+    uint64_t whose = hash_checksum(bytes_of(key, sizeof(key)));
+
+    return (struct limiter_cost){
+        .whose = whose, .per_s = is_user(auth->grant) ? max : 0, .daily = true};
+}
+
+/* Unlike a rate, the quota never passes more than all of it at once. */
+static bool exceeds_quota(struct shard *shard,
+                          const struct authorization *auth,
+                          uint64_t bytes)
+{
+    struct limiter *limiter = shard->options.limiter;
+    struct limiter_cost cost = limit_quota(auth);
+
+    cost.amount = bytes;
+    cost.burst = WARNING_LEVEL(cost.per_s);
+    if (limiter_spend(limiter, shard->now, &cost, 1, LIMITER_LOOK) == 0) {
+        warn(shard, auth->grant, PROBLEM_LIMIT_USER_QUOTA);
+    }
+    cost.burst = cost.per_s;
+    return bytes > cost.per_s ||
+           limiter_spend(limiter, shard->now, &cost, 1, LIMITER_LOOK) == 0;
+}
+
 static enum problem pay_rates(const struct client *c,
                               const struct authorization *auth,
+                              const struct channel_name *channel,
                               const struct client_msg *msg,
                               enum limiter_use use)
 {
@@ -165,6 +195,13 @@ static enum problem pay_rates(const struct client *c,
     bill.count = 0;
     for (size_t i = 0; i < events; i++) {
         bytes += msg->events[i].len;
+    }
+    /* Before the rates, so that a paced client does not wait for a refusal. */
+    if (auth->rules->user_limit.bytes_per_day > 0 && is_user(auth->grant) &&
+        exceeds_quota(c->shard,
+                      auth,
+                      bytes + events * (USAGE_RECORD_BYTES + channel->len))) {
+        return refuse(c, PROBLEM_LIMIT_USER_QUOTA);
     }
     add(&bill,
         PROBLEM_LIMIT_KEY_EVENTS,
@@ -230,46 +267,6 @@ static enum problem find_room(const struct client *c,
                : PROBLEM_NONE;
 }
 
-/* As in add_user(), a debt does not outlast the limit that caused it. */
-struct limiter_quota limit_quota(const struct authorization *auth)
-{
-    uint64_t max = auth->rules->user_limit.bytes_per_day;
-    uint64_t key[] = {auth->grant->user, auth->rules->name, max};
-
-    if (max == 0 || !is_user(auth->grant)) {
-        return (struct limiter_quota){0};
-    }
-    return (struct limiter_quota){hash_checksum(bytes_of(key, sizeof(key))),
-                                  max};
-}
-
-/* This precedes the user's rates, so that a paced client does not wait for a
- * refusal, and the handler, which should not see what cannot be stored. */
-static enum problem check_quota(const struct client *c,
-                                const struct authorization *auth,
-                                const struct channel_name *channel,
-                                const struct client_msg *msg)
-{
-    struct limiter *limiter = c->shard->options.limiter;
-    struct limiter_quota quota = limit_quota(auth);
-    uint64_t margin = quota.per_day - WARNING_LEVEL(quota.per_day);
-    uint64_t now_ms = c->shard->now.mono_ms;
-    uint64_t bytes = 0;
-
-    for (size_t i = 0; i < msg->event_count; i++) {
-        bytes += USAGE_RECORD_BYTES + channel->len + msg->events[i].len;
-    }
-    if (quota.per_day == 0 ||
-        limiter_spend_quota(
-            limiter, now_ms, quota, bytes + margin, LIMITER_LOOK)) {
-        return PROBLEM_NONE;
-    }
-    warn(c->shard, auth->grant, PROBLEM_LIMIT_USER_QUOTA);
-    return limiter_spend_quota(limiter, now_ms, quota, bytes, LIMITER_LOOK)
-               ? PROBLEM_NONE
-               : refuse(c, PROBLEM_LIMIT_USER_QUOTA);
-}
-
 enum problem limit_publish(struct client *client,
                            const struct authorization *auth,
                            const struct channel_name *channel,
@@ -288,11 +285,8 @@ enum problem limit_publish(struct client *client,
     } else if (use != LIMITER_OWE) {
         problem = find_room(client, auth->rules, channel);
     }
-    if (problem == PROBLEM_NONE && auth->rules->user_limit.bytes_per_day > 0) {
-        problem = check_quota(client, auth, channel, msg);
-    }
     if (problem == PROBLEM_NONE) {
-        problem = pay_rates(client, auth, msg, use);
+        problem = pay_rates(client, auth, channel, msg, use);
     }
     return problem;
 }

@@ -20,9 +20,10 @@ enum problem limit_publish(struct client *client,
                            const struct client_msg *msg,
                            enum limiter_use use);
 
-/* The daily quota that binds this publisher, if any. limit_publish() only looks
- * at it, and publish_accept_queue() charges it for what is stored. */
-struct limiter_quota limit_quota(const struct authorization *auth);
+/* The publisher's daily quota, without an amount; `per_s` is 0 if none binds
+ * it. limit_publish() only looks at the quota, and publish_accept_queue()
+ * charges it for what is stored. */
+struct limiter_cost limit_quota(const struct authorization *auth);
 
 /* Whether the same goes through when it has waited a moment. */
 bool limit_is_rate(enum problem problem);

@@ -39,7 +39,7 @@ void publish_init(struct publish *p,
     p->bytes = size_of(p->count_max);
     p->words = NULL;
     p->done = NULL;
-    p->quota = (struct limiter_quota){0};
+    p->quota.per_s = 0;
     p->chain = (struct chain_id){0};
     p->problem = PROBLEM_NONE;
     p->copies = 1;

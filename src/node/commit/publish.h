@@ -66,9 +66,9 @@ struct publish {
     struct problem_words *words; /* of that; owned, as those of items */
     publish_done *done;          /* of the node's own, in place of a client */
     void *owner;
-    struct limiter_quota quota; /* its user's bytes_per_day, if it has one */
-    struct chain_id chain;      /* holds a reference to its table */
-    uint16_t metrics_slot;      /* see namespace_metrics.h */
+    struct limiter_cost quota; /* its user's; see limit_quota() */
+    struct chain_id chain;     /* holds a reference to its table */
+    uint16_t metrics_slot;     /* see namespace_metrics.h */
     size_t count;
     size_t count_max;
     size_t id_len; /* 0: over HTTP */

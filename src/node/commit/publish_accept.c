@@ -127,8 +127,8 @@ enum problem publish_accept_make(struct publish_accept *accept,
  * (base/event/usage.h), refuse a value for a channel that has none. From 1.5
  * times the node's quota of bytes on, a value also cannot grow. Publishes on
  * their way to the log are not counted.
- * Below the node's quota, only a namespace with its own limits pays for a
- * lookup in the index.
+ * Below the node's quota, only a namespace with its own limits, or a user with
+ * a daily quota, pays for a lookup in the index.
  *
  * Users with a daily quota can neither add nor enlarge a value once the node's
  * free quota is down to a sixteenth of the whole plus an eighth of what their
@@ -160,35 +160,9 @@ static uint64_t record_bytes(const struct event *e)
            (e->key.len > 0) + e->key.len;
 }
 
-static bool enlarges(const struct event *e, uint64_t own_bytes)
-{
-    return !event_removes(e->content, false) && own_bytes < record_bytes(e);
-}
-
-static bool reaches_users_part(uint64_t all, uint64_t space, uint64_t max)
-{
-    return reaches(all + space / 8, max - max / 16);
-}
-
-/* The index memory of a namespace is estimated from the mean value. */
-static bool exceeds_users_part(const struct shard_options *o,
-                               const struct event *e)
-{
-    const struct shard_lookup *log = &o->lookup;
-    uint64_t own;
-    struct usage_values all =
-        log->usage->values(log->context, bytes_of(NULL, 0), NULL);
-    struct usage_values space =
-        log->usage->values(log->context, e->channel, &own);
-    uint64_t memory = all.memory / larger(all.count, 1) * space.count;
-    bool full = reaches_users_part(all.bytes, space.bytes, o->values_bytes_max);
-
-    return own > 0 ? full && enlarges(e, own)
-                   : full || reaches_users_part(
-                                 all.memory, memory, o->values_memory_max);
-}
-
-static enum problem judge(const struct shard_options *o, const struct event *e)
+static enum problem judge(const struct shard_options *o,
+                          const struct event *e,
+                          bool by_user)
 {
     const struct shard_lookup *log = &o->lookup;
     const struct namespace_rules *rules =
@@ -197,17 +171,26 @@ static enum problem judge(const struct shard_options *o, const struct event *e)
         log->usage->values(log->context, bytes_of(NULL, 0), NULL);
     struct usage_values space;
     uint64_t own;
+    bool grows;
 
     if (rules == NULL ||
-        (!reaches(all.bytes, o->values_bytes_max) &&
+        (!by_user && !reaches(all.bytes, o->values_bytes_max) &&
          !reaches(all.memory, o->values_memory_max) &&
          rules->log_bytes_max == 0 && rules->channels_max == 0)) {
         return PROBLEM_NONE;
     }
     space = log->usage->values(log->context, e->channel, &own);
+    /* The index counts no memory by namespace, so the mean value stands in. */
+    space.memory = all.memory / larger(all.count, 1) * space.count;
+    grows = !event_removes(e->content, false) && own < record_bytes(e);
+    if (by_user && (own == 0 || grows) &&
+        (reaches(all.bytes + space.bytes / 8, o->values_bytes_max / 16 * 15) ||
+         reaches(all.memory + space.memory / 8,
+                 own == 0 ? o->values_memory_max / 16 * 15 : 0))) {
+        return PROBLEM_LIMIT_VALUE_USERS;
+    }
     if (own > 0) {
-        return reaches(all.bytes, o->values_bytes_max / 2 * 3) &&
-                       enlarges(e, own)
+        return reaches(all.bytes, o->values_bytes_max / 2 * 3) && grows
                    ? PROBLEM_LIMIT_VALUE_BYTES
                    : PROBLEM_NONE;
     }
@@ -246,94 +229,77 @@ static void count(const struct shard_options *o,
     }
 }
 
-/* What the publish takes in the log. */
-static uint64_t quota_cost(const struct shard_lookup *log,
-                           const struct publish *p)
-{
-    struct bytes channel = publish_channel(p);
-    uint64_t channels = 0;
-    uint64_t bytes = 0;
-
-    for (size_t i = 0; i < p->count; i++) {
-        bytes +=
-            p->items[i].event != NULL ? record_bytes(p->items[i].event) : 0;
-    }
-    if (channel.len > 0) {
-        (void)log->holds(log->context, channel, &channels);
-    }
-    return bytes + (channels > 0 ? NEW_CHANNEL_BYTES : 0);
-}
-
-/* limit_publish() has found room for the publish as it arrived. A handler may
- * have acted on it since, so it is refused only if the user's other publishes
- * have overdrawn the quota meanwhile. */
-static enum problem judge_user(const struct shard_options *o,
-                               const struct publish *p,
-                               const struct event *last)
-{
-    if (!limiter_spend_quota(
-            o->limiter, p->taken_ms, p->quota, 0, LIMITER_LOOK)) {
-        return PROBLEM_LIMIT_USER_QUOTA;
-    }
-    return p->latest && exceeds_users_part(o, last) ? PROBLEM_LIMIT_VALUE_USERS
-                                                    : PROBLEM_NONE;
-}
-
-/* For a publish as its handler has left it. It counts a refusal. */
-static enum problem publish_quota_check(const struct shard_options *options,
+/* For a publish as its handler has left it. It counts a refusal.
+ *
+ * limit_publish() has found room in the daily quota for the publish as it
+ * arrived. A handler may have acted on it since, so that quota refuses it only
+ * if the user's other publishes have overdrawn it meanwhile. */
+static enum problem publish_quota_check(const struct shard_options *o,
                                         const struct publish *p)
 {
     const struct event *e = last_event(p);
+    struct moment taken = {.mono_ms = p->taken_ms};
+    bool by_user = p->quota.per_s > 0;
     enum problem problem =
-        e != NULL && p->latest ? judge(options, e) : PROBLEM_NONE;
+        e != NULL && p->latest ? judge(o, e, by_user) : PROBLEM_NONE;
 
-    if (problem == PROBLEM_NONE && e != NULL && p->quota.per_day > 0) {
-        problem = judge_user(options, p, e);
+    if (e != NULL && by_user &&
+        limiter_spend(o->limiter, taken, &p->quota, 1, LIMITER_LOOK) == 0) {
+        problem = PROBLEM_LIMIT_USER_QUOTA;
     }
     if (problem != PROBLEM_NONE) {
-        count(options, e->channel, problem);
+        count(o, e->channel, problem);
     }
     return problem;
 }
 
-static enum problem queue(struct publish_accept *accept,
-                          struct publish *publish)
+/* Charge the daily quota for what the publish takes in the log. */
+static void charge_user(const struct shard_options *o, const struct publish *p)
 {
-    struct intake *intake = accept->options->intake;
+    struct moment taken = {.mono_ms = p->taken_ms};
+    struct limiter_cost cost = p->quota;
+    uint64_t channels;
 
-    if (publish->bytes > PUBLISH_BYTES_MAX) {
-        return PROBLEM_BODY_TOO_LARGE;
-    }
-    if (publish->latest || publish->quota.per_day > 0) {
-        enum problem problem = publish_quota_check(accept->options, publish);
+    (void)o->lookup.holds(o->lookup.context, publish_channel(p), &channels);
+    cost.amount = channels > 0 ? NEW_CHANNEL_BYTES : 0;
+    for (size_t i = 0; i < p->count; i++) {
+        const struct event *e = p->items[i].event;
 
-        if (problem != PROBLEM_NONE) {
-            return problem;
-        }
+        cost.amount += e != NULL ? record_bytes(e) : 0;
     }
-    if (publish->to_engine && publish_event_count(publish) > 0) {
-        return publish_engine_queue(&accept->engine, publish);
-    }
-    if (!intake_charge(
-            intake, publish->user, 0, publish->bytes, intake->bytes_max)) {
-        return PROBLEM_BUSY;
-    }
-    publish->shares = &intake->shares;
-    list_push_back(&accept->publishes, &publish->node);
-    return PROBLEM_NONE;
+    (void)limiter_spend(o->limiter, taken, &cost, 1, LIMITER_OWE);
 }
 
 enum problem publish_accept_queue(struct publish_accept *accept,
                                   struct publish *publish)
 {
-    const struct shard_options *o = accept->options;
-    enum problem problem = queue(accept, publish);
+    struct intake *intake = accept->options->intake;
+    bool charged = publish->quota.per_s > 0 && last_event(publish) != NULL;
+    enum problem problem = PROBLEM_NONE;
 
-    if (problem == PROBLEM_NONE && publish->quota.per_day > 0) {
-        uint64_t bytes = quota_cost(&o->lookup, publish);
-
-        (void)limiter_spend_quota(
-            o->limiter, publish->taken_ms, publish->quota, bytes, LIMITER_OWE);
+    if (publish->bytes > PUBLISH_BYTES_MAX) {
+        return PROBLEM_BODY_TOO_LARGE;
+    }
+    if (publish->latest || charged) {
+        problem = publish_quota_check(accept->options, publish);
+        if (problem != PROBLEM_NONE) {
+            return problem;
+        }
+    }
+    if (publish->to_engine && publish_event_count(publish) > 0) {
+        problem = publish_engine_queue(&accept->engine, publish);
+    } else if (intake_charge(intake,
+                             publish->user,
+                             0,
+                             publish->bytes,
+                             intake->bytes_max)) {
+        publish->shares = &intake->shares;
+        list_push_back(&accept->publishes, &publish->node);
+    } else {
+        problem = PROBLEM_BUSY;
+    }
+    if (problem == PROBLEM_NONE && charged) {
+        charge_user(accept->options, publish);
     }
     return problem;
 }

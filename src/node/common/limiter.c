@@ -14,11 +14,6 @@
 #define NS_PER_MS UINT64_C(1000000)
 #define NS_PER_S (1000 * NS_PER_MS)
 
-/* The unit of a quota's cost. A byte of the largest quota is about one tick,
- * and two days of ticks do not overflow owe(). */
-#define TICKS_PER_S UINT64_C(100000)
-#define TICKS_PER_DAY (TICKS_PER_S * 24 * 3600)
-
 struct limiter_slot {
     uint64_t whose;
     uint64_t paid_ns;
@@ -61,12 +56,14 @@ static bool owe(uint64_t *paid_ns,
                 uint64_t now_ns,
                 const struct limiter_cost *cost)
 {
+    uint64_t period_s = cost->daily ? 24 * 3600 : 1;
+    uint64_t cost_ns = cost->amount * NS_PER_S / cost->per_s;
     uint64_t burst_ns =
         cost->burst > 0 ? cost->burst * NS_PER_S / cost->per_s : NS_PER_S;
     bool paid = *paid_ns <= now_ns;
 
-    *paid_ns = larger(*paid_ns, now_ns) + cost->amount * NS_PER_S / cost->per_s;
-    return paid || *paid_ns <= now_ns + burst_ns;
+    *paid_ns = larger(*paid_ns, now_ns) + cost_ns * period_s;
+    return paid || *paid_ns <= now_ns + burst_ns * period_s;
 }
 
 bool limiter_spend_own(uint64_t *paid_ns,
@@ -128,24 +125,6 @@ size_t limiter_spend(struct limiter *l,
     }
     guard_unlock(&l->guard, false);
     return n;
-}
-
-bool limiter_spend_quota(struct limiter *l,
-                         uint64_t now_ms,
-                         struct limiter_quota quota,
-                         uint64_t amount,
-                         enum limiter_use use)
-{
-    double days =
-        (double)smaller(amount, 2 * quota.per_day) / (double)quota.per_day;
-    struct limiter_cost cost = {quota.whose,
-                                (uint64_t)(days * TICKS_PER_DAY),
-                                TICKS_PER_S,
-                                TICKS_PER_DAY};
-    struct moment now = {.mono_ms = now_ms};
-
-    return (days <= 1 || use == LIMITER_OWE) &&
-           limiter_spend(l, now, &cost, 1, use) == 1;
 }
 
 uint64_t limiter_whose(const struct limiter *l, const struct ip *address)

@@ -27,13 +27,8 @@ struct limiter_cost {
     uint64_t whose; /* a hash, of the limit as well */
     uint64_t amount;
     uint64_t per_s; /* not 0 */
-    uint64_t burst; /* may be spent at once; 0: what a second allows */
-};
-
-/* An allowance that can be spent at once, and refills in a day. */
-struct limiter_quota {
-    uint64_t whose;   /* a hash, of the limit as well */
-    uint64_t per_day; /* 0: no limit */
+    uint64_t burst; /* may be spent at once; 0: `per_s` */
+    bool daily;     /* `per_s` is what a day allows, instead of a second */
 };
 
 enum limiter_use {
@@ -65,15 +60,6 @@ size_t limiter_spend(struct limiter *l,
                      const struct limiter_cost *costs,
                      size_t count,
                      enum limiter_use use);
-
-/* As limiter_spend(), for a quota that has a limit; false: it is too much. More
- * than `per_day` is always too much, and LIMITER_OWE charges at most two days
- * for it. */
-bool limiter_spend_quota(struct limiter *l,
-                         uint64_t now_ms,
-                         struct limiter_quota quota,
-                         uint64_t amount,
-                         enum limiter_use use);
 
 /* What an address is counted as: see ip_site(). */
 uint64_t limiter_whose(const struct limiter *l, const struct ip *address);
