@@ -44,9 +44,6 @@
  * channel also counts a part of the request, for checking its signature. */
 #define STEP_BYTES ((size_t)1 << 20)
 
-/* What a refused channel counts, because nothing else slows its sender down. */
-#define REFUSAL_BYTES (STEP_BYTES / 16)
-
 struct batch_errand {
     struct errand errand;
     enum problem problem;
@@ -351,13 +348,14 @@ static void raw_step(struct client *c, struct bytes none)
 {
     struct batch_errand *e = errand_of(c);
     struct client_msg msg = {.type = CLIENT_MSG_PUBLISH, .event_count = 1};
+    size_t cost = 0;
 
     if (e->awaited > 0 || c->waiting || c->state != CLIENT_HTTP_WAITING) {
         return;
     }
     msg.events[0] = raw_event(c, e->text);
     msg.id = bytes_of(&e->next, sizeof(e->next));
-    for (size_t cost = 0; e->next < e->count && cost < STEP_BYTES; e->next++) {
+    for (; e->next < e->count && cost < STEP_BYTES; e->next++) {
         enum problem problem = c->shard->draining ? PROBLEM_BUSY : e->stop;
         bool overdue = c->delays == PACE_DELAYS_MAX;
         struct bytes query = e->query;
@@ -368,7 +366,6 @@ static void raw_step(struct client *c, struct bytes none)
             msg.idempotency.count = 0;
             problem = http_publish_one(c, &e->ask, &msg);
             cost += msg.events[0].len + http_request_held(c->request) / 8;
-            cost += problem != PROBLEM_NONE ? REFUSAL_BYTES : 0;
         }
         if (problem == PROBLEM_PENDING ||
             (problem == PROBLEM_BUSY && e->awaited > 0)) {
@@ -385,9 +382,12 @@ static void raw_step(struct client *c, struct bytes none)
             (limit_is_rate(problem) || problem == PROBLEM_LIMIT_USER_QUOTA ||
              problem == PROBLEM_LIMIT_NAMESPACE_LOG)) {
             raw_skip(c, query, problem);
+            /* The request is then held for a moment, so that a user with many
+             * long ones yields to others (receive.h). */
+            cost = STEP_BYTES;
         }
     }
-    if (e->next == e->count) {
+    if (e->next == e->count && cost < STEP_BYTES) {
         finish(c, c->shard->now);
     } else if (e->awaited == 0) {
         pace_postpone(c, none, c->shard->now.mono_ms + 1);
