@@ -15,6 +15,10 @@
 /* So much is a write worth, however short. */
 #define GIVEN_BYTES_MIN 4096
 
+/* A response of history is copied several times, and one short page can
+ * complete a long one. Its bytes count so many times. */
+#define RESPONSE_WEIGHT 4
+
 static void go_live(struct replay *replay, struct moment now)
 {
     struct subscription *s = replay->subscription;
@@ -158,16 +162,16 @@ static size_t give(struct shard *shard,
 
     do {
         struct replay *replay = replay_queue_member(page->group);
-        const struct client *client;
+        const struct client *c;
 
         if (replay == NULL) {
             break;
         }
-        client = replay->subscription->client;
+        c = replay->subscription->client;
         list_remove(&replay->wait_node);
         give_one(replay, page, live, now);
-        /* A short page can complete a long response of history. */
-        given += larger(larger(page->bytes, client->out.len), GIVEN_BYTES_MIN);
+        given += larger(larger(page->bytes, GIVEN_BYTES_MIN),
+                        c->listed ? 0 : RESPONSE_WEIGHT * c->out.len);
     } while (given < REPLAY_GIVE_BYTES_MAX);
     return given;
 }

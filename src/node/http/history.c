@@ -339,17 +339,6 @@ static enum problem delay(struct client *c)
     return PROBLEM_PENDING;
 }
 
-/* A poll without a cursor would miss events if it started again. */
-static void drop_page(struct subscription *s, struct moment now)
-{
-    if (s->client->history->from_now) {
-        history_fail(s->client, now, PROBLEM_BUSY);
-    } else {
-        (void)delay(s->client);
-        subscriber_drop(s);
-    }
-}
-
 /* A page is answered when an event follows that does not fit, or at the end,
  * also when its cursor covers what has yet to come here; one that waits does so
  * live, or until that has come. */
@@ -368,7 +357,12 @@ static bool page_end(struct subscription *s,
         return false;
     }
     if (!owner_charge(s->client, h->body.len)) {
-        drop_page(s, now);
+        if (h->from_now) { /* it would miss events if it started again */
+            history_fail(s->client, now, PROBLEM_BUSY);
+        } else {
+            (void)delay(s->client);
+            subscriber_drop(s);
+        }
         return false;
     }
     if (s->latest) {
