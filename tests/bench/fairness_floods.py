@@ -15,7 +15,8 @@ from public_node import user
 
 EVE = user("eve")
 LARGE = [json.dumps("x" * 200000)] * 5
-# Any other status means that the flood's request is wrong, and tests nothing.
+# Any other response, except that of a quota, means that the flood's request is
+# wrong and tests nothing.
 STATUSES = (b"101", b"200", b"429", b"502", b"503", b"504")
 
 
@@ -55,7 +56,8 @@ async def read_http(reader):
     """The body of a request or response."""
     head = (await reader.readuntil(b"\r\n\r\n")).lower()
     if head.startswith(b"http/"):
-        tap.true(head.split()[1] in STATUSES, f"the flood gets {head}")
+        tap.true(head.split()[1] in STATUSES or b"quotaexceeded" in head,
+                 f"the flood gets {head}")
     length = head.partition(b"content-length:")[2].split()
     return await reader.readexactly(int(length[0]) if length else 0)
 
@@ -136,9 +138,15 @@ def http(method, path, body=None, fields=()):
 
 
 def connections(count, use, window=None):
-    """Each of them runs `use`, and is replaced when that returns."""
+    """Each of them runs `use`, and is replaced when that returns. They open one
+    after another, because a connection has no user before its first request,
+    and a few hundred of those would fill the benchmark's small node."""
+    opening = asyncio.Lock()
+
     async def one(target):
         while True:
+            async with opening:
+                await asyncio.sleep(0.002)
             async with target.connection(window) as (reader, writer):
                 await use(target, reader, writer)
 
