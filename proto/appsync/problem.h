@@ -24,6 +24,7 @@
     X(VALUE_MEMORY, "the value quota, three quarters of log.index_bytes_max") \
     X(VALUE_USERS, "the users' part of the value quota")                      \
     X(USER_CONNECTIONS, "limits.user_connections_max")                        \
+    X(USER_SUBSCRIBES, "limits.user_subscribes_per_minute")                   \
     X(ADDRESS_CONNECTIONS, "limits.address_connections_max")                  \
     X(ADDRESS_CONNECTS, "limits.address_connections_per_second")              \
     X(WEBSOCKETS, "limits.websockets_per_second")
@@ -174,6 +175,7 @@ static inline bool problem_is_transient(enum problem problem)
 {
     return problem == PROBLEM_BUSY ||
            problem == PROBLEM_LIMIT_USER_CONNECTIONS ||
+           problem == PROBLEM_LIMIT_USER_SUBSCRIBES ||
            (problem != PROBLEM_HANDLER_FAILED &&
             problem_status(problem) >= 500);
 }

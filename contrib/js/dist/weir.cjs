@@ -2043,7 +2043,8 @@ class Renewal {
 const INFO_MS = 100; // a node reports presence no more often
 const QUEUE_MAX = 1000; // events that an iterator has not taken yet
 const HANDLER_FAILED = 'Unable to process request'; // neither yes nor no
-const HANDLER_DOWN = /^The onSubscribe handler is unavailable/;
+const RENEW_LATER =
+    /^The onSubscribe handler is unavailable|user_subscribes_per_minute$/;
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
 const NAMESPACE_CHANGED = /has changed: subscribe again$/;
 
@@ -2289,7 +2290,7 @@ class Subscriber {
             this.#byId.delete(flow.id);
         } else if (error.errorType === 'DuplicatedOperationError') {
             return; // the server needed no renewal
-        } else if (HANDLER_DOWN.test(error.message) &&
+        } else if (RENEW_LATER.test(error.message) &&
             readToken(flow.firstKey).user === this.#connection.user) {
             this.#retryLater(flow, error, () => {
                 flow.sentInfo = null;

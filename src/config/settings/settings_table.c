@@ -270,6 +270,10 @@ static const struct settings_entry node_entries[] = {
            0, 1000000000,
            "WebSockets and event streams that one user may have open to an API "
            "on this node; 0 means no limit. API keys are exempt.", AGAIN),
+    NUMBER("limits.user_subscribes_per_minute",
+           api.limits.user_subscribes_per_min, "0", 0, 1000000,
+           "Subscribes and new WebSockets per minute of one user to an API on "
+           "this node; 0 means no limit. API keys are exempt.", AGAIN),
     NUMBER("limits.address_connections_max",
            api.limits.address_connections_max, "0", 0, 1000000000,
            "Open connections per client address; 0 means no limit.", AGAIN),

@@ -54,8 +54,7 @@ static struct access *add(struct subscription *s)
     t->rows = ARRAY_GROW(t->rows, a->row, &t->row_capacity);
     map_insert(
         &t->accesses, &a->node, bytes_of(&a->subscription, sizeof(void *)));
-    heap_node_init(&a->expiry);
-    access_question_set_expiry(a, MOMENT_NEVER);
+    a->expiry = (struct heap_node){MOMENT_NEVER, HEAP_NO_SLOT};
     s->decided = true;
     return a;
 }

@@ -8,6 +8,7 @@
 #include "src/node/access/access_state.h"
 #include "src/node/auth/grant_user.h"
 #include "src/node/client/client_record.h"
+#include "src/node/client/limit.h"
 #include "src/node/handler/handler_run.h"
 
 #include <stdlib.h>
@@ -74,9 +75,15 @@ static struct pending_request *await(struct client *c,
 static enum problem start(struct client *c, const struct access_request *r)
 {
     bool notified = pending_is_decided(c);
+    const struct handler *first =
+        shard_rules_of(c->shard, r->patterns)->handler;
     enum problem problem = PROBLEM_NONE;
     struct pending_request *p = NULL;
 
+    if (!notified && r->msg == NULL &&
+        (r->stream || handler_has(first, HANDLER_SUBSCRIBE))) {
+        problem = limit_subscribes(c, r->grants[0], r->count);
+    }
     for (size_t i = 0; problem == PROBLEM_NONE && i < r->count; i++) {
         const struct channel_name *pattern = &r->patterns[i];
         const struct namespace_rules *rules = shard_rules_of(c->shard, pattern);
@@ -206,7 +213,7 @@ static enum problem refusal_of(const struct pending_request *p,
 /* The handler's own words may hold anything, so they are not recorded. */
 static const char *reason_of(enum problem problem)
 {
-    return problem == PROBLEM_BUSY ? NULL
+    return problem == PROBLEM_BUSY || limit_name(problem) != NULL ? NULL
            : problem == PROBLEM_HANDLER_FAILED ||
                    problem == PROBLEM_HANDLER_OUTAGE
                ? "the onSubscribe handler failed"

@@ -23,10 +23,12 @@ struct access_request {
     size_t count;
     const struct client_msg *msg; /* of a WebSocket, or NULL */
     bool retries; /* an outage gives PROBLEM_HANDLER_OUTAGE, not AWS's error */
+    bool stream;  /* of Server-Sent Events */
 };
 
 /* Returns the handlers' decision, and records a refusal. After PROBLEM_PENDING,
- * the request runs again, and then gets the decision.
+ * the request runs again, and then gets the decision. A stream counts for
+ * limit_subscribes() here, and so does an HTTP request that calls a handler.
  *
  * A decision that a recheck has voided is requested once more. If that one is
  * voided too, the request passes, so that rechecks cannot keep it out, and

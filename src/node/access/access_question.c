@@ -285,13 +285,6 @@ static bool defer_denial(struct access_question *q)
     return true;
 }
 
-/* Whether a denial leaves the reader the rest of its former credential. */
-static bool awaits_expiry(const struct access_question *q)
-{
-    return q->extended && !q->rechecked && !problem_is_transient(q->problem) &&
-           q->access->expiry.slot != HEAP_NO_SLOT;
-}
-
 /* Apply an answer to the reader's expiry. */
 static void settle_expiry(struct access_question *q)
 {
@@ -301,8 +294,10 @@ static void settle_expiry(struct access_question *q)
         subscriber_continue(q->access->subscription, SUSPEND_RECHECK);
     } else if (q->problem == PROBLEM_NONE && (q->voided | q->unsure) == 0) {
         access_question_set_expiry(q->access, MOMENT_NEVER);
-    } else if (awaits_expiry(q)) {
-        q->problem = PROBLEM_NONE;
+    } else if (q->extended && !q->rechecked &&
+               !problem_is_transient(q->problem) &&
+               q->access->expiry.slot != HEAP_NO_SLOT) {
+        q->problem = PROBLEM_NONE; /* the denial takes effect at the expiry */
     }
 }
 

@@ -189,6 +189,11 @@ const struct grant_terms *lease_terms(const struct lease_holder *h)
     return h->lease != NULL ? &h->lease->terms : NULL;
 }
 
+bool lease_is_of(const struct lease_holder *h, const struct grant *grant)
+{
+    return memcmp(&h->lease->terms, &grant->terms, sizeof(grant->terms)) == 0;
+}
+
 struct bytes lease_question(const struct lease_holder *h)
 {
     return h->lease != NULL && h->lease->doubt != NULL

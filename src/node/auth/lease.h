@@ -71,6 +71,9 @@ bool lease_exists(const struct lease_table *t, const struct grant_terms *terms);
 /* While it holds them; NULL: it holds none. */
 const struct grant_terms *lease_terms(const struct lease_holder *h);
 
+/* Whether the lease that it holds has the terms of `grant`. */
+bool lease_is_of(const struct lease_holder *h, const struct grant *grant);
+
 /* The question of its lease's grant; empty if there is none. */
 struct bytes lease_question(const struct lease_holder *h);
 

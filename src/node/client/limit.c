@@ -31,6 +31,7 @@ void limit_count_refusal(const struct client *c, enum problem problem)
     COUNT(USER_BYTES, user_bytes);
     COUNT(USER_QUOTA, user_quota);
     COUNT(USER_CONNECTIONS, user_connections);
+    COUNT(USER_SUBSCRIBES, user_subscribes);
     COUNT(KEY_EVENTS, key_events);
     COUNT(KEY_BYTES, key_bytes);
     COUNT(ADDRESS_EVENTS, address_events);
@@ -387,6 +388,32 @@ void limit_leave_user(struct client *client)
                       client->rare->counted_user);
         client->rare->counted_user = 0;
     }
+}
+
+/* A subscribe costs 60 units, and `max` of them refill in a second. A debt does
+ * not outlast the limit that caused it.
+ *
+ * aws-amplify repeats all its subscribes on a new connection if one is refused.
+ * A WebSocket therefore leaves a tenth of the burst for them, or a user's tabs
+ * could take turns at failing for ever. */
+enum problem limit_subscribes(struct client *c, const struct grant *g, size_t n)
+{
+    const struct shard_options *o = &c->shard->options;
+    uint64_t max = o->rules.limits->user_subscribes_per_min;
+    uint64_t whose = g->user + shard_api_of(c)->api.mark + (max << 8);
+    struct limiter_cost cost = {whose, 60 * larger(n, 1), .per_s = max};
+
+    if (max == 0 || !is_user(g)) {
+        return PROBLEM_NONE;
+    }
+    cost.burst = WARNING_LEVEL(60 * max);
+    if (limiter_spend(o->limiter, c->shard->now, &cost, 1, LIMITER_LOOK) == 0) {
+        warn(c->shard, g, PROBLEM_LIMIT_USER_SUBSCRIBES);
+    }
+    cost.burst = (n == LIMIT_CONNECT ? 54 : 60) * max;
+    return limiter_spend(o->limiter, c->shard->now, &cost, 1, LIMITER_TRY) == 0
+               ? refuse(c, PROBLEM_LIMIT_USER_SUBSCRIBES)
+               : PROBLEM_NONE;
 }
 
 enum problem limit_websocket(struct client *client)

@@ -63,6 +63,12 @@ enum problem limit_enter_request(struct client *client,
                                  const struct grant *grant,
                                  enum limit_kind kind);
 
+/* Charge the user of `g` for `n` subscribes, or for a new WebSocket. */
+#define LIMIT_CONNECT 0
+enum problem limit_subscribes(struct client *c,
+                              const struct grant *g,
+                              size_t n);
+
 /* May it, which was just authorized, become a WebSocket? */
 enum problem limit_websocket(struct client *client);
 

@@ -152,6 +152,9 @@
     X(limited_user_connections,                                                \
       "counter",                                                               \
       "Refusals by limits.user_connections_max")                               \
+    X(limited_user_subscribes,                                                 \
+      "counter",                                                               \
+      "Refusals by limits.user_subscribes_per_minute")                         \
     X(user_near_limit, "counter", "Attempts above 80 % of a user's limit")     \
     X(limited_key_events, "counter", "Refusals by a key's event rate limit")   \
     X(limited_key_bytes, "counter", "Refusals by a key's byte rate limit")     \

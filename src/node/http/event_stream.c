@@ -426,12 +426,13 @@ enum problem event_stream_open(struct client *client, struct moment now)
                               request.pattern_count)) {
         return PROBLEM_NONE;
     }
-    problem = access_call_ask(
-        client,
-        (struct access_request){request.patterns,
-                                request.grants,
-                                request.pattern_count,
-                                .retries = is_returning(client)});
+    problem =
+        access_call_ask(client,
+                        (struct access_request){request.patterns,
+                                                request.grants,
+                                                request.pattern_count,
+                                                .retries = is_returning(client),
+                                                .stream = true});
     if (problem != PROBLEM_NONE) {
         return problem;
     }

@@ -123,6 +123,10 @@ enum problem upgrade_accept(struct client *c, struct moment now)
     if (problem == PROBLEM_NONE) {
         problem = refuse(c, limit_enter_user(c, auth.grant), auth.grant);
     }
+    if (problem == PROBLEM_NONE) {
+        problem = refuse(
+            c, limit_subscribes(c, auth.grant, LIMIT_CONNECT), auth.grant);
+    }
     if (problem == PROBLEM_NONE && limit_websocket(c) != PROBLEM_NONE) {
         limit_leave_user(c);
         return refuse(c, PROBLEM_LIMIT_WEBSOCKETS, auth.grant);

@@ -12,6 +12,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
+#include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/handler.h"
@@ -19,8 +20,6 @@
 #include "src/node/fanout/subscription.h"
 #include "src/node/mode/modes.h"
 #include "src/node/presence/presence.h"
-
-#include <string.h>
 
 static bool is_own(const struct lease_holder *h, const struct grant *g)
 {
@@ -104,7 +103,8 @@ static void renew_subscriptions(struct client *c,
             list_entry(node, struct subscription, client_node);
 
         if (outlasts(g, &s->lease) && (!own_only || is_own(&s->lease, g)) &&
-            allows(s, g)) {
+            allows(s, g) &&
+            (!s->decided || limit_subscribes(c, g, 1) == PROBLEM_NONE)) {
             s->renewed = true;
             hold_subscription(s, g, msg);
         }
@@ -142,7 +142,7 @@ bool ws_renew_subscription(struct subscription *s,
 {
     struct client *c = s->client;
 
-    if (memcmp(lease_terms(&s->lease), &g->terms, sizeof(g->terms)) == 0) {
+    if (lease_is_of(&s->lease, g)) {
         return false;
     }
     if (c->lease.lease == s->lease.lease &&

@@ -138,10 +138,7 @@ static enum problem connection_init(struct client *c,
             c, &(struct mode_ask){.right = RIGHT_CONNECT, .msg = msg}, &auth);
 
         if (p != NULL && !p->blocks) { /* a copy, which may be outdated */
-            if (problem == PROBLEM_NONE &&
-                memcmp(lease_terms(&c->lease),
-                       &auth.grant->terms,
-                       sizeof(struct grant_terms)) == 0) {
+            if (problem == PROBLEM_NONE && lease_is_of(&c->lease, auth.grant)) {
                 ws_renew_connection(c, auth.grant, msg);
             }
             return PROBLEM_NONE; /* the original has had the response */

@@ -13,6 +13,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
+#include "src/node/client/limit.h"
 #include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
@@ -184,15 +185,14 @@ static enum problem renew(struct subscription *s,
                           const struct client_msg *msg)
 {
     bool updates = updates_info(s, msg);
-    bool renews;
     enum problem problem =
         updates ? presence_update(s, grant, msg->presence) : PROBLEM_NONE;
 
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    renews = ws_renew_subscription(s, grant, msg) || (s->renewed && !updates);
-    if (!renews && !updates && !ws_end_is_amplify_subscribe(msg)) {
+    if (!ws_renew_subscription(s, grant, msg) && !s->renewed && !updates &&
+        !ws_end_is_amplify_subscribe(msg)) {
         return PROBLEM_SUBSCRIPTION_EXISTS;
     }
     s->more_rights = renewal_rights(s, msg) & CHANNEL_RIGHTS;
@@ -208,6 +208,7 @@ static enum problem renew(struct subscription *s,
 /* What can refuse an authorized subscribe before onSubscribe is asked; `s` has
  * its id already, or is NULL. */
 static enum problem admit(struct client *c,
+                          const struct grant *grant,
                           const struct client_msg *msg,
                           const struct channel_name *pattern,
                           const struct subscription *s)
@@ -228,7 +229,9 @@ static enum problem admit(struct client *c,
         shard_count_api(c, api_limited, 1);
         return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
     }
-    return PROBLEM_NONE;
+    return pending_is_decided(c) || (s != NULL && lease_is_of(&s->lease, grant))
+               ? PROBLEM_NONE
+               : limit_subscribes(c, grant, 1);
 }
 
 /* An open subscription needs a decision first only for another user. */
@@ -298,7 +301,7 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
         if (problem != PROBLEM_NONE) {
             return problem; /* which has recorded it */
         }
-        problem = admit(c, msg, &pattern, s);
+        problem = admit(c, auth.grant, msg, &pattern, s);
     }
     if (problem == PROBLEM_NONE) {
         problem = ask_handler(c, &auth, msg, &pattern, s);
