@@ -241,7 +241,8 @@ static const struct settings_entry node_entries[] = {
          "128M", 1 * M, 64 * G,
          "Maximum bytes of partly received requests and messages, per node. "
          "Above it, the newest ones over 16K are refused as busy. WebSockets "
-         "without publish permission are refused above a quarter of it.",
+         "without publish permission are refused above a quarter of it. "
+         "Large unread responses may take half as much again, at least 8M.",
          AGAIN),
 
     NUMBER("limits.connection_publishes_per_second",
@@ -269,7 +270,9 @@ static const struct settings_entry node_entries[] = {
     NUMBER("limits.user_connections_max", api.limits.user_connections_max, "0",
            0, 1000000000,
            "WebSockets and event streams that one user may have open to an API "
-           "on this node; 0 means no limit. API keys are exempt.", AGAIN),
+           "on this node; 0 means no limit. Long polls and NDJSON publishes "
+           "each have the same allowance, and history pages that are under way "
+           "four times as much. API keys are exempt.", AGAIN),
     NUMBER("limits.user_subscribes_per_minute",
            api.limits.user_subscribes_per_min, "0", 0, 1000000,
            "Subscribes and new WebSockets per minute of one user to an API on "
