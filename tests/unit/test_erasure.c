@@ -322,6 +322,76 @@ TAP_CASE(only_a_window_that_grows_leaves_a_floor_and_floors_do_not_pile_up)
     registry_free(r);
 }
 
+static void tell(struct registry *from, struct registry *to)
+{
+    CLEANUP(buffer_done) struct buffer news = {.cap = REGISTRY_NEWS_BYTES_MAX};
+
+    (void)registry_news(from, &(uint64_t){0}, true, &news);
+    tap_equal(registry_merge(to, buffer_view(&news)), 0);
+}
+
+/* The cluster thread can merge news whenever a registry is unlocked. */
+struct race {
+    struct registry *peer, *node;
+    int unlocks; /* until the node hears the peer */
+};
+
+static void hear_peer(void *context, bool changed)
+{
+    struct race *race = context;
+
+    (void)changed;
+    if (race->unlocks-- == 0) {
+        tell(race->peer, race->node);
+    }
+}
+
+static void lengthen(struct registry *r, uint64_t wall_ms, uint64_t version)
+{
+    struct log_window before = {.name_space = bytes_text("a"),
+                                .channel.events_max = 2};
+    struct log_window after = {.channel.events_max = 9};
+
+    floor_put(r, wall_ms, version, &before, (struct log_floor_ends){0}, &after);
+    floor_close(r, wall_ms, version, before.name_space);
+}
+
+/* A peer replaces the versions 1 to `last`. A node then replaces version 1, and
+ * hears the peer at each possible step of that. */
+static void race_with_peer(uint64_t last)
+{
+    bool heard = true;
+
+    for (int step = 0; heard; step++) {
+        struct race race = {.unlocks = step};
+
+        race.peer = registry_new(FAR, (struct guard){0});
+        race.node = registry_new(
+            NEAR, (struct guard){.context = &race, .unlock = hear_peer});
+        for (uint64_t version = 1; version <= last; version++) {
+            lengthen(race.peer, 10 + version, version);
+        }
+        lengthen(race.node, 20, 1);
+        heard = race.unlocks < 0;
+        tell(race.node, race.peer);
+        tap_equal(registry_count(race.peer, FLOOR_PREFIX), 1);
+        registry_free(race.peer);
+        registry_free(race.node);
+    }
+}
+
+TAP_CASE(two_nodes_that_make_the_same_change_together_leave_a_floor)
+{
+    race_with_peer(1);
+}
+
+/* A third node can read the peer's new version, and still have the old window.
+ */
+TAP_CASE(a_floor_that_was_outdone_meanwhile_removes_no_other)
+{
+    race_with_peer(2);
+}
+
 /* Lengthen a window at a node that has so many records of one partition, and
  * at which those up to `aged` are too old. */
 static void lengthen_at(struct registry *r,

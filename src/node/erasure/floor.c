@@ -93,25 +93,11 @@ static bool reaches(struct bytes end, struct bytes earlier)
     return vector_covers(&a, &b);
 }
 
-/* Remove the floors below `prefix`, up to `wall_ms`, that `f` lies within. */
-static void remove_outdone(struct registry *r,
-                           uint64_t wall_ms,
-                           const char *prefix,
-                           const struct log_floor *f)
+static bool outdoes(const struct log_floor *f, const struct log_floor *old)
 {
-    CLEANUP(buffer_done) struct buffer copy = {.cap = SIZE_MAX / 4};
-    struct log_floor old;
-    struct bytes key;
-
-    registry_copy(r, prefix, &copy);
-    for (struct bytes rest = buffer_view(&copy); take(&rest, &key, &old);) {
-        if (old.until_ms <= wall_ms && is_within(&f->window, &old.window) &&
-            reaches(f->ends.last, old.ends.last) &&
-            reaches(f->ends.aged, old.ends.aged) &&
-            !bytes_ends_with(key, bytes_text(VERSION_LATEST_TEXT))) {
-            remove_floor(r, wall_ms, key);
-        }
-    }
+    return is_within(&f->window, &old->window) &&
+           reaches(f->ends.last, old->ends.last) &&
+           reaches(f->ends.aged, old->ends.aged);
 }
 
 static int print_key(struct bytes name_space,
@@ -146,15 +132,25 @@ static void write_floor(struct registry *r,
     registry_put_all(r, wall_ms, buffer_view(&entry), true);
 }
 
-/* False: the key has a value already, or was removed. */
+/* Store `f`, and remove the floors up to `wall_ms` that it outdoes. False: the
+ * key has a value already, or was removed.
+ *
+ * A peer that makes the same change can be heard between any two calls. Its
+ * floor may then replace or remove `f`, so it must stay. Hence only floors that
+ * were known while the key was still free are removed. */
 static bool store(struct registry *r,
                   uint64_t wall_ms,
                   uint64_t version,
                   const struct log_floor *f)
 {
+    CLEANUP(buffer_done) struct buffer known = {.cap = SIZE_MAX / 4};
     char key[REGISTRY_KEY_BYTES_MAX];
     int len = print_key(f->window.name_space, version, key);
+    AUTO_FREE char *prefix = texts_string(bytes_of(key, (size_t)len - 16));
+    struct log_floor old;
+    struct bytes name;
 
+    registry_copy(r, prefix, &known);
     if (registry_get(r, key, NULL) != 0) {
         return false;
     }
@@ -162,9 +158,12 @@ static bool store(struct registry *r,
     if (registry_get(r, key, NULL) == 0) {
         return false;
     }
-    if (version != VERSION_LATEST) {
-        key[len - 16] = '\0';
-        remove_outdone(r, wall_ms, key, f);
+    for (struct bytes rest = buffer_view(&known); take(&rest, &name, &old);) {
+        if (version != VERSION_LATEST && old.until_ms <= wall_ms &&
+            !bytes_ends_with(name, bytes_text(VERSION_LATEST_TEXT)) &&
+            outdoes(f, &old)) {
+            remove_floor(r, wall_ms, name);
+        }
     }
     return true;
 }
