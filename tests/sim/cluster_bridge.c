@@ -58,8 +58,6 @@ void bridge_init(struct sim_bridge *b,
         .check = c, .random = seed, .unconfirmed = unconfirmed};
     buffer_text(&text, definition);
     if (unconfirmed) {
-        /* The sink does not run with a shorter retention than its delay. */
-        c->world->config_node.log_age_max_ms = BRIDGE_POSTED_MS;
         buffer_printf(
             &text, ",\"unconfirmed_after_ms\":%d", BRIDGE_UNCONFIRMED_MS);
     }

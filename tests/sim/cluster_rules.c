@@ -328,12 +328,13 @@ void world_rules_begin(struct world *w, struct world_node *n)
 
 void world_rules_init(struct world *w)
 {
-    /* The log's limits are below the namespaces' defaults, which therefore do
-     * not apply. */
+    /* The log's limits are not above the namespaces' defaults, which therefore
+     * do not apply. A source's window has the log's age, which no run reaches.
+     */
     w->config_node = (struct config_node){.limits = limits,
                                           .auth = auth_rules_new(),
                                           .log_bytes_max = 1,
-                                          .log_age_max_ms = 1,
+                                          .log_age_max_ms = 24 * 3600 * 1000,
                                           .copies = 1,
                                           .shard_count = WORLD_SHARDS};
     for (size_t i = 0; i < w->count; i++) {
