@@ -275,7 +275,7 @@ static bool raise(uint64_t place, const struct record *record, void *context)
         return false;
     }
     (void)vector_raise(r->vector, record->origin, record->sequence);
-    return true;
+    return place < r->last_place; /* the next record may be a large one */
 }
 
 /* What the marks of an origin tell of the vector at `place`; returns from where
@@ -331,7 +331,7 @@ static int vector_at(struct log *log,
     struct vector vector = {0};
     struct vector_visit r = {.vector = &vector, .last_place = place};
     uint64_t from = raise_by_marks(log, place, with_gone, &vector);
-    int rc = log_read_all(log, from, raise, &r, why);
+    int rc = from > place ? 0 : log_read_all(log, from, raise, &r, why);
 
     if (rc == 0) {
         *ret = vector;

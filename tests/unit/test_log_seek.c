@@ -151,6 +151,22 @@ TAP_CASE(the_vector_at_a_place_costs_a_few_records_beside_a_slow_origin)
     fixture_close(log);
 }
 
+TAP_CASE(the_vector_at_a_place_does_not_read_the_record_behind_it)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+
+    fixture_append(log, 1, 50, 40);
+    tap_equal(damage_flip(dir, "\"21:", 1), 1);
+    for (uint64_t place = 0; place <= 20; place++) {
+        struct vector v = fixture_vector_at(log, place);
+
+        tap_equal(vector_get(&v, FIXTURE_ORIGIN), place);
+    }
+    tap_equal(fixture_stat(log).corrupt_count, 0);
+    fixture_close(log);
+}
+
 /* Its node was restored from an old copy, and went on from there. */
 TAP_CASE(an_origin_that_was_set_back_hides_nothing_that_it_had_before)
 {

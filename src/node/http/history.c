@@ -532,6 +532,11 @@ enum problem history_open(struct client *client, struct moment now)
         auth.rules->window.channel.latest) {
         problem = PROBLEM_KEEP_BEFORE;
     }
+    /* The limit comes first, because finding the start may read the log. */
+    if (problem == PROBLEM_NONE) {
+        problem = limit_enter_request(
+            client, auth.grant, request.wait_s > 0 ? LIMIT_POLL : LIMIT_PAGE);
+    }
     if (problem == PROBLEM_NONE) {
         problem = stream_start_find(shard,
                                     &request.pattern,
@@ -539,10 +544,6 @@ enum problem history_open(struct client *client, struct moment now)
                                     &request.begin,
                                     request.options.until_end,
                                     &start);
-    }
-    if (problem == PROBLEM_NONE) {
-        problem = limit_enter_request(
-            client, auth.grant, request.wait_s > 0 ? LIMIT_POLL : LIMIT_PAGE);
     }
     if (problem == PROBLEM_NONE) {
         begin(client, now, auth.grant, &request, &start);
