@@ -55,6 +55,7 @@ static void begin(void)
                                   .keys = &keys,
                                   .queue = &world->intake,
                                   .unfinished = &world->unfinished,
+                                  .responses = &world->responses,
                                   .have = &have};
 }
 

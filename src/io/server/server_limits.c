@@ -54,6 +54,7 @@ void server_limits_measure(struct server_common *c, struct capacity_list *ret)
         .keys = &c->shared.keys_in_use,
         .queue = &c->intake,
         .unfinished = &c->unfinished,
+        .responses = &c->responses,
         .have = &have,
         .connections = c->connections,
         .erasure_bytes = c->erasure_bytes,

@@ -7,9 +7,6 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/common/intake.h"
 
-/* With any setting, several pages of history fit. */
-#define BUDGET_BYTES_MIN ((size_t)8 << 20)
-
 void owner_set(struct client *client, uint32_t user)
 {
     struct shares *shares = client->shard->options.connection_shares;
@@ -26,7 +23,7 @@ void owner_set(struct client *client, uint32_t user)
 bool owner_charge(struct client *client, size_t bytes)
 {
     const struct shard_options *o = &client->shard->options;
-    size_t max = larger(o->unfinished->bytes_max / 2, BUDGET_BYTES_MIN);
+    size_t max = OWNER_BUDGET_BYTES(o->unfinished->bytes_max);
     struct client_rare *r = client_rare(client);
     size_t had = r->response_bytes;
 

@@ -13,9 +13,14 @@
 #ifndef NODE_CLIENT_OWNER_H
 #define NODE_CLIENT_OWNER_H
 
+#include "base/larger.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+/* With any setting, several pages of history fit. */
+#define OWNER_BUDGET_BYTES(setting) larger((setting) / 2, (size_t)8 << 20)
 
 struct client;
 

@@ -10,6 +10,7 @@
 #include "src/node/auth/authority.h"
 #include "src/node/auth/recheck_log.h"
 #include "src/node/auth/revocation.h"
+#include "src/node/client/owner.h"
 #include "src/node/common/intake.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/source_rules.h"
@@ -244,6 +245,10 @@ SINGLE(queue, in->queue->bytes, in->queue->bytes_max,
        .refused = in->queue->refused)
 SINGLE(unfinished, in->unfinished->bytes, in->unfinished->bytes_max,
        .refused = in->unfinished->refused)
+/* One user's responses wait from a little below half of the budget. */
+SINGLE(responses, in->responses->bytes,
+       OWNER_BUDGET_BYTES(in->unfinished->bytes_max) / (2 * SHARE_RATIO + 1) *
+       SHARE_RATIO, .refused = in->responses->refused)
 SINGLE(presence, roster_bytes(in->roster), LIMITS->presence_bytes_max)
 SINGLE(values, in->values.bytes,
        USAGE_VALUES_BYTES_MAX(GAUGE(log_window_bytes_max)))
@@ -278,6 +283,9 @@ static const struct capacity_row rows[] = {
      .setting = "limits.queue_bytes_max"},
     {"unfinished", CAPACITY_BYTES, measure_unfinished, "The request memory",
      "Look for clients that send slowly, or raise limits.unfinished_bytes_max",
+     .setting = "limits.unfinished_bytes_max"},
+    {"responses", CAPACITY_BYTES, measure_responses, "The response memory",
+     "Look for clients that read slowly, or raise limits.unfinished_bytes_max",
      .setting = "limits.unfinished_bytes_max"},
     {"presence", CAPACITY_BYTES, measure_presence, "The presence memory",
      "Raise limits.presence_bytes_max, or add nodes",

@@ -33,6 +33,7 @@ struct capacity_inputs {
     struct keys_in_use *keys;
     const struct intake *queue;
     const struct intake *unfinished;
+    const struct intake *responses;
     const struct vector *have;                /* the log's version vector */
     const struct usage_namespace *namespaces; /* in the log */
     size_t namespace_count;
