@@ -272,7 +272,7 @@ static const struct settings_entry node_entries[] = {
            "WebSockets and event streams that one user may have open to an API "
            "on this node; 0 means no limit. Long polls and NDJSON publishes "
            "each have the same allowance, and history pages that are under way "
-           "four times as much. API keys are exempt.", AGAIN),
+           "16 times as much. API keys are exempt.", AGAIN),
     NUMBER("limits.user_subscribes_per_minute",
            api.limits.user_subscribes_per_min, "0", 0, 1000000,
            "Subscribes and new WebSockets per minute of one user to an API on "

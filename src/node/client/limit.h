@@ -53,8 +53,9 @@ enum limit_kind {
     LIMIT_PAGE,  /* any other request for history */
 };
 
-/* A tab may load several pages at once, so their allowance is a multiple. */
-#define LIMIT_PAGES_PER_SOCKET 4
+/* A tab may load a page of each of its rooms at once, so their allowance is a
+ * multiple. */
+#define LIMIT_PAGES_PER_SOCKET 16
 
 /* Count a request that stays, for its user and, behind a proxy, its address,
  * until owner_end_request(). A second call changes nothing. `grant` is NULL if
