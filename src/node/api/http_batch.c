@@ -348,6 +348,7 @@ static void raw_step(struct client *c, struct bytes none)
 {
     struct batch_errand *e = errand_of(c);
     struct client_msg msg = {.type = CLIENT_MSG_PUBLISH, .event_count = 1};
+    size_t first = e->next;
     size_t cost = 0;
 
     if (e->awaited > 0 || c->waiting || c->state != CLIENT_HTTP_WAITING) {
@@ -382,15 +383,16 @@ static void raw_step(struct client *c, struct bytes none)
             (limit_is_rate(problem) || problem == PROBLEM_LIMIT_USER_QUOTA ||
              problem == PROBLEM_LIMIT_NAMESPACE_LOG)) {
             raw_skip(c, query, problem);
-            /* The request is then held for a moment, so that a user with many
-             * long ones yields to others (receive.h). */
-            cost = STEP_BYTES;
+            cost = STEP_BYTES; /* so that the request is held below */
         }
     }
     if (e->next == e->count && cost < STEP_BYTES) {
         finish(c, c->shard->now);
     } else if (e->awaited == 0) {
-        pace_postpone(c, none, c->shard->now.mono_ms + 1);
+        /* Nothing else slows down a sender whose channels all fail, and behind
+         * a proxy its connections do not yield (receive.h). */
+        pace_postpone(
+            c, none, c->shard->now.mono_ms + 1 + (e->next - first) / 2);
     }
 }
 
