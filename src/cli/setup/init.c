@@ -249,7 +249,7 @@ static int run(const struct options *o)
     if (rc != 0) {
         return options_fail(o, &why);
     }
-    printf("The node is ready to start. Its keys are valid for %d days:\n"
+    printf("The configuration is written. Its keys are valid for %d days:\n"
            "  weir serve --config '%s/weir.conf'\n"
            "  weir sub --key-file '%s/key' " URL " '/default/*'\n"
            "  weir pub --key-file '%s/key' " URL " /default/room '\"hello\"'\n",

@@ -45,7 +45,7 @@ enum problem presence_api(struct client *client, struct moment now)
         &shard->options, channel_name_view(&name), 0, &view);
     presence_text_whole(channel_name_view(&name), &view, &shard->text);
     buffer_done(&view.members);
-    if (!owner_charge(client, shard->text.len)) {
+    if (!owner_charge(client, &auth.grant->terms, shard->text.len)) {
         return PROBLEM_BUSY;
     }
     http_answer(

@@ -105,6 +105,7 @@ struct client_rare {
     uint64_t counted_user;   /* see limit_enter_user(); 0: none */
     uint32_t response_bytes; /* see owner_charge() */
     uint32_t response_user;
+    bool counts_request; /* `counted` is for a request behind a proxy */
 
     /* For pending.h. */
     struct list pending;

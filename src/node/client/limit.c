@@ -292,7 +292,15 @@ enum problem limit_publish(struct client *client,
     return problem;
 }
 
-static enum problem enter_address(struct client *client)
+/* Behind a proxy, requests have their own count, so that an address with all
+ * permitted sockets can still load pages. */
+static uint64_t address_of(const struct client *c)
+{
+    return limiter_whose(c->shard->options.limiter, &c->address) +
+           (c->rare != NULL && c->rare->counts_request);
+}
+
+static enum problem enter_address(struct client *client, bool is_request)
 {
     struct limiter *l = client->shard->options.limiter;
     size_t max = client->shard->options.rules.limits->address_connections_max;
@@ -300,8 +308,10 @@ static enum problem enter_address(struct client *client)
     if (max == 0 || client->counted) {
         return PROBLEM_NONE;
     }
-    client->counted =
-        limiter_enter(l, limiter_whose(l, &client->address), max) > 0;
+    if (is_request || client->rare != NULL) {
+        client_rare(client)->counts_request = is_request;
+    }
+    client->counted = limiter_enter(l, address_of(client), max) > 0;
     return client->counted ? PROBLEM_NONE
                            : refuse(client, PROBLEM_LIMIT_ADDRESS_CONNECTIONS);
 }
@@ -321,15 +331,13 @@ enum problem limit_enter(struct client *client)
             limits->address_connections_per_s);
     }
     problem = pay(client, &bill, LIMITER_TRY);
-    return problem == PROBLEM_NONE ? enter_address(client) : problem;
+    return problem == PROBLEM_NONE ? enter_address(client, false) : problem;
 }
 
 void limit_leave(struct client *client)
 {
-    struct limiter *limiter = client->shard->options.limiter;
-
     if (client->counted) {
-        limiter_leave(limiter, limiter_whose(limiter, &client->address));
+        limiter_leave(client->shard->options.limiter, address_of(client));
         client->counted = false;
     }
 }
@@ -376,7 +384,7 @@ enum problem limit_enter_request(struct client *client,
 
     r.problem = grant != NULL ? enter_user(client, grant, kind) : PROBLEM_NONE;
     if (r.problem == PROBLEM_NONE && client->forwarded) {
-        r.problem = enter_address(client);
+        r.problem = enter_address(client, true);
     }
     return client_record_refusal(client, &r);
 }

@@ -3,9 +3,15 @@
 #include "src/node/client/owner.h"
 
 #include "base/larger.h"
+#include "src/node/auth/grant.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/intake.h"
+
+/* A user whose other responses are at most this part of all is never refused.
+ * The test is not for zero, because the shares overestimate among many users.
+ */
+#define LIGHT_PART 128
 
 void owner_set(struct client *client, uint32_t user)
 {
@@ -20,19 +26,26 @@ void owner_set(struct client *client, uint32_t user)
     client->user = user;
 }
 
-bool owner_charge(struct client *client, size_t bytes)
+bool owner_charge(struct client *c, const struct grant_terms *by, size_t bytes)
 {
-    const struct shard_options *o = &client->shard->options;
+    const struct shard_options *o = &c->shard->options;
     size_t max = OWNER_BUDGET_BYTES(o->unfinished->bytes_max);
-    struct client_rare *r = client_rare(client);
+    struct client_rare *r = client_rare(c);
     size_t had = r->response_bytes;
+    size_t own;
 
     if (o->responses == NULL ||
         bytes <= larger(had, o->rules.limits->send_buffer_max)) {
         return true;
     }
-    r->response_user = had == 0 ? client->user : r->response_user;
-    max -= smaller(share_held(&o->responses->shares, r->response_user), max);
+    if (had == 0 && by != NULL) {
+        r->response_user =
+            c->user != shard_user(c, 0) ? c->user : share_user(by->principal);
+    }
+    own = share_held(&o->responses->shares, r->response_user);
+    max = own - had <= o->responses->bytes / LIGHT_PART
+              ? SIZE_MAX
+              : max - smaller(own, max);
     if (intake_charge(o->responses, r->response_user, had, bytes - had, max)) {
         r->response_bytes = (uint32_t)bytes;
     }

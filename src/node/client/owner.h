@@ -9,7 +9,8 @@
  * Large responses have a budget of half of limits.unfinished_bytes_max. It is
  * separate from that of input, so that neither kind can starve the other. One
  * user gets about half of it, because nobody can take back a response that has
- * begun. */
+ * begun. Here an API key is one user. A user's only response passes even beyond
+ * the budget, so that many slow readers keep nobody else waiting. */
 #ifndef NODE_CLIENT_OWNER_H
 #define NODE_CLIENT_OWNER_H
 
@@ -23,13 +24,14 @@
 #define OWNER_BUDGET_BYTES(setting) larger((setting) / 2, (size_t)8 << 20)
 
 struct client;
+struct grant_terms;
 
 /* Count the connection for `user`, a value of shard_user(), from now on. */
 void owner_set(struct client *client, uint32_t user);
 
 /* Raise the charge for its response to `bytes`. False: there is no room, and
- * nothing has changed. */
-bool owner_charge(struct client *client, size_t bytes);
+ * nothing has changed. `by` is the request's credential; NULL: as last time. */
+bool owner_charge(struct client *c, const struct grant_terms *by, size_t bytes);
 
 /* Release that charge, and the counts of limit_enter_request(). */
 void owner_end_request(struct client *client);

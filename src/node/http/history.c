@@ -356,7 +356,7 @@ static bool page_end(struct subscription *s,
         answer(s->client, now, s->replay->at, true);
         return false;
     }
-    if (!owner_charge(s->client, h->body.len)) {
+    if (!owner_charge(s->client, lease_terms(&s->lease), h->body.len)) {
         if (h->from_now) { /* it would miss events if it started again */
             history_fail(s->client, now, PROBLEM_BUSY);
         } else {
@@ -508,7 +508,7 @@ enum problem history_open(struct client *client, struct moment now)
     enum problem problem = read_query(client, &request);
 
     /* After a delay, the largest page is reserved, so that it is read once. */
-    if (client->delays > 0 && !owner_charge(client, BODY_BYTES_MAX)) {
+    if (client->delays > 0 && !owner_charge(client, NULL, BODY_BYTES_MAX)) {
         if (client->delays < PACE_DELAYS_MAX) {
             return delay(client);
         }
