@@ -270,9 +270,8 @@ static const struct settings_entry node_entries[] = {
     NUMBER("limits.user_connections_max", api.limits.user_connections_max, "0",
            0, 1000000000,
            "WebSockets and event streams that one user may have open to an API "
-           "on this node; 0 means no limit. Long polls and NDJSON publishes "
-           "each have the same allowance, and history pages that are under way "
-           "16 times as much. API keys are exempt.", AGAIN),
+           "on this node; 0 means no limit. It also bounds polls, NDJSON and "
+           "history pages, each separately. API keys are exempt.", AGAIN),
     NUMBER("limits.user_subscribes_per_minute",
            api.limits.user_subscribes_per_min, "0", 0, 1000000,
            "Subscribes and new WebSockets per minute of one user to an API on "

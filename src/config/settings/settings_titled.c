@@ -132,8 +132,7 @@ static const struct settings_entry namespace_entries[] = {
     SIZE("user_limit.bytes_per_day", rules.user_limit.bytes_per_day, "0", 0,
          8 * G,
          "Bytes of the log that one user's events in the namespace may take in "
-         "a day, on each node; 0 means no limit. The allowance refills "
-         "gradually. API keys are exempt.", AGAIN),
+         "a day, on each node; 0 means no limit. API keys are exempt.", AGAIN),
     SIZE("log_bytes_max", rules.log_bytes_max, "0", 0, 16 * 1024 * G,
          "Disk quota of the namespace. Events count until log.age_max, and "
          "publishes above the quota are refused; 0 means no limit. With "

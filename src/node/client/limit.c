@@ -342,9 +342,9 @@ void limit_leave(struct client *client)
     }
 }
 
-static enum problem enter_user(struct client *client,
-                               const struct grant *grant,
-                               enum limit_kind kind)
+enum problem limit_enter_user(struct client *client,
+                              const struct grant *grant,
+                              enum limit_kind kind)
 {
     const struct shard_options *options = &client->shard->options;
     size_t max = options->rules.limits->user_connections_max;
@@ -371,22 +371,17 @@ static enum problem enter_user(struct client *client,
     return PROBLEM_NONE;
 }
 
-enum problem limit_enter_user(struct client *client, const struct grant *grant)
-{
-    return enter_user(client, grant, LIMIT_SOCKET);
-}
-
-enum problem limit_enter_request(struct client *client,
+enum problem limit_enter_request(struct client *c,
                                  const struct grant *grant,
                                  enum limit_kind kind)
 {
     struct client_refusal r = {.right = RIGHT_CONNECT, .grant = grant};
 
-    r.problem = grant != NULL ? enter_user(client, grant, kind) : PROBLEM_NONE;
-    if (r.problem == PROBLEM_NONE && client->forwarded) {
-        r.problem = enter_address(client, true);
+    r.problem = grant != NULL ? limit_enter_user(c, grant, kind) : PROBLEM_NONE;
+    if (r.problem == PROBLEM_NONE && c->forwarded) {
+        r.problem = enter_address(c, true);
     }
-    return client_record_refusal(client, &r);
+    return client_record_refusal(c, &r);
 }
 
 void limit_leave_user(struct client *client)

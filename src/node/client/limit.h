@@ -39,11 +39,6 @@ void limit_count_refusal(const struct client *c, enum problem problem);
 enum problem limit_enter(struct client *client);
 void limit_leave(struct client *client);
 
-/* Count a WebSocket or stream for the user of `grant`, instead of any earlier
- * user, until limit_leave_user(). A refusal changes nothing. */
-enum problem limit_enter_user(struct client *client, const struct grant *grant);
-void limit_leave_user(struct client *client);
-
 /* Each kind has its own count for limits.user_connections_max, so that a user
  * with all permitted sockets can still poll, publish and page. */
 enum limit_kind {
@@ -57,10 +52,17 @@ enum limit_kind {
  * multiple. */
 #define LIMIT_PAGES_PER_SOCKET 16
 
+/* Count the connection for the user of `grant`, instead of any earlier user,
+ * until limit_leave_user(). A refusal changes nothing. */
+enum problem limit_enter_user(struct client *client,
+                              const struct grant *grant,
+                              enum limit_kind kind);
+void limit_leave_user(struct client *client);
+
 /* Count a request that stays, for its user and, behind a proxy, its address,
  * until owner_end_request(). A second call changes nothing. `grant` is NULL if
  * the user is not known yet. A refusal is recorded. */
-enum problem limit_enter_request(struct client *client,
+enum problem limit_enter_request(struct client *c,
                                  const struct grant *grant,
                                  enum limit_kind kind);
 

@@ -43,9 +43,8 @@ bool owner_charge(struct client *c, const struct grant_terms *by, size_t bytes)
             c->user != shard_user(c, 0) ? c->user : share_user(by->principal);
     }
     own = share_held(&o->responses->shares, r->response_user);
-    max = own - had <= o->responses->bytes / LIGHT_PART
-              ? SIZE_MAX
-              : max - smaller(own, max);
+    max -= smaller(own, max);
+    max = own - had <= o->responses->bytes / LIGHT_PART ? SIZE_MAX : max;
     if (intake_charge(o->responses, r->response_user, had, bytes - had, max)) {
         r->response_bytes = (uint32_t)bytes;
     }

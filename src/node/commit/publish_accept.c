@@ -274,6 +274,7 @@ enum problem publish_accept_queue(struct publish_accept *accept,
                                   struct publish *publish)
 {
     struct intake *intake = accept->options->intake;
+    size_t max = intake->bytes_max;
     bool charged = publish->quota.per_s > 0 && last_event(publish) != NULL;
     enum problem problem = PROBLEM_NONE;
 
@@ -288,11 +289,7 @@ enum problem publish_accept_queue(struct publish_accept *accept,
     }
     if (publish->to_engine && publish_event_count(publish) > 0) {
         problem = publish_engine_queue(&accept->engine, publish);
-    } else if (intake_charge(intake,
-                             publish->user,
-                             0,
-                             publish->bytes,
-                             intake->bytes_max)) {
+    } else if (intake_charge(intake, publish->user, 0, publish->bytes, max)) {
         publish->shares = &intake->shares;
         list_push_back(&accept->publishes, &publish->node);
     } else {

@@ -338,7 +338,7 @@ static enum problem answer(struct client *c,
                            const struct replay_start *start)
 {
     struct presence *seats = NULL;
-    enum problem problem = limit_enter_user(c, request->grant);
+    enum problem problem = limit_enter_user(c, request->grant, LIMIT_SOCKET);
 
     if (problem == PROBLEM_NONE && !c->head_only) {
         problem = presence_enter(c,

@@ -121,7 +121,8 @@ enum problem upgrade_accept(struct client *c, struct moment now)
     /* This comes first, so that one user cannot use up the API's rate. It is
      * reported on the WebSocket, because a page cannot read an HTTP status. */
     if (problem == PROBLEM_NONE) {
-        problem = refuse(c, limit_enter_user(c, auth.grant), auth.grant);
+        problem = refuse(
+            c, limit_enter_user(c, auth.grant, LIMIT_SOCKET), auth.grant);
     }
     if (problem == PROBLEM_NONE) {
         problem = refuse(

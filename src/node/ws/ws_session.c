@@ -147,7 +147,7 @@ static enum problem connection_init(struct client *c,
             struct client_refusal r = {.right = RIGHT_CONNECT,
                                        .grant = auth.grant};
 
-            r.problem = limit_enter_user(c, auth.grant);
+            r.problem = limit_enter_user(c, auth.grant, LIMIT_SOCKET);
             problem = client_record_refusal(c, &r);
         }
         if (problem != PROBLEM_NONE) {
