@@ -170,8 +170,8 @@ static size_t give(struct shard *shard,
         c = replay->subscription->client;
         list_remove(&replay->wait_node);
         give_one(replay, page, live, now);
-        given += larger(larger(page->bytes, GIVEN_BYTES_MIN),
-                        c->listed ? 0 : RESPONSE_WEIGHT * c->out.len);
+        given += larger(page->bytes, GIVEN_BYTES_MIN) +
+                 (c->listed ? 0 : RESPONSE_WEIGHT * (page->bytes + c->out.len));
     } while (given < REPLAY_GIVE_BYTES_MAX);
     return given;
 }
