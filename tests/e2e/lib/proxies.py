@@ -86,7 +86,6 @@ class Proxy(Client):
     unavailable = (502, 503, 504)
 
     def __init__(self, program, write, cluster):
-        self.name = write.__name__
         self.node = cluster[0]
         self.tls_port = free_port()
         self.path = directory()
