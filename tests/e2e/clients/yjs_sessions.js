@@ -58,8 +58,11 @@ function overlookOld({weir}) {
     const {subscribe} = weir;
 
     weir.subscribe = (channel, rest) => subscribe(channel, {...rest,
-        onPresence: rest.onPresence && (({members}) =>
-            rest.onPresence({members: members.filter(({info}) => info.v)}))});
+        onPresence: rest.onPresence && ((presence) => {
+            const members = presence.members.filter(({info}) => info.v);
+
+            rest.onPresence({count: members.length, members});
+        })});
 }
 
 test('edits are stored whichever listener throws', async () => {
