@@ -221,6 +221,7 @@ static struct excuse_fault delay_of(struct check *c,
     const struct disk *d = &n->disk;
     struct excuse_fault fault = {
         FAULT_BEHIND, 1u << n->index, k->at_ms, k->at_ms};
+    struct excuse_fault others;
 
     for (size_t i = stored_before(d, k); i < d->count; i++) {
         const struct disk_record *late = &d->records[i];
@@ -233,6 +234,15 @@ static struct excuse_fault delay_of(struct check *c,
             fault.nodes |= e != NULL ? e->home : 1u << k->change.node;
             fault.until_ms = larger(fault.until_ms, late->stored_at_ms);
         }
+    }
+    /* An event also waits while too few nodes can take its copies. */
+    others = fault;
+    others.nodes = EXCUSE_ANY_NODE;
+    others.nodes = excuse_struck(others);
+    if (!event_is_engine(r->sequence) &&
+        c->world->count - (size_t)__builtin_popcount(others.nodes) <
+            event_origin_copies(r->origin)) {
+        fault.nodes |= others.nodes;
     }
     return fault;
 }
