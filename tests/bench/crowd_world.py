@@ -80,6 +80,12 @@ class Server(Member):
             response = http.ask("GET", path, [("x-api-key", self.key())])
         return response.body.decode() if response.status == 200 else None
 
+    def metrics(self) -> str:
+        with Http(self, timeout_s=HANG_S) as http:
+            response = http.ask("GET", "/metrics", [("x-api-key", self.key())])
+        tap.equal(response.status, 200, f"/metrics: {response.body[:200]!r}")
+        return response.body.decode()
+
 
 def cpu_s(pid: int) -> float:
     """Reads the clock that clock_getcpuclockid() would return."""
@@ -215,7 +221,7 @@ class World:
     def metric(self, name: str) -> list[float]:
         """The value at each live node that has this metric."""
         return [float(value) for node in self.cluster.alive() for value in
-                re.findall(rf"(?m)^weir_{name} (\S+)", node.get("/metrics"))]
+                re.findall(rf"(?m)^weir_{name} (\S+)", node.metrics())]
 
     def cost(self) -> Figures:
         """The mean of the nodes so far. Bytes exclude the gossip over UDP."""
