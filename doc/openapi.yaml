@@ -308,6 +308,18 @@ paths:
             `StreamEnd`. An `EventSource` closes.
         4XX: {$ref: '#/components/responses/Error'}
         5XX: {$ref: '#/components/responses/Error'}
+  /event/stream.js:
+    get:
+      operationId: getStreamScript
+      tags: [node]
+      summary: Get the script that reads an event stream in a page
+      security: []
+      responses:
+        '200':
+          description: An ES module.
+          content: {text/javascript: {}}
+        4XX: {$ref: '#/components/responses/Error'}
+        5XX: {$ref: '#/components/responses/Error'}
   /event/token:
     post:
       operationId: createStreamToken

@@ -604,6 +604,7 @@ CONSOLE_FILES = \
 	contrib/console/overview/sources.js \
 	contrib/console/shell.css \
 	contrib/console/welcome.html \
+	contrib/js/stream.js \
 	contrib/js/weir.js \
 	doc/asyncapi.yaml \
 	doc/openapi.yaml

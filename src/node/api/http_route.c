@@ -94,8 +94,8 @@ static enum problem publish(struct client *c, struct moment now)
                : http_publish(c, now);
 }
 
-/* An API description, which is embedded with the console's files. */
-static enum problem description(struct client *c, struct moment now)
+/* A public file, which is embedded with the console's. */
+static enum problem public_file(struct client *c, struct moment now)
 {
     const char *content_type;
     struct bytes body;
@@ -137,6 +137,7 @@ static const struct http_route routes[] = {
      SHORT_BODY_BYTES_MAX,
      .act = recheck_api_post},
     {"/event/stream", RIGHT_SUBSCRIBE, 0, .act = event_stream_open},
+    {"/event/stream.js", RIGHT_NONE, 0, .act = public_file},
     {"/event/token", RIGHT_ANY, SHORT_BODY_BYTES_MAX, .act_as = http_token},
     {"/explain", RIGHT_MONITOR, 0, .act_as = explain_api},
     {"/healthz", RIGHT_NONE, 0, .act = http_admin_ready},
@@ -153,8 +154,8 @@ static const struct http_route routes[] = {
      SINK_DEFINITION_BYTES_MAX,
      .act_as = sink_api_act},
     {"/sinks/attempts", RIGHT_MONITOR, 0, .act_as = sink_history_get},
-    {"/asyncapi.yaml", RIGHT_NONE, 0, .act = description},
-    {"/openapi.yaml", RIGHT_NONE, 0, .act = description},
+    {"/asyncapi.yaml", RIGHT_NONE, 0, .act = public_file},
+    {"/openapi.yaml", RIGHT_NONE, 0, .act = public_file},
 };
 
 static const struct http_route *find_route(const struct client *c, bool post)

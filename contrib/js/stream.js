@@ -1,0 +1,649 @@
+// SPDX-License-Identifier: Apache-2.0
+// An EventSource for weir that keeps its cursor, renews its cookie and
+// continues after errors, and the element <weir-stream> that shows its events.
+// It reads with fetch(), because a browser's EventSource hides the status.
+
+const RETRY_MIN_MS = 500;
+const RETRY_MAX_MS = 15_000;
+const STABLE_MS = 5000; // a connection that lasts so long resets the backoff
+const SILENCE_MS = 45_000; // a node sends something every 15 seconds
+const OVERLAP_MS = 2000;
+const TIMER_MAX_MS = 2 ** 31 - 1;
+const HEALTHY_MS = 30_000; // a page that works so long may reload again
+
+/** @typedef {{type: string, data?: string, id?: string}} Message */
+
+class StatusError extends Error {
+    /**
+     * @param {number} status
+     * @param {string} message
+     * @param {Response} [response]
+     */
+    constructor(status, message, response) {
+        const after = response?.headers.get('retry-after') ?? '';
+
+        super(message);
+        this.status = status;
+        this.final = status < 500 && status !== 408 && status !== 429;
+        this.waitMs = Number(after) * 1000 || Date.parse(after) - Date.now() || 0;
+    }
+}
+
+/**
+ * Returns a controller that also aborts when `parent` does.
+ * @param {AbortSignal} parent
+ */
+function childOf(parent) {
+    const child = new AbortController();
+
+    parent.addEventListener('abort', () => child.abort(), {signal: child.signal});
+    if (parent.aborted) {
+        child.abort();
+    }
+    return child;
+}
+
+/**
+ * Resolves after `ms`, or when `signal` aborts.
+ * @param {number} ms
+ * @param {AbortSignal} signal
+ * @returns {Promise<void>}
+ */
+function sleep(ms, signal) {
+    return new Promise((resolve) => {
+        const wake = () => {
+            clearTimeout(timer);
+            signal.removeEventListener('abort', wake);
+            resolve();
+        };
+        const timer = setTimeout(wake, signal.aborted ? 0 : Math.min(ms, TIMER_MAX_MS));
+
+        signal.addEventListener('abort', wake);
+    });
+}
+
+/**
+ * @param {number} failures
+ * @param {unknown} error
+ */
+function backoff(failures, error) {
+    const limit = Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** failures);
+    const asked = error instanceof StatusError ? Math.max(0, error.waitMs) : 0;
+
+    return asked + limit * (0.25 + 0.75 * Math.random());
+}
+
+/**
+ * Aborts a request if `step` takes too long, as on a network that has gone.
+ * @template T
+ * @param {Promise<T>} step
+ * @param {AbortController} request
+ */
+function watched(step, request) {
+    const timer = setTimeout(() => request.abort(), SILENCE_MS);
+
+    return step.finally(() => clearTimeout(timer));
+}
+
+// One response of GET /event/stream.
+class Connection {
+    /** @type {Message[]} Read, and not yet delivered. */
+    messages = [];
+    /** @type {Connection | undefined} The one that continues after this. */
+    next;
+    heardAt = 0;
+    liveAt = 0;
+    lifetimeMs = Infinity;
+    /** @type {ReadableStreamDefaultReader<Uint8Array> | undefined} */
+    #reader;
+    #decoder = new TextDecoder();
+    #rest = '';
+
+    /** @param {AbortSignal} signal */
+    constructor(signal) {
+        this.request = childOf(signal);
+    }
+
+    /**
+     * @param {URL} url
+     * @param {RequestCredentials} credentials
+     */
+    async open(url, credentials) {
+        const response = await watched(fetch(url, {
+            credentials,
+            cache: 'no-store',
+            headers: {accept: 'text/event-stream'},
+            signal: this.request.signal,
+        }), this.request);
+        const {status, headers} = response;
+
+        if (status !== 200 || !headers.get('content-type')?.startsWith('text/event-stream')) {
+            const body = await watched(response.json(), this.request).catch(() => null);
+            const reason = body?.errors?.[0]?.message ?? 'no event stream';
+
+            throw new StatusError(status, `${url.pathname}: ${status}, ${reason}`, response);
+        }
+        this.lifetimeMs = Number(headers.get('weir-expires-in') ?? Infinity) * 1000;
+        this.#reader = response.body?.getReader();
+    }
+
+    // Adds to `messages`, and returns false once the connection has ended.
+    async read() {
+        const chunk = this.#reader &&
+            await watched(this.#reader.read(), this.request).catch(() => undefined);
+
+        if (!chunk || chunk.done) {
+            return false;
+        }
+        const blocks = (this.#rest + this.#decoder.decode(chunk.value, {stream: true}))
+            .split('\n\n');
+
+        this.heardAt = performance.now();
+        this.#rest = blocks.pop() ?? '';
+        for (const block of blocks) {
+            // Without `raw`, a node sends each field on one line.
+            const field = (/** @type {string} */ name) => block.split('\n')
+                .find((line) => line.startsWith(`${name}: `))?.slice(name.length + 2);
+
+            this.messages.push(
+                {type: field('event') ?? 'message', data: field('data'), id: field('id')});
+        }
+        return true;
+    }
+
+    // Whether `next` has a gap that this connection may not have filled yet.
+    isNeeded() {
+        return !this.next || this.next.messages.some(({type}) => type === 'gap') &&
+            this.heardAt < this.next.liveAt + OVERLAP_MS;
+    }
+}
+
+export class WeirEventSource extends EventTarget {
+    static CONNECTING = 0;
+    static OPEN = 1;
+    static CLOSED = 2;
+    CONNECTING = 0;
+    OPEN = 1;
+    CLOSED = 2;
+    readyState = 0;
+    lastEventId = '';
+    /** @type {((event: Event) => void) | null} */
+    onopen = null;
+    /** @type {((event: Event) => void) | null} */
+    onmessage = null;
+    /** @type {((event: Event) => void) | null} */
+    onerror = null;
+    #renewUrl;
+    #life = new AbortController(); // until close()
+    #visit = new AbortController(); // until the page is left
+    /** @type {Set<string>} Identifiers that the next connection may repeat. */
+    #delivered = new Set();
+    #overlapping = false;
+    /** @type {string | null} The events' name, or null for envelopes. */
+    #rawName = null;
+    #request;
+
+    /**
+     * @param {string | URL} url
+     * @param {{withCredentials?: boolean, renew?: string | URL}} [options]
+     */
+    constructor(url, {withCredentials = false, renew} = {}) {
+        super();
+        const options = {signal: this.#life.signal};
+
+        this.#request = new URL(url, globalThis.document?.baseURI);
+        this.url = this.#request.href;
+        this.withCredentials = withCredentials;
+        this.#renewUrl = renew;
+
+        // Only an envelope has the event's identifier, so `raw` is done here.
+        const query = this.#request.searchParams;
+
+        if (/^(true|1)$/i.test(query.get('raw') ?? '')) {
+            this.#rawName = query.get('name') || 'message';
+            ['raw', 'name', 'batch'].forEach((name) => query.delete(name));
+        }
+        query.set('progress', 'true');
+        this.lastEventId = query.get('lastEventId') ?? '';
+
+        this.addEventListener('open', (event) => this.onopen?.(event));
+        this.addEventListener('message', (event) => this.onmessage?.(event));
+        this.addEventListener('error', (event) => this.onerror?.(event));
+        globalThis.addEventListener?.('pagehide', () => this.#visit.abort(), options);
+        globalThis.addEventListener?.('pageshow', ({persisted}) => {
+            if (persisted) {
+                this.#run();
+            }
+        }, options);
+        // The user may have logged out in another tab.
+        globalThis.document?.addEventListener('visibilitychange', () => {
+            if (!document.hidden && this.readyState === this.OPEN) {
+                this.#renew(this.#visit.signal).catch((error) => this.#failIfFinal(error));
+            }
+        }, options);
+        this.#run();
+    }
+
+    close() {
+        this.readyState = this.CLOSED;
+        this.#life.abort();
+    }
+
+    // Connects again and again, until the page is left or an error is final.
+    async #run() {
+        this.#visit.abort();
+        this.#visit = childOf(this.#life.signal);
+        this.readyState = this.CONNECTING;
+
+        const {signal} = this.#visit;
+        let renew = true;
+
+        for (let failures = 0; !signal.aborted; failures++) {
+            const connection = new Connection(signal);
+            let error;
+
+            try {
+                if (renew) {
+                    await this.#renew(signal);
+                }
+                await this.#open(connection);
+                const openedAt = performance.now();
+
+                renew = false;
+                await this.#follow(connection, signal);
+                failures = performance.now() - openedAt > STABLE_MS ? 0 : failures;
+            } catch (caught) {
+                error = caught;
+            }
+            connection.request.abort();
+            if (signal.aborted) {
+                return;
+            }
+            if (this.#renewUrl && !renew && error instanceof StatusError &&
+                [401, 403].includes(error.status)) {
+                renew = true;
+            } else if (!this.#failIfFinal(error)) {
+                this.readyState = this.CONNECTING;
+                this.#report(error);
+                await sleep(backoff(failures, error), signal);
+            }
+        }
+    }
+
+    /** @param {AbortSignal} signal */
+    async #renew(signal) {
+        if (!this.#renewUrl) {
+            return;
+        }
+        const request = childOf(signal);
+
+        try {
+            const response = await watched(fetch(this.#renewUrl, {
+                credentials: this.withCredentials ? 'include' : 'same-origin',
+                cache: 'no-store',
+                redirect: 'manual', // it would lead to a login form, with 200
+                signal: request.signal,
+            }), request);
+
+            if (response.type === 'opaqueredirect') {
+                throw new StatusError(401, 'The renewal was redirected');
+            }
+            if (!response.ok) {
+                throw new StatusError(
+                    response.status, `The renewal got ${response.status}`, response);
+            }
+            await watched(response.arrayBuffer(), request);
+        } finally {
+            request.abort();
+        }
+        this.dispatchEvent(new Event('renew'));
+    }
+
+    /**
+     * @param {Connection} connection
+     * @param {boolean} [tellLive]
+     */
+    #open(connection, tellLive = false) {
+        const url = new URL(this.#request);
+
+        if (this.lastEventId) {
+            url.searchParams.set('lastEventId', this.lastEventId);
+        }
+        if (tellLive) {
+            url.searchParams.set('live', 'true');
+        }
+        return connection.open(url, this.withCredentials ? 'include' : 'same-origin');
+    }
+
+    /**
+     * Delivers the messages of a connection, and of those that replace it.
+     * @param {Connection} first
+     * @param {AbortSignal} signal
+     */
+    async #follow(first, signal) {
+        /** @type {Connection | undefined} */
+        let connection = first;
+
+        signal.throwIfAborted();
+        this.readyState = this.OPEN;
+        this.dispatchEvent(new Event('open'));
+        for (; connection; connection = connection.next) {
+            this.#replace(connection, signal);
+            do {
+                for (const message of connection.messages.splice(0)) {
+                    if (!signal.aborted) {
+                        this.#deliver(message);
+                    }
+                }
+            } while (connection.isNeeded() && await connection.read());
+            connection.request.abort();
+            this.#overlapping = false;
+            if (connection.next && !connection.isNeeded()) {
+                connection.next.messages.filter(({type}) => type === 'gap')
+                    .forEach((gap) => delete gap.data);
+            }
+        }
+    }
+
+    /**
+     * Opens the next connection before the token of `old` expires. Without
+     * history it starts with a gap for the time that it took to connect. Those
+     * events come on `old`, which therefore stays until it has been heard
+     * OVERLAP_MS later. If it ends sooner, the page gets the gap.
+     * @param {Connection} old
+     * @param {AbortSignal} signal
+     */
+    async #replace(old, signal) {
+        const ended = old.request.signal;
+
+        if (!this.#renewUrl || old.lifetimeMs === Infinity) {
+            return;
+        }
+        await sleep(Math.max(RETRY_MIN_MS, old.lifetimeMs * (0.4 + Math.random() / 10)), ended);
+        for (let failures = 0; !ended.aborted; failures++) {
+            const next = new Connection(signal);
+            const cancel = () => next.request.abort();
+
+            ended.addEventListener('abort', cancel);
+            try {
+                await this.#renew(ended);
+                if (this.#request.searchParams.has('batch')) {
+                    cancel(); // `old` stays: batches cannot be matched by identifier
+                    return;
+                }
+                this.#delivered.clear();
+                this.#overlapping = true;
+                await this.#open(next, true);
+                while (!next.messages.some(({type}) => type === 'live')) {
+                    if (!await next.read()) {
+                        throw new Error('The connection has ended');
+                    }
+                }
+                next.messages = next.messages.filter(({type}) => type !== 'live');
+                next.liveAt = performance.now();
+                ended.removeEventListener('abort', cancel);
+                old.next = next;
+                if (!old.isNeeded()) {
+                    old.request.abort();
+                }
+                return;
+            } catch (error) {
+                cancel();
+                ended.removeEventListener('abort', cancel);
+                if (!ended.aborted) {
+                    this.#overlapping = false;
+                    this.#failIfFinal(error);
+                }
+                await sleep(backoff(failures, error), ended);
+            }
+        }
+    }
+
+    /** @param {Message} message */
+    #deliver({type, data, id}) {
+        this.lastEventId = id ?? this.lastEventId;
+        if (data === undefined) {
+            return;
+        }
+        if (type === 'message') {
+            const {channel, event, identifier} = JSON.parse(data);
+
+            if (this.#delivered.delete(identifier)) {
+                return;
+            }
+            if (this.#overlapping && identifier) {
+                this.#delivered.add(identifier);
+            }
+            if (this.#rawName) {
+                type = this.#rawName === 'channel' ? channel : this.#rawName;
+                // JSON.stringify() would round large numbers.
+                data = typeof event === 'string'
+                    ? event.replace(/\r\n?/g, '\n')
+                    : data.slice(data.indexOf('"event":') + '"event":'.length,
+                        data.lastIndexOf(',"time":'));
+            }
+        }
+        this.dispatchEvent(new MessageEvent(type,
+            {data, lastEventId: this.lastEventId, origin: this.#request.origin}));
+    }
+
+    /** @param {unknown} error */
+    #failIfFinal(error) {
+        const final = error instanceof StatusError && error.final;
+
+        if (final && this.readyState !== this.CLOSED) {
+            this.close();
+            this.#report(error);
+        }
+        return final;
+    }
+
+    /** @param {unknown} error */
+    #report(error) {
+        this.dispatchEvent(Object.assign(new Event('error'), {
+            status: error instanceof StatusError ? error.status : 0,
+            message: error instanceof Error ? error.message : 'The connection has ended',
+        }));
+    }
+}
+
+/** @type {Set<string>} Why this page has wanted to reload. */
+const troubles = new Set();
+
+/**
+ * Reloads the page, unless the last reload for this cause has not helped.
+ * @param {'gap' | 'failed'} cause
+ */
+function reloadOnce(cause) {
+    troubles.add(cause);
+    try {
+        if (!sessionStorage.getItem(`weir-reloaded-${cause}`)) {
+            sessionStorage.setItem(`weir-reloaded-${cause}`, 'true');
+            location.reload();
+        }
+    } catch (error) {
+        console.warn('weir-stream cannot reload without sessionStorage', error);
+    }
+}
+
+function allowReloads() {
+    try {
+        ['gap', 'failed'].filter((cause) => !troubles.has(cause))
+            .forEach((cause) => sessionStorage.removeItem(`weir-reloaded-${cause}`));
+    } catch {
+        // reloadOnce() reports this when it matters.
+    }
+}
+
+/**
+ * @param {string} html
+ * @param {Element} target
+ * @param {string} swap
+ * @param {Element} source
+ */
+function render(html, target, swap, source) {
+    const {htmx, Turbo} = /** @type {{htmx?: any, Turbo?: any}} */ (globalThis);
+
+    if (Turbo && /^\s*<turbo-stream[\s>]/.test(html)) {
+        Turbo.renderStreamMessage(html);
+    } else if (htmx?.version.startsWith('2.')) {
+        htmx.swap(target, html, {swapStyle: swap, swapDelay: 0, settleDelay: 0},
+            {contextElement: source});
+    } else if (htmx) {
+        htmx.swap({text: html, target, swap, sourceElement: source});
+    } else if (swap === 'innerHTML' || swap === 'outerHTML' || swap === 'textContent') {
+        target[swap] = html;
+    } else if (swap !== 'none') {
+        target.insertAdjacentHTML(/** @type {InsertPosition} */ (swap), html);
+    }
+}
+
+// A server that imports this module has no HTMLElement.
+class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
+    static observedAttributes = ['src'];
+    /** @type {WeirEventSource | undefined} */
+    #source;
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    #healthy;
+    #src = '';
+    #cursor = '';
+
+    connectedCallback() {
+        this.#start();
+    }
+
+    attributeChangedCallback() {
+        if (this.isConnected && this.getAttribute('src') !== this.#src) {
+            this.#start();
+        }
+    }
+
+    disconnectedCallback() {
+        this.#cursor = this.#source?.lastEventId ?? '';
+        this.#source?.close();
+        clearTimeout(this.#healthy);
+        this.#healthy = undefined;
+        removeEventListener('pagehide', this.#hide);
+    }
+
+    #start() {
+        const src = this.getAttribute('src') ?? '';
+        const renew = this.getAttribute('renew') ?? undefined;
+        const url = new URL(src, document.baseURI);
+        const [load] = /** @type {PerformanceNavigationTiming[]} */ (
+            performance.getEntriesByType('navigation'));
+
+        // An element that was only moved continues where it was.
+        this.disconnectedCallback();
+        if (src === this.#src && this.#cursor) {
+            url.searchParams.set('lastEventId', this.#cursor);
+        }
+        // This may be a stored copy of a page from before a logout.
+        if (!this.#src && (this.hasAttribute('state') || load?.type === 'back_forward')) {
+            this.#hide();
+        }
+        url.searchParams.set('raw', 'true');
+        url.searchParams.delete('name');
+        const source = new WeirEventSource(url, {renew, withCredentials: Boolean(renew)});
+
+        this.#source = source;
+        this.#src = src;
+        this.#setState('connecting');
+        this.#keepOutOfSnapshots();
+        addEventListener('pagehide', this.#hide);
+        source.addEventListener('renew', () => this.style.removeProperty('visibility'));
+        source.addEventListener('open', () => this.#opened());
+        source.addEventListener('message', (event) => this.#show(event));
+        source.addEventListener('gap', () => this.#giveUp('gap', 'stale', {}));
+        source.addEventListener('error', (event) => this.#interrupted(event));
+    }
+
+    #hide = () => {
+        if (this.hasAttribute('renew')) {
+            this.style.visibility = 'hidden';
+        }
+    };
+
+    // After Back, htmx 2 and Turbo would restore a copy of the page in which
+    // `src` has an old cursor. This makes them ask the application instead.
+    #keepOutOfSnapshots() {
+        this.setAttribute('hx-history', 'false');
+        if (!document.querySelector('meta[name=turbo-cache-control][content=no-cache]')) {
+            document.head.append(Object.assign(document.createElement('meta'),
+                {name: 'turbo-cache-control', content: 'no-cache'}));
+        }
+    }
+
+    /** @param {string} state */
+    #setState(state) {
+        if (this.getAttribute('state') !== 'stale' || state === 'failed') {
+            this.setAttribute('state', state);
+        }
+    }
+
+    /**
+     * Returns false if a listener has canceled the event.
+     * @param {string} name
+     * @param {object} detail
+     */
+    #tell(name, detail) {
+        return this.dispatchEvent(
+            new CustomEvent(`weir:${name}`, {detail, bubbles: true, cancelable: true}));
+    }
+
+    #opened() {
+        this.#healthy ??= setTimeout(allowReloads, HEALTHY_MS);
+        this.#setState('open');
+        this.#tell('open', {});
+    }
+
+    /** @param {Event} event */
+    #show(event) {
+        const {data} = /** @type {MessageEvent<string>} */ (event);
+        const selector = this.getAttribute('target');
+        const target = selector ? document.querySelector(selector) : this;
+
+        this.#keepOutOfSnapshots();
+        if (!this.#tell('message', {data})) {
+            return;
+        }
+        if (!target) {
+            throw new Error(`weir-stream: no element matches target="${selector}"`);
+        }
+        render(data, target, this.getAttribute('swap') ?? 'beforeend', this);
+    }
+
+    /** @param {Event} event */
+    #interrupted(event) {
+        const {status, message} = /** @type {Event & StatusError} */ (event);
+
+        if (this.#source?.readyState !== WeirEventSource.CLOSED) {
+            this.#setState('connecting');
+        } else if (status === 204) {
+            this.#setState('ended');
+        } else {
+            console.error(`weir-stream: ${message}`);
+            if (this.hasAttribute('renew') && [401, 403].includes(status)) {
+                this.replaceChildren();
+                this.style.removeProperty('visibility');
+            }
+            this.#giveUp('failed', 'failed', {status, message});
+        }
+    }
+
+    /**
+     * @param {'gap' | 'failed'} cause
+     * @param {string} state
+     * @param {object} detail
+     */
+    #giveUp(cause, state, detail) {
+        this.#setState(state);
+        if (this.#tell(cause, detail) && this.getAttribute('reload') !== 'false') {
+            reloadOnce(cause);
+        }
+    }
+}
+
+if (globalThis.customElements && !customElements.get('weir-stream')) {
+    customElements.define('weir-stream', WeirStreamElement);
+}
