@@ -1,18 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// Debian's Chromium, as every test of a page starts it: no network but this
+// Debian's browsers, as every test of a page starts them: no network but this
 // machine's, nothing in the background.
 'use strict';
 
 const fs = require('fs');
+const path = require('path');
+const {createRequire} = require('module');
 
 const SHELL = '/usr/bin/chromium-headless-shell';
 
 const program = process.env.CHROMIUM || '/usr/bin/chromium';
 
-// The reason to skip the cases that need a browser, or false.
+const named = process.env.WEIR_TEST_BROWSERS?.match(/\S+/g);
+
+// The engines in which a test repeats its cases.
+const engines = named ?? ['chromium'];
+
+// The reason to skip the cases that need a browser, or false. An engine that
+// the run has named is never skipped for being absent.
 const absent = /\bbrowser\b/.test(process.env.WEIR_TEST_WITHOUT)
     ? 'WEIR_TEST_WITHOUT has browser'
-    : !fs.existsSync(program) && `${program} is not installed`;
+    : !named && !fs.existsSync(program) && `${program} is not installed`;
 
 function options(...more) {
     return {
@@ -41,4 +49,20 @@ function pageOptions() {
         : {...options(), executablePath: SHELL};
 }
 
-module.exports = {absent, options, pageOptions};
+// Resolves to a browser with newPage() and close(). In every engine, its pages
+// have the methods of browser_page.js.
+function launch(engine) {
+    switch (engine) {
+    case 'chromium':
+        return createRequire(path.join(process.env.clients, 'x.js'))(
+            'playwright-core').chromium.launch(pageOptions());
+    case 'firefox':
+        return require('./browser_firefox').launch();
+    case 'webkit':
+        return require('./browser_webkit').launch();
+    default:
+        throw new Error(`${engine} is not chromium, firefox or webkit`);
+    }
+}
+
+module.exports = {absent, engines, launch, options, pageOptions};

@@ -1,23 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Looks at a page in Chromium and prints its text, as a line of JSON, whenever
-// that has changed: look.js URL. Each line of standard input is typed into the
-// page's input field and submitted. After a `!`, it is evaluated in the page
-// instead, and its result is printed in an array.
+// Looks at a page in a browser and prints its text, as a line of JSON, whenever
+// that has changed: look.js URL [ENGINE]. Each line of standard input is typed
+// into the page's input field and submitted. After a `!`, it is evaluated in the
+// page instead, and its result is printed in an array.
 'use strict';
 
-const path = require('path');
 const readline = require('readline');
-const {createRequire} = require('module');
-const {pageOptions} = require('./browser');
-
-const client = createRequire(path.join(process.env.clients, 'x.js'));
+const {launch} = require('./browser');
 
 // The browser ends with us, and takes its files along.
 process.once('SIGTERM', () => process.exit());
 
 (async () => {
-    const browser =
-        await client('playwright-core').chromium.launch(pageOptions());
+    const browser = await launch(process.argv[3] ?? 'chromium');
     const page = await browser.newPage();
     let seen;
 

@@ -3,6 +3,7 @@
 
 WEIR_TEST_WITHOUT   a list of PARTS; the cases that need one are skipped
 WEIR_TEST_BRIEF     if not empty, soak tests run one small round
+WEIR_TEST_BROWSERS  the engines of browser cases; see browsers.py
 WEIR_TEST_SEED      replaces the fixed seed, to search for failures"""
 import os
 import sys

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the manual's examples in a scratch directory, as they are written
-except for their ports and /tmp/weir, and opens their pages in Chromium."""
+except for their ports and /tmp/weir, and opens their pages in a browser."""
 import contextlib
 import json
 import os
@@ -9,13 +9,13 @@ import signal
 import subprocess
 import urllib.request
 
+from lib.browsers import engine, need_browser
 from lib.document import TOP, Example, shows
 from lib.node import PROGRAM, directory
-from lib.options import need
 from lib.output import Output
 from lib.packages import CLIENTS, node_modules
 from lib.ports import free_port
-from lib.tap import Skip, equal, true, wait_until
+from lib.tap import equal, true, wait_until
 from lib.timeouts import HANG_S, RESPONSE_S
 
 RUNNERS = {"sh": ("sh", "-eu"), "python": ("python3",), "js": ("node",)}
@@ -124,10 +124,8 @@ class Place:
 
     @contextlib.contextmanager
     def browsing(self, url):
-        need("browser")
-        if not os.path.exists("/usr/bin/chromium"):
-            raise Skip("chromium is not installed")
-        with self.start("node", CLIENTS / "look.js", self.local(url),
+        need_browser()
+        with self.start("node", CLIENTS / "look.js", self.local(url), engine(),
                         stdin=subprocess.PIPE,
                         stdout=subprocess.PIPE) as process:
             yield Page(process)
@@ -141,7 +139,7 @@ class Place:
 
 
 class Page:
-    """A page in Chromium."""
+    """A page in a browser."""
 
     def __init__(self, process):
         self.process = process
@@ -156,8 +154,19 @@ class Page:
         return [text.split() for text in self.printed(str)]
 
     def see(self, text):
-        wait_until(lambda: self.texts()[-1:] == [text.split()],
-                   f"a page that shows {text!r}", HANG_S)
+        self.wait(lambda: self.texts()[-1:] == [text.split()],
+                  f"a page that shows {text!r}")
+
+    def wait(self, condition, about):
+        def holds():
+            equal(self.process.poll(), None, "the status of look.js")
+            return condition()
+
+        try:
+            return wait_until(holds, about, HANG_S)
+        except AssertionError as error:
+            error.add_note(f"Its last texts: {self.printed(str)[-3:]}")
+            raise
 
     def send(self, text):
         print(text, file=self.process.stdin, flush=True)
@@ -165,8 +174,7 @@ class Page:
     def evaluate(self, script):
         count = len(self.printed(list))
         self.send("!" + " ".join(script.split()))
-        return wait_until(lambda: self.printed(list)[count:], script,
-                          HANG_S)[0][0]
+        return self.wait(lambda: self.printed(list)[count:], script)[0][0]
 
     def reload(self):
         self.leave("location.reload()")
@@ -181,6 +189,6 @@ class Page:
             {value: '(leaving)'})""")
         self.see("(leaving)")
         self.send(f"!setTimeout(() => {script}, 0)")
-        wait_until(lambda: self.texts()[-1] != ["(leaving)"], script, HANG_S)
+        self.wait(lambda: self.texts()[-1] != ["(leaving)"], script)
         self.evaluate("""document.readyState === 'complete' || new Promise(
             (resolve) => addEventListener('load', () => resolve(true)))""")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The directory in which a reader follows a page of the manual: files are
 saved and edited as the page says, and its programs run until the case ends."""
+import collections
 import contextlib
 import json
 import re
@@ -8,6 +9,7 @@ import urllib.error
 import urllib.request
 
 from lib import tap
+from lib.browsers import engine
 from lib.document import Example
 from lib.place import Place
 from lib.tap import equal, wait_until
@@ -65,22 +67,23 @@ GO_OFFLINE = """(async () => {
 })()"""
 
 _browsers = contextlib.ExitStack()
-_idle_pages = []
+_idle_pages = collections.defaultdict(list)  # by engine
 tap.AT_END.insert(0, lambda: _browsers.close() or "")
 
 
 @contextlib.contextmanager
 def borrowed_page(url):
-    """Chromium is slow to start, so a case that succeeds passes it on."""
-    if _idle_pages:
-        page = _idle_pages.pop()
+    """A browser is slow to start, so a case that succeeds passes it on."""
+    idle = _idle_pages[engine()]
+    if idle:
+        page = idle.pop()
     else:
         page = _browsers.enter_context(Project().browsing("about:blank"))
         page.see("")  # it reads commands now
     page.visit(url)
     yield page
     page.visit("about:blank")
-    _idle_pages.append(page)
+    idle.append(page)
 
 
 class Project(Place, contextlib.ExitStack):
