@@ -75,8 +75,8 @@ bool text_uuid_parse(struct bytes text,
  * past 9999, its last second. */
 void text_time(uint64_t ms, char out[TEXT_TIME_LEN]);
 
-/* Any RFC 3339 time from 1970 on. A space may replace the T or the offset's
- * plus sign, and the offset may omit its colon. */
+/* Any RFC 3339 time; one before 1970 gives 0. A space may replace the T or the
+ * offset's plus sign, and the offset may omit its colon. */
 bool text_time_parse(struct bytes text, uint64_t *ret_ms);
 
 /* Bytes, from "512", "64K", "1.5Mi", "2GB" or "1 TiB": always powers of 1024,

@@ -121,10 +121,9 @@ bool text_time_parse(struct bytes text, uint64_t *ret_ms)
     second -= second == 60; /* Unix time repeats a second for a leap second */
     ms = 1000 * (86400 * day + 3600 * hour + 60 * minute + second);
     if ((take_any(&text, ".") && !take_fraction(&text, &ms)) ||
-        !(take_any(&text, "Zz") || take_offset(&text, &ms)) || text.len > 0 ||
-        ms < epoch_ms) {
+        !(take_any(&text, "Zz") || take_offset(&text, &ms)) || text.len > 0) {
         return false;
     }
-    *ret_ms = ms - epoch_ms;
+    *ret_ms = ms > epoch_ms ? ms - epoch_ms : 0;
     return true;
 }

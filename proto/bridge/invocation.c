@@ -286,13 +286,13 @@ const char *invocation_not_before(struct bytes value,
                json_value_type(value) != JSON_NUMBER) {
         return "notBefore must be Unix milliseconds, or an RFC 3339 time with "
                "Z or an offset";
-    } else if ((ms = strtod(text, NULL)) < 0 ||
-               (ms > 0 && ms < NOT_BEFORE_MS_MIN)) {
+    } else if ((ms = strtod(text, NULL)) != 0 && ms > -NOT_BEFORE_MS_MIN &&
+               ms < NOT_BEFORE_MS_MIN) {
         return "notBefore is too small: use milliseconds, not seconds";
     }
     if (ms > (double)(now_ms + NOT_BEFORE_AHEAD_MS_MAX)) {
         return "notBefore is more than five minutes ahead of the node's clock";
     }
-    *ret_ms = (uint64_t)ms;
+    *ret_ms = ms > 0 ? (uint64_t)ms : 0;
     return NULL;
 }

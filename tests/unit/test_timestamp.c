@@ -49,7 +49,17 @@ TAP_CASE(timestamp_knows_which_days_there_are)
     expect_refused("2026-13-01");
     expect_refused("2026-01-31T24:00:00Z");
     expect_refused("2026-01-31T12:60:00Z");
-    expect_refused("1969-12-31");
+    expect_refused("1969-02-29");
+}
+
+TAP_CASE(a_time_before_1970_is_the_beginning)
+{
+    expect("1969-12-31", 0);
+    expect("1969-12-31T23:59:59.999Z", 0);
+    expect("1970-01-01T00:00:00+01:00", 0);
+    expect("0001-01-01T00:00:00Z", 0);
+    expect("0001-01-01T00:00:00.0000000+14:00", 0);
+    expect("0000-01-01T00:00:00+23:59", 0);
 }
 
 TAP_CASE(timestamp_refuses_other_forms)
@@ -110,8 +120,7 @@ TAP_CASE(a_full_time_may_have_a_space_and_an_offset)
                                         "1970-01-02T00:00:00",
                                         "1970-01-02T00:00:00.000",
                                         "1970-01-02T00:00:00+24:00",
-                                        "1970-01-02T00:00:00+00:60",
-                                        "1970-01-01T00:00:00+00:01"};
+                                        "1970-01-02T00:00:00+00:60"};
     uint64_t ms;
 
     for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {

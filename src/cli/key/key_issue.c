@@ -183,7 +183,9 @@ static int take_times(const struct options *o,
     if (valid == NULL && expires == NULL) {
         key->expires_s = larger(key->not_before_s, now_s) + VALID_S;
     }
-    if (key->expires_s != 0 &&
+    /* A date up to 1970 gives 0, which must not pass for "never". */
+    if ((key->expires_s != 0 ||
+         (expires != NULL && strchr(expires, '-') != NULL)) &&
         (key->expires_s <= now_s || key->expires_s <= key->not_before_s)) {
         return options_complain(o->command, "the key would never be valid");
     }
