@@ -309,7 +309,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(400,
               "BadRequestException",
               "A raw publish takes up to 1000 channels and a UTF-8 body: JSON, "
-              "or text with a text/* content type"),
+              "or text with a text/* content type and no other charset. Its "
+              "query needs raw=true, and channel=NAME for each channel"),
     [PROBLEM_CLOUDEVENT] =
         ALIKE(400,
               "BadRequestException",

@@ -76,3 +76,13 @@ struct bytes query_encode(struct bytes text, bool path, struct buffer *out)
     }
     return bytes_from(buffer_view(out), from);
 }
+
+bool query_is_true(struct bytes value)
+{
+    return bytes_equal_nocase(value, "true") || bytes_equal_text(value, "1");
+}
+
+bool query_is_false(struct bytes value)
+{
+    return bytes_equal_nocase(value, "false") || bytes_equal_text(value, "0");
+}

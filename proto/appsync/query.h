@@ -20,4 +20,8 @@ int query_next(struct bytes *rest,
  * and, in a `path`, slashes. Returns what was appended. */
 struct bytes query_encode(struct bytes text, bool path, struct buffer *out);
 
+/* A flag is true or false in either case, or 1 or 0 as PHP writes it. */
+bool query_is_true(struct bytes value);
+bool query_is_false(struct bytes value);
+
 #endif

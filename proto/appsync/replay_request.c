@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
+#include "proto/appsync/query.h"
 
 static const struct {
     const char *name;
@@ -38,7 +39,7 @@ static enum problem take_value(size_t word,
                                                   : PROBLEM_SINCE_MALFORMED;
     }
     if (ret->kind == REPLAY_ALL) {
-        good = bytes_equal_nocase(text, "true");
+        good = query_is_true(text);
     } else {
         good = text_decimal(text, &ret->count) &&
                ret->count <= words[word].count_max;
@@ -123,9 +124,9 @@ bool replay_request_take_stream(struct bytes name,
     bool good;
 
     if (flag != NULL) {
-        bool set = bytes_equal_nocase(value, "true");
+        bool set = query_is_true(value);
 
-        good = set || bytes_equal_nocase(value, "false");
+        good = set || query_is_false(value);
         *flag = good ? set : *flag;
     } else if (bytes_equal_text(name, "until")) {
         good = bytes_equal_text(value, "end");

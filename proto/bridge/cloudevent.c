@@ -61,41 +61,6 @@ static bool is_json_type(struct bytes content_type)
             bytes_equal_nocase(bytes_from(type, type.len - 5), "+json"));
 }
 
-/* Without its quotes; len 0: the type has none. */
-static struct bytes charset_of(struct bytes content_type)
-{
-    for (bool more = true; more;) {
-        struct bytes part = content_type;
-
-        more = bytes_split(&content_type, ';', &part);
-        part = bytes_trim(part);
-        if (text_starts_nocase(part, "charset=")) {
-            part = bytes_from(part, strlen("charset="));
-            return part.len > 2 && part.data[0] == '"'
-                       ? bytes_of(part.data + 1, part.len - 2)
-                       : part;
-        }
-    }
-    return bytes_of(NULL, 0);
-}
-
-/* Whether the bytes are the same text in UTF-8 and in the type's charset. */
-static bool reads_as_utf8(struct bytes content_type, struct bytes text)
-{
-    struct bytes charset = charset_of(content_type);
-
-    if (charset.len == 0 || bytes_equal_nocase(charset, "utf-8") ||
-        bytes_equal_nocase(charset, "utf8")) {
-        return text_utf8_valid(text);
-    }
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] > 0x7f) {
-            return false;
-        }
-    }
-    return !text_starts_nocase(charset, "utf-");
-}
-
 /* The members that make up a body in binary mode, as JSON values. */
 struct cloudevent_data {
     struct bytes type;
@@ -213,7 +178,8 @@ static enum problem add_data(struct bytes type,
                : json_too_deep(body) ? PROBLEM_EVENT_TOO_DEEP
                                      : PROBLEM_CLOUDEVENT_DATA;
     }
-    if (text_starts_nocase(type, "text/") && reads_as_utf8(type, body)) {
+    if (text_starts_nocase(type, "text/") &&
+        http_head_reads_as_utf8(type, body)) {
         json_edit_string(out, "data", body);
     } else {
         buffer_text(out, ",\"data_base64\":\"");
@@ -345,7 +311,7 @@ static bool add_body(const struct cloudevent_data *d,
     }
     return !json_value_given(d->data) ||
            (json_value_text(d->data, body) &&
-            reads_as_utf8(type, buffer_view(body)));
+            http_head_reads_as_utf8(type, buffer_view(body)));
 }
 
 /* JSON format, 3.1.2: only `data` implies a type. A receiver would take a

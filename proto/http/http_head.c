@@ -6,6 +6,7 @@
 #include "base/byte_block.h"
 #include "base/check.h"
 #include "base/larger.h"
+#include "base/text.h"
 
 #include <string.h>
 
@@ -340,6 +341,44 @@ struct bytes http_head_media_type(struct bytes content_type)
 
     return bytes_split(&content_type, ';', &type) ? bytes_trim(type)
                                                   : content_type;
+}
+
+struct bytes http_head_unquote(struct bytes value)
+{
+    return value.len > 2 && value.data[0] == '"' &&
+                   value.data[value.len - 1] == '"'
+               ? bytes_of(value.data + 1, value.len - 2)
+               : value;
+}
+
+/* Its len is 0 if the type has none. */
+static struct bytes charset_of(struct bytes content_type)
+{
+    for (struct bytes part; bytes_split(&content_type, ';', &part);) {
+        part = bytes_trim(part);
+        if (text_starts_nocase(part, "charset=")) {
+            return http_head_unquote(bytes_from(part, strlen("charset=")));
+        }
+    }
+    return bytes_of(NULL, 0);
+}
+
+/* Other charsets agree on ASCII, except for the wide ones, whose text has NULs
+ * or which are called UTF, and those that shift with an escape. */
+bool http_head_reads_as_utf8(struct bytes content_type, struct bytes text)
+{
+    struct bytes charset = charset_of(content_type);
+
+    if (charset.len == 0 || bytes_equal_nocase(charset, "utf-8") ||
+        bytes_equal_nocase(charset, "utf8")) {
+        return text_utf8_valid(text);
+    }
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.data[i] > 0x7f || text.data[i] == 0 || text.data[i] == 0x1b) {
+            return false;
+        }
+    }
+    return !text_starts_nocase(charset, "utf");
 }
 
 bool http_head_value_valid(struct bytes value)

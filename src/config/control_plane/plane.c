@@ -835,9 +835,11 @@ static bool run(struct plane_work *w,
         return false;
     }
     if (get && strcmp(call->path, "/control/export") == 0) {
+        bool secrets = bytes_equal_nocase(query, "secrets=true") ||
+                       bytes_equal_text(query, "secrets=1");
+
         plane_keys_omit_revoked(c, registry);
-        plane_sinks_export(
-            c, bytes_equal_text(query, "secrets=true"), &call->answer);
+        plane_sinks_export(c, secrets, &call->answer);
         return true;
     }
     if (post && strcmp(call->path, "/control/apply") == 0) {

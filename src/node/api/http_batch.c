@@ -44,6 +44,8 @@
  * channel also counts a part of the request, for checking its signature. */
 #define STEP_BYTES ((size_t)1 << 20)
 
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+
 struct batch_errand {
     struct errand errand;
     enum problem problem;
@@ -313,6 +315,9 @@ static struct bytes raw_event(struct client *c, bool text)
     if (!text) {
         return plain_text_trim(body);
     }
+    if (bytes_starts_with(body, bytes_text(BYTE_ORDER_MARK))) {
+        body = bytes_from(body, strlen(BYTE_ORDER_MARK));
+    }
     buffer_clear(&c->shard->scratch);
     json_value_quote(body, &c->shard->scratch);
     return buffer_view(&c->shard->scratch);
@@ -402,25 +407,26 @@ enum problem http_batch_raw(struct client *c, struct moment now)
     struct bytes body = http_request_body(c->request);
     struct bytes type = http_request_field(c->request, "content-type");
     struct bytes value;
-    bool raw = http_query_next(c, &rest, "raw", &value) &&
-               bytes_equal_nocase(value, "true");
-    bool text = raw && bytes_split(&type, '/', &value) &&
-                bytes_equal_nocase(value, "text");
+    bool raw = http_query_raw(c);
+    bool text = text_starts_nocase(type, "text/");
     enum problem problem;
     struct batch_errand *e;
     size_t count = 0;
 
-    rest = http_request_query(c->request);
     while (http_query_next(c, &rest, "channel", &value)) {
         count++;
     }
-    if (count == 0 || (!raw && (!json_valid(body) ||
-                                json_value_find(body, "events").len > 0))) {
+    /* Text that is not JSON has forgotten `raw`, and is told so below. */
+    if (!raw && (count == 0 ||
+                 (json_valid(body) ? json_value_find(body, "events").len > 0
+                                   : !text))) {
         return http_publish(c, now);
     }
+    text &= raw;
     problem = client_msg_event_problem(raw_event(c, text));
-    if (count > HTTP_BATCH_MAX || problem == PROBLEM_EVENT_NOT_JSON ||
-        !text_utf8_valid(body)) {
+    if (count == 0 || count > HTTP_BATCH_MAX ||
+        problem == PROBLEM_EVENT_NOT_JSON ||
+        !(text ? http_head_reads_as_utf8(type, body) : text_utf8_valid(body))) {
         problem = PROBLEM_RAW_MALFORMED;
     }
     if (problem != PROBLEM_NONE) {

@@ -4,6 +4,7 @@
 #include "src/node/api/http_publish.h"
 
 #include "base/hash.h"
+#include "proto/appsync/query.h"
 #include "proto/http/http_request.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client_record.h"
@@ -45,7 +46,7 @@ static enum problem take_key(struct client *c, struct client_msg *msg)
 static enum problem delay_or_refuse(struct client *c, enum problem problem)
 {
     bool wants_pace =
-        bytes_equal_nocase(http_request_field(c->request, "weir-pace"), "true");
+        query_is_true(http_request_field(c->request, "weir-pace"));
 
     c->paced = wants_pace && c->delays < PACE_DELAYS_MAX;
     problem = pace_delay(c, problem, bytes_of(NULL, 0));

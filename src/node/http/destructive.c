@@ -160,7 +160,7 @@ static bool check_parameter(struct destructive_check *c,
     size_t index = find_name(name, c->rules->members);
     const char *known = c->rules->members[index];
 
-    if (c->values[index].len == 0 && bytes_equal_nocase(text, "false")) {
+    if (c->values[index].len == 0 && query_is_false(text)) {
         return true;
     }
     if (known == NULL) {

@@ -8,7 +8,7 @@
 #define IGNORED_BYTES_MAX 256
 
 /* Paths and their parameters. NAME=VALUE is effective only with that value. */
-#define FLAG(name) " " name "=true " name "=false"
+#define FLAG(name) " " name "=true " name "=false " name "=1 " name "=0"
 static const char *const routes[][2] = {
     {"/event/stream",
      "channel after last seconds since all complete until=end avoid=isolated "
@@ -42,7 +42,7 @@ void http_hints_ignored(const struct client *c, struct buffer *out)
     if (event && http_request_method(c->request) == HTTP_REQUEST_POST) {
         /* An ordinary publish has no state to close, and reads no query. */
         known = c->protocol->close != NULL ? "channel" FLAG("raw") FLAG("end")
-                                           : "raw=false end=false";
+                                           : "raw=false raw=0 end=false end=0";
     } else if (event &&
                http_request_field(c->request, "last-event-id").len > 0) {
         http_reply_field(out, "weir-ignored", bytes_text("Last-Event-ID"));

@@ -60,6 +60,10 @@ enum problem http_query_channel(struct client *client,
         problem = ret->len > 0 ? PROBLEM_CHANNEL_MALFORMED
                                : client_channel(client, text, false, ret);
     }
+    if (problem == PROBLEM_NONE && ret->len == 0 && right == RIGHT_PUBLISH &&
+        http_query_raw(client)) {
+        return publish_refusal_malformed(client, PROBLEM_RAW_MALFORMED);
+    }
     /* A repeated parameter gets the same response, but its name may be valid.
      */
     (void)client_record_channel(client,
@@ -94,6 +98,15 @@ bool http_query_next(struct client *c,
     return false;
 }
 
+bool http_query_raw(struct client *client)
+{
+    struct bytes rest = http_request_query(client->request);
+    struct bytes value;
+
+    return http_query_next(client, &rest, "raw", &value) &&
+           query_is_true(value);
+}
+
 /* This does not use http_query_read(), which would reject a publish for another
  * parameter that it cannot decode. */
 enum problem http_query_end(struct client *client, bool allowed, bool *ret)
@@ -107,9 +120,8 @@ enum problem http_query_end(struct client *client, bool allowed, bool *ret)
     while (problem == PROBLEM_NONE &&
            http_query_next(client, &rest, "end", &value)) {
         /* Any other value is the application's own. */
-        if (bytes_equal_nocase(value, "true") ||
-            bytes_equal_nocase(value, "false")) {
-            *ret = bytes_equal_nocase(value, "true");
+        if (query_is_true(value) || query_is_false(value)) {
+            *ret = query_is_true(value);
             if (seen || (*ret && !allowed)) {
                 problem = PROBLEM_END_MISPLACED;
             }

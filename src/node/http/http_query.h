@@ -33,10 +33,14 @@ bool http_query_next(struct client *c,
                      struct bytes *ret);
 
 /* The parameter "channel", without a wildcard, of a query in which nothing else
- * matters; len 0: there is none. A problem is recorded as a refusal. */
+ * matters; len 0: there is none, which a raw publish may not have. A problem
+ * is recorded as a refusal. */
 enum problem http_query_channel(struct client *client,
                                 enum right right,
                                 struct channel_name *ret);
+
+/* Whether a publish is raw, so that its body must not choose the channel. */
+bool http_query_raw(struct client *client);
 
 /* The parameter "end" of a publish, which can be true only if it is `allowed`.
  * The rest of the query is not checked. A problem is recorded as a refusal. */

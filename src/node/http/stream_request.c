@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "proto/appsync/answer.h"
+#include "proto/appsync/query.h"
 #include "src/node/client/client.h"
 #include "src/node/http/http_query.h"
 
@@ -61,13 +62,13 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
         return add_channel(request, value);
     }
     if (bytes_equal_text(name, "progress")) {
-        request->options.progress = bytes_equal_nocase(value, "true");
+        request->options.progress = query_is_true(value);
     }
     if (bytes_equal_text(name, "failover")) {
-        request->failover = bytes_equal_nocase(value, "true");
+        request->failover = query_is_true(value);
     }
     if (bytes_equal_text(name, "raw")) {
-        request->raw = bytes_equal_nocase(value, "true");
+        request->raw = query_is_true(value);
     }
     if (bytes_equal_text(name, "name")) {
         request->sent_name = value;
@@ -76,7 +77,9 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
         request->token = value;
     }
     if (bytes_equal_text(name, "presence")) {
-        request->presence = value;
+        request->presence = query_is_true(value)    ? bytes_text("true")
+                            : query_is_false(value) ? bytes_text("false")
+                                                    : value;
     }
     if (is_last_event_id(name) && value.len > 0) {
         if (request->last_event_id.len > 0) {
