@@ -33,6 +33,9 @@
 /* Of one request, which may name many channels. */
 #define PAUSES_MAX 40
 
+/* Of one name; each can cost the check of a signature. */
+#define COOKIES_MAX 8
+
 #define LIGHT_BYTES ((size_t)64 << 10)
 
 /* One who publishes on and on has a line in so much time. */
@@ -108,23 +111,45 @@ static void identify(struct shard *shard,
     }
 }
 
-/* RFC 6265, 4.2.1. A proxy for HTTP/2 may pass several Cookie fields. */
-static struct bytes cookie_of(const struct http_request *r, const char *wanted)
+/* The values of the cookies with that name (RFC 6265, 4.2.1). A browser has one
+ * for each domain and path. A proxy for HTTP/2 may pass several Cookie fields.
+ */
+static size_t cookies_of(const struct http_request *r,
+                         const char *wanted,
+                         struct bytes ret[COOKIES_MAX])
 {
     const struct http_head *head = http_request_head(r);
     struct bytes rest;
     struct bytes pair;
     struct bytes name;
+    size_t count = 0;
 
     for (size_t i = 0; http_head_next(head, bytes_text("cookie"), &i, &rest);) {
-        while (bytes_split(&rest, ';', &pair)) {
+        while (count < COOKIES_MAX && bytes_split(&rest, ';', &pair)) {
             if (bytes_split(&pair, '=', &name) &&
                 bytes_equal_text(bytes_trim(name), wanted)) {
-                return bytes_trim(pair);
+                ret[count++] = http_head_unquote(bytes_trim(pair));
             }
         }
     }
-    return bytes_of(NULL, 0);
+    return count;
+}
+
+/* A browser adds these by itself on a site behind a password. */
+static bool is_site_login(struct bytes authorization)
+{
+    return bytes_starts_with(authorization, bytes_text("Basic ")) ||
+           bytes_starts_with(authorization, bytes_text("Negotiate "));
+}
+
+/* A site's login hides a cookie only if an authorizer can check that login. */
+static bool hides_cookies(const struct client *c,
+                          const struct mode_ask *ask,
+                          unsigned allowed)
+{
+    return shows(ask) && (!is_site_login(ask->shown.authorization) ||
+                          ((allowed & AUTH_BIT(AUTH_AWS_LAMBDA)) != 0 &&
+                           shard_api_of(c)->auth->lambda != NULL));
 }
 
 /* The images, frames and links of another origin's page send no Origin. */
@@ -135,8 +160,33 @@ static bool hides_origin(const struct client *c)
     return bytes_ends_with(site, bytes_text("-site"));
 }
 
-/* For an HTTP reader that shows nothing else. Only the provider's mode is
- * tried, so a cookie is never taken for a key or sent to an authorizer. */
+/* Whether the cookie holds a token, valid or not. */
+static bool check_cookie(struct shard *shard,
+                         const struct mode_ask *ask,
+                         const char *name,
+                         struct mode_answer *ret)
+{
+    struct mode_answer a = {0};
+    const struct auth_provider *p;
+
+    if (!modes_check(&shard->modes, ask, &a)) {
+        return false;
+    }
+    a.checked |= ret->checked;
+    *ret = a;
+    if (a.problem != PROBLEM_NONE) {
+        return true;
+    }
+    p = apis_provider(shard->options.config, a.grant->terms.source);
+    return (p->cookie != NULL && strcmp(p->cookie, name) == 0) ||
+           mode_refuse(ret,
+                       PROBLEM_UNAUTHORIZED,
+                       "the token's provider does not accept this cookie");
+}
+
+/* For an HTTP reader that shows nothing else. The first token that is not
+ * invalid decides. Only the provider's mode is tried, so a cookie is never
+ * taken for a key or sent to an authorizer. */
 static __attribute__((noinline, cold)) bool identify_by_cookie(
     struct client *c,
     const struct mode_ask *ask,
@@ -144,31 +194,27 @@ static __attribute__((noinline, cold)) bool identify_by_cookie(
     struct mode_answer *ret)
 {
     const struct auth_rules *rules = shard_api_of(c)->auth;
+    struct bytes values[COOKIES_MAX];
     struct mode_ask with = *ask;
+    bool found = false;
 
     for (size_t i = 0; i < rules->provider_count; i++) {
         const struct auth_provider *p = &rules->providers[i];
-        const char *name = p->cookie;
+        size_t count =
+            p->cookie != NULL ? cookies_of(c->request, p->cookie, values) : 0;
 
-        if (name == NULL) {
-            continue;
-        }
         with.modes = allowed & AUTH_BIT(p->mode);
-        with.shown.authorization = cookie_of(c->request, name);
-        if (!modes_check(&c->shard->modes, &with, ret)) {
-            continue;
+        for (size_t k = 0; k < count; k++) {
+            with.shown.authorization = values[k];
+            found |= check_cookie(c->shard, &with, p->cookie, ret);
+            c->by_cookie |= found;
+            if (found && ret->problem != PROBLEM_UNAUTHORIZED &&
+                ret->problem != PROBLEM_TOKEN_ENDED) {
+                return true;
+            }
         }
-        c->by_cookie = true;
-        if (ret->problem == PROBLEM_NONE) {
-            p = apis_provider(c->shard->options.config,
-                              ret->grant->terms.source);
-        }
-        return (p->cookie != NULL && strcmp(p->cookie, name) == 0) ||
-               mode_refuse(ret,
-                           PROBLEM_UNAUTHORIZED,
-                           "the token's provider does not accept this cookie");
     }
-    return false;
+    return found;
 }
 
 static bool is_reading(enum right right)
@@ -192,12 +238,9 @@ static __attribute__((noinline, cold)) bool only_reads(const struct grant *g)
 /* A browser sends these by itself, whichever page asks. */
 static bool is_standing(const struct mode_ask *ask, const struct grant *g)
 {
-    struct bytes shown = ask->shown.authorization;
-
     return g->terms.mode == AUTH_CLIENT_CERTIFICATE ||
            (g->terms.mode == AUTH_AWS_LAMBDA && ask->shown.text.len == 0 &&
-            (bytes_starts_with(shown, bytes_text("Basic ")) ||
-             bytes_starts_with(shown, bytes_text("Negotiate "))));
+            is_site_login(ask->shown.authorization));
 }
 
 /* A page that one namespace allows does not administer, nor make a token for
@@ -483,8 +526,8 @@ enum problem authorize_ask(struct client *client,
     ret->rules =
         ask->channel != NULL ? shard_rules_of(shard, ask->channel) : NULL;
     allowed = allowed_for(client, ask, ret->rules);
-    if (ask->msg != NULL || shows(ask) || ask->early ||
-        !is_reading(ask->right) ||
+    if (ask->msg != NULL || ask->early || !is_reading(ask->right) ||
+        hides_cookies(client, ask, allowed) ||
         !identify_by_cookie(client, ask, allowed, &answer)) {
         identify(shard, ask, allowed, &answer);
     }
