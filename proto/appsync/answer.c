@@ -379,10 +379,12 @@ void answer_gap_object(struct buffer *out, const struct answer_gap *gap)
     buffer_text(out, "}");
 }
 
-void answer_stream_begin(struct buffer *out, const struct cursor *from)
+void answer_stream_begin(struct buffer *out,
+                         const struct cursor *from,
+                         bool message)
 {
     stream_id(out, from);
-    buffer_text(out, "\n");
+    buffer_text(out, message ? "event: weir/cursor\ndata\n\n" : "\n");
 }
 
 void answer_stream_event(struct buffer *out, const struct answer_event *event)

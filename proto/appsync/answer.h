@@ -135,8 +135,14 @@ void answer_gap(struct buffer *out,
 
 /* Server-Sent Events (HTML standard, 9.2) are the same for who reads by HTTP,
  * in lines instead of frames; a browser comes back with the last cursor that it
- * had. First, the place where a stream begins: a cursor without an event. */
-void answer_stream_begin(struct buffer *out, const struct cursor *from);
+ * had. First, the place where a stream begins: a cursor without an event.
+ *
+ * Firefox, WebKit and npm's eventsource ignore an id without data, so `message`
+ * adds empty data. That line has no colon, which hides it from readers that
+ * look for "data:". No raw stream can give the message's name to its events. */
+void answer_stream_begin(struct buffer *out,
+                         const struct cursor *from,
+                         bool message);
 
 void answer_stream_event(struct buffer *out, const struct answer_event *event);
 

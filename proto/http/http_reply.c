@@ -106,3 +106,25 @@ void http_reply_end(struct buffer *out)
 {
     buffer_text(out, "\r\n");
 }
+
+void http_reply_chunk(struct buffer *out, size_t offset)
+{
+    size_t len = out->len - offset;
+    uint8_t size[sizeof("ffffffffffffffff\r\n")];
+    uint8_t *at = size + sizeof(size) - 2;
+    size_t size_len;
+
+    if (len == 0) {
+        return;
+    }
+    memcpy(at, "\r\n", 2);
+    for (size_t rest = len; rest > 0; rest /= 16) {
+        *--at = (uint8_t) "0123456789abcdef"[rest % 16];
+    }
+    size_len = (size_t)(size + sizeof(size) - at);
+    check(buffer_reserve(out, size_len + 2) != NULL);
+    memmove(out->data + offset + size_len, out->data + offset, len);
+    memcpy(out->data + offset, at, size_len);
+    buffer_advance(out, size_len);
+    buffer_text(out, "\r\n");
+}

@@ -24,4 +24,8 @@ void http_reply_body(struct buffer *out, struct bytes body, bool head_only);
  */
 void http_reply_end(struct buffer *out);
 
+/* Frame the bytes of `out` from `offset` on as one chunk (RFC 9112, 7.1). If
+ * there are none, nothing changes, because an empty chunk ends the body. */
+void http_reply_chunk(struct buffer *out, size_t offset);
+
 #endif

@@ -62,7 +62,9 @@ TAP_CASE(the_head_keeps_proxies_from_holding_events_back)
     char got[4096];
 
     (void)open_stream(w, "GET", "", "", got);
-    tap_check(strstr(got, "\r\ncontent-type: text/event-stream\r\n") != NULL);
+    tap_check(
+        strstr(got, "\r\ncontent-type: text/event-stream; charset=utf-8\r\n") !=
+        NULL);
     tap_check(strstr(got, "\r\ncache-control: no-store, no-transform\r\n") !=
               NULL);
     tap_check(strstr(got, "\r\nx-accel-buffering: no\r\n") != NULL);
@@ -101,7 +103,9 @@ TAP_CASE(the_answer_to_head_is_the_head_alone)
     char got[4096];
 
     (void)open_stream(w, "HEAD", "", "", got);
-    tap_check(strstr(got, "\r\ncontent-type: text/event-stream\r\n") != NULL);
+    tap_check(
+        strstr(got, "\r\ncontent-type: text/event-stream; charset=utf-8\r\n") !=
+        NULL);
     tap_equal_text(bytes_text(got + strlen(got) - 4), "\r\n\r\n");
     tap_check(strstr(got, "\r\n\r\n:") == NULL);
     shard_world_free(w);

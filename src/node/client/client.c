@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/splitmix.h"
+#include "proto/http/http_reply.h"
 #include "src/node/client/shard_state.h"
 
 #include <stdlib.h>
@@ -235,6 +236,7 @@ void client_block(struct client *c, struct moment now)
     client_count_unsent(c, c->out.len);
     client_rare(c)->write_deadline_ms =
         now.mono_ms + c->shard->options.rules.limits->write_timeout_ms;
+    c->rare->framed_bytes = (uint32_t)c->out.len;
     if (c->rare->backlog_ms == 0) {
         c->rare->backlog_ms = now.mono_ms;
     }
@@ -257,6 +259,16 @@ void client_unblock(struct client *c)
     }
     if (!c->aborted) {
         client_send(c);
+    }
+}
+
+void client_chunk(struct client *c)
+{
+    http_reply_chunk(&c->out, c->rare->framed_bytes);
+    c->rare->framed_bytes = 0; /* client_block() counts what is not taken */
+    if (c->state == CLIENT_CLOSING) {
+        buffer_text(&c->out, "0\r\n\r\n");
+        c->chunked = false;
     }
 }
 

@@ -93,6 +93,7 @@ struct client_rare {
     uint32_t charged;            /* to the node's budget (unfinished.h) */
     uint32_t charged_user;
     uint32_t unsent_bytes; /* of `out`, as counted; 0 while it is not blocked */
+    uint32_t framed_bytes; /* at the start of `out`: see client_chunk() */
 
     /* Waiting publishes, oldest first, and the last delay (pace.h). */
     uint32_t delayed_bytes;
@@ -145,11 +146,12 @@ struct client {
     enum problem refusal : 8; /* of the request or WebSocket: to be told */
     enum client_state state;
     enum client_wait wait;
-    bool waiting;        /* see client_pause() */
     uint8_t pauses;      /* of this request, to be authorized */
+    bool waiting : 1;    /* see client_pause() */
     bool blocked : 1;    /* the socket took less than it was given */
     bool held : 1;       /* is sent nothing, and not read, for a moment */
     bool saving : 1;     /* is sent nothing yet: resume_table.h */
+    bool chunked : 1;    /* an event stream that is sent in HTTP chunks */
     bool keep_alive : 1; /* of the request being answered */
     bool head_only : 1;
     bool websocket : 1;   /* speaks, or spoke, WebSocket */
@@ -177,6 +179,7 @@ struct client {
     bool has_waiters : 1;   /* see ping.h */
     bool extended : 1;      /* has used one of weir's extensions: ws_end.h */
     bool failover : 1;      /* leaves an isolated node by itself: drain.h */
+    bool event_source : 1;  /* its stream's reader is an EventSource */
     bool duplex : 1;        /* see protocol_duplex */
     bool listed : 1; /* an accepted WebSocket or stream, with `opened_ms` */
     uint8_t delays;  /* of its current publish (pace.h) */
@@ -333,6 +336,10 @@ void client_release(struct client *c, struct moment now);
  * timeout anew. */
 void client_block(struct client *c, struct moment now);
 void client_unblock(struct client *c);
+
+/* Before the output of a `chunked` client is sent, make one HTTP chunk of all
+ * that follows `framed_bytes`. If the client is closing, also end the body. */
+void client_chunk(struct client *c);
 
 /* Set how much of the gauge `unsent_bytes` is this client's. */
 void client_count_unsent(struct client *c, size_t bytes);

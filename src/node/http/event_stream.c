@@ -38,6 +38,8 @@
  * X-Accel-Buffering whether it may. */
 #define STREAM_CACHE "no-store, no-transform"
 
+#define STREAM_TYPE "text/event-stream"
+
 /* Between two comments that keep a quiet stream open. */
 #define KEEPALIVE_MS 15000
 
@@ -91,27 +93,63 @@ static enum problem admit(struct client *c,
     return problem;
 }
 
+/* Browsers and the libraries that imitate them send both fields. Other readers
+ * may take any message for an event, so they get none for a cursor. */
+static bool is_event_source(const struct http_request *r)
+{
+    return bytes_equal_text(http_request_field(r, "accept"), STREAM_TYPE) &&
+           bytes_contain_text(http_request_field(r, "cache-control"),
+                              "no-cache");
+}
+
+/* Python's requests holds a body without chunks back until 512 bytes have come,
+ * but a program that reads the socket itself may not know chunks. So only a
+ * request that shows an HTTP library gets them. An EventSource needs none. */
+static bool takes_chunks(const struct client *c)
+{
+    struct bytes agent = http_request_field(c->request, "user-agent");
+    struct bytes codings = http_request_field(c->request, "accept-encoding");
+
+    return !c->head_only && !http_request_1_0(c->request) &&
+           (bytes_starts_with(agent, bytes_text("python-")) ||
+            (!c->event_source && bytes_contain_text(codings, "gzip")));
+}
+
 static void answer_head(struct client *c, struct moment now)
 {
     struct buffer *out;
 
     c->keep_alive = false; /* the stream ends with the connection */
     out = http_answer_begin(c, now, 200, STREAM_CACHE);
-    http_reply_field(out, "content-type", bytes_text("text/event-stream"));
+    http_reply_field(
+        out, "content-type", bytes_text(STREAM_TYPE "; charset=utf-8"));
     http_reply_field(out, "x-accel-buffering", bytes_text("no"));
+    c->event_source = is_event_source(c->request);
+    c->chunked = takes_chunks(c);
+    if (c->chunked) {
+        http_reply_field(out, "transfer-encoding", bytes_text("chunked"));
+    }
     http_reply_end(out);
+    if (c->chunked) {
+        client_rare(c)->framed_bytes = (uint32_t)out->len;
+    }
     if (!c->head_only) {
         answer_stream_alive(out); /* some hold a head back until a body comes */
     }
     check(!out->overflowed);
 }
 
+static void progress(struct subscription *s, const struct cursor *cursor)
+{
+    answer_stream_begin(
+        delivery_output(s->client), cursor, s->client->event_source);
+}
+
 static void begun(struct subscription *s, const struct vector *at)
 {
     struct cursor cursor;
 
-    answer_stream_begin(delivery_output(s->client),
-                        subscriber_cursor(s, at, &cursor));
+    progress(s, subscriber_cursor(s, at, &cursor));
 }
 
 static bool gap(struct subscription *s,
@@ -148,11 +186,6 @@ static void caught_up(struct subscription *s, const struct vector *at)
 
     answer_stream_live(delivery_output(s->client),
                        subscriber_cursor(s, at, &cursor));
-}
-
-static void progress(struct subscription *s, const struct cursor *cursor)
-{
-    answer_stream_begin(delivery_output(s->client), cursor);
 }
 
 static void finish(struct subscription *s,

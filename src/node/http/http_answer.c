@@ -385,7 +385,7 @@ void http_answer_finish(struct client *client,
 
 void http_answer_leave(struct client *client, struct moment now)
 {
-    if (client->out.len == 0) {
+    if (client->out.len == 0 && !client->chunked) {
         client_abort(client);
     } else {
         client_leave(client, now);

@@ -370,10 +370,14 @@ bool shard_next_send(struct shard *shard,
            (node = list_pop_front(noted)) != NULL) {
         struct client *c = list_entry(node, struct client, send_node);
 
-        if (c->blocked || c->held || c->saving) {
+        /* These bits share a byte, so other clients pay for a single test. */
+        if (c->blocked || c->held || c->saving || c->chunked) {
             delivery_render(c);
-            client_count_unsent(c, c->blocked ? c->out.len : 0);
-            continue;
+            if (c->blocked || c->held || c->saving) {
+                client_count_unsent(c, c->blocked ? c->out.len : 0);
+                continue;
+            }
+            client_chunk(c);
         }
         shard->offered = delivery_rendered(c);
         *ret_client = c;
