@@ -49,13 +49,23 @@ function pageOptions() {
         : {...options(), executablePath: SHELL};
 }
 
+// A user's browser keeps a page that was left, with its scripts and streams, for
+// Back. Playwright turns that off.
+function backCacheOptions() {
+    const usual = pageOptions();
+
+    return {...usual, args: [...usual.args, '--enable-bfcache'],
+        ignoreDefaultArgs: ['--disable-back-forward-cache']};
+}
+
 // Resolves to a browser with newPage() and close(). In every engine, its pages
 // have the methods of browser_page.js.
 function launch(engine) {
     switch (engine) {
     case 'chromium':
         return createRequire(path.join(process.env.clients, 'x.js'))(
-            'playwright-core').chromium.launch(pageOptions());
+            'playwright-core').chromium.launch(
+            process.env.WITH_BACK_CACHE ? backCacheOptions() : pageOptions());
     case 'firefox':
         return require('./browser_firefox').launch();
     case 'webkit':
