@@ -291,6 +291,8 @@ paths:
             The events. Each `id` is a cursor, and the first marks
             the start. A comment follows at least every 15 seconds. The headers
             `X-Accel-Buffering: no` and `no-transform` stop proxies' buffering.
+            With a cookie, `Weir-Expires-In` has the seconds that its token has
+            left.
 
             | `event` | `data` |
             |---|---|

@@ -23,14 +23,16 @@ class StatusError extends Error {
         super(message);
         this.status = status;
         this.final = status < 500 && status !== 408 && status !== 429;
-        this.waitMs = Number(after) * 1000 || Date.parse(after) - Date.now() || 0;
+        this.waitMs =
+            Number(after) * 1000 || Date.parse(after) - Date.now() || 0;
     }
 }
 
 function childOf(parent) {
     const child = new AbortController();
 
-    parent.addEventListener('abort', () => child.abort(), {signal: child.signal});
+    parent.addEventListener('abort', () => child.abort(),
+        {signal: child.signal});
     if (parent.aborted) {
         child.abort();
     }
@@ -44,7 +46,8 @@ function sleep(ms, signal) {
             signal.removeEventListener('abort', wake);
             resolve();
         };
-        const timer = setTimeout(wake, signal.aborted ? 0 : Math.min(ms, TIMER_MAX_MS));
+        const timer = setTimeout(wake,
+            signal.aborted ? 0 : Math.min(ms, TIMER_MAX_MS));
 
         signal.addEventListener('abort', wake);
     });
@@ -69,7 +72,7 @@ class Connection {
     next;
     heardAt = 0;
     liveAt = 0;
-    lifetimeMs = Infinity;
+    renewAt = Infinity;
     #reader;
     #decoder = new TextDecoder();
     #rest = '';
@@ -86,44 +89,59 @@ class Connection {
             signal: this.request.signal,
         }), this.request);
         const {status, headers} = response;
+        const type = headers.get('content-type') ?? '';
 
-        if (status !== 200 || !headers.get('content-type')?.startsWith('text/event-stream')) {
-            const body = await watched(response.json(), this.request).catch(() => null);
+        if (status !== 200 || !type.startsWith('text/event-stream')) {
+            const body = await watched(response.json(), this.request)
+                .catch(() => null);
             const reason = body?.errors?.[0]?.message ?? 'no event stream';
 
-            throw new StatusError(status, `${url.pathname}: ${status}, ${reason}`, response);
+            throw new StatusError(
+                status, `${url.pathname}: ${status}, ${reason}`, response);
         }
-        this.lifetimeMs = Number(headers.get('weir-expires-in') ?? Infinity) * 1000;
+        const seconds = Number(headers.get('weir-expires-in') ?? Infinity);
+
+        // After 40 to 50 percent of the token's life.
+        this.renewAt =
+            performance.now() + seconds * (400 + 100 * Math.random());
         this.#reader = response.body?.getReader();
     }
 
     // Adds to `messages`, and returns false once the connection has ended.
     async read() {
         const chunk = this.#reader &&
-            await watched(this.#reader.read(), this.request).catch(() => undefined);
+            await watched(this.#reader.read(), this.request).catch(() => null);
 
         if (!chunk || chunk.done) {
             return false;
         }
-        const blocks = (this.#rest + this.#decoder.decode(chunk.value, {stream: true}))
-            .split('\n\n');
+        const text = this.#decoder.decode(chunk.value, {stream: true});
+        const blocks = (this.#rest + text).split('\n\n');
 
         this.heardAt = performance.now();
         this.#rest = blocks.pop() ?? '';
         for (const block of blocks) {
             // Without `raw`, a node sends each field on one line.
             const field = (/** @type {string} */ name) => block.split('\n')
-                .find((line) => line.startsWith(`${name}: `))?.slice(name.length + 2);
+                .find((line) => line.startsWith(`${name}: `))
+                ?.slice(name.length + 2);
 
-            this.messages.push(
-                {type: field('event') ?? 'message', data: field('data'), id: field('id')});
+            this.messages.push({
+                type: field('event') ?? 'message',
+                data: field('data'),
+                id: field('id'),
+            });
         }
         return true;
     }
 
+    has(type) {
+        return this.messages.some((message) => message.type === type);
+    }
+
     // Whether `next` has a gap that this connection may not have filled yet.
     isNeeded() {
-        return !this.next || this.next.messages.some(({type}) => type === 'gap') &&
+        return !this.next || this.next.has('gap') &&
             this.heardAt < this.next.liveAt + OVERLAP_MS;
     }
 }
@@ -170,7 +188,8 @@ class WeirEventSource extends EventTarget {
         this.addEventListener('open', (event) => this.onopen?.(event));
         this.addEventListener('message', (event) => this.onmessage?.(event));
         this.addEventListener('error', (event) => this.onerror?.(event));
-        globalThis.addEventListener?.('pagehide', () => this.#visit.abort(), options);
+        globalThis.addEventListener?.('pagehide',
+            () => this.#visit.abort(), options);
         globalThis.addEventListener?.('pageshow', ({persisted}) => {
             if (persisted) {
                 this.#run();
@@ -179,7 +198,8 @@ class WeirEventSource extends EventTarget {
         // The user may have logged out in another tab.
         globalThis.document?.addEventListener('visibilitychange', () => {
             if (!document.hidden && this.readyState === this.OPEN) {
-                this.#renew(this.#visit.signal).catch((error) => this.#failIfFinal(error));
+                this.#renew(this.#visit.signal)
+                    .catch((error) => this.#failIfFinal(error));
             }
         }, options);
         this.#run();
@@ -212,7 +232,9 @@ class WeirEventSource extends EventTarget {
 
                 renew = false;
                 await this.#follow(connection, signal);
-                failures = performance.now() - openedAt > STABLE_MS ? 0 : failures;
+                if (performance.now() - openedAt > STABLE_MS) {
+                    failures = 0;
+                }
             } catch (caught) {
                 error = caught;
             }
@@ -249,8 +271,8 @@ class WeirEventSource extends EventTarget {
                 throw new StatusError(401, 'The renewal was redirected');
             }
             if (!response.ok) {
-                throw new StatusError(
-                    response.status, `The renewal got ${response.status}`, response);
+                throw new StatusError(response.status,
+                    `The renewal got ${response.status}`, response);
             }
             await watched(response.arrayBuffer(), request);
         } finally {
@@ -268,7 +290,8 @@ class WeirEventSource extends EventTarget {
         if (tellLive) {
             url.searchParams.set('live', 'true');
         }
-        return connection.open(url, this.withCredentials ? 'include' : 'same-origin');
+        return connection.open(
+            url, this.withCredentials ? 'include' : 'same-origin');
     }
 
     async #follow(first, signal) {
@@ -298,10 +321,11 @@ class WeirEventSource extends EventTarget {
     async #replace(old, signal) {
         const ended = old.request.signal;
 
-        if (!this.#renewUrl || old.lifetimeMs === Infinity) {
+        if (!this.#renewUrl || old.renewAt === Infinity) {
             return;
         }
-        await sleep(Math.max(RETRY_MIN_MS, old.lifetimeMs * (0.4 + Math.random() / 10)), ended);
+        await sleep(
+            Math.max(RETRY_MIN_MS, old.renewAt - performance.now()), ended);
         for (let failures = 0; !ended.aborted; failures++) {
             const next = new Connection(signal);
             const cancel = () => next.request.abort();
@@ -310,18 +334,19 @@ class WeirEventSource extends EventTarget {
             try {
                 await this.#renew(ended);
                 if (this.#request.searchParams.has('batch')) {
-                    cancel(); // `old` stays: batches cannot be matched by identifier
+                    cancel(); // batches cannot be matched by identifier
                     return;
                 }
                 this.#delivered.clear();
                 this.#overlapping = true;
                 await this.#open(next, true);
-                while (!next.messages.some(({type}) => type === 'live')) {
+                while (!next.has('live')) {
                     if (!await next.read()) {
                         throw new Error('The connection has ended');
                     }
                 }
-                next.messages = next.messages.filter(({type}) => type !== 'live');
+                next.messages =
+                    next.messages.filter(({type}) => type !== 'live');
                 next.liveAt = performance.now();
                 ended.removeEventListener('abort', cancel);
                 old.next = next;
@@ -364,8 +389,9 @@ class WeirEventSource extends EventTarget {
                         data.lastIndexOf(',"time":'));
             }
         }
-        this.dispatchEvent(new MessageEvent(type,
-            {data, lastEventId: this.lastEventId, origin: this.#request.origin}));
+        this.dispatchEvent(new MessageEvent(type, {
+            data, lastEventId: this.lastEventId, origin: this.#request.origin,
+        }));
     }
 
     #failIfFinal(error) {
@@ -381,7 +407,8 @@ class WeirEventSource extends EventTarget {
     #report(error) {
         this.dispatchEvent(Object.assign(new Event('error'), {
             status: error instanceof StatusError ? error.status : 0,
-            message: error instanceof Error ? error.message : 'The connection has ended',
+            message: error instanceof Error
+                ? error.message : 'The connection has ended',
         }));
     }
 }
@@ -396,31 +423,35 @@ function reloadOnce(cause) {
             location.reload();
         }
     } catch (error) {
-        console.warn('weir-stream cannot reload without sessionStorage', error);
+        console.warn('weir-stream needs sessionStorage to reload', error);
     }
 }
 
 function allowReloads() {
     try {
-        ['gap', 'failed'].filter((cause) => !troubles.has(cause))
-            .forEach((cause) => sessionStorage.removeItem(`weir-reloaded-${cause}`));
+        for (const cause of ['gap', 'failed']) {
+            if (!troubles.has(cause)) {
+                sessionStorage.removeItem(`weir-reloaded-${cause}`);
+            }
+        }
     } catch {
         // reloadOnce() reports this when it matters.
     }
 }
 
 function render(html, target, swap, source) {
-    const {htmx, Turbo} = /** @type {{htmx?: any, Turbo?: any}} */ (globalThis);
+    const {htmx, Turbo} =
+        /** @type {{htmx?: any, Turbo?: any}} */ (globalThis);
 
     if (Turbo && /^\s*<turbo-stream[\s>]/.test(html)) {
         Turbo.renderStreamMessage(html);
     } else if (htmx?.version.startsWith('2.')) {
-        htmx.swap(target, html, {swapStyle: swap, swapDelay: 0, settleDelay: 0},
+        htmx.swap(target, html, {swapStyle: swap, settleDelay: 0},
             {contextElement: source});
     } else if (htmx) {
         htmx.swap({text: html, target, swap, sourceElement: source});
-    } else if (swap === 'innerHTML' || swap === 'outerHTML' || swap === 'textContent') {
-        target[swap] = html;
+    } else if (['innerHTML', 'outerHTML', 'textContent'].includes(swap)) {
+        Object.assign(target, {[swap]: html});
     } else if (swap !== 'none') {
         target.insertAdjacentHTML(/** @type {InsertPosition} */ (swap), html);
     }
@@ -439,7 +470,8 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     }
 
     attributeChangedCallback() {
-        if (this.isConnected && this.getAttribute('src') !== this.#src) {
+        if (this.#source && this.isConnected &&
+            this.getAttribute('src') !== this.#src) {
             this.#start();
         }
     }
@@ -465,19 +497,22 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
             url.searchParams.set('lastEventId', this.#cursor);
         }
         // This may be a stored copy of a page from before a logout.
-        if (!this.#src && (this.hasAttribute('state') || load?.type === 'back_forward')) {
+        if (!this.#src &&
+            (this.hasAttribute('state') || load?.type === 'back_forward')) {
             this.#hide();
         }
         url.searchParams.set('raw', 'true');
         url.searchParams.delete('name');
-        const source = new WeirEventSource(url, {renew, withCredentials: Boolean(renew)});
+        const source = new WeirEventSource(url,
+            {renew, withCredentials: Boolean(renew)});
 
         this.#source = source;
         this.#src = src;
         this.#setState('connecting');
         this.#keepOutOfSnapshots();
         addEventListener('pagehide', this.#hide);
-        source.addEventListener('renew', () => this.style.removeProperty('visibility'));
+        source.addEventListener('renew',
+            () => this.style.removeProperty('visibility'));
         source.addEventListener('open', () => this.#opened());
         source.addEventListener('message', (event) => this.#show(event));
         source.addEventListener('gap', () => this.#giveUp('gap', 'stale', {}));
@@ -493,8 +528,10 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     // After Back, htmx 2 and Turbo would restore a copy of the page in which
     // `src` has an old cursor. This makes them ask the application instead.
     #keepOutOfSnapshots() {
+        const meta = 'meta[name=turbo-cache-control][content=no-cache]';
+
         this.setAttribute('hx-history', 'false');
-        if (!document.querySelector('meta[name=turbo-cache-control][content=no-cache]')) {
+        if (!document.querySelector(meta)) {
             document.head.append(Object.assign(document.createElement('meta'),
                 {name: 'turbo-cache-control', content: 'no-cache'}));
         }
@@ -507,8 +544,8 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     }
 
     #tell(name, detail) {
-        return this.dispatchEvent(
-            new CustomEvent(`weir:${name}`, {detail, bubbles: true, cancelable: true}));
+        return this.dispatchEvent(new CustomEvent(`weir:${name}`,
+            {detail, bubbles: true, cancelable: true}));
     }
 
     #opened() {
@@ -527,7 +564,7 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
             return;
         }
         if (!target) {
-            throw new Error(`weir-stream: no element matches target="${selector}"`);
+            throw new Error(`weir-stream: no target matches ${selector}`);
         }
         render(data, target, this.getAttribute('swap') ?? 'beforeend', this);
     }
@@ -551,7 +588,8 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
 
     #giveUp(cause, state, detail) {
         this.#setState(state);
-        if (this.#tell(cause, detail) && this.getAttribute('reload') !== 'false') {
+        if (this.#tell(cause, detail) &&
+            this.getAttribute('reload') !== 'false') {
             reloadOnce(cause);
         }
     }

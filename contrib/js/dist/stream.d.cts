@@ -50,6 +50,7 @@ export class WeirEventSource extends EventTarget {
     removeEventListener<Name extends string>(
         type: Name, listener: (event: EventOf<Name>) => void,
         options?: Parameters<EventTarget['removeEventListener']>[2]): void;
-    removeEventListener(...all: Parameters<EventTarget['removeEventListener']>): void;
+    removeEventListener(
+        ...all: Parameters<EventTarget['removeEventListener']>): void;
     close(): void;
 }

@@ -94,7 +94,8 @@ static enum problem publish(struct client *c, struct moment now)
                : http_publish(c, now);
 }
 
-/* A public file, which is embedded with the console's. */
+/* A public file, which is embedded with the console's. Browsers may keep it, so
+ * that a page which loads while the nodes are away still gets its script. */
 static enum problem public_file(struct client *c, struct moment now)
 {
     const char *content_type;
@@ -103,7 +104,12 @@ static enum problem public_file(struct client *c, struct moment now)
     if (!console_find(client_path(c), &content_type, &body)) {
         return PROBLEM_ROUTE_UNKNOWN;
     }
-    http_answer(c, now, 200, content_type, body);
+    if (!http_answer_condition(c, now)) {
+        struct buffer *out = http_answer_begin(c, now, 200, "max-age=600");
+
+        http_reply_field(out, "content-type", bytes_text(content_type));
+        http_answer_end(c, now, body);
+    }
     return PROBLEM_NONE;
 }
 

@@ -2,6 +2,8 @@
 /* A request that is answered for as long as anybody listens. */
 #include "src/node/http/event_stream.h"
 
+#include <inttypes.h>
+
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "proto/appsync/answer.h"
@@ -115,7 +117,25 @@ static bool takes_chunks(const struct client *c)
             (!c->event_source && bytes_contain_text(codings, "gzip")));
 }
 
-static void answer_head(struct client *c, struct moment now)
+/* A page cannot read its cookie, but must renew it in time (stream.js). */
+static void print_lifetime(struct buffer *out,
+                           struct moment now,
+                           const struct grant *grant)
+{
+    uint64_t end_ms = grant->terms.end_ms;
+
+    if (end_ms != MOMENT_NEVER && end_ms >= now.wall_ms) {
+        buffer_printf(out,
+                      "weir-expires-in: %" PRIu64 "\r\n"
+                      "access-control-expose-headers: weir-expires-in\r\n",
+                      (end_ms - now.wall_ms) / 1000);
+    }
+}
+
+/* `grant` is NULL for a stream that ends at once. */
+static void answer_head(struct client *c,
+                        struct moment now,
+                        const struct grant *grant)
 {
     struct buffer *out;
 
@@ -124,6 +144,9 @@ static void answer_head(struct client *c, struct moment now)
     http_reply_field(
         out, "content-type", bytes_text(STREAM_TYPE "; charset=utf-8"));
     http_reply_field(out, "x-accel-buffering", bytes_text("no"));
+    if (grant != NULL && c->by_cookie) {
+        print_lifetime(out, now, grant);
+    }
     c->event_source = is_event_source(c->request);
     c->chunked = takes_chunks(c);
     if (c->chunked) {
@@ -386,7 +409,7 @@ static enum problem answer(struct client *c,
         return problem;
     }
     shard_count(c->shard, http_requests, 1);
-    answer_head(c, now);
+    answer_head(c, now, request->grant);
     if (c->head_only) {
         client_leave(c, now);
     } else {
@@ -412,7 +435,7 @@ bool event_stream_retry(struct client *client,
         return false;
     }
     shard_count(client->shard, http_requests, 1);
-    answer_head(client, now);
+    answer_head(client, now, NULL);
     client_leave(client, now);
     return true;
 }
