@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the samples of contrib/proxies in front of a cluster."""
+import functools
 import os
 import pathlib
 import re
@@ -19,9 +20,17 @@ EXAMPLES = pathlib.Path(__file__).resolve().parents[3] / "contrib/proxies"
 SEARCH = os.environ.get("PATH", "") + ":/usr/sbin:/sbin"
 
 
+@functools.cache
+def app_port():
+    """Where the samples expect the application of the host app.localhost."""
+    return free_port()
+
+
 def example(name, cluster, at, addresses):
     """The file's text, with other addresses: each is there."""
     text = (EXAMPLES / name).read_text()
+    addresses = {"127.0.0.1:8000": f"127.0.0.1:{app_port()}", **addresses,
+                 "app.example.com": "app.localhost"}
     for number, member in enumerate(cluster, 1):
         addresses[f"10.0.0.{number}:8080"] = f"{member.host}:{member.port}"
     for old, new in addresses.items():
@@ -46,6 +55,8 @@ def nginx(cluster, at, port):
     """Around the file is what Debian's nginx.conf cannot do without."""
     file = example("nginx.conf", cluster, at, {
         "listen 443": f"listen 127.0.0.1:{port}",
+        "/etc/ssl/app.example.com.pem": str(certificate(cluster, at)),
+        "/etc/ssl/private/app.example.com.key": str(certificate(cluster, at)),
         "/etc/ssl/events.example.com.pem": str(certificate(cluster, at)),
         "/etc/ssl/private/events.example.com.key":
             str(certificate(cluster, at))})
@@ -74,7 +85,8 @@ def caddy(cluster, at, port):
         "\nevents.example.com {": "\n{\nadmin off\nskip_install_trust\n"
                                   "auto_https disable_redirects\n"
                                   f"storage file_system {at}\n}}\n"
-                                  f"https://localhost:{port} {{"})
+                                  f"https://localhost:{port} {{",
+        "\napp.example.com {": f"\nhttps://app.example.com:{port} {{"})
     return ["run", "--adapter", "caddyfile", "--config", file]
 
 
