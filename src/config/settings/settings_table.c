@@ -274,8 +274,8 @@ static const struct settings_entry node_entries[] = {
            "history pages, each separately. API keys are exempt.", AGAIN),
     NUMBER("limits.user_subscribes_per_minute",
            api.limits.user_subscribes_per_min, "0", 0, 1000000,
-           "Subscribes and new WebSockets per minute of one user to an API on "
-           "this node; 0 means no limit. API keys are exempt.", AGAIN),
+           "Subscribes and new WebSockets a minute, and KB of history a second,"
+           " per user and node; 0 means no limit. API keys are exempt.", AGAIN),
     NUMBER("limits.address_connections_max",
            api.limits.address_connections_max, "0", 0, 1000000000,
            "Open connections per client address; 0 means no limit.", AGAIN),

@@ -378,6 +378,12 @@ enum problem limit_enter_request(struct client *c,
     struct client_refusal r = {.right = RIGHT_CONNECT, .grant = grant};
 
     r.problem = grant != NULL ? limit_enter_user(c, grant, kind) : PROBLEM_NONE;
+    /* Immediate refusals would let a reader keep a proxy busy. The user's count
+     * bounds those that are held. */
+    if (r.problem == PROBLEM_NONE && kind != LIMIT_LINES &&
+        (r.problem = limit_subscribes(c, grant, LIMIT_READ)) != PROBLEM_NONE) {
+        client_hold(c, c->shard->now);
+    }
     if (r.problem == PROBLEM_NONE && c->forwarded) {
         r.problem = enter_address(c, true);
     }
@@ -393,8 +399,16 @@ void limit_leave_user(struct client *client)
     }
 }
 
-/* A subscribe costs 60 units, and `max` of them refill in a second. A debt does
- * not outlast the limit that caused it.
+/* A debt does not outlast the limit that caused it. */
+struct limiter_cost limit_reading(const struct client *c, const struct grant *g)
+{
+    uint64_t max = c->shard->options.rules.limits->user_subscribes_per_min;
+    uint64_t whose = g->user + shard_api_of(c)->api.mark + (max << 8);
+
+    return (struct limiter_cost){whose, .per_s = is_user(g) ? max : 0};
+}
+
+/* Subscribes have a second allowance of that size, and each costs 60 units.
  *
  * aws-amplify repeats all its subscribes on a new connection if one is refused.
  * A WebSocket therefore leaves a tenth of the burst for them, or a user's tabs
@@ -402,18 +416,18 @@ void limit_leave_user(struct client *client)
 enum problem limit_subscribes(struct client *c, const struct grant *g, size_t n)
 {
     const struct shard_options *o = &c->shard->options;
-    uint64_t max = o->rules.limits->user_subscribes_per_min;
-    uint64_t whose = g->user + shard_api_of(c)->api.mark + (max << 8);
-    struct limiter_cost cost = {whose, 60 * larger(n, 1), .per_s = max};
+    struct limiter_cost cost = limit_reading(c, g);
 
-    if (max == 0 || !is_user(g)) {
+    if (cost.per_s == 0) {
         return PROBLEM_NONE;
     }
-    cost.burst = WARNING_LEVEL(60 * max);
+    cost.whose += n != LIMIT_READ;
+    cost.amount = n == LIMIT_READ ? 0 : 60 * larger(n, 1);
+    cost.burst = WARNING_LEVEL(60 * cost.per_s);
     if (limiter_spend(o->limiter, c->shard->now, &cost, 1, LIMITER_LOOK) == 0) {
         warn(c->shard, g, PROBLEM_LIMIT_USER_SUBSCRIBES);
     }
-    cost.burst = (n == LIMIT_CONNECT ? 54 : 60) * max;
+    cost.burst = (n == LIMIT_CONNECT ? 54 : 60) * cost.per_s;
     return limiter_spend(o->limiter, c->shard->now, &cost, 1, LIMITER_TRY) == 0
                ? refuse(c, PROBLEM_LIMIT_USER_SUBSCRIBES)
                : PROBLEM_NONE;

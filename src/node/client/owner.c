@@ -43,12 +43,13 @@ bool owner_charge(struct client *c, const struct grant_terms *by, size_t bytes)
             c->user != shard_user(c, 0) ? c->user : share_user(by->principal);
     }
     own = share_held(&o->responses->shares, r->response_user);
-    max -= smaller(own, max);
     max = own - had <= o->responses->bytes / LIGHT_PART ? SIZE_MAX : max;
-    if (intake_charge(o->responses, r->response_user, had, bytes - had, max)) {
-        r->response_bytes = (uint32_t)bytes;
+    if (!intake_charge(o->responses, r->response_user, had, bytes - had, max)) {
+        client_hold(c, c->shard->now);
+        return false;
     }
-    return r->response_bytes > had;
+    r->response_bytes = (uint32_t)bytes;
+    return true;
 }
 
 void owner_end_request(struct client *client)

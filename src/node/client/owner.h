@@ -7,10 +7,9 @@
  * API key, it is a user by itself. crowd.h enforces the share of connections.
  *
  * Large responses have a budget of half of limits.unfinished_bytes_max. It is
- * separate from that of input, so that neither kind can starve the other. One
- * user gets about half of it, because nobody can take back a response that has
- * begun. Here an API key is one user. A user's only response passes even beyond
- * the budget, so that many slow readers keep nobody else waiting. */
+ * separate from that of input, so that neither kind can starve the other. Here
+ * an API key is one user. A user's only response passes even beyond the budget,
+ * so that many slow readers cost the others nothing. */
 #ifndef NODE_CLIENT_OWNER_H
 #define NODE_CLIENT_OWNER_H
 
@@ -30,7 +29,8 @@ struct grant_terms;
 void owner_set(struct client *client, uint32_t user);
 
 /* Raise the charge for its response to `bytes`. False: there is no room, and
- * nothing has changed. `by` is the request's credential; NULL: as last time. */
+ * the response is held for a second (client_hold()), because its client will
+ * ask again. `by` is the request's credential; NULL: as last time. */
 bool owner_charge(struct client *c, const struct grant_terms *by, size_t bytes);
 
 /* Release that charge, and the counts of limit_enter_request(). */

@@ -14,7 +14,6 @@
 #include "src/node/client/client_record.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/owner.h"
-#include "src/node/client/pace.h"
 #include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
@@ -35,11 +34,10 @@
 /* Proxies give up after 50 s and more. */
 #define HISTORY_WAIT_MS_DEFAULT 45000
 
-/* A page's wait for memory grows by this each time, to 37 s in all. */
-#define DELAY_STEP_MS UINT64_C(20)
-
-/* A page of `before` must not be cut short, so its events are chosen to fit.
- * The request waits BEFORE_WAIT_MS for a node that lacks some of them. */
+/* A page of `before` must not be cut short, so its events are chosen to fit,
+ * and its memory is reserved. If there is none, it gets a twelfth of the bytes,
+ * which is the default send buffer. The request waits BEFORE_WAIT_MS for a node
+ * that lacks some of the events. */
 #define BEFORE_BYTES_MAX ((size_t)768 << 10)
 #define BEFORE_WAIT_MS 5000
 
@@ -57,10 +55,11 @@ struct history {
     uint64_t deadline_ms; /* 0: does not wait */
     uint64_t limit;
     uint64_t count;
+    size_t bytes;             /* of the log's pages before the current one */
+    struct limiter_cost rate; /* of its user's reading */
     struct buffer body;
     bool full; /* it reads on only to see whether an event follows */
     bool more;
-    bool from_now;             /* a poll without a cursor */
     bool backward;             /* it has `before` */
     bool begun;                /* `body` has an item */
     struct vector *previous;   /* compact; NULL: the response has none */
@@ -71,12 +70,10 @@ struct history {
 struct history_request {
     const struct client *client;
     struct channel_name pattern;
-    bool has_channel;
     uint64_t limit;
     uint64_t wait_s;
     struct stream_options options;
-    bool backward;
-    struct bytes before; /* in the shard's text */
+    struct bytes before; /* in the shard's text; without data if absent */
     struct replay_request begin;
 };
 
@@ -100,17 +97,15 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
                                               : problem;
     }
     if (bytes_equal_text(name, "before")) {
-        bool first = !request->backward;
+        bool first = request->before.data == NULL;
 
-        request->backward = true;
         request->before = value;
         return first ? PROBLEM_NONE : PROBLEM_BEFORE_MALFORMED;
     }
     if (bytes_equal_text(name, "channel")) {
-        if (request->has_channel) {
+        if (request->pattern.len > 0) {
             return PROBLEM_QUERY_MALFORMED;
         }
-        request->has_channel = true;
         return client_record_channel(
             request->client,
             RIGHT_HISTORY,
@@ -131,13 +126,13 @@ static enum problem read_query(struct client *c,
 {
     enum problem problem = http_query_read(c, &request->begin, take, request);
 
-    if (problem != PROBLEM_NONE || !request->has_channel) {
+    if (problem != PROBLEM_NONE || request->pattern.len == 0) {
         return problem != PROBLEM_NONE ? problem : PROBLEM_QUERY_MALFORMED;
     }
     if (request->options.until_end && request->pattern.wildcard) {
         return PROBLEM_UNTIL_WILDCARD;
     }
-    if (request->backward) {
+    if (request->before.data != NULL) {
         if (request->begin.kind != REPLAY_NONE || request->wait_s > 0 ||
             request->options.until_end) {
             return PROBLEM_BEFORE_MALFORMED;
@@ -159,8 +154,7 @@ static struct history *new_history(const struct history_request *request,
     uint64_t wait_ms = request->wait_s * 1000;
 
     h->limit = request->limit;
-    h->from_now = wait_ms > 0 && request->begin.kind != REPLAY_AFTER;
-    h->backward = request->backward;
+    h->backward = request->before.data != NULL;
     if (wait_ms_max == 0) {
         wait_ms_max = HISTORY_WAIT_MS_DEFAULT;
     }
@@ -171,12 +165,16 @@ static struct history *new_history(const struct history_request *request,
     return h;
 }
 
+/* The body takes all of the log's page or none of it. If there is no memory for
+ * it, the response ends with `more`, even if it is empty. */
 static void add(struct client *client, struct bytes item)
 {
     struct history *h = client->history;
+    const struct grant_terms *by = lease_terms(&h->subscription->lease);
+    size_t bytes = h->bytes + client->shard->fanout->page.bytes;
 
-    if (h->full) {
-        h->more = true;
+    h->more |= h->full || !(h->backward || owner_charge(client, by, bytes));
+    if (h->more) {
         return;
     }
     if (h->begun) {
@@ -330,15 +328,6 @@ static bool gap(struct subscription *s,
     return true;
 }
 
-/* Start the request again later, because its page has found no memory. */
-static enum problem delay(struct client *c)
-{
-    uint64_t wait_ms = ++c->delays * DELAY_STEP_MS;
-
-    pace_postpone(c, bytes_of(NULL, 0), c->shard->now.mono_ms + wait_ms);
-    return PROBLEM_PENDING;
-}
-
 /* A page is answered when an event follows that does not fit, or at the end,
  * also when its cursor covers what has yet to come here; one that waits does so
  * live, or until that has come. */
@@ -348,6 +337,7 @@ static bool page_end(struct subscription *s,
                      bool present)
 {
     struct history *h = s->client->history;
+    struct limiter *limiter = s->client->shard->options.limiter;
     const struct fanout *f = s->client->shard->fanout;
     bool waits = h->deadline_ms != 0 && !h->begun && h->gap == NULL;
     struct vector behind;
@@ -356,14 +346,9 @@ static bool page_end(struct subscription *s,
         answer(s->client, now, s->replay->at, true);
         return false;
     }
-    if (!owner_charge(s->client, lease_terms(&s->lease), h->body.len)) {
-        if (h->from_now) { /* it would miss events if it started again */
-            history_fail(s->client, now, PROBLEM_BUSY);
-        } else {
-            (void)delay(s->client);
-            subscriber_drop(s);
-        }
-        return false;
+    h->rate.amount = f->page.bytes >> 10;
+    if (h->rate.per_s > 0 && h->rate.amount > 0) {
+        (void)limiter_spend(limiter, now, &h->rate, 1, LIMITER_OWE);
     }
     if (s->latest) {
         replay_ended_update(&f->ended, &f->page, &h->ended);
@@ -372,6 +357,7 @@ static bool page_end(struct subscription *s,
         return false;
     }
     h->count += f->page.count;
+    h->bytes += f->page.bytes;
     h->full = h->count >= h->limit || h->body.len >= ITEMS_BYTES_MAX;
     if (s->latest) { /* the end of a round, so that no channel comes twice */
         present = f->page.next.place > s->replay->stored_place &&
@@ -466,6 +452,7 @@ static void begin(struct client *client,
     }
     access_admit(s, &grant, NULL, NULL);
     h->subscription = s;
+    h->rate = limit_reading(client, grant);
     client->history = h;
     client->state = CLIENT_HISTORY;
     client_wait_stop(client);
@@ -474,6 +461,9 @@ static void begin(struct client *client,
         client_timer_start(client, h->deadline_ms);
     }
     if (h->backward) {
+        bool fits = owner_charge(client, &grant->terms, BEFORE_BYTES_MAX);
+        size_t bytes = fits ? BEFORE_BYTES_MAX : BEFORE_BYTES_MAX / 12;
+
         if (s->scope != NULL) {
             vector_copy(&before, &start->at);
         } else {
@@ -481,8 +471,7 @@ static void begin(struct client *client,
                 shard->options.registry, &request->begin.after, &before);
         }
         scope_check_drop(&shard->options, s->scope, &h->had, &before);
-        replay_find_before(
-            &shard->options, &before, h->limit, BEFORE_BYTES_MAX, start);
+        replay_find_before(&shard->options, &before, h->limit, bytes, start);
         if (!scope_covers(s->scope, &shard->fanout->vector, &before)) {
             client_timer_start(client, now.mono_ms + BEFORE_WAIT_MS);
         }
@@ -500,21 +489,12 @@ static void begin(struct client *client,
 
 enum problem history_open(struct client *client, struct moment now)
 {
-    struct shard *shard = client->shard;
     struct history_request request = {.client = client,
                                       .limit = EVENTS_INITIAL};
     struct authorization auth;
     struct replay_start start;
     enum problem problem = read_query(client, &request);
 
-    /* After a delay, the largest page is reserved, so that it is read once. */
-    if (client->delays > 0 && !owner_charge(client, NULL, BODY_BYTES_MAX)) {
-        if (client->delays < PACE_DELAYS_MAX) {
-            return delay(client);
-        }
-        problem = PROBLEM_BUSY;
-    }
-    client->delays = 0;
     if (problem == PROBLEM_NONE) {
         problem = authorize(client, RIGHT_HISTORY, &request.pattern, &auth);
     }
@@ -528,7 +508,7 @@ enum problem history_open(struct client *client, struct moment now)
             client,
             (struct access_request){&request.pattern, &auth.grant, .count = 1});
     }
-    if (problem == PROBLEM_NONE && request.backward &&
+    if (problem == PROBLEM_NONE && request.before.data != NULL &&
         auth.rules->window.channel.latest) {
         problem = PROBLEM_KEEP_BEFORE;
     }
@@ -538,7 +518,7 @@ enum problem history_open(struct client *client, struct moment now)
             client, auth.grant, request.wait_s > 0 ? LIMIT_POLL : LIMIT_PAGE);
     }
     if (problem == PROBLEM_NONE) {
-        problem = stream_start_find(shard,
+        problem = stream_start_find(client->shard,
                                     &request.pattern,
                                     1,
                                     &request.begin,

@@ -245,10 +245,9 @@ SINGLE(queue, in->queue->bytes, in->queue->bytes_max,
        .refused = in->queue->refused)
 SINGLE(unfinished, in->unfinished->bytes, in->unfinished->bytes_max,
        .refused = in->unfinished->refused)
-/* One user's responses wait from a little below half of the budget. */
 SINGLE(responses, in->responses->bytes,
-       OWNER_BUDGET_BYTES(in->unfinished->bytes_max) / (2 * SHARE_RATIO + 1) *
-       SHARE_RATIO, .refused = in->responses->refused)
+       OWNER_BUDGET_BYTES(in->unfinished->bytes_max),
+       .refused = in->responses->refused)
 SINGLE(presence, roster_bytes(in->roster), LIMITS->presence_bytes_max)
 SINGLE(values, in->values.bytes,
        USAGE_VALUES_BYTES_MAX(GAUGE(log_window_bytes_max)))
