@@ -6,8 +6,8 @@
 // A Follower instead puts the prompt among the page's messages, and calls
 // sendMessage(). The transport then reads that answer without a request.
 
-import {chatChannels, confirmOutcome, pause, readFormerAnswer, readMessageId,
-    readOutcome, readPrompt, readStream} from './ai_stream.js';
+import {chatChannels, confirmOutcome, isRecent, pause, readFormerAnswer,
+    readMessageId, readOutcome, readPrompt, readStream} from './ai_stream.js';
 import {hasAnswer, indexOf, interrupted, place, promptIndex, withoutCallback}
     from './ai_turn.js';
 import {WeirError} from './weir.js';
@@ -36,6 +36,7 @@ import {WeirError} from './weir.js';
 const ANSWERS_MAX = 100; // any that were missed before them are a gap
 const ORDER_WAIT_MS = 10000;
 const LOAD_WAIT_MS = 5000;
+const LOAD_AGE_MS = 5000;
 const LOAD_POLL_MS = 50;
 export const NOT_AN_ANSWER = 'weir: the backend must respond with the result ' +
     'of publishAnswer() as JSON, for the same namespace, user and chat ID';
@@ -303,6 +304,7 @@ export class Follower {
     /** @param {Entry} entry */
     async #show(entry) {
         const turn = await this.#readTurn(entry);
+        const deleted = await this.#isDeleted(turn);
 
         if (!this.#idle || entry.done) {
             return; // the user has sent a message meanwhile
@@ -315,7 +317,7 @@ export class Follower {
         const all = this.#messages;
         const end = own ? indexOf(all, own.questionId) : all.length;
 
-        if (end < 0) {
+        if (end < 0 || deleted) {
             return;
         }
         const placed = place(all.slice(0, end), turn);
@@ -397,6 +399,22 @@ export class Follower {
             turn.outcome ??= await confirmOutcome(weir, channel, signal);
         }
         return turn;
+    }
+
+    /**
+     * A load has all of a turn that was over before it began. If the page has
+     * nothing of such a turn, the application has deleted it.
+     * @param {Turn} turn
+     */
+    async #isDeleted(turn) {
+        const messages = this.#messages;
+        const ms = performance.now() - this.#began +
+            (this.options.loadAgeMs ?? LOAD_AGE_MS);
+
+        return !turn.live && promptIndex(messages, turn) < 0 &&
+            indexOf(messages, turn.messageId) < 0 &&
+            !await isRecent(this.#weir, `${this.#channels.chat}/${turn.id}`,
+                this.#closed.signal, ms);
     }
 
     /**

@@ -312,6 +312,27 @@ export async function readOutcome(weir, channel, signal) {
 }
 
 /**
+ * Whether an answer goes on, or did so in the last `ms`. The node's clock
+ * decides, because the page's may be wrong.
+ * @param {Weir} weir
+ * @param {string} channel
+ * @param {AbortSignal} signal
+ * @param {number} ms
+ */
+export async function isRecent(weir, channel, signal, ms) {
+    if (ms === Infinity) {
+        return true;
+    }
+    for await (const {event} of subscribe(weir, channel, signal,
+        {replay: {seconds: Math.max(1, Math.ceil(ms / 1000))}})) {
+        if (event) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/**
  * Like readOutcome(), but waits until a running answer shows that it goes on.
  * A backend saves its message before it publishes the last chunks.
  * @param {Weir} weir

@@ -241,6 +241,19 @@ async function readOutcome(weir, channel, signal) {
     return undefined;
 }
 
+async function isRecent(weir, channel, signal, ms) {
+    if (ms === Infinity) {
+        return true;
+    }
+    for await (const {event} of subscribe(weir, channel, signal,
+        {replay: {seconds: Math.max(1, Math.ceil(ms / 1000))}})) {
+        if (event) {
+            return true;
+        }
+    }
+    return false;
+}
+
 async function confirmOutcome(weir, channel, signal) {
     let since = Infinity;
 
@@ -397,6 +410,7 @@ function withoutCallback(chunk, copy) {
 const ANSWERS_MAX = 100; // any that were missed before them are a gap
 const ORDER_WAIT_MS = 10000;
 const LOAD_WAIT_MS = 5000;
+const LOAD_AGE_MS = 5000;
 const LOAD_POLL_MS = 50;
 const NOT_AN_ANSWER = 'weir: the backend must respond with the result ' +
     'of publishAnswer() as JSON, for the same namespace, user and chat ID';
@@ -638,6 +652,7 @@ class Follower {
 
     async #show(entry) {
         const turn = await this.#readTurn(entry);
+        const deleted = await this.#isDeleted(turn);
 
         if (!this.#idle || entry.done) {
             return; // the user has sent a message meanwhile
@@ -650,7 +665,7 @@ class Follower {
         const all = this.#messages;
         const end = own ? indexOf(all, own.questionId) : all.length;
 
-        if (end < 0) {
+        if (end < 0 || deleted) {
             return;
         }
         const placed = place(all.slice(0, end), turn);
@@ -725,6 +740,17 @@ class Follower {
             turn.outcome ??= await confirmOutcome(weir, channel, signal);
         }
         return turn;
+    }
+
+    async #isDeleted(turn) {
+        const messages = this.#messages;
+        const ms = performance.now() - this.#began +
+            (this.options.loadAgeMs ?? LOAD_AGE_MS);
+
+        return !turn.live && promptIndex(messages, turn) < 0 &&
+            indexOf(messages, turn.messageId) < 0 &&
+            !await isRecent(this.#weir, `${this.#channels.chat}/${turn.id}`,
+                this.#closed.signal, ms);
     }
 
     async #awaitLoad(entry) {

@@ -38,6 +38,10 @@ export interface FollowOptions {
     /** How long after follow() an empty chat may take to set its saved
      * messages. Then it gets the newest turn from weir. Default: 5000. */
     loadWaitMs?: number;
+    /** How long before follow() the saved messages may have been read. A turn
+     * that ended earlier, and that they lack, counts as deleted. Default: 5000.
+     * With Infinity, the page always gets the newest turn. */
+    loadAgeMs?: number;
 }
 
 export class WeirChatTransport<M extends UIMessage = UIMessage>

@@ -32,7 +32,7 @@ async function keeps(world, page, text) {
     equal(transcript(page.messages), text);
     world.saved = page.messages.map(({id}) => message('user', id));
     await turn(world, 'y', 'z');
-    await shows(page, 'ready', `${text}|y|z`);
+    await shows(page, 'ready', text ? `${text}|y|z` : 'y|z');
 }
 
 // A component with the guide's effect. The result has the newest render.
@@ -46,6 +46,7 @@ async function mount(world, options, weir) {
         useEffect(() => {
             Object.assign(view, chat, {renders: view.renders + 1});
             return transport.follow(chat, {loadWaitMs: Infinity,
+                loadAgeMs: tap.HANG_MS,
                 onError: (error) => world.errors.push(error)});
         }, [chat]);
         return null;
@@ -78,6 +79,45 @@ module.exports = {
         page.unfollow();
         world.saved.push(message('assistant', 'note'));
         await keeps(world, world.page(), 'q|*|note');
+    },
+
+    async 'a cleared chat stays empty after a load'(world) {
+        await turn(world, 'q', 'a');
+        world.saved = [];
+        await tap.pause(7000); // longer than the default of loadAgeMs
+        const page = world.page(
+            {following: {loadWaitMs: 0, loadAgeMs: undefined}});
+
+        await keeps(world, page, '');
+    },
+
+    async 'a load restores no deleted turn, and reports no gap'(world) {
+        const following = {loadWaitMs: 0, loadAgeMs: 0};
+
+        await turn(world, 'q', 'a');
+        await turn(world, 'r', 'b');
+        await tap.pause(3000);
+        const pages = [[], world.saved.slice(0, 2), world.saved.slice(0, 3)]
+            .map((messages) => world.page({messages, following}));
+
+        pages.push(world.page({messages: world.saved.slice(0, 2),
+            following: {loadAgeMs: Infinity}}));
+        await shows(pages.slice(2), 'ready', 'q|a|r|b');
+        await tap.pause(IDLE_MS);
+        await shows(pages[0], 'ready', '');
+        await shows(pages[1], 'ready', 'q|a');
+    },
+
+    async 'a cleared chat does not get an abandoned turn'(world) {
+        Object.assign(world, {namespace: 'brief', options: {heartbeatMs: 0}});
+        const call = (await begin(world, 'q')).say('a');
+
+        await tap.pause(3000);
+        const page = world.page({messages: [], following: {loadAgeMs: 0}});
+
+        await tap.pause(2000); // longer than abandon_after
+        await shows(page, 'ready', '');
+        call.end();
     },
 
     async 'a load keeps what was saved in place of an answer'(world) {

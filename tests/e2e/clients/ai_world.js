@@ -211,8 +211,9 @@ class World {
             messages: structuredClone(this.saved),
             onFinish: (end) => ends.push(end), ...init});
         const follow = () => {
-            chat.unfollow = transport.follow(chat,
-                {onError: (error) => this.errors.push(error), ...following});
+            // On a slow machine, a load may take any time.
+            chat.unfollow = transport.follow(chat, {loadAgeMs: tap.HANG_MS,
+                onError: (error) => this.errors.push(error), ...following});
         };
 
         follow();
