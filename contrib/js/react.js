@@ -39,7 +39,8 @@ function nextAttempt(weir, signal, ms) {
             resolve();
         };
         const unwatch = weir.watchState((state) => state === 'open' && end());
-        const timer = ms === null ? undefined : setTimeout(end, ms);
+        const timer = ms === null ? undefined
+            : setTimeout(end, Math.min(ms, 2 ** 31 - 1));
 
         signal.addEventListener('abort', end);
     });
@@ -64,8 +65,8 @@ async function retry(weir, signal, attempt, fail) {
                 const ms = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** n);
 
                 fail(error, again);
-                await nextAttempt(weir, signal,
-                    again ? ms * Math.random() : null);
+                await nextAttempt(weir, signal, again
+                    ? (error.retryAfterMs ?? 0) + ms * Math.random() : null);
             }
         }
     }

@@ -329,6 +329,8 @@ export class WeirError extends Error {
     /** True if an HTTP request, the apiKey function or the search for a cell
      * failed, and may succeed later. */
     readonly again?: boolean;
+    /** The wait that the response's Retry-After asks for. */
+    readonly retryAfterMs?: number;
     /** What the apiKey function, `fetch` or the WebSocket class threw. */
     readonly cause?: unknown;
     /** With "WrongCellError", the URLs that serve the channel, if known. */

@@ -30,6 +30,12 @@ export const closedError = () =>
 const reason = (error) =>
     error.cause instanceof WeirError ? error.cause : error;
 
+/**
+ * The wait that Retry-After asks for, within the range of setTimeout().
+ * @param {any} error
+ */
+const askedMs = (error) => Math.min(error.retryAfterMs ?? 0, 2 ** 30);
+
 /** @param {Doc} doc */
 const hasPending = ({store}) =>
     Boolean(store.pendingStructs ?? store.pendingDs);
@@ -380,7 +386,8 @@ export class Session {
                         clearTimeout(timer);
                         resolve(this.#pauses.delete(end));
                     };
-                    const timer = setTimeout(end, ms * (1 + Math.random()) / 2);
+                    const timer = setTimeout(end,
+                        askedMs(error) + ms * (1 + Math.random()) / 2);
 
                     this.#pauses.add(end);
                     if (this.#live) { // else the status says why
@@ -416,7 +423,8 @@ export class Session {
             const denied = /^(Unauthorized|AccessDenied)/.test(error.errorType);
 
             if (this.#live && !denied) {
-                this.#compactAt = Date.now() + RETRY_MS_MAX;
+                this.#compactAt =
+                    Date.now() + Math.max(RETRY_MS_MAX, askedMs(error));
                 this.#on.report(reason(error));
             }
         }

@@ -981,6 +981,49 @@ class LatestFlow extends Flow {
     }
 }
 
+// The header Retry-After (RFC 9110, 10.2.3), and the waits that it asks for.
+
+function parseDate(text) {
+    return text && /^[A-Z][a-z]{2}/.test(text)
+        ? Date.parse(text.replace(/( GMT)?$/, ' GMT')) : NaN;
+}
+
+function readRetryAfter(headers) {
+    const text = headers.get('retry-after') ?? '';
+    const ms = /^\d+$/.test(text) ? 1000 * Number(text)
+        : parseDate(text) - (parseDate(headers.get('date')) || Date.now());
+
+    return ms > 0 ? ms : 0;
+}
+
+// When one request may return to each node. A 429 slows the caller down, and
+// any other error concerns only its node.
+class Holds {
+    #all = 0;
+    #nodes = new Map();
+
+    add(url, {status, retryAfterMs}) {
+        if (retryAfterMs && status === 429) {
+            this.#all = Date.now() + retryAfterMs;
+        } else if (retryAfterMs) {
+            this.#nodes.set(url, Date.now() + retryAfterMs);
+        }
+    }
+
+    leftMs(url) {
+        return Math.max(0,
+            Math.max(this.#all, this.#nodes.get(url) ?? 0) - Date.now());
+    }
+
+    earliest(urls, start) {
+        const turn = urls.map((_, n) => (start + n) % urls.length);
+        const now = Date.now();
+        const at = (index) => Math.max(now, this.#nodes.get(urls[index]) ?? 0);
+
+        return turn.reduce((best, it) => at(it) < at(best) ? it : best);
+    }
+}
+
 // Finds another cell or a better node.
 
 const HOPS_AT_ONCE = 2; // referrals in a row that are followed without a pause
@@ -1188,9 +1231,13 @@ class Http {
         const end = Date.now() + (request.allMs ?? timeoutMs * 2);
         const urls = this.#client.urls();
         const route = new Route();
+        const holds = new Holds();
+        let node = 0;
+        const next = () => route.left[0] ?? urls[node];
+        const heldMs = () => holds.leftMs(next());
 
-        for (let attempt = 0, node = 0; ;) {
-            const url = route.left[0] ?? urls[node % urls.length];
+        for (let attempt = 0; ;) {
+            const url = next();
             let error;
 
             try {
@@ -1200,18 +1247,20 @@ class Http {
                 error = /** @type {WeirError} */ (thrown);
             }
             signal.throwIfAborted();
+            holds.add(url, error);
             if (isReferral(error, options)) {
                 if (!route.refer(error, url, random()) ||
-                    route.hops >= HOPS_MAX || Date.now() > end) {
+                    route.hops >= HOPS_MAX || Date.now() + heldMs() > end) {
                     throw error;
                 }
-                if (route.mustPause) {
-                    await pause(route.pauseMs(random()), signal);
+                if (route.mustPause || heldMs() > 0) {
+                    await pause(heldMs() + route.pauseMs(random()), signal);
                 }
                 continue;
             }
             if (!request.lateKey) {
-                node += route.left.length === 0 ? 1 : 0;
+                node = holds.earliest(urls,
+                    route.left.length === 0 ? node + 1 : node);
                 route.failed(url);
                 if (error.again) {
                     this.#client.failed(url);
@@ -1220,7 +1269,7 @@ class Http {
             if (error.status === 401 && credentials.mayRetry(request, error)) {
                 continue;
             }
-            const delay = random() *
+            const delay = heldMs() + random() *
                 Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** attempt++);
             // A try that got no key in time has sent nothing.
             const harmless = !body || body.idempotencyKeys || request.lateKey ||
@@ -1368,6 +1417,8 @@ class Http {
             return reader ? this.#read(reader, progress) : response.json();
         }
         const {errors} = await response.json().catch(() => ({}));
+        const retryAfterMs = response.headers && // an app's fetch may have none
+            readRetryAfter(response.headers);
 
         throw WeirError.from(errors ?? [{
             errorType: response.headers.get('x-amzn-errortype') ?? 'Unknown',
@@ -1375,6 +1426,7 @@ class Http {
         }], {
             status: response.status,
             again: response.status === 429 || response.status >= 500,
+            ...retryAfterMs > 0 && {retryAfterMs},
         });
     }
 }

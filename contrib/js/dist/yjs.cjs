@@ -786,6 +786,8 @@ const closedError = () =>
 const reason = (error) =>
     error.cause instanceof weir_cjs.WeirError ? error.cause : error;
 
+const askedMs = (error) => Math.min(error.retryAfterMs ?? 0, 2 ** 30);
+
 const hasPending = ({store}) =>
     Boolean(store.pendingStructs ?? store.pendingDs);
 
@@ -1093,7 +1095,8 @@ class Session {
                         clearTimeout(timer);
                         resolve(this.#pauses.delete(end));
                     };
-                    const timer = setTimeout(end, ms * (1 + Math.random()) / 2);
+                    const timer = setTimeout(end,
+                        askedMs(error) + ms * (1 + Math.random()) / 2);
 
                     this.#pauses.add(end);
                     if (this.#live) { // else the status says why
@@ -1127,7 +1130,8 @@ class Session {
             const denied = /^(Unauthorized|AccessDenied)/.test(error.errorType);
 
             if (this.#live && !denied) {
-                this.#compactAt = Date.now() + RETRY_MS_MAX;
+                this.#compactAt =
+                    Date.now() + Math.max(RETRY_MS_MAX, askedMs(error));
                 this.#on.report(reason(error));
             }
         }

@@ -9,7 +9,7 @@ export const BUSY_ERRORS = ['LimitExceededError', 'InternalFailure',
 
 /**
  * @typedef {Pick<api.WeirError, 'status' | 'errorCode' | 'urls' | 'gap' |
- *     'successful' | 'failed'> & InternalMembers} Members
+ *     'successful' | 'failed' | 'retryAfterMs'> & InternalMembers} Members
  *
  * @typedef {object} InternalMembers
  * @property {any} [cause]

@@ -7,6 +7,7 @@
 import {explainSize, readToken, shown} from './credentials.js';
 import {SMALL_BYTES, position} from './encoding.js';
 import {WeirError, explain, userChanged, wrap} from './errors.js';
+import {Holds, readRetryAfter} from './retry_after.js';
 import {HOPS_MAX, Route, isReferral} from './routing.js';
 import {FIRST_RETRY_MS, PROBE_TIMEOUT_MS, RETRY_MS_MAX, TICK_MS,
     WAITING_PROBE_MS, abortable, later, pause} from './time.js';
@@ -156,9 +157,13 @@ export class Http {
         const end = Date.now() + (request.allMs ?? timeoutMs * 2);
         const urls = this.#client.urls();
         const route = new Route();
+        const holds = new Holds();
+        let node = 0;
+        const next = () => route.left[0] ?? urls[node];
+        const heldMs = () => holds.leftMs(next());
 
-        for (let attempt = 0, node = 0; ;) {
-            const url = route.left[0] ?? urls[node % urls.length];
+        for (let attempt = 0; ;) {
+            const url = next();
             let error;
 
             try {
@@ -168,18 +173,20 @@ export class Http {
                 error = /** @type {WeirError} */ (thrown);
             }
             signal.throwIfAborted();
+            holds.add(url, error);
             if (isReferral(error, options)) {
                 if (!route.refer(error, url, random()) ||
-                    route.hops >= HOPS_MAX || Date.now() > end) {
+                    route.hops >= HOPS_MAX || Date.now() + heldMs() > end) {
                     throw error;
                 }
-                if (route.mustPause) {
-                    await pause(route.pauseMs(random()), signal);
+                if (route.mustPause || heldMs() > 0) {
+                    await pause(heldMs() + route.pauseMs(random()), signal);
                 }
                 continue;
             }
             if (!request.lateKey) {
-                node += route.left.length === 0 ? 1 : 0;
+                node = holds.earliest(urls,
+                    route.left.length === 0 ? node + 1 : node);
                 route.failed(url);
                 if (error.again) {
                     this.#client.failed(url);
@@ -188,7 +195,7 @@ export class Http {
             if (error.status === 401 && credentials.mayRetry(request, error)) {
                 continue;
             }
-            const delay = random() *
+            const delay = heldMs() + random() *
                 Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** attempt++);
             // A try that got no key in time has sent nothing.
             const harmless = !body || body.idempotencyKeys || request.lateKey ||
@@ -364,6 +371,8 @@ export class Http {
             return reader ? this.#read(reader, progress) : response.json();
         }
         const {errors} = await response.json().catch(() => ({}));
+        const retryAfterMs = response.headers && // an app's fetch may have none
+            readRetryAfter(response.headers);
 
         throw WeirError.from(errors ?? [{
             errorType: response.headers.get('x-amzn-errortype') ?? 'Unknown',
@@ -371,6 +380,7 @@ export class Http {
         }], {
             status: response.status,
             again: response.status === 429 || response.status >= 500,
+            ...retryAfterMs > 0 && {retryAfterMs},
         });
     }
 }

@@ -471,4 +471,5 @@ const react = {
     },
 };
 
-module.exports = {...liveness, ...tokens, ...closing, ...react};
+module.exports = {...liveness, ...tokens, ...closing, ...react,
+    ...require('./weir_js_retry_after')};

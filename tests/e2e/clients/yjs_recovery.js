@@ -23,6 +23,19 @@ function publishOnce(editor, node) {
 }
 
 module.exports = (node) => ({
+    async 'a provider waits for a Retry-After that outlasts its call'() {
+        let requests = 0;
+
+        new Editor([node], '/docs/retry-after', {client: {fetch() {
+            requests++;
+            return new Response('{}',
+                {status: 429, headers: {'retry-after': '3600'}});
+        }}});
+        await tap.until(() => requests > 0, 'a request');
+        await tap.pause(1000); // longer than the first backoff
+        assert.equal(requests, 1);
+    },
+
     async 'a snapshot that does not fit gives its space back'() {
         // The quota ends in the first part, or just before the last.
         for (const [room, length] of [['/small/a', 72e4], ['/tight/a', 60e4]]) {
