@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Looks at a page in a browser and prints its text, as a line of JSON, whenever
 // that has changed: look.js URL [ENGINE]. Each line of standard input is typed
-// into the page's input field and submitted. After a `!`, it is evaluated in the
-// page instead, and its result is printed in an array.
+// into the page's input field and submitted. After a `!`, it is evaluated in
+// the page instead, and its result is printed in an array.
 'use strict';
 
 const readline = require('readline');
