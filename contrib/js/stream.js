@@ -475,17 +475,25 @@ export class WeirEventSource extends EventTarget {
     }
 }
 
+function loadType() {
+    const [load] = /** @type {PerformanceNavigationTiming[]} */ (
+        performance.getEntriesByType('navigation'));
+
+    return load?.type;
+}
+
 /** @type {Set<string>} Why this page has wanted to reload. */
 const troubles = new Set();
 
 /**
  * Reloads the page, unless the last reload for this cause has not helped.
  * @param {'gap' | 'failed'} cause
+ * @param {boolean} helped Whether it is known to have helped.
  */
-function reloadOnce(cause) {
+function reloadOnce(cause, helped) {
     troubles.add(cause);
     try {
-        if (!sessionStorage.getItem(`weir-reloaded-${cause}`)) {
+        if (helped || !sessionStorage.getItem(`weir-reloaded-${cause}`)) {
             sessionStorage.setItem(`weir-reloaded-${cause}`, 'true');
             location.reload();
         }
@@ -563,8 +571,6 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         const src = this.getAttribute('src') ?? '';
         const renew = this.getAttribute('renew') ?? undefined;
         const url = new URL(src, document.baseURI);
-        const [load] = /** @type {PerformanceNavigationTiming[]} */ (
-            performance.getEntriesByType('navigation'));
 
         // An element that was only moved continues where it was.
         this.disconnectedCallback();
@@ -573,7 +579,7 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         }
         // This may be a stored copy of a page from before a logout.
         if (!this.#src &&
-            (this.hasAttribute('state') || load?.type === 'back_forward')) {
+            (this.hasAttribute('state') || loadType() === 'back_forward')) {
             this.#hide();
         }
         url.searchParams.set('raw', 'true');
@@ -630,7 +636,9 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     }
 
     #opened() {
-        this.#healthy ??= setTimeout(allowReloads, HEALTHY_MS);
+        // A page to which the user has navigated is no part of a loop.
+        this.#healthy ??=
+            setTimeout(allowReloads, loadType() === 'reload' ? HEALTHY_MS : 0);
         this.#setState('open');
         this.#tell('open', {});
     }
@@ -678,7 +686,8 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         this.#setState(state);
         if (this.#tell(cause, detail) &&
             this.getAttribute('reload') !== 'false') {
-            reloadOnce(cause);
+            // A lasting refusal would not have let the stream open.
+            reloadOnce(cause, cause === 'failed' && Boolean(this.#healthy));
         }
     }
 }
