@@ -11,6 +11,7 @@ info:
     not know. A field that ends in `_ms` is a duration or a Unix time in
     milliseconds. HEAD, OPTIONS and conditional requests follow RFC 9110.
     Responses carry `Cache-Control: no-store`, and with CORS `Vary: origin`.
+    A boolean in a query can also be `1` or `0`.
 
     An operation that erases, revokes, closes, skips, deletes or forgets
     responds with 400 if a field is misspelled, has two values or is in the
@@ -65,7 +66,7 @@ paths:
           in: query
           description: The body is one event for each `channel`. A `text/*` body
             becomes a string, and any other must be JSON. A result's `index` is
-            the position of its channel.
+            the position of its channel. Without `channel`, it is refused.
           schema: {type: boolean}
         - name: end
           in: query
@@ -263,7 +264,7 @@ paths:
           schema: {type: boolean}
         - name: progress
           in: query
-          description: Send newer cursors on quiet channels, as an `id` alone.
+          description: Send newer cursors on quiet channels.
           schema: {type: boolean}
         - name: failover
           in: query
@@ -298,6 +299,7 @@ paths:
             |---|---|
             | None | `Event`, without `cursor` |
             | None, or as `name` says | The event alone, with `raw` |
+            | `weir/cursor` | Empty; gives an `EventSource` a cursor |
             | `gap` | `Gap` |
             | `presence` | `Presence` |
             | `events` | `Batch`, with `batch` |
@@ -1174,6 +1176,7 @@ components:
       name: since
       in: query
       description: Start at this RFC 3339 time, such as `2026-01-31T12:00:00Z`.
+        One before 1970 is the beginning.
       schema:
         type: string
         pattern: '^[0-9]{4}(-[0-9]{2}){2}[Tt ][0-9]{2}(:[0-9]{2}){2}(\.[0-9]+)?([Zz]|[-+ ][0-9]{2}:?[0-9]{2})$'
