@@ -129,7 +129,7 @@
       "Credentials refused without a check after earlier failures")            \
     X(answers_held,                                                            \
       "counter",                                                               \
-      "Responses to invalid credentials that were delayed")                    \
+      "Responses delayed after bad credentials or much history")               \
     X(leases_ended,                                                            \
       "counter",                                                               \
       "Connections and subscriptions closed when their authorization ended")   \
