@@ -23,6 +23,11 @@
  * many bytes are read from there before it is asked again. */
 #define NEAR_BYTES (16 * 1024)
 
+/* An engine's time that is further ahead of a record's arrival says nothing
+ * about its age. It must not keep that record, and those behind it, after they
+ * have aged out on another node. */
+#define AHEAD_MS_MAX 60000
+
 /* A namespace that has a window. */
 struct log_space {
     struct map_node node;
@@ -232,12 +237,16 @@ static bool pass_late(uint64_t place, const struct record *r, void *context)
     struct log_window_late *late = read->late;
     const struct log_owed *owed = &read->log->expiry.owed;
     uint64_t ms = log_window_since(read->log, place, r->sequence);
-    uint64_t dated_ms = smaller(ms, event_time_ms(r->sequence, r->time_ms));
+    uint64_t time_ms = event_time_ms(r->sequence, r->time_ms);
+    uint64_t dated_ms = smaller(ms, time_ms);
 
     read->next = place + 1;
     if (r->gone ||
         !bytes_equal(event_namespace(r->channel), late->name_space)) {
         return true;
+    }
+    if (event_is_engine(r->sequence) && time_ms - dated_ms > AHEAD_MS_MAX) {
+        dated_ms = 0;
     }
     if (ms < late->ms ||
         (dated_ms < late->ms && owed->aged != NULL &&

@@ -145,6 +145,28 @@ TAP_CASE(another_node_expires_no_record_that_the_engine_dates_in_the_window)
     fixture_close(log);
 }
 
+TAP_CASE(a_late_record_that_is_dated_in_the_future_expires_with_the_peers)
+{
+    uint64_t aged = 0;
+    struct log *log = open_late(NOW_MS - 2 * HOUR_MS, &aged);
+
+    put(log, 6, NOW_MS + 100 * HOUR_MS);
+    put(log, 7, NOW_MS - 2 * HOUR_MS);
+    for (; aged <= 7; aged++) {
+        tap_equal(held_at(log, NOW_MS), 7 - aged);
+    }
+    fixture_close(log);
+}
+
+TAP_CASE(another_node_expires_no_record_whose_producer_is_a_little_ahead)
+{
+    uint64_t aged = 5;
+    struct log *log = open_late(NOW_MS + 30000, &aged);
+
+    tap_equal(held_at(log, NOW_MS), 5);
+    fixture_close(log);
+}
+
 static unsigned format_of(const char *dir)
 {
     struct log *log = fixture_open(dir);
