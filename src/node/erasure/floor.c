@@ -49,18 +49,14 @@ void floor_list_done(struct floor_list *list)
 void floor_list_read(struct floor_list *list, struct registry *r)
 {
     struct log_floor floor;
-    struct bytes rest;
     struct bytes key;
-    size_t count = 0;
 
     floor_list_done(list);
     buffer_init(&list->names, SIZE_MAX / 4);
     registry_copy(r, FLOOR_PREFIX, &list->names);
-    for (rest = buffer_view(&list->names); take(&rest, &key, &floor);) {
-        count++;
-    }
-    list->items = alloc_raw((count + 1) * sizeof(floor));
-    for (rest = buffer_view(&list->names); take(&rest, &key, &floor);) {
+    /* A readable floor has at least four numbers of eight bytes. */
+    list->items = alloc_raw((list->names.len / 32 + 1) * sizeof(floor));
+    for (struct bytes b = buffer_view(&list->names); take(&b, &key, &floor);) {
         list->items[list->count++] = floor;
     }
 }
