@@ -24,8 +24,7 @@ static void put_end(struct log *log,
     buffer_u64(out, ms + 1);
     for (size_t i = 0; i < v->count; i++) {
         if (event_is_engine(v->entries[i].sequence)) {
-            buffer_u64(out, v->entries[i].origin);
-            buffer_u64(out, v->entries[i].sequence);
+            vector_put_entry(out, v->entries[i]);
         }
     }
 }
@@ -101,13 +100,26 @@ static int locate(struct log *log,
     return rc;
 }
 
-/* A number that changes with each record that can extend a floor. An origin
- * that is beyond all floors does not change it, unless one of them is open. */
+/* `ms`, or about now if it is in the future. The log's clock does not follow a
+ * wall clock that is set back, which would revive events. */
+static uint64_t reached_ms(const struct log *log,
+                           const struct log_floor_state *state,
+                           uint64_t ms)
+{
+    uint64_t now_ms = larger(state->now_ms, log->taken.clock_ms);
+
+    return state->now_ms > 0 ? smaller(ms, now_ms + LOG_TAKEN_STEP_MS) : ms;
+}
+
+/* A number that changes with each record that can extend a floor, and with the
+ * time while a floor is in the future. An origin that is beyond all floors does
+ * not change it, unless one of them is open. */
 static uint64_t progress_of(struct log *log,
                             const struct log_floor_state *state)
 {
     HOLD(&log->known_lock);
-    uint64_t sum = log->damage.count; /* a repair brings a record back */
+    /* A repair brings a record back. */
+    uint64_t sum = log->damage.count + reached_ms(log, state, state->until_ms);
 
     for (size_t i = 0; i < log->origin_count; i++) {
         const struct log_origin *o = &log->origins[i];
@@ -160,9 +172,10 @@ int log_floor_apply(struct log *log,
         const struct log_window *w = &f->window;
         struct log_window_late last = {.name_space = w->name_space,
                                        .ms = f->until_ms};
-        struct log_window_late old = {
-            .name_space = w->name_space,
-            .ms = f->until_ms - smaller(f->until_ms, w->age_max_ms)};
+        uint64_t ms = reached_ms(log, state, f->until_ms);
+        struct bytes too_old = ms == last.ms ? f->ends.aged : bytes_of(NULL, 0);
+        struct log_window_late old = {.name_space = w->name_space,
+                                      .ms = ms - smaller(ms, w->age_max_ms)};
         int rc;
 
         if (!changed) { /* a node that catches up reads each record only once */
@@ -170,7 +183,7 @@ int log_floor_apply(struct log *log,
             old.place = index_window_floor(log->index, n)->expired_before;
         }
         rc = locate(log, &last, f->ends.last, &end, why);
-        rc = rc != 0 ? rc : locate(log, &old, f->ends.aged, &aged, why);
+        rc = rc != 0 ? rc : locate(log, &old, too_old, &aged, why);
         if (rc != 0) {
             return rc;
         }

@@ -9,7 +9,10 @@
  *
  * The log's marks of arrival say which those are. A floor of a source pins the
  * marks that it has used (storage/index/log_taken.h), so each start finds the
- * same place. */
+ * same place.
+ *
+ * A node whose clock is ahead dates a floor in the future. Until that time, the
+ * floor expires only what its age limit would expire by this node's clock. */
 #ifndef STORAGE_UPKEEP_LOG_FLOOR_H
 #define STORAGE_UPKEEP_LOG_FLOOR_H
 
@@ -18,6 +21,7 @@
 
 /* Zeroed, no floor has been applied. */
 struct log_floor_state {
+    uint64_t now_ms;    /* the caller sets it; 0: no floor is in the future */
     uint64_t digest;    /* of what the index has */
     uint64_t progress;  /* of the records that can extend a floor */
     bool open;          /* the log has no record that is newer than a floor */

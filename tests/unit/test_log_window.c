@@ -721,6 +721,30 @@ TAP_CASE(a_floor_grows_behind_newer_events_of_other_namespaces)
     }
 }
 
+/* The records are from 2 s to 20 s, and the other node is 60 s ahead. */
+TAP_CASE(a_floor_in_the_future_expires_no_more_than_its_window_does_here)
+{
+    CLEANUP(buffer_done) struct buffer room = {.cap = 1024};
+    struct log_floor floor = floor_of("engine", INDEX_UNLIMITED, 30000);
+    struct log *log = open_with_floor(fixture_dir(), &floor, &room);
+    struct log_floor_state state = {.now_ms = 20000};
+
+    floor.until_ms = 80000;
+    floor.ends.aged = floor.ends.last;
+    tap_equal(log_floor_apply(log, &state, &floor, 1, true, NULL), 0);
+    tap_equal(records_held(log, ENGINE), 10);
+    state.now_ms = floor.until_ms;
+    tap_equal(log_floor_apply(log, &state, &floor, 1, false, NULL), 0);
+    tap_equal(records_held(log, ENGINE), 0);
+
+    /* A clock that is set back revives nothing. */
+    expire_at(log, floor.until_ms);
+    state.now_ms = 20000;
+    tap_equal(log_floor_apply(log, &state, &floor, 1, true, NULL), 0);
+    tap_equal(records_held(log, ENGINE), 0);
+    fixture_close(log);
+}
+
 TAP_CASE(a_log_that_has_trimmed_a_source_still_gives_its_end_to_a_floor)
 {
     CLEANUP(buffer_done) struct buffer room = {.cap = 1024};

@@ -325,16 +325,6 @@ static void tell_progress(const struct log_scrubber *s)
     p->wiped = t->added_edition <= s->wiped ? t->edition : s->wiped;
 }
 
-static int apply_floors(struct log_scrubber *s, bool changed, struct why *why)
-{
-    return log_floor_apply(s->options.log,
-                           &s->floor_state,
-                           s->floors.items,
-                           s->floors.count,
-                           changed,
-                           why);
-}
-
 /* 0.9.0 knows no blank records, so expired events keep their content. */
 static bool keeps_format(const struct log_scrubber *s)
 {
@@ -369,61 +359,58 @@ static void report_format(const struct log_scrubber *s)
 int log_scrubber_follow(struct log_scrubber *s, struct why *why)
 {
     struct registry *registry = s->options.registry;
-    bool changed;
+    bool changed = false;
 
-    if (registry == NULL || s->floors_edition == registry_edition(registry)) {
-        return apply_floors(s, false, why);
-    }
-    changed = registry_changed(registry, FLOOR_PREFIX, &s->floors_edition);
-    if (changed) {
-        floor_list_read(&s->floors, registry);
-    }
-    s->for_0_9 = rollout_formats(registry) < RELEASE_0_17;
-    owe(s);
-    erasure_table_follow(s->erasures, registry);
-    tell_progress(s);
-    return apply_floors(s, changed, why);
-}
-
-static int change_windows(struct log_scrubber *s,
-                          struct config_snapshot *config,
-                          struct why *why)
-{
-    size_t count;
-    AUTO_FREE struct log_window *windows =
-        config_snapshot_windows(config, &count);
-    int rc;
-
-    /* A trim applies log.age_max only by this node's times of arrival. */
-    for (struct log_window *w = windows; w < windows + count; w++) {
-        const struct namespace_rules *n = apis_namespace(config, w->name_space);
-
-        if (n != NULL && n->source != NULL && n->history) {
-            w->age_max_ms = n->source_age_ms;
+    if (registry != NULL && s->floors_edition != registry_edition(registry)) {
+        changed = registry_changed(registry, FLOOR_PREFIX, &s->floors_edition);
+        if (changed) {
+            floor_list_read(&s->floors, registry);
         }
+        s->for_0_9 = rollout_formats(registry) < RELEASE_0_17;
+        owe(s);
+        erasure_table_follow(s->erasures, registry);
+        tell_progress(s);
     }
-    configure_sinks(&s->sinks, config, s->options.registry);
-    owe(s);
-    rc = log_window_change(
-        s->options.log, windows, count, clock_now().wall_ms, why);
-    return rc != 0 ? rc : log_latest_elect(s->options.log, why);
+    s->floor_state.now_ms = clock_now().wall_ms;
+    return log_floor_apply(s->options.log,
+                           &s->floor_state,
+                           s->floors.items,
+                           s->floors.count,
+                           changed,
+                           why);
 }
 
 int log_scrubber_configure(struct log_scrubber *s,
                            struct config_snapshot *config,
                            struct why *why)
 {
-    struct index *index = log_index(s->options.log);
+    struct log *log = s->options.log;
+    uint64_t now_ms = clock_now().wall_ms;
     size_t count;
     AUTO_FREE struct bytes *names =
         apis_shortened(s->sinks.config, config, &count);
     AUTO_FREE uint64_t *before = alloc_raw((2 * count + 1) * sizeof(*before));
     uint64_t *after = before + count;
+    size_t total;
+    AUTO_FREE struct log_window *all = config_snapshot_windows(config, &total);
     int rc = log_scrubber_follow(s, why);
 
-    index_usage_retained(index, names, count, before);
-    rc = rc != 0 ? rc : change_windows(s, config, why);
-    index_usage_retained(index, names, count, after);
+    /* A trim applies log.age_max only by this node's times of arrival. That
+     * setting is this node's own, so it stays out of the snapshot's windows,
+     * which floors carry to all nodes. */
+    for (struct log_window *w = all; w < all + total; w++) {
+        const struct namespace_rules *n = apis_namespace(config, w->name_space);
+
+        if (n != NULL && n->source != NULL && n->history) {
+            w->age_max_ms = n->source_age_ms;
+        }
+    }
+    index_usage_retained(log_index(log), names, count, before);
+    configure_sinks(&s->sinks, config, s->options.registry);
+    owe(s);
+    rc = rc != 0 ? rc : log_window_change(log, all, total, now_ms, why);
+    rc = rc != 0 ? rc : log_latest_elect(log, why);
+    index_usage_retained(log_index(log), names, count, after);
     for (size_t n = 0; rc == 0 && n < count; n++) {
         if (after[n] < before[n]) {
             logger_line(LOGGER_LOG_SHORTENED,
