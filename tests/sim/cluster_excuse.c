@@ -3,6 +3,7 @@
 #include "tests/sim/cluster_excuse.h"
 
 #include "base/check.h"
+#include "tests/sim/cluster_check.h"
 #include "tests/sim/cluster_order.h"
 
 #include <stdio.h>
@@ -26,6 +27,7 @@ static struct history {
     size_t count;
     struct period periods[PERIODS_MAX];
 } histories[KINDS][WORLD_NODES_MAX];
+static struct vector damaged[WORLD_NODES_MAX]; /* their origins, as a set */
 static const struct world *world;
 
 static struct excuse {
@@ -57,6 +59,7 @@ void excuses_begin_run(const struct world *w)
 {
     run++;
     world = w;
+    memset(damaged, 0, sizeof(damaged));
     for (size_t kind = 0; kind < KINDS; kind++) {
         for (size_t node = 0; node < WORLD_NODES_MAX; node++) {
             histories[kind][node].count = 0;
@@ -193,6 +196,41 @@ bool excuse_caution(unsigned kinds, unsigned nodes)
 {
     return count(excuse_struck(excuse_since(kinds, nodes, 0)) != 0,
                  "caution after damage, a lost disk or a failover");
+}
+
+void excuse_note_damage(size_t node, uint64_t origin)
+{
+    excuse_note(FAULT_DAMAGE, 1u << node);
+    (void)vector_raise(&damaged[node], origin, 1);
+}
+
+static unsigned damagers_of(uint64_t origin)
+{
+    unsigned nodes = 0;
+
+    for (size_t node = 0; node < world->count; node++) {
+        nodes |= (unsigned)vector_knows(&damaged[node], origin) << node;
+    }
+    return nodes;
+}
+
+bool excuse_caution_about(uint64_t origin)
+{
+    return excuse_caution(FAULT_DAMAGE, damagers_of(origin)) ||
+           excuse_caution(FAULT_LOST_DISK, EXCUSE_ANY_NODE);
+}
+
+bool excuse_caution_at(const struct check *c, unsigned nodes)
+{
+    unsigned concerned = nodes;
+
+    for (size_t i = 0; i < c->event_count; i++) {
+        if ((c->events[i].skipped & nodes) != 0) {
+            concerned |= damagers_of(c->events[i].origin);
+        }
+    }
+    return excuse_caution(FAULT_DAMAGE, concerned) ||
+           excuse_caution(FAULT_LOST_DISK, EXCUSE_ANY_NODE);
 }
 
 void excuses_print(void)

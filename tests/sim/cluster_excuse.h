@@ -21,6 +21,7 @@
 #define TESTS_SIM_CLUSTER_EXCUSE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* The faults before FAULT_DAMAGE last until their node has linked with its
@@ -56,6 +57,7 @@ struct excuse_fault {
     uint64_t until_ms;
 };
 
+struct check;
 struct world;
 
 /* Call it when a simulated run begins. */
@@ -82,6 +84,18 @@ bool excuse_harm(struct excuse_fault fault, bool applies, const char *why);
 
 /* Whether one of the nodes has had such a fault, which justifies caution. */
 bool excuse_caution(unsigned kinds, unsigned nodes);
+
+/* Record that a disk has damaged a record of that origin. */
+void excuse_note_damage(size_t node, uint64_t origin);
+
+/* Caution about an origin needs damage to one of its records, or a lost disk.
+ * The latter has held all origins, and its peers share what it has forgotten.
+ */
+bool excuse_caution_about(uint64_t origin);
+
+/* Caution at one of these nodes needs damage there, damage at a peer to an
+ * origin of which it has skipped an event, or a lost disk. */
+bool excuse_caution_at(const struct check *c, unsigned nodes);
 
 /* Print a TAP comment for each excuse that has applied in this process. */
 void excuses_print(void);

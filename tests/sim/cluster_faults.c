@@ -153,7 +153,7 @@ static void flip(struct faults *f, size_t node, uint64_t random)
         disk_flip(&f->world->nodes[node].disk, random);
 
     if (r != NULL) {
-        excuse_note(FAULT_DAMAGE, 1u << node);
+        excuse_note_damage(node, r->origin);
         check_damaged(f->check, node);
         /* A stand-in is all that the disk had of its events. */
         for (size_t i = 0; r->gone && i < f->check->event_count; i++) {

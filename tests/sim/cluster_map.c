@@ -57,6 +57,7 @@ static void choose(struct sim_map *r)
 static void keep_cursor(struct sim_map *r, struct bytes cursor)
 {
     if (cursor.len > 0) {
+        r->givers |= 1u << r->client.node;
         r->cursor_len = cursor.len;
         memcpy(r->cursor, cursor.data, cursor.len);
     }
@@ -142,7 +143,8 @@ static bool may_be_reset(const struct sim_map *r)
         }
     }
     return r->ahead || d->any_gone || c->forgotten > 0 || c->gone != NULL ||
-           c->world->ages || excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE);
+           c->world->ages ||
+           excuse_caution_at(c, r->givers | 1u << r->client.node);
 }
 
 static void take_gap(struct sim_map *r, const struct message *m)
@@ -163,7 +165,7 @@ static void take_gap(struct sim_map *r, const struct message *m)
         latest_clear(&r->map);
         r->all->resets++;
     } else if (!bytes_equal_text(m->gap.reason, "corrupt") ||
-               !excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE)) {
+               !excuse_caution_at(r->map.check, 1u << r->client.node)) {
         sim_client_wrong(&r->client, "a gap among values", m->gap.reason);
     }
     keep_cursor(r, m->gap.to);

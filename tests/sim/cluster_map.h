@@ -32,6 +32,7 @@ struct sim_map {
     bool ahead; /* its cursor was, of its node */
     bool known; /* the node knew all origins of its cursor when it asked */
     unsigned refusals;
+    unsigned givers; /* of its cursors, which carry their damage; a bit each */
     size_t cursor_len;
     char cursor[CURSOR_TEXT_MAX];
 

@@ -460,7 +460,7 @@ static bool may_repeat(const struct sim_resume_client *c, uint64_t number)
         return false;
     }
     return c->seen[number] >= c->confirmed_ms || c->by == SIM_RESUME_BY_USER ||
-           excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE) ||
+           excuse_caution_at(c->client.all->check, c->visited) ||
            excuse_harm(c->hidden_by,
                        !c->known || started_before(c, number),
                        "a node cannot reach a client's resume record");

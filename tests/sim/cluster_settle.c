@@ -66,6 +66,17 @@ static bool is_lost_by_engine(const struct check *c,
                        "only some nodes had read the engine's lost records");
 }
 
+static bool may_have_epochs(const struct check *c, uint64_t origin)
+{
+    unsigned partitions = 0;
+
+    for (size_t i = 0; i < CHECK_PARTITIONS_MAX; i++) {
+        partitions |= (unsigned)(c->failovers[i].origin == origin) << i;
+    }
+    return excuse_caution(FAULT_FAILOVER, partitions) ||
+           excuse_caution_about(origin);
+}
+
 /* The first record of `a` that is not on `b` and has not left it; NULL. */
 static const struct disk_record *missing(struct check *c,
                                          const struct disk *a,
@@ -93,8 +104,7 @@ static const struct disk_record *missing(struct check *c,
             !check_is_abandoned(c, check_find(c, r->origin, r->sequence)) &&
             !(event_is_engine(r->sequence) &&
               event_epoch(vector_get(&b->have, r->origin)) > 0 &&
-              excuse_caution(FAULT_DATA_LOSS | FAULT_FAILOVER,
-                             EXCUSE_ANY_NODE)) &&
+              may_have_epochs(c, r->origin)) &&
             !is_lost_by_engine(c, r)) {
             return r;
         }

@@ -122,7 +122,7 @@ static void tell(void *context, const struct source_news *news)
     if (news->kind == SOURCE_NEWS_STOPPED ||
         (news->kind == SOURCE_NEWS_DIVERGED &&
          n->all->topic[news->partition].failovers == 0 &&
-         !excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE)) ||
+         !excuse_caution_about(n->all->origins[news->partition])) ||
         (news->kind == SOURCE_NEWS_BAD &&
          n->all->topic[news->partition].records[news->number] != MODEL_BAD &&
          n->all->topic[news->partition].failovers == 0)) {

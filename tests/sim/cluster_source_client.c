@@ -234,7 +234,7 @@ static void take_event(struct sim_source_client *c,
 
         if (got != 0 && !(got <= c->gaps[partition] &&
                           (excuse_caution(FAULT_FAILOVER, 1u << partition) ||
-                           excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE)))) {
+                           excuse_caution_about(c->all->origins[partition])))) {
             sim_client_wrong(&c->client, "repeated without a gap", m->text);
         }
         c->all->repeats += got != 0;

@@ -761,7 +761,7 @@ static void check_cause(const struct check_view *v,
     if (!l.own && !l.forked &&
         !(l.sibling && (l.unseen || names_overflow(v->asked_identity))) &&
         !(strchr(v->pattern, '*') != NULL && is_early_part(v, from, to)) &&
-        !excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE)) {
+        !excuse_caution_at(v->check, 1u << v->node)) {
         check_wrong(v->check,
                     "subscriber %zu (%s) at node %zu gets a %.*s gap, but has "
                     "missed nothing",

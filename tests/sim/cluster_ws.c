@@ -269,7 +269,7 @@ static bool may_close_for_gap(const struct sim_client *c)
         }
     }
     return c->plain_channels != 0 &&
-           excuse_caution(FAULT_DATA_LOSS, EXCUSE_ANY_NODE);
+           excuse_caution_at(c->all->check, 1u << c->node);
 }
 
 /* 1001: the node stops; 1013: events were missed, for one that knows no gaps.
