@@ -15,6 +15,7 @@
 #include "src/node/presence/presence.h"
 #include "src/node/presence/presence_event.h"
 #include "src/node/resume/resume_table.h"
+#include "src/node/shard/crowd.h"
 #include "src/node/shard/deadline.h"
 #include "src/node/shard/drain.h"
 #include "src/node/shard/receive.h"
@@ -75,6 +76,7 @@ static const struct {
     {receive_due_ms, tick_receive},
     {due_modes, tick_modes},
     {deadline_next_ms, tick_deadlines},
+    {crowd_due_ms, crowd_thin},
     {access_question_due_ms, tick_access},
     {presence_due_ms, presence_tick},
     {presence_event_due_ms, presence_event_tick},
