@@ -126,33 +126,33 @@ static void expire_write(struct client *c, struct moment now)
     client_abort(c);
 }
 
-void deadline_expire(struct shard *shard, struct moment now)
+void deadline_expire(struct shard *shard)
 {
     struct list *list = &shard->queues.held;
 
-    expire_leases(shard, now);
+    expire_leases(shard, shard->now);
     for (int wait = CLIENT_WAIT_NONE + 1; wait < CLIENT_WAIT_COUNT; wait++) {
-        expire_waits(shard, now, (enum client_wait)wait);
+        expire_waits(shard, shard->now, (enum client_wait)wait);
     }
-    expire_timers(shard, now);
+    expire_timers(shard, shard->now);
     while (!list_empty(list)) {
         struct client_rare *r =
             list_entry(list->next, struct client_rare, hold_node);
 
-        if (r->hold_deadline_ms > now.mono_ms) {
+        if (r->hold_deadline_ms > shard->now.mono_ms) {
             break;
         }
-        client_release(r->client, now);
+        client_release(r->client, shard->now);
     }
     list = &shard->queues.blocked;
     while (!list_empty(list)) {
         struct client_rare *r =
             list_entry(list->next, struct client_rare, write_node);
 
-        if (r->write_deadline_ms > now.mono_ms) {
+        if (r->write_deadline_ms > shard->now.mono_ms) {
             break;
         }
-        expire_write(r->client, now);
+        expire_write(r->client, shard->now);
     }
 }
 

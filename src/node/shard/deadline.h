@@ -21,6 +21,6 @@ uint64_t deadline_next_ms(const struct shard *shard);
  * by its protocol; one that is idle, or owes us a close, is just closed. One
  * that takes no output is closed, but for WebSockets and event streams that
  * hold no part of the node's budget (unfinished.h): those may be slow. */
-void deadline_expire(struct shard *shard, struct moment now);
+void deadline_expire(struct shard *shard);
 
 #endif

@@ -152,21 +152,21 @@ static uint64_t leaves_ms(const struct drain *drain, size_t place)
     return drain->begin_ms + drain->over_ms * (place + 1) / drain->count;
 }
 
-void drain_on(struct shard *shard, struct moment now)
+void drain_on(struct shard *shard)
 {
     struct drain *drain = shard->drain;
 
-    while (drain_next_ms(shard) <= now.mono_ms) {
+    while (drain_next_ms(shard) <= shard->now.mono_ms) {
         struct client *c =
             client_table_find(&shard->clients, drain->ids[drain->next++]);
 
         if (c != NULL && shard->draining) {
-            leave(c, now);
+            leave(c, shard->now);
         } else if (c == NULL || !client_subscribes(c)) {
             continue;
         } else if (drain->disconnects && !c->failover) {
             connection_record_end(c, drain->end, 1001);
-            leave(c, now);
+            leave(c, shard->now);
         } else if (c->protocol->isolation != NULL) {
             c->protocol->isolation(c);
         }

@@ -43,7 +43,7 @@ void drain_free(struct drain *drain); /* accepts NULL */
 
 /* Send away or notify those whose time has come. No client may have notes
  * (delivery.h). */
-void drain_on(struct shard *shard, struct moment now);
+void drain_on(struct shard *shard);
 
 /* When the next one's time comes, on the monotonic clock; MOMENT_NEVER. */
 uint64_t drain_next_ms(const struct shard *shard);

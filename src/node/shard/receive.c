@@ -201,14 +201,15 @@ static void serve_yielding(struct shard *shard, uint64_t now_ms)
     }
 }
 
-void receive_tick(struct shard *shard, struct moment now)
+void receive_tick(struct shard *shard)
 {
     struct client_queues *q = &shard->queues;
+    uint64_t now_ms = shard->now.mono_ms;
 
-    while (!list_empty(&q->deferred) && q->deferred_due_ms <= now.mono_ms) {
+    while (!list_empty(&q->deferred) && q->deferred_due_ms <= now_ms) {
         wake(list_entry(q->deferred.next, struct client, resume_node));
     }
-    if (q->yield_due_ms <= now.mono_ms) {
-        serve_yielding(shard, now.mono_ms);
+    if (q->yield_due_ms <= now_ms) {
+        serve_yielding(shard, now_ms);
     }
 }

@@ -37,7 +37,7 @@ void receive_drained(struct client *client, struct moment now, size_t bytes);
 
 /* When receive_tick() has something to do; MOMENT_NEVER if it has not. */
 uint64_t receive_due_ms(const struct shard *shard);
-void receive_tick(struct shard *shard, struct moment now);
+void receive_tick(struct shard *shard);
 
 /* The socket has ended (SHARD_INPUT_EOF): record why, for a listed client. */
 void receive_record_end(struct client *client, bool reset, bool silent);

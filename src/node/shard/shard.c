@@ -254,7 +254,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
     case SHARD_INPUT_ISSUERS:
         authority_trust_only(shard->options.authority, in->bytes);
         modes_change(&shard->modes);
-        deadline_expire(shard, now);
+        deadline_expire(shard);
         break;
     case SHARD_INPUT_RULES:
         rules_change(shard, in->config);
@@ -301,9 +301,7 @@ void shard_acknowledge(struct shard *shard, struct moment now)
 {
     shard->now = now;
     walk_acknowledge(shard, now);
-    if (shard->crowd_changed) {
-        crowd_thin(shard);
-    }
+    crowd_thin(shard);
     end_step(shard, now);
 }
 
@@ -325,7 +323,7 @@ bool shard_walk(struct shard *shard, struct moment now)
     if (shard->fanout->tick_waits) {
         tick(shard);
     } else if (drain_next_ms(shard) <= now.mono_ms) {
-        drain_on(shard, now);
+        drain_on(shard);
     } else if (!walk_chunk(shard, now)) {
         return false;
     }

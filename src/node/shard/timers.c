@@ -25,16 +25,6 @@
 #include "src/node/stream/stream_end.h"
 #include "src/node/survey/survey_keys.h"
 
-static void tick_drain(struct shard *shard)
-{
-    drain_on(shard, shard->now);
-}
-
-static void tick_receive(struct shard *shard)
-{
-    receive_tick(shard, shard->now);
-}
-
 static uint64_t due_modes(const struct shard *shard)
 {
     return modes_due_ms(&shard->modes);
@@ -44,11 +34,6 @@ static void tick_modes(struct shard *shard)
 {
     modes_tick(&shard->modes);
     authorize_wake(shard);
-}
-
-static void tick_deadlines(struct shard *shard)
-{
-    deadline_expire(shard, shard->now);
 }
 
 static void tick_access(struct shard *shard)
@@ -72,10 +57,10 @@ static const struct {
     uint64_t (*due_ms)(const struct shard *shard);
     void (*tick)(struct shard *shard);
 } timers[] = {
-    {drain_next_ms, tick_drain},
-    {receive_due_ms, tick_receive},
+    {drain_next_ms, drain_on},
+    {receive_due_ms, receive_tick},
     {due_modes, tick_modes},
-    {deadline_next_ms, tick_deadlines},
+    {deadline_next_ms, deadline_expire},
     {crowd_due_ms, crowd_thin},
     {access_question_due_ms, tick_access},
     {presence_due_ms, presence_tick},
