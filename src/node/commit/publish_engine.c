@@ -467,6 +467,7 @@ static void begin_write(struct engine_lane *lane,
         lane->backend = backend_ref(source->backend);
     }
     w.call = call_new(calls, lane->backend, on_written, lane);
+    w.call->is_write = true;
     if (source == NULL) {
         refuse_all(lane, REASON_CHANGED);
         return;

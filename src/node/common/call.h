@@ -91,6 +91,7 @@ struct call {
     call_done *done;
     void *owner;
     struct backend_watch_use *use; /* that it belongs to; may be NULL */
+    bool is_write; /* of a sink, or to an engine: see backend_report_call() */
 };
 
 /* Those of one shard. */

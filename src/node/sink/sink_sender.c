@@ -325,6 +325,7 @@ static void send_events(struct sink_sender *s,
                    event_sequence_next(0, s->record->shard->now.wall_ms),
                    call->id);
     }
+    call->is_write = true;
     call->of_values = s->latest; /* a gap alone does not show that */
     sink_call_fill(s->record, s->options->format, events, count, call);
     s->call_count++;

@@ -30,7 +30,7 @@ void backend_report_call(struct backend_watch *w,
     const struct backend *b = call->backend;
     struct backend_watch_use use = {0};
 
-    if (call->use == NULL && b != NULL && call->body.len > 0) {
+    if (call->is_write && call->body.len > 0) {
         const char *kind = b->options.engine != NULL ? ENGINE : SINK;
 
         backend_watch_begin(w, &use, kind, b->name, now_ms);

@@ -11,8 +11,8 @@
 
 #define BACKEND_REPORT_PROBLEMS_MAX 32 /* of a cluster */
 
-/* Count and time a returned call that belongs to no use: a sink's request, or a
- * write to an engine. Such a backend is never reported as failing or slow. */
+/* Count and time a returned call if it `is_write`. Such a backend is never
+ * reported as failing or slow. */
 void backend_report_call(struct backend_watch *w,
                          const struct call *call,
                          uint64_t now_ms);
