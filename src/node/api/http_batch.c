@@ -254,15 +254,19 @@ static enum problem take(struct client *c,
         problem = publish_engine_permits(auth.rules);
     }
     if (problem == PROBLEM_NONE) {
+        /* A daily quota needs the key in the first pass too, for repeats. */
+        if (index != NULL || auth.rules->user_limit.bytes_per_day > 0) {
+            cloudevent_key(&event, key);
+            msg.idempotency.keys[msg.idempotency.count++] =
+                bytes_of(key, sizeof(key));
+        }
         problem = limit_publish(
             c, &auth, &name, &msg, index == NULL ? LIMITER_LOOK : LIMITER_OWE);
     }
     if (problem != PROBLEM_NONE || index == NULL) {
         return publish_refusal_outcome(c, auth.grant, &name, problem);
     }
-    cloudevent_key(&event, key);
     msg.id = bytes_of(index, sizeof(*index));
-    msg.idempotency.keys[msg.idempotency.count++] = bytes_of(key, sizeof(key));
     problem = handler_publish(c, &auth, &name, &msg);
     return publish_refusal_outcome(c, auth.grant, &name, problem);
 }

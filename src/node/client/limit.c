@@ -12,11 +12,15 @@
 #include "src/node/config/namespace.h"
 #include "src/node/config/shard_options.h"
 
+#include <assert.h>
+
 #define US UINT64_C(1000000)             /* in a second */
 #define USER_COST_US_MAX (US * 5 * 3600) /* more would overflow the limiter */
 #define WARNING_LEVEL(max) (4 * (max) / 5)
 
 struct limit_bill {
+    uint64_t events; /* of a publish */
+    uint64_t bytes;
     size_t count;
     struct limiter_cost costs[LIMITER_COSTS_MAX];
     enum problem problems[LIMITER_COSTS_MAX];
@@ -48,14 +52,9 @@ void limit_count_refusal(const struct client *c, enum problem problem)
 }
 
 /* A paced client is delayed by a rate, not refused (pace.h). */
-static bool is_delayed(const struct client *c, enum problem problem)
-{
-    return c->paced && limit_is_rate(problem);
-}
-
 static enum problem refuse(const struct client *c, enum problem problem)
 {
-    if (!is_delayed(c, problem)) {
+    if (!c->paced || !limit_is_rate(problem)) {
         limit_count_refusal(c, problem);
     }
     return problem;
@@ -92,18 +91,33 @@ static void add(struct limit_bill *bill,
     }
 }
 
-static enum problem pay(const struct client *c,
-                        const struct limit_bill *bill,
-                        enum limiter_use use)
-{
-    size_t paid = bill->count == 0 ? 0
-                                   : limiter_spend(c->shard->options.limiter,
-                                                   c->shard->now,
-                                                   bill->costs,
-                                                   bill->count,
-                                                   use);
+static_assert(PROBLEM_LIMIT_KEY_BYTES == PROBLEM_LIMIT_KEY_EVENTS + 1 &&
+                  PROBLEM_LIMIT_ADDRESS_BYTES ==
+                      PROBLEM_LIMIT_ADDRESS_EVENTS + 1 &&
+                  PROBLEM_LIMIT_NAMESPACE_BYTES ==
+                      PROBLEM_LIMIT_NAMESPACE_EVENTS + 1,
+              "add_rates() derives the second problem");
 
-    return paid == bill->count ? PROBLEM_NONE : refuse(c, bill->problems[paid]);
+static void add_rates(struct limit_bill *bill,
+                      enum problem of_events,
+                      uint64_t whose,
+                      const struct limiter_rates *rates)
+{
+    add(bill, of_events, whose, bill->events, rates->events_per_s);
+    add(bill, of_events + 1, whose, bill->bytes, rates->bytes_per_s);
+}
+
+static enum problem pay(const struct client *c,
+                        enum problem problem,
+                        struct limiter_cost cost)
+{
+    struct limiter *l = c->shard->options.limiter;
+
+    if (cost.per_s > 0 &&
+        !limiter_spend(l, c->shard->now, &cost, 1, LIMITER_TRY)) {
+        return refuse(c, problem);
+    }
+    return PROBLEM_NONE;
 }
 
 /* API keys and client certificates belong to backends. */
@@ -121,6 +135,13 @@ static void warn(struct shard *shard, const struct grant *g, enum problem limit)
     shard_tell(shard, SHARD_USER_NEAR_LIMIT, user, limit_name(limit));
 }
 
+/* Whether spending the cost would leave less than a fifth of its burst. */
+static bool is_near(const struct shard *s, struct limiter_cost cost)
+{
+    cost.burst = WARNING_LEVEL(cost.burst);
+    return !limiter_spend(s->options.limiter, s->now, &cost, 1, LIMITER_LOOK);
+}
+
 /* The cost is in microseconds of the period. The limit is part of the hash, so
  * that a debt does not outlast the limit that caused it. */
 static void add_user(struct shard *shard,
@@ -133,7 +154,6 @@ static void add_user(struct shard *shard,
     uint64_t max = problem == PROBLEM_LIMIT_USER_EVENTS ? l->events : l->bytes;
     uint64_t period_us = l->period_ms * 1000;
     uint64_t key[] = {auth->grant->user, auth->rules->name, max, period_us};
-    struct limiter *limiter = shard->options.limiter;
     struct limiter_cost *cost = &bill->costs[bill->count];
 
     if (max == 0) {
@@ -141,11 +161,10 @@ static void add_user(struct shard *shard,
     }
     amount = smaller(amount * period_us / max, USER_COST_US_MAX);
     add(bill, problem, hash_checksum(bytes_of(key, sizeof(key))), amount, US);
-    cost->burst = WARNING_LEVEL(period_us);
-    if (limiter_spend(limiter, shard->now, cost, 1, LIMITER_LOOK) == 0) {
+    cost->burst = period_us;
+    if (is_near(shard, *cost)) {
         warn(shard, auth->grant, problem);
     }
-    cost->burst = period_us;
 }
 
 /* As in add_user(), a debt does not outlast the limit that caused it. */
@@ -159,22 +178,35 @@ struct limiter_cost limit_quota(const struct authorization *auth)
         .whose = whose, .per_s = is_user(auth->grant) ? max : 0, .daily = true};
 }
 
-/* Unlike a rate, the quota never passes more than all of it at once. */
+/* Unlike a rate, the quota never passes more than all of it at once. Events
+ * that repeat stored ones need none of it, but are looked up only near its
+ * end. */
 static bool exceeds_quota(struct shard *shard,
                           const struct authorization *auth,
+                          struct bytes channel,
+                          const struct client_msg *msg,
                           uint64_t bytes)
 {
-    struct limiter *limiter = shard->options.limiter;
+    const struct shard_options *o = &shard->options;
+    const struct bytes *keys = msg->idempotency.keys;
     struct limiter_cost cost = limit_quota(auth);
+    struct vector_entry name;
 
-    cost.amount = bytes;
-    cost.burst = WARNING_LEVEL(cost.per_s);
-    if (limiter_spend(limiter, shard->now, &cost, 1, LIMITER_LOOK) == 0) {
-        warn(shard, auth->grant, PROBLEM_LIMIT_USER_QUOTA);
-    }
+    cost.amount = bytes + msg->event_count * (USAGE_RECORD_BYTES + channel.len);
     cost.burst = cost.per_s;
-    return bytes > cost.per_s ||
-           limiter_spend(limiter, shard->now, &cost, 1, LIMITER_LOOK) == 0;
+    if (cost.amount <= cost.per_s && !is_near(shard, cost)) {
+        return false;
+    }
+    warn(shard, auth->grant, PROBLEM_LIMIT_USER_QUOTA);
+    for (size_t i = 0; i < msg->idempotency.count; i++) {
+        if (o->lookup.find_key(o->lookup.context, channel, keys[i], &name)) {
+            cost.amount -=
+                USAGE_RECORD_BYTES + channel.len + msg->events[i].len;
+        }
+    }
+    return cost.amount > cost.per_s ||
+           (cost.amount > 0 &&
+            !limiter_spend(o->limiter, shard->now, &cost, 1, LIMITER_LOOK));
 }
 
 static enum problem pay_rates(const struct client *c,
@@ -183,70 +215,50 @@ static enum problem pay_rates(const struct client *c,
                               const struct client_msg *msg,
                               enum limiter_use use)
 {
-    const struct shard *shard = c->shard;
     const struct shard_rules *api = shard_api_of(c);
     const struct shard_limits *limits = api->limits;
+    const struct namespace_rules *rules = auth->rules;
     const struct limiter_rates *own = &auth->grant->rates;
-    const struct limiter_rates *rates = &limits->key;
+    const struct limiter_rates key = {
+        limiter_stricter(limits->key.events_per_s, own->events_per_s),
+        limiter_stricter(limits->key.bytes_per_s, own->bytes_per_s)};
     uint64_t whose = auth->grant->terms.principal + api->api.mark;
-    uint64_t events = msg->event_count;
+    struct limiter *limiter = c->shard->options.limiter;
     struct limit_bill bill;
-    uint64_t bytes = 0;
+    size_t paid = 0;
 
-    bill.count = 0;
-    for (size_t i = 0; i < events; i++) {
-        bytes += msg->events[i].len;
+    bill.count = bill.bytes = 0;
+    bill.events = msg->event_count;
+    for (size_t i = 0; i < bill.events; i++) {
+        bill.bytes += msg->events[i].len;
     }
     /* Before the rates, so that a paced client does not wait for a refusal. */
-    if (auth->rules->user_limit.bytes_per_day > 0 && is_user(auth->grant) &&
-        exceeds_quota(c->shard,
-                      auth,
-                      bytes + events * (USAGE_RECORD_BYTES + channel->len))) {
+    if (rules->user_limit.bytes_per_day > 0 && is_user(auth->grant) &&
+        exceeds_quota(
+            c->shard, auth, channel_name_view(channel), msg, bill.bytes)) {
         return refuse(c, PROBLEM_LIMIT_USER_QUOTA);
     }
-    add(&bill,
-        PROBLEM_LIMIT_KEY_EVENTS,
-        whose,
-        events,
-        limiter_stricter(rates->events_per_s, own->events_per_s));
-    add(&bill,
-        PROBLEM_LIMIT_KEY_BYTES,
-        whose,
-        bytes,
-        limiter_stricter(rates->bytes_per_s, own->bytes_per_s));
-    rates = &limits->address;
-    if (rates->events_per_s > 0 || rates->bytes_per_s > 0) {
-        whose =
-            limiter_whose(shard->options.limiter, &c->address) + api->api.mark;
-        add(&bill,
-            PROBLEM_LIMIT_ADDRESS_EVENTS,
-            whose,
-            events,
-            rates->events_per_s);
-        add(&bill,
-            PROBLEM_LIMIT_ADDRESS_BYTES,
-            whose,
-            bytes,
-            rates->bytes_per_s);
+    add_rates(&bill, PROBLEM_LIMIT_KEY_EVENTS, whose, &key);
+    if (limits->address.events_per_s > 0 || limits->address.bytes_per_s > 0) {
+        whose = limiter_whose(limiter, &c->address) + api->api.mark;
+        add_rates(&bill, PROBLEM_LIMIT_ADDRESS_EVENTS, whose, &limits->address);
     }
-    rates = &auth->rules->rates;
-    whose = auth->rules->name;
-    add(&bill,
-        PROBLEM_LIMIT_NAMESPACE_EVENTS,
-        whose,
-        events,
-        rates->events_per_s);
-    add(&bill, PROBLEM_LIMIT_NAMESPACE_BYTES, whose, bytes, rates->bytes_per_s);
-    if ((auth->rules->user_limit.events | auth->rules->user_limit.bytes) != 0 &&
+    add_rates(
+        &bill, PROBLEM_LIMIT_NAMESPACE_EVENTS, rules->name, &rules->rates);
+    if ((rules->user_limit.events | rules->user_limit.bytes) != 0 &&
         is_user(auth->grant)) {
-        add_user(c->shard, auth, &bill, PROBLEM_LIMIT_USER_EVENTS, events);
-        add_user(c->shard, auth, &bill, PROBLEM_LIMIT_USER_BYTES, bytes);
+        add_user(c->shard, auth, &bill, PROBLEM_LIMIT_USER_EVENTS, bill.events);
+        add_user(c->shard, auth, &bill, PROBLEM_LIMIT_USER_BYTES, bill.bytes);
     }
-    return pay(c, &bill, use);
+    if (bill.count > 0) {
+        paid =
+            limiter_spend(limiter, c->shard->now, bill.costs, bill.count, use);
+    }
+    return paid == bill.count ? PROBLEM_NONE : refuse(c, bill.problems[paid]);
 }
 
 /* By what is in the log: publishes on their way there are not counted. Values
- * are checked after their handler, by publish_quota_check(). */
+ * are checked after their handler, by publish_accept_queue(). */
 static enum problem find_room(const struct client *c,
                               const struct namespace_rules *rules,
                               const struct channel_name *channel)
@@ -318,19 +330,12 @@ static enum problem enter_address(struct client *client, bool is_request)
 
 enum problem limit_enter(struct client *client)
 {
-    const struct shard_options *options = &client->shard->options;
-    const struct shard_limits *limits = options->rules.limits;
-    struct limit_bill bill = {0};
-    enum problem problem;
+    const struct shard_options *o = &client->shard->options;
+    uint64_t max = o->rules.limits->address_connections_per_s;
+    uint64_t whose = max > 0 ? limiter_whose(o->limiter, &client->address) : 0;
+    struct limiter_cost one = {whose, 1, .per_s = max};
+    enum problem problem = pay(client, PROBLEM_LIMIT_ADDRESS_CONNECTS, one);
 
-    if (limits->address_connections_per_s > 0) {
-        add(&bill,
-            PROBLEM_LIMIT_ADDRESS_CONNECTS,
-            limiter_whose(options->limiter, &client->address),
-            1,
-            limits->address_connections_per_s);
-    }
-    problem = pay(client, &bill, LIMITER_TRY);
     return problem == PROBLEM_NONE ? enter_address(client, false) : problem;
 }
 
@@ -415,7 +420,6 @@ struct limiter_cost limit_reading(const struct client *c, const struct grant *g)
  * could take turns at failing for ever. */
 enum problem limit_subscribes(struct client *c, const struct grant *g, size_t n)
 {
-    const struct shard_options *o = &c->shard->options;
     struct limiter_cost cost = limit_reading(c, g);
 
     if (cost.per_s == 0) {
@@ -423,27 +427,22 @@ enum problem limit_subscribes(struct client *c, const struct grant *g, size_t n)
     }
     cost.whose += n != LIMIT_READ;
     cost.amount = n == LIMIT_READ ? 0 : 60 * larger(n, 1);
-    cost.burst = WARNING_LEVEL(60 * cost.per_s);
-    if (limiter_spend(o->limiter, c->shard->now, &cost, 1, LIMITER_LOOK) == 0) {
+    cost.burst = 60 * cost.per_s;
+    if (is_near(c->shard, cost)) {
         warn(c->shard, g, PROBLEM_LIMIT_USER_SUBSCRIBES);
     }
     cost.burst = (n == LIMIT_CONNECT ? 54 : 60) * cost.per_s;
-    return limiter_spend(o->limiter, c->shard->now, &cost, 1, LIMITER_TRY) == 0
-               ? refuse(c, PROBLEM_LIMIT_USER_SUBSCRIBES)
-               : PROBLEM_NONE;
+    return pay(c, PROBLEM_LIMIT_USER_SUBSCRIBES, cost);
 }
 
 enum problem limit_websocket(struct client *client)
 {
     const struct shard_rules *api = shard_api_of(client);
-    const struct shard_limits *limits = api->limits;
-    struct limit_bill bill = {0};
+    const struct limiter_cost one = {.whose = api->api.mark +
+                                              PROBLEM_LIMIT_WEBSOCKETS,
+                                     .amount = 1,
+                                     .per_s = api->limits->websockets_per_s,
+                                     .burst = api->limits->websockets_burst};
 
-    add(&bill,
-        PROBLEM_LIMIT_WEBSOCKETS,
-        api->api.mark,
-        1,
-        limits->websockets_per_s);
-    bill.costs[0].burst = limits->websockets_burst;
-    return pay(client, &bill, LIMITER_TRY);
+    return pay(client, PROBLEM_LIMIT_WEBSOCKETS, one);
 }

@@ -229,63 +229,53 @@ static void count(const struct shard_options *o,
     }
 }
 
-/* For a publish as its handler has left it. It counts a refusal.
- *
- * limit_publish() has found room in the daily quota for the publish as it
- * arrived. A handler may have acted on it since, so that quota refuses it only
- * if the user's other publishes have overdrawn it meanwhile. */
-static enum problem publish_quota_check(const struct shard_options *o,
-                                        const struct publish *p)
+/* What the publish adds to the log. A repeat of a stored event adds nothing. */
+static uint64_t cost_of(const struct shard_lookup *log, const struct publish *p)
 {
-    const struct event *e = last_event(p);
-    struct moment taken = {.mono_ms = p->taken_ms};
-    bool by_user = p->quota.per_s > 0;
-    enum problem problem =
-        e != NULL && p->latest ? judge(o, e, by_user) : PROBLEM_NONE;
+    struct vector_entry name;
+    uint64_t channels = 0;
+    uint64_t bytes = 0;
 
-    if (e != NULL && by_user &&
-        limiter_spend(o->limiter, taken, &p->quota, 1, LIMITER_LOOK) == 0) {
-        problem = PROBLEM_LIMIT_USER_QUOTA;
-    }
-    if (problem != PROBLEM_NONE) {
-        count(o, e->channel, problem);
-    }
-    return problem;
-}
-
-/* Charge the daily quota for what the publish takes in the log. */
-static void charge_user(const struct shard_options *o, const struct publish *p)
-{
-    struct moment taken = {.mono_ms = p->taken_ms};
-    struct limiter_cost cost = p->quota;
-    uint64_t channels;
-
-    (void)o->lookup.holds(o->lookup.context, publish_channel(p), &channels);
-    cost.amount = channels > 0 ? NEW_CHANNEL_BYTES : 0;
     for (size_t i = 0; i < p->count; i++) {
         const struct event *e = p->items[i].event;
 
-        cost.amount += e != NULL ? record_bytes(e) : 0;
+        if (e != NULL &&
+            (e->key.len == 0 ||
+             !log->find_key(log->context, e->channel, e->key, &name))) {
+            bytes += record_bytes(e);
+        }
     }
-    (void)limiter_spend(o->limiter, taken, &cost, 1, LIMITER_OWE);
+    if (bytes > 0) {
+        (void)log->holds(log->context, publish_channel(p), &channels);
+    }
+    return bytes + (channels > 0 ? NEW_CHANNEL_BYTES : 0);
 }
 
 enum problem publish_accept_queue(struct publish_accept *accept,
                                   struct publish *publish)
 {
-    struct intake *intake = accept->options->intake;
+    const struct shard_options *o = accept->options;
+    struct intake *intake = o->intake;
     size_t max = intake->bytes_max;
-    bool charged = publish->quota.per_s > 0 && last_event(publish) != NULL;
+    struct moment taken = {.mono_ms = publish->taken_ms};
+    size_t owed = publish->quota.per_s > 0 ? cost_of(&o->lookup, publish) : 0;
     enum problem problem = PROBLEM_NONE;
 
     if (publish->bytes > PUBLISH_BYTES_MAX) {
         return PROBLEM_BODY_TOO_LARGE;
     }
-    if (publish->latest || charged) {
-        problem = publish_quota_check(accept->options, publish);
-        if (problem != PROBLEM_NONE) {
-            return problem;
-        }
+    /* limit_publish() has found room in the daily quota for the publish as it
+     * arrived. A handler may have acted on it since, so that quota refuses it
+     * only if the user's other publishes have overdrawn it meanwhile. */
+    if (owed > 0 &&
+        !limiter_spend(o->limiter, taken, &publish->quota, 1, LIMITER_LOOK)) {
+        problem = PROBLEM_LIMIT_USER_QUOTA;
+    } else if (publish->latest && last_event(publish) != NULL) {
+        problem = judge(o, last_event(publish), owed > 0);
+    }
+    if (problem != PROBLEM_NONE) {
+        count(o, publish_channel(publish), problem);
+        return problem;
     }
     if (publish->to_engine && publish_event_count(publish) > 0) {
         problem = publish_engine_queue(&accept->engine, publish);
@@ -295,8 +285,9 @@ enum problem publish_accept_queue(struct publish_accept *accept,
     } else {
         problem = PROBLEM_BUSY;
     }
-    if (problem == PROBLEM_NONE && charged) {
-        charge_user(accept->options, publish);
+    if (problem == PROBLEM_NONE && owed > 0) {
+        publish->quota.amount = owed;
+        (void)limiter_spend(o->limiter, taken, &publish->quota, 1, LIMITER_OWE);
     }
     return problem;
 }

@@ -48,7 +48,7 @@ enum problem publish_accept_make(struct publish_accept *accept,
 
 /* Take it over, for the log: the answer comes later, as this publish. With a
  * problem it is still the caller's: PROBLEM_BUSY, the intake is full and the
- * client may try again; PROBLEM_BODY_TOO_LARGE; or of publish_quota_check().
+ * client may try again; PROBLEM_BODY_TOO_LARGE; or that of a quota.
  * Only a publish that is taken is charged to its user's quota. */
 enum problem publish_accept_queue(struct publish_accept *accept,
                                   struct publish *publish);
