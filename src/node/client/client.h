@@ -58,6 +58,14 @@ enum __attribute__((packed)) client_wait {
     CLIENT_WAIT_COUNT,
 };
 
+/* As what a client counts for its address. Behind a proxy, requests have their
+ * own count, so that an address with all permitted sockets can load pages. */
+enum __attribute__((packed)) client_count {
+    CLIENT_UNCOUNTED,
+    CLIENT_CONNECTION,
+    CLIENT_REQUEST,
+};
+
 /* A WebSocket is not read while its pending requests reach either limit. */
 #define CLIENT_PENDING_MAX 64
 #define CLIENT_PENDING_BYTES ((size_t)1 << 20)
@@ -106,7 +114,6 @@ struct client_rare {
     uint64_t counted_user;   /* see limit_enter_user(); 0: none */
     uint32_t response_bytes; /* see owner_charge() */
     uint32_t response_user;
-    bool counts_request; /* `counted` is for a request behind a proxy */
 
     /* For pending.h. */
     struct list pending;
@@ -146,7 +153,8 @@ struct client {
     enum problem refusal : 8; /* of the request or WebSocket: to be told */
     enum client_state state;
     enum client_wait wait;
-    uint8_t pauses;      /* of this request, to be authorized */
+    uint8_t pauses; /* of this request, to be authorized */
+    enum client_count counted : 2;
     bool waiting : 1;    /* see client_pause() */
     bool blocked : 1;    /* the socket took less than it was given */
     bool held : 1;       /* is sent nothing, and not read, for a moment */
@@ -167,7 +175,6 @@ struct client {
     bool controls : 1;    /* its request is for the control plane */
     bool proxied : 1;     /* its peer is a proxy that is trusted */
     bool forwarded : 1;   /* which has said what `address` is */
-    bool counted : 1;     /* as a connection of its address */
     bool unwelcome : 1;   /* one too many of those: `refusal` */
     bool sated : 1;       /* a sink's: it takes no page now */
     bool aborted : 1;     /* to be closed without waiting for the peer */

@@ -304,28 +304,19 @@ enum problem limit_publish(struct client *client,
     return problem;
 }
 
-/* Behind a proxy, requests have their own count, so that an address with all
- * permitted sockets can still load pages. */
-static uint64_t address_of(const struct client *c)
-{
-    return limiter_whose(c->shard->options.limiter, &c->address) +
-           (c->rare != NULL && c->rare->counts_request);
-}
-
-static enum problem enter_address(struct client *client, bool is_request)
+static enum problem enter_address(struct client *client, enum client_count kind)
 {
     struct limiter *l = client->shard->options.limiter;
     size_t max = client->shard->options.rules.limits->address_connections_max;
 
-    if (max == 0 || client->counted) {
+    if (max == 0 || client->counted != CLIENT_UNCOUNTED) {
         return PROBLEM_NONE;
     }
-    if (is_request || client->rare != NULL) {
-        client_rare(client)->counts_request = is_request;
+    if (limiter_enter(l, limiter_whose(l, &client->address) + kind, max) == 0) {
+        return refuse(client, PROBLEM_LIMIT_ADDRESS_CONNECTIONS);
     }
-    client->counted = limiter_enter(l, address_of(client), max) > 0;
-    return client->counted ? PROBLEM_NONE
-                           : refuse(client, PROBLEM_LIMIT_ADDRESS_CONNECTIONS);
+    client->counted = kind;
+    return PROBLEM_NONE;
 }
 
 enum problem limit_enter(struct client *client)
@@ -336,14 +327,17 @@ enum problem limit_enter(struct client *client)
     struct limiter_cost one = {whose, 1, .per_s = max};
     enum problem problem = pay(client, PROBLEM_LIMIT_ADDRESS_CONNECTS, one);
 
-    return problem == PROBLEM_NONE ? enter_address(client, false) : problem;
+    return problem == PROBLEM_NONE ? enter_address(client, CLIENT_CONNECTION)
+                                   : problem;
 }
 
 void limit_leave(struct client *client)
 {
-    if (client->counted) {
-        limiter_leave(client->shard->options.limiter, address_of(client));
-        client->counted = false;
+    struct limiter *l = client->shard->options.limiter;
+
+    if (client->counted != CLIENT_UNCOUNTED) {
+        limiter_leave(l, limiter_whose(l, &client->address) + client->counted);
+        client->counted = CLIENT_UNCOUNTED;
     }
 }
 
@@ -390,7 +384,7 @@ enum problem limit_enter_request(struct client *c,
         client_hold(c, c->shard->now);
     }
     if (r.problem == PROBLEM_NONE && c->forwarded) {
-        r.problem = enter_address(c, true);
+        r.problem = enter_address(c, CLIENT_REQUEST);
     }
     return client_record_refusal(c, &r);
 }
