@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/larger.h"
+#include "proto/http/http_reply.h"
 #include "src/node/access/access.h"
 #include "src/node/access/access_log.h"
 #include "src/node/api/http_api.h"
@@ -356,6 +357,29 @@ bool shard_owes_output(const struct shard *shard)
     return !list_empty(&shard->queues.sending);
 }
 
+/* The output of a client that must wait, for which this returns NULL, or that
+ * takes chunks. A chunk is made in the shared buffer if `out` is not needed,
+ * which saves an allocation for each write. */
+static __attribute__((noinline)) struct buffer *offer_otherwise(
+    struct client *c)
+{
+    struct buffer *out;
+
+    if (c->blocked || c->held || c->saving) {
+        delivery_render(c);
+        client_count_unsent(c, c->blocked ? c->out.len : 0);
+        return NULL;
+    }
+    if (c->out.len > 0 || c->state == CLIENT_CLOSING) {
+        delivery_render(c);
+        client_chunk(c);
+        return &c->out;
+    }
+    out = delivery_rendered(c);
+    http_reply_chunk(out, 0);
+    return out;
+}
+
 bool shard_next_send(struct shard *shard,
                      struct client **ret_client,
                      void **ret_socket,
@@ -370,14 +394,13 @@ bool shard_next_send(struct shard *shard,
 
         /* These bits share a byte, so other clients pay for a single test. */
         if (c->blocked || c->held || c->saving || c->chunked) {
-            delivery_render(c);
-            if (c->blocked || c->held || c->saving) {
-                client_count_unsent(c, c->blocked ? c->out.len : 0);
+            shard->offered = offer_otherwise(c);
+            if (shard->offered == NULL) {
                 continue;
             }
-            client_chunk(c);
+        } else {
+            shard->offered = delivery_rendered(c);
         }
-        shard->offered = delivery_rendered(c);
         *ret_client = c;
         *ret_socket = c->socket;
         *ret_bytes = buffer_view(shard->offered);
