@@ -25,6 +25,7 @@
     X(VALUE_USERS, "the users' part of the value quota")                      \
     X(USER_CONNECTIONS, "limits.user_connections_max")                        \
     X(USER_SUBSCRIBES, "limits.user_subscribes_per_minute")                   \
+    X(USER_HISTORY, "limits.user_history_bytes_per_second")                   \
     X(ADDRESS_CONNECTIONS, "limits.address_connections_max")                  \
     X(ADDRESS_CONNECTS, "limits.address_connections_per_second")              \
     X(WEBSOCKETS, "limits.websockets_per_second")
@@ -176,6 +177,7 @@ static inline bool problem_is_transient(enum problem problem)
     return problem == PROBLEM_BUSY ||
            problem == PROBLEM_LIMIT_USER_CONNECTIONS ||
            problem == PROBLEM_LIMIT_USER_SUBSCRIBES ||
+           problem == PROBLEM_LIMIT_USER_HISTORY ||
            (problem != PROBLEM_HANDLER_FAILED &&
             problem_status(problem) >= 500);
 }

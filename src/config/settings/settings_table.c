@@ -274,8 +274,11 @@ static const struct settings_entry node_entries[] = {
            "history pages, each separately. API keys are exempt.", AGAIN),
     NUMBER("limits.user_subscribes_per_minute",
            api.limits.user_subscribes_per_min, "0", 0, 1000000,
-           "Subscribes and new WebSockets a minute, and KB of history a second,"
-           " per user and node; 0 means no limit. API keys are exempt.", AGAIN),
+           "Subscribes and new WebSockets per minute of one user to an API on "
+           "this node; 0 means no limit. API keys are exempt.", AGAIN),
+    SIZE("limits.user_history_bytes_per_second", api.limits.user_history_per_s,
+         "0", 0, 128 * M, "Bytes of history pages per second of one user on "
+         "this node; 0 means no limit. API keys are exempt.", AGAIN),
     NUMBER("limits.address_connections_max",
            api.limits.address_connections_max, "0", 0, 1000000000,
            "Open connections per client address; 0 means no limit.", AGAIN),

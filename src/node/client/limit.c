@@ -36,6 +36,7 @@ void limit_count_refusal(const struct client *c, enum problem problem)
     COUNT(USER_QUOTA, user_quota);
     COUNT(USER_CONNECTIONS, user_connections);
     COUNT(USER_SUBSCRIBES, user_subscribes);
+    COUNT(USER_HISTORY, user_history);
     COUNT(KEY_EVENTS, key_events);
     COUNT(KEY_BYTES, key_bytes);
     COUNT(ADDRESS_EVENTS, address_events);
@@ -135,11 +136,19 @@ static void warn(struct shard *shard, const struct grant *g, enum problem limit)
     shard_tell(shard, SHARD_USER_NEAR_LIMIT, user, limit_name(limit));
 }
 
-/* Whether spending the cost would leave less than a fifth of its burst. */
-static bool is_near(const struct shard *s, struct limiter_cost cost)
+/* Warn if spending the cost would leave less than a fifth of its burst. */
+static bool warn_if_near(struct shard *s,
+                         const struct grant *g,
+                         enum problem limit,
+                         struct limiter_cost cost)
 {
     cost.burst = WARNING_LEVEL(cost.burst);
-    return !limiter_spend(s->options.limiter, s->now, &cost, 1, LIMITER_LOOK);
+    if (cost.per_s == 0 ||
+        limiter_spend(s->options.limiter, s->now, &cost, 1, LIMITER_LOOK)) {
+        return false;
+    }
+    warn(s, g, limit);
+    return true;
 }
 
 /* The cost is in microseconds of the period. The limit is part of the hash, so
@@ -162,9 +171,7 @@ static void add_user(struct shard *shard,
     amount = smaller(amount * period_us / max, USER_COST_US_MAX);
     add(bill, problem, hash_checksum(bytes_of(key, sizeof(key))), amount, US);
     cost->burst = period_us;
-    if (is_near(shard, *cost)) {
-        warn(shard, auth->grant, problem);
-    }
+    (void)warn_if_near(shard, auth->grant, problem, *cost);
 }
 
 /* As in add_user(), a debt does not outlast the limit that caused it. */
@@ -194,10 +201,10 @@ static bool exceeds_quota(struct shard *shard,
 
     cost.amount = bytes + msg->event_count * (USAGE_RECORD_BYTES + channel.len);
     cost.burst = cost.per_s;
-    if (cost.amount <= cost.per_s && !is_near(shard, cost)) {
+    if (!warn_if_near(shard, auth->grant, PROBLEM_LIMIT_USER_QUOTA, cost) &&
+        cost.amount <= cost.per_s) {
         return false;
     }
-    warn(shard, auth->grant, PROBLEM_LIMIT_USER_QUOTA);
     for (size_t i = 0; i < msg->idempotency.count; i++) {
         if (o->lookup.find_key(o->lookup.context, channel, keys[i], &name)) {
             cost.amount -=
@@ -370,6 +377,16 @@ enum problem limit_enter_user(struct client *client,
     return PROBLEM_NONE;
 }
 
+/* A debt does not outlast the limit that caused it. */
+struct limiter_cost limit_reading(const struct client *c, const struct grant *g)
+{
+    uint64_t max = c->shard->options.rules.limits->user_history_per_s;
+    uint64_t whose = g->user + shard_api_of(c)->api.mark + (max << 8) + 1;
+
+    return (struct limiter_cost){
+        whose, .per_s = is_user(g) ? max : 0, .burst = 60 * max};
+}
+
 enum problem limit_enter_request(struct client *c,
                                  const struct grant *grant,
                                  enum limit_kind kind)
@@ -377,10 +394,15 @@ enum problem limit_enter_request(struct client *c,
     struct client_refusal r = {.right = RIGHT_CONNECT, .grant = grant};
 
     r.problem = grant != NULL ? limit_enter_user(c, grant, kind) : PROBLEM_NONE;
+    if (r.problem == PROBLEM_NONE && kind != LIMIT_LINES) {
+        struct limiter_cost rate = limit_reading(c, grant);
+
+        (void)warn_if_near(c->shard, grant, PROBLEM_LIMIT_USER_HISTORY, rate);
+        r.problem = pay(c, PROBLEM_LIMIT_USER_HISTORY, rate);
+    }
     /* Immediate refusals would let a reader keep a proxy busy. The user's count
      * bounds those that are held. */
-    if (r.problem == PROBLEM_NONE && kind != LIMIT_LINES &&
-        (r.problem = limit_subscribes(c, grant, LIMIT_READ)) != PROBLEM_NONE) {
+    if (r.problem == PROBLEM_LIMIT_USER_HISTORY) {
         client_hold(c, c->shard->now);
     }
     if (r.problem == PROBLEM_NONE && c->forwarded) {
@@ -398,34 +420,21 @@ void limit_leave_user(struct client *client)
     }
 }
 
-/* A debt does not outlast the limit that caused it. */
-struct limiter_cost limit_reading(const struct client *c, const struct grant *g)
+/* aws-amplify repeats all its subscribes on a new connection if one is refused.
+ * A WebSocket therefore leaves a tenth of the burst for them, or a user's tabs
+ * could take turns at failing for ever. A subscribe costs 60 units. */
+enum problem limit_subscribes(struct client *c, const struct grant *g, size_t n)
 {
     uint64_t max = c->shard->options.rules.limits->user_subscribes_per_min;
     uint64_t whose = g->user + shard_api_of(c)->api.mark + (max << 8);
+    struct limiter_cost cost = {
+        whose, 60 * larger(n, 1), max, .burst = 60 * max};
 
-    return (struct limiter_cost){whose, .per_s = is_user(g) ? max : 0};
-}
-
-/* Subscribes have a second allowance of that size, and each costs 60 units.
- *
- * aws-amplify repeats all its subscribes on a new connection if one is refused.
- * A WebSocket therefore leaves a tenth of the burst for them, or a user's tabs
- * could take turns at failing for ever. */
-enum problem limit_subscribes(struct client *c, const struct grant *g, size_t n)
-{
-    struct limiter_cost cost = limit_reading(c, g);
-
-    if (cost.per_s == 0) {
+    if (max == 0 || !is_user(g)) {
         return PROBLEM_NONE;
     }
-    cost.whose += n != LIMIT_READ;
-    cost.amount = n == LIMIT_READ ? 0 : 60 * larger(n, 1);
-    cost.burst = 60 * cost.per_s;
-    if (is_near(c->shard, cost)) {
-        warn(c->shard, g, PROBLEM_LIMIT_USER_SUBSCRIBES);
-    }
-    cost.burst = (n == LIMIT_CONNECT ? 54 : 60) * cost.per_s;
+    (void)warn_if_near(c->shard, g, PROBLEM_LIMIT_USER_SUBSCRIBES, cost);
+    cost.burst = (n == LIMIT_CONNECT ? 54 : 60) * max;
     return pay(c, PROBLEM_LIMIT_USER_SUBSCRIBES, cost);
 }
 

@@ -66,16 +66,14 @@ enum problem limit_enter_request(struct client *c,
                                  const struct grant *grant,
                                  enum limit_kind kind);
 
-/* The rate at which the user of `g` may read history, without an amount: a KB a
- * second for each subscribe a minute. `per_s` is 0 if none binds it. A page
- * owes its KB as it grows, and limit_enter_request() refuses a user in debt. */
+/* The rate at which the user of `g` may read history, without an amount.
+ * `per_s` is 0 if none binds it. A page owes its bytes as it grows, and
+ * limit_enter_request() refuses a user in debt. */
 struct limiter_cost limit_reading(const struct client *c,
                                   const struct grant *g);
 
-/* Charge the user of `g` for `n` subscribes, or for a new WebSocket. LIMIT_READ
- * charges nothing, and asks whether the user may begin a page of history. */
+/* Charge the user of `g` for `n` subscribes, or for a new WebSocket. */
 #define LIMIT_CONNECT 0
-#define LIMIT_READ SIZE_MAX
 enum problem limit_subscribes(struct client *c,
                               const struct grant *g,
                               size_t n);

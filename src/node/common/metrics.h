@@ -155,6 +155,9 @@
     X(limited_user_subscribes,                                                 \
       "counter",                                                               \
       "Refusals by limits.user_subscribes_per_minute")                         \
+    X(limited_user_history,                                                    \
+      "counter",                                                               \
+      "Refusals by limits.user_history_bytes_per_second")                      \
     X(user_near_limit, "counter", "Attempts above 80 % of a user's limit")     \
     X(limited_key_events, "counter", "Refusals by a key's event rate limit")   \
     X(limited_key_bytes, "counter", "Refusals by a key's byte rate limit")     \

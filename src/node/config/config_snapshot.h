@@ -48,6 +48,7 @@ struct shard_limits {
     struct limiter_rates address;
     size_t user_connections_max;
     uint64_t user_subscribes_per_min;
+    uint64_t user_history_per_s; /* bytes */
     size_t address_connections_max;
     uint64_t address_connections_per_s;
     uint64_t address_failures_per_min;

@@ -346,7 +346,7 @@ static bool page_end(struct subscription *s,
         answer(s->client, now, s->replay->at, true);
         return false;
     }
-    h->rate.amount = f->page.bytes >> 10;
+    h->rate.amount = f->page.bytes;
     if (h->rate.per_s > 0 && h->rate.amount > 0) {
         (void)limiter_spend(limiter, now, &h->rate, 1, LIMITER_OWE);
     }
