@@ -12,8 +12,9 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* The kernel reports the others first in the next turn. */
-#define EVENTS_PER_TURN 1024
+/* A turn can end after each batch. The kernel then reports the others first. */
+#define EVENTS_PER_BATCH 64
+#define BATCHES_PER_TURN 16
 
 struct poller {
     struct list node; /* in `pollers` */
@@ -45,14 +46,18 @@ static unsigned events_of(const struct poller_entry *e, uint32_t reported)
                         ((reported & EPOLLOUT) != 0 ? POLLER_WRITE : 0U));
 }
 
-static void on_poll(uv_poll_t *poll, int status, int events)
+uint64_t poller_turn_ms(const uv_loop_t *loop)
 {
-    const struct poller *p = poll->data;
-    struct epoll_event ready[EVENTS_PER_TURN];
-    int count = epoll_wait(p->fd, ready, EVENTS_PER_TURN, 0);
+    return uv_hrtime() / 1000000 - uv_now(loop);
+}
 
-    (void)events;
-    check(status == 0 && (count >= 0 || errno == EINTR));
+/* True: more entries may be ready. */
+static bool serve_batch(const struct poller *p)
+{
+    struct epoll_event ready[EVENTS_PER_BATCH];
+    int count = epoll_wait(p->fd, ready, EVENTS_PER_BATCH, 0);
+
+    check(count >= 0 || errno == EINTR);
     for (int i = 0; i < count; i++) {
         struct poller_entry *e = ready[i].data.ptr;
         unsigned occurred = events_of(e, ready[i].events);
@@ -60,6 +65,18 @@ static void on_poll(uv_poll_t *poll, int status, int events)
         if (occurred != 0) {
             p->calls->ready(e, occurred);
         }
+    }
+    return count == EVENTS_PER_BATCH;
+}
+
+static void on_poll(uv_poll_t *poll, int status, int events)
+{
+    int batches = 0;
+
+    (void)events;
+    check(status == 0);
+    while (serve_batch(poll->data) && ++batches < BATCHES_PER_TURN &&
+           poller_turn_ms(poll->loop) < POLLER_TURN_MS) {
     }
 }
 

@@ -408,6 +408,14 @@ void stream_read(struct stream *s, bool read)
     set_poll(s);
 }
 
+void stream_read_now(struct stream *s)
+{
+    s->reading = true;
+    if (!s->dead) {
+        on_ready(&s->entry, POLLER_READ);
+    }
+}
+
 void stream_shut(struct stream *s)
 {
     if (s->tls != NULL) {

@@ -73,6 +73,7 @@ struct stream {
     bool peer_done : 1;
     bool dead : 1; /* `ended` has said so */
     bool closed : 1;
+    bool parked : 1;  /* the owner's: it waits to be read */
     bool surplus : 1; /* the owner's: it is over the connection limit */
 };
 
@@ -119,6 +120,10 @@ size_t stream_send(struct stream *s, struct bytes bytes);
 
 /* Whether to read from now on. */
 void stream_read(struct stream *s, bool read);
+
+/* Read from now on, and once right away. Unlike the other functions, this calls
+ * the owner's functions, so they must not call it. */
+void stream_read_now(struct stream *s);
 
 /* Shut our half once all that was taken has left: the peer reads to the end. */
 void stream_shut(struct stream *s);

@@ -44,9 +44,12 @@ struct shard_loop {
     struct shard *shard;
     struct moment now;
     uint64_t wall_offset_ms;
-    struct log_page page; /* while the shard is given it */
+    struct log_page page;   /* while the shard is given it */
+    uint64_t turn_began_ms; /* of its first input; MOMENT_NEVER: none yet */
     uint64_t turn_ended_ms;
     struct survey_task_queue surveys;
+    struct list parked; /* sockets, by `watch_node`: see wants_read() */
+    bool unparking;
     bool draining;
 };
 
@@ -67,6 +70,7 @@ static void step(struct shard_loop *loop, struct shard_input *in)
 {
     mailbox_resume(&loop->mailbox);
     shard_step(loop->shard, now(loop), in);
+    loop->turn_began_ms = smaller(loop->turn_began_ms, loop->now.mono_ms);
 }
 
 static struct socket *socket_of(struct stream *s)
@@ -102,9 +106,49 @@ static void on_relayed(struct stream *s, const struct ip *source)
         &(struct shard_input){.kind = SHARD_INPUT_RELAYED, .address = *source});
 }
 
+static bool is_newcomer(struct stream *s)
+{
+    return shard_is_newcomer(socket_of(s)->client) ||
+           (s->tls != NULL && !tls_handshake_done(s->tls));
+}
+
+/* While the loop is behind, the input of newcomers stays with the kernel. A
+ * storm of reconnects then delays neither the established clients nor the
+ * requests of new HTTP connections. */
 static bool wants_read(struct stream *s)
 {
-    return shard_wants_read(socket_of(s)->client);
+    struct shard_loop *loop = stream_loop(s)->data;
+
+    if (!s->parked && !loop->unparking && is_newcomer(s) &&
+        (!list_empty(&loop->parked) ||
+         poller_turn_ms(&loop->uv) >= POLLER_TURN_MS)) {
+        s->parked = true;
+        list_remove(&socket_of(s)->watch_node);
+        list_push_back(&loop->parked, &socket_of(s)->watch_node);
+    }
+    return !s->parked && shard_wants_read(socket_of(s)->client);
+}
+
+/* Newcomers get the rest of the turn. They also get a fifth of a turn that has
+ * no rest, so that they can join a node that is always busy. */
+static void read_parked(struct shard_loop *loop, uint64_t now_ms)
+{
+    uint64_t until_ms = larger(loop->turn_began_ms + POLLER_TURN_MS,
+                               now_ms + (now_ms - loop->turn_began_ms) / 4);
+
+    loop->unparking = true;
+    while (!list_empty(&loop->parked)) {
+        struct socket *s =
+            list_entry(loop->parked.next, struct socket, watch_node);
+
+        s->stream.parked = false;
+        socket_watch_add(&loop->watch, s);
+        stream_read_now(&s->stream);
+        if (clock_now().mono_ms >= until_ms) {
+            break;
+        }
+    }
+    loop->unparking = false;
 }
 
 static void on_writable(struct stream *s)
@@ -181,6 +225,7 @@ static void finish(struct shard_loop *loop)
     uv_close((uv_handle_t *)&loop->again, NULL);
     uv_close((uv_handle_t *)&loop->timer, NULL);
     uv_close((uv_handle_t *)&loop->fitness_timer, NULL);
+    list_splice_back(&loop->watch.sockets, &loop->parked);
     socket_watch_stop(&loop->watch);
     mailbox_close(&loop->mailbox);
     poller_release(loop->poller);
@@ -199,7 +244,8 @@ static void end_turn(struct shard_loop *loop, uint64_t gap_ms)
         survey_task_work(
             &loop->surveys, loop->shard, turn.now, loop->options.server);
     }
-    if (shard_turn_end(&turn) || survey_task_waits(&loop->surveys)) {
+    if (shard_turn_end(&turn) || survey_task_waits(&loop->surveys) ||
+        !list_empty(&loop->parked)) {
         uv_idle_start(&loop->again, on_idle);
     } else {
         uv_idle_stop(&loop->again);
@@ -227,8 +273,13 @@ static void on_turn_end(uv_prepare_t *handle)
     uint64_t safe_ms;
 
     mailbox_resume(&loop->mailbox);
+    loop->turn_began_ms = smaller(loop->turn_began_ms, now_ms);
+    read_parked(loop, now_ms);
     end_turn(loop, now_ms - smaller(now_ms, loop->turn_ended_ms));
     loop->turn_ended_ms = set_clock(loop).mono_ms;
+    metrics_took(&loop->options.shard.metrics->turn_ms,
+                 loop->turn_ended_ms - loop->turn_began_ms);
+    loop->turn_began_ms = MOMENT_NEVER;
     safe_ms = shard_take_delivered(loop->shard);
     if (safe_ms != 0) {
         metrics_took(&loop->options.shard.metrics->deliver_ms,
@@ -509,9 +560,10 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
     loop->options = *options;
     loop->options.surplus = &surplus;
     loop->options.shard.config = options->config;
-    loop->timer_at_ms = MOMENT_NEVER;
+    loop->timer_at_ms = loop->turn_began_ms = MOMENT_NEVER;
     log_page_init(&loop->page);
     list_init(&loop->surveys.tasks);
+    list_init(&loop->parked);
     check(uv_loop_init(&loop->uv) == 0);
     loop->uv.data = loop;
     loop->poller = poller_hold(&loop->uv);

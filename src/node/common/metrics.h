@@ -300,7 +300,10 @@
       "Time from committing events to sending them to subscribers")      \
     X(replay_ms,                                                         \
       "histogram",                                                       \
-      "Time from the start of a replay until the subscription is live")
+      "Time from the start of a replay until the subscription is live")  \
+    X(turn_ms,                                                           \
+      "histogram",                                                       \
+      "Time that a shard works before it looks for input again")
 
 /* X(name, kind, help): those that somebody writes who knows them when they are
  * asked for, with metrics_family() and metrics_sample(). */

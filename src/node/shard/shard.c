@@ -513,6 +513,12 @@ bool shard_wants_read(const struct client *client)
     return client_wants_read(client);
 }
 
+bool shard_is_newcomer(const struct client *client)
+{
+    return client->state == CLIENT_WS_OPEN && client->subscription_count == 0 &&
+           !client->has_published;
+}
+
 bool shard_next_read(struct shard *shard, void **ret_socket)
 {
     struct client *c;

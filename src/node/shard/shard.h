@@ -178,6 +178,10 @@ void shard_take_publishes(struct shard *shard, struct list *out);
  * same are kept, up to a bound at which the client is closed. */
 bool shard_wants_read(const struct client *client);
 
+/* Whether it is a WebSocket that has no subscription and has not published, so
+ * that no user notices yet if its input waits. */
+bool shard_is_newcomer(const struct client *client);
+
 /* A socket to read again although this turn sent it nothing. A caller that asks
  * shard_wants_read() only after a send calls this until it returns false. */
 bool shard_next_read(struct shard *shard, void **ret_socket);

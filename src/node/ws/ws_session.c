@@ -101,6 +101,7 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     }
     if (problem == PROBLEM_NONE) {
         c->publishes_in_flight++;
+        c->has_published = true;
         shard_count(c->shard, publishes, 1);
     }
     if (pace_delay(c, problem, msg->text) != problem) {
