@@ -7,6 +7,7 @@
 #include "base/container/list.h"
 #include "base/hash.h"
 #include "base/inlining.h"
+#include "base/text.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/http/http_request.h"
 #include "proto/json/json_value.h"
@@ -138,8 +139,10 @@ static size_t cookies_of(const struct http_request *r,
 /* A browser adds these by itself on a site behind a password. */
 static bool is_site_login(struct bytes authorization)
 {
-    return bytes_starts_with(authorization, bytes_text("Basic ")) ||
-           bytes_starts_with(authorization, bytes_text("Negotiate "));
+    return text_starts_nocase(authorization, "basic ") ||
+           text_starts_nocase(authorization, "digest ") ||
+           text_starts_nocase(authorization, "negotiate ") ||
+           text_starts_nocase(authorization, "ntlm ");
 }
 
 /* A site's login hides a cookie only if an authorizer can check that login. */
