@@ -108,6 +108,10 @@ bool replay_request_take(struct bytes name,
     if (word == WORD_COUNT) {
         return false;
     }
+    if (words[word].kind == REPLAY_ALL && query_is_false(value)) {
+        *ret_problem = PROBLEM_NONE;
+        return true;
+    }
     *ret_problem = ret->kind != REPLAY_NONE ? PROBLEM_REPLAY_MALFORMED
                                             : take_value(word, value, ret);
     return true;
