@@ -229,6 +229,13 @@ static void timeout(struct client *client, struct moment now)
         client_abort(client);
         return;
     }
+    if (client->unwelcome) { /* it had only a moment, for that reason */
+        enum problem why = client->refusal;
+
+        http_answer_fault(
+            client, now, problem_status(why), problem_message_http(why));
+        return;
+    }
     shard_count(client->shard, http_faults, 1);
     http_answer_fault(client, now, 408, "The request took too long to arrive");
 }
