@@ -39,7 +39,7 @@ struct archive_search {
     uint64_t since_ms; /* older items are left out */
 
     /* Gets the items of a key newest first, and rarely another item. True ends
-     * the search. */
+     * the search. NULL: the first item ends it. */
     archive_match *match;
     void *context;
 };

@@ -243,7 +243,8 @@ static bool match_stamp(struct archive_reader *r,
     for (bool more = seek_number(r, ARCHIVE_ITEMS, stamp);
          more && number_at(r->key, 0) == stamp;
          more = move(r, ARCHIVE_ITEMS, MDB_NEXT)) {
-        if (take_item(r, &item) && s->match(s->context, item)) {
+        if (take_item(r, &item) &&
+            (s->match == NULL || s->match(s->context, item))) {
             return true;
         }
     }
@@ -270,13 +271,6 @@ static bool search(struct archive *a, const struct archive_search *s)
     return found;
 }
 
-static bool matches_any(void *context, struct bytes item)
-{
-    (void)context;
-    (void)item;
-    return true;
-}
-
 /* A list must fail rather than leave out an item that is damaged. */
 static int next_id(struct archive *a, uint64_t *id)
 {
@@ -290,9 +284,7 @@ static int next_id(struct archive *a, uint64_t *id)
     found = move(&r, ARCHIVE_INDEX, MDB_GET_BOTH_RANGE);
     *id = found ? number_at(r.value, 0) : *id;
     if (found &&
-        !match_stamp(&r,
-                     ~number_at(r.value, 1),
-                     &(struct archive_search){.match = matches_any}) &&
+        !match_stamp(&r, ~number_at(r.value, 1), &(struct archive_search){0}) &&
         r.error == 0) {
         r.error = MDB_CORRUPTED;
     }

@@ -68,14 +68,6 @@ static struct bytes get(struct log *log, MDB_txn *txn, const char *key)
                : bytes_of(NULL, 0);
 }
 
-static int delete_key(struct log *log, MDB_txn *txn, const char *name)
-{
-    MDB_val key = log_txn_key(name);
-    int error = mdb_del(txn, log->meta, &key, NULL);
-
-    return error == MDB_NOTFOUND ? 0 : error;
-}
-
 /* All of the words, or none. */
 static bool take(struct bytes *value, uint64_t *words, size_t count)
 {
@@ -221,7 +213,8 @@ static int save_breaks(struct log *log, MDB_txn *txn, bool forks)
     const char *key = forks ? KEY_FORKS : KEY_BREAKS;
 
     log_break_print(log, forks, &b);
-    return b.len > 0 ? put(log, txn, key, &b) : delete_key(log, txn, key);
+    return b.len > 0 ? put(log, txn, key, &b)
+                     : log_txn_delete_key(txn, log->meta, key);
 }
 
 int log_loss_store_save(struct log *log,
@@ -275,7 +268,7 @@ int log_loss_store_forgotten(struct log *log, MDB_txn *txn)
         buffer_u64(&b, ended_ms);
     }
     return b.len > 0 ? put(log, txn, KEY_FORGOTTEN, &b)
-                     : delete_key(log, txn, KEY_FORGOTTEN);
+                     : log_txn_delete_key(txn, log->meta, KEY_FORGOTTEN);
 }
 
 void log_loss_store_committed(struct log *log)
@@ -295,7 +288,7 @@ void log_loss_store_committed(struct log *log)
 int log_loss_store_outdate(struct log *log, MDB_txn *txn)
 {
     CLEANUP(buffer_done) struct buffer b = {.cap = SIZE_MAX / 4};
-    int error = delete_key(log, txn, KEY_NAMES);
+    int error = log_txn_delete_key(txn, log->meta, KEY_NAMES);
     struct bytes value = get(log, txn, KEY_STREAMS);
 
     if (error != 0 || value.len < sizeof(uint64_t)) {

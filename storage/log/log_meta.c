@@ -54,14 +54,6 @@ static bool get_u64(struct log *log,
 }
 
 /* It is no error if the key does not exist. */
-static int delete_key(struct log *log, MDB_txn *txn, const char *name)
-{
-    MDB_val key = log_txn_key(name);
-    int error = mdb_del(txn, log->meta, &key, NULL);
-
-    return error == MDB_NOTFOUND ? 0 : error;
-}
-
 static int put_entries(struct log *log,
                        MDB_txn *txn,
                        const char *name,
@@ -344,8 +336,9 @@ int log_meta_save_format(struct log *log,
 {
     uint64_t format = engine ? LOG_FORMAT_ENGINE : LOG_FORMAT_VERSION;
     unsigned raised = log->format.raised;
-    int error = journal != NULL ? save_journal(log, txn, format, journal)
-                                : delete_key(log, txn, KEY_JOURNAL);
+    int error = journal != NULL
+                    ? save_journal(log, txn, format, journal)
+                    : log_txn_delete_key(txn, log->meta, KEY_JOURNAL);
 
     if (error == 0) {
         error = put_u64(log,
@@ -546,7 +539,7 @@ int log_meta_save_visible(struct log *log,
     size_t len;
 
     if (log->visible.all) {
-        return delete_key(log, txn, KEY_SHOWN);
+        return log_txn_delete_key(txn, log->meta, KEY_SHOWN);
     }
     len = log_meta_encode_shown(log, events, count, words) * sizeof(words[0]);
     return log_txn_put_key(txn, log->meta, KEY_SHOWN, words, len);
@@ -568,7 +561,7 @@ int log_meta_create(struct log *log, MDB_txn *txn, uint64_t new_origin)
 
 int log_meta_rename(struct log *log, MDB_txn *txn, uint64_t new_origin)
 {
-    int error = delete_key(log, txn, KEY_RESERVED);
+    int error = log_txn_delete_key(txn, log->meta, KEY_RESERVED);
 
     check(event_origin_node(new_origin) == new_origin && new_origin != 0);
     return error != 0 ? error : put_u64(log, txn, KEY_ORIGIN, new_origin);

@@ -114,6 +114,17 @@ static inline int log_txn_put_key(
     return error != 0 ? error : mdb_put(txn, dbi, &key, &value, 0);
 }
 
+/* An absent key is no error. */
+static inline int log_txn_delete_key(MDB_txn *txn,
+                                     MDB_dbi dbi,
+                                     const char *name)
+{
+    MDB_val key = log_txn_key(name);
+    int error = mdb_del(txn, dbi, &key, NULL);
+
+    return error == MDB_NOTFOUND ? 0 : error;
+}
+
 /* False: it is absent. */
 static inline bool log_txn_get_key(MDB_txn *txn,
                                    MDB_dbi dbi,

@@ -256,13 +256,6 @@ bool erasure_archive_row_covers(struct archive *a,
            s.covered;
 }
 
-static bool match_any(void *context, struct bytes item)
-{
-    (void)context;
-    (void)item;
-    return true;
-}
-
 /* A digest leads to a random page. A live record is spared that, unless an
  * erasure names its number in some epoch. If it is a retry's copy,
  * erasure_copies finds it. */
@@ -271,11 +264,11 @@ static bool skips_digests(struct archive *a, const struct erasure_event *event)
     const uint64_t row[] = {htole64(event->origin), htole64(event->sequence)};
 
     return event_is_engine(event->sequence) && event->time_ms > a->newest_ms &&
-           !a->search(a,
-                      &(struct archive_search){
-                          ARCHIVE_TERM,
-                          term_of(bytes_of(row, sizeof(row)), ROW_COVERS),
-                          .match = match_any});
+           !a->search(
+               a,
+               &(struct archive_search){
+                   ARCHIVE_TERM,
+                   .key = term_of(bytes_of(row, sizeof(row)), ROW_COVERS)});
 }
 
 bool erasure_archive_name_covers(struct archive *a,
