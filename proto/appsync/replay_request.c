@@ -65,7 +65,10 @@ enum problem replay_request_read(struct json *reader,
     enum problem problem = PROBLEM_NONE;
     struct json_token name;
 
-    *ret = (struct replay_request){.kind = REPLAY_NONE};
+    /* Assigning the struct would clear the cursor's 11 KB. */
+    ret->kind = REPLAY_NONE;
+    ret->complete = false;
+    ret->count = 0;
     if (first.type != JSON_OBJECT_BEGIN) {
         (void)json_skip(reader, first);
         return PROBLEM_REPLAY_MALFORMED;

@@ -427,8 +427,10 @@ bool replay_find_resumed(struct shard *shard,
     bool accepted = scope_accepts(scope, options->config, after);
     struct vector have;
 
-    *ret = (struct replay_start){
-        .resumed = true, .first = true, .position.latest.from_cursor = true};
+    /* Assigning the struct would clear the vector's 8 KB. */
+    memset(ret, 0, offsetof(struct replay_start, at.entries));
+    ret->resumed = ret->first = true;
+    ret->position.latest.from_cursor = true;
     ret->stored_place = lookup->vector(lookup->context, &have);
     if (apis_count_latest(options->config, pattern, 1) > 0) {
         ret->position.horizon = ret->stored_place;
