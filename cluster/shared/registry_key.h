@@ -3,11 +3,11 @@
 #ifndef CLUSTER_SHARED_REGISTRY_KEY_H
 #define CLUSTER_SHARED_REGISTRY_KEY_H
 
+#include "base/check.h"
 #include "base/text.h"
 #include "cluster/shared/registry.h"
 
-#include <inttypes.h>
-#include <stdio.h>
+#include <string.h>
 
 /* The text lasts until the end of the enclosing block. */
 #define REGISTRY_KEY(prefix, id) \
@@ -15,7 +15,12 @@
 
 static inline char *registry_key(char *ret, const char *prefix, uint64_t id)
 {
-    (void)snprintf(ret, REGISTRY_KEY_BYTES_MAX, "%s%016" PRIx64, prefix, id);
+    size_t len = strlen(prefix);
+
+    check(len + 16 < REGISTRY_KEY_BYTES_MAX);
+    memcpy(ret, prefix, len + 1);
+    text_hex_digits(id, 16, ret + len);
+    ret[len + 16] = '\0';
     return ret;
 }
 
