@@ -122,19 +122,22 @@ void text_base64url_encode(struct bytes bytes, char *out)
 {
     static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
                                    "abcdefghijklmnopqrstuvwxyz0123456789-_";
-    uint32_t bits = 0;
-    unsigned bit_count = 0;
+    const uint8_t *at = bytes.data;
+    size_t left = bytes.len;
+    uint32_t bits;
 
-    for (size_t i = 0; i < bytes.len; i++) {
-        bits = bits << 8 | bytes.data[i];
-        bit_count += 8;
-        while (bit_count >= 6) {
-            bit_count -= 6;
-            *out++ = alphabet[bits >> bit_count & 63];
-        }
+    for (; left >= 3; at += 3, left -= 3) {
+        bits = (uint32_t)at[0] << 16 | (uint32_t)at[1] << 8 | at[2];
+        *out++ = alphabet[bits >> 18];
+        *out++ = alphabet[bits >> 12 & 63];
+        *out++ = alphabet[bits >> 6 & 63];
+        *out++ = alphabet[bits & 63];
     }
-    if (bit_count > 0) {
-        *out = alphabet[bits << (6 - bit_count) & 63];
+    if (left > 0) {
+        bits = (uint32_t)at[0] << 16 | (left > 1 ? (uint32_t)at[1] << 8 : 0);
+        for (size_t i = 0; i <= left; i++) {
+            out[i] = alphabet[bits >> (18 - 6 * i) & 63];
+        }
     }
 }
 
@@ -352,16 +355,13 @@ void text_uuid(const uint8_t id[16], char out[TEXT_UUID_LEN])
 
 bool text_is_uuid(struct bytes text)
 {
-    uint64_t digit;
-
     if (text.len != TEXT_UUID_LEN) {
         return false;
     }
     for (size_t i = 0; i < text.len; i++) {
         bool dash = i == 8 || i == 13 || i == 18 || i == 23;
 
-        if (dash ? text.data[i] != '-'
-                 : !text_hex_u64(bytes_of(text.data + i, 1), &digit)) {
+        if (dash ? text.data[i] != '-' : hex_digit(text.data[i]) < 0) {
             return false;
         }
     }
