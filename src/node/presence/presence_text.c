@@ -76,6 +76,23 @@ bool presence_text_wish(struct bytes json, struct presence_wish *ret)
  * The user comes from the identity that handlers see. A name that is too long
  * to show is replaced by its hash, as in a grant's id. */
 
+static void open_member(const char *member, struct buffer *out)
+{
+    buffer_text(out, ",\"");
+    buffer_text(out, member);
+    buffer_text(out, "\":\"");
+}
+
+/* `text` needs no escapes. */
+static void print_plain(const char *member,
+                        const char *text,
+                        struct buffer *out)
+{
+    open_member(member, out);
+    buffer_text(out, text);
+    buffer_u8(out, '"');
+}
+
 static void print_name(const char *member,
                        const char *name,
                        const char *kind,
@@ -83,7 +100,7 @@ static void print_name(const char *member,
 {
     char room[GRANT_USER_BYTES_MAX + 1];
 
-    buffer_printf(out, ",\"%s\":\"", member);
+    open_member(member, out);
     json_escape(grant_user_shorten(name, kind, room), out);
     buffer_u8(out, '"');
 }
@@ -97,11 +114,11 @@ static void print_key(const struct grant *grant,
     struct grant named;
 
     if (grant->terms.mode != AUTH_AWS_LAMBDA || user == NULL) {
-        buffer_printf(out, ",\"key\":\"%s\"", grant->id);
+        print_plain("key", grant->id, out);
         return;
     }
     grant_init(&named, AUTH_AWS_LAMBDA, 0, bytes_text(user));
-    buffer_printf(out, ",\"key\":\"%s\"", named.id);
+    print_plain("key", named.id, out);
     grant_done(&named);
 }
 
@@ -124,9 +141,8 @@ static void presence_user_print(const struct grant *grant,
         json_value_string(json_value_find(buffer_view(&identity), "issuer"));
     print_key(grant, user, out);
     print_name("user", user != NULL ? user : grant->id, "id", out);
-    buffer_printf(out,
-                  ",\"mode\":\"%s\"",
-                  auth_rules_mode_name((enum auth_mode)grant->terms.mode));
+    print_plain(
+        "mode", auth_rules_mode_name((enum auth_mode)grant->terms.mode), out);
     if (issuer != NULL) {
         print_name("issuer", issuer, "issuer", out);
     } else if (grant->terms.mode == AUTH_API_KEY && warrant != 0) {
