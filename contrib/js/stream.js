@@ -7,9 +7,11 @@ const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 15_000;
 const STABLE_MS = 5000; // a connection that lasts so long resets the backoff
 const SILENCE_MS = 45_000; // a node sends something every 15 seconds
+const KEEPALIVE_MIN_MS = 14_500; // and its comments are at least so far apart
 const OVERLAP_MS = 2000;
 const TIMER_MAX_MS = 2 ** 31 - 1;
-const HEALTHY_MS = 30_000; // a page that works so long may reload again
+const RELOAD_PAUSE_MIN_MS = 30_000;
+const RELOAD_PAUSE_MAX_MS = 900_000;
 
 /** @typedef {{type: string, data?: string, id?: string}} Message */
 
@@ -94,24 +96,40 @@ class Connection {
     messages = [];
     /** @type {Connection | undefined} The one that continues after this. */
     next;
-    heardAt = 0;
+    /** @type {Message[]} The gaps that came before `live`. */
+    openingGaps = [];
+    /** @type {{identifier: string, time: string} | undefined} After `live`. */
+    firstEvent;
+    eventTime = 0; // of the last delivered event, by the nodes' clocks
     liveAt = 0;
     renewAt = Infinity;
+    // The node had sent what has been read, and nothing else, at this time or
+    // later. The time of arrival says nothing, since the network may be slow.
+    #sentAt = performance.now();
+    #expiresAt = 0;
+    #comments = 0;
+    /** @type {Promise<boolean> | undefined} */
+    #reading;
     /** @type {ReadableStreamDefaultReader<Uint8Array> | undefined} */
     #reader;
     #decoder = new TextDecoder();
     #rest = '';
 
-    /** @param {AbortSignal} signal */
-    constructor(signal) {
+    /**
+     * @param {AbortSignal} signal
+     * @param {boolean} [replacing] Whether an older connection is still open.
+     */
+    constructor(signal, replacing = false) {
         this.request = childOf(signal);
+        this.replacing = replacing;
     }
 
     /**
      * @param {URL} url
      * @param {RequestCredentials} credentials
+     * @param {number} renewedAt
      */
-    async open(url, credentials) {
+    async open(url, credentials, renewedAt) {
         const response = await watched(fetch(url, {
             credentials,
             cache: 'no-store',
@@ -124,21 +142,30 @@ class Connection {
         if (status !== 200 || !type.startsWith('text/event-stream')) {
             const body = await watched(response.json(), this.request)
                 .catch(() => null);
-            const reason = body?.errors?.[0]?.message ?? 'no event stream';
+            const {message, errorType} = body?.errors?.[0] ?? {};
+            const reason = headers.get('weir-hint') || message || errorType ||
+                'no event stream';
 
             throw new StatusError(
                 status, `${url.pathname}: ${status}, ${reason}`, response);
         }
         const seconds = Number(headers.get('weir-expires-in') ?? Infinity);
 
-        // After 40 to 50 percent of the token's life.
-        this.renewAt =
-            performance.now() + seconds * (400 + 100 * Math.random());
+        // After 40 to 50 percent of the token's life. A reconnect must not
+        // postpone that, since the cookie may be another user's by now.
+        this.renewAt = renewedAt + seconds * (400 + 100 * Math.random());
+        this.#expiresAt = this.#sentAt + seconds * 1000;
         this.#reader = response.body?.getReader();
     }
 
     // Adds to `messages`, and returns false once the connection has ended.
-    async read() {
+    read() {
+        return this.#reading ??= this.#readChunk().finally(() => {
+            this.#reading = undefined;
+        });
+    }
+
+    async #readChunk() {
         const chunk = this.#reader &&
             await watched(this.#reader.read(), this.request).catch(() => null);
 
@@ -148,7 +175,6 @@ class Connection {
         const text = this.#decoder.decode(chunk.value, {stream: true});
         const blocks = (this.#rest + text).split('\n\n');
 
-        this.heardAt = performance.now();
         this.#rest = blocks.pop() ?? '';
         for (const block of blocks) {
             // Without `raw`, a node sends each field on one line.
@@ -156,7 +182,11 @@ class Connection {
                 .find((line) => line.startsWith(`${name}: `))
                 ?.slice(name.length + 2);
 
-            this.messages.push({
+            // The first comment comes with the response's head.
+            if (block === ':' && this.#comments++ > 0) {
+                this.#advance(this.#sentAt + KEEPALIVE_MIN_MS);
+            }
+            this.#add({
                 type: field('event') ?? 'message',
                 data: field('data'),
                 id: field('id'),
@@ -165,15 +195,45 @@ class Connection {
         return true;
     }
 
-    /** @param {string} type */
-    has(type) {
-        return this.messages.some((message) => message.type === type);
+    /** @param {Message} message */
+    #add(message) {
+        const {type, data} = message;
+
+        if (type === 'live' && this.replacing) {
+            this.liveAt = performance.now();
+            return;
+        }
+        if (type === 'gap' && !this.liveAt && this.replacing) {
+            this.openingGaps.push(message);
+        } else if (type === 'message' && data && this.liveAt) {
+            this.firstEvent ??= JSON.parse(data);
+        } else if (type === 'end' && data?.includes('Token has expired')) {
+            this.#advance(this.#expiresAt);
+        }
+        this.messages.push(message);
     }
 
-    // Whether `next` has a gap that this connection may not have filled yet.
-    isNeeded() {
-        return !this.next || this.next.has('gap') &&
-            this.heardAt < this.next.liveAt + OVERLAP_MS;
+    /** @param {number} sentAt */
+    #advance(sentAt) {
+        this.#sentAt = Math.min(sentAt, performance.now());
+    }
+
+    /**
+     * Whether `next` has a gap that this connection may not have filled yet.
+     * It has filled it once it brings something that the node sent OVERLAP_MS
+     * after `next` began, which allows for another node's order of events.
+     * @param {Set<string>} delivered
+     */
+    isNeeded(delivered) {
+        if (!this.next) {
+            return true;
+        }
+        const {openingGaps, liveAt, firstEvent} = this.next;
+        const passed = firstEvent && delivered.has(firstEvent.identifier) &&
+            this.eventTime >= Date.parse(firstEvent.time) + OVERLAP_MS;
+
+        return openingGaps.length > 0 && !passed &&
+            this.#sentAt < liveAt + OVERLAP_MS;
     }
 }
 
@@ -193,6 +253,8 @@ export class WeirEventSource extends EventTarget {
     /** @type {((event: Event) => void) | null} */
     onerror = null;
     #renewUrl;
+    #renewedAt = 0;
+    #renewAt = Infinity;
     #life = new AbortController(); // until close()
     #visit = new AbortController(); // until the page is left
     /** @type {Set<string>} Identifiers that the next connection may repeat. */
@@ -237,9 +299,8 @@ export class WeirEventSource extends EventTarget {
         }, options);
         // The user may have logged out in another tab.
         globalThis.document?.addEventListener('visibilitychange', () => {
-            if (!document.hidden && this.readyState === this.OPEN) {
-                this.#renew(this.#visit.signal)
-                    .catch((error) => this.#failIfFinal(error));
+            if (!document.hidden) {
+                this.#checkLogin();
             }
         }, options);
         this.#run();
@@ -266,6 +327,8 @@ export class WeirEventSource extends EventTarget {
             try {
                 if (renew) {
                     await this.#renew(signal);
+                } else if (performance.now() > this.#renewAt) {
+                    this.#checkLogin();
                 }
                 await this.#open(connection);
                 const openedAt = performance.now();
@@ -291,6 +354,12 @@ export class WeirEventSource extends EventTarget {
                 await sleep(backoff(failures, error), signal);
             }
         }
+    }
+
+    // Nothing waits for this renewal, since the cookie may still be valid.
+    #checkLogin() {
+        this.#renew(this.#visit.signal)
+            .catch((error) => this.#failIfFinal(error));
     }
 
     /** @param {AbortSignal} signal */
@@ -319,24 +388,22 @@ export class WeirEventSource extends EventTarget {
         } finally {
             request.abort();
         }
+        this.#renewedAt = performance.now();
         this.dispatchEvent(new Event('renew'));
     }
 
-    /**
-     * @param {Connection} connection
-     * @param {boolean} [tellLive]
-     */
-    #open(connection, tellLive = false) {
+    /** @param {Connection} connection */
+    #open(connection) {
         const url = new URL(this.#request);
 
         if (this.lastEventId) {
             url.searchParams.set('lastEventId', this.lastEventId);
         }
-        if (tellLive) {
+        if (connection.replacing) {
             url.searchParams.set('live', 'true');
         }
-        return connection.open(
-            url, this.withCredentials ? 'include' : 'same-origin');
+        return connection.open(url,
+            this.withCredentials ? 'include' : 'same-origin', this.#renewedAt);
     }
 
     /**
@@ -352,19 +419,20 @@ export class WeirEventSource extends EventTarget {
         this.readyState = this.OPEN;
         this.dispatchEvent(new Event('open'));
         for (; connection; connection = connection.next) {
+            this.#renewAt = connection.renewAt;
             this.#replace(connection, signal);
             do {
                 for (const message of connection.messages.splice(0)) {
                     if (!signal.aborted) {
-                        this.#deliver(message);
+                        this.#deliver(message, connection);
                     }
                 }
-            } while (connection.isNeeded() && await connection.read());
+            } while (connection.isNeeded(this.#delivered) &&
+                await connection.read());
             connection.request.abort();
             this.#overlapping = false;
-            if (connection.next && !connection.isNeeded()) {
-                connection.next.messages.filter(({type}) => type === 'gap')
-                    .forEach((gap) => delete gap.data);
+            if (!connection.isNeeded(this.#delivered)) {
+                connection.next?.openingGaps.forEach((gap) => delete gap.data);
             }
         }
     }
@@ -372,8 +440,8 @@ export class WeirEventSource extends EventTarget {
     /**
      * Opens the next connection before the token of `old` expires. Without
      * history it starts with a gap for the time that it took to connect. Those
-     * events come on `old`, which therefore stays until it has been heard
-     * OVERLAP_MS later. If it ends sooner, the page gets the gap.
+     * events come on `old`, which therefore stays until it has brought them.
+     * If it ends before that is certain, the page gets the gap.
      * @param {Connection} old
      * @param {AbortSignal} signal
      */
@@ -386,7 +454,7 @@ export class WeirEventSource extends EventTarget {
         await sleep(
             Math.max(RETRY_MIN_MS, old.renewAt - performance.now()), ended);
         for (let failures = 0; !ended.aborted; failures++) {
-            const next = new Connection(signal);
+            const next = new Connection(signal, true);
             const cancel = () => next.request.abort();
 
             ended.addEventListener('abort', cancel);
@@ -398,19 +466,21 @@ export class WeirEventSource extends EventTarget {
                 }
                 this.#delivered.clear();
                 this.#overlapping = true;
-                await this.#open(next, true);
-                while (!next.has('live')) {
+                await this.#open(next);
+                while (!next.liveAt) {
                     if (!await next.read()) {
                         throw new Error('The connection has ended');
                     }
                 }
-                next.messages =
-                    next.messages.filter(({type}) => type !== 'live');
-                next.liveAt = performance.now();
                 ended.removeEventListener('abort', cancel);
                 old.next = next;
-                if (!old.isNeeded()) {
+                if (!old.isNeeded(this.#delivered)) {
                     old.request.abort();
+                }
+                while (!ended.aborted && !next.firstEvent) {
+                    if (!await next.read()) {
+                        break;
+                    }
                 }
                 return;
             } catch (error) {
@@ -425,15 +495,19 @@ export class WeirEventSource extends EventTarget {
         }
     }
 
-    /** @param {Message} message */
-    #deliver({type, data, id}) {
+    /**
+     * @param {Message} message
+     * @param {Connection} connection
+     */
+    #deliver({type, data, id}, connection) {
         this.lastEventId = id ?? this.lastEventId;
         if (data === undefined) {
             return;
         }
         if (type === 'message') {
-            const {channel, event, identifier} = JSON.parse(data);
+            const {channel, event, identifier, time} = JSON.parse(data);
 
+            connection.eventTime = Date.parse(time);
             if (this.#delivered.delete(identifier)) {
                 return;
             }
@@ -482,35 +556,69 @@ function loadType() {
     return load?.type;
 }
 
-/** @type {Set<string>} Why this page has wanted to reload. */
-const troubles = new Set();
-
 /**
- * Reloads the page, unless the last reload for this cause has not helped.
- * @param {'gap' | 'failed'} cause
- * @param {boolean} helped Whether it is known to have helped.
+ * Resolves to whether a GET of this page would show it or a login, as soon as
+ * the application responds.
+ * @param {AbortSignal} signal
  */
-function reloadOnce(cause, helped) {
-    troubles.add(cause);
-    try {
-        if (helped || !sessionStorage.getItem(`weir-reloaded-${cause}`)) {
-            sessionStorage.setItem(`weir-reloaded-${cause}`, 'true');
-            location.reload();
+async function isPageAvailable(signal) {
+    for (let failures = 0; !signal.aborted; failures++) {
+        const request = childOf(signal);
+        const response = await watched(fetch(location.href, {
+            cache: 'reload', // so that the navigation finds no older copy
+            headers: {accept: 'text/html'},
+            redirect: 'manual', // its status is 0
+            signal: request.signal,
+        }).then(async (it) => {
+            await it.arrayBuffer();
+            return it;
+        }), request).catch(() => undefined);
+        const error =
+            response && new StatusError(response.status, '', response);
+
+        request.abort();
+        if (error?.final) {
+            return error.status < 400 || [401, 403].includes(error.status);
         }
-    } catch (error) {
-        console.warn('weir-stream needs sessionStorage to reload', error);
+        await sleep(backoff(failures, error), signal);
     }
+    return false;
 }
 
-function allowReloads() {
-    try {
-        for (const cause of ['gap', 'failed']) {
-            if (!troubles.has(cause)) {
-                sessionStorage.removeItem(`weir-reloaded-${cause}`);
-            }
-        }
-    } catch {
-        // reloadOnce() reports this when it matters.
+// location.reload() would repeat the POST that a page is the response to.
+function getPageAgain() {
+    const {href} = location;
+
+    // With a fragment, a navigation to the same address would only scroll.
+    if (href.includes('#')) {
+        const other = new URL(href);
+
+        other.search += '&';
+        history.replaceState(history.state, '', other);
+    }
+    location.replace(href);
+}
+
+/**
+ * Reloads the page once the application responds, and once the pause after the
+ * last reload for this cause is over. The pause doubles if that has not helped.
+ * @param {string} cause
+ * @param {AbortSignal} signal
+ */
+async function reload(cause, signal) {
+    const key = `weir-reload ${cause} ${location.pathname}`;
+    const {at = 0, pauseMs = 0} =
+        JSON.parse(sessionStorage.getItem(key) ?? '{}');
+    const waitMs = Math.min(pauseMs, at + pauseMs - Date.now());
+
+    await sleep(Math.max(0, waitMs), signal);
+    if (await isPageAvailable(signal) && !signal.aborted) {
+        sessionStorage.setItem(key, JSON.stringify({
+            at: Date.now(),
+            pauseMs: waitMs > 0 ? Math.min(2 * pauseMs, RELOAD_PAUSE_MAX_MS)
+                : RELOAD_PAUSE_MIN_MS,
+        }));
+        getPageAgain();
     }
 }
 
@@ -524,14 +632,16 @@ function render(html, target, swap, source) {
     const {htmx, Turbo} =
         /** @type {{htmx?: any, Turbo?: any}} */ (globalThis);
 
-    if (Turbo && /^\s*<turbo-stream[\s>]/.test(html)) {
+    if (swap === 'textContent') {
+        target.textContent = html; // htmx 4 would parse it
+    } else if (Turbo && /^\s*<turbo-stream[\s>]/.test(html)) {
         Turbo.renderStreamMessage(html);
     } else if (htmx?.version.startsWith('2.')) {
         htmx.swap(target, html, {swapStyle: swap, settleDelay: 0},
             {contextElement: source});
     } else if (htmx) {
         htmx.swap({text: html, target, swap, sourceElement: source});
-    } else if (['innerHTML', 'outerHTML', 'textContent'].includes(swap)) {
+    } else if (['innerHTML', 'outerHTML'].includes(swap)) {
         Object.assign(target, {[swap]: html});
     } else if (swap !== 'none') {
         target.insertAdjacentHTML(/** @type {InsertPosition} */ (swap), html);
@@ -540,11 +650,12 @@ function render(html, target, swap, source) {
 
 // A server that imports this module has no HTMLElement.
 class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
-    static observedAttributes = ['src'];
+    static observedAttributes = ['src', 'state'];
     /** @type {WeirEventSource | undefined} */
     #source;
-    /** @type {ReturnType<typeof setTimeout> | undefined} */
-    #healthy;
+    /** @type {Map<string, AbortController>} Those that wait, by cause. */
+    #reloads = new Map();
+    #state = ''; // the last one other than `stale`
     #src = '';
     #cursor = '';
 
@@ -556,14 +667,20 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
         if (this.#source && this.isConnected &&
             this.getAttribute('src') !== this.#src) {
             this.#start();
+        } else if (this.#source && !this.hasAttribute('state')) {
+            this.#setState(this.#state); // a morph has removed it
         }
     }
 
     disconnectedCallback() {
         this.#cursor = this.#source?.lastEventId ?? '';
         this.#source?.close();
-        clearTimeout(this.#healthy);
-        this.#healthy = undefined;
+        // An element that was only moved still needs its reload.
+        queueMicrotask(() => {
+            if (!this.isConnected) {
+                this.#reloads.forEach((waiting) => waiting.abort());
+            }
+        });
         removeEventListener('pagehide', this.#hide);
     }
 
@@ -620,6 +737,9 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
 
     /** @param {string} state */
     #setState(state) {
+        if (state !== 'stale') {
+            this.#state = state;
+        }
         if (this.getAttribute('state') !== 'stale' || state === 'failed') {
             this.setAttribute('state', state);
         }
@@ -636,9 +756,6 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     }
 
     #opened() {
-        // A page to which the user has navigated is no part of a loop.
-        this.#healthy ??=
-            setTimeout(allowReloads, loadType() === 'reload' ? HEALTHY_MS : 0);
         this.#setState('open');
         this.#tell('open', {});
     }
@@ -684,10 +801,14 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
      */
     #giveUp(cause, state, detail) {
         this.#setState(state);
-        if (this.#tell(cause, detail) &&
+        if (this.#tell(cause, detail) && !this.#reloads.has(cause) &&
             this.getAttribute('reload') !== 'false') {
-            // A lasting refusal would not have let the stream open.
-            reloadOnce(cause, cause === 'failed' && Boolean(this.#healthy));
+            const waiting = new AbortController();
+
+            this.#reloads.set(cause, waiting);
+            reload(cause, waiting.signal)
+                .catch((error) => console.warn('weir-stream: no reload', error))
+                .finally(() => this.#reloads.delete(cause));
         }
     }
 }

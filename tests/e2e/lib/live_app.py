@@ -6,6 +6,7 @@ import contextlib
 import html
 import http.server
 import queue
+import re
 import select
 import socket
 import threading
@@ -50,6 +51,9 @@ class App(http.server.ThreadingHTTPServer):
         self.user = "ann"  # who has logged in
         self.token_s = 600
         self.connect_s = 0  # how long a stream takes to reach the node
+        self.flowing = threading.Event()  # the first stream's network
+        self.flowing.set()
+        self.message_s = 0  # how long each of its messages takes
         self.body, self.attributes, self.query, self.extra = BODY, "", "", ""
         self.after = None  # a cursor in place of the right one
         self.answers = collections.defaultdict(list)  # the next ones, by path
@@ -60,6 +64,7 @@ class App(http.server.ThreadingHTTPServer):
 
     def __exit__(self, *_):
         self.shutdown()
+        self.flowing.set()
         self.cut()
         self.server_close()
 
@@ -116,6 +121,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def forward(self):
         app = self.server
+        first = app.count("/event/stream") == 1
         time.sleep(app.connect_s)
         with socket.create_connection((app.node.host, app.node.port)) as node:
             node.sendall(f"GET {self.path} HTTP/1.1\r\n".encode() + "".join(
@@ -126,19 +132,27 @@ class Handler(http.server.BaseHTTPRequestHandler):
             try:
                 while (select.select([node, self.connection], [], [])[0] ==
                        [node] and (data := node.recv(65536))):
-                    self.wfile.write(data)
+                    for message in re.split(b"(?<=\n\n)", data):
+                        if first and message:
+                            app.flowing.wait()
+                            time.sleep(app.message_s)
+                        self.wfile.write(message)
             finally:
                 app.streams.remove(self.connection)
 
     def do_POST(self):
-        """Only the page of 0.19.0 sends it."""
-        self.answer(200, fields=self.server.cookie())
+        """A form gets the page, and the page of 0.19.0 its cookie."""
+        app = self.server
+        app.requests["POST"].append(time.monotonic())
+        self.answer(200, app.page(), app.cookie())
 
     def do_GET(self):
         app = self.server
         path, _, query = self.path.partition("?")
         query = dict(urllib.parse.parse_qsl(query, keep_blank_values=True))
-        app.requests[path].append(time.monotonic())
+        # Before a reload, the script asks whether the page is available.
+        kind = "probe" if self.headers["accept"] == "text/html" else path
+        app.requests[kind].append(time.monotonic())
         if app.answers[path]:
             self.answer(*app.answers[path].pop(0))
         elif path.startswith("/event/"):
