@@ -363,18 +363,20 @@ static struct bytes charset_of(struct bytes content_type)
     return bytes_of(NULL, 0);
 }
 
-/* HTTP libraries put ISO-8859-1 or US-ASCII on UTF-8 by default, and real
- * Latin-1 with accents is hardly ever valid UTF-8. Other charsets agree on
- * ASCII, except for the wide ones, whose text has NULs or which are called UTF,
- * and those that shift with an escape. */
+bool http_head_has_default_charset(struct bytes content_type)
+{
+    return bytes_equal_nocase(charset_of(content_type), "iso-8859-1") ||
+           bytes_equal_nocase(charset_of(content_type), "us-ascii");
+}
+
+/* Other charsets agree on ASCII, except for the wide ones, whose text has NULs
+ * or which are called UTF, and those that shift with an escape. */
 bool http_head_reads_as_utf8(struct bytes content_type, struct bytes text)
 {
     struct bytes charset = charset_of(content_type);
 
     if (charset.len == 0 || bytes_equal_nocase(charset, "utf-8") ||
-        bytes_equal_nocase(charset, "utf8") ||
-        bytes_equal_nocase(charset, "iso-8859-1") ||
-        bytes_equal_nocase(charset, "us-ascii")) {
+        bytes_equal_nocase(charset, "utf8")) {
         return text_utf8_valid(text);
     }
     for (size_t i = 0; i < text.len; i++) {

@@ -153,7 +153,11 @@ struct bytes http_head_media_type(struct bytes content_type);
 /* A parameter's or cookie's value, without the double quotes around it. */
 struct bytes http_head_unquote(struct bytes value);
 
-/* Whether the bytes can be taken for UTF-8, given the type's charset. */
+/* Whether the charset is ISO-8859-1 or US-ASCII. HTTP libraries also put these
+ * on UTF-8, and real Latin-1 with accents is hardly ever valid UTF-8. */
+bool http_head_has_default_charset(struct bytes content_type);
+
+/* Whether the bytes are the same text in UTF-8 and in the type's charset. */
 bool http_head_reads_as_utf8(struct bytes content_type, struct bytes text);
 
 /* Whether it may be sent as a field's value, or as "name: value" (5.1, 5.5). */

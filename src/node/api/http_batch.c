@@ -430,7 +430,9 @@ enum problem http_batch_raw(struct client *c, struct moment now)
     problem = client_msg_event_problem(raw_event(c, text));
     if (count == 0 || count > HTTP_BATCH_MAX ||
         problem == PROBLEM_EVENT_NOT_JSON ||
-        !(text ? http_head_reads_as_utf8(type, body) : text_utf8_valid(body))) {
+        !(text && !http_head_has_default_charset(type)
+              ? http_head_reads_as_utf8(type, body)
+              : text_utf8_valid(body))) {
         problem = PROBLEM_RAW_MALFORMED;
     }
     if (problem != PROBLEM_NONE) {
