@@ -63,8 +63,10 @@ static struct client *next_to_go(struct shard *shard, size_t used)
         }
     }
     /* The other shards are taken to have the same mix. */
-    shard->crowd_changed = idle > 0 && used * idle / open >= share;
-    return shard->crowd_changed && oldest != NULL ? oldest : heaviest;
+    idle = idle > 0 ? used * idle / open : 0;
+    shard->crowd_changed = idle >= share;
+    /* Their time to speak is not at the cost of a user who holds fewer. */
+    return idle >= (oldest != NULL ? share : most) ? oldest : heaviest;
 }
 
 /* Its last output is still offered to the socket in this turn. */
