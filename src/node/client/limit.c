@@ -404,6 +404,7 @@ enum problem limit_enter_request(struct client *c,
      * bounds those that are held. */
     if (r.problem == PROBLEM_LIMIT_USER_HISTORY) {
         client_hold(c, c->shard->now);
+        r.right = RIGHT_HISTORY;
     }
     if (r.problem == PROBLEM_NONE && c->forwarded) {
         r.problem = enter_address(c, CLIENT_REQUEST);
