@@ -22,6 +22,8 @@ LIBRARIES = {
     "turbo": "@hotwired/turbo/dist/turbo.es2017-umd.js",
 }
 
+PAUSE = "<!-- pause -->"  # a response stops here for a second
+
 HEAD = """<!doctype html><html><head><title>Live</title>{library}
 <script type="module" src="/event/stream.js"></script>{extra}</head><body>"""
 
@@ -113,7 +115,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
                      (fields or {})).items():
             self.send_header(*pair)
         self.end_headers()
-        self.wfile.write(text.encode())
+        for index, part in enumerate(text.split(PAUSE)):
+            time.sleep(index > 0)
+            self.wfile.write(part.encode())
 
     def handle(self):
         with contextlib.suppress(ConnectionError):  # the page has left
