@@ -638,7 +638,9 @@ uint64_t store_acknowledging(const struct world_node *n)
     const struct commit *c =
         n->run != 0 && n->storing ? n->store->thread->commit : NULL;
 
-    return c != NULL && c->turn.commit != NULL && c->turn.answered > 0
+    return c != NULL && c->turn.commit != NULL &&
+                   c->options.progress->acknowledged ==
+                       c->sequencers[LOCAL].last_given
                ? c->sequencers[LOCAL].last_given
                : 0;
 }

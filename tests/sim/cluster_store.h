@@ -56,7 +56,8 @@ void store_take(struct world_node *n);
 void store_complete(struct world_node *n);
 
 /* The last one-copy event of the write in progress, if the node has
- * acknowledged a part of that write already; otherwise 0. */
+ * acknowledged a part of that write already, be it only a retry without an
+ * event; otherwise 0. */
 uint64_t store_acknowledging(const struct world_node *n);
 
 /* The process is about to end, which may be at any write of a turn. */
