@@ -229,6 +229,16 @@ bool excuse_caution_at(const struct check *c, unsigned nodes)
             concerned |= damagers_of(c->events[i].origin);
         }
     }
+    for (size_t i = 0; i < world->count; i++) {
+        const struct vector *low = &world->nodes[i].disk.low;
+
+        /* A source's records are not among the check's events. */
+        for (size_t k = 0; (nodes >> i & 1) != 0 && k < low->count; k++) {
+            if (event_is_engine(low->entries[k].sequence)) {
+                concerned |= damagers_of(low->entries[k].origin);
+            }
+        }
+    }
     return excuse_caution(FAULT_DAMAGE, concerned) ||
            excuse_caution(FAULT_LOST_DISK, EXCUSE_ANY_NODE);
 }
