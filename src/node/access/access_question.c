@@ -295,7 +295,7 @@ static void settle_expiry(struct access_question *q)
     } else if (q->problem == PROBLEM_NONE && (q->voided | q->unsure) == 0) {
         access_question_set_expiry(q->access, MOMENT_NEVER);
     } else if (q->extended && !q->rechecked &&
-               !problem_is_transient(q->problem) &&
+               (!problem_is_transient(q->problem) || q->lacks_context) &&
                q->access->expiry.slot != HEAP_NO_SLOT) {
         q->problem = PROBLEM_NONE; /* the denial takes effect at the expiry */
     }
@@ -413,7 +413,7 @@ void access_question_tick(struct shard *shard, access_question_end *end)
             list_push_back(&t->asking, &q->node);
             lane->asking++;
             q->left = q->voided;
-            q->voided = q->unsure = 0;
+            q->voided = q->unsure = q->lacks_context = 0;
             q->since = t->verdicts;
             q->problem = q->end_ms != 0 ? q->problem : PROBLEM_NONE;
             advance(q, end);
