@@ -20,7 +20,7 @@ EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/answers %D%/answers.mjs %D%/crowd %D%/crowd_world.py \
 	%D%/backup_load %D%/delete_ratios \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
-	%D%/syncs %D%/unconfirmed \
+	%D%/million %D%/syncs %D%/unconfirmed \
 	%D%/shards %D%/shards_locks.c %D%/slow_subscribers
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
@@ -85,7 +85,9 @@ BENCH_LOG = %D%/bench_log
 BENCH_JSON = %D%/bench_json
 BENCH_LINK = %D%/bench_link
 BENCH_WINDOW = %D%/bench_window
-EXTRA_PROGRAMS = $(BENCH_LOG) $(BENCH_JSON) $(BENCH_LINK) $(BENCH_WINDOW)
+BENCH_MILLION = %D%/million_cluster
+EXTRA_PROGRAMS = $(BENCH_LOG) $(BENCH_JSON) $(BENCH_LINK) $(BENCH_WINDOW) \
+	$(BENCH_MILLION)
 CLEANFILES += $(EXTRA_PROGRAMS)
 $(BENCH_LOG) $(BENCH_WINDOW): FLOOR = $(LINK_STORAGE)
 $(BENCH_LOG): libtap.a $(STORAGE_LIBS)
@@ -93,3 +95,23 @@ $(BENCH_JSON): FLOOR = $(LINK_PROTO) -ljson-c
 $(BENCH_JSON): libtap.a $(PROTO_LIBS)
 $(BENCH_LINK): FLOOR = $(LINK_CLUSTER)
 $(BENCH_LINK): libtap.a $(CLUSTER_LIBS)
+$(BENCH_MILLION): FLOOR = -Wl,--wrap=cluster_loop_open $(LINK_PROGRAM)
+$(BENCH_MILLION): libtap.a $(PROGRAM_LIBS)
+%C%_million_cluster_SOURCES = \
+	%D%/million.h \
+	%D%/million_backend.c \
+	%D%/million_cluster.c \
+	%D%/million_heap.c \
+	%D%/million_nodes.c \
+	%D%/million_remote.c \
+	%D%/million_requests.c \
+	%D%/million_sockets.c \
+	%D%/million_threads.c \
+	%D%/million_users.c
+
+# One node of a million users; see tests/bench/million --help.
+MILLION_OPTIONS =
+.PHONY: million
+million: all
+	@$(MAKE) $(AM_MAKEFLAGS) -s $(BENCH_MILLION)
+	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/million $(MILLION_OPTIONS)
