@@ -46,24 +46,50 @@ static void unlock(void *context, bool changed)
     pthread_mutex_unlock(&((struct server_lock *)context)->mutex);
 }
 
+/* The wake-ups that this thread's changes still require. */
+static _Thread_local struct {
+    bool deferred;
+    struct cluster_loop *cluster;
+    struct server_shared *server;
+} owed;
+
+void server_shared_defer_wakes(void)
+{
+    owed.deferred = true;
+}
+
+void server_shared_wake(void)
+{
+    struct server_shared *s = owed.server;
+
+    if (owed.cluster != NULL) {
+        cluster_loop_wake(owed.cluster);
+    }
+    if (s != NULL && s->server != NULL && !atomic_exchange(&s->told, true)) {
+        mailbox_post(s->server, &(struct mail){.kind = MAIL_SHARED}, 1);
+    }
+    memset(&owed, 0, sizeof(owed));
+}
+
 static void unlock_wake_cluster(void *context, bool changed)
 {
     struct server_lock *l = context;
 
     pthread_mutex_unlock(&l->mutex);
-    if (changed && l->shared->cluster != NULL) {
-        cluster_loop_wake(l->shared->cluster);
+    if (changed) {
+        owed.cluster = l->shared->cluster;
+        if (!owed.deferred) {
+            server_shared_wake();
+        }
     }
 }
 
 static void unlock_wake_all(void *context, bool changed)
 {
-    struct server_shared *s = ((struct server_lock *)context)->shared;
-
-    unlock_wake_cluster(context, changed);
-    if (changed && s->server != NULL && !atomic_exchange(&s->told, true)) {
-        mailbox_post(s->server, &(struct mail){.kind = MAIL_SHARED}, 1);
+    if (changed) {
+        owed.server = ((struct server_lock *)context)->shared;
     }
+    unlock_wake_cluster(context, changed);
 }
 
 static struct guard new_guard(struct server_shared *s,

@@ -83,6 +83,12 @@ void server_shared_watch(struct server_shared *s,
                          struct metrics *metrics);
 void server_shared_unwatch(struct server_shared *s);
 
+/* A change of shared state wakes the threads that copy or save it. Between
+ * these two calls, the changes of the calling thread wake nobody, so that those
+ * of a whole turn share one wake-up and one frame to each peer. */
+void server_shared_defer_wakes(void);
+void server_shared_wake(void);
+
 /* Give every file the current manifest, before the log thread starts. */
 void server_shared_begin(struct server_shared *s);
 

@@ -12,6 +12,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "src/io/server/server_shared.h"
 #include "src/io/server/shard_mail.h"
 #include "src/io/server/shard_turn.h"
 #include "src/io/survey/survey_task.h"
@@ -69,6 +70,7 @@ static struct moment now(struct shard_loop *loop)
 static void step(struct shard_loop *loop, struct shard_input *in)
 {
     mailbox_resume(&loop->mailbox);
+    server_shared_defer_wakes();
     shard_step(loop->shard, now(loop), in);
     loop->turn_began_ms = smaller(loop->turn_began_ms, loop->now.mono_ms);
 }
@@ -275,6 +277,7 @@ static void on_turn_end(uv_prepare_t *handle)
     mailbox_resume(&loop->mailbox);
     loop->turn_began_ms = smaller(loop->turn_began_ms, now_ms);
     read_parked(loop, now_ms);
+    server_shared_wake();
     end_turn(loop, now_ms - smaller(now_ms, loop->turn_ended_ms));
     loop->turn_ended_ms = set_clock(loop).mono_ms;
     metrics_took(&loop->options.shard.metrics->turn_ms,
@@ -548,6 +551,7 @@ static void *run(void *argument)
 
     (void)set_clock(loop);
     uv_run(&loop->uv, UV_RUN_DEFAULT);
+    server_shared_wake();
     mailbox_post(loop->options.server, &stopped, 1);
     return NULL;
 }
