@@ -8,18 +8,24 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 /* "." and "..". */
 #define NO_DESCRIPTORS 2
 
+/* Since Linux 6.2, the size of the directory is the number of its entries. */
 static uint64_t count_descriptors(DIR *descriptors)
 {
+    struct stat directory;
     uint64_t count = 0;
 
     if (descriptors == NULL) {
         return 0;
+    }
+    if (fstat(dirfd(descriptors), &directory) == 0 && directory.st_size > 0) {
+        return (uint64_t)directory.st_size;
     }
     rewinddir(descriptors);
     while (readdir(descriptors) != NULL) {

@@ -9,8 +9,8 @@
 #include <dirent.h>
 #include <uv.h>
 
-/* How old they may be: to count the descriptors of 100,000 connections takes
- * a tenth of a second. */
+/* How old they may be: before Linux 6.2, to count the descriptors of 100,000
+ * connections takes a tenth of a second. */
 #define PROCESS_LOOK_MS 10000
 
 struct process {
