@@ -152,6 +152,15 @@ static struct loss_report lookup_lost(void *context,
     return (struct loss_report){.any = any, .trimmed = any};
 }
 
+static bool lookup_is_quiet(void *context,
+                            struct bytes channel,
+                            uint64_t place,
+                            const struct vector *after)
+{
+    return lookup_last(context, channel, 1) < place &&
+           !lookup_lost(context, channel, after).any;
+}
+
 static void show_cluster(void *context,
                          enum shard_cluster_form form,
                          struct buffer *out)
@@ -219,6 +228,7 @@ static struct shard_lookup lookup(struct shard_world *w)
                                  .vector_at = lookup_vector_at,
                                  .retained_from = lookup_retained_from,
                                  .lost = lookup_lost,
+                                 .is_quiet = lookup_is_quiet,
                                  .covered = lookup_covered,
                                  .stored = lookup_stored,
                                  .usage = &usage,

@@ -604,4 +604,21 @@ REPLAY_CASE(one_that_leaves_while_its_history_waits_leaves_nothing_behind)
     tap_equal(w->metrics.subscriptions_open, 0);
 }
 
+REPLAY_CASE(a_channel_without_missed_events_needs_no_page_of_the_log)
+{
+    struct shard_peer *p;
+    const char *members;
+
+    replay_publish(w, "/default/a", 0, 3);
+    members = replay_from(cursor_ahead(w, 0));
+    replay_publish(w, "/default/b", 0, 50);
+    p = replay_subscriber(w, "/default/a", members);
+    replay_gets(p, 0, 0);
+    tap_equal(w->metrics.replay_pages, 0);
+    replay_publish(w, "/default/a", 3, 2);
+    replay_got(p, 3, 5);
+    replay_gets(replay_subscriber(w, "/default/a", members), 3, 5);
+    tap_check(w->metrics.replay_pages > 0);
+}
+
 TAP_MAIN()

@@ -334,6 +334,23 @@ static struct loss_report lost(void *log,
     return log_loss_report(log, name, after);
 }
 
+/* The order matters: a repaired record enters the index before it stops being
+ * corrupt, and a loss is noted before its events leave the index. */
+static bool is_quiet(void *log,
+                     struct bytes channel,
+                     uint64_t place,
+                     const struct vector *after)
+{
+    struct loss_report loss;
+
+    if (log_corrupt_next(log, 1, false) != UINT64_MAX ||
+        index_on_disk(log_index(log), channel, place - 1, &place, 1) > 0) {
+        return false;
+    }
+    loss = log_loss_report(log, channel, after);
+    return !loss.any && loss.dropped_place == 0;
+}
+
 static uint64_t holds(void *context,
                       struct bytes channel,
                       uint64_t *ret_channels)
@@ -383,6 +400,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .ended = latest_ended,
         .retained_from = retained_from,
         .lost = lost,
+        .is_quiet = is_quiet,
         .holds = holds,
         .find_key = find_key,
         .copies = copies,

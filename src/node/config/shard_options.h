@@ -100,6 +100,13 @@ struct shard_lookup {
                                struct bytes name,
                                const struct vector *after);
 
+    /* True only if a reader that has all of `after` would find neither an event
+     * of the channel nor a gap from `place` on. May be NULL. */
+    bool (*is_quiet)(void *context,
+                     struct bytes channel,
+                     uint64_t place,
+                     const struct vector *after);
+
     /* The bytes that the namespace of `channel` has on disk; and how many
      * channels it would have there with this one, 0 if that is one of them. */
     uint64_t (*holds)(void *context,

@@ -131,16 +131,47 @@ static bool is_slow(const struct replay *r)
                               r->position.place + r->continued_at));
 }
 
-void replay_begin(struct subscription *subscription,
-                  const struct replay_start *start)
+/* Whether a replay would send nothing before it turns live. A cursor that is
+ * ahead of the shard needs one, which waits for the shard. */
+static bool is_needless(const struct subscription *s,
+                        const struct replay_start *start)
 {
-    struct replay *replay = alloc_zero(sizeof(*replay));
+    const struct shard *shard = s->client->shard;
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct bytes channel = subscription_channel(s);
+
+    return s->replay == NULL && s->scope == NULL && channel.len > 0 &&
+           !s->latest && !s->until_end && !start->tells_live &&
+           start->position.mode == REPLAY_MODE_FORWARD &&
+           lookup->is_quiet != NULL &&
+           vector_covers(&shard->fanout->vector, &start->at) &&
+           lookup->is_quiet(
+               lookup->context, channel, start->position.place, &start->at);
+}
+
+void replay_begin(struct subscription *subscription, struct replay_start *start)
+{
+    struct shard *shard = subscription->client->shard;
+    struct replay *replay;
     struct vector at;
 
+    shard_count(shard, replays_begun, 1);
+    if (start->first && subscription->format->live) {
+        replay_trace_start(subscription, start);
+        if (is_needless(subscription, start)) {
+            metrics_took(&shard->options.metrics->replay_ms, 0);
+            subscription->after_place =
+                larger(subscription->after_place, shard->fanout->place);
+            subscription->replayed = true;
+            vector_copy(&start->at, &shard->fanout->vector);
+            return;
+        }
+    }
+    replay = alloc_zero(sizeof(*replay));
     list_init(&replay->node);
     list_init(&replay->wait_node);
     replay->subscription = subscription;
-    replay->began_ms = subscription->client->shard->now.mono_ms;
+    replay->began_ms = shard->now.mono_ms;
     replay->position = first_position(subscription, start->position);
     if (subscription->latest) {
         replay_ended_start(subscription, start, &replay->position.latest);
@@ -156,9 +187,6 @@ void replay_begin(struct subscription *subscription,
     replay->ahead = start->ended != NULL && replay_queue_is_ahead(replay);
     replay->tells_live = start->tells_live;
     replay->stored_place = start->stored_place;
-    if (start->first && subscription->format->live) {
-        replay_trace_start(subscription, start);
-    }
     if (subscription->suspended || subscription->client->saving) {
         uint64_t place = start->position.place;
 
@@ -173,7 +201,6 @@ void replay_begin(struct subscription *subscription,
     } else {
         subscription_replay(subscription, replay);
     }
-    shard_count(subscription->client->shard, replays_begun, 1);
     replay_queue_add(replay);
 }
 

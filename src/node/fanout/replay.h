@@ -46,9 +46,12 @@ struct replay {
 /* Have a subscription read the log, in place of any replay that it has: from
  * that place on, what the cursor does not cover. `start` is copied. Its first
  * page is asked for when all is out that its client was to be sent
- * (replay_queue.h). */
+ * (replay_queue.h).
+ *
+ * Most channels of a returning client have had no event. Such a subscription
+ * stays live, and `start->at` moves to the shard's position. */
 void replay_begin(struct subscription *subscription,
-                  const struct replay_start *start);
+                  struct replay_start *start);
 
 /* The wait of a subscription that starts to wait now. */
 struct replay_wait replay_wait_now(const struct subscription *s,

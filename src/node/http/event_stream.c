@@ -347,7 +347,7 @@ static const struct lease_further *hold_others(
 static void begin(struct client *c,
                   struct moment now,
                   const struct stream_request *request,
-                  const struct replay_start *start,
+                  struct replay_start *start,
                   struct presence *seats)
 {
     struct subscription *s = subscriber_add(
@@ -391,7 +391,7 @@ static void begin(struct client *c,
 static enum problem answer(struct client *c,
                            struct moment now,
                            const struct stream_request *request,
-                           const struct replay_start *start)
+                           struct replay_start *start)
 {
     struct presence *seats = NULL;
     enum problem problem = limit_enter_user(c, request->grant, LIMIT_SOCKET);
