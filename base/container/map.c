@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Chains in a table that doubles when it holds as many nodes as slots; it never
- * shrinks, so removing while walking is safe. */
+/* Chains in a table that doubles when it holds as many nodes as slots. Each
+ * insert then splits a few chains between their slot and its partner in the new
+ * half (linear hashing), so none takes long. The table never shrinks, so
+ * removing while walking is safe. */
 #include "base/container/map.h"
 
 #include "base/alloc.h"
@@ -10,6 +12,7 @@
 #include <stdlib.h>
 
 #define MAP_SLOTS_MIN 16
+#define SPLITS_PER_INSERT 64
 
 void map_init(struct map *m, uint64_t seed)
 {
@@ -26,7 +29,9 @@ void map_done(struct map *m)
 
 static struct map_node **slot_of(const struct map *m, uint64_t hash)
 {
-    return &m->slots[hash & (m->slot_count - 1)];
+    size_t slot = hash & m->mask;
+
+    return &m->slots[slot < m->slot_count ? slot : slot & (m->mask >> 1)];
 }
 
 static struct map_node *find_hashed(const struct map *m,
@@ -60,22 +65,33 @@ static void push(struct map *m, struct map_node *node)
     *slot = node;
 }
 
+static void split(struct map *m)
+{
+    struct map_node **from = slot_of(m, m->slot_count);
+    struct map_node *n = *from;
+
+    *from = m->slots[m->slot_count++] = NULL;
+    for (struct map_node *next; n != NULL; n = next) {
+        next = n->next;
+        push(m, n);
+    }
+}
+
 static void grow(struct map *m)
 {
-    struct map_node **old = m->slots;
-    size_t old_count = m->slot_count;
-
-    m->slot_count = old_count == 0 ? MAP_SLOTS_MIN : old_count * 2;
-    m->slots = alloc_zero(m->slot_count * sizeof(struct map_node *));
-    for (size_t i = 0; i < old_count; i++) {
-        struct map_node *next;
-
-        for (struct map_node *n = old[i]; n != NULL; n = next) {
-            next = n->next;
-            push(m, n);
-        }
+    if (m->slot_count == 0) {
+        m->slots = alloc_zero(MAP_SLOTS_MIN * sizeof(struct map_node *));
+        m->slot_count = MAP_SLOTS_MIN;
+        m->mask = MAP_SLOTS_MIN - 1;
+    } else if (m->count > m->mask) {
+        check(m->count == m->slot_count && m->mask < INT32_MAX);
+        m->slots =
+            alloc_resize(m->slots, 2 * m->count * sizeof(struct map_node *));
+        m->mask = 2 * m->mask + 1;
     }
-    free(old);
+    for (int i = 0; i < SPLITS_PER_INSERT && m->slot_count <= m->mask; i++) {
+        split(m);
+    }
 }
 
 void map_insert(struct map *m, struct map_node *node, struct bytes key)
@@ -84,7 +100,7 @@ void map_insert(struct map *m, struct map_node *node, struct bytes key)
     node->hash = hash_table(key, m->seed);
     check(find_hashed(m, key, node->hash) == NULL);
 
-    if (m->count == m->slot_count) {
+    if (m->count == m->slot_count || m->slot_count <= m->mask) {
         grow(m);
     }
     push(m, node);

@@ -20,7 +20,8 @@ struct map_node {
 
 struct map {
     struct map_node **slots;
-    size_t slot_count; /* a power of two, or 0 before the first insert */
+    uint32_t slot_count; /* in use; 0 before the first insert */
+    uint32_t mask;       /* the allocated slots, a power of two, minus 1 */
     size_t count;
     uint64_t seed;
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A map only doubles. So the nodes of slot n of the first step are later in the
- * slots whose number is n modulo the first size. */
+/* A map only splits its slots. So the nodes whose hash is n modulo the first
+ * size stay in the slots whose number is. */
 #include "base/container/map_scan.h"
 
 /* A scan of a large map is all cache misses, and may hold a lock. */
@@ -28,7 +28,8 @@ bool map_scan_step(struct map_scan *scan,
     size_t done = 0;
 
     if (scan->slot_count == 0) {
-        scan->slot_count = m->slot_count;
+        scan->slot_count =
+            m->slot_count > m->mask ? m->slot_count : (m->mask + 1) / 2;
     }
     for (; scan->next < scan->slot_count && done < slots; scan->next++) {
         for (size_t i = scan->next; i < m->slot_count; i += scan->slot_count) {

@@ -9,7 +9,7 @@
 
 /* Zeroed, it is at the beginning. */
 struct map_scan {
-    size_t slot_count; /* of the map at the first step */
+    size_t slot_count; /* a power of two that the map had at the first step */
     size_t next;
 };
 

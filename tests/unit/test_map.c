@@ -64,6 +64,26 @@ TAP_CASE(every_entry_is_found_through_growth)
     free(entries);
 }
 
+TAP_CASE(an_insert_splits_few_slots_and_hides_no_entry)
+{
+    static struct entry entries[ENTRIES];
+    struct map m;
+
+    map_init(&m, 42);
+    for (int i = 0; i < ENTRIES; i++) {
+        size_t before = m.slot_count;
+
+        snprintf(entries[i].name, sizeof(entries[i].name), "key %d", i);
+        map_insert(&m, &entries[i].node, bytes_text(entries[i].name));
+        tap_check(m.slot_count - before <= 64 && m.slot_count >= m.count);
+        for (int k = 0; k <= i; k++) {
+            tap_check(map_find(&m, bytes_text(entries[k].name)) ==
+                      &entries[k].node);
+        }
+    }
+    map_done(&m);
+}
+
 TAP_CASE(a_removed_entry_is_gone_and_the_others_stay)
 {
     struct map m;

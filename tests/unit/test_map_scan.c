@@ -60,4 +60,27 @@ TAP_CASE(what_stays_is_visited_once_while_the_map_grows)
     map_done(&m);
 }
 
+TAP_CASE(a_scan_can_begin_while_the_slots_are_being_split)
+{
+    struct map_scan scan = {0};
+    size_t count = 0;
+    size_t first;
+    struct map m;
+
+    map_init(&m, 1);
+    while (count < 1030) {
+        add(&m, count++);
+    }
+    tap_check(m.slot_count > 1024 && m.slot_count < 2048);
+    first = count;
+    while (!map_scan_step(&scan, &m, 4, visit, NULL)) {
+        add(&m, count++);
+    }
+    for (size_t n = 0; n < count; n++) {
+        tap_check(entries[n].visits == 1 ||
+                  (entries[n].visits == 0 && n >= first));
+    }
+    map_done(&m);
+}
+
 TAP_MAIN()
