@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The copies that a node holds: in a hash table by group, and in a list by
- * edition. Unlike base/container/map, the table finds all keys of a group. */
+ * edition. Unlike base/container/map, the table finds all keys of a group.
+ * It grows by linear hashing too, so a copy only ever moves to a later slot. */
 #include "base/alloc.h"
 #include "base/event/event.h"
 #include "base/larger.h"
@@ -8,6 +9,8 @@
 #include "cluster/resume/resume_private.h"
 
 #include <stdlib.h>
+
+#define SLOTS_PER_COPY 2
 
 /* For the allocator, and for slots in the table and the heap. */
 #define OVERHEAD_BYTES 32
@@ -17,8 +20,9 @@ static struct resume_copy **slot_of(const struct resume_store *s,
                                     struct resume_key key)
 {
     uint64_t state = resume_homes_hash(key) ^ s->seed;
+    size_t slot = splitmix_next(&state) & s->slot_mask;
 
-    return &s->slots[splitmix_next(&state) & (s->slot_count - 1)];
+    return &s->slots[slot < s->slot_count ? slot : slot & (s->slot_mask >> 1)];
 }
 
 struct resume_copy *resume_copy_next(const struct resume_store *s,
@@ -55,16 +59,22 @@ static void insert(struct resume_store *s, struct resume_copy *c)
     *slot = c;
 }
 
-static void grow(struct resume_store *s)
+static void add_slot(struct resume_store *s)
 {
-    free(s->slots);
-    s->slot_count *= 4;
-    s->slots = alloc_zero(s->slot_count * sizeof(struct resume_copy *));
-    list_each(node, &s->changes)
-    {
-        if (list_entry(node, struct resume_change, node)->edition != 0) {
-            insert(s, list_entry(node, struct resume_copy, change.node));
-        }
+    struct resume_copy **from;
+    struct resume_copy *c;
+
+    if (s->slot_count > s->slot_mask) {
+        s->slots = alloc_resize(
+            s->slots, 2 * s->slot_count * sizeof(struct resume_copy *));
+        s->slot_mask = 2 * s->slot_mask + 1;
+    }
+    from = &s->slots[s->slot_count & (s->slot_mask >> 1)];
+    c = *from;
+    *from = s->slots[s->slot_count++] = NULL;
+    for (struct resume_copy *next; c != NULL; c = next) {
+        next = c->next;
+        insert(s, c);
     }
 }
 
@@ -73,8 +83,9 @@ static struct resume_copy *add(struct resume_store *s, struct resume_key key)
     struct resume_copy *c = alloc_zero(sizeof(*c));
     struct bytes name = bytes_of(&key.principal, sizeof(key.principal));
 
-    if (++s->copy_count > s->slot_count) {
-        grow(s);
+    s->copy_count++;
+    while (s->slot_count < SLOTS_PER_COPY * s->copy_count) {
+        add_slot(s);
     }
     c->version.record.key = key;
     insert(s, c);
@@ -326,39 +337,47 @@ void resume_copy_detach(struct resume_store *s,
                         struct resume_peer *source,
                         bool all)
 {
-    size_t left = 0;
-    struct vector at;
-
-    list_each(node, &source->marks)
-    {
-        struct resume_mark *mark = list_entry(node, struct resume_mark, node);
-
-        mark->stale |= all;
-        left += mark->stale ? mark->attached : 0;
-    }
-    for (size_t i = 0; left > 0; i++) {
-        check(i < s->slot_count);
-        for (struct resume_copy *c = s->slots[i]; c != NULL; c = c->next) {
-            if (c->mark != NULL && c->mark->source == source &&
-                c->mark->stale) {
-                struct resume_version v = resume_copy_read(c, &at);
-
-                (void)resume_copy_set(s, c, &v, &at, NULL);
-                left--;
-            }
-        }
-    }
     list_each_safe(node, &source->marks)
     {
         struct resume_mark *mark = list_entry(node, struct resume_mark, node);
 
-        if (mark->stale) {
-            check(mark->attached == 0);
+        if (all || mark->stale) {
+            mark->source = &s->former;
+            list_remove(node);
+            list_push_back(&s->former.marks, node);
+        }
+    }
+    while (resume_copy_detach_more(s) && s->file.loading) {
+    }
+}
+
+bool resume_copy_detach_more(struct resume_store *s)
+{
+    size_t slots = smaller(s->slot_count, RESUME_PIECE_CHANGES);
+    struct vector at;
+
+    for (; slots > 0 && !list_empty(&s->former.marks); slots--) {
+        s->detach_slot = (s->detach_slot + 1) % s->slot_count;
+        for (struct resume_copy *c = s->slots[s->detach_slot]; c != NULL;
+             c = c->next) {
+            if (c->mark != NULL && c->mark->source == &s->former) {
+                struct resume_version v = resume_copy_read(c, &at);
+
+                (void)resume_copy_set(s, c, &v, &at, NULL);
+            }
+        }
+    }
+    list_each_safe(node, &s->former.marks)
+    {
+        struct resume_mark *mark = list_entry(node, struct resume_mark, node);
+
+        if (mark->attached == 0) {
             list_remove(node);
             free(mark->at);
             free(mark);
         }
     }
+    return !list_empty(&s->former.marks);
 }
 
 bool resume_copy_parse_position(struct bytes rest, struct vector *ret)

@@ -316,6 +316,8 @@ static void save_peer(struct resume_store *s,
     }
 }
 
+/* The marks wait while the file may have a record as attached that no longer
+ * is. It would follow its owner's new mark after a restart. */
 static void save_end(struct resume_store *s, struct buffer *out)
 {
     check(s->file.saving);
@@ -328,7 +330,7 @@ static void save_end(struct resume_store *s, struct buffer *out)
         buffer_append(out, buffer_view(&s->file.unknown));
     }
     s->file.unsaved = RESUME_STORE_SAVED;
-    if (s->file.outdated) {
+    if (s->file.outdated || !list_empty(&s->former.marks)) {
         resume_wake_file(s, RESUME_STORE_CHANGED);
     } else {
         print_note(out, "~view", s->self->id);

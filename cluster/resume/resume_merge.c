@@ -66,7 +66,7 @@ static void merge_equal(struct resume_store *s,
     bool direct = mark != NULL && mark->source->id == v->node;
 
     check(compare(v, &old) == 0);
-    if (c->mark != NULL && !direct) {
+    if (c->mark != NULL && c->mark->source != &s->former && !direct) {
         mark = c->mark;
     } else if (mark != NULL) {
         old.record.state = v->record.state;

@@ -126,13 +126,19 @@ struct resume_store {
     uint64_t wall_ms; /* of the last tick */
 
     struct resume_copy **slots; /* by group */
-    size_t slot_count;
+    size_t slot_count;          /* in use */
+    size_t slot_mask;           /* the allocated ones, minus 1 */
     size_t copy_count;
     struct list changes;
     uint64_t edition;
     uint64_t forgotten; /* the highest push_edition of a deleted copy */
     struct resume_store_stat stat;
     size_t lost;
+
+    /* The source of deleted marks whose copies are not all detached yet. It is
+     * not among the peers, and never linked. */
+    struct resume_peer former;
+    size_t detach_slot;
 
     /* For resume_room.c. */
     atomic_size_t bytes_max;
@@ -284,10 +290,14 @@ void resume_copy_set_mark(struct resume_store *s,
                           const struct vector *at);
 
 /* Delete the source's marks, or only the stale ones. Their copies keep the
- * last time and position, and expire from then on. */
+ * last time and position, and expire from then on. In a large table, the marks
+ * pass to `former` until resume_copy_detach_more() has found those copies. */
 void resume_copy_detach(struct resume_store *s,
                         struct resume_peer *source,
                         bool all);
+
+/* Returns whether more are left. */
+bool resume_copy_detach_more(struct resume_store *s);
 
 bool resume_copy_parse_position(struct bytes rest, struct vector *ret);
 

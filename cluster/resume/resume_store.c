@@ -26,6 +26,8 @@ struct resume_store *resume_store_new(uint64_t node,
     heap_init(&s->reviews);
     list_init(&s->expired);
     list_init(&s->peers);
+    list_init(&s->former.marks);
+    s->former.member = true; /* see resume_record_ask() */
     list_init(&s->changes);
     list_push_back(&s->changes, &s->oldest.node);
     list_push_back(&s->changes, &s->file.place.node);
@@ -70,6 +72,7 @@ bool resume_store_tick(struct resume_store *s, struct moment now)
     resume_lock(s);
     more = resume_room_tick(s, now);
     resume_view_tick(s, now.mono_ms);
+    more |= resume_copy_detach_more(s);
     resume_unlock(s);
     return more;
 }

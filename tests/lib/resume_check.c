@@ -101,6 +101,10 @@ void resume_check(const struct resume_store *s)
         attached += check_peer(s, resume_peer_at(node));
         members += resume_peer_at(node)->member;
     }
+    list_each(node, &s->former.marks)
+    {
+        attached += list_entry(node, struct resume_mark, node)->attached;
+    }
     check(copies.copies == s->copy_count);
     check(copies.records == s->stat.records);
     check(copies.attached == attached);

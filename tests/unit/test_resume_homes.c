@@ -86,6 +86,45 @@ HOMES_CASE(records_outlast_a_restart_of_all_with_one_file_lost, 7)
     tap_equal(not_found_at(h, 2), 0);
 }
 
+#define MANY_CLIENTS (3 * RESUME_PIECE_CHANGES)
+
+static size_t held_at_nine(struct homes *h, size_t node)
+{
+    size_t count = 0;
+
+    for (uint64_t i = 0; i < MANY_CLIENTS; i++) {
+        count += homes_held(h, node, i) == 9;
+    }
+    return count;
+}
+
+HOMES_CASE(copies_keep_their_position_while_they_are_detached_in_steps, 2)
+{
+    struct resume_store *s = h->nodes[1].store;
+
+    for (uint64_t i = 0; i < MANY_CLIENTS; i++) {
+        homes_put(h, 0, i, RESUME_RECORD_FOLLOWS, 5);
+    }
+    homes_wait(h, 1);
+    homes_mark(h, 0, 9);
+    homes_wait(h, 1);
+    homes_kill(h, 0);
+    resume_copy_detach(s, resume_homes_find(s, 8), true);
+    tap_check(!list_empty(&s->former.marks));
+    tap_equal(held_at_nine(h, 1), MANY_CLIENTS);
+
+    resume_disk_save(s, &h->nodes[1].file);
+    homes_kill(h, 1);
+    homes_start(h, 1);
+    tap_equal(held_at_nine(h, 1), MANY_CLIENTS);
+
+    s = h->nodes[1].store;
+    resume_copy_detach(s, resume_homes_find(s, 8), true);
+    homes_step(h, HOMES_STEP_MS);
+    tap_check(list_empty(&s->former.marks));
+    tap_equal(held_at_nine(h, 1), MANY_CLIENTS);
+}
+
 HOMES_CASE(records_move_when_all_nodes_are_replaced, 3)
 {
     populate(h, 3);
