@@ -43,6 +43,7 @@ struct roster {
     struct seats seats;
     struct roster_node own;
     struct list others;
+    struct list ended; /* seats of no node any more, which have yet to go */
     uint64_t last_number;
     size_t bytes;
     struct shares shares; /* of those */
@@ -92,17 +93,27 @@ static void drop(struct roster *r, struct roster_node *n, struct seat *seat)
     seats_remove(&r->seats, seat);
 }
 
+static void remove_ended(struct roster *r, size_t count)
+{
+    for (; count > 0 && !list_empty(&r->ended); count--) {
+        seats_remove(&r->seats, seat_at(list_pop_front(&r->ended)));
+    }
+}
+
 static void drop_doubted(struct roster *r, struct roster_node *n)
 {
-    while (!list_empty(&n->doubted)) {
-        drop(r, n, seat_at(n->doubted.next));
+    list_each(entry, &n->doubted)
+    {
+        map_remove(&n->by_number, &seat_at(entry)->by_number);
     }
+    list_splice_back(&r->ended, &n->doubted);
+    remove_ended(r, ROSTER_REMOVALS_MAX);
 }
 
 static void node_done(struct roster *r, struct roster_node *n)
 {
-    list_splice_back(&n->doubted, &n->seats);
-    drop_doubted(r, n);
+    list_splice_back(&r->ended, &n->doubted);
+    list_splice_back(&r->ended, &n->seats);
     map_done(&n->by_number);
     buffer_done(&n->left);
     list_remove(&n->entry);
@@ -129,6 +140,7 @@ struct roster *roster_new(uint64_t seed, uint64_t run, struct guard guard)
     r->last_number = run / 2;
     map_init(&r->seats.channels, seed);
     list_init(&r->others);
+    list_init(&r->ended);
     node_init(r, &r->own);
     return r;
 }
@@ -139,6 +151,7 @@ void roster_free(struct roster *r)
         roster_stop_changes(r);
         roster_expire(r, MOMENT_NEVER);
         node_done(r, &r->own);
+        remove_ended(r, SIZE_MAX);
         map_done(&r->seats.channels);
         free(r);
     }
@@ -343,6 +356,7 @@ void roster_expire(struct roster *r, uint64_t now_ms)
             free(n);
         }
     }
+    remove_ended(r, ROSTER_REMOVALS_MAX);
     guard_unlock(&r->guard, false);
 }
 

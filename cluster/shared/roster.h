@@ -112,6 +112,10 @@ void roster_unlinked(struct roster *r, uint64_t node, uint64_t until_ms);
 
 /* The seats of a node without a link count no longer than that. */
 void roster_limit(struct roster *r, uint64_t node, uint64_t until_ms);
+
+/* Call it regularly. When a node's seats end together, each call removes only
+ * so many of them, because all threads wait for the lock meanwhile. */
+#define ROSTER_REMOVALS_MAX 8192
 void roster_expire(struct roster *r, uint64_t now_ms);
 
 /* Put what a linked node has yet to be told, and must be then, in place of what

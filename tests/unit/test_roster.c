@@ -241,6 +241,24 @@ TAP_CASE(seats_outlast_their_link_for_a_while)
     tap_equal(count(there), 0);
 }
 
+TAP_CASE(the_seats_of_a_large_node_end_in_steps)
+{
+    begin();
+    for (uint64_t i = 0; i < ROSTER_REMOVALS_MAX + 10; i++) {
+        (void)enter(here, i);
+    }
+    while (tell_some()) {
+    }
+    roster_unlinked(there, HERE, 100);
+    roster_expire(there, 100);
+    tap_equal(count(there), 10);
+    link_anew(); /* the node returns before its old seats have gone */
+    while (tell_some()) {
+    }
+    roster_expire(there, 200);
+    tap_equal(count(there), ROSTER_REMOVALS_MAX + 10);
+}
+
 static struct seat *add_since(struct seats *all, uint64_t since_ms)
 {
     return seats_add(all,
