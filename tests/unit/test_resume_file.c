@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #define CLIENTS 5000
+#define LARGE 100000
 
 static struct homes h;
 static struct resume_file file;
@@ -79,6 +80,48 @@ TAP_CASE(the_file_stays_small_and_returns_after_it_was_deleted)
     tap_equal(resume_file_save(&file, NULL), 0);
     tap_equal(reopen(dir), CLIENTS + 1);
     tap_equal(homes_held(&h, 0, 0), 20);
+    tap_equal(unlink(file.path), 0);
+}
+
+/* Begin a save that needs several steps. */
+static void begin_large_save(uint64_t sequence)
+{
+    for (uint64_t i = 0; i < LARGE; i++) {
+        homes_put(&h, 0, i, RESUME_RECORD_LAGS, sequence);
+    }
+    tap_equal(resume_file_step(&file, NULL), 0);
+    tap_check(file.unfinished);
+}
+
+TAP_CASE(a_save_in_steps_has_the_changes_between_them)
+{
+    const char *dir = tap_temp_dir();
+
+    tap_equal(reopen(dir), 0);
+    for (uint64_t sequence = 5; sequence <= 7; sequence += 2) {
+        begin_large_save(sequence); /* a new file, and then an append */
+        homes_put(&h, 0, 0, RESUME_RECORD_LAGS, sequence + 1);
+        tap_equal(resume_file_save(&file, NULL), 0);
+    }
+    tap_equal(reopen(dir), LARGE);
+    tap_equal(homes_held(&h, 0, 0), 8);
+    tap_equal(homes_held(&h, 0, LARGE - 1), 7);
+    tap_equal(unlink(file.path), 0);
+}
+
+TAP_CASE(a_crash_between_steps_leaves_the_earlier_save)
+{
+    const char *dir = tap_temp_dir();
+
+    tap_equal(reopen(dir), 0);
+    save_all(RESUME_RECORD_LAGS, 5);
+    tap_equal(reopen(dir), CLIENTS);
+    file.bytes = SIZE_MAX; /* so that it is written anew */
+    begin_large_save(6);
+    tap_equal(close(file.draft.fd), 0);
+    tap_equal(reopen(dir), CLIENTS);
+    tap_equal(homes_held(&h, 0, 0), 5);
+    tap_equal(unlink(file.path), 0);
 }
 
 TAP_MAIN()

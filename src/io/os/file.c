@@ -162,67 +162,63 @@ static int sync_name(const char *path, struct why *why)
 
 #define TEMPORARY ".tmp-"
 
-/* Fill a temporary file beside `path`; its name is in `ret`. */
-static int write_temporary(const char *path,
-                           unsigned mode,
-                           file_fill *fill,
-                           void *context,
-                           char *ret,
-                           struct why *why)
+int file_draft_open(struct file_draft *d, const char *path, struct why *why)
 {
-    int len = snprintf(ret, FILE_PATH_BYTES_MAX, "%s" TEMPORARY "XXXXXX", path);
-    CLEANUP(file_close) int fd = -1;
+    int len = snprintf(d->path, sizeof(d->path), "%s" TEMPORARY "XXXXXX", path);
 
+    d->fd = -1;
     if (len >= FILE_PATH_BYTES_MAX) {
         return why_set(why, RC_TOO_LARGE, "the path '%s' is too long", path);
     }
-    fd = mkostemp(ret, O_CLOEXEC);
-    if (fd < 0) {
-        return file_failed(why, "write", path);
-    }
-    if (fill(context, fd) != 0 || fchmod(fd, (mode_t)mode) != 0 ||
-        fsync(fd) != 0) {
-        int rc = file_failed(why, "write", path);
-
-        unlink(ret);
-        return rc;
-    }
-    return 0;
+    d->fd = mkostemp(d->path, O_CLOEXEC);
+    return d->fd < 0 ? file_failed(why, "write", path) : 0;
 }
 
 /* `put` gives the finished file its name, in one step. */
+static int finish_by(int (*put)(const char *from, const char *to),
+                     struct file_draft *d,
+                     const char *path,
+                     unsigned mode,
+                     bool written,
+                     struct why *why)
+{
+    int rc = 0;
+
+    if (!written || fchmod(d->fd, (mode_t)mode) != 0 || fsync(d->fd) != 0) {
+        rc = file_failed(why, "write", path);
+    }
+    file_close(&d->fd);
+    d->fd = -1;
+    if (rc == 0 && put(d->path, path) != 0) {
+        rc = file_failed(why, put == link ? "make" : "write", path);
+    }
+    unlink(d->path); /* renamed, it is not there any more */
+    return rc != 0 ? rc : sync_name(path, why);
+}
+
+int file_draft_finish(struct file_draft *d,
+                      const char *path,
+                      unsigned mode,
+                      bool written,
+                      struct why *why)
+{
+    return finish_by(rename, d, path, mode, written, why);
+}
+
 static int write_by(int (*put)(const char *from, const char *to),
                     const char *path,
                     unsigned mode,
-                    file_fill *fill,
-                    void *context,
+                    struct bytes content,
                     struct why *why)
 {
-    char temporary[FILE_PATH_BYTES_MAX];
-    int rc = write_temporary(path, mode, fill, context, temporary, why);
+    struct file_draft d;
+    int rc = file_draft_open(&d, path, why);
 
     if (rc != 0) {
         return rc;
     }
-    if (put(temporary, path) != 0) {
-        rc = file_failed(why, put == link ? "make" : "write", path);
-    }
-    unlink(temporary); /* renamed, it is not there any more */
-    return rc != 0 ? rc : sync_name(path, why);
-}
-
-int file_write_with(const char *path,
-                    unsigned mode,
-                    file_fill *fill,
-                    void *context,
-                    struct why *why)
-{
-    return write_by(rename, path, mode, fill, context, why);
-}
-
-static int fill_with_bytes(void *content, int fd)
-{
-    return file_write_fd(fd, *(struct bytes *)content);
+    return finish_by(
+        put, &d, path, mode, file_write_fd(d.fd, content) == 0, why);
 }
 
 int file_write(const char *path,
@@ -230,7 +226,7 @@ int file_write(const char *path,
                struct bytes content,
                struct why *why)
 {
-    return file_write_with(path, mode, fill_with_bytes, &content, why);
+    return write_by(rename, path, mode, content, why);
 }
 
 int file_create(const char *path,
@@ -238,7 +234,7 @@ int file_create(const char *path,
                 struct bytes content,
                 struct why *why)
 {
-    return write_by(link, path, mode, fill_with_bytes, &content, why);
+    return write_by(link, path, mode, content, why);
 }
 
 int file_remove_temporaries(const char *directory,

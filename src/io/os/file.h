@@ -38,14 +38,19 @@ int file_write(const char *path,
                struct bytes content,
                struct why *why);
 
-/* As file_write(), with a function that writes the content to a descriptor and
- * returns as file_write_fd() does. */
-typedef int file_fill(void *context, int fd);
-int file_write_with(const char *path,
-                    unsigned mode,
-                    file_fill *fill,
-                    void *context,
-                    struct why *why);
+/* file_write() in steps: open a draft beside `path`, write to its descriptor,
+ * and finish it. Unless it is `written`, that reports errno and deletes it. */
+struct file_draft {
+    int fd; /* -1: it is not open */
+    char path[FILE_PATH_BYTES_MAX];
+};
+
+int file_draft_open(struct file_draft *d, const char *path, struct why *why);
+int file_draft_finish(struct file_draft *d,
+                      const char *path,
+                      unsigned mode,
+                      bool written,
+                      struct why *why);
 
 /* As file_write(), but RC_EXISTS when there is such a file, which is kept. Of
  * two processes that make one at once, one does. */

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #define SLACK_BYTES ((size_t)1 << 20)
+#define STEP_BYTES ((size_t)4 << 20)
 
 static int take(void *store, struct bytes piece)
 {
@@ -26,7 +27,8 @@ int resume_file_open(struct resume_file *f,
     uint64_t format;
     int rc;
 
-    *f = (struct resume_file){.store = store, .manifest = manifest};
+    *f = (struct resume_file){
+        .store = store, .manifest = manifest, .draft.fd = -1};
     rc = file_join(data_dir, RESUME_FILE_NAME, f->path, why);
     if (rc == 0 && file_exists(f->path)) {
         rc = registry_file_read(f->path,
@@ -44,25 +46,28 @@ int resume_file_open(struct resume_file *f,
                    : file_remove_temporaries(data_dir, RESUME_FILE_NAME, why);
 }
 
-static int write_pieces(void *file, int fd)
+/* Each step is synced, so that the last one does not wait for all. False: see
+ * errno. */
+static bool write_pieces(struct resume_file *f, int fd)
 {
     CLEANUP(buffer_done) struct buffer piece = {.cap = SIZE_MAX / 4};
     CLEANUP(buffer_done) struct buffer out = {.cap = SIZE_MAX / 4};
-    struct resume_file *f = file;
+    size_t until = f->closing ? SIZE_MAX : f->bytes + STEP_BYTES;
 
     buffer_text(&out, f->bytes == 0 ? REGISTRY_FILE_FIRST_LINE : "");
-    for (bool more = true; more; buffer_clear(&out)) {
-        more = resume_format_next(f->store, &piece);
+    for (f->unfinished = true; f->unfinished && f->bytes < until;
+         buffer_clear(&out)) {
+        f->unfinished = resume_format_next(f->store, &piece);
         registry_file_frame(&out, buffer_view(&piece));
-        if (!more) {
+        if (!f->unfinished) {
             registry_file_frame_manifest(&out, f->manifest, MANIFEST_RESUME);
         }
         if (file_write_fd(fd, buffer_view(&out)) != 0) {
-            return -1;
+            return false;
         }
         f->bytes += out.len;
     }
-    return 0;
+    return !f->unfinished || fdatasync(fd) == 0;
 }
 
 /* Writing the file anew reports what goes wrong here. */
@@ -70,10 +75,11 @@ static bool append(struct resume_file *f)
 {
     CLEANUP(file_close) int fd = open(f->path, O_WRONLY | O_APPEND | O_CLOEXEC);
 
-    return fd >= 0 && write_pieces(f, fd) == 0 && fdatasync(fd) == 0;
+    return fd >= 0 && write_pieces(f, fd) &&
+           (f->unfinished || fdatasync(fd) == 0);
 }
 
-int resume_file_save(struct resume_file *f, struct why *why)
+int resume_file_step(struct resume_file *f, struct why *why)
 {
     size_t bytes_max =
         SLACK_BYTES + (f->closing ? f->first_bytes
@@ -81,15 +87,35 @@ int resume_file_save(struct resume_file *f, struct why *why)
                                            resume_store_stat(f->store).bytes));
     int rc = 0;
 
-    if (resume_format_begin(f->store, f->bytes > bytes_max) ||
-        (!append(f) && resume_format_begin(f->store, true))) {
+    if (f->draft.fd < 0 &&
+        ((!f->unfinished &&
+          resume_format_begin(f->store, f->bytes > bytes_max)) ||
+         (!append(f) && resume_format_begin(f->store, true)))) {
         f->bytes = 0;
-        rc = file_write_with(f->path, 0600, write_pieces, f, why);
+        rc = file_draft_open(&f->draft, f->path, why);
+    }
+    if (f->draft.fd >= 0) {
+        bool written = write_pieces(f, f->draft.fd);
+
+        if (!written || !f->unfinished) {
+            rc = file_draft_finish(&f->draft, f->path, 0600, written, why);
+        }
         f->first_bytes = f->bytes;
     }
-    if (rc == 0) {
+    f->unfinished &= rc == 0;
+    if (rc == 0 && !f->unfinished) {
         f->manifest->writes[MANIFEST_RESUME]++;
         resume_format_saved(f->store);
     }
+    return rc;
+}
+
+int resume_file_save(struct resume_file *f, struct why *why)
+{
+    int rc;
+
+    do {
+        rc = resume_file_step(f, why);
+    } while (f->unfinished);
     return rc;
 }

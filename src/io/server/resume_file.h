@@ -16,9 +16,11 @@ struct resume_file {
     struct resume_store *store;
     struct manifest *manifest;
     size_t bytes;
-    size_t first_bytes; /* when it was written anew */
-    bool closing;       /* the next start is faster if it is written anew */
-    bool had_version;   /* as those of 0.17.0 and later have */
+    size_t first_bytes;      /* when it was written anew */
+    struct file_draft draft; /* while it is written anew */
+    bool unfinished;         /* a save needs more steps */
+    bool closing;     /* the next start is faster if it is written anew */
+    bool had_version; /* as those of 0.17.0 and later have */
 };
 
 /* Read it into a new store. Fails as registry_file_open(). */
@@ -30,5 +32,8 @@ int resume_file_open(struct resume_file *f,
 
 /* Write and sync what has changed. Fails as file_write(). */
 int resume_file_save(struct resume_file *f, struct why *why);
+
+/* Begin or continue a save, for a few megabytes unless the file is closing. */
+int resume_file_step(struct resume_file *f, struct why *why);
 
 #endif

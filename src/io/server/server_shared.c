@@ -329,11 +329,17 @@ static void save_resumes(struct server_shared *s)
                                                  : RESUMES_CHANGED_MS);
     struct why why;
 
-    if (unsaved == RESUME_STORE_SAVED && !s->resumes_failed) {
+    if (unsaved == RESUME_STORE_SAVED && !s->resumes_failed &&
+        !s->resumes_file.unfinished) {
         return;
     }
-    if (now_ms >= due_ms) {
-        s->resumes_failed = resume_file_save(&s->resumes_file, &why) != 0;
+    if (now_ms >= due_ms || s->resumes_file.unfinished) {
+        s->resumes_failed = resume_file_step(&s->resumes_file, &why) != 0;
+        if (s->resumes_file.unfinished) {
+            /* With 0 ms, libuv would run the next step before any input. */
+            (void)uv_timer_start(&s->resumes_timer, on_again, 1, 0);
+            return;
+        }
         s->resumes_saved_ms =
             s->resumes_failed
                 ? now_ms
