@@ -865,6 +865,7 @@ void shard_world_settle(struct shard_world *w)
 void shard_world_wait(struct shard_world *w, uint64_t ms)
 {
     uint64_t until_ms = w->now.mono_ms + ms;
+    size_t repeats = 0;
 
     for (;;) {
         uint64_t next_ms = shard_deadline_ms(w->shard);
@@ -880,9 +881,12 @@ void shard_world_wait(struct shard_world *w, uint64_t ms)
         shard_world_step(w, &in);
         next_ms = shard_deadline_ms(w->shard);
         shard_world_turn(w);
-        /* What was due is done. The turn can make new work due at once. */
-        tap_check(next_ms > w->now.mono_ms ||
-                  shard_deadline_ms(w->shard) > w->now.mono_ms);
+        /* What was due is done, unless there are more clients than a tick
+         * visits. The turn can make new work due at once. */
+        repeats = larger(next_ms, shard_deadline_ms(w->shard)) > w->now.mono_ms
+                      ? 0
+                      : repeats + 1;
+        tap_check(repeats <= w->peer_count / SHARD_VISITS_MIN);
     }
     w->now.wall_ms += until_ms - w->now.mono_ms;
     w->now.mono_ms = until_ms;

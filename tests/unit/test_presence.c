@@ -214,4 +214,33 @@ SHARD_CASE(connection_events_that_are_lost_are_told_of_by_the_next)
     tap_check(!bytes_contain_text(w->log[1]->content, "lost"));
 }
 
+WS_CASE(more_changed_rooms_than_a_tick_visits_are_all_reported)
+{
+    enum { ROOMS = SHARD_VISITS_MIN + 20 };
+    struct shard_peer *peers[ROOMS];
+    char channels[ROOMS][32];
+
+    w->options.limits.presence_bytes_max = SIZE_MAX;
+    add_namespace(w, "room");
+    for (int i = 0; i < ROOMS; i++) {
+        (void)snprintf(channels[i], sizeof(channels[i]), "/room/%d", i);
+        peers[i] = i == 0 ? p : shard_world_websocket(w);
+        watch(peers[i], "s", channels[i]);
+        answered_with(peers[i], "subscribe_success");
+    }
+    shard_world_wait(w, PRESENCE_LOOK_MS);
+    for (int i = 0; i < ROOMS; i++) {
+        (void)roster_enter(
+            w->roster,
+            &(struct roster_claim){.channel = bytes_text(channels[i]),
+                                   .member = bytes_text("{\"id\":\"m\""),
+                                   .text = bytes_text("{\"id\":\"m\"}")},
+            SIZE_MAX);
+    }
+    shard_world_wait(w, PRESENCE_LOOK_MS);
+    for (int i = 0; i < ROOMS; i++) {
+        heard_of(peers[i], "\"count\":2,\"joined\"");
+    }
+}
+
 TAP_MAIN()

@@ -99,6 +99,30 @@ RESUME_CASE(writes_grow_neither_with_events_nor_with_subscribers)
     tap_check(w->metrics.resume_writes - writes <= 10);
 }
 
+RESUME_CASE(a_round_of_several_ticks_puts_no_client_ahead_of_its_pongs)
+{
+    enum { COUNT = SHARD_VISITS_MIN + 20 };
+    struct shard_peer *peers[COUNT];
+    char ids[COUNT][40];
+
+    for (int i = 0; i < COUNT; i++) {
+        (void)snprintf(ids[i], 40, "00000000-0000-4000-8000-%012d", i);
+        peers[i] = join(w, ids[i]);
+    }
+    shard_world_wait(w, 3 * ROUND_MS);
+    publish(w, "1");
+    for (int step = 0; step < 50; step++) {
+        shard_world_wait(w, ROUND_MS / 10);
+        for (int i = 0; i < COUNT; i += 2) {
+            (void)shard_peer_lines(peers[i]);
+        }
+    }
+    for (int i = COUNT - 40; i < COUNT; i++) {
+        cut(peers[i]);
+        tap_equal(times_heard(join(w, ids[i]), "\"data\""), i % 2);
+    }
+}
+
 RESUME_CASE(a_client_without_events_is_not_pinged_and_still_moves_on)
 {
     struct shard_peer *p = join(w, ID);

@@ -6,6 +6,7 @@
 #define NODE_CLIENT_SHARD_STATE_H
 
 #include "base/container/share.h"
+#include "base/larger.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/http/http_date.h"
 #include "src/node/auth/recheck_log.h"
@@ -128,6 +129,18 @@ static inline void shard_keepalive(struct client *c,
         due_ms -= due_ms % step_ms;
     }
     client_timer_start(c, due_ms);
+}
+
+/* How many timers, resume sessions or presence watches one tick may visit. The
+ * loop reads its sockets before the next tick. The number grows with the
+ * clients, because a fan-out allows only one tick for each chunk. */
+#define SHARD_VISITS_MIN 128
+#define SHARD_VISITS_DIVISOR 16
+
+static inline size_t shard_visits_max(const struct shard *shard)
+{
+    return larger(client_table_count(&shard->clients) / SHARD_VISITS_DIVISOR,
+                  SHARD_VISITS_MIN);
 }
 
 static inline void shard_tell(const struct shard *shard,

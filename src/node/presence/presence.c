@@ -51,7 +51,8 @@ struct presences {
     struct heap graces;
     uint64_t look_ms;
     struct list changed; /* see roster_watch() */
-    struct list pending; /* watches that the next tick visits */
+    struct list pending; /* watches that the next look visits */
+    struct list due;     /* those that the current look has yet to visit */
     struct buffer text;
 };
 
@@ -63,6 +64,7 @@ struct presences *presence_table_new(uint64_t seed)
     heap_init(&all->graces);
     list_init(&all->changed);
     list_init(&all->pending);
+    list_init(&all->due);
     buffer_init(&all->text, PRESENCE_TEXT_BYTES_MAX);
     return all;
 }
@@ -84,12 +86,12 @@ static void give_up(struct shard *shard, struct presence *p)
     free(p);
 }
 
-static void end_graces(struct shard *shard, uint64_t now_ms)
+static void end_graces(struct shard *shard, uint64_t now_ms, size_t left)
 {
     struct heap_node *first;
 
     while ((first = heap_first(&shard->presences->graces)) != NULL &&
-           first->due <= now_ms) {
+           first->due <= now_ms && left-- > 0) {
         give_up(shard, list_entry(first, struct presence, grace));
     }
 }
@@ -98,7 +100,7 @@ void presence_table_free(struct shard *shard)
 {
     struct presences *all = shard->presences;
 
-    end_graces(shard, MOMENT_NEVER);
+    end_graces(shard, MOMENT_NEVER, SIZE_MAX);
     heap_done(&all->graces);
     map_done(&all->watches);
     buffer_done(&all->text);
@@ -459,19 +461,23 @@ static void look(struct shard *shard, struct presence_watch *w)
 void presence_tick(struct shard *shard)
 {
     struct presences *all = shard->presences;
-    struct list due;
+    size_t left = shard_visits_max(shard);
     struct list *node;
 
-    end_graces(shard, shard->now.mono_ms);
+    end_graces(shard, shard->now.mono_ms, left);
     if (all->watches.count == 0 || shard->now.mono_ms < all->look_ms) {
         return;
     }
-    all->look_ms = shard->now.mono_ms + PRESENCE_LOOK_MS;
-    roster_take_changed(shard->options.roster, &all->changed, on_changed, all);
-    list_init(&due);
-    list_splice_back(&due, &all->pending);
-    while ((node = list_pop_front(&due)) != NULL) {
+    if (list_empty(&all->due)) {
+        roster_take_changed(
+            shard->options.roster, &all->changed, on_changed, all);
+        list_splice_back(&all->due, &all->pending);
+    }
+    while (left-- > 0 && (node = list_pop_front(&all->due)) != NULL) {
         look(shard, list_entry(node, struct presence_watch, in_pending));
+    }
+    if (list_empty(&all->due)) {
+        all->look_ms = shard->now.mono_ms + PRESENCE_LOOK_MS;
     }
 }
 

@@ -109,6 +109,15 @@ static struct resume_session *hold(struct client *c, uint64_t ms)
     return session;
 }
 
+/* A round that has passed the session writes its mark without another look. */
+static bool follows_mark(const struct resume_entry *e)
+{
+    const struct resume_table *t = e->client->shard->resumes;
+
+    return resume_entry_covers(e, t->mark) &&
+           (t->began == NULL || resume_entry_covers(e, t->next_mark));
+}
+
 static void track(struct subscription *s,
                   const struct resume_claim *claim,
                   const struct vector *at)
@@ -139,10 +148,8 @@ static void track(struct subscription *s,
     if (claim->waits) {
         resume_user_ask(shard, claim->key, claim->denied_ms, false);
     }
-    resume_entry_write(e,
-                       resume_entry_covers(e, shard->resumes->mark)
-                           ? RESUME_RECORD_FOLLOWS
-                           : RESUME_RECORD_LAGS);
+    resume_entry_write(
+        e, follows_mark(e) ? RESUME_RECORD_FOLLOWS : RESUME_RECORD_LAGS);
     if (claim->takes_sibling) {
         resume_user_take(shard, claim->earlier.key);
     } else if (replaces &&

@@ -20,7 +20,8 @@ void resume_round_stop(struct resume_table *t)
     resume_entry_unref(t->mark);
     resume_entry_unref(t->next_mark);
     resume_entry_unref(t->walked);
-    t->mark = t->next_mark = t->walked = NULL;
+    resume_entry_unref(t->began);
+    t->mark = t->next_mark = t->walked = t->began = NULL;
     t->round_ms = MOMENT_NEVER;
 }
 
@@ -103,7 +104,7 @@ static void note_question(struct shard *shard, struct resume_entry *e)
 
 /* Make the record true for the next mark. It follows the mark only in the
  * partitions that it lists, so a new partition needs a write. */
-static void settle(struct shard *shard, struct resume_entry *e, bool noticed)
+static void settle(struct shard *shard, struct resume_entry *e)
 {
     struct resume_table *t = shard->resumes;
     enum resume_record_state state = resume_entry_covers(e, t->next_mark)
@@ -125,14 +126,14 @@ static void settle(struct shard *shard, struct resume_entry *e, bool noticed)
             resume_entry_write(e, state);
             e->displaced = !resume_entry_owns(e);
         }
-    } else if ((changed || noticed || e->asked) && !resume_entry_owns(e)) {
+    } else if ((changed || t->noticed || e->asked) && !resume_entry_owns(e)) {
         reclaim(shard, e, state);
     } else {
         e->displaced = false;
         if (changed) {
             resume_entry_write(e, state);
         }
-        if (noticed || e->asked) {
+        if (t->noticed || e->asked) {
             note_question(shard, e);
         }
     }
@@ -150,22 +151,35 @@ static bool heartbeat_is_due(const struct shard *shard)
            shard->now.wall_ms >= marked.wall_ms + after_ms;
 }
 
-static void visit(struct shard *shard,
-                  struct resume_position *walked,
-                  bool noticed)
+static void begin(struct shard *shard, struct resume_position *walked)
 {
     struct resume_table *t = shard->resumes;
+    uint64_t notices = resume_store_stat(shard->options.resumes).notices;
 
-    t->calm = walked == t->next_mark;
-    list_each(node, &t->sessions)
-    {
+    t->began = resume_entry_ref(walked);
+    t->noticed = notices != t->notices;
+    t->notices = notices;
+    if (!t->calm || walked != t->mark || t->noticed ||
+        heartbeat_is_due(shard)) {
+        t->calm = walked == t->next_mark;
+        list_splice_back(&t->unvisited, &t->sessions);
+    }
+}
+
+static void visit(struct shard *shard, struct resume_position *walked)
+{
+    struct resume_table *t = shard->resumes;
+    size_t left = shard_visits_max(shard);
+    struct list *node;
+
+    while (left-- > 0 && (node = list_pop_front(&t->unvisited)) != NULL) {
         struct resume_session *session =
             list_entry(node, struct resume_session, node);
 
+        list_push_back(&t->sessions, node);
         list_each_safe(entry, &session->entries)
         {
-            settle(
-                shard, list_entry(entry, struct resume_entry, node), noticed);
+            settle(shard, list_entry(entry, struct resume_entry, node));
         }
         resume_session_probe(session->client, walked);
     }
@@ -175,18 +189,20 @@ void resume_round_run(struct shard *shard)
 {
     struct resume_table *t = shard->resumes;
     struct resume_position *walked = resume_session_walked(shard);
-    uint64_t notices = resume_store_stat(shard->options.resumes).notices;
-    bool heartbeat = heartbeat_is_due(shard);
 
-    if (!t->calm || walked != t->mark || notices != t->notices || heartbeat) {
-        visit(shard, walked, notices != t->notices);
+    if (t->began == NULL) {
+        begin(shard, walked);
+    }
+    visit(shard, walked);
+    if (!list_empty(&t->unvisited)) {
+        return;
     }
     resume_user_settle(shard);
-    if (t->mark != t->next_mark || heartbeat) {
+    if (t->mark != t->next_mark || heartbeat_is_due(shard)) {
         write_mark(shard);
     }
     resume_entry_unref(t->next_mark);
-    t->next_mark = resume_entry_ref(walked);
-    t->notices = notices;
+    t->next_mark = t->began;
+    t->began = NULL;
     t->round_ms = shard->now.mono_ms + RESUME_ROUND_MS;
 }

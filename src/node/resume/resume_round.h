@@ -15,6 +15,7 @@ struct shard;
 void resume_round_start(struct shard *shard);
 void resume_round_stop(struct resume_table *t);
 
+/* Begin or continue a round. It stays due until it has visited all sessions. */
 void resume_round_run(struct shard *shard);
 
 #endif

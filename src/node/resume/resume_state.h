@@ -87,6 +87,11 @@ struct resume_table {
     struct resume_position *next_mark; /* what the last round asked for */
     struct resume_position *walked;    /* a copy of the shard's vector */
 
+    /* A round can take several ticks. */
+    struct resume_position *began; /* `walked` at its start; NULL: none runs */
+    struct list unvisited;         /* sessions, which are not in `sessions` */
+    bool noticed;                  /* `notices` had changed */
+
     uint64_t notices; /* of the store, at the last round */
     bool calm;        /* every entry follows the mark, and awaits nothing */
 

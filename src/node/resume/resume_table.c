@@ -44,6 +44,7 @@ void resume_table_init(struct shard *shard)
 
     t->owner = hash_name(bytes_of(run, sizeof(run)));
     list_init(&t->sessions);
+    list_init(&t->unvisited);
     list_init(&t->waiting);
     list_init(&t->questions);
     resume_table_review(shard);
@@ -58,6 +59,7 @@ void resume_table_done(struct shard *shard)
 {
     struct resume_table *t = shard->resumes;
 
+    list_splice_back(&t->sessions, &t->unvisited);
     list_each_safe(node, &t->sessions)
     {
         resume_session_free(
@@ -96,7 +98,8 @@ void resume_table_tick(struct shard *shard)
         sweep(shard);
     }
     if (now_ms >= t->round_ms) {
-        if (list_empty(&t->sessions) && list_empty(&t->questions)) {
+        if (list_empty(&t->sessions) && list_empty(&t->unvisited) &&
+            list_empty(&t->questions)) {
             resume_round_stop(t);
         } else {
             resume_round_run(shard);

@@ -12,12 +12,6 @@
 #include "src/node/presence/presence.h"
 #include "src/node/shard/rules.h"
 
-/* Clients that connected together get their keep-alives together. A tick takes
- * a part of the timers, and the loop reads before the next tick. The part grows
- * with the clients, because a fan-out allows only one tick for each chunk. */
-#define TIMERS_PER_TICK_MIN 128
-#define TIMERS_DIVISOR 16
-
 /* When the first wait of this kind ends; MOMENT_NEVER if there is none. */
 static uint64_t wait_due_ms(const struct client_queues *queues, int wait)
 {
@@ -84,11 +78,11 @@ static void expire_leases(struct shard *shard, struct moment now)
     }
 }
 
+/* Clients that connected together get their keep-alives together. */
 static void expire_timers(struct shard *shard, struct moment now)
 {
     struct heap_node *first;
-    size_t left = larger(shard->queues.timers.count / TIMERS_DIVISOR,
-                         TIMERS_PER_TICK_MIN);
+    size_t left = shard_visits_max(shard);
 
     while ((first = heap_first(&shard->queues.timers)) != NULL &&
            first->due <= now.mono_ms && left-- > 0) {
