@@ -46,8 +46,11 @@ async function newPage(home) {
     const {sessionId} = await send(`${driver}/session`, {capabilities: {
         alwaysMatch: {
             timeouts: {script: HANG_MS, pageLoad: HANG_MS},
-            proxy: {proxyType: 'manual', httpProxy: proxy, sslProxy: proxy,
-                noProxy: ['127.0.0.0/8', 'localhost']},
+            // WebKit 2.50 reads beyond the list of the capability noProxy, and
+            // sometimes crashes.
+            'webkitgtk:browserOptions': {args: ['--automation',
+                `--proxy=http://${proxy}`, '--ignore-host=127.0.0.0/8',
+                '--ignore-host=localhost']},
         },
     }});
     const session = `${driver}/session/${sessionId}`;
