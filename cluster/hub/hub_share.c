@@ -62,7 +62,9 @@ static bool send_resumes(struct hub *h, struct hub_link *l)
 {
     bool any = resume_link_next(h->options.resumes, l->resumes, &h->news);
 
-    if (any) {
+    /* An empty frame makes the caller ask for the next one. */
+    if (any &&
+        (h->news.len > 0 || !resume_link_is_paused(h->options.resumes))) {
         send_news(h, l, PEER_RESUMES);
     }
     return any;

@@ -196,9 +196,14 @@ static bool fill_stream(struct resume_store *s, struct resume_peer *p)
     if (p->restarts) {
         begin_stream(s, p, 0, 0);
     }
+    if (resume_link_is_paused(s)) {
+        s->wakes = true;
+        return true;
+    }
     for (size_t i = 0; i < RESUME_PIECE_CHANGES && p->out.len < full; i++) {
         const struct resume_copy *c = resume_copy_pass(s, &p->place);
 
+        s->changes_read++;
         if (c == NULL) {
             catch_up(s, p);
             return false;
@@ -385,8 +390,14 @@ uint64_t resume_link_due_ms(const struct resume_store *s)
     return s->pending ? s->paid_ms : MOMENT_NEVER;
 }
 
+bool resume_link_is_paused(const struct resume_store *s)
+{
+    return s->changes_read >= RESUME_LINK_STEP_CHANGES;
+}
+
 void resume_link_flush(struct resume_store *s, uint64_t now_ms)
 {
+    s->changes_read = 0;
     if (now_ms < resume_link_due_ms(s)) {
         return;
     }

@@ -162,8 +162,9 @@ struct resume_store {
     uint64_t stream;
     uint64_t ticket;
     atomic_bool pending; /* peers are to be sent something */
-    uint64_t paid_ms;    /* only the hub's thread uses these two */
+    uint64_t paid_ms;    /* only the hub's thread uses these three */
     uint64_t flushed_ms;
+    size_t changes_read; /* see resume_link_is_paused() */
 
     struct {
         struct resume_change place;

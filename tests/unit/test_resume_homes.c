@@ -160,6 +160,30 @@ HOMES_CASE(a_new_link_carries_only_what_changed, 5)
     tap_equal(without_three_copies(h), 0);
 }
 
+HOMES_CASE(a_link_pauses_while_it_reads_changes_that_its_peer_has, 2)
+{
+    enum { COUNT = 2 * RESUME_LINK_STEP_CHANGES };
+    CLEANUP(buffer_done) struct buffer frame = {.cap = 48 << 10};
+    struct homes_node *n = &h->nodes[0];
+
+    for (uint64_t i = 0; i < COUNT; i++) {
+        homes_put(h, 0, i, RESUME_RECORD_ENDED, 9);
+    }
+    homes_step(h, 1000);
+    homes_unlink(h, 0, 1);
+    homes_put(h, 0, COUNT, RESUME_RECORD_ENDED, 9);
+    homes_link(h, 0, 1);
+    tap_check(homes_carry(h, 1, 0));
+    tap_check(homes_carry(h, 0, 1));
+    for (int i = 0; i < 100; i++) {
+        tap_check(resume_link_next(n->store, n->peers[1], &frame));
+        tap_equal(frame.len, 0);
+    }
+    tap_check(resume_link_is_paused(n->store));
+    homes_step(h, 1000);
+    tap_equal(homes_held(h, 1, COUNT), 9);
+}
+
 HOMES_CASE(a_busy_node_sends_a_bounded_number_of_frames, 9)
 {
     h->frames = 0;
