@@ -322,6 +322,7 @@ UNIT_IO = \
 	%D%/unit/test_log_locate \
 	%D%/unit/test_log_latest \
 	%D%/unit/test_log_erased \
+	%D%/unit/test_log_quiet \
 	%D%/unit/test_log_view \
 	%D%/unit/test_channels \
 	%D%/unit/test_engine_topics \

@@ -128,23 +128,6 @@ TAP_CASE(the_last_events_are_the_last_that_are_visible)
     log_close(log);
 }
 
-TAP_CASE(a_channel_is_quiet_behind_its_last_event_even_a_pending_one)
-{
-    struct log *log = fixture_open(fixture_dir());
-    struct shard_lookup lookup = log_view_lookup(log);
-    struct bytes channel = fixture_channel(3);
-    struct log_visible visible = {.place = 5};
-
-    fixture_append(log, 1, 11, 40);
-    tap_check(vector_raise(&visible.vector, FIXTURE_ORIGIN, 5));
-    log_visible_set(log, &visible);
-    for (uint64_t place = 1; place <= 12; place++) {
-        tap_equal(lookup.is_quiet(log, channel, place, &visible.vector),
-                  place > 9);
-    }
-    log_close(log);
-}
-
 /* A world, and what a shard of it over the log begins with. */
 static struct shard_options begin_over(struct log *log, uint64_t last_place)
 {
