@@ -321,7 +321,7 @@ paths:
       responses:
         '200':
           description: An ES module.
-          content: {text/javascript: {}}
+          content: {text/javascript: {schema: {type: string}}}
         4XX: {$ref: '#/components/responses/Error'}
         5XX: {$ref: '#/components/responses/Error'}
   /event/token:
