@@ -168,6 +168,19 @@ static void add_not_before(const struct sim_client *c,
     }
 }
 
+/* After a crash, a node hides again the events that it cannot confirm. When it
+ * shows them, they are live for every reader that it has admitted meanwhile. */
+static void admit_at(struct sim_access *a,
+                     const struct sim_client *c,
+                     const struct world_node *n)
+{
+    for (size_t i = 0; i < a->ban_count; i++) {
+        if (strcmp(a->bans[i].user, c->user) == 0) {
+            vector_intersect(&a->bans[i].barred, &n->walked);
+        }
+    }
+}
+
 static void respond(struct sim_access *a,
                     struct world_node *n,
                     struct call *call)
@@ -186,6 +199,9 @@ static void respond(struct sim_access *a,
         }
         if (i < CLIENT_COUNT && !denies) {
             add_not_before(c, n, call);
+        }
+        if (here && !denies && call->status == 200) {
+            admit_at(a, c, n);
         }
         check_tell(c->all->check,
                    n->index,
