@@ -225,16 +225,19 @@ static bool may_miss(const struct check_view *v, size_t index)
 }
 
 /* Its only copy was damaged, or on a node that was forgotten, while it waited
- * for the others. */
+ * for the others. That node's own readers need no gap if it has deleted the
+ * event without ever showing it. */
 static bool was_never_safe(const struct check_view *v, size_t index)
 {
     const struct check_event *e = &v->check->events[index];
     bool here = e->had == 1u << v->node && (e->damaged & e->had) != 0;
+    bool unseen = (e->had >> v->node & 1) == 0 ||
+                  ((e->absent & e->had) != 0 && e->shown_ms[v->node] == 0);
 
     return excuse_harm(check_fault(v->check, e, FAULT_DAMAGE, 1u << v->node),
                        !e->safe && event_origin_copies(e->origin) > 1 && here,
                        "every copy of an event was lost") ||
-           (__builtin_popcount(e->had) == 1 && (e->had >> v->node & 1) == 0 &&
+           (__builtin_popcount(e->had) == 1 && unseen &&
             check_is_abandoned(v->check, e));
 }
 
