@@ -143,6 +143,7 @@ UNIT_STORAGE = \
 	%D%/fault/test_log_wipe \
 	%D%/fault/test_log_values \
 	%D%/unit/test_index \
+	%D%/unit/test_index_move \
 	%D%/unit/test_block_set \
 	%D%/unit/test_key_table \
 	%D%/unit/test_log \

@@ -145,12 +145,10 @@ static void resize(struct index_channel *c, uint32_t capacity)
     c->capacity = capacity;
 }
 
-static void pop(struct index_channel *c, struct index_channel_gone *gone)
+static inline void count_removal(struct index_channel *c,
+                                 uint32_t size,
+                                 struct index_channel_gone *gone)
 {
-    uint32_t size;
-
-    check(c->count > 0);
-    size = record_bytes_of(c, 0, 1);
     if (c->expired > 0) {
         c->expired--;
         c->expired_bytes -= size;
@@ -158,13 +156,22 @@ static void pop(struct index_channel *c, struct index_channel_gone *gone)
     c->bytes -= size;
     gone->bytes += size;
     gone->count++;
-    c->head = c->head + 1 == c->capacity ? 0 : c->head + 1;
     c->count--;
     if (has_ring(c) && c->count < c->capacity / 4) {
         uint32_t half = c->capacity / 2;
 
         resize(c, half < own_capacity(c) ? own_capacity(c) : half);
     }
+}
+
+static void pop(struct index_channel *c, struct index_channel_gone *gone)
+{
+    uint32_t size;
+
+    check(c->count > 0);
+    size = record_bytes_of(c, 0, 1);
+    c->head = c->head + 1 == c->capacity ? 0 : c->head + 1;
+    count_removal(c, size, gone);
 }
 
 /* Make `place` expressible as a distance from the base. */
@@ -205,15 +212,26 @@ static bool rebase_back(struct index_channel *c, uint64_t place)
     return true;
 }
 
-/* What stands in the slot before it moves to the slot at `position`, and has
- * `more` bytes before it. */
-static void take_previous(struct index_channel *c,
-                          uint32_t position,
-                          uint64_t more)
+/* The moved slots have `more` bytes before them, modulo 2^32. A restart can
+ * move many events of a long channel, so this must be as fast as memmove(). */
+static void move_slots(struct index_channel *c,
+                       uint32_t to,
+                       uint32_t from,
+                       size_t count,
+                       uint32_t more)
 {
-    slot(c, position)[0] = slot(c, position - 1)[0];
-    if (width(c) == 2) {
-        slot(c, position)[1] = slot(c, position - 1)[1] + (uint32_t)more;
+    uint32_t *moved;
+
+    if (count == 0) {
+        return;
+    }
+    if (c->count > c->capacity - c->head) { /* the ring wraps around */
+        resize(c, c->capacity);
+    }
+    moved =
+        memmove(slot(c, to), slot(c, from), count * width(c) * sizeof(*moved));
+    for (size_t n = width(c) == 2 ? count : 0; n > 0; n--) {
+        moved[2 * n - 1] += more;
     }
 }
 
@@ -265,9 +283,7 @@ __attribute__((noinline)) static struct index_channel_gone insert(
     }
     gone = make_room_and_append(
         c, index_channel_place(c, last - 1) + 1, record_bytes);
-    for (uint32_t n = last; n > rank; n--) {
-        take_previous(c, n, record_bytes);
-    }
+    move_slots(c, rank + 1, rank, last - rank, (uint32_t)record_bytes);
     slot(c, rank)[0] = (uint32_t)(place - c->base);
     if (rank < c->expired) { /* the window begins behind it */
         c->expired++;
@@ -321,8 +337,8 @@ struct index_channel_gone index_channel_drop(struct index_channel *c,
     return gone;
 }
 
-/* The older ones take a step towards the gap, and the first slot, which has
- * then what the gap had, is popped. */
+/* The shorter side moves into the gap. If that is the older one, the first slot
+ * then has the size of the gap, and is popped. */
 struct index_channel_gone index_channel_remove(struct index_channel *c,
                                                uint64_t place,
                                                uint64_t record_bytes)
@@ -335,14 +351,18 @@ struct index_channel_gone index_channel_remove(struct index_channel *c,
         return gone;
     }
     size = record_bytes_of(c, rank - 1, rank);
-    for (uint32_t n = rank - 1; n > 0; n--) {
-        take_previous(c, n, size);
-    }
     if (c->expired < rank) { /* it was in the window */
         c->expired++;
         c->expired_bytes += size;
     }
-    pop(c, &gone);
+    if (rank - 1 <= c->count - rank) {
+        move_slots(c, 1, 0, rank - 1, size);
+        pop(c, &gone);
+    } else {
+        move_slots(c, rank - 1, rank, c->count - rank, -size);
+        c->total -= size;
+        count_removal(c, size, &gone);
+    }
     settle_bytes(c, record_bytes, &gone);
     return gone;
 }
