@@ -935,6 +935,7 @@ static bool has(const struct check *c, size_t node, const struct check_event *e)
     const struct disk *d = &c->world->nodes[node].disk;
 
     return disk_place(d, e->origin, e->sequence) != 0 ||
+           base_has_damaged(d, e->origin, e->sequence) ||
            ((e->broken != 0 || e->deleted) &&
             (disk_counts_lost(d, e->origin, e->sequence) ||
              vector_get(&d->damaged, e->origin) >= e->sequence ||
