@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A map only splits its slots. So the nodes whose hash is n modulo the first
- * size stay in the slots whose number is. */
+/* A map grows only by splitting slots. So a node's slot number, modulo the size
+ * at the scan's first step, never changes. */
 #include "base/container/map_scan.h"
 
 /* A scan of a large map is all cache misses, and may hold a lock. */

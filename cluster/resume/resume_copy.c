@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The copies that a node holds: in a hash table by group, and in a list by
  * edition. Unlike base/container/map, the table finds all keys of a group.
- * It grows by linear hashing too, so a copy only ever moves to a later slot. */
+ * Like that map, it grows by linear hashing, so no insert takes long. */
 #include "base/alloc.h"
 #include "base/event/event.h"
 #include "base/larger.h"
@@ -347,6 +347,7 @@ void resume_copy_detach(struct resume_store *s,
             list_push_back(&s->former.marks, node);
         }
     }
+    /* A running node takes one step here, and leaves the rest to its ticks. */
     while (resume_copy_detach_more(s) && s->file.loading) {
     }
 }

@@ -316,8 +316,8 @@ static void save_peer(struct resume_store *s,
     }
 }
 
-/* The marks wait while the file may have a record as attached that no longer
- * is. It would follow its owner's new mark after a restart. */
+/* A save omits the marks while the file may list a detached record as attached.
+ * After a restart, that record would follow its owner's new mark. */
 static void save_end(struct resume_store *s, struct buffer *out)
 {
     check(s->file.saving);

@@ -297,7 +297,7 @@ void resume_copy_detach(struct resume_store *s,
                         struct resume_peer *source,
                         bool all);
 
-/* Returns whether more are left. */
+/* Detach some copies of `former`. Returns whether more are left. */
 bool resume_copy_detach_more(struct resume_store *s);
 
 bool resume_copy_parse_position(struct bytes rest, struct vector *ret);

@@ -43,7 +43,7 @@ struct roster {
     struct seats seats;
     struct roster_node own;
     struct list others;
-    struct list ended; /* seats of no node any more, which have yet to go */
+    struct list ended; /* seats that have ended and await their removal */
     uint64_t last_number;
     size_t bytes;
     struct shares shares; /* of those */

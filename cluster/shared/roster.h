@@ -113,8 +113,8 @@ void roster_unlinked(struct roster *r, uint64_t node, uint64_t until_ms);
 /* The seats of a node without a link count no longer than that. */
 void roster_limit(struct roster *r, uint64_t node, uint64_t until_ms);
 
-/* Call it regularly. When a node's seats end together, each call removes only
- * so many of them, because all threads wait for the lock meanwhile. */
+/* Call roster_expire() regularly. When a node's seats end together, each call
+ * removes at most this many, because all threads wait for its lock. */
 #define ROSTER_REMOVALS_MAX 8192
 void roster_expire(struct roster *r, uint64_t now_ms);
 

@@ -39,7 +39,8 @@ int file_write(const char *path,
                struct why *why);
 
 /* file_write() in steps: open a draft beside `path`, write to its descriptor,
- * and finish it. Unless it is `written`, that reports errno and deletes it. */
+ * and finish it. If `written` is false, finishing reports errno and deletes the
+ * draft. */
 struct file_draft {
     int fd; /* -1: it is not open */
     char path[FILE_PATH_BYTES_MAX];

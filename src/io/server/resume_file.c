@@ -46,8 +46,8 @@ int resume_file_open(struct resume_file *f,
                    : file_remove_temporaries(data_dir, RESUME_FILE_NAME, why);
 }
 
-/* Each step is synced, so that the last one does not wait for all. False: see
- * errno. */
+/* Syncs every step but the last, which leaves little for the caller's sync.
+ * Returns false and sets errno if it fails. */
 static bool write_pieces(struct resume_file *f, int fd)
 {
     CLEANUP(buffer_done) struct buffer piece = {.cap = SIZE_MAX / 4};
