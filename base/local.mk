@@ -60,6 +60,7 @@ libbase_a_SOURCES = \
 	%D%/printable.h \
 	%D%/rc.h \
 	%D%/splitmix.h \
+	%D%/step.h \
 	%D%/text.c \
 	%D%/text.h \
 	%D%/text_time.c \

@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "base/rc.h"
+#include "base/step.h"
 #include "cluster/resume/resume_private.h"
 
 /* A node sends a frame of its own accord every FRAME_MS on average. It may save
@@ -392,7 +393,7 @@ uint64_t resume_link_due_ms(const struct resume_store *s)
 
 bool resume_link_is_paused(const struct resume_store *s)
 {
-    return s->changes_read >= RESUME_LINK_STEP_CHANGES;
+    return s->changes_read >= STEP_RESUME_CHANGES;
 }
 
 void resume_link_flush(struct resume_store *s, uint64_t now_ms)

@@ -31,10 +31,8 @@ int resume_link_receive(struct resume_store *s,
 void resume_link_flush(struct resume_store *s, uint64_t now_ms);
 uint64_t resume_link_due_ms(const struct resume_store *s);
 
-/* A link can read a million changes and find few for its peer. So the links
- * pause when they have read this many in all. The store then wakes their
- * thread, and they continue after the next resume_link_flush(). */
-#define RESUME_LINK_STEP_CHANGES 32768
+/* The links pause when they have read STEP_RESUME_CHANGES. The store then wakes
+ * their thread, and they continue after the next resume_link_flush(). */
 bool resume_link_is_paused(const struct resume_store *s);
 
 /* Replace the content of `out` by that of the next frame, which has less than

@@ -12,6 +12,7 @@
 #include "base/larger.h"
 #include "base/moment.h"
 #include "base/rc.h"
+#include "base/step.h"
 #include "cluster/shared/seats.h"
 
 #include <stdlib.h>
@@ -107,7 +108,7 @@ static void drop_doubted(struct roster *r, struct roster_node *n)
         map_remove(&n->by_number, &seat_at(entry)->by_number);
     }
     list_splice_back(&r->ended, &n->doubted);
-    remove_ended(r, ROSTER_REMOVALS_MAX);
+    remove_ended(r, STEP_ROSTER_REMOVALS);
 }
 
 static void node_done(struct roster *r, struct roster_node *n)
@@ -356,7 +357,7 @@ void roster_expire(struct roster *r, uint64_t now_ms)
             free(n);
         }
     }
-    remove_ended(r, ROSTER_REMOVALS_MAX);
+    remove_ended(r, STEP_ROSTER_REMOVALS);
     guard_unlock(&r->guard, false);
 }
 

@@ -114,8 +114,7 @@ void roster_unlinked(struct roster *r, uint64_t node, uint64_t until_ms);
 void roster_limit(struct roster *r, uint64_t node, uint64_t until_ms);
 
 /* Call roster_expire() regularly. When a node's seats end together, each call
- * removes at most this many, because all threads wait for its lock. */
-#define ROSTER_REMOVALS_MAX 8192
+ * removes at most STEP_ROSTER_REMOVALS. */
 void roster_expire(struct roster *r, uint64_t now_ms);
 
 /* Put what a linked node has yet to be told, and must be then, in place of what

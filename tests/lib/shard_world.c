@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/guard.h"
 #include "base/hash.h"
+#include "base/step.h"
 #include "cluster/shared/registry.h"
 #include "cluster/shared/roster.h"
 #include "proto/appsync/client_msg.h"
@@ -886,7 +887,7 @@ void shard_world_wait(struct shard_world *w, uint64_t ms)
         repeats = larger(next_ms, shard_deadline_ms(w->shard)) > w->now.mono_ms
                       ? 0
                       : repeats + 1;
-        tap_check(repeats <= w->peer_count / SHARD_VISITS_MIN);
+        tap_check(repeats <= w->peer_count / STEP_VISITS_MIN);
     }
     w->now.wall_ms += until_ms - w->now.mono_ms;
     w->now.mono_ms = until_ms;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Cases that need a full socket, a log that refuses, or an exact clock. */
+#include "base/step.h"
 #include "cluster/shared/roster.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
@@ -216,7 +217,7 @@ SHARD_CASE(connection_events_that_are_lost_are_told_of_by_the_next)
 
 WS_CASE(more_changed_rooms_than_a_tick_visits_are_all_reported)
 {
-    enum { ROOMS = SHARD_VISITS_MIN + 20 };
+    enum { ROOMS = STEP_VISITS_MIN + 20 };
     struct shard_peer *peers[ROOMS];
     char channels[ROOMS][32];
 

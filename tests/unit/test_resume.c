@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Resume by subscription id on one shard, with a clock that the test moves. */
+#include "base/step.h"
 #include "cluster/resume/resume_link.h"
 #include "cluster/resume/resume_lookup.h"
 #include "proto/ws/ws_frame.h"
@@ -101,7 +102,7 @@ RESUME_CASE(writes_grow_neither_with_events_nor_with_subscribers)
 
 RESUME_CASE(a_round_of_several_ticks_puts_no_client_ahead_of_its_pongs)
 {
-    enum { COUNT = SHARD_VISITS_MIN + 20 };
+    enum { COUNT = STEP_VISITS_MIN + 20 };
     struct shard_peer *peers[COUNT];
     char ids[COUNT][40];
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where records live, and what links carry, as nodes come and go. */
 #include "base/splitmix.h"
+#include "base/step.h"
 #include "tests/lib/resume_world.h"
 
 #define CLIENTS 700
@@ -162,7 +163,7 @@ HOMES_CASE(a_new_link_carries_only_what_changed, 5)
 
 HOMES_CASE(a_link_pauses_while_it_reads_changes_that_its_peer_has, 2)
 {
-    enum { COUNT = 2 * RESUME_LINK_STEP_CHANGES };
+    enum { COUNT = 2 * STEP_RESUME_CHANGES };
     CLEANUP(buffer_done) struct buffer frame = {.cap = 48 << 10};
     struct homes_node *n = &h->nodes[0];
 

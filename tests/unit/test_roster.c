@@ -4,6 +4,7 @@
 #include "base/cleanup.h"
 #include "base/guard.h"
 #include "base/splitmix.h"
+#include "base/step.h"
 #include "cluster/shared/roster.h"
 #include "cluster/shared/seats.h"
 #include "tests/lib/tap.h"
@@ -244,7 +245,7 @@ TAP_CASE(seats_outlast_their_link_for_a_while)
 TAP_CASE(the_seats_of_a_large_node_end_in_steps)
 {
     begin();
-    for (uint64_t i = 0; i < ROSTER_REMOVALS_MAX + 10; i++) {
+    for (uint64_t i = 0; i < STEP_ROSTER_REMOVALS + 10; i++) {
         (void)enter(here, i);
     }
     while (tell_some()) {
@@ -256,7 +257,7 @@ TAP_CASE(the_seats_of_a_large_node_end_in_steps)
     while (tell_some()) {
     }
     roster_expire(there, 200);
-    tap_equal(count(there), ROSTER_REMOVALS_MAX + 10);
+    tap_equal(count(there), STEP_ROSTER_REMOVALS + 10);
 }
 
 static struct seat *add_since(struct seats *all, uint64_t since_ms)

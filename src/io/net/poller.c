@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/container/list.h"
+#include "base/step.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -76,7 +77,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     (void)events;
     check(status == 0);
     while (serve_batch(poll->data) && ++batches < BATCHES_PER_TURN &&
-           poller_turn_ms(poll->loop) < POLLER_TURN_MS) {
+           poller_turn_ms(poll->loop) < STEP_INPUT_MS) {
     }
 }
 

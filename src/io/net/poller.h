@@ -41,10 +41,6 @@ struct poller_entry {
     uint8_t events;
 };
 
-/* A loop starts no further input once its turn has taken this long, so that its
- * timers, its mail and its output never wait for a whole backlog. */
-#define POLLER_TURN_MS 5
-
 /* The time since the loop woke up. */
 uint64_t poller_turn_ms(const uv_loop_t *loop);
 

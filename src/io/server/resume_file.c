@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "base/step.h"
 #include "cluster/resume/resume_format.h"
 #include "src/io/cluster/registry_file.h"
 
@@ -11,7 +12,6 @@
 #include <unistd.h>
 
 #define SLACK_BYTES ((size_t)1 << 20)
-#define STEP_BYTES ((size_t)4 << 20)
 
 static int take(void *store, struct bytes piece)
 {
@@ -52,7 +52,7 @@ static bool write_pieces(struct resume_file *f, int fd)
 {
     CLEANUP(buffer_done) struct buffer piece = {.cap = SIZE_MAX / 4};
     CLEANUP(buffer_done) struct buffer out = {.cap = SIZE_MAX / 4};
-    size_t until = f->closing ? SIZE_MAX : f->bytes + STEP_BYTES;
+    size_t until = f->closing ? SIZE_MAX : f->bytes + STEP_RESUME_FILE_BYTES;
 
     buffer_text(&out, f->bytes == 0 ? REGISTRY_FILE_FIRST_LINE : "");
     for (f->unfinished = true; f->unfinished && f->bytes < until;

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/larger.h"
+#include "base/step.h"
 #include "proto/proxy/ip.h"
 #include "src/io/net/acceptor.h"
 #include "src/io/net/socket_watch.h"
@@ -123,7 +124,7 @@ static bool wants_read(struct stream *s)
 
     if (!s->parked && !loop->unparking && is_newcomer(s) &&
         (!list_empty(&loop->parked) ||
-         poller_turn_ms(&loop->uv) >= POLLER_TURN_MS)) {
+         poller_turn_ms(&loop->uv) >= STEP_INPUT_MS)) {
         s->parked = true;
         list_remove(&socket_of(s)->watch_node);
         list_push_back(&loop->parked, &socket_of(s)->watch_node);
@@ -135,7 +136,7 @@ static bool wants_read(struct stream *s)
  * no rest, so that they can join a node that is always busy. */
 static void read_parked(struct shard_loop *loop, uint64_t now_ms)
 {
-    uint64_t until_ms = larger(loop->turn_began_ms + POLLER_TURN_MS,
+    uint64_t until_ms = larger(loop->turn_began_ms + STEP_INPUT_MS,
                                now_ms + (now_ms - loop->turn_began_ms) / 4);
 
     loop->unparking = true;

@@ -7,6 +7,7 @@
 
 #include "base/container/share.h"
 #include "base/larger.h"
+#include "base/step.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/http/http_date.h"
 #include "src/node/auth/recheck_log.h"
@@ -131,16 +132,11 @@ static inline void shard_keepalive(struct client *c,
     client_timer_start(c, due_ms);
 }
 
-/* How many timers, resume sessions or presence watches one tick may visit. The
- * loop reads its sockets before the next tick. The number grows with the
- * clients, because a fan-out allows only one tick for each chunk. */
-#define SHARD_VISITS_MIN 128
-#define SHARD_VISITS_DIVISOR 16
-
+/* The size of one step (base/step.h). */
 static inline size_t shard_visits_max(const struct shard *shard)
 {
-    return larger(client_table_count(&shard->clients) / SHARD_VISITS_DIVISOR,
-                  SHARD_VISITS_MIN);
+    return larger(client_table_count(&shard->clients) / STEP_VISITS_DIVISOR,
+                  STEP_VISITS_MIN);
 }
 
 static inline void shard_tell(const struct shard *shard,
