@@ -269,6 +269,7 @@ UNIT_NODE = \
 	%D%/unit/test_resume_record \
 	%D%/unit/test_origin_table \
 	%D%/unit/test_recheck_log \
+	%D%/unit/test_review \
 	%D%/unit/test_revocation \
 	%D%/unit/test_rules \
 	%D%/unit/test_sequencer \

@@ -187,7 +187,8 @@ static void void_parts(struct access *a, const struct access_scope *scope)
     }
 }
 
-static void void_channel(struct shard *shard,
+/* False: the channel has too many readers for one step. */
+static bool void_channel(struct shard *shard,
                          struct bytes channel,
                          const struct access_scope *scope)
 {
@@ -196,6 +197,9 @@ static void void_channel(struct shard *shard,
         subscription_topics(&shard->fanout->subscriptions, channel, topics);
 
     while (count-- > 0) {
+        if (topics[count]->count > shard_visits_max(shard)) {
+            return false;
+        }
         for (size_t i = 0; i < topics[count]->count; i++) {
             struct access *a = access_of(topics[count]->links[i]->subscription);
 
@@ -204,35 +208,55 @@ static void void_channel(struct shard *shard,
             }
         }
     }
+    return true;
+}
+
+/* From the back, because a dropped reader's row gets the last one. A reader may
+ * so be visited twice, but none is missed. Other users' rows cost very little.
+ */
+void access_continue(struct shard *shard, size_t visits_max)
+{
+    const struct access_table *t = shard->accesses;
+    size_t left = smaller(shard->rows_to_recheck, t->accesses.count);
+
+    for (size_t visits = 0; left > 0 && visits < visits_max;) {
+        const struct access_row *row = &t->rows[--left];
+
+        if (access_scope_has_user(&t->scope, row->users[0], row->users[1])) {
+            void_parts(row->access, &t->scope);
+            visits++;
+        }
+    }
+    shard->rows_to_recheck = left;
 }
 
 void access_recheck(struct shard *shard, const struct recheck *recheck)
 {
-    const struct access_table *t = shard->accesses;
-    struct access_scope scope = {.every_api = recheck->every_api,
-                                 .user = access_scope_user(recheck->user)};
+    struct access_table *t = shard->accesses;
+    size_t visits_max =
+        shard->rows_to_recheck > 0 ? SIZE_MAX : shard_visits_max(shard);
     struct channel_name name = {.wildcard = true};
     struct channel_name room;
 
+    check(shard->slots_to_review == 0);
+    access_continue(shard, SIZE_MAX);
+    t->scope = (struct access_scope){.every_api = recheck->every_api,
+                                     .user = access_scope_user(recheck->user)};
     if (recheck->api.len > 0) {
-        scope.api = apis_find(shard->options.config, recheck->api);
+        t->scope.api = apis_find(shard->options.config, recheck->api);
     }
     if (recheck->pattern.len > 0) {
         channel_name_of(recheck->pattern, &name);
-        scope.pattern = channel_name_view(channel_name_unscoped(&name, &room));
+        t->pattern = *channel_name_unscoped(&name, &room);
+        t->scope.pattern = channel_name_view(&t->pattern);
     }
-    lambda_void_scope(&shard->modes, &scope);
-    access_call_recheck(shard, &scope, recheck->implied);
+    lambda_void_scope(&shard->modes, &t->scope);
+    access_call_recheck(shard, &t->scope, recheck->implied);
     shard->rechecked_ms = shard->now.wall_ms;
-    if (scope.user == 0 && !name.wildcard) {
-        void_channel(shard, recheck->pattern, &scope);
-        return;
-    }
-    for (size_t i = 0; i < t->accesses.count; i++) {
-        if (access_scope_has_user(
-                &scope, t->rows[i].users[0], t->rows[i].users[1])) {
-            void_parts(t->rows[i].access, &scope);
-        }
+    if (t->scope.user != 0 || name.wildcard ||
+        !void_channel(shard, recheck->pattern, &t->scope)) {
+        shard->rows_to_recheck = t->accesses.count;
+        access_continue(shard, visits_max);
     }
 }
 

@@ -55,8 +55,13 @@ void access_drop(struct subscription *s);
 
 /* Void the decisions that `recheck` covers: those of readers, awaited ones and
  * cached ones. It writes to no client. No page of the log may be in progress.
- */
+ *
+ * If it must visit many readers, it visits the first ones now, and
+ * shard_is_reviewing() is true until access_continue() has visited the others.
+ * No other review may be in progress, except that of another recheck. Both are
+ * then finished at once, so that a flood of them cannot stop the fan-out. */
 void access_recheck(struct shard *shard, const struct recheck *recheck);
+void access_continue(struct shard *shard, size_t visits_max);
 
 /* Between two steps: abort unless requests and questions are consistent. */
 void access_check(const struct shard *shard);

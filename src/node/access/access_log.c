@@ -15,7 +15,7 @@ void access_log_follow(struct shard *shard)
     struct registry *r = shard->options.registry;
     struct recheck_log *log = &shard->recheck_log;
 
-    if (log->edition != registry_edition(r) &&
+    if (log->edition != registry_edition(r) && !shard_is_reviewing(shard) &&
         !recheck_log_follow(log, r, apply, shard) &&
         client_table_count(&shard->clients) > 0) {
         shard_count(shard, recheck_overflows, 1);

@@ -8,7 +8,8 @@
 struct shard;
 
 /* Apply the new rechecks. A peer sends its rechecks before later events, so a
- * shard that calls this before it takes events delivers none too early. */
+ * shard that calls this before it takes events delivers none too early.
+ * While shard_is_reviewing(), it does nothing: call it again at the end. */
 void access_log_follow(struct shard *shard);
 
 /* Record a recheck for all nodes, and write its registry key to `ret_key`. */

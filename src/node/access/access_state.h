@@ -58,6 +58,10 @@ struct access_table {
     size_t row_capacity;
     struct list requests; /* that wait for onSubscribe (pending.h) */
 
+    /* The recheck that access_continue() applies, and its pattern's text. */
+    struct access_scope scope;
+    struct channel_name pattern;
+
     struct access_recent *recent[ACCESS_RECENT_MAX]; /* a ring of rechecks */
     size_t recent_count;
     uint64_t overflow_until_ms; /* of the last one that has left the ring */

@@ -71,7 +71,19 @@ struct shard {
     uint64_t resume_due_ms;             /* for resume_table_tick() */
 
     uint64_t rechecked_ms; /* wall time of the last recheck; 0: none */
+
+    /* See shard_is_reviewing(). At most one of them is not 0. */
+    uint32_t slots_to_review; /* of `clients`, after a reload (rules.h) */
+    size_t rows_to_recheck;   /* of `accesses` (access.h) */
 };
+
+/* A reload or a recheck *reviews* the readers, which takes several steps if
+ * they are many. No reader may get an event before its review, so the fan-out,
+ * replays, timers and surveys wait until all are done. Input does not wait. */
+static inline bool shard_is_reviewing(const struct shard *shard)
+{
+    return shard->slots_to_review > 0 || shard->rows_to_recheck > 0;
+}
 
 /* Count in this shard's metrics; `n` may be negative, for a gauge. */
 #define shard_count(shard, name, n) \

@@ -13,6 +13,10 @@
 
 #include <stdlib.h>
 
+_Static_assert(offsetof(struct replay_start, at) + sizeof(struct vector) ==
+                   sizeof(struct replay_start),
+               "start_at() clears only the members before the vector");
+
 /* More than there are. */
 #define FORMATS_MAX 8
 
@@ -185,15 +189,26 @@ static bool is_live(const struct subscription *s, size_t send_buffer_max)
     return s->takes_live && c->out.len + c->delivery_bytes <= send_buffer_max;
 }
 
+/* A vector has room for 8 KB, which an initializer would fill for each reader.
+ */
+static void start_at(const struct fanout *f,
+                     uint64_t place,
+                     struct replay_start *ret)
+{
+    memset(ret, 0, offsetof(struct replay_start, at));
+    ret->position.place = place;
+    vector_copy(&ret->at, &f->vector);
+}
+
 /* It replays from the event on, for which it has no room, or waited. */
 static void fall_behind(struct shard *shard,
                         struct subscription *s,
                         const struct walked *walked)
 {
     const struct event *event = walked->event;
-    struct replay_start start = {.position.place = event->place,
-                                 .at = shard->fanout->vector};
+    struct replay_start start;
 
+    start_at(shard->fanout, event->place, &start);
     (void)vector_set(&start.at, event->origin, walked->sequence_before);
     if (s->takes_live && !s->client->saving && s->format->cursors &&
         !is_live(s, shard->options.rules.limits->send_buffer_max) &&
@@ -340,9 +355,9 @@ static __attribute__((noinline)) void finish_topic(const struct fanout *f,
                                                    const struct topic *topic,
                                                    uint64_t place)
 {
-    struct replay_start start = {.position.place = place + 1};
+    struct replay_start start;
 
-    vector_copy(&start.at, &f->vector);
+    start_at(f, place + 1, &start);
     for (size_t i = topic->live_count; i > 0; i--) {
         struct subscription *s = topic->links[i - 1]->subscription;
 
@@ -381,8 +396,7 @@ static void replay_topic(struct map_node *node, void *context)
             continue;
         }
         if (client_subscribes(s->client) && s->after_place <= f->place) {
-            start = (struct replay_start){.position.place = f->place + 1};
-            vector_copy(&start.at, &f->vector);
+            start_at(f, f->place + 1, &start);
             replay_begin(s, &start);
         }
     }

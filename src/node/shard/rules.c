@@ -152,11 +152,28 @@ static void review(struct client *c)
     }
 }
 
+/* Clients that arrive meanwhile need no review, and one does them no harm. */
+void rules_continue(struct shard *shard)
+{
+    size_t visits_max = shard_visits_max(shard);
+
+    for (size_t visits = 0;
+         shard->slots_to_review > 0 && visits < visits_max;) {
+        struct client *c = shard->clients.slots[--shard->slots_to_review];
+
+        if (c != NULL) {
+            visits += larger(c->subscription_count, 1);
+            review(c);
+        }
+    }
+}
+
 void rules_change(struct shard *shard, const struct config_snapshot *config)
 {
     bool same = config->apis_hash != 0 &&
                 config->apis_hash == shard->options.config->apis_hash;
 
+    access_continue(shard, SIZE_MAX); /* its scope names an API by number */
     for (uint32_t i = 0; !same && i < shard->clients.slot_count; i++) {
         struct client *c = shard->clients.slots[i];
 
@@ -172,9 +189,6 @@ void rules_change(struct shard *shard, const struct config_snapshot *config)
     }
     shard->refusals.per_minute = config->apis->limits->address_failures_per_min;
     modes_change(&shard->modes);
-    for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
-        if (shard->clients.slots[i] != NULL) {
-            review(shard->clients.slots[i]);
-        }
-    }
+    shard->slots_to_review = shard->clients.slot_count;
+    rules_continue(shard);
 }

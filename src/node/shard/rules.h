@@ -12,8 +12,11 @@
 
 struct shard;
 
-/* Switch to this snapshot. If an API has changed, every client is reviewed. */
+/* Switch to this snapshot. If an API has changed, every client is reviewed: the
+ * first ones now, and the others by rules_continue(), a step in each call, for
+ * as long as shard_is_reviewing(). */
 void rules_change(struct shard *shard, const struct config_snapshot *config);
+void rules_continue(struct shard *shard);
 
 struct client;
 struct subscription;

@@ -209,6 +209,9 @@ uint64_t shard_deadline_ms(const struct shard *shard)
     if (shard->fanout->tick_waits) {
         return MOMENT_NEVER;
     }
+    if (shard_is_reviewing(shard)) {
+        return shard->now.mono_ms;
+    }
     return smaller(timers_due_ms(shard),
                    shard_walk_pending(shard) ? MOMENT_NEVER
                                              : walk_due_ms(shard->walk));
@@ -219,7 +222,15 @@ uint64_t shard_deadline_ms(const struct shard *shard)
 static void tick(struct shard *shard)
 {
     shard->fanout->tick_waits = !list_empty(&shard->fanout->deliveries.clients);
-    if (!shard->fanout->tick_waits) {
+    if (shard->fanout->tick_waits) {
+        return;
+    }
+    if (shard_is_reviewing(shard)) {
+        rules_continue(shard);
+        access_continue(shard, shard_visits_max(shard));
+        access_log_follow(shard);
+    }
+    if (!shard_is_reviewing(shard)) {
         timers_tick(shard);
     }
 }
@@ -259,6 +270,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         break;
     case SHARD_INPUT_RULES:
         rules_change(shard, in->config);
+        access_log_follow(shard); /* which a review may have delayed */
         resume_table_review(shard);
         sink_table_review(shard);
         presence_event_review(shard);
@@ -293,7 +305,7 @@ bool shard_survey(struct shard *shard,
     bool complete;
 
     shard->now = now;
-    complete = part->topic->step(shard, part);
+    complete = !shard_is_reviewing(shard) && part->topic->step(shard, part);
     end_step(shard, now);
     return complete;
 }
@@ -306,10 +318,11 @@ void shard_acknowledge(struct shard *shard, struct moment now)
     end_step(shard, now);
 }
 
-/* Ticks, replays and a drain need the chunk to end. */
+/* Ticks, reviews, replays and a drain need the chunk to end. */
 void shard_join(struct shard *shard, struct moment now)
 {
     if (!shard->fanout->tick_waits && shard->drain == NULL &&
+        !shard_is_reviewing(shard) &&
         list_empty(&shard->fanout->queue.groups_due) && walk_join(shard, now)) {
         end_step(shard, now);
     }
@@ -323,6 +336,8 @@ bool shard_walk(struct shard *shard, struct moment now)
     delivery_arena_clear(&shard->fanout->deliveries);
     if (shard->fanout->tick_waits) {
         tick(shard);
+    } else if (shard_is_reviewing(shard)) {
+        return false;
     } else if (drain_next_ms(shard) <= now.mono_ms) {
         drain_on(shard);
     } else if (!walk_chunk(shard, now)) {
@@ -466,7 +481,7 @@ void shard_sent(struct shard *shard,
 
 bool shard_next_page(struct shard *shard, struct log_page_request *ret)
 {
-    return replay_page_next(shard, ret);
+    return !shard_is_reviewing(shard) && replay_page_next(shard, ret);
 }
 
 size_t shard_page_read(struct shard *shard,
