@@ -131,6 +131,7 @@ static void recheck_takes_steps(const char *pattern)
     recheck(&c, pattern);
     publish(&c);
     tap_equal(c.w->metrics.subscriptions_suspended, STEP_VISITS_MIN);
+    tap_equal(c.w->metrics.replays_begun, STEP_VISITS_MIN);
     tick(&c, 1);
     each_gets(&c, "\"connection_error\"");
     end(&c);

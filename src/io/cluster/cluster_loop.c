@@ -218,10 +218,12 @@ static void follow_issuers(struct cluster_loop *c)
 
 static void on_hub_timer(uv_timer_t *timer);
 
-static void set_hub_timer(struct cluster_loop *c)
+/* libuv runs a timer that restarts itself with 0 again before it polls. Ticks
+ * that each take a while would then keep the loop from its sockets. */
+static void set_hub_timer(struct cluster_loop *c, bool ticked)
 {
     uint64_t now_ms = clock_now().mono_ms;
-    uint64_t due_ms = larger(hub_deadline_ms(c->inlet.hub), now_ms);
+    uint64_t due_ms = larger(hub_deadline_ms(c->inlet.hub), now_ms + ticked);
 
     (void)uv_timer_start(&c->hub_timer, on_hub_timer, due_ms - now_ms, 0);
 }
@@ -256,7 +258,7 @@ static void step(void *context, struct hub_input *in)
     }
     cluster_directory_follow(&c->directory, c->inlet.hub);
     cluster_table_save(&c->table, c->inlet.hub);
-    set_hub_timer(c);
+    set_hub_timer(c, in->kind == HUB_INPUT_TICK);
     c->stepping = false;
 }
 

@@ -59,6 +59,11 @@ void memory_watch(struct memory *m,
           0);
 }
 
+void memory_stop(struct memory *m)
+{
+    (void)uv_timer_stop(&m->timer);
+}
+
 void memory_close(struct memory *m)
 {
     uv_close((uv_handle_t *)&m->timer, NULL);

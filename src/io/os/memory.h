@@ -41,6 +41,10 @@ void memory_watch(struct memory *m,
                   struct intake *intake,
                   struct intake *unfinished);
 
+/* The process is about to end, so returning its memory would only delay the
+ * threads that allocate meanwhile. */
+void memory_stop(struct memory *m);
+
 /* From the loop: look no more. `m` is the loop's until that has ended. */
 void memory_close(struct memory *m);
 

@@ -86,6 +86,7 @@ static void begin_stop(struct server *server)
                 server->common.shard_count,
                 server->control.stopping ? "no" : "yes");
     server->control.stopping = true;
+    memory_stop(&server->memory);
     server_supervisor_stopping(
         &server->supervisor,
         options->loop.drain_ms +

@@ -10,6 +10,7 @@
 #include "src/node/access/access_question.h"
 #include "src/node/auth/recheck_log.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/mode/lambda_void.h"
@@ -184,6 +185,9 @@ static void void_parts(struct access *a, const struct access_scope *scope)
                             parts,
                             scope->user != 0 ? ACCESS_RECHECK_USER
                                              : ACCESS_RECHECK_ALL);
+        if (scope->user == 0) {
+            fanout_set_aside(a->subscription);
+        }
     }
 }
 

@@ -219,6 +219,23 @@ static void fall_behind(struct shard *shard,
     replay_begin(s, &start);
 }
 
+void fanout_set_aside(struct subscription *s)
+{
+    const struct shard *shard = s->client->shard;
+    struct replay_start start;
+    bool crowded = false;
+
+    for (size_t i = 0; i < s->link_count; i++) {
+        crowded |= s->links[i].topic->count > shard_visits_max(shard);
+    }
+    if (crowded && s->replay == NULL && s->format->live &&
+        s->after_place <= shard->fanout->place &&
+        client_subscribes(s->client)) {
+        start_at(shard->fanout, shard->fanout->place + 1, &start);
+        replay_begin(s, &start);
+    }
+}
+
 /* A reader of values skips updates when it falls behind. So a burst that fills
  * its send buffer ends the chunk instead, and its socket decides. The same
  * holds for a send buffer that a write delay has partly filled. */

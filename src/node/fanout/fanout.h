@@ -13,6 +13,7 @@
 struct fanout;
 struct shard;
 struct shard_options;
+struct subscription;
 struct vector;
 
 /* It begins behind the log's last place. `options` are not kept. */
@@ -27,6 +28,11 @@ void fanout_free_ended(struct fanout *fanout);
  * of their places; one that stands for others that are gone has all replay who
  * may have been due one of those, and so they are told. */
 void fanout_walk(struct shard *shard, const struct event *event);
+
+/* A suspended subscription becomes a replay at its next event. If its topic has
+ * more readers than one step visits, make it one now: the walk of that event
+ * could not be divided into steps. Call it between two walks. */
+void fanout_set_aside(struct subscription *s);
 
 /* Move the position past all of these events, if walking them would do nothing
  * else. False: nothing has changed. */
