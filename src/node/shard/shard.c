@@ -210,7 +210,7 @@ uint64_t shard_deadline_ms(const struct shard *shard)
         return MOMENT_NEVER;
     }
     if (shard_is_reviewing(shard)) {
-        return shard->now.mono_ms;
+        return 0;
     }
     return smaller(timers_due_ms(shard),
                    shard_walk_pending(shard) ? MOMENT_NEVER
