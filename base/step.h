@@ -28,7 +28,7 @@
 
 /* The changes that all resume links read. A link can read a million and find
  * few for its peer, so the size of its output is no bound. */
-#define STEP_RESUME_CHANGES 32768
+#define STEP_RESUME_CHANGES 8192
 
 /* The bytes that are appended to the resume file. */
 #define STEP_RESUME_FILE_BYTES (4 << 20)
