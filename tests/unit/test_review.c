@@ -109,6 +109,29 @@ TAP_CASE(a_reload_takes_steps_and_no_ended_reader_gets_an_event)
     end(&c);
 }
 
+TAP_CASE(a_second_reload_saves_no_reader_that_the_first_one_ends)
+{
+    struct namespace_table later = {0};
+    struct config_snapshot second;
+    struct shard_rules rules;
+    struct crowd c;
+
+    begin(&c);
+    reload(&c, "default", NULL);
+    rules = shard_world_rules(c.w);
+    shard_world_namespace(c.w, &later, "other", NULL);
+    rules.namespaces = &later;
+    second = (struct config_snapshot){.apis = &rules, .api_count = 1};
+    shard_world_step(
+        c.w,
+        &(struct shard_input){.kind = SHARD_INPUT_RULES, .config = &second});
+    publish(&c);
+    tick(&c, 2);
+    each_gets(&c, "\"subscribe_error\"");
+    end(&c);
+    namespace_table_done(&later);
+}
+
 TAP_CASE(an_event_that_waits_for_a_review_arrives)
 {
     struct crowd c;

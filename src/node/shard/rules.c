@@ -153,10 +153,8 @@ static void review(struct client *c)
 }
 
 /* Clients that arrive meanwhile need no review, and one does them no harm. */
-void rules_continue(struct shard *shard)
+void rules_continue(struct shard *shard, size_t visits_max)
 {
-    size_t visits_max = shard_visits_max(shard);
-
     for (size_t visits = 0;
          shard->slots_to_review > 0 && visits < visits_max;) {
         struct client *c = shard->clients.slots[--shard->slots_to_review];
@@ -166,6 +164,7 @@ void rules_continue(struct shard *shard)
             review(c);
         }
     }
+    access_continue(shard, visits_max);
 }
 
 void rules_change(struct shard *shard, const struct config_snapshot *config)
@@ -173,7 +172,8 @@ void rules_change(struct shard *shard, const struct config_snapshot *config)
     bool same = config->apis_hash != 0 &&
                 config->apis_hash == shard->options.config->apis_hash;
 
-    access_continue(shard, SIZE_MAX); /* its scope names an API by number */
+    /* The new rules may allow what the present ones must still end. */
+    rules_continue(shard, SIZE_MAX);
     for (uint32_t i = 0; !same && i < shard->clients.slot_count; i++) {
         struct client *c = shard->clients.slots[i];
 
@@ -190,5 +190,5 @@ void rules_change(struct shard *shard, const struct config_snapshot *config)
     shard->refusals.per_minute = config->apis->limits->address_failures_per_min;
     modes_change(&shard->modes);
     shard->slots_to_review = shard->clients.slot_count;
-    rules_continue(shard);
+    rules_continue(shard, shard_visits_max(shard));
 }

@@ -13,10 +13,12 @@
 struct shard;
 
 /* Switch to this snapshot. If an API has changed, every client is reviewed: the
- * first ones now, and the others by rules_continue(), a step in each call, for
- * as long as shard_is_reviewing(). */
+ * first ones now, and the others by rules_continue(). A review that is still in
+ * progress is finished first. */
 void rules_change(struct shard *shard, const struct config_snapshot *config);
-void rules_continue(struct shard *shard);
+
+/* Do a step of the review for a reload or a recheck (shard_is_reviewing()). */
+void rules_continue(struct shard *shard, size_t visits_max);
 
 struct client;
 struct subscription;

@@ -226,8 +226,7 @@ static void tick(struct shard *shard)
         return;
     }
     if (shard_is_reviewing(shard)) {
-        rules_continue(shard);
-        access_continue(shard, shard_visits_max(shard));
+        rules_continue(shard, shard_visits_max(shard));
         access_log_follow(shard);
     }
     if (!shard_is_reviewing(shard)) {
