@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/event/event.h"
+#include "base/inlining.h"
 #include "base/text.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/json/json.h"
@@ -169,10 +170,10 @@ static void outcome_items(struct buffer *out,
     }
 }
 
-void answer_publish_result(struct buffer *out,
-                           struct bytes id,
-                           const struct answer_outcome *outcomes,
-                           size_t count)
+INLINE_CALLS void answer_publish_result(struct buffer *out,
+                                        struct bytes id,
+                                        const struct answer_outcome *outcomes,
+                                        size_t count)
 {
     if (id.data == NULL) {
         buffer_text(out, "{\"failed\":[");

@@ -2,15 +2,16 @@
 /* Asked of every request: what is no id is seen at its first bytes. */
 #include "proto/appsync/api_id.h"
 
+#include "base/inlining.h"
 #include "base/text.h"
 
-bool api_id_valid(struct bytes id)
+INLINE_CALLS bool api_id_valid(struct bytes id)
 {
     return id.len == API_ID_LEN && text_take_prefix(&id, API_ID_PREFIX) &&
            text_is_made_of(id, "abcdefghijklmnopqrstuvwxyz0123456789");
 }
 
-bool api_id_take_path(struct bytes *path, struct bytes *ret_id)
+INLINE_CALLS bool api_id_take_path(struct bytes *path, struct bytes *ret_id)
 {
     struct bytes rest = *path;
 

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/container/array.h"
 #include "base/event/rank.h"
+#include "base/inlining.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
@@ -171,16 +172,13 @@ void log_origin_raise(struct log *log, uint64_t origin, uint64_t sequence)
     o->sequence = larger(o->sequence, sequence);
 }
 
-static void settle_break(struct log *log,
-                         struct log_origin *o,
-                         const struct log_mark *before,
-                         const struct log_mark *behind)
+static INLINE_NEVER void note_break(struct log *log,
+                                    struct log_origin *o,
+                                    const struct log_mark *before,
+                                    const struct log_mark *behind)
 {
     uint64_t gone = behind->predecessor;
 
-    if (o->low_known && gone <= before->sequence) {
-        return;
-    }
     /* A damaged record does not explain events that were already gone. */
     if (o->low_known &&
         log_corrupt_between(log, before->place, behind->place)) {
@@ -203,6 +201,16 @@ static void settle_break(struct log *log,
                                             .until = gone,
                                             .place = before->place});
     log_loss_break(log, o, gone, gone <= o->loss.noted);
+}
+
+static void settle_break(struct log *log,
+                         struct log_origin *o,
+                         const struct log_mark *before,
+                         const struct log_mark *behind)
+{
+    if (!o->low_known || behind->predecessor > before->sequence) {
+        note_break(log, o, before, behind);
+    }
 }
 
 void log_origin_add(struct log *log,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is kept in memory of each event on disk: its place, by its channel, its
  * key and its origin. */
+#include "base/inlining.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
@@ -44,7 +45,9 @@ void log_table_missed(struct log *log, uint64_t sequence)
 }
 
 /* A time that is further ahead than any clock says nothing about the others. */
-static void note_date(struct log *log, uint64_t place, const struct record *r)
+static INLINE_NEVER void note_date(struct log *log,
+                                   uint64_t place,
+                                   const struct record *r)
 {
     uint64_t taken_ms = log_taken_ms(&log->taken, place);
 

@@ -4,6 +4,7 @@
 
 #include "base/event/usage.h"
 #include "base/hash.h"
+#include "base/inlining.h"
 #include "src/node/auth/grant_user.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
@@ -188,11 +189,11 @@ struct limiter_cost limit_quota(const struct authorization *auth)
 /* Unlike a rate, the quota never passes more than all of it at once. Events
  * that repeat stored ones need none of it, but are looked up only near its
  * end. */
-static bool exceeds_quota(struct shard *shard,
-                          const struct authorization *auth,
-                          struct bytes channel,
-                          const struct client_msg *msg,
-                          uint64_t bytes)
+static INLINE_NEVER bool exceeds_quota(struct shard *shard,
+                                       const struct authorization *auth,
+                                       struct bytes channel,
+                                       const struct client_msg *msg,
+                                       uint64_t bytes)
 {
     const struct shard_options *o = &shard->options;
     const struct bytes *keys = msg->idempotency.keys;

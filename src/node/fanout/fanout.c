@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/inlining.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace_metrics.h"
 #include "src/node/erasure/eligibility.h"
@@ -59,7 +60,7 @@ struct fanout *fanout_new(const struct shard_options *options)
     return f;
 }
 
-void fanout_free_ended(struct fanout *fanout)
+INLINE_NEVER void fanout_free_ended(struct fanout *fanout)
 {
     struct list *node;
 

@@ -3,6 +3,7 @@
 #include "src/node/fanout/replay_page.h"
 
 #include "base/check.h"
+#include "base/inlining.h"
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/erasure/erasure_table.h"
@@ -130,7 +131,8 @@ static void request_back(const struct shard *shard,
     }
 }
 
-bool replay_page_next(struct shard *shard, struct log_page_request *ret)
+INLINE_NEVER bool replay_page_next(struct shard *shard,
+                                   struct log_page_request *ret)
 {
     struct replay_page *page = &shard->fanout->page;
     struct replay_group *group = replay_queue_next(&shard->fanout->queue);

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/inlining.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
@@ -155,7 +156,7 @@ static struct replay_group *new_group(struct replay_queue *queue,
     return group;
 }
 
-static void join(struct replay_queue *queue, struct replay *replay)
+static INLINE_NEVER void join(struct replay_queue *queue, struct replay *replay)
 {
     struct bytes key = key_of(queue, replay);
     struct map_node *node = map_find(&queue->groups, key);

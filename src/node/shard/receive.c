@@ -3,6 +3,7 @@
 #include "src/node/shard/receive.h"
 
 #include "base/check.h"
+#include "base/inlining.h"
 #include "src/node/client/client.h"
 #include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
@@ -123,7 +124,7 @@ static void resume(struct client *c, struct moment now)
     }
 }
 
-void receive_waiting(struct shard *shard, struct moment now)
+INLINE_NEVER void receive_waiting(struct shard *shard, struct moment now)
 {
     struct list *node;
 

@@ -480,7 +480,8 @@ void shard_sent(struct shard *shard,
 
 bool shard_next_page(struct shard *shard, struct log_page_request *ret)
 {
-    return !shard_is_reviewing(shard) && replay_page_next(shard, ret);
+    return !list_empty(&shard->fanout->queue.groups_due) &&
+           !shard_is_reviewing(shard) && replay_page_next(shard, ret);
 }
 
 size_t shard_page_read(struct shard *shard,
