@@ -883,11 +883,12 @@ void shard_world_wait(struct shard_world *w, uint64_t ms)
         next_ms = shard_deadline_ms(w->shard);
         shard_world_turn(w);
         /* What was due is done, unless there are more clients than a tick
-         * visits. The turn can make new work due at once. */
+         * visits; a watcher's room and its message count as two. The turn can
+         * make new work due at once. */
         repeats = larger(next_ms, shard_deadline_ms(w->shard)) > w->now.mono_ms
                       ? 0
                       : repeats + 1;
-        tap_check(repeats <= w->peer_count / STEP_VISITS_MIN);
+        tap_check(repeats <= 2 * w->peer_count / STEP_VISITS_MIN);
     }
     w->now.wall_ms += until_ms - w->now.mono_ms;
     w->now.mono_ms = until_ms;

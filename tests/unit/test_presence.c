@@ -244,4 +244,44 @@ WS_CASE(more_changed_rooms_than_a_tick_visits_are_all_reported)
     }
 }
 
+WS_CASE(each_message_counts_for_the_bound_of_a_tick)
+{
+    enum { ROOMS = STEP_VISITS_MIN / 2 + 10, WATCHERS = 2 * ROOMS };
+    struct shard_peer *peers[WATCHERS];
+    char channels[ROOMS][32];
+    uint64_t written = 0;
+
+    w->options.limits.presence_bytes_max = SIZE_MAX;
+    add_namespace(w, "room");
+    for (int i = 0; i < WATCHERS; i++) {
+        (void)snprintf(channels[i / 2], sizeof(channels[0]), "/room/%d", i / 2);
+        peers[i] = i == 0 ? p : shard_world_websocket(w);
+        watch(peers[i], "s", channels[i / 2]);
+        answered_with(peers[i], "subscribe_success");
+    }
+    shard_world_wait(w, PRESENCE_LOOK_MS);
+    for (int i = 0; i < WATCHERS; i++) {
+        (void)shard_peer_lines(peers[i]);
+    }
+    for (int i = 0; i < ROOMS; i++) {
+        (void)roster_enter(
+            w->roster,
+            &(struct roster_claim){.channel = bytes_text(channels[i]),
+                                   .member = bytes_text("{\"id\":\"m\""),
+                                   .text = bytes_text("{\"id\":\"m\"}")},
+            SIZE_MAX);
+    }
+    w->now.mono_ms += PRESENCE_LOOK_MS;
+    shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_TICK});
+    list_each(node, &w->shard->queues.sending)
+    {
+        written++;
+    }
+    tap_check(written > 0 && written <= STEP_VISITS_MIN);
+    shard_world_wait(w, 0);
+    for (int i = 0; i < WATCHERS; i++) {
+        heard_of(peers[i], "\"count\":3,\"joined\"");
+    }
+}
+
 TAP_MAIN()

@@ -53,6 +53,7 @@ struct presences {
     struct list changed; /* see roster_watch() */
     struct list pending; /* watches that the next look visits */
     struct list due;     /* those that the current look has yet to visit */
+    size_t visits;       /* in this tick: watches, and messages to watchers */
     struct buffer text;
 };
 
@@ -157,6 +158,7 @@ static void tell(struct presences *all,
         if (can_receive(s)) {
             p->count = (uint32_t)w->view.count;
             s->format->presence(s, buffer_view(&all->text));
+            all->visits++;
         } else {
             fall_behind(all, p);
         }
@@ -461,10 +463,10 @@ static void look(struct shard *shard, struct presence_watch *w)
 void presence_tick(struct shard *shard)
 {
     struct presences *all = shard->presences;
-    size_t left = shard_visits_max(shard);
+    size_t max = shard_visits_max(shard);
     struct list *node;
 
-    end_graces(shard, shard->now.mono_ms, left);
+    end_graces(shard, shard->now.mono_ms, max);
     if (all->watches.count == 0 || shard->now.mono_ms < all->look_ms) {
         return;
     }
@@ -473,7 +475,8 @@ void presence_tick(struct shard *shard)
             shard->options.roster, &all->changed, on_changed, all);
         list_splice_back(&all->due, &all->pending);
     }
-    while (left-- > 0 && (node = list_pop_front(&all->due)) != NULL) {
+    all->visits = 0;
+    while (all->visits++ < max && (node = list_pop_front(&all->due)) != NULL) {
         look(shard, list_entry(node, struct presence_watch, in_pending));
     }
     if (list_empty(&all->due)) {
