@@ -74,6 +74,7 @@ struct stream {
     bool dead : 1; /* `ended` has said so */
     bool closed : 1;
     bool parked : 1;  /* the owner's: it waits to be read */
+    bool begun : 1;   /* the owner's: it has been read */
     bool surplus : 1; /* the owner's: it is over the connection limit */
 };
 

@@ -96,6 +96,7 @@ enum problem http_publish_admit(struct client *c,
     ask->channel = name;
     problem = authorize_ask(c, ask, auth);
     ask->channel = NULL;
+    c->has_published = c->has_published || problem == PROBLEM_NONE;
     if (problem == PROBLEM_NONE && grant_is_access_key(&auth->grant->terms)) {
         ask->proven_source = auth->grant->terms.source;
     }

@@ -534,6 +534,16 @@ bool shard_is_newcomer(const struct client *client)
            !client->has_published;
 }
 
+bool shard_is_backend(const struct client *client)
+{
+    return client->has_published && !client->websocket;
+}
+
+struct bytes shard_address_of(const struct client *client)
+{
+    return bytes_of(&client->address, sizeof(client->address));
+}
+
 bool shard_next_read(struct shard *shard, void **ret_socket)
 {
     struct client *c;

@@ -182,6 +182,12 @@ bool shard_wants_read(const struct client *client);
  * that no user notices yet if its input waits. */
 bool shard_is_newcomer(const struct client *client);
 
+/* Whether it was allowed to publish over HTTP, as a backend is. */
+bool shard_is_backend(const struct client *client);
+
+/* The client's IP address, which a trusted proxy may have named. */
+struct bytes shard_address_of(const struct client *client);
+
 /* A socket to read again although this turn sent it nothing. A caller that asks
  * shard_wants_read() only after a send calls this until it returns false. */
 bool shard_next_read(struct shard *shard, void **ret_socket);
