@@ -460,14 +460,17 @@ static void look(struct shard *shard, struct presence_watch *w)
     }
 }
 
+/* A message costs far more than other visits, so a tick exceeds the minimum
+ * only by one for each millisecond of its delay, as during a fan-out. */
 void presence_tick(struct shard *shard)
 {
     struct presences *all = shard->presences;
+    uint64_t now_ms = shard->now.mono_ms;
     size_t max = shard_visits_max(shard);
     struct list *node;
 
-    end_graces(shard, shard->now.mono_ms, max);
-    if (all->watches.count == 0 || shard->now.mono_ms < all->look_ms) {
+    end_graces(shard, now_ms, max);
+    if (all->watches.count == 0 || now_ms < all->look_ms) {
         return;
     }
     if (list_empty(&all->due)) {
@@ -475,13 +478,12 @@ void presence_tick(struct shard *shard)
             shard->options.roster, &all->changed, on_changed, all);
         list_splice_back(&all->due, &all->pending);
     }
+    max = smaller(max, STEP_VISITS_MIN + (now_ms - all->look_ms));
     all->visits = 0;
     while (all->visits++ < max && (node = list_pop_front(&all->due)) != NULL) {
         look(shard, list_entry(node, struct presence_watch, in_pending));
     }
-    if (list_empty(&all->due)) {
-        all->look_ms = shard->now.mono_ms + PRESENCE_LOOK_MS;
-    }
+    all->look_ms = now_ms + (list_empty(&all->due) ? PRESENCE_LOOK_MS : 0);
 }
 
 uint64_t presence_due_ms(const struct shard *shard)
