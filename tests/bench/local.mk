@@ -86,8 +86,9 @@ BENCH_JSON = %D%/bench_json
 BENCH_LINK = %D%/bench_link
 BENCH_WINDOW = %D%/bench_window
 BENCH_MILLION = %D%/million_cluster
+BENCH_MILLION_REAL = %D%/million_real
 EXTRA_PROGRAMS = $(BENCH_LOG) $(BENCH_JSON) $(BENCH_LINK) $(BENCH_WINDOW) \
-	$(BENCH_MILLION)
+	$(BENCH_MILLION) $(BENCH_MILLION_REAL)
 CLEANFILES += $(EXTRA_PROGRAMS)
 $(BENCH_LOG) $(BENCH_WINDOW): FLOOR = $(LINK_STORAGE)
 $(BENCH_LOG): libtap.a $(STORAGE_LIBS)
@@ -108,10 +109,18 @@ $(BENCH_MILLION): libtap.a $(PROGRAM_LIBS)
 	%D%/million_sockets.c \
 	%D%/million_threads.c \
 	%D%/million_users.c
+$(BENCH_MILLION_REAL): FLOOR = $(LINK_PROGRAM)
+$(BENCH_MILLION_REAL): libtap.a $(PROGRAM_LIBS)
+%C%_million_real_SOURCES = \
+	%D%/million.h \
+	%D%/million_cluster.c \
+	%D%/million_real.c \
+	%D%/million_requests.c \
+	%D%/million_users.c
 
 # One node of a million users; see tests/bench/million --help.
 MILLION_OPTIONS =
 .PHONY: million
 million: all
-	@$(MAKE) $(AM_MAKEFLAGS) -s $(BENCH_MILLION)
+	@$(MAKE) $(AM_MAKEFLAGS) -s $(BENCH_MILLION) $(BENCH_MILLION_REAL)
 	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/million $(MILLION_OPTIONS)

@@ -14,6 +14,8 @@
  *     million_threads   runs the threads in turns, and keeps the clock
  *     million_heap      counts the memory of the measured node
  *
+ * A second program has million_real in place of the last six.
+ *
  * Any error, gap or stalled step ends the program with status 1. */
 #ifndef TESTS_BENCH_MILLION_H
 #define TESTS_BENCH_MILLION_H
@@ -192,8 +194,8 @@ struct million_counts {
 
 extern struct million_counts million_users_counts;
 
-/* Users below `count` can connect, of `total` in the cluster. */
-void million_users_init(unsigned count, unsigned total);
+/* `total` users are in the cluster. */
+void million_users_init(unsigned total);
 void million_users_channel(unsigned user,
                            enum million_subscription kind,
                            struct buffer *out);

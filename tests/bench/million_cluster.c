@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* million_cluster USERS, in a directory that tests/bench/million has prepared.
+/* million_cluster USERS [tenth|sockets], in a directory that
+ * tests/bench/million has prepared.
  *
  * Each of five nodes has that many users. Those of the first node are clients,
  * and so are a quarter of the second's, who later move to the first. The rates
- * of each step grow with the users, as far as the node keeps up. */
+ * of each step grow with the users, as far as the node keeps up.
+ *
+ *     tenth    users come and go as fast as with ten times as many. At a lower
+ *              rate, fewer share a turn, and each costs up to twice as much
+ *     sockets  only the steps that real nodes can take too */
 #include "tests/bench/million.h"
 
 #include "base/check.h"
@@ -16,10 +21,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define JOIN_MS 20000
+#define JOIN_MS (20000 / haste)
 #define JOINING_MAX 2000 /* users at once, except in the storm */
-#define STORM_MS 1000
+#define STORM_MS (1000 / haste)
 #define TRAFFIC_MS 10000
+#define BROADCASTS 20   /* enough for the kernel's coarse count of user time */
 #define SETTLE_MS 10000 /* for the work that nodes defer */
 #define IDLE_MS 60000
 #define EXPIRY_MS (2 * MILLION_RESUME_MS + IDLE_MS)
@@ -36,6 +42,7 @@ static struct million_requests publishers[2];
 static struct million_requests admin;
 static const struct million_counts *const counts = &million_users_counts;
 static const char *step_name = "start";
+static unsigned haste = 1;
 static unsigned own;    /* users of each node */
 static unsigned moving; /* the clients of the doomed node */
 
@@ -176,9 +183,27 @@ static void idle(void)
     run_for(IDLE_MS);
 }
 
+static void short_idle(void)
+{
+    run_for(IDLE_MS / 4);
+}
+
 static void broadcast(void)
 {
     million_users_publish(0, MILLION_NEWS, publishers);
+    settle();
+}
+
+static void publish_news(unsigned number)
+{
+    (void)number;
+    million_users_publish(0, MILLION_NEWS, publishers);
+    run_until(is_served);
+}
+
+static void broadcasts(void)
+{
+    spread(BROADCASTS, TRAFFIC_MS, publish_news);
     settle();
 }
 
@@ -327,10 +352,12 @@ static void drain(void)
     run_until(has_ended);
 }
 
-static const struct {
+struct step {
     const char *name;
     void (*run)(void);
-} steps[] = {
+};
+
+static const struct step all_steps[] = {
     {"empty", idle},
     {"peers fill", peers_fill},
     {"join", join},
@@ -349,6 +376,17 @@ static const struct {
     {"leave", leave},
     {"join again", join},
     {"drain", drain},
+    {NULL, NULL},
+};
+
+static const struct step socket_steps[] = {
+    {"empty", short_idle},
+    {"peers fill", peers_fill},
+    {"join", join},
+    {"idle", short_idle},
+    {"broadcasts", broadcasts},
+    {"traffic", traffic},
+    {NULL, NULL},
 };
 
 static void report(const struct million_node *n, uint64_t ms)
@@ -370,6 +408,7 @@ static void report(const struct million_node *n, uint64_t ms)
     }
     printf("}}\n");
     fflush(stdout);
+    (void)getchar(); /* the script may have to read a real node's figures */
 }
 
 /* Positions list every origin that has events, so each node gets one. */
@@ -395,14 +434,19 @@ static void start_cluster(const char *key)
 int main(int argc, char **argv)
 {
     struct million_node *measured = &nodes[MEASURED];
+    const char *mode = argc > 2 ? argv[2] : "";
+    const struct step *steps =
+        strcmp(mode, "sockets") == 0 ? socket_steps : all_steps;
     const char *key = getenv("WEIR_API_KEY");
 
-    check(argc == 2 && key != NULL && sodium_init() >= 0);
+    check(argc >= 2 && key != NULL && sodium_init() >= 0);
     own = (unsigned)strtoul(argv[1], NULL, 10);
     moving = own / 4;
-    million_users_init(own + moving, own * MILLION_NODES);
+    haste = strcmp(mode, "tenth") == 0 ? 10 : 1;
+    million_users_init(own * MILLION_NODES);
     start_cluster(key);
-    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+    report(measured, 0);
+    for (size_t i = 0; steps[i].name != NULL; i++) {
         uint64_t from_ms = million_threads_now_ms();
 
         step_name = steps[i].name;

@@ -225,9 +225,9 @@ static void on_closed(struct million_client *c)
     bench_frames_done(&u->frames);
 }
 
-void million_users_init(unsigned count, unsigned total)
+void million_users_init(unsigned total)
 {
-    users = alloc_zero(count * sizeof(users[0]));
+    users = alloc_zero(total * sizeof(users[0]));
     room_count = total / MILLION_ROOM_SIZE;
     for (unsigned kind = 0; kind < MILLION_SUBSCRIPTIONS; kind++) {
         channels[kind] = alloc_zero(total * sizeof(struct channel));
