@@ -165,18 +165,99 @@ TAP_CASE(who_took_less_than_all_says_when_there_is_room)
     end_both();
 }
 
+static void turn_a_few_times(void)
+{
+    for (int i = 0; i < 10; i++) {
+        uv_run(&loop, UV_RUN_NOWAIT);
+    }
+}
+
 TAP_CASE(nothing_is_read_for_who_wants_nothing_until_he_asks)
 {
     begin();
     theirs.deaf = true;
     (void)stream_send(&ours.stream, bytes_text("later"));
-    for (int i = 0; i < 10; i++) {
-        uv_run(&loop, UV_RUN_NOWAIT);
-    }
+    turn_a_few_times();
     tap_check(!theirs.arrived);
     theirs.deaf = false;
     stream_read(&theirs.stream, true);
     tap_check(peer_await(&loop, &theirs.arrived));
+    end_both();
+}
+
+static void park_theirs(const char *input)
+{
+    theirs.stream.parked = theirs.deaf = true;
+    (void)stream_send(&ours.stream, bytes_text(input));
+    turn_a_few_times();
+}
+
+static void unpark_theirs(void)
+{
+    theirs.stream.parked = theirs.deaf = false;
+    stream_read_now(&theirs.stream);
+}
+
+TAP_CASE(a_parked_stream_stays_in_the_poller)
+{
+    unsigned before;
+
+    begin();
+    before = theirs.stream.entry.events;
+    park_theirs("a");
+    tap_check(!theirs.arrived);
+    tap_equal(theirs.stream.entry.events, before);
+    unpark_theirs();
+    tap_equal(theirs.stream.entry.events, before);
+    theirs.arrived = false;
+    (void)stream_send(&ours.stream, bytes_text("b"));
+    tap_check(peer_await(&loop, &theirs.arrived));
+    tap_equal_text(buffer_view(&theirs.received), "ab");
+    end_both();
+}
+
+TAP_CASE(an_end_that_came_while_it_was_parked_is_reported)
+{
+    begin();
+    park_theirs("last words");
+    stream_shut(&ours.stream);
+    turn_a_few_times();
+    unpark_theirs();
+    tap_check(peer_await(&loop, &theirs.ended));
+    tap_equal_text(buffer_view(&theirs.received), "last words");
+    end_both();
+}
+
+TAP_CASE(an_end_that_comes_with_input_is_reported)
+{
+    begin();
+    (void)stream_send(&ours.stream, bytes_text("last words"));
+    stream_shut(&ours.stream);
+    tap_check(peer_await(&loop, &theirs.ended));
+    tap_equal_text(buffer_view(&theirs.received), "last words");
+    end_both();
+}
+
+TAP_CASE(input_that_one_read_leaves_behind_is_read_too)
+{
+    struct stream_events small = events;
+
+    begin();
+    small.read_bytes = 2;
+    theirs.stream.events = &small;
+    (void)stream_send(&ours.stream, bytes_text("abcde"));
+    turn_a_few_times();
+    tap_equal_text(buffer_view(&theirs.received), "abcde");
+    end_both();
+}
+
+TAP_CASE(input_behind_urgent_data_is_read_too)
+{
+    begin();
+    tap_equal(send(ours.stream.entry.fd, "ab!", 3, MSG_OOB), 3);
+    (void)stream_send(&ours.stream, bytes_text("cd"));
+    turn_a_few_times();
+    tap_equal_text(buffer_view(&theirs.received), "abcd");
     end_both();
 }
 
@@ -215,6 +296,18 @@ TAP_CASE(what_came_before_a_reset_is_read_first)
     tap_equal_text(buffer_view(&theirs.received), "last words");
     tap_equal(theirs.ended_rc, RC_IO);
     tap_equal(theirs.stream.error, ECONNRESET);
+    end_both();
+}
+
+TAP_CASE(what_a_parked_stream_got_before_a_reset_is_read_first)
+{
+    begin();
+    park_theirs("last words");
+    reset(&ours);
+    turn_a_few_times();
+    unpark_theirs();
+    tap_check(peer_await(&loop, &theirs.ended));
+    tap_equal_text(buffer_view(&theirs.received), "last words");
     end_both();
 }
 

@@ -17,6 +17,9 @@
 #define EVENTS_PER_BATCH 64
 #define BATCHES_PER_TURN 16
 
+/* A read stops before the end of the input, and before urgent data. */
+#define READ_STOPS (EPOLLRDHUP | EPOLLPRI)
+
 struct poller {
     struct list node; /* in `pollers` */
     uv_loop_t *loop;
@@ -44,7 +47,8 @@ static unsigned events_of(const struct poller_entry *e, uint32_t reported)
         return e->events;
     }
     return e->events & (((reported & EPOLLIN) != 0 ? POLLER_READ : 0U) |
-                        ((reported & EPOLLOUT) != 0 ? POLLER_WRITE : 0U));
+                        ((reported & EPOLLOUT) != 0 ? POLLER_WRITE : 0U) |
+                        ((reported & READ_STOPS) != 0 ? POLLER_EDGE : 0U));
 }
 
 uint64_t poller_turn_ms(const uv_loop_t *loop)
@@ -171,7 +175,8 @@ int poller_wait_for(struct poller_entry *e, unsigned events)
         operation = EPOLL_CTL_ADD;
     }
     wanted.events = ((events & POLLER_READ) != 0 ? EPOLLIN : 0U) |
-                    ((events & POLLER_WRITE) != 0 ? EPOLLOUT : 0U);
+                    ((events & POLLER_WRITE) != 0 ? EPOLLOUT : 0U) |
+                    ((events & POLLER_EDGE) != 0 ? EPOLLET | READ_STOPS : 0U);
     if (epoll_ctl(p->fd, operation, e->fd, &wanted) != 0) {
         return errno;
     }

@@ -18,14 +18,19 @@ enum {
     POLLER_READ = 1,
     POLLER_WRITE = 2,
     POLLER_ERROR = 4, /* reported alone, and never asked for */
+
+    /* With POLLER_READ: report input only once, when it arrives, or when the
+     * events change. A report has this flag if a short read may leave something
+     * behind, such as the end of the input. */
+    POLLER_EDGE = 8,
 };
 
 struct poller;
 struct poller_entry;
 
 struct poller_calls {
-    /* Some of the events that it waits for have occurred. They are reported in
-     * every turn of the loop for as long as they hold. */
+    /* Some of the events that it waits for have occurred. Without POLLER_EDGE,
+     * they are reported in every turn of the loop for as long as they hold. */
     void (*ready)(struct poller_entry *e, unsigned events);
 
     /* After poller_close(): the memory is the owner's again. */

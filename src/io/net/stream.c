@@ -26,13 +26,16 @@ static bool awaits_room(const struct stream *s)
            (s->tls != NULL && tls_unsent(s->tls)->len > 0);
 }
 
+/* An accepted stream is polled by edges, so it need not leave the poller while
+ * it is parked. That ends for good as soon as input could go unreported. */
 static void set_poll(struct stream *s)
 {
     bool read = s->reading && !s->connecting && !s->peer_done;
     unsigned events =
         (read ? POLLER_READ : 0U) | (awaits_room(s) ? POLLER_WRITE : 0U);
 
-    events = s->dead ? 0 : events;
+    s->edge &= events == (s->parked ? 0 : POLLER_READ);
+    events = s->dead ? 0 : s->edge ? POLLER_READ | POLLER_EDGE : events;
     if (!s->closed && events != s->entry.events) {
         check(poller_wait_for(&s->entry, events) == 0);
     }
@@ -184,6 +187,7 @@ static void receive_preface(struct stream *s)
     int wanted;
     int rc;
 
+    s->edge = false;
     if (n < 0 && (errno == EAGAIN || errno == EINTR)) {
         return;
     }
@@ -212,6 +216,7 @@ static void receive(struct stream *s)
 {
     ssize_t n = recv(s->entry.fd, input, s->events->read_bytes, 0);
 
+    s->edge &= n > 0 && (size_t)n < s->events->read_bytes;
     if (n > 0 && s->tls != NULL) {
         receive_tls(s, bytes_of(input, (size_t)n));
     } else if (n > 0) {
@@ -290,8 +295,10 @@ static void read_on(struct stream *s, bool broken)
 static void on_ready(struct poller_entry *e, unsigned events)
 {
     struct stream *s = list_entry(e, struct stream, entry);
-    bool broken = events == POLLER_ERROR;
+    /* A parked stream learns of an error after its input has been read. */
+    bool broken = events == POLLER_ERROR && (s->reading || !s->edge);
 
+    s->edge &= events == POLLER_READ;
     if (s->connecting) {
         finish_connect(s);
         set_poll(s);
@@ -331,7 +338,7 @@ static int begin(struct stream *s,
 
     check(events->read_bytes > 0);
     check(events->read_bytes <= STREAM_READ_BYTES_MAX);
-    *s = (struct stream){.events = events};
+    *s = (struct stream){.events = events, .edge = (first & POLLER_EDGE) != 0};
     error = poller_open(&s->entry, loop, fd, first, &calls);
     if (error != 0) {
         close(fd);
@@ -351,7 +358,7 @@ bool stream_adopt(struct stream *s,
                   int fd,
                   const struct stream_events *events)
 {
-    return begin(s, loop, fd, events, POLLER_READ) == 0;
+    return begin(s, loop, fd, events, POLLER_READ | POLLER_EDGE) == 0;
 }
 
 bool stream_accept(struct stream *s,

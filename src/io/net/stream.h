@@ -42,7 +42,9 @@ struct stream_events {
     void (*received)(struct stream *s, struct bytes bytes);
 
     /* Whether to read on, asked when there is something to read. Once false,
-     * nothing is read until stream_read(). NULL: always. */
+     * nothing is read until stream_read(). NULL: always. An owner that sets
+     * `parked` first saves two system calls, and must call stream_read_now()
+     * when it clears that. */
     bool (*wants_read)(struct stream *s);
 
     /* stream_send() had not taken all, and takes bytes again. */
@@ -67,6 +69,7 @@ struct stream {
     bool connecting : 1;  /* no answer from the peer yet */
     bool opening : 1;     /* `opened` is to come */
     bool reading : 1;
+    bool edge : 1;     /* it is polled with POLLER_EDGE */
     bool blocked : 1;  /* `writable` is to come */
     bool withheld : 1; /* the owner's next byte is already encrypted */
     bool shutting : 1; /* our half, once the cipher is out */
