@@ -21,6 +21,16 @@ void memory_prepare(void)
     (void)mallopt(M_TRIM_THRESHOLD, HEAP_END_BYTES);
 }
 
+/* glibc grows the heap of a thread by just the pages that a request lacks, with
+ * one mprotect() each time. A large request grows it in one call, and the room
+ * stays when that is freed. `volatile` keeps the two calls. */
+void memory_expect_growth(void)
+{
+    void *volatile room = malloc(MAPPED_BYTES - MAPPED_BYTES / 16);
+
+    free(room);
+}
+
 bool memory_due(struct memory *m, size_t used, size_t most)
 {
     m->most = larger(m->most, most);

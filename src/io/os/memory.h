@@ -31,6 +31,9 @@ struct memory {
  * there are threads. */
 void memory_prepare(void);
 
+/* Call it on the thread that is about to make many small allocations. */
+void memory_expect_growth(void);
+
 /* Begin to look. What is used is reckoned from what the node counts anyway: its
  * `connections`, and the bytes of publishes on their way and of messages that
  * have begun, all of which outlive the loop. From the loop's thread, which is

@@ -14,6 +14,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "src/io/os/memory.h"
 #include "src/io/server/server_shared.h"
 #include "src/io/server/shard_mail.h"
 #include "src/io/server/shard_turn.h"
@@ -332,6 +333,9 @@ static void on_turn_end(uv_prepare_t *handle)
 
     mailbox_resume(&loop->mailbox);
     loop->turn_began_ms = smaller(loop->turn_began_ms, now_ms);
+    if (has_parked(loop)) {
+        memory_expect_growth();
+    }
     read_parked(loop, now_ms);
     server_shared_wake();
     end_turn(loop, now_ms - smaller(now_ms, loop->turn_ended_ms));
