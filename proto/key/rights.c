@@ -61,6 +61,20 @@ bool rights_next(struct bytes *rights,
     return bytes_take_blob(rights, ret_pattern);
 }
 
+void rights_copy(struct buffer *rights,
+                 enum right right,
+                 const struct buffer *others)
+{
+    struct bytes rest = buffer_view(others);
+    struct bytes pattern;
+    enum right other;
+
+    while (rights_next(&rest, &other, &pattern)) {
+        add(rights, right, pattern);
+    }
+    rights->overflowed |= others->overflowed;
+}
+
 INLINE_CALLS size_t rights_cover(struct bytes rights,
                                  enum right right,
                                  const struct channel_name *name)

@@ -51,6 +51,11 @@ void rights_add(struct buffer *rights,
                 enum right right,
                 const struct channel_name *pattern);
 
+/* Add `right` for each pattern of `others`, which is another buffer. */
+void rights_copy(struct buffer *rights,
+                 enum right right,
+                 const struct buffer *others);
+
 /* Split the next off the list; false at its end. */
 bool rights_next(struct bytes *rights,
                  enum right *ret_right,

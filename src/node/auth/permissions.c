@@ -173,12 +173,21 @@ void permissions_of_token(const struct auth_provider *provider,
                           struct buffer *rights)
 {
     CLEANUP(buffer_done) struct buffer room = {0};
+    RIGHTS(reading);
+    RIGHTS(within);
     RIGHTS(bounds);
 
+    /* Several rights share these patterns, so each is filled in only once. */
     claims = with_tenant(provider, claims, &room);
+    add_common(provider, claims, RIGHT_SUBSCRIBE, &reading);
+    fill(&provider->within, claims, RIGHT_SUBSCRIBE, &within);
     for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
-        add_common(provider, claims, right, rights);
-        fill(&provider->within, claims, right, &bounds);
+        if (deciding(provider, NULL, right) == RIGHT_SUBSCRIBE) {
+            rights_copy(rights, right, &reading);
+        } else {
+            add_common(provider, claims, right, rights);
+        }
+        rights_copy(&bounds, right, &within);
     }
     for (size_t i = 0; i < provider->role_count; i++) {
         const struct auth_role *role = &provider->roles[i];
