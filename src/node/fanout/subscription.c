@@ -80,9 +80,10 @@ static void move(struct topic_link *link, bool live)
     }
 }
 
+/* An odd number of pointers fills a chunk of malloc. */
 static void grow(struct topic *topic)
 {
-    topic->capacity *= 2;
+    topic->capacity = 2 * topic->capacity + 1;
     if (topic->links == &topic->only) {
         topic->links = alloc_raw(topic->capacity * sizeof(topic->links[0]));
         topic->links[0] = topic->only;

@@ -50,7 +50,9 @@ bool presence_text_wish(struct bytes json, struct presence_wish *ret)
     static const char *const names[] = {"id", "info", "watch", NULL};
     struct bytes v[COUNT];
 
-    *ret = (struct presence_wish){0};
+    /* Every subscribe comes here, so the texts are not cleared whole. */
+    ret->given = ret->watch = false;
+    ret->id[0] = ret->info[0] = '\0';
     if (json.len == 0 || !json_valid(json)) {
         return json.len == 0;
     }
@@ -65,6 +67,7 @@ bool presence_text_wish(struct bytes json, struct presence_wish *ret)
     }
     if (v[INFO].len > 0) {
         memcpy(ret->info, v[INFO].data, v[INFO].len);
+        ret->info[v[INFO].len] = '\0';
     }
     return (ret->watch || bytes_equal_text(v[WATCH], "false")) &&
            (v[ID].len == 0 || take_id(v[ID], ret)) && is_shallow(v[INFO]);

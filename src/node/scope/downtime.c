@@ -94,6 +94,8 @@ bool downtime_covers(const struct shard_options *o,
                      const struct vector *have,
                      const struct vector *cursor)
 {
+    uint64_t floor = larger(vector_get(have, VECTOR_FLOOR),
+                            vector_get(cursor, VECTOR_FLOOR));
     struct event_location found;
     bool lost = false;
 
@@ -102,9 +104,7 @@ bool downtime_covers(const struct shard_options *o,
 
         /* A floor names no event. Nor does the millisecond's end of `since`. */
         e.origin &= ~CURSOR_SNAPSHOT;
-        if (e.sequence != vector_get(have, e.origin) &&
-            e.sequence > vector_get(have, VECTOR_FLOOR) &&
-            e.sequence > vector_get(cursor, VECTOR_FLOOR) &&
+        if (e.sequence > floor && e.sequence != vector_get(have, e.origin) &&
             (uint16_t)e.sequence != UINT16_MAX && was_down(o->registry, e)) {
             o->lookup.locate(o->lookup.context, e, &found);
             lost = found.place == 0 && e.sequence != found.lost_until;

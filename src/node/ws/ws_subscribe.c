@@ -44,6 +44,7 @@
 
 #define CHANNEL_RIGHTS ((1U << RIGHTS_OF_CHANNELS) - 1)
 
+/* A new id is compared with all others, and most differ in their last byte. */
 static struct subscription *find_subscription(const struct client *c,
                                               struct bytes id)
 {
@@ -51,8 +52,11 @@ static struct subscription *find_subscription(const struct client *c,
     {
         struct subscription *s =
             list_entry(node, struct subscription, client_node);
+        struct bytes own = subscription_id(s);
 
-        if (bytes_equal(subscription_id(s), id)) {
+        if (own.len == id.len &&
+            (id.len == 0 || own.data[id.len - 1] == id.data[id.len - 1]) &&
+            bytes_equal(own, id)) {
             return s;
         }
     }
