@@ -25,19 +25,14 @@ bool text_decimal(struct bytes text, uint64_t *ret)
     return true;
 }
 
-/* -1: not a hexadecimal digit. */
+/* -1: not a hexadecimal digit. Comparisons would be mispredicted. */
 static int hex_digit(uint8_t c)
 {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    if (c >= 'a' && c <= 'f') {
-        return c - 'a' + 10;
-    }
-    if (c >= 'A' && c <= 'F') {
-        return c - 'A' + 10;
-    }
-    return -1;
+    static const uint8_t plus_one[256] = {
+        ['0'] = 1, 2,  3,  4,  5,  6,          7,  8,  9,  10, ['A'] = 11,
+        12,        13, 14, 15, 16, ['a'] = 11, 12, 13, 14, 15, 16};
+
+    return plus_one[c] - 1;
 }
 
 bool text_hex_u64(struct bytes text, uint64_t *ret)

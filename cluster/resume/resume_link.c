@@ -50,12 +50,15 @@ static void send_item(struct resume_peer *p,
                       const uint64_t *fields,
                       size_t count)
 {
+    uint64_t little[FIELDS_MAX];
+
     check(p->member && count <= FIELDS_MAX);
     buffer_u32(&p->out, (uint32_t)(1 + count * sizeof(*fields)));
     buffer_u8(&p->out, (uint8_t)kind);
     for (size_t i = 0; i < count; i++) {
-        buffer_u64(&p->out, fields[i]);
+        little[i] = htole64(fields[i]);
     }
+    buffer_append(&p->out, bytes_of(little, count * sizeof(*little)));
 }
 
 /* Records that were written together mostly have the same position. */
