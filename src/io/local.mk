@@ -175,6 +175,8 @@ libio_a_SOURCES = \
 	%D%/server/audit_log.h \
 	%D%/server/data_dir.c \
 	%D%/server/data_dir.h \
+	%D%/server/newcomers.c \
+	%D%/server/newcomers.h \
 	%D%/server/resume_file.c \
 	%D%/server/resume_file.h \
 	%D%/server/server.c \

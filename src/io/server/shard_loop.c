@@ -4,9 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/larger.h"
-#include "base/step.h"
 #include "proto/proxy/ip.h"
 #include "src/io/net/acceptor.h"
 #include "src/io/net/socket_watch.h"
@@ -14,7 +12,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
-#include "src/io/os/memory.h"
+#include "src/io/server/newcomers.h"
 #include "src/io/server/server_shared.h"
 #include "src/io/server/shard_mail.h"
 #include "src/io/server/shard_turn.h"
@@ -30,23 +28,6 @@
 
 /* How long clients may take to leave once the last was sent away. */
 #define LEAVE_TIMEOUT_MS 5000
-
-/* A round reads one socket from each of the first two queues, and the rest from
- * the third, because a user needs several reads after the first. */
-#define PARKED_ROUND 8
-
-enum {
-    PARKED_BACKEND,  /* TLS handshakes not yet begun, from `backends` */
-    PARKED_STRANGER, /* those from other addresses */
-    PARKED_BEGUN,    /* the other handshakes, and WebSockets */
-    PARKED_QUEUES,
-};
-
-/* Before its handshake, only the address tells a backend from a user. All
- * shards share the hashes of the addresses that have published over HTTPS. A
- * collision only changes the order of handshakes. */
-#define BACKENDS 1024
-static atomic_uint backends[BACKENDS];
 
 struct shard_loop {
     struct shard_loop_options options;
@@ -69,9 +50,7 @@ struct shard_loop {
     uint64_t turn_began_ms; /* of its first input; MOMENT_NEVER: none yet */
     uint64_t turn_ended_ms;
     struct survey_task_queue surveys;
-    struct list parked[PARKED_QUEUES]; /* sockets, by `watch_node` */
-    unsigned parked_round;
-    bool unparking;
+    struct newcomers newcomers;
     bool draining;
 };
 
@@ -107,11 +86,6 @@ static void step_socket(struct socket *s, struct shard_input *in)
     step(stream_loop(&s->stream)->data, in);
 }
 
-static unsigned address_hash(const struct socket *s)
-{
-    return (unsigned)hash_table(shard_address_of(s->client), 0);
-}
-
 static void on_mail(void *context);
 
 static void on_received(struct stream *s, struct bytes bytes)
@@ -125,10 +99,8 @@ static void on_received(struct stream *s, struct bytes bytes)
          &(struct shard_input){.kind = SHARD_INPUT_BYTES,
                                .client = socket_of(s)->client,
                                .bytes = bytes});
-    if (s->tls != NULL && shard_is_backend(socket_of(s)->client)) {
-        unsigned hash = address_hash(socket_of(s));
-
-        backends[hash % BACKENDS] = hash;
+    if (s->tls != NULL) {
+        newcomers_note(socket_of(s));
     }
 }
 
@@ -139,73 +111,12 @@ static void on_relayed(struct stream *s, const struct ip *source)
         &(struct shard_input){.kind = SHARD_INPUT_RELAYED, .address = *source});
 }
 
-static bool has_parked(const struct shard_loop *loop)
-{
-    return !list_empty(&loop->parked[PARKED_BEGUN]) ||
-           !list_empty(&loop->parked[PARKED_STRANGER]) ||
-           !list_empty(&loop->parked[PARKED_BACKEND]);
-}
-
-/* The newest handshake begins first. In a long backlog the oldest is close to
- * its deadline, and the work for it would be lost. */
-static void park(struct shard_loop *loop, struct socket *s, bool shakes_hands)
-{
-    unsigned hash = address_hash(s);
-    bool known = shakes_hands && backends[hash % BACKENDS] == hash;
-    bool first = known || !s->stream.begun;
-    struct list *queue = &loop->parked[s->stream.begun ? PARKED_BEGUN
-                                       : known         ? PARKED_BACKEND
-                                                       : PARKED_STRANGER];
-
-    s->stream.parked = true;
-    list_remove(&s->watch_node);
-    list_push_back(first ? queue->next : queue, &s->watch_node);
-}
-
-/* While the loop is behind, the input of newcomers stays with the kernel. A
- * storm of reconnects then delays neither the established clients nor the
- * requests of new HTTP connections. A proxy's preface is read at once, because
- * it has the address. */
 static bool wants_read(struct stream *s)
 {
     struct shard_loop *loop = stream_loop(s)->data;
-    bool shakes_hands =
-        s->tls != NULL && s->preface_min == 0 && !tls_handshake_done(s->tls);
 
-    if (!s->parked && !loop->unparking &&
-        (shakes_hands || shard_is_newcomer(socket_of(s)->client)) &&
-        (has_parked(loop) || poller_turn_ms(&loop->uv) >= STEP_INPUT_MS)) {
-        park(loop, socket_of(s), shakes_hands);
-    }
-    s->begun = s->begun || (!s->parked && s->preface_min == 0);
-    return !s->parked && shard_wants_read(socket_of(s)->client);
-}
-
-/* Newcomers get the rest of the turn. They also get a fifth of a turn that has
- * no rest, so that they can join a node that is always busy. */
-static void read_parked(struct shard_loop *loop, uint64_t now_ms)
-{
-    uint64_t until_ms = larger(loop->turn_began_ms + STEP_INPUT_MS,
-                               now_ms + (now_ms - loop->turn_began_ms) / 4);
-
-    loop->unparking = true;
-    while (has_parked(loop)) {
-        struct list *queue = &loop->parked[smaller(
-            loop->parked_round++ % PARKED_ROUND, (unsigned)PARKED_BEGUN)];
-        struct socket *s;
-
-        if (list_empty(queue)) {
-            continue;
-        }
-        s = list_entry(queue->next, struct socket, watch_node);
-        s->stream.parked = false;
-        socket_watch_add(&loop->watch, s);
-        stream_read_now(&s->stream);
-        if (clock_now().mono_ms >= until_ms) {
-            break;
-        }
-    }
-    loop->unparking = false;
+    return !newcomers_park(&loop->newcomers, socket_of(s)) &&
+           shard_wants_read(socket_of(s)->client);
 }
 
 static void on_writable(struct stream *s)
@@ -282,9 +193,7 @@ static void finish(struct shard_loop *loop)
     uv_close((uv_handle_t *)&loop->again, NULL);
     uv_close((uv_handle_t *)&loop->timer, NULL);
     uv_close((uv_handle_t *)&loop->fitness_timer, NULL);
-    for (size_t i = 0; i < PARKED_QUEUES; i++) {
-        list_splice_back(&loop->watch.sockets, &loop->parked[i]);
-    }
+    newcomers_done(&loop->newcomers);
     socket_watch_stop(&loop->watch);
     mailbox_close(&loop->mailbox);
     poller_release(loop->poller);
@@ -304,7 +213,7 @@ static void end_turn(struct shard_loop *loop, uint64_t gap_ms)
             &loop->surveys, loop->shard, turn.now, loop->options.server);
     }
     if (shard_turn_end(&turn) || survey_task_waits(&loop->surveys) ||
-        has_parked(loop)) {
+        newcomers_wait(&loop->newcomers)) {
         uv_idle_start(&loop->again, on_idle);
     } else {
         uv_idle_stop(&loop->again);
@@ -333,10 +242,7 @@ static void on_turn_end(uv_prepare_t *handle)
 
     mailbox_resume(&loop->mailbox);
     loop->turn_began_ms = smaller(loop->turn_began_ms, now_ms);
-    if (has_parked(loop)) {
-        memory_expect_growth();
-    }
-    read_parked(loop, now_ms);
+    newcomers_read(&loop->newcomers, loop->turn_began_ms, now_ms);
     server_shared_wake();
     end_turn(loop, now_ms - smaller(now_ms, loop->turn_ended_ms));
     loop->turn_ended_ms = set_clock(loop).mono_ms;
@@ -627,9 +533,7 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
     loop->timer_at_ms = loop->turn_began_ms = MOMENT_NEVER;
     log_page_init(&loop->page);
     list_init(&loop->surveys.tasks);
-    for (size_t i = 0; i < PARKED_QUEUES; i++) {
-        list_init(&loop->parked[i]);
-    }
+    newcomers_init(&loop->newcomers, &loop->watch);
     check(uv_loop_init(&loop->uv) == 0);
     loop->uv.data = loop;
     loop->poller = poller_hold(&loop->uv);

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Three queues of parked sockets, and a table of the backends' addresses. */
+#include "src/io/server/newcomers.h"
+
+#include "base/hash.h"
+#include "base/larger.h"
+#include "base/step.h"
+#include "src/io/os/clock.h"
+#include "src/io/os/memory.h"
+#include "src/io/tls/tls.h"
+#include "src/node/shard/shard.h"
+
+#include <stdatomic.h>
+
+/* A round reads one socket from each of the first two queues, and the rest from
+ * the third, because a user needs several reads after the first. */
+#define ROUND_READS 8
+
+/* Before its handshake, only the address tells a backend from a user. All
+ * shards share the hashes of the addresses that have published over HTTPS. A
+ * collision only changes the order of handshakes. */
+#define BACKENDS 1024
+static atomic_uint backends[BACKENDS];
+
+void newcomers_init(struct newcomers *all, struct socket_watch *watch)
+{
+    *all = (struct newcomers){.watch = watch};
+    for (size_t i = 0; i < NEWCOMERS_QUEUES; i++) {
+        list_init(&all->queues[i]);
+    }
+}
+
+void newcomers_done(struct newcomers *all)
+{
+    for (size_t i = 0; i < NEWCOMERS_QUEUES; i++) {
+        list_splice_back(&all->watch->sockets, &all->queues[i]);
+    }
+}
+
+bool newcomers_wait(const struct newcomers *all)
+{
+    return !list_empty(&all->queues[NEWCOMERS_BEGUN]) ||
+           !list_empty(&all->queues[NEWCOMERS_STRANGER]) ||
+           !list_empty(&all->queues[NEWCOMERS_BACKEND]);
+}
+
+static unsigned address_hash(const struct socket *s)
+{
+    return (unsigned)hash_table(shard_address_of(s->client), 0);
+}
+
+void newcomers_note(const struct socket *s)
+{
+    if (shard_is_backend(s->client)) {
+        unsigned hash = address_hash(s);
+
+        backends[hash % BACKENDS] = hash;
+    }
+}
+
+/* The newest handshake begins first. In a long backlog the oldest is close to
+ * its deadline, and the work for it would be lost. */
+static void enqueue(struct newcomers *all, struct socket *s, bool shakes_hands)
+{
+    unsigned hash = address_hash(s);
+    bool known = shakes_hands && backends[hash % BACKENDS] == hash;
+    bool first = known || !s->stream.begun;
+    struct list *queue = &all->queues[s->stream.begun ? NEWCOMERS_BEGUN
+                                      : known         ? NEWCOMERS_BACKEND
+                                                      : NEWCOMERS_STRANGER];
+
+    s->stream.parked = true;
+    list_remove(&s->watch_node);
+    list_push_back(first ? queue->next : queue, &s->watch_node);
+}
+
+/* A proxy's preface is read at once, because it has the address. */
+bool newcomers_park(struct newcomers *all, struct socket *s)
+{
+    struct stream *stream = &s->stream;
+    bool shakes_hands = stream->tls != NULL && stream->preface_min == 0 &&
+                        !tls_handshake_done(stream->tls);
+
+    if (!stream->parked && !all->reading &&
+        (shakes_hands || shard_is_newcomer(s->client)) &&
+        (newcomers_wait(all) ||
+         poller_turn_ms(stream_loop(stream)) >= STEP_INPUT_MS)) {
+        enqueue(all, s, shakes_hands);
+    }
+    if (!stream->parked && stream->preface_min == 0) {
+        stream->begun = true;
+    }
+    return stream->parked;
+}
+
+/* Newcomers get the rest of the turn. They also get a fifth of a turn that has
+ * no rest, so that they can join a node that is always busy. */
+void newcomers_read(struct newcomers *all, uint64_t began_ms, uint64_t now_ms)
+{
+    uint64_t until_ms =
+        larger(began_ms + STEP_INPUT_MS, now_ms + (now_ms - began_ms) / 4);
+
+    if (newcomers_wait(all)) {
+        memory_expect_growth();
+    }
+    all->reading = true;
+    while (newcomers_wait(all)) {
+        struct list *queue = &all->queues[smaller(all->round++ % ROUND_READS,
+                                                  (unsigned)NEWCOMERS_BEGUN)];
+        struct socket *s;
+
+        if (list_empty(queue)) {
+            continue;
+        }
+        s = list_entry(queue->next, struct socket, watch_node);
+        s->stream.parked = false;
+        socket_watch_add(all->watch, s);
+        stream_read_now(&s->stream);
+        if (clock_now().mono_ms >= until_ms) {
+            break;
+        }
+    }
+    all->reading = false;
+}

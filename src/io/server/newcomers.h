@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Lets connected clients go first when a shard's loop is behind.
+ *
+ * A *newcomer* is a connection whose input no user is waiting for yet: a TLS
+ * handshake, or a WebSocket that has neither subscribed nor published. Once a
+ * turn has used its time for input (base/step.h), the loop *parks* newcomers
+ * instead of reading them, and their input stays with the kernel. It reads them
+ * at the end of the turn, for a limited time.
+ *
+ * A storm of reconnects therefore delays neither the established clients nor
+ * the requests of new HTTP connections. Three queues take turns, so that it
+ * also delays neither a backend's TLS handshake nor the users who have begun.
+ *
+ * A parked socket is in its queue instead of the loop's socket_watch. */
+#ifndef IO_SERVER_NEWCOMERS_H
+#define IO_SERVER_NEWCOMERS_H
+
+#include "src/io/net/socket_watch.h"
+
+enum newcomers_queue {
+    NEWCOMERS_BACKEND,  /* unread TLS handshakes from a backend's address */
+    NEWCOMERS_STRANGER, /* those from other addresses */
+    NEWCOMERS_BEGUN,    /* the other handshakes, and WebSockets */
+    NEWCOMERS_QUEUES,
+};
+
+struct newcomers {
+    struct list queues[NEWCOMERS_QUEUES]; /* sockets, by `watch_node` */
+    struct socket_watch *watch;           /* where they return to */
+    unsigned round;                       /* selects the next queue */
+    bool reading;                         /* within newcomers_read() */
+};
+
+void newcomers_init(struct newcomers *all, struct socket_watch *watch);
+
+/* Return all sockets to the watch without reading them. */
+void newcomers_done(struct newcomers *all);
+
+/* Whether any socket is parked. */
+bool newcomers_wait(const struct newcomers *all);
+
+/* The socket has input. True: it is parked, and must not be read now. */
+bool newcomers_park(struct newcomers *all, struct socket *s);
+
+/* Call it after a TLS socket's input, to learn the addresses of backends. */
+void newcomers_note(const struct socket *s);
+
+/* Read parked sockets, at the end of a turn that began at `began_ms`. */
+void newcomers_read(struct newcomers *all, uint64_t began_ms, uint64_t now_ms);
+
+#endif
