@@ -225,7 +225,8 @@ int million_sockets_loop_events(const struct million_port *p,
     return count;
 }
 
-/* As in the kernel, a reported socket goes behind the others. */
+/* As in the kernel, a reported socket goes behind the others, or waits for new
+ * input if it is polled by edges. */
 int million_sockets_poll(struct million_port *p,
                          struct epoll_event *ret,
                          int count_max)
@@ -236,9 +237,13 @@ int million_sockets_poll(struct million_port *p,
     list_init(&reported);
     while (count < count_max && !list_empty(&p->ready)) {
         struct list *node = list_pop_front(&p->ready);
+        const struct connection *c = list_entry(node, struct connection, node);
 
-        ret[count++] = list_entry(node, struct connection, node)->event;
-        list_push_back(&reported, node);
+        ret[count] = c->event;
+        ret[count++].events &= EPOLLIN | (c->client == NULL ? EPOLLRDHUP : 0U);
+        if ((c->event.events & EPOLLET) == 0) {
+            list_push_back(&reported, node);
+        }
     }
     list_splice_back(&p->ready, &reported);
     return count;
@@ -295,7 +300,7 @@ int million_sockets_watch(int poller, int how, int fd, struct epoll_event *e)
     c->port->poller = poller;
     c->watched = how != EPOLL_CTL_DEL;
     if (c->watched) {
-        check(e->events == EPOLLIN);
+        check((e->events & (EPOLLIN | EPOLLOUT)) == EPOLLIN);
         c->event = *e;
     }
     update_ready(c);
