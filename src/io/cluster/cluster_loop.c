@@ -223,7 +223,8 @@ static void on_hub_timer(uv_timer_t *timer);
 static void set_hub_timer(struct cluster_loop *c, bool ticked)
 {
     uint64_t now_ms = clock_now().mono_ms;
-    uint64_t due_ms = larger(hub_deadline_ms(c->inlet.hub), now_ms + ticked);
+    uint64_t due_ms =
+        larger(hub_deadline_ms(c->inlet.hub), ticked ? now_ms + 1 : now_ms);
 
     (void)uv_timer_start(&c->hub_timer, on_hub_timer, due_ms - now_ms, 0);
 }

@@ -34,7 +34,9 @@ static void set_poll(struct stream *s)
     unsigned events =
         (read ? POLLER_READ : 0U) | (awaits_room(s) ? POLLER_WRITE : 0U);
 
-    s->edge &= events == (s->parked ? 0 : POLLER_READ);
+    if (events != (s->parked ? 0 : POLLER_READ)) {
+        s->edge = false;
+    }
     events = s->dead ? 0 : s->edge ? POLLER_READ | POLLER_EDGE : events;
     if (!s->closed && events != s->entry.events) {
         check(poller_wait_for(&s->entry, events) == 0);
@@ -216,7 +218,9 @@ static void receive(struct stream *s)
 {
     ssize_t n = recv(s->entry.fd, input, s->events->read_bytes, 0);
 
-    s->edge &= n > 0 && (size_t)n < s->events->read_bytes;
+    if (n <= 0 || (size_t)n == s->events->read_bytes) {
+        s->edge = false; /* more may be waiting */
+    }
     if (n > 0 && s->tls != NULL) {
         receive_tls(s, bytes_of(input, (size_t)n));
     } else if (n > 0) {
@@ -298,7 +302,9 @@ static void on_ready(struct poller_entry *e, unsigned events)
     /* A parked stream learns of an error after its input has been read. */
     bool broken = events == POLLER_ERROR && (s->reading || !s->edge);
 
-    s->edge &= events == POLLER_READ;
+    if (events != POLLER_READ) {
+        s->edge = false;
+    }
     if (s->connecting) {
         finish_connect(s);
         set_poll(s);
