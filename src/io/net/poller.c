@@ -30,6 +30,7 @@ struct poller {
     size_t holds;   /* one for each entry, and those of poller_hold() */
     size_t waiting; /* entries that wait for something */
     int fd;
+    bool has_more; /* its last batch was full */
 };
 
 static pthread_mutex_t pollers_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -51,18 +52,24 @@ static unsigned events_of(const struct poller_entry *e, uint32_t reported)
                         ((reported & READ_STOPS) != 0 ? POLLER_EDGE : 0U));
 }
 
-uint64_t poller_turn_ms(const uv_loop_t *loop)
+static bool is_late(const uv_loop_t *loop)
 {
-    return uv_hrtime() / 1000000 - uv_now(loop);
+    return uv_hrtime() / 1000000 - uv_now(loop) >= STEP_INPUT_MS;
+}
+
+bool poller_is_behind(const struct poller_entry *e)
+{
+    return e->poller->has_more || is_late(e->poller->loop);
 }
 
 /* True: more entries may be ready. */
-static bool serve_batch(const struct poller *p)
+static bool serve_batch(struct poller *p)
 {
     struct epoll_event ready[EVENTS_PER_BATCH];
     int count = epoll_wait(p->fd, ready, EVENTS_PER_BATCH, 0);
 
     check(count >= 0 || errno == EINTR);
+    p->has_more = count == EVENTS_PER_BATCH;
     for (int i = 0; i < count; i++) {
         struct poller_entry *e = ready[i].data.ptr;
         unsigned occurred = events_of(e, ready[i].events);
@@ -71,7 +78,7 @@ static bool serve_batch(const struct poller *p)
             p->calls->ready(e, occurred);
         }
     }
-    return count == EVENTS_PER_BATCH;
+    return p->has_more;
 }
 
 static void on_poll(uv_poll_t *poll, int status, int events)
@@ -81,7 +88,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     (void)events;
     check(status == 0);
     while (serve_batch(poll->data) && ++batches < BATCHES_PER_TURN &&
-           poller_turn_ms(poll->loop) < STEP_INPUT_MS) {
+           !is_late(poll->loop)) {
     }
 }
 

@@ -46,8 +46,9 @@ struct poller_entry {
     uint8_t events;
 };
 
-/* The time since the loop woke up. */
-uint64_t poller_turn_ms(const uv_loop_t *loop);
+/* While an entry is served: whether many others are ready too, or the turn has
+ * used its time for input (base/step.h). */
+bool poller_is_behind(const struct poller_entry *e);
 
 /* The loop's poller, which is created if there is none. NULL, with errno: the
  * system has no descriptor for it. */

@@ -58,34 +58,33 @@ void newcomers_note(const struct socket *s)
     }
 }
 
-/* The newest handshake begins first. In a long backlog the oldest is close to
- * its deadline, and the work for it would be lost. */
-static void enqueue(struct newcomers *all, struct socket *s, bool shakes_hands)
+static bool shakes_hands(const struct stream *s)
+{
+    return s->tls != NULL && s->preface_min == 0 && !tls_handshake_done(s->tls);
+}
+
+static void enqueue(struct newcomers *all, struct socket *s)
 {
     unsigned hash = address_hash(s);
-    bool known = shakes_hands && backends[hash % BACKENDS] == hash;
-    bool first = known || !s->stream.begun;
+    bool known = shakes_hands(&s->stream) && backends[hash % BACKENDS] == hash;
     struct list *queue = &all->queues[s->stream.begun ? NEWCOMERS_BEGUN
                                       : known         ? NEWCOMERS_BACKEND
                                                       : NEWCOMERS_STRANGER];
 
     s->stream.parked = true;
     list_remove(&s->watch_node);
-    list_push_back(first ? queue->next : queue, &s->watch_node);
+    list_push_back(queue, &s->watch_node);
 }
 
 /* A proxy's preface is read at once, because it has the address. */
 bool newcomers_park(struct newcomers *all, struct socket *s)
 {
     struct stream *stream = &s->stream;
-    bool shakes_hands = stream->tls != NULL && stream->preface_min == 0 &&
-                        !tls_handshake_done(stream->tls);
 
     if (!stream->parked && !all->reading &&
-        (shakes_hands || shard_is_newcomer(s->client)) &&
-        (newcomers_wait(all) ||
-         poller_turn_ms(stream_loop(stream)) >= STEP_INPUT_MS)) {
-        enqueue(all, s, shakes_hands);
+        (shakes_hands(stream) || shard_is_newcomer(s->client)) &&
+        (newcomers_wait(all) || poller_is_behind(&stream->entry))) {
+        enqueue(all, s);
     }
     if (!stream->parked && stream->preface_min == 0) {
         stream->begun = true;
@@ -93,32 +92,71 @@ bool newcomers_park(struct newcomers *all, struct socket *s)
     return stream->parked;
 }
 
-/* Newcomers get the rest of the turn. They also get a fifth of a turn that has
- * no rest, so that they can join a node that is always busy. */
+static void unpark(struct newcomers *all, struct socket *s)
+{
+    s->stream.parked = false;
+    socket_watch_add(all->watch, s);
+    stream_read_now(&s->stream);
+}
+
+/* The newest and the oldest handshake take turns. So a backend that comes after
+ * a crowd does not wait for it, and nobody waits for all who come later. */
+static struct list *next_parked(struct newcomers *all)
+{
+    unsigned read = all->round++;
+    size_t index = smaller(read % ROUND_READS, NEWCOMERS_BEGUN);
+    struct list *queue = &all->queues[index];
+
+    if (list_empty(queue)) {
+        return NULL;
+    }
+    return index != NEWCOMERS_BEGUN && read / ROUND_READS % 2 == 0
+               ? queue->prev
+               : queue->next;
+}
+
+/* Newcomers get the rest of the turn. They also get a third of a turn that has
+ * no rest, so that they can join a node that is always busy. That part has a
+ * bound, because the turn may include a time in which the process stood still.
+ */
 void newcomers_read(struct newcomers *all, uint64_t began_ms, uint64_t now_ms)
 {
-    uint64_t until_ms =
-        larger(began_ms + STEP_INPUT_MS, now_ms + (now_ms - began_ms) / 4);
+    uint64_t part_ms = smaller((now_ms - began_ms) / 2, STEP_INPUT_MS);
+    uint64_t until_ms = larger(began_ms + STEP_INPUT_MS, now_ms + part_ms);
 
     if (newcomers_wait(all)) {
         memory_expect_growth();
     }
     all->reading = true;
     while (newcomers_wait(all)) {
-        struct list *queue = &all->queues[smaller(all->round++ % ROUND_READS,
-                                                  (unsigned)NEWCOMERS_BEGUN)];
-        struct socket *s;
+        struct list *node = next_parked(all);
 
-        if (list_empty(queue)) {
-            continue;
+        if (node != NULL) {
+            unpark(all, list_entry(node, struct socket, watch_node));
+            if (clock_now().mono_ms >= until_ms) {
+                break;
+            }
         }
-        s = list_entry(queue->next, struct socket, watch_node);
-        s->stream.parked = false;
-        socket_watch_add(all->watch, s);
-        stream_read_now(&s->stream);
-        if (clock_now().mono_ms >= until_ms) {
-            break;
+    }
+    all->reading = false;
+}
+
+/* No socket leaves the watch meanwhile: only the end of a turn closes one. */
+void newcomers_read_publishers(struct newcomers *all)
+{
+    all->reading = true;
+    list_each(node, &all->watch->sockets)
+    {
+        struct socket *s = list_entry(node, struct socket, watch_node);
+
+        if (s->stream.reading && !shakes_hands(&s->stream) &&
+            !shard_is_subscriber(s->client)) {
+            stream_read_now(&s->stream);
         }
+    }
+    list_each_safe(node, &all->queues[NEWCOMERS_BEGUN])
+    {
+        unpark(all, list_entry(node, struct socket, watch_node));
     }
     all->reading = false;
 }

@@ -2,10 +2,10 @@
 /* Lets connected clients go first when a shard's loop is behind.
  *
  * A *newcomer* is a connection whose input no user is waiting for yet: a TLS
- * handshake, or a WebSocket that has neither subscribed nor published. Once a
- * turn has used its time for input (base/step.h), the loop *parks* newcomers
- * instead of reading them, and their input stays with the kernel. It reads them
- * at the end of the turn, for a limited time.
+ * handshake, or a WebSocket that has neither subscribed nor published. While
+ * the loop is behind (poller_is_behind()), it *parks* newcomers instead of
+ * reading them, and their input stays with the kernel. It reads them at the end
+ * of the turn, for a limited time.
  *
  * A storm of reconnects therefore delays neither the established clients nor
  * the requests of new HTTP connections. Three queues take turns, so that it
@@ -28,7 +28,7 @@ struct newcomers {
     struct list queues[NEWCOMERS_QUEUES]; /* sockets, by `watch_node` */
     struct socket_watch *watch;           /* where they return to */
     unsigned round;                       /* selects the next queue */
-    bool reading;                         /* within newcomers_read() */
+    bool reading; /* parked sockets; none is parked meanwhile */
 };
 
 void newcomers_init(struct newcomers *all, struct socket_watch *watch);
@@ -47,5 +47,9 @@ void newcomers_note(const struct socket *s);
 
 /* Read parked sockets, at the end of a turn that began at `began_ms`. */
 void newcomers_read(struct newcomers *all, uint64_t began_ms, uint64_t now_ms);
+
+/* Before a drain, read each socket that may have sent a publish and has no
+ * subscription. The drain would close it as idle, with its input unread. */
+void newcomers_read_publishers(struct newcomers *all);
 
 #endif

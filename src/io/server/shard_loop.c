@@ -52,6 +52,7 @@ struct shard_loop {
     struct survey_task_queue surveys;
     struct newcomers newcomers;
     bool draining;
+    bool drain_begins; /* at the end of this turn */
 };
 
 struct mailbox *shard_loop_mailbox(struct shard_loop *loop)
@@ -243,6 +244,13 @@ static void on_turn_end(uv_prepare_t *handle)
     mailbox_resume(&loop->mailbox);
     loop->turn_began_ms = smaller(loop->turn_began_ms, now_ms);
     newcomers_read(&loop->newcomers, loop->turn_began_ms, now_ms);
+    if (loop->drain_begins) {
+        loop->drain_begins = false;
+        newcomers_read_publishers(&loop->newcomers);
+        step(loop,
+             &(struct shard_input){.kind = SHARD_INPUT_DRAIN,
+                                   .drain_ms = loop->options.drain_ms});
+    }
     server_shared_wake();
     end_turn(loop, now_ms - smaller(now_ms, loop->turn_ended_ms));
     loop->turn_ended_ms = set_clock(loop).mono_ms;
@@ -285,20 +293,16 @@ static void take_batches(struct shard_loop *loop, struct batch *batch)
 
 static void begin_drain(struct shard_loop *loop)
 {
-    struct shard_input in = {.kind = SHARD_INPUT_DRAIN,
-                             .drain_ms = loop->options.drain_ms};
-
     if (loop->draining) {
         loop->drain_until_ms = 0;
         return;
     }
-    loop->draining = true;
+    loop->draining = loop->drain_begins = true;
     loop->drain_until_ms =
         uv_now(&loop->uv) + loop->options.drain_ms + LEAVE_TIMEOUT_MS;
     for (size_t port = 0; port < SERVER_PORTS; port++) {
         acceptor_stop(&loop->acceptors[port]);
     }
-    step(loop, &in);
 }
 
 /* What a shard's settings mean for its listening sockets.

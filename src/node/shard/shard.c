@@ -534,6 +534,11 @@ bool shard_is_newcomer(const struct client *client)
            !client->has_published;
 }
 
+bool shard_is_subscriber(const struct client *client)
+{
+    return client->subscription_count > 0;
+}
+
 bool shard_is_backend(const struct client *client)
 {
     return client->has_published && !client->websocket;
