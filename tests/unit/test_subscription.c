@@ -57,6 +57,36 @@ static bool matches_one(const char *pattern, const char *channel)
     return count == 1;
 }
 
+static enum eligibility_hidden hides(const struct subscription *s,
+                                     const char *channel,
+                                     uint64_t time_ms)
+{
+    return subscription_hides(
+        s, (struct eligibility_event){bytes_text(channel), time_ms});
+}
+
+TAP_CASE(an_event_is_visible_if_one_matching_pattern_allows_it)
+{
+    struct channel_name names[2];
+    struct subscription_table t;
+    struct subscription *s;
+
+    subscription_table_init(&t, 1);
+    tap_equal(channel_name_parse_pattern(bytes_text("/a/*"), &names[0]), 0);
+    tap_equal(channel_name_parse_pattern(bytes_text("/a/b"), &names[1]), 0);
+    s = subscription_new(&t, NULL, bytes_text(""), names, 2, 0);
+    s->links[0].limits = eligibility_limits_of(200, true);
+    s->links[1].limits = eligibility_limits_of(100, false);
+    tap_equal(hides(s, "/b/b", 300), ELIGIBILITY_UNMATCHED);
+    tap_equal(hides(s, "/a/b/c", 300), ELIGIBILITY_DEEP);
+    tap_equal(hides(s, "/a/c", 199), ELIGIBILITY_EARLY);
+    tap_equal(hides(s, "/a/c", 200), ELIGIBILITY_VISIBLE);
+    tap_equal(hides(s, "/a/b", 99), ELIGIBILITY_EARLY);
+    tap_equal(hides(s, "/a/b", 100), ELIGIBILITY_VISIBLE);
+    end(&t, s);
+    subscription_table_done(&t);
+}
+
 TAP_CASE(an_exact_name_matches_itself_alone)
 {
     tap_check(matches_one("/default/a", "/default/a"));

@@ -1,11 +1,65 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The one rule for whether a reader gets an event of its channels. Live
- * delivery, replay, history, sinks and `weir explain` all ask here, in two
- * steps: what has become of the event, and what that means for the reader. */
+/* The one rule for whether a reader gets an event of its channels. The live
+ * walk, pages of the log, sinks and `weir explain` all ask here, in three
+ * steps:
+ *
+ * 1. eligibility_hides(): do the reader's own limits hide the event? If so, the
+ *    event does not exist for that reader, and its loss is no gap.
+ * 2. eligibility_state(): what has become of the event? It may be retained,
+ *    expired or erased. This is the same for all readers who began together.
+ * 3. eligibility_of(): what does that state mean for the reader? It gets the
+ *    event, a gap, or nothing.
+ *
+ * subscription_hides() does the first step for all patterns of a subscription.
+ */
 #ifndef NODE_ERASURE_ELIGIBILITY_H
 #define NODE_ERASURE_ELIGIBILITY_H
 
+#include "base/check.h"
 #include "src/node/erasure/erasure_table.h"
+
+/* What narrows one pattern of a reader. Zeroed, it hides nothing. It takes one
+ * word, because every subscription has one for each pattern. */
+struct eligibility_limits {
+    uint64_t not_before_ms : 63; /* onSubscribe's notBefore, in Unix time */
+    uint64_t shallow : 1;        /* a wildcard stands for only one segment */
+};
+
+static inline struct eligibility_limits eligibility_limits_of(
+    uint64_t not_before_ms, bool shallow)
+{
+    check(not_before_ms <= INT64_MAX);
+    return (struct eligibility_limits){not_before_ms & INT64_MAX, shallow};
+}
+
+/* The parts of an event that limits can depend on. */
+struct eligibility_event {
+    struct bytes channel;
+    uint64_t time_ms; /* from event_time_ms(); UINT64_MAX: after any limit */
+};
+
+/* Why a reader does not get an event. */
+enum eligibility_hidden {
+    ELIGIBILITY_VISIBLE,
+    ELIGIBILITY_UNMATCHED, /* no pattern matches its channel */
+    ELIGIBILITY_DEEP,      /* its channel has too many segments for `shallow` */
+    ELIGIBILITY_EARLY,     /* it precedes notBefore */
+};
+
+/* Whether the limits of a pattern hide an event that the pattern matches.
+ * `pattern_len` is the length of the pattern without a wildcard's star. */
+static inline enum eligibility_hidden eligibility_hides(
+    struct eligibility_limits limits,
+    size_t pattern_len,
+    struct eligibility_event event)
+{
+    if (limits.shallow && event.channel.len > pattern_len &&
+        bytes_contain_text(bytes_from(event.channel, pattern_len), "/")) {
+        return ELIGIBILITY_DEEP;
+    }
+    return event.time_ms < limits.not_before_ms ? ELIGIBILITY_EARLY
+                                                : ELIGIBILITY_VISIBLE;
+}
 
 /* The state of an event. `window` is the state that its window gives it, and
  * `earlier` says whether it was stored before the reader began. `erasures` may
@@ -49,17 +103,9 @@ static inline enum event_state eligibility_live(
     return event->blank == EVENT_BLANK_EXPIRED ? EVENT_EXPIRED : EVENT_RETAINED;
 }
 
-/* Whether an event precedes a reader's notBefore. In any state, it is then
- * EVENT_OTHER for that reader: neither delivered nor part of a gap. */
-static inline bool eligibility_is_early(uint64_t not_before_ms,
-                                        uint64_t sequence,
-                                        uint64_t time_ms)
-{
-    return event_time_ms(sequence, time_ms) < not_before_ms;
-}
-
-/* The vector of the early events among those that `have` covers, including lost
- * ones. It has no partitions, because an engine's times have no order. */
+/* The vector of the events before notBefore among those that `have` covers,
+ * including lost ones. It has no partitions, because an engine's times have no
+ * order. */
 void eligibility_early(uint64_t not_before_ms,
                        const struct vector *have,
                        struct vector *ret);

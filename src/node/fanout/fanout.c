@@ -331,39 +331,35 @@ static void withhold_topic(struct shard *shard,
     }
 }
 
-/* Move the readers whose notBefore the event precedes past it. Few live events
- * are that old, so the walk itself does not check. */
-static __attribute__((noinline, cold)) void skip_early(
-    struct topic *const *topics, size_t count, const struct event *e)
+/* Move the readers whose limits hide the event past it, so that the walk itself
+ * needs no check. Their next progress cursor must cover it. */
+static __attribute__((noinline)) void skip_hidden(
+    const struct topic *topic, struct eligibility_event event, uint64_t place)
 {
-    while (count-- > 0) {
-        for (size_t i = 0; i < topics[count]->live_count; i++) {
-            struct subscription *s = topics[count]->links[i]->subscription;
+    for (size_t i = 0; i < topic->live_count; i++) {
+        struct subscription *s = topic->links[i]->subscription;
 
-            if (s->restricted && s->after_place < e->place &&
-                eligibility_is_early(subscription_not_before(s, e->channel),
-                                     e->sequence,
-                                     e->time_ms)) {
-                s->after_place = e->place;
-            }
+        if (s->after_place < place &&
+            subscription_hides(s, event) != ELIGIBILITY_VISIBLE) {
+            s->after_place = place;
+            s->replayed = true;
         }
     }
 }
 
-/* Move the shallow readers past an event that is too deep for them. */
-static __attribute__((noinline)) void skip_deep(const struct topic *topic,
-                                                const struct event *e)
+/* Most events pass the strictest limits that a topic's readers can have. */
+static void apply_limits(const struct fanout *f,
+                         const struct topic *topic,
+                         const struct event *e)
 {
-    if (!subscription_is_deep(topic->node.key, e->channel)) {
-        return;
-    }
-    for (size_t i = 0; i < topic->live_count; i++) {
-        struct subscription *s = topic->links[i]->subscription;
+    const struct eligibility_event event = {
+        e->channel, event_time_ms(e->sequence, e->time_ms)};
 
-        if (topic->links[i]->shallow && s->after_place < e->place) {
-            s->after_place = e->place;
-            s->replayed = true;
-        }
+    if (eligibility_hides(
+            eligibility_limits_of(f->not_before_ms, topic->shallow),
+            topic->node.key.len,
+            event) != ELIGIBILITY_VISIBLE) {
+        skip_hidden(topic, event, e->place);
     }
 }
 
@@ -482,18 +478,13 @@ void fanout_walk(struct shard *shard, const struct event *event)
         state == EVENT_OTHER
             ? 0
             : subscription_topics(&f->subscriptions, event->channel, topics);
-    if (eligibility_is_early(
-            f->not_before_ms, event->sequence, event->time_ms)) {
-        skip_early(topics, count, event);
-    }
-    while (state != EVENT_RETAINED && count > 0) {
-        withhold_topic(shard, topics[--count], &walked);
-    }
     for (size_t i = 0; i < count; i++) {
         uint16_t slot = topics[i]->metrics_slot;
 
-        if (topics[i]->latest && topics[i]->shallow) {
-            skip_deep(topics[i], event);
+        apply_limits(f, topics[i], event);
+        if (state != EVENT_RETAINED) {
+            withhold_topic(shard, topics[i], &walked);
+            continue;
         }
         if (topics[i]->latest && !list_empty(&shard->queues.blocked)) {
             shed(shard, topics[i], &walked);

@@ -84,13 +84,11 @@ static enum event_state state_of(const struct log_page_reading *r,
     if (record->state == EVENT_GONE) {
         return log_page_state_stand_in(r->source, q, record);
     }
-    if (q->subscription->restricted && log_page_state_is_early(q, record)) {
+    if ((r->channel.len == 0 || q->subscription->restricted) &&
+        log_page_state_hides(q, record) != ELIGIBILITY_VISIBLE) {
         return EVENT_OTHER;
     }
     if (r->channel.len == 0) {
-        if (!subscription_matches(q->subscription, record->channel)) {
-            return EVENT_OTHER;
-        }
         state = r->source->state(r->source->context,
                                  record->channel,
                                  record->place,

@@ -18,6 +18,7 @@
 #include "base/event/loss_report.h"
 #include "base/event/vector.h"
 #include "base/event/window.h"
+#include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/replay_position.h"
 
 struct erasure_table;
@@ -200,9 +201,10 @@ struct log_page_source {
 bool log_page_take(struct log_page_reading *reading,
                    const struct log_page_record *record);
 
-/* Whether the event precedes the reader's notBefore. */
-bool log_page_state_is_early(const struct log_page_request *request,
-                             const struct log_page_record *record);
+/* subscription_hides() for the reader and a record. */
+enum eligibility_hidden log_page_state_hides(
+    const struct log_page_request *request,
+    const struct log_page_record *record);
 
 /* The state of a stand-in: EVENT_OTHER if the reader lacks none of its events.
  */

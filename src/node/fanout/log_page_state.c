@@ -18,19 +18,23 @@ static bool misses_dropped(const struct replay_position *position,
                 position->since_place);
 }
 
-bool log_page_state_is_early(const struct log_page_request *request,
-                             const struct log_page_record *record)
+enum eligibility_hidden log_page_state_hides(
+    const struct log_page_request *request,
+    const struct log_page_record *record)
 {
-    return eligibility_is_early(
-        subscription_not_before(request->subscription, record->channel),
-        record->sequence,
-        record->time_ms);
+    return subscription_hides(
+        request->subscription,
+        (struct eligibility_event){
+            record->channel, event_time_ms(record->sequence, record->time_ms)});
 }
 
 enum event_state log_page_state_stand_in(const struct log_page_source *source,
                                          const struct log_page_request *request,
                                          const struct log_page_record *stand_in)
 {
+    /* The channels of lost events are unknown, and so are an engine's times. */
+    const struct eligibility_event last = {
+        .time_ms = event_time_ms(stand_in->sequence, UINT64_MAX)};
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     enum event_state state = EVENT_OTHER;
     uint64_t had = vector_get(request->at, stand_in->origin);
@@ -50,11 +54,9 @@ enum event_state log_page_state_stand_in(const struct log_page_source *source,
         const struct loss_report lost = source->lost(
             source->context, channel_name_prefix(&patterns[i]), &after);
 
-        /* The times of an engine's lost records are unknown. */
-        if (lost.any &&
-            !eligibility_is_early(request->subscription->links[i].not_before_ms,
-                                  stand_in->sequence,
-                                  UINT64_MAX)) {
+        if (lost.any && eligibility_hides(
+                            request->subscription->links[i].limits, 0, last) ==
+                            ELIGIBILITY_VISIBLE) {
             state =
                 stand_in->blank == EVENT_NOT_BLANK ||
                         misses_dropped(&request->position, &lost, place, place)
@@ -152,7 +154,7 @@ enum event_state log_page_state_latest(const struct log_page_source *source,
                                        record->sequence,
                                        record->key_digest,
                                        record->time_ms};
-    const struct subscription *s = request->subscription;
+    enum eligibility_hidden hidden = log_page_state_hides(request, record);
     bool empty = record->blank != EVENT_NOT_BLANK;
     enum event_state state = EVENT_RETAINED;
 
@@ -161,7 +163,7 @@ enum event_state log_page_state_latest(const struct log_page_source *source,
         return EVENT_OTHER;
     }
     if (vector_get(request->at, record->origin) >= record->sequence ||
-        !subscription_matches(s, record->channel)) {
+        (hidden != ELIGIBILITY_VISIBLE && hidden != ELIGIBILITY_EARLY)) {
         return EVENT_OTHER;
     }
     if (empty || record->place < page->marks.expired_before) {
@@ -174,7 +176,7 @@ enum event_state log_page_state_latest(const struct log_page_source *source,
         page->complete_place = source->visible_place;
         return EVENT_OTHER;
     }
-    if (s->restricted && log_page_state_is_early(request, record)) {
+    if (hidden == ELIGIBILITY_EARLY) {
         page->stale |=
             request->cursors &&
             vector_get(request->known, record->origin) < record->sequence;

@@ -318,12 +318,11 @@ static bool copy(void *context, const struct ended_value *value)
 {
     struct copies *c = context;
     const struct subscription *s = c->page->representative->subscription;
+    const struct eligibility_event event = {
+        value->channel, event_time_ms(value->sequence, value->time_ms)};
 
     if (vector_get(&c->page->at, value->origin) >= value->sequence &&
-        subscription_matches(s, value->channel) &&
-        !eligibility_is_early(subscription_not_before(s, value->channel),
-                              value->sequence,
-                              value->time_ms)) {
+        subscription_hides(s, event) == ELIGIBILITY_VISIBLE) {
         c->list[c->count] = *value;
         c->list[c->count].channel.data = memcpy(
             c->channels[c->count], value->channel.data, value->channel.len);

@@ -286,7 +286,7 @@ static bool pass_others(const struct shard *shard,
         struct bytes name = channel_name_prefix(&patterns[i]);
         struct vector had;
 
-        eligibility_early(s->links[i].not_before_ms, &low, &had);
+        eligibility_early(s->links[i].limits.not_before_ms, &low, &had);
         vector_merge(&had, &wide);
         if (lookup->lost(lookup->context, name, &had).trimmed) {
             return false;
@@ -333,7 +333,7 @@ uint64_t replay_gap_early(const struct shard *shard,
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
     const struct subscription *s = page->representative->subscription;
-    uint64_t ms = subscription_not_before(s, bytes_of(NULL, 0));
+    uint64_t ms = subscription_not_before(s);
     struct vector wide; /* events can be lost before they are visible */
 
     lookup->low_water(lookup->context, subscription_channel(s), &wide);

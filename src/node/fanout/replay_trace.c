@@ -105,7 +105,7 @@ void replay_trace_restrict(struct subscription *s, uint64_t ms)
     struct replay_trace_detail *d = detail_of(s);
 
     if (s->replay == NULL && s->after_place < d->first_place) {
-        d->not_before_ms = subscription_not_before(s, bytes_of(NULL, 0));
+        d->not_before_ms = subscription_not_before(s);
     }
     d->not_before_max_ms = larger(d->not_before_max_ms, ms);
 }
@@ -321,6 +321,17 @@ static enum replay_trace_fate fate_of(const struct replay_trace *t,
     return fate_behind(d, e);
 }
 
+/* A trace has the lowest and the highest notBefore that its reader has had. */
+static bool is_early(uint64_t not_before_ms, const struct replay_trace_event *e)
+{
+    return eligibility_hides(
+               eligibility_limits_of(not_before_ms, false),
+               0,
+               (struct eligibility_event){
+                   .time_ms = event_time_ms(e->sequence, e->time_ms)}) ==
+           ELIGIBILITY_EARLY;
+}
+
 static struct replay_trace_verdict judge(struct replay_trace t,
                                          const struct vector *at,
                                          const struct vector *confirmed,
@@ -334,11 +345,10 @@ static struct replay_trace_verdict judge(struct replay_trace t,
     }
     v.fate = fate_of(&t, at, e);
     v.not_before_ms = t.detail->not_before_ms;
-    if (eligibility_is_early(v.not_before_ms, e->sequence, e->time_ms)) {
+    if (is_early(v.not_before_ms, e)) {
         v.fate = REPLAY_TRACE_EARLY;
     } else if (v.fate == REPLAY_TRACE_SENT &&
-               eligibility_is_early(
-                   t.detail->not_before_max_ms, e->sequence, e->time_ms)) {
+               is_early(t.detail->not_before_max_ms, e)) {
         v.fate = REPLAY_TRACE_MAYBE_EARLY;
     }
     v.replayed = t.detail->start != NULL;

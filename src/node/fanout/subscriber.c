@@ -227,8 +227,9 @@ void subscriber_restrict(struct subscription *s, const uint64_t *not_before_ms)
     uint64_t raised_ms = 0;
 
     for (size_t i = 0; i < s->link_count; i++) {
-        if (not_before_ms[i] > s->links[i].not_before_ms) {
-            s->links[i].not_before_ms = not_before_ms[i];
+        if (not_before_ms[i] > s->links[i].limits.not_before_ms) {
+            s->links[i].limits = eligibility_limits_of(
+                not_before_ms[i], s->links[i].limits.shallow);
             raised_ms = larger(raised_ms, not_before_ms[i]);
         }
     }

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/event/event.h"
+#include "base/larger.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/client_msg.h"
 
@@ -268,8 +269,8 @@ void subscription_print_topics(const struct subscription *s, struct buffer *out)
     for (size_t i = 0; i < s->link_count; i++) {
         buffer_append(out,
                       bytes_of(&s->links[i].topic, sizeof(s->links[i].topic)));
-        buffer_u64(out, s->links[i].not_before_ms);
-        buffer_u8(out, s->links[i].shallow);
+        buffer_append(
+            out, bytes_of(&s->links[i].limits, sizeof(s->links[i].limits)));
     }
 }
 
@@ -299,20 +300,12 @@ size_t subscription_topics(const struct subscription_table *t,
     return count;
 }
 
-uint64_t subscription_not_before(const struct subscription *s,
-                                 struct bytes channel)
+uint64_t subscription_not_before(const struct subscription *s)
 {
     uint64_t ms = UINT64_MAX;
 
     for (size_t i = 0; i < s->link_count; i++) {
-        const struct topic *t = s->links[i].topic;
-
-        if (s->links[i].not_before_ms < ms &&
-            (channel.len == 0 ||
-             (is_wildcard(t) ? bytes_starts_with(channel, t->node.key)
-                             : bytes_equal(channel, t->node.key)))) {
-            ms = s->links[i].not_before_ms;
-        }
+        ms = smaller(ms, (uint64_t)s->links[i].limits.not_before_ms);
     }
     return ms;
 }
@@ -320,22 +313,33 @@ uint64_t subscription_not_before(const struct subscription *s,
 void subscription_make_shallow(struct subscription *s)
 {
     check(s->latest && s->link_count == 1 && s->replay == NULL);
-    s->links[0].shallow = true;
+    s->links[0].limits.shallow = true;
     s->links[0].topic->shallow = true;
 }
 
-bool subscription_is_deep(struct bytes name, struct bytes channel)
+enum eligibility_hidden subscription_hides(const struct subscription *s,
+                                           struct eligibility_event event)
 {
-    return channel.len > name.len &&
-           memchr(channel.data + name.len, '/', channel.len - name.len) != NULL;
+    enum eligibility_hidden reason = ELIGIBILITY_UNMATCHED;
+
+    for (size_t i = 0; i < s->link_count && reason != ELIGIBILITY_VISIBLE;
+         i++) {
+        const struct topic *t = s->links[i].topic;
+
+        if (is_wildcard(t) ? bytes_starts_with(event.channel, t->node.key)
+                           : bytes_equal(event.channel, t->node.key)) {
+            reason =
+                eligibility_hides(s->links[i].limits, t->node.key.len, event);
+        }
+    }
+    return reason;
 }
 
 bool subscription_matches(const struct subscription *s, struct bytes channel)
 {
-    return channel.len > 0 &&
-           subscription_not_before(s, channel) != UINT64_MAX &&
-           !(s->links[0].shallow &&
-             subscription_is_deep(s->links[0].topic->node.key, channel));
+    return subscription_hides(
+               s, (struct eligibility_event){channel, UINT64_MAX}) ==
+           ELIGIBILITY_VISIBLE;
 }
 
 bool subscription_in(const struct subscription *s, struct bytes gone)

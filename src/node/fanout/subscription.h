@@ -12,6 +12,7 @@
 #include "base/container/map.h"
 #include "proto/appsync/channel_name.h"
 #include "src/node/auth/lease.h"
+#include "src/node/erasure/eligibility.h"
 
 struct client;
 struct format;
@@ -39,9 +40,8 @@ struct topic {
 struct topic_link {
     struct topic *topic;
     struct subscription *subscription;
-    uint32_t slot;          /* where the topic lists it */
-    bool shallow;           /* see subscription_make_shallow() */
-    uint64_t not_before_ms; /* see subscriber_restrict() */
+    uint32_t slot; /* where the topic lists it */
+    struct eligibility_limits limits;
 };
 
 /* Why the node makes a subscription wait: see subscriber_suspend(). */
@@ -134,10 +134,10 @@ size_t subscription_patterns(
 /* The one channel it is for; len 0 when there are several, or wildcards. */
 struct bytes subscription_channel(const struct subscription *s);
 
-/* Append what tells its topics, depth and notBefore from those of others. */
+/* Append what tells its topics and limits from those of others. */
 #define SUBSCRIPTION_TOPICS_BYTES_MAX \
     (SUBSCRIPTION_PATTERNS_MAX *      \
-     (sizeof(struct topic *) + sizeof(uint64_t) + 1))
+     (sizeof(struct topic *) + sizeof(struct eligibility_limits)))
 void subscription_print_topics(const struct subscription *s,
                                struct buffer *out);
 
@@ -145,16 +145,16 @@ void subscription_print_topics(const struct subscription *s,
  * one pattern. */
 void subscription_make_shallow(struct subscription *s);
 
-/* Whether a channel that matches a topic's name has several more segments. */
-bool subscription_is_deep(struct bytes name, struct bytes channel);
+/* Why it does not get the event, whatever has become of that. The event is
+ * visible if any of its patterns matches it and has limits that allow it. */
+enum eligibility_hidden subscription_hides(const struct subscription *s,
+                                           struct eligibility_event event);
 
-/* Whether it is for that channel. */
+/* Whether it gets new events of that channel. */
 bool subscription_matches(const struct subscription *s, struct bytes channel);
 
-/* The lowest notBefore of its patterns that match the channel, or of all if
- * `channel` is empty. UINT64_MAX: none matches. */
-uint64_t subscription_not_before(const struct subscription *s,
-                                 struct bytes channel);
+/* The lowest notBefore of its patterns. */
+uint64_t subscription_not_before(const struct subscription *s);
 
 /* Whether it is for channels of those namespaces (event_gone_of()). */
 bool subscription_in(const struct subscription *s, struct bytes gone);

@@ -89,11 +89,12 @@ void connection_record_view_subscription(const struct subscription *s,
     const struct shard *shard = s->client->shard;
     uint64_t place = shard->fanout->place;
 
-    *ret = (struct connection_subscription){.id = subscription_id(s),
-                                            .began_ms = subscription_time_ms(s),
-                                            .position = s->after_place,
-                                            .shallow = s->links[0].shallow,
-                                            .open = s};
+    *ret =
+        (struct connection_subscription){.id = subscription_id(s),
+                                         .began_ms = subscription_time_ms(s),
+                                         .position = s->after_place,
+                                         .shallow = s->links[0].limits.shallow,
+                                         .open = s};
     ret->user = lease_user(&s->lease, &ret->mode);
     if (s->replay != NULL) {
         ret->replaying = true;

@@ -227,10 +227,14 @@ static void judge_refusal(const struct explain_subject *subject,
 static bool reads(const struct explain_subject *subject,
                   const struct connection_subscription *s)
 {
+    const struct eligibility_event event = {channel_name_view(subject->channel),
+                                            UINT64_MAX};
+
+    /* The subscription's trace reports notBefore, which can change. */
     return matches(subject, s->pattern) &&
-           !(s->shallow &&
-             subscription_is_deep(s->pattern,
-                                  channel_name_view(subject->channel)));
+           eligibility_hides(eligibility_limits_of(0, s->shallow),
+                             s->pattern.len,
+                             event) == ELIGIBILITY_VISIBLE;
 }
 
 static void write_subscriptions(const struct explain_subject *subject,
