@@ -6,6 +6,7 @@
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/format.h"
 #include "src/node/shard/walk.h"
 #include "tests/lib/shard_world.h"
 
@@ -878,6 +879,34 @@ SHARD_CASE(a_drain_keeps_the_unsent_events_of_a_stream)
     tap_check(shard_walk(w->shard, w->now));
     drain_at_once(w);
     tap_check(got(stream, "0:x") && stream->closed);
+}
+
+SHARD_CASE(readers_in_any_number_of_formats_get_an_event)
+{
+    enum { COUNT = 40 };
+    static struct format formats[COUNT];
+    struct shard_peer *peers[COUNT];
+
+    for (size_t i = 0; i < COUNT; i++) {
+        struct subscription *s;
+
+        peers[i] = shard_world_websocket(w);
+        shard_peer_subscribe(peers[i], "s", "/default/a");
+        shard_world_settle(w);
+        (void)shard_peer_lines(peers[i]);
+        s = list_entry(peers[i]->client->subscriptions.next,
+                       struct subscription,
+                       client_node);
+        formats[i] = *s->format;
+        s->format = &formats[i];
+    }
+    shard_world_publish(w, "/default/a", "1");
+    shard_world_settle(w);
+    for (size_t i = 0; i < COUNT; i++) {
+        tap_check(strstr(shard_peer_lines(peers[i]), "\"event\":\"1\"") !=
+                  NULL);
+    }
+    tap_equal(w->metrics.replays_begun, 0);
 }
 
 TAP_MAIN()

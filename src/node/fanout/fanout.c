@@ -18,11 +18,15 @@ _Static_assert(offsetof(struct replay_start, at) + sizeof(struct vector) ==
                    sizeof(struct replay_start),
                "start_at() clears only the members before the vector");
 
-/* More than there are. */
+/* The formats whose suffixes a walk keeps. An event is rendered more often for
+ * any further ones, like an event with many scopes. */
 #define FORMATS_MAX 8
 
-/* Leaves room in the arena for the largest event in each format. */
+/* How much text a chunk may have before an event is rendered again for another
+ * scope, or for the first time in another format. The arena then still has room
+ * for the largest event. */
 #define SCOPED_BYTES_MAX ((size_t)2 << 20)
+#define FORMATS_BYTES_MAX ((size_t)6 << 20)
 
 /* A reader of values is slow once its output has waited so long. */
 #define BACKLOG_MS_MAX 500
@@ -169,10 +173,10 @@ static inline __attribute__((always_inline)) bool suffix_of(
         i++;
     }
     if (i == walked->suffix_count) {
-        if (f->narrows && format->cursors) {
+        if ((f->narrows && format->cursors) || i == FORMATS_MAX ||
+            f->deliveries.text.len > FORMATS_BYTES_MAX) {
             return scoped_suffix(f, walked->event, s, ret);
         }
-        check(i < FORMATS_MAX);
         walked->formats[i] = format;
         walked->suffixes[i] = render(f, walked->event, s);
         walked->suffix_count++;
