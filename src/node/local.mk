@@ -214,6 +214,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/progress.h \
 	%D%/fanout/replay.c \
 	%D%/fanout/replay.h \
+	%D%/fanout/replay_cursor.c \
+	%D%/fanout/replay_cursor.h \
 	%D%/fanout/replay_ended.c \
 	%D%/fanout/replay_ended.h \
 	%D%/fanout/replay_find.c \
@@ -230,6 +232,7 @@ libnode_a_SOURCES = \
 	%D%/fanout/replay_position.h \
 	%D%/fanout/replay_queue.c \
 	%D%/fanout/replay_queue.h \
+	%D%/fanout/replay_state.h \
 	%D%/fanout/replay_trace.c \
 	%D%/fanout/replay_trace.h \
 	%D%/fanout/replay_wake.c \

@@ -7,6 +7,7 @@
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery_pause.h"
+#include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/sink/sink_confirm.h"
@@ -331,7 +332,7 @@ static enum replay_trace_fate fate(const struct shard_peer *p, size_t n)
     const struct subscription *s = list_entry(
         p->client->subscriptions.next, struct subscription, client_node);
 
-    return replay_trace_judge_open(s, NULL, &event).fate;
+    return replay_trace_judge_open(s, replay_at(s), NULL, &event).fate;
 }
 
 CONFIRM_CASE(the_trace_tells_which_subscriber_has_confirmed)

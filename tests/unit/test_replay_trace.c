@@ -4,6 +4,7 @@
 
 #include "base/splitmix.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscription.h"
 #include "tests/lib/replay_told.h"
 
@@ -31,7 +32,9 @@ static enum replay_trace_fate fate(const struct shard_peer *p, int n)
 {
     struct replay_trace_event event = event_of(p->world, n);
 
-    return replay_trace_judge_open(subscription_of(p), NULL, &event).fate;
+    return replay_trace_judge_open(
+               subscription_of(p), replay_at(subscription_of(p)), NULL, &event)
+        .fate;
 }
 
 static struct shard_peer *subscriber(struct shard_world *w,
@@ -62,8 +65,11 @@ REPLAY_CASE(a_live_subscription_was_sent_only_what_followed_it)
     tap_equal(fate(p, 3), REPLAY_TRACE_SENT);
     event = event_of(w, 2);
     event.place = 0;
-    tap_equal(replay_trace_judge_open(subscription_of(p), NULL, &event).fate,
-              REPLAY_TRACE_PLACELESS);
+    tap_equal(
+        replay_trace_judge_open(
+            subscription_of(p), replay_at(subscription_of(p)), NULL, &event)
+            .fate,
+        REPLAY_TRACE_PLACELESS);
 }
 
 REPLAY_CASE(a_replay_of_the_last_events_begins_with_the_first_of_them)
@@ -93,7 +99,7 @@ REPLAY_CASE(a_trace_that_has_ended_keeps_its_replay_and_confirmation)
     event = event_of(w, 0);
     tap_check(vector_raise(&confirmed, event.origin, event.sequence));
     replay_trace_confirm(subscription_of(p), &confirmed);
-    replay_trace_end(subscription_of(p), &trace);
+    replay_trace_end(subscription_of(p), replay_at(subscription_of(p)), &trace);
     tap_equal(replay_trace_judge(&trace, &event).fate, REPLAY_TRACE_CONFIRMED);
     event = event_of(w, 1);
     tap_equal(replay_trace_judge(&trace, &event).fate, REPLAY_TRACE_SENT);

@@ -9,6 +9,7 @@
 #include "src/node/access/access_context.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/handler/handler_run.h"
 #include "src/node/mode/mode_lambda.h"

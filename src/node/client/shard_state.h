@@ -58,6 +58,7 @@ struct shard {
 
     struct publish_accept *publishes;   /* publish_accept.h */
     struct fanout *fanout;              /* fanout_state.h */
+    struct replays *replays;            /* replay_state.h */
     struct handlers *handlers;          /* handler_state.h */
     struct access_table *accesses;      /* access_state.h */
     struct presences *presences;        /* presence.h */

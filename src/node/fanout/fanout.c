@@ -11,6 +11,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_state.h"
 
 #include <stdlib.h>
 
@@ -50,7 +51,6 @@ struct fanout *fanout_new(const struct shard_options *options)
     delivery_arena_init(&f->deliveries, options);
     f->deliveries.origins.registry = options->registry;
     heap_init(&f->pauses);
-    replay_queue_init(&f->queue, options->seed);
     map_init(&f->scopes, options->seed);
     list_init(&f->ended_subscriptions);
     list_init(&f->ended_replays);
@@ -83,7 +83,6 @@ void fanout_free(struct fanout *fanout)
     check(fanout->scopes.count == 0);
     map_done(&fanout->scopes);
     heap_done(&fanout->pauses);
-    replay_queue_done(&fanout->queue);
     delivery_arena_done(&fanout->deliveries);
     free(fanout->checks);
     free(fanout);
@@ -117,8 +116,9 @@ static uint32_t render(struct fanout *f,
                 &f->checks, &s->client->shard->options, scope, &cursor);
         }
         /* If one subscription to an event reads values, all do. */
-        if (f->ended.in_cursors && s->latest) {
-            replay_ended_update(&f->ended, NULL, &cursor.ended);
+        if (s->latest && s->client->shard->replays->ended.in_cursors) {
+            replay_ended_update(
+                &s->client->shard->replays->ended, NULL, &cursor.ended);
         }
     }
     return delivery_suffix(&f->deliveries,
@@ -510,10 +510,6 @@ bool fanout_pass(struct fanout *fanout,
 {
     struct topic *topics[SUBSCRIPTION_TOPICS_MAX];
 
-    /* These replays wait for a position, whatever its channel. */
-    if (!list_empty(&fanout->queue.walkless)) {
-        return false;
-    }
     /* A loss can concern any reader, sinks count duplicates, and writes to an
      * engine wait for its records. */
     for (size_t i = 0; i < count; i++) {

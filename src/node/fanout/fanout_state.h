@@ -1,22 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a shard knows of its subscriptions and of the place where they are: for
- * fanout, delivery and replay. */
+/* A shard's subscriptions, and how far it has walked the log for them. The live
+ * fan-out changes this state, and delivery and replay read it. */
 #ifndef NODE_FANOUT_FANOUT_STATE_H
 #define NODE_FANOUT_FANOUT_STATE_H
 
 #include "base/container/heap.h"
 #include "src/node/fanout/delivery.h"
-#include "src/node/fanout/replay_ended.h"
-#include "src/node/fanout/replay_page.h"
-#include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/scope/scope_check.h"
 
 struct fanout {
     struct subscription_table subscriptions;
     struct delivery_arena deliveries;
-    struct replay_queue queue; /* of those that are not live */
-    struct replay_page page;   /* for one group of them */
 
     bool tick_waits; /* until the notes of this chunk are sent */
     bool delays;     /* a topic has had a write delay */
@@ -34,8 +29,6 @@ struct fanout {
     struct scope_check_cache *checks;
 
     struct vector forgotten; /* the ends of recently forgotten partitions */
-
-    struct replay_ended ended;
 
     /* What ended in this step: whoever called may still be looking at it. */
     struct list ended_subscriptions; /* by client_node */

@@ -4,7 +4,8 @@
 
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/subscriber.h"
+#include "src/node/fanout/format.h"
+#include "src/node/fanout/replay_cursor.h"
 
 /* A replay ends at the shard's place, but its last cursor can be older. A
  * reader that stops at a stream's end must be able to resume before an erased
@@ -29,7 +30,7 @@ void progress_send(struct client *client)
         if (is_due(s, f->place) && client_subscribes(client) &&
             client->out.len + client->delivery_bytes <=
                 shard->options.rules.limits->send_buffer_max / 2) {
-            s->format->progress(s, subscriber_cursor(s, &f->vector, &cursor));
+            s->format->progress(s, replay_cursor(s, &f->vector, &cursor));
             s->after_place = f->place;
             s->replayed = false;
         }

@@ -7,9 +7,16 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
+#include "src/node/fanout/replay_ended.h"
+#include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/replay_trace.h"
 
 #include <stdlib.h>
+
+const struct vector *replay_at(const struct subscription *subscription)
+{
+    return subscription->replay != NULL ? subscription->replay->at : NULL;
+}
 
 void replay_narrow(const struct replay *replay, struct vector *at)
 {
@@ -157,7 +164,10 @@ void replay_begin(struct subscription *subscription, struct replay_start *start)
 
     shard_count(shard, replays_begun, 1);
     if (start->first && subscription->format->live) {
-        replay_trace_start(subscription, start);
+        replay_trace_found(subscription, start->position.place, &start->at);
+        replay_trace_start(subscription,
+                           start->position.mode == REPLAY_MODE_LAST,
+                           start->resumed);
         if (is_needless(subscription, start)) {
             metrics_took(&shard->options.metrics->replay_ms, 0);
             subscription->after_place =

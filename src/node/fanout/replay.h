@@ -43,6 +43,9 @@ struct replay {
     uint64_t continued_from;
 };
 
+/* The position of a subscription's replay, or NULL if it is live. */
+const struct vector *replay_at(const struct subscription *subscription);
+
 /* Have a subscription read the log, in place of any replay that it has: from
  * that place on, what the cursor does not cover. `start` is copied. Its first
  * page is asked for when all is out that its client was to be sent

@@ -9,6 +9,7 @@
 #include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
+#include "src/node/fanout/replay_state.h"
 #define LOOK_MS 500
 #define SYNC_WAIT_MS 2000
 
@@ -22,7 +23,7 @@
 static void find(const struct shard *shard, struct ended_query *query)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
-    const struct replay_ended *e = &shard->fanout->ended;
+    const struct replay_ended *e = &shard->replays->ended;
 
     lookup->ended(lookup->context, query);
     if (e->sync_late &&
@@ -34,7 +35,7 @@ static void find(const struct shard *shard, struct ended_query *query)
 bool replay_ended_awaits_sync(struct shard *shard)
 {
     const struct shard_options *o = &shard->options;
-    struct replay_ended *e = &shard->fanout->ended;
+    struct replay_ended *e = &shard->replays->ended;
 
     if (registry_is_kept(o->registry, e->sync_edition)) {
         e->sync_edition = o->erasures->added_edition;
@@ -74,7 +75,7 @@ void replay_ended_follow(struct shard *shard,
                          uint64_t behind_ms)
 {
     const struct shard_options *o = &shard->options;
-    struct replay_ended *e = &shard->fanout->ended;
+    struct replay_ended *e = &shard->replays->ended;
     uint64_t process = (o->node ^ log->opened_ms << 8) & EVENT_ORIGIN_MAX;
 
     e->log = *log;
@@ -91,7 +92,7 @@ void replay_ended_enter(struct subscription *s,
                         const struct cursor_ended *ended)
 {
     struct shard *shard = s->client->shard;
-    struct replay_ended *e = &shard->fanout->ended;
+    struct replay_ended *e = &shard->replays->ended;
     struct ended_query query = {0};
 
     if (e->reader_count++ == 0) {
@@ -108,7 +109,7 @@ void replay_ended_enter(struct subscription *s,
 
 uint64_t replay_ended_due_ms(const struct shard *shard)
 {
-    const struct replay_ended *e = &shard->fanout->ended;
+    const struct replay_ended *e = &shard->replays->ended;
 
     return e->reader_count > 0 ? e->due_ms : MOMENT_NEVER;
 }
@@ -146,7 +147,7 @@ void replay_ended_start(const struct subscription *s,
                         struct replay_latest *latest)
 {
     const struct shard *shard = s->client->shard;
-    const struct replay_ended *e = &shard->fanout->ended;
+    const struct replay_ended *e = &shard->replays->ended;
     const struct cursor_ended *ended = start->ended;
     bool polls = !s->format->live && !s->format->unscoped;
     uint64_t told_ms = 0;
@@ -197,19 +198,21 @@ static void set_own(const struct replay_ended *e,
 
 void replay_ended_stamp(const struct subscription *s, struct cursor *cursor)
 {
-    const struct fanout *f = s->client->shard->fanout;
+    const struct replays *all = s->client->shard->replays;
     struct replay_latest unknown = {.incomplete = s->incomplete};
-    bool paging = f->page.group != NULL && f->page.representative == s->replay;
-    uint64_t behind_ms = earlier(
-        f->ended.behind_ms, s == f->ended.entered ? f->ended.entered_ms : 0);
+    bool paging =
+        all->page.group != NULL && all->page.representative == s->replay;
+    uint64_t behind_ms =
+        earlier(all->ended.behind_ms,
+                s == all->ended.entered ? all->ended.entered_ms : 0);
 
     if (s->replay == NULL && behind_ms > 0) {
         unknown.told_ms =
             smaller(behind_ms, cursor_ms(s->client->shard, &cursor->at));
     }
-    set_own(&f->ended,
+    set_own(&all->ended,
             s->replay == NULL ? &unknown
-            : paging          ? &f->page.next.latest
+            : paging          ? &all->page.next.latest
                               : &s->replay->position.latest,
             &cursor->ended);
 }
@@ -237,7 +240,7 @@ static struct ended_query query_of(const struct shard *shard,
     return (struct ended_query){
         .channel = subscription_channel(page->representative->subscription),
         .after = page->next.latest.ended,
-        .until = shard->fanout->ended.log.stamp,
+        .until = shard->replays->ended.log.stamp,
         .told_ms = page->next.latest.told_ms};
 }
 
@@ -247,7 +250,7 @@ static bool predates_process(const struct shard *shard,
                              const struct replay_page *page,
                              const struct latest_marks *marks)
 {
-    const struct ended_state *log = &shard->fanout->ended.log;
+    const struct ended_state *log = &shard->replays->ended.log;
     const struct replay_latest *l = &page->next.latest;
     const struct erasure_table *t = shard->options.erasures;
     struct bytes channel =
@@ -280,7 +283,7 @@ bool replay_ended_lost(struct shard *shard,
                        const struct latest_marks *marks,
                        bool has_deleted)
 {
-    struct replay_ended *e = &shard->fanout->ended;
+    struct replay_ended *e = &shard->replays->ended;
     struct replay_latest *l = &page->next.latest;
     struct ended_query query = query_of(shard, page);
     const struct format *format = page->representative->subscription->format;
@@ -356,7 +359,7 @@ bool replay_ended_add(struct shard *shard,
         find(shard, &query);
         /* A damaged record may be the value that has replaced an ended one. */
         if (c.count > 0 && l->incomplete == 0) {
-            make_incomplete(&shard->fanout->ended, page, true);
+            make_incomplete(&shard->replays->ended, page, true);
         }
         for (size_t i = 0; i < c.count; i++) {
             if (!add(shard, page, &c.list[i])) {
@@ -366,6 +369,6 @@ bool replay_ended_add(struct shard *shard,
         }
     } while (c.count == COPIED_MAX);
     l->ended = query.until;
-    l->told_ms = shard->fanout->ended.behind_ms;
+    l->told_ms = shard->replays->ended.behind_ms;
     return true;
 }

@@ -7,8 +7,11 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/format.h"
+#include "src/node/fanout/log_page.h"
 #include "src/node/fanout/replay.h"
-#include "src/node/fanout/subscriber.h"
+#include "src/node/fanout/replay_cursor.h"
+#include "src/node/fanout/replay_page.h"
 #include "src/node/fanout/subscription.h"
 
 void replay_gap_pass(struct replay_page *page, const struct vector *to)
@@ -25,9 +28,9 @@ void replay_gap_add(struct replay_page *page,
 
     page->gapped = true;
     page->gap = (struct answer_gap){.reason = reason};
-    subscriber_cursor(s, &page->at, &page->gap.from);
+    replay_cursor(s, &page->at, &page->gap.from);
     replay_gap_pass(page, to);
-    subscriber_cursor(s, &page->at, &page->gap.to);
+    replay_cursor(s, &page->at, &page->gap.to);
 }
 
 bool replay_gap_fits(const struct replay_page *page)
@@ -74,8 +77,8 @@ void replay_gap_check(const struct shard *shard, struct replay_page *page)
     if (scope_check_decide(&reader, &page->at, &from)) {
         page->gapped = true;
         page->gap = (struct answer_gap){.reason = "retention"};
-        subscriber_cursor(s, &from, &page->gap.from);
-        subscriber_cursor(s, &page->at, &page->gap.to);
+        replay_cursor(s, &from, &page->gap.from);
+        replay_cursor(s, &page->at, &page->gap.to);
     }
 
     /* A seek can end before the cursor, so a short page would repeat for as
@@ -206,13 +209,13 @@ void replay_gap_beyond(const struct shard *shard, struct replay_page *page)
             if (!page->gapped) {
                 page->gapped = true;
                 page->gap = (struct answer_gap){.reason = "retention"};
-                subscriber_cursor(s, &page->at, &page->gap.from);
+                replay_cursor(s, &page->at, &page->gap.from);
             }
             e->sequence = have;
         }
     }
     if (page->gapped) {
-        subscriber_cursor(s, &page->at, &page->gap.to);
+        replay_cursor(s, &page->at, &page->gap.to);
     }
 }
 
@@ -324,7 +327,7 @@ static void add_lost(const struct shard *shard, struct replay_page *page)
     lookup->low_water(lookup->context, subscription_channel(s), &low);
     replay_gap_add(page, &low, "retention");
     replay_gap_shed(shard, &page->at);
-    subscriber_cursor(s, &page->at, &page->gap.to);
+    replay_cursor(s, &page->at, &page->gap.to);
 }
 
 uint64_t replay_gap_early(const struct shard *shard,

@@ -9,6 +9,7 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_gap.h"
+#include "src/node/fanout/replay_state.h"
 #include "src/node/fanout/replay_trace.h"
 #include "src/node/scope/downtime.h"
 
@@ -116,7 +117,7 @@ static void give_one(struct replay *replay,
             larger(replay->stored_place, page->complete_place);
         present = live =
             live && page->next.place > replay->stored_place &&
-            page->next.latest.ended >= shard->fanout->ended.log.stamp;
+            page->next.latest.ended >= shard->replays->ended.log.stamp;
     }
     if (page->waits || page->nulls_left ||
         (replay->tells_live && !tell_live(replay, page)) ||
@@ -265,7 +266,7 @@ size_t replay_give(struct shard *shard,
                    struct moment now,
                    const struct log_page *read)
 {
-    struct replay_page *page = &shard->fanout->page;
+    struct replay_page *page = &shard->replays->page;
     const struct replay *r = page->representative;
     bool back = replay_mode_is_back(page->mode);
     size_t bytes = 0;
@@ -281,7 +282,7 @@ size_t replay_give(struct shard *shard,
         bytes = give(shard, page, now);
     }
     delivery_truncate(&shard->fanout->deliveries, page->mark);
-    replay_queue_served(&shard->fanout->queue, page->group);
+    replay_queue_served(&shard->replays->queue, page->group);
     page->group = NULL;
     return bytes;
 }

@@ -9,6 +9,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay_gap.h"
+#include "src/node/fanout/replay_state.h"
 
 static const struct vector none;
 
@@ -57,6 +58,7 @@ static void reset(struct shard *shard, struct replay_page *page)
     const struct subscription *s = page->representative->subscription;
     const struct shard_lookup *lookup = &shard->options.lookup;
     struct fanout *f = shard->fanout;
+    struct replays *all = shard->replays;
 
     replay_gap_add(page, &none, s->format->unscoped ? "retention" : "reset");
     if (s->format->cursors) {
@@ -64,8 +66,8 @@ static void reset(struct shard *shard, struct replay_page *page)
     } else if (is_plain_channel(s) || page->next.latest.incomplete) {
         page->known.count = 0;
     }
-    page->next.latest.ended = f->ended.log.stamp;
-    page->next.latest.told_ms = f->ended.behind_ms;
+    page->next.latest.ended = all->ended.log.stamp;
+    page->next.latest.told_ms = all->ended.behind_ms;
     page->next.latest.incomplete = 0;
     if (s->format->unscoped) {
         return;

@@ -10,9 +10,10 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_cursor.h"
 #include "src/node/fanout/replay_gap.h"
 #include "src/node/fanout/replay_latest.h"
-#include "src/node/fanout/subscriber.h"
+#include "src/node/fanout/replay_state.h"
 
 /* So often a page is read again when the log is trimmed meanwhile. */
 #define AGAIN_MAX 4
@@ -134,8 +135,8 @@ static void request_back(const struct shard *shard,
 INLINE_NEVER bool replay_page_next(struct shard *shard,
                                    struct log_page_request *ret)
 {
-    struct replay_page *page = &shard->fanout->page;
-    struct replay_group *group = replay_queue_next(&shard->fanout->queue);
+    struct replay_page *page = &shard->replays->page;
+    struct replay_group *group = replay_queue_next(&shard->replays->queue);
     const struct replay *representative;
 
     check(page->group == NULL);
@@ -196,7 +197,7 @@ static void add_window_gap(const struct shard *shard,
          * events, so both make one gap. */
         if (!missed->exact && !missed->erased) {
             replay_gap_pass(page, &missed->to);
-            subscriber_cursor(replay->subscription, &page->at, &page->gap.to);
+            replay_cursor(replay->subscription, &page->at, &page->gap.to);
             page->next.place = larger(page->next.place, missed->place + 1);
         }
         page->ended = true;
@@ -270,8 +271,7 @@ static bool add_missed(struct replay_page *page,
                         record->state != EVENT_GONE_BEFORE;
     page->gap.missed++;
     (void)vector_raise(&page->at, record->origin, record->sequence);
-    subscriber_cursor(
-        page->representative->subscription, &page->at, &page->gap.to);
+    replay_cursor(page->representative->subscription, &page->at, &page->gap.to);
     return true;
 }
 
@@ -306,8 +306,8 @@ static void add_event(struct shard *shard,
     struct cursor cursor;
 
     if (wanted &&
-        (s->scope != NULL || (s->latest && shard->fanout->ended.in_cursors))) {
-        subscriber_cursor(s, &page->at, &cursor);
+        (s->scope != NULL || (s->latest && shard->replays->ended.in_cursors))) {
+        replay_cursor(s, &page->at, &cursor);
     } else if (wanted) {
         vector_copy(&cursor.at, &page->at);
         origin_table_cursor(&shard->fanout->deliveries.origins, &cursor);

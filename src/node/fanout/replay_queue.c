@@ -10,6 +10,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_state.h"
 
 #include <stdlib.h>
 
@@ -177,7 +178,7 @@ void replay_queue_offer(struct client *client)
     }
     replay = list_entry(client->replays.next, struct replay, node);
     if (list_empty(&replay->wait_node)) {
-        join(&client->shard->fanout->queue, replay);
+        join(&client->shard->replays->queue, replay);
     }
 }
 
@@ -222,7 +223,7 @@ static bool lacks_values(const struct replay *replay, struct moment now)
 void replay_queue_wait(struct replay *replay)
 {
     struct shard *shard = replay->subscription->client->shard;
-    struct replay_queue *queue = &shard->fanout->queue;
+    struct replay_queue *queue = &shard->replays->queue;
 
     list_push_back(&queue->walkless, &replay->wait_node);
     if (replay->subscription->latest && !queue->polls) {
@@ -282,8 +283,8 @@ void replay_queue_walked(struct shard *shard)
     struct list *node;
 
     list_init(&waited);
-    shard->fanout->queue.polls = false;
-    list_splice_back(&waited, &shard->fanout->queue.walkless);
+    shard->replays->queue.polls = false;
+    list_splice_back(&waited, &shard->replays->queue.walkless);
     while ((node = list_pop_front(&waited)) != NULL) {
         replay_queue_add(list_entry(node, struct replay, wait_node));
     }
@@ -291,15 +292,16 @@ void replay_queue_walked(struct shard *shard)
 
 uint64_t replay_queue_due_ms(const struct shard *shard)
 {
-    const struct fanout *f = shard->fanout;
+    const struct replays *all = shard->replays;
 
-    return list_empty(&f->queue.walkless) ? MOMENT_NEVER : f->queue.retry_ms;
+    return list_empty(&all->queue.walkless) ? MOMENT_NEVER
+                                            : all->queue.retry_ms;
 }
 
 void replay_queue_tick(struct shard *shard)
 {
     if (shard->now.mono_ms >= replay_queue_due_ms(shard)) {
-        shard->fanout->queue.retry_ms = shard->now.mono_ms + RETRY_MS;
+        shard->replays->queue.retry_ms = shard->now.mono_ms + RETRY_MS;
         replay_queue_walked(shard);
     }
 }

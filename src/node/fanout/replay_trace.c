@@ -7,7 +7,6 @@
 #include "proto/appsync/answer.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/erasure/eligibility.h"
-#include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscription.h"
 
 #include <stdlib.h>
@@ -79,14 +78,10 @@ void replay_trace_begin(struct subscription *s)
     s->trace = (s->after_place + 1) * 2 + 1;
 }
 
-void replay_trace_start(struct subscription *s,
-                        const struct replay_start *start)
+void replay_trace_start(struct subscription *s, bool searching, bool resumed)
 {
-    struct replay_trace_detail *d = detail_of(s);
-
-    replay_trace_found(s, start->position.place, &start->at);
-    d->searching = start->position.mode == REPLAY_MODE_LAST;
-    d->resumed = start->resumed;
+    detail_of(s)->searching = searching;
+    detail_of(s)->resumed = resumed;
 }
 
 void replay_trace_found(struct subscription *s,
@@ -196,12 +191,14 @@ void replay_trace_receive(struct subscription *s,
     replace(&d->received, &v);
 }
 
-void replay_trace_end(struct subscription *s, struct replay_trace *ret)
+void replay_trace_end(struct subscription *s,
+                      const struct vector *at,
+                      struct replay_trace *ret)
 {
     struct replay_trace t;
 
-    if (ret != NULL && s->replay != NULL) {
-        replace(&detail_of(s)->end, s->replay->at);
+    if (at != NULL) {
+        replace(&detail_of(s)->end, at);
     }
     t = trace_of(s);
     replay_trace_begin(s);
@@ -374,11 +371,9 @@ struct replay_trace_verdict replay_trace_judge(
 
 struct replay_trace_verdict replay_trace_judge_open(
     const struct subscription *s,
+    const struct vector *at,
     const struct vector *confirmed,
     const struct replay_trace_event *event)
 {
-    return judge(trace_of(s),
-                 s->replay != NULL ? s->replay->at : NULL,
-                 confirmed,
-                 event);
+    return judge(trace_of(s), at, confirmed, event);
 }

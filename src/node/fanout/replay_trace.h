@@ -12,7 +12,6 @@
 #include "base/event/vector.h"
 
 struct answer_gap;
-struct replay_start;
 struct replay_trace_detail;
 struct subscription;
 
@@ -30,12 +29,14 @@ struct replay_trace {
 /* The subscription is new, and gets the events behind its after_place. */
 void replay_trace_begin(struct subscription *s);
 
-/* It begins in the past instead. With `last`, replay_trace_found() follows. */
-void replay_trace_start(struct subscription *s,
-                        const struct replay_start *start);
+/* It begins in the past instead: at that place, behind what `at` covers. */
 void replay_trace_found(struct subscription *s,
                         uint64_t place,
                         const struct vector *at);
+
+/* How that start came about. `searching`: a replay of the `last` events has yet
+ * to find the real one, and calls replay_trace_found() again. */
+void replay_trace_start(struct subscription *s, bool searching, bool resumed);
 
 /* Its notBefore has risen, to at most `ms`. */
 void replay_trace_restrict(struct subscription *s, uint64_t ms);
@@ -70,9 +71,11 @@ void replay_trace_receive(struct subscription *s,
                           const struct vector_entry *events,
                           size_t count);
 
-/* It ends, and its replay has not ended yet. Moves its trace to `ret`, or frees
- * it if that is NULL. */
-void replay_trace_end(struct subscription *s, struct replay_trace *ret);
+/* It ends. `at` is the position of its replay, or NULL if it is live. Moves its
+ * trace to `ret`, or frees it if that is NULL. */
+void replay_trace_end(struct subscription *s,
+                      const struct vector *at,
+                      struct replay_trace *ret);
 void replay_trace_done(struct replay_trace *trace);
 
 /* The heap memory that it holds. */
@@ -111,12 +114,13 @@ struct replay_trace_verdict {
     uint64_t not_before_ms; /* with REPLAY_TRACE_EARLY */
 };
 
-/* For one that has ended, and for one that has not. `confirmed` is what its
- * client has confirmed, or NULL. */
+/* For one that has ended, and for one that has not. `at` is as for
+ * replay_trace_end(). `confirmed` is what its client has confirmed, or NULL. */
 struct replay_trace_verdict replay_trace_judge(
     const struct replay_trace *trace, const struct replay_trace_event *event);
 struct replay_trace_verdict replay_trace_judge_open(
     const struct subscription *s,
+    const struct vector *at,
     const struct vector *confirmed,
     const struct replay_trace_event *event);
 

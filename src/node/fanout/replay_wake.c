@@ -5,6 +5,7 @@
 
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/replay_state.h"
 
 /* In one look. */
 #define VALUES_MAX 4096
@@ -67,8 +68,9 @@ static bool collect(void *context, const struct ended_value *value)
 void replay_wake_tick(struct shard *shard)
 {
     struct fanout *f = shard->fanout;
+    struct replays *all = shard->replays;
     struct wakeup w;
-    struct ended_query query = {.after = f->ended.log.stamp,
+    struct ended_query query = {.after = all->ended.log.stamp,
                                 .until = UINT64_MAX,
                                 .visit = collect,
                                 .context = &w};
@@ -85,17 +87,17 @@ void replay_wake_tick(struct shard *shard)
 
     /* The channel of a value that the log has forgotten is not known. */
     w.only_incomplete = query.state.forgotten <= query.after;
-    if (!w.only_incomplete || (f->ended.log.damage != 0 &&
-                               f->ended.log.damage != query.state.damage)) {
+    if (!w.only_incomplete || (all->ended.log.damage != 0 &&
+                               all->ended.log.damage != query.state.damage)) {
         map_each(&f->subscriptions.exact, wake_node, &w);
         map_each(&f->subscriptions.wildcard, wake_node, &w);
     }
-    if (w.full && f->ended.behind_ms > 0) {
-        behind_ms = f->ended.behind_ms; /* until readers have all `null`s */
+    if (w.full && all->ended.behind_ms > 0) {
+        behind_ms = all->ended.behind_ms; /* until readers have all `null`s */
     }
     replay_ended_follow(shard, &query.state, behind_ms);
     if (w.full) {
-        f->ended.log.stamp = w.stamp;
-        f->ended.due_ms = shard->now.mono_ms;
+        all->ended.log.stamp = w.stamp;
+        all->ended.due_ms = shard->now.mono_ms;
     }
 }

@@ -14,6 +14,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_state.h"
 #include "src/node/fanout/replay_trace.h"
 
 #define LATEST_UNSENT_BYTES ((size_t)16 << 10)
@@ -125,26 +126,6 @@ struct subscription *subscriber_add(struct client *client,
     shard_count_api(s->client, api_subscriptions_open, 1);
     count_topics(s, 1);
     return s;
-}
-
-struct cursor *subscriber_cursor(const struct subscription *subscription,
-                                 const struct vector *at,
-                                 struct cursor *ret)
-{
-    const struct shard *shard = subscription->client->shard;
-    struct fanout *f = shard->fanout;
-
-    scope_narrow(subscription->scope, &f->vector, at, &ret->at);
-    if (!subscription->format->cursors || subscription->format->unscoped) {
-        cursor_clear(ret);
-        return ret;
-    }
-    origin_table_cursor(&f->deliveries.origins, ret);
-    scope_check_add(&f->checks, &shard->options, subscription->scope, ret);
-    if (subscription->latest) {
-        replay_ended_stamp(subscription, ret);
-    }
-    return ret;
 }
 
 enum problem subscriber_review(const struct subscription *subscription)
@@ -277,12 +258,12 @@ void subscriber_drop(struct subscription *subscription)
     if (subscription->format->dropped != NULL) {
         subscription->format->dropped(subscription);
     }
-    replay_trace_end(subscription, NULL);
+    replay_trace_end(subscription, NULL, NULL);
     if (subscription->replay != NULL) {
         replay_end(subscription->replay);
     }
     set_suspended(subscription, 0);
-    shard->fanout->ended.reader_count -= subscription->latest;
+    shard->replays->ended.reader_count -= subscription->latest;
     lease_release(&shard->leases, &subscription->lease);
     scope_unref(subscription->scope);
     subscription->scope = NULL;

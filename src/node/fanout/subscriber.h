@@ -7,7 +7,6 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/subscription.h"
 
-struct cursor;
 struct cursor_ended;
 struct grant;
 
@@ -27,11 +26,6 @@ struct subscriber_params {
 struct subscription *subscriber_add(struct client *client,
                                     const struct grant *grant,
                                     struct subscriber_params params);
-
-/* The cursor that it is given for the position `at`. Returns `ret`. */
-struct cursor *subscriber_cursor(const struct subscription *subscription,
-                                 const struct vector *at,
-                                 struct cursor *ret);
 
 /* After a change of the configuration: PROBLEM_NONE if its scope is the same.
  * Otherwise it must end, with PROBLEM_WRONG_CELL, PROBLEM_SOURCE_CHANGED or

@@ -23,6 +23,7 @@
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/progress.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_cursor.h"
 #include "src/node/fanout/replay_find.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
@@ -172,7 +173,7 @@ static void begun(struct subscription *s, const struct vector *at)
 {
     struct cursor cursor;
 
-    progress(s, subscriber_cursor(s, at, &cursor));
+    progress(s, replay_cursor(s, at, &cursor));
 }
 
 static bool gap(struct subscription *s,
@@ -208,7 +209,7 @@ static void caught_up(struct subscription *s, const struct vector *at)
     struct cursor cursor;
 
     answer_stream_live(delivery_output(s->client),
-                       subscriber_cursor(s, at, &cursor));
+                       replay_cursor(s, at, &cursor));
 }
 
 static void finish(struct subscription *s,
@@ -221,7 +222,7 @@ static void finish(struct subscription *s,
 
     (void)now;
     answer_stream_finished(
-        delivery_output(c), subscriber_cursor(s, at, &cursor), outcome);
+        delivery_output(c), replay_cursor(s, at, &cursor), outcome);
     connection_record_end(c, CONNECTION_END_STREAM, 0);
     connection_event_goodbye(c, 1000, bytes_text("the stream has ended"));
     client_finish(c);

@@ -18,7 +18,9 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_cursor.h"
 #include "src/node/fanout/replay_gap.h"
+#include "src/node/fanout/replay_state.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
@@ -171,7 +173,7 @@ static void add(struct client *client, struct bytes item)
 {
     struct history *h = client->history;
     const struct grant_terms *by = lease_terms(&h->subscription->lease);
-    size_t bytes = h->bytes + client->shard->fanout->page.bytes;
+    size_t bytes = h->bytes + client->shard->replays->page.bytes;
 
     h->more |= h->full || !(h->backward || owner_charge(client, by, bytes));
     if (h->more) {
@@ -254,11 +256,10 @@ static void answer_with(struct client *client,
     struct cursor next;
     struct cursor previous;
 
-    page.next = subscriber_cursor(h->subscription, at, &next);
+    page.next = replay_cursor(h->subscription, at, &next);
     next.ended = h->ended;
     if (h->previous != NULL) {
-        page.previous =
-            subscriber_cursor(h->subscription, h->previous, &previous);
+        page.previous = replay_cursor(h->subscription, h->previous, &previous);
     }
     page.gap = h->gap;
     answer_history_end(&h->body, &page);
@@ -339,6 +340,7 @@ static bool page_end(struct subscription *s,
     struct history *h = s->client->history;
     struct limiter *limiter = s->client->shard->options.limiter;
     const struct fanout *f = s->client->shard->fanout;
+    const struct replays *all = s->client->shard->replays;
     bool waits = h->deadline_ms != 0 && !h->begun && h->gap == NULL;
     struct vector behind;
 
@@ -346,22 +348,22 @@ static bool page_end(struct subscription *s,
         answer(s->client, now, s->replay->at, true);
         return false;
     }
-    h->rate.amount = f->page.bytes;
+    h->rate.amount = all->page.bytes;
     if (h->rate.per_s > 0 && h->rate.amount > 0) {
         (void)limiter_spend(limiter, now, &h->rate, 1, LIMITER_OWE);
     }
     if (s->latest) {
-        replay_ended_update(&f->ended, &f->page, &h->ended);
+        replay_ended_update(&all->ended, &all->page, &h->ended);
     }
     if (!stream_end_page(s, now, at, present)) {
         return false;
     }
-    h->count += f->page.count;
-    h->bytes += f->page.bytes;
+    h->count += all->page.count;
+    h->bytes += all->page.bytes;
     h->full = h->count >= h->limit || h->body.len >= ITEMS_BYTES_MAX;
     if (s->latest) { /* the end of a round, so that no channel comes twice */
-        present = f->page.next.place > s->replay->stored_place &&
-                  !f->page.waits && !f->page.nulls_left;
+        present = all->page.next.place > s->replay->stored_place &&
+                  !all->page.waits && !all->page.nulls_left;
     }
     if (!present || (waits && !s->client->peer_done)) {
         return true;
@@ -403,7 +405,7 @@ void history_timeout(struct client *client, struct moment now)
     }
     if (replay == NULL && client->history->subscription->latest) {
         replay_ended_update(
-            &client->shard->fanout->ended, NULL, &client->history->ended);
+            &client->shard->replays->ended, NULL, &client->history->ended);
     }
     answer(client,
            now,

@@ -201,7 +201,7 @@ static void keep(struct client_record *r, struct subscription *s)
         *behind++ = ' ';
     }
     kept->pattern.len = (size_t)(behind - kept->pattern.data) - 1;
-    replay_trace_end(s, &kept->trace);
+    replay_trace_end(s, replay_at(s), &kept->trace);
     kept->next = r->subscriptions;
     r->subscriptions = kept;
     r->bytes += (uint32_t)(bytes + replay_trace_bytes(&kept->trace));

@@ -29,6 +29,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_give.h"
+#include "src/node/fanout/replay_state.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/handler/handler_run.h"
 #include "src/node/http/history.h"
@@ -87,6 +88,8 @@ struct shard *shard_new(const struct shard_options *options)
                &shard->leases);
     shard->publishes = publish_accept_new(&shard->options);
     shard->fanout = fanout_new(&shard->options);
+    shard->replays = alloc_zero(sizeof(*shard->replays));
+    replay_queue_init(&shard->replays->queue, options->seed);
     shard->parsers = http_parser_pool_new(limits);
     shard->parsers->limits.streams = line_request_asked;
     call_table_init(&shard->calls, options->index);
@@ -139,6 +142,8 @@ void shard_free(struct shard *shard)
     walk_free(shard->walk);
     http_parser_pool_free(shard->parsers);
     fanout_free(shard->fanout);
+    replay_queue_done(&shard->replays->queue);
+    free(shard->replays);
     publish_accept_free(shard->publishes);
     erasure_table_free(shard->options.erasures);
     lease_table_done(&shard->leases);
@@ -322,7 +327,8 @@ void shard_join(struct shard *shard, struct moment now)
 {
     if (!shard->fanout->tick_waits && shard->drain == NULL &&
         !shard_is_reviewing(shard) &&
-        list_empty(&shard->fanout->queue.groups_due) && walk_join(shard, now)) {
+        list_empty(&shard->replays->queue.groups_due) &&
+        walk_join(shard, now)) {
         end_step(shard, now);
     }
 }
@@ -480,7 +486,7 @@ void shard_sent(struct shard *shard,
 
 bool shard_next_page(struct shard *shard, struct log_page_request *ret)
 {
-    return !list_empty(&shard->fanout->queue.groups_due) &&
+    return !list_empty(&shard->replays->queue.groups_due) &&
            !shard_is_reviewing(shard) && replay_page_next(shard, ret);
 }
 

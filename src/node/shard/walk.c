@@ -13,6 +13,7 @@
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/replay_state.h"
 #include "src/node/handler/handler_outcome.h"
 #include "src/node/shard/walk_delay.h"
 #include "src/node/sink/sink_table.h"
@@ -114,12 +115,14 @@ void walk_add(struct shard *shard, struct batch *const *list, size_t count)
     }
 }
 
+/* A replay that waits for the shard to walk on needs every batch. */
 bool walk_pass(struct shard *shard, const struct batch *batch)
 {
     return batch->event_count <= WALK_PASS_EVENTS_MAX && batch->skip_to == 0 &&
            batch->have == NULL &&
            list_empty(&batch->answers[shard->options.index]) &&
            !shard->walk->in_round && shard->walk->count == 0 &&
+           list_empty(&shard->replays->queue.walkless) &&
            fanout_pass(shard->fanout, batch->events, batch->event_count);
 }
 

@@ -8,6 +8,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_state.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/sink/sink_event.h"
 #include "src/node/sink/sink_outcome.h"
@@ -67,7 +68,7 @@ static bool page_end(struct subscription *s,
                      bool present)
 {
     struct sink_refill *r = s->client->socket;
-    const struct replay_page *page = &s->client->shard->fanout->page;
+    const struct replay_page *page = &s->client->shard->replays->page;
 
     (void)now;
     if (s->latest &&

@@ -6,7 +6,8 @@
 #include "base/cleanup.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/subscriber.h"
+#include "src/node/fanout/replay_cursor.h"
+#include "src/node/fanout/replay_state.h"
 #include "src/node/sink/sink_call.h"
 #include "src/node/sink/sink_outcome.h"
 #include "src/node/sink/sink_start.h"
@@ -34,7 +35,7 @@ void sink_values_begin(struct sink_sender *s, const struct subscription *sub)
         gap.reason = "corrupt";
     }
     s->values.reset_place = shard->fanout->place + 1;
-    subscriber_cursor(sub, &shard->fanout->vector, &gap.from);
+    replay_cursor(sub, &shard->fanout->vector, &gap.from);
     gap.to = gap.from;
     sink_queue_add(&s->queue,
                    shard->now.mono_ms,
@@ -50,7 +51,7 @@ static bool is_told(const struct sink_sender *s,
                     const struct answer_gap *gap)
 {
     const struct replay_position *was = &sub->replay->position;
-    uint64_t forgotten = s->record->shard->fanout->page.next.latest.forgotten;
+    uint64_t forgotten = s->record->shard->replays->page.next.latest.forgotten;
 
     if (strcmp(gap->reason, "corrupt") == 0) {
         return was->place < s->values.reset_place;

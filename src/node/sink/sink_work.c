@@ -18,6 +18,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_cursor.h"
 #include "src/node/fanout/replay_find.h"
 #include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/subscriber.h"
@@ -224,7 +225,7 @@ static void tell_forgotten(struct sink_work *w)
         sink_values_gap(&w->sender, NULL, &lost);
         return;
     }
-    subscriber_cursor(w->subscription, &w->sender.queue.read, &lost.from);
+    replay_cursor(w->subscription, &w->sender.queue.read, &lost.from);
     lost.to = lost.from;
     (void)gap(w->subscription, w->client->shard->now, &lost);
 }

@@ -9,6 +9,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_state.h"
 
 #include <stdlib.h>
 
@@ -144,10 +145,11 @@ bool stream_end_page(struct subscription *s,
                      bool present)
 {
     const struct fanout *f = s->client->shard->fanout;
+    const struct replays *all = s->client->shard->replays;
     enum answer_stream outcome = ANSWER_STREAM_OPEN;
 
-    s->gapped |= f->page.gapped;
-    if (f->page.finished) {
+    s->gapped |= all->page.gapped;
+    if (all->page.finished) {
         outcome = ANSWER_STREAM_FINISHED;
     } else if (s->until_end && present &&
                scope_covers(s->scope, &f->vector, at)) {
@@ -155,7 +157,7 @@ bool stream_end_page(struct subscription *s,
     }
     if (outcome != ANSWER_STREAM_OPEN) {
         /* `weir explain` goes by the position at which it ended. */
-        replay_advance(s->replay, &f->page.next, at);
+        replay_advance(s->replay, &all->page.next, at);
     }
     return go_on(s, now, at, outcome);
 }

@@ -10,6 +10,7 @@
 #include "src/node/fanout/confirm.h"
 #include "src/node/fanout/delivery_pause.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_cursor.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/connection_record.h"
@@ -38,7 +39,7 @@ void ws_format_subscribed(struct subscription *s, const struct vector *at)
         struct cursor cursor;
 
         answer_subscribed(
-            text, subscription_id(s), subscriber_cursor(s, at, &cursor));
+            text, subscription_id(s), replay_cursor(s, at, &cursor));
     } else {
         answer_success(text, "subscribe_success", subscription_id(s));
     }
@@ -114,7 +115,7 @@ static void caught_up(struct subscription *s, const struct vector *at)
 
     answer_live(ws_output_begin(s->client),
                 subscription_id(s),
-                subscriber_cursor(s, at, &cursor));
+                replay_cursor(s, at, &cursor));
     ws_output_send(s->client);
 }
 
@@ -134,7 +135,7 @@ static void finish(struct subscription *s,
     (void)now;
     answer_finished(ws_output_begin(s->client),
                     subscription_id(s),
-                    subscriber_cursor(s, at, &cursor),
+                    replay_cursor(s, at, &cursor),
                     outcome);
     ws_output_send(s->client);
     subscriber_drop(s);

@@ -314,9 +314,10 @@ void explain_subscription(const struct explain_subject *subject,
         .expired = l->state != EVENT_LOCATION_RETAINED,
         .apis_hash = subject->shard->options.config->apis_hash};
     struct replay_trace_verdict v =
-        open != NULL ? replay_trace_judge_open(
-                           open, resume_session_confirmed(open), &event)
-                     : replay_trace_judge(&subscription->trace, &event);
+        open != NULL
+            ? replay_trace_judge_open(
+                  open, replay_at(open), resume_session_confirmed(open), &event)
+            : replay_trace_judge(&subscription->trace, &event);
     bool due = v.fate == REPLAY_TRACE_AHEAD || v.fate == REPLAY_TRACE_PLACELESS;
 
     ret->time_ms = subject->time_ms;

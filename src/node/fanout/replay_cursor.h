@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Makes the cursor from which a reader's client can later begin a replay. It is
+ * the reader's position, narrowed to the origins that its channels can meet,
+ * with what a node needs to check it (proto/appsync/cursor.h). */
+#ifndef NODE_FANOUT_REPLAY_CURSOR_H
+#define NODE_FANOUT_REPLAY_CURSOR_H
+
+struct cursor;
+struct subscription;
+struct vector;
+
+/* The subscription's cursor for the position `at`. Returns `ret`. */
+struct cursor *replay_cursor(const struct subscription *subscription,
+                             const struct vector *at,
+                             struct cursor *ret);
+
+#endif
