@@ -50,6 +50,7 @@ libtap_a_SOURCES = \
 	%D%/lib/user_token.h \
 	%D%/lib/shard_world.c \
 	%D%/lib/shard_world.h \
+	%D%/lib/shard_world_read.c \
 	%D%/lib/sink_model.h \
 	%D%/lib/snapshot_text.c \
 	%D%/lib/snapshot_text.h \
@@ -246,7 +247,6 @@ UNIT_NODE = \
 	%D%/unit/test_lease \
 	%D%/unit/test_limiter \
 	%D%/unit/test_line_queue \
-	%D%/unit/test_log_page \
 	%D%/unit/test_metrics \
 	%D%/unit/test_namespace \
 	%D%/unit/test_presence \
@@ -324,6 +324,7 @@ UNIT_IO = \
 	%D%/unit/test_log_locate \
 	%D%/unit/test_log_latest \
 	%D%/unit/test_log_erased \
+	%D%/unit/test_log_page \
 	%D%/unit/test_log_quiet \
 	%D%/unit/test_log_view \
 	%D%/unit/test_channels \

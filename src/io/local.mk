@@ -87,6 +87,14 @@ libio_a_SOURCES = \
 	%D%/log/log_locate.h \
 	%D%/log/log_mend.c \
 	%D%/log/log_mend.h \
+	%D%/log/log_page_erased.c \
+	%D%/log/log_page_erased.h \
+	%D%/log/log_page_places.c \
+	%D%/log/log_page_places.h \
+	%D%/log/log_page_read.c \
+	%D%/log/log_page_read.h \
+	%D%/log/log_page_state.c \
+	%D%/log/log_page_state.h \
 	%D%/log/log_ready.c \
 	%D%/log/log_ready.h \
 	%D%/log/log_scrubber.c \
@@ -103,7 +111,6 @@ libio_a_SOURCES = \
 	%D%/log/log_usage.h \
 	%D%/log/log_view.c \
 	%D%/log/log_view.h \
-	%D%/log/log_view_erased.c \
 	%D%/log/peer_batch.c \
 	%D%/log/peer_batch.h \
 	%D%/net/acceptor.c \

@@ -4,6 +4,7 @@
  *         tests/bench/bench_page channel
  * and `wildcard`, `sparse`, `history`, `few`. Prints what it read. */
 #include "base/check.h"
+#include "src/io/log/log_page_read.h"
 #include "src/io/log/log_view.h"
 #include "src/node/client/shard_state.h"
 #include "tests/lib/log_fixture.h"
@@ -53,7 +54,7 @@ __attribute__((noinline)) static size_t read_pages(struct shard_world *w,
     size_t count = 0;
 
     while (shard_next_page(w->shard, &request)) {
-        log_view_read(log, &request, &w->page);
+        log_page_read(log, &request, &w->page);
         (void)shard_page_read(w->shard, w->now, &w->page);
         count++;
     }

@@ -2,7 +2,7 @@
 /* The log's responses are checked against the appended events and the stored
  * records, for a few random readers after each step. */
 #include "base/larger.h"
-#include "src/io/log/log_view.h"
+#include "src/io/log/log_page_read.h"
 #include "src/node/fanout/subscription.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_loss.h"
@@ -243,7 +243,7 @@ static void read_pages(struct storm *p,
     do {
         const struct log_page_break *b = &page.next_break;
 
-        log_view_read_within(p->log, LOG_VIEW_LIMITS(JUMP_MIN), &q, &page);
+        log_page_read_within(p->log, LOG_PAGE_LIMITS(JUMP_MIN), &q, &page);
         add_page(p, &page, ret);
         if (b->to.sequence > 0 && page.covered_place >= b->place) {
             ret->gap |= b->is_gap;

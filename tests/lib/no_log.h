@@ -10,7 +10,6 @@
 #include "cluster/replication/replication.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/config/usage_lookup.h"
-#include "src/node/fanout/log_page.h"
 #include "tests/lib/tap.h"
 
 #pragma GCC diagnostic push
@@ -119,7 +118,7 @@ static inline struct replication_options no_log(void *context)
                                         .holes = no_log_holes};
 }
 
-/* For struct usage_lookup, shard_lookup and log_page_source. */
+/* For struct usage_lookup and shard_lookup. */
 
 static inline bool no_log_names(void *context,
                                 struct map_scan *scan,
@@ -227,13 +226,6 @@ static inline size_t no_log_copies(void *context,
                                    struct vector_entry *ret)
 {
     return 0;
-}
-
-static inline struct loss_report no_log_lost(void *context,
-                                             struct bytes name,
-                                             const struct vector *after)
-{
-    return (struct loss_report){.any = true};
 }
 
 #pragma GCC diagnostic pop

@@ -70,10 +70,10 @@ static bool lookup_knows(void *context, uint64_t origin)
            vector_knows(&w->low, origin);
 }
 
-static int lookup_vector_at(void *context, uint64_t place, struct vector *ret)
+void shard_world_vector_at(const struct shard_world *w,
+                           uint64_t place,
+                           struct vector *ret)
 {
-    struct shard_world *w = context;
-
     *ret = w->low;
     (void)vector_raise(ret, w->sequencer.origin, 0);
     for (uint64_t i = w->first_place; i <= place && i <= w->log_count; i++) {
@@ -82,6 +82,11 @@ static int lookup_vector_at(void *context, uint64_t place, struct vector *ret)
                 ret, w->log[i - 1]->origin, w->log[i - 1]->sequence);
         }
     }
+}
+
+static int lookup_vector_at(void *context, uint64_t place, struct vector *ret)
+{
+    shard_world_vector_at(context, place, ret);
     return 0;
 }
 
@@ -494,167 +499,6 @@ static bool send_all(struct shard_world *w)
         any = send_outputs(w) || any;
     }
     return any;
-}
-
-static bool take(const struct event *event, struct log_page_reading *reading)
-{
-    const struct log_page_record record = {
-        .place = event->place,
-        .origin = event->origin,
-        .sequence = event->sequence,
-        .predecessor = event->predecessor,
-        .time_ms = event->time_ms,
-        .state = event->gone ? EVENT_GONE : EVENT_RETAINED,
-        .blank = event->blank,
-        .channel = event->channel,
-        .content = event->content};
-
-    return log_page_take(reading, &record);
-}
-
-/* The first record always, then while the page has room. */
-static int read_on(void *context,
-                   uint64_t from,
-                   bool back,
-                   struct log_page_reading *reading)
-{
-    struct shard_world *w = context;
-    size_t bytes = 0;
-
-    for (uint64_t place = from; place > 0 && place <= w->log_count;
-         place += back ? UINT64_MAX : 1) {
-        const struct event *event = w->log[place - 1];
-
-        if (event == NULL) {
-            continue;
-        }
-        if (bytes > 0 && bytes + event->content.len > w->page_bytes_max) {
-            break;
-        }
-        bytes += event->content.len;
-        if (!take(event, reading)) {
-            break;
-        }
-    }
-    return w->log_unreadable ? RC_IO : 0;
-}
-
-static int read_places(void *context,
-                       const struct log_page_places *places,
-                       struct log_page_reading *reading)
-{
-    struct shard_world *w = context;
-
-    for (size_t i = 0; i < places->count; i++) {
-        const struct event *event = w->log[places->list[i] - 1];
-
-        if (event != NULL && !take(event, reading)) {
-            break;
-        }
-    }
-    return w->log_unreadable ? RC_IO : 0;
-}
-
-static enum event_state state_of(void *context,
-                                 struct bytes channel,
-                                 uint64_t place,
-                                 uint64_t since)
-{
-    const struct shard_world *w = context;
-
-    (void)channel;
-    (void)since;
-    return w->states == NULL ? EVENT_RETAINED
-                             : (enum event_state)w->states[place - 1];
-}
-
-/* Whether it is lost for a page of its channel, as storage/index has it. */
-static bool is_lost(struct shard_world *w,
-                    const struct log_page_request *request,
-                    const struct event *event)
-{
-    enum event_state state = state_of(
-        w, event->channel, event->place, request->position.since_place);
-
-    if (event->place > request->until ||
-        replay_wait_covers(request->position.wait, event->place)) {
-        return false;
-    }
-    return state == EVENT_UNRETAINED
-               ? event->place <= request->position.since_place
-               : state != EVENT_RETAINED;
-}
-
-static int find_places(void *context,
-                       struct bytes channel,
-                       const struct log_page_request *request,
-                       struct log_page_places *ret,
-                       struct log_page_missed *ret_missed)
-{
-    struct shard_world *w = context;
-    size_t bytes = 0;
-
-    for (uint64_t place = request->position.place;
-         place <= w->log_count && !ret->more;
-         place++) {
-        const struct event *event = w->log[place - 1];
-
-        if (event == NULL || !bytes_equal(event->channel, channel)) {
-            continue;
-        }
-        if (is_lost(w, request, event)) {
-            ret_missed->exact = true;
-            ret_missed->count +=
-                vector_get(request->at, event->origin) < event->sequence;
-            ret_missed->place = place;
-            ret->count = bytes = 0;
-            continue;
-        }
-        bytes += event->content.len;
-        ret->more = ret->count == LOG_PAGE_PLACES_MAX ||
-                    (ret->count > 0 && bytes > w->page_bytes_max);
-        if (!ret->more) {
-            ret->list[ret->count++] = place;
-        }
-    }
-    if (ret_missed->count > 0) {
-        (void)lookup_vector_at(w, ret_missed->place, &ret_missed->to);
-    }
-    return 0;
-}
-
-static uint64_t next_corrupt(void *context, uint64_t from, bool nameless)
-{
-    const struct shard_world *w = context;
-
-    return nameless && w->corrupt_place >= from && w->corrupt_place > 0
-               ? w->corrupt_place
-               : UINT64_MAX;
-}
-
-static void marks_of(void *context,
-                     const struct subscription *subscription,
-                     struct latest_marks *marks)
-{
-    (void)subscription;
-    *marks = ((const struct shard_world *)context)->marks;
-}
-
-void shard_world_read(struct shard_world *w,
-                      const struct log_page_request *request)
-{
-    const struct log_page_source source = {.context = w,
-                                           .visible_place = w->log_count,
-                                           .read = read_on,
-                                           .read_places = read_places,
-                                           .find_places = find_places,
-                                           .marks = marks_of,
-                                           .state = state_of,
-                                           .next_corrupt = next_corrupt,
-                                           .lost = no_log_lost};
-
-    log_page_read(&source, request, &w->page);
-    w->pages++;
 }
 
 static bool read_pages(struct shard_world *w)

@@ -168,7 +168,13 @@ void shard_world_settle(struct shard_world *w);
 /* Let time pass, from deadline to deadline, with a turn at each. */
 void shard_world_wait(struct shard_world *w, uint64_t ms);
 
-/* Read a page into `page`, which the shard is then to be given. */
+/* The last sequence of each origin up to `place`, including trimmed events. */
+void shard_world_vector_at(const struct shard_world *w,
+                           uint64_t place,
+                           struct vector *ret);
+
+/* Fill `w->page` from the log in memory, for shard_page_read(). This is not the
+ * node's reader: see shard_world_read.c. */
 void shard_world_read(struct shard_world *w,
                       const struct log_page_request *request);
 

@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/splitmix.h"
+#include "src/io/log/log_page_read.h"
 #include "src/io/log/log_view.h"
 #include "src/node/access/access.h"
 #include "src/node/client/ping.h"
@@ -28,7 +29,7 @@
 #define HISTORY_BYTES_MAX (64 * 1024)
 
 /* Pages are short, so that most replays have several. */
-static const struct log_view_limits page_limits = {
+static const struct log_page_limits page_limits = {
     .bytes_max = 4096, .places_max = 16, .jump_min = 2};
 
 static void plan_turn(struct world *w,
@@ -302,7 +303,7 @@ static bool read_pages(struct world *w,
     size_t count = 0;
 
     while (count < PAGES_PER_TURN && shard_next_page(shard, &request)) {
-        log_view_read_within(n->disk.log, page_limits, &request, &w->page);
+        log_page_read_within(n->disk.log, page_limits, &request, &w->page);
         w->watcher.page(w->watcher.context, n->index, &request, &w->page);
         (void)shard_page_read(shard, world_moment(w, n->index), &w->page);
         count++;

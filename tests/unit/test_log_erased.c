@@ -6,6 +6,8 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "proto/appsync/cursor.h"
+#include "src/io/log/log_page_erased.h"
+#include "src/io/log/log_page_read.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_view.h"
 #include "src/node/client/shard_state.h"
@@ -149,8 +151,8 @@ static char *history(const char *query, uint64_t jump_min)
     shard_step(shard, w->now, &in);
     log_page_init(&page);
     for (world.read_count = 0; shard_next_page(shard, &request);) {
-        log_view_read_within(
-            world.log, LOG_VIEW_LIMITS(jump_min), &request, &page);
+        log_page_read_within(
+            world.log, LOG_PAGE_LIMITS(jump_min), &request, &page);
         world.read_count += page.read_count;
         (void)shard_page_read(shard, w->now, &page);
     }
@@ -304,12 +306,12 @@ TAP_CASE(a_repaired_event_splits_the_runs_of_its_channel_and_prefixes)
     begin(1, event_at);
     erase(1, PLACES);
     index = log_index(world.log);
-    tap_equal(log_view_erased_nearest(index, prefix, 6000, true), 0);
+    tap_equal(log_page_erased_nearest(index, prefix, 6000, true), 0);
     index_erased_forget(index, bytes_text("/default/room/1"), 4001);
-    tap_equal(log_view_erased_nearest(index, prefix, 6000, true) /
+    tap_equal(log_page_erased_nearest(index, prefix, 6000, true) /
                   BLOCK_SET_PLACES,
               4001 / BLOCK_SET_PLACES);
-    tap_equal(log_view_erased_nearest(index, prefix, 3999, true), 0);
+    tap_equal(log_page_erased_nearest(index, prefix, 3999, true), 0);
     end();
 }
 
@@ -505,7 +507,7 @@ static struct tally read_source(const char *first, const char *second)
     log_page_init(&page);
     for (; q.position.place <= PLACES;
          q.position.place = page.covered_place + 1) {
-        log_view_read(world.log, &q, &page);
+        log_page_read(world.log, &q, &page);
         add_page(&page, &at, &t);
     }
     log_page_done(&page);

@@ -1,156 +1,200 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a page has of a log that is written as a text, a letter a place:
+/* What a page has of a real log. A text describes the log, with one letter for
+ * each place:
  *     a b x   an event of /n/a, /n/b, /x/a
  *     p       one of /n/a that is pending
- *     e f u   one of /n/a that has expired, had by `since`; of no window
- *     g       stands for what is gone of the namespace n, from place 2 on
+ *     e c     one of /n/a, /n/c that has expired, as it exceeds the window
+ *     u       one of /n/a; the namespace n then has no history
+ *     z       one of /n/a that is erased and blank
+ *     n       the event `null` of /n/a
+ *     g       a stand-in for events of the namespace n
  *     ! ?     corrupt: of /n/a; of a channel that is not known
- *     -       nothing
- * A page is written with each record's letter, `o` for one of which it has the
- * name only, and place, after ! where something corrupt comes before it; then
- * up to where it has all, and ! when something is corrupt there. */
-#include "src/node/fanout/log_page.h"
+ *     -       nothing, because its event has moved to a later place
+ * The expected page has a letter and a place for each record. The letter is `a`
+ * for an event that the reader gets, `f` for one that had expired when the
+ * reader began, and `o` for one that is nothing to it. The others are as above.
+ * A ! before it says that something corrupt precedes the record. Last come the
+ * place up to which the page is complete, ! if something is corrupt after the
+ * last record, and the page's flags. */
+#include "src/io/log/log_page_read.h"
 
+#include "base/guard.h"
+#include "cluster/shared/registry.h"
+#include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/subscription.h"
-#include "tests/lib/no_log.h"
-#include "tests/lib/tap.h"
+#include "tests/lib/damage.h"
+#include "tests/lib/log_fixture.h"
 
-#include <stdio.h>
-
-#define ORIGIN 7
+#define ORIGIN FIXTURE_ORIGIN
+#define PENDING_ORIGIN (ORIGIN + 9)
+#define MOVED_ORIGIN (ORIGIN + 17)
 #define CONTENT "\"0123456\""
 #define CONTENT_BYTES 9
+#define CORRUPT "\"corrupt\""
+#define NAMELESS "\"nameless\""
+#define WINDOW_BYTES 1000
 #define PLACES_AT_ONCE 4
+#define TEXT_MAX 8
 
 static const char letters[] = {
     [EVENT_RETAINED] = 'a',
     [EVENT_EXPIRED] = 'e',
     [EVENT_EXPIRED_BEFORE] = 'f',
     [EVENT_UNRETAINED] = 'u',
+    [EVENT_ERASED] = 'z',
     [EVENT_GONE] = 'g',
     [EVENT_PENDING] = 'p',
     [EVENT_OTHER] = 'o',
 };
 
-static const char *channel_of(char letter)
-{
-    return letter == 'b' ? "/n/b" : letter == 'x' ? "/x/a" : "/n/a";
-}
-
-static bool is_whole(char letter)
-{
-    return strchr("!?-", letter) == NULL;
-}
-
-static bool take(const char *text,
-                 uint64_t place,
-                 struct log_page_reading *reading)
-{
-    char letter = text[place - 1];
-    const struct log_page_record record = {
-        .place = place,
-        .origin = ORIGIN,
-        .sequence = place,
-        .predecessor = letter == 'g' ? 1 : place - 1,
-        .state = letter == 'p'   ? EVENT_PENDING
-                 : letter == 'g' ? EVENT_GONE
-                                 : EVENT_RETAINED,
-        .channel = bytes_text(letter == 'g' ? "/n" : channel_of(letter)),
-        .content = bytes_text(CONTENT)};
-
-    return log_page_take(reading, &record);
-}
-
-static int read_on(void *context,
-                   uint64_t from,
-                   bool back,
-                   struct log_page_reading *reading)
-{
-    const char *text = context;
-
-    for (uint64_t place = from; place > 0 && place <= strlen(text);
-         place += back ? UINT64_MAX : 1) {
-        if (is_whole(text[place - 1]) && !take(text, place, reading)) {
-            break;
-        }
-    }
-    return 0;
-}
-
-static int read_places(void *context,
-                       const struct log_page_places *places,
-                       struct log_page_reading *reading)
-{
-    const char *text = context;
-
-    for (size_t i = 0; i < places->count; i++) {
-        if (is_whole(text[places->list[i] - 1]) &&
-            !take(text, places->list[i], reading)) {
-            break;
-        }
-    }
-    return 0;
-}
-
-static int find_places(void *context,
-                       struct bytes channel,
-                       const struct log_page_request *request,
-                       struct log_page_places *ret,
-                       struct log_page_missed *ret_missed)
-{
-    const char *text = context;
-
-    tap_equal_text(channel, "/n/a");
-    for (uint64_t place = request->position.place;
-         place <= strlen(text) && ret->count < PLACES_AT_ONCE;
-         place++) {
-        if (text[place - 1] == 'e') {
-            ret_missed->count++;
-            ret_missed->place = place;
-        } else if (strchr("ap!", text[place - 1]) != NULL) {
-            ret->list[ret->count++] = place;
-        }
-    }
-    ret->more = ret->count == PLACES_AT_ONCE;
-    return 0;
-}
-
-static enum event_state state(void *context,
-                              struct bytes channel,
-                              uint64_t place,
-                              uint64_t since)
-{
-    const char *letter = (const char *)context + place - 1;
-
-    (void)since;
-    tap_equal_text(channel, channel_of(*letter));
-    return *letter == 'e'   ? EVENT_EXPIRED
-           : *letter == 'f' ? EVENT_EXPIRED_BEFORE
-           : *letter == 'u' ? EVENT_UNRETAINED
-                            : EVENT_RETAINED;
-}
-
-static uint64_t next_corrupt(void *context, uint64_t from, bool nameless)
-{
-    const char *text = context;
-
-    for (uint64_t place = from; place <= strlen(text); place++) {
-        if (text[place - 1] == '?' || (!nameless && text[place - 1] == '!')) {
-            return place;
-        }
-    }
-    return UINT64_MAX;
-}
-
-/* A reader of `pattern`, from the first place on. */
+/* A reader of `pattern`, from the first place on, and the log that it reads. */
 struct reader {
     const char *text;
     const char *pattern;
-    uint64_t visible; /* 0: all */
-    uint64_t has;     /* of the origin */
+    uint64_t visible; /* the last such place; 0: all */
+    uint64_t kept;    /* the events in a window of the namespace n; 0: all */
+    uint64_t has;     /* the last sequence of ORIGIN that its cursor covers */
+    uint64_t known;   /* the same for the removals that it does not need */
     struct log_page_request request;
     const char *page;
 };
+
+static const char *channel_of(char letter)
+{
+    switch (letter) {
+    case 'b':
+        return "/n/b";
+    case 'c':
+        return "/n/c";
+    case 'x':
+        return "/x/a";
+    case 'g':
+        return "/n";
+    default:
+        return "/n/a";
+    }
+}
+
+static struct bytes content_of(char letter)
+{
+    static char large[WINDOW_BYTES];
+
+    switch (letter) {
+    case 'e':
+    case 'c':
+        memset(large, '1', sizeof(large));
+        return bytes_of(large, sizeof(large));
+    case 'n':
+        return bytes_text("null");
+    case 'g':
+        return bytes_of(NULL, 0);
+    case '!':
+        return bytes_text(CORRUPT);
+    case '?':
+        return bytes_text(NAMELESS);
+    default:
+        return bytes_text(CONTENT);
+    }
+}
+
+/* Its sequence is its place. `last` has each origin's event before it. */
+static struct event *event_of(char letter, uint64_t place, struct vector *last)
+{
+    struct event *event =
+        event_new(bytes_text(channel_of(letter)), content_of(letter));
+
+    event->origin = letter == 'p'   ? PENDING_ORIGIN
+                    : letter == '-' ? MOVED_ORIGIN
+                                    : ORIGIN;
+    event->sequence = place;
+    event->predecessor = vector_get(last, event->origin);
+    event->gone = letter == 'g';
+    if (letter == 'z') {
+        event_make_blank(event, EVENT_BLANK_ERASED);
+    }
+    tap_check(vector_raise(last, event->origin, place));
+    return event;
+}
+
+static void append(struct log *log, const char *text)
+{
+    const size_t count = strlen(text);
+    struct event *events[TEXT_MAX];
+    struct event *moved[TEXT_MAX];
+    size_t moved_count = 0;
+    struct vector last = {0};
+
+    tap_check(count <= TEXT_MAX);
+    for (size_t i = 0; i < count; i++) {
+        events[i] = event_of(text[i], i + 1, &last);
+        if (text[i] == '-') {
+            moved[moved_count++] = events[i];
+        }
+    }
+    if (count > 0) {
+        tap_equal(log_append(log, events, count, NULL), 0);
+    }
+    if (moved_count > 0) {
+        tap_equal(log_move(log, moved, moved_count, NULL), 0);
+    }
+    for (size_t i = 0; i < count; i++) {
+        event_unref(events[i]);
+    }
+}
+
+static struct log_window window_of(const struct reader *reader)
+{
+    struct log_window window = {
+        .name_space = bytes_text("n"),
+        .channel = {.events_max = INDEX_UNLIMITED, .bytes_max = WINDOW_BYTES},
+        .age_max_ms = INDEX_UNLIMITED};
+
+    if (reader->request.position.mode == REPLAY_MODE_VALUES) {
+        window.channel = (struct index_window){
+            .events_max = 1, .bytes_max = INDEX_UNLIMITED, .latest = true};
+    } else if (strchr(reader->text, 'u') != NULL) {
+        window.channel.events_max = 0;
+    } else if (reader->kept > 0) {
+        window.channel.events_max = reader->kept;
+    }
+    return window;
+}
+
+/* The index learns a record's channel when the log opens, so it does not know
+ * that of a record which was damaged before. */
+static struct log *log_of(const struct reader *reader)
+{
+    const char *text = reader->text;
+    const struct log_window window = window_of(reader);
+    struct log_options options = fixture_options(fixture_dir());
+    struct log_visible visible = {.place = reader->visible > 0 ? reader->visible
+                                                               : strlen(text)};
+    struct log *log;
+
+    options.bytes_max = LOG_BYTES_MIN;
+    options.windows = &window;
+    options.window_count = 1;
+    log = fixture_open_with(&options);
+    append(log, text);
+    if (strchr(text, '?') != NULL) {
+        log_close(log);
+        tap_check(damage_flip(options.dir, NAMELESS, 1) > 0);
+        log = fixture_open_with(&options);
+    }
+    if (strchr(text, '!') != NULL) {
+        tap_equal(log_finish(log, NULL), 0);
+        tap_check(damage_flip(options.dir, CORRUPT, 1) > 0);
+        (void)fixture_read_all(log); /* so the log knows the damage */
+    }
+    tap_check(vector_raise(&visible.vector, ORIGIN, visible.place));
+    log_visible_set(log, &visible);
+    return log;
+}
+
+static bool is_null(const struct log_page_record *record)
+{
+    return bytes_equal(record->content, bytes_text("null"));
+}
 
 static void print(const struct log_page *page, char *out, size_t size)
 {
@@ -171,14 +215,16 @@ static void print(const struct log_page *page, char *out, size_t size)
                                 size - len,
                                 "%s%c%d ",
                                 record->after_corrupt ? "!" : "",
-                                letters[record->state],
+                                is_null(record) ? 'n' : letters[record->state],
                                 (int)record->place);
     }
     (void)snprintf(out + len,
                    size - len,
-                   "to %d%s",
+                   "to %d%s%s%s",
                    (int)page->covered_place,
-                   page->corrupt ? "!" : "");
+                   page->corrupt ? "!" : "",
+                   page->damaged ? " damaged" : "",
+                   page->unsynced ? " unsynced" : "");
 }
 
 static void check_bytes(const struct log_page *page,
@@ -191,28 +237,25 @@ static void check_bytes(const struct log_page *page,
 
         tap_equal_text(record->channel,
                        has ? channel_of(text[record->place - 1]) : "");
-        tap_equal_text(record->content, has ? CONTENT : "");
+        tap_equal_text(record->content,
+                       !has              ? ""
+                       : is_null(record) ? "null"
+                                         : CONTENT);
     }
 }
 
 static void check_page(const struct reader *reader, struct log_page *page)
 {
-    const struct log_page_source source = {
-        .context = (void *)(uintptr_t)reader->text,
-        .visible_place =
-            reader->visible > 0 ? reader->visible : strlen(reader->text),
-        .read = read_on,
-        .read_places = read_places,
-        .find_places = find_places,
-        .state = state,
-        .next_corrupt = next_corrupt,
-        .lost = no_log_lost};
+    const struct log_page_limits limits = {.bytes_max = LOG_PAGE_BYTES_MAX,
+                                           .places_max = PLACES_AT_ONCE};
+    struct log *log = log_of(reader);
     struct log_page_request request = reader->request;
     struct subscription_table subscriptions;
     struct subscription *subscription;
     struct channel_name pattern;
     struct vector at = {0};
     struct vector until_at = {0};
+    struct vector known = {0};
     char text[256];
 
     subscription_table_init(&subscriptions, 1);
@@ -222,7 +265,9 @@ static void check_page(const struct reader *reader, struct log_page *page)
         &subscriptions, NULL, bytes_of(NULL, 0), &pattern, 1, 0);
     tap_check(vector_raise(&at, ORIGIN, reader->has));
     tap_check(vector_raise(&until_at, ORIGIN, reader->request.until));
+    tap_check(vector_raise(&known, ORIGIN, reader->known));
     request.subscription = subscription;
+    request.known = &known;
     request.at = &at;
     request.until_at = &until_at;
     request.position.place =
@@ -230,13 +275,15 @@ static void check_page(const struct reader *reader, struct log_page *page)
     request.until = request.until > 0 ? request.until : UINT64_MAX;
     request.count_max = request.count_max > 0 ? request.count_max : UINT64_MAX;
     request.bytes_max = request.bytes_max > 0 ? request.bytes_max : SIZE_MAX;
-    log_page_read(&source, &request, page);
+    log_page_read_within(log, limits, &request, page);
+    tap_check(!page->failed);
     print(page, text, sizeof(text));
     tap_equal_text(bytes_text(text), reader->page);
     check_bytes(page, reader->text, replay_mode_is_back(request.position.mode));
     subscription_end(&subscriptions, subscription);
     subscription_free(subscription);
     subscription_table_done(&subscriptions);
+    log_close(log);
 }
 
 static void check_pages(const struct reader *readers, size_t count)
@@ -327,14 +374,22 @@ TAP_CASE(what_is_pending_is_passed_over)
 TAP_CASE(what_its_cursor_covers_is_not_looked_at_again)
 {
     CHECK_PAGES({"aaa", "/n/a", .has = 2, .page = "o1 o2 a3 to 3"},
-                {"eug", "/n/*", .has = 2, .page = "o1 o2 g3 to 3"});
+                {"eeg", "/n/*", .has = 2, .page = "o1 o2 g3 to 3"},
+                {"uug",
+                 "/n/*",
+                 .has = 2,
+                 .request = {.position.since_place = 2},
+                 .page = "o1 o2 g3 to 3"});
 }
 
 TAP_CASE(what_it_can_no_longer_have_is_said)
 {
     CHECK_PAGES({"eeaa", "/n/a", .page = "2 missed to 2 a3 a4 to 4"},
-                {"efgax", "/n/*", .page = "e1 f2 g3 a4 o5 to 5"},
-                {"efgax", "/x/*", .page = "o1 o2 o3 o4 a5 to 5"},
+                {"eegax",
+                 "/n/*",
+                 .request = {.position.since_place = 1},
+                 .page = "f1 e2 g3 a4 o5 to 5"},
+                {"eegax", "/x/*", .page = "o1 o2 o3 o4 a5 to 5"},
                 {"uuu",
                  "/n/*",
                  .request = {.position.since_place = 2},
@@ -381,14 +436,14 @@ TAP_CASE(a_wildcard_is_told_where_a_page_has_nothing_else)
 
 TAP_CASE(back_it_has_the_places_of_the_last_events)
 {
-    CHECK_PAGES({"aaxpea",
+    CHECK_PAGES({"aaxpca",
                  "/n/*",
                  .has = 6,
                  .request = {.position.place = 6,
                              .position.mode = REPLAY_MODE_LAST,
                              .count_max = 2},
                  .page = "a6 a2 to 2"},
-                {"aaxpea",
+                {"aaxpca",
                  "/n/*",
                  .request = {.position.place = 6,
                              .position.mode = REPLAY_MODE_LAST,
@@ -400,6 +455,94 @@ TAP_CASE(back_it_has_the_places_of_the_last_events)
                              .position.mode = REPLAY_MODE_LAST,
                              .count_max = 1},
                  .page = "to 1"});
+}
+
+TAP_CASE(it_ends_with_a_gap_that_follows_an_event_or_another_kind_of_gap)
+{
+    CHECK_PAGES(
+        {"aca", "/n/*", .request = {.cursors = true}, .page = "a1 e2 to 2"},
+        {"aza", "/n/a", .request = {.cursors = true}, .page = "a1 z2 to 2"},
+        {"zza", "/n/a", .request = {.cursors = true}, .page = "z1 z2 a3 to 3"},
+        {"cza", "/n/*", .request = {.cursors = true}, .page = "e1 z2 to 2"},
+        {"aza", "/n/a", .page = "a1 z2 a3 to 3"});
+}
+
+TAP_CASE(a_reader_that_had_to_wait_gets_what_has_expired_meanwhile)
+{
+    CHECK_PAGES({"aaa", "/n/a", .kept = 1, .page = "2 missed to 2 a3 to 3"},
+                {"aaa",
+                 "/n/a",
+                 .kept = 1,
+                 .request = {.position.wait = {.from = 2, .place = 2}},
+                 .page = "1 missed to 1 a2 a3 to 3"},
+                {"aaa",
+                 "/n/*",
+                 .kept = 1,
+                 .request = {.position.wait = {.from = 2, .place = 2}},
+                 .page = "e1 a2 a3 to 3"},
+                {"aaa",
+                 "/n/*",
+                 .kept = 1,
+                 .request = {.position.wait = {.from = 1, .place = 2}},
+                 .page = "e1 a2 a3 to 3"});
+}
+
+TAP_CASE(before_a_cursor_it_has_no_later_event_and_reports_damage)
+{
+    const struct vector before = {1, {{ORIGIN, 2}}};
+
+    CHECK_PAGES(
+        {"aaa", "/n/a", .request = {.before = &before}, .page = "a1 a2 to 3"},
+        {"a!a",
+         "/n/*",
+         .request = {.before = &before},
+         .page = "a1 to 3 damaged"});
+}
+
+#define VALUES(last)                                                 \
+    .position.mode = REPLAY_MODE_VALUES, .position.horizon = (last), \
+    .until = (last)
+
+TAP_CASE(a_page_of_values_has_those_at_its_horizon_that_the_reader_lacks)
+{
+    CHECK_PAGES(
+        {"aba", "/n/*", .request = {VALUES(3)}, .page = "a2 a3 to 3"},
+        {"aba", "/n/*", .request = {VALUES(2)}, .page = "a1 a2 to 2"},
+        {"aba", "/n/a", .request = {VALUES(3)}, .page = "a3 to 3"},
+        {"aba", "/n/*", .has = 2, .request = {VALUES(3)}, .page = "o2 a3 to 3"},
+        {"abn", "/n/*", .request = {VALUES(3)}, .page = "a2 n3 to 3"},
+        {"abn",
+         "/n/*",
+         .known = 3,
+         .request = {VALUES(3)},
+         .page = "a2 o3 to 3"},
+        {"a?b", "/n/*", .request = {VALUES(3)}, .page = "a1 !a3 to 3"});
+}
+
+TAP_CASE(an_erasure_hides_an_event_whose_record_is_not_yet_blank)
+{
+    struct registry *registry = registry_new(ORIGIN, (struct guard){0});
+    struct erasure_table *t = erasure_table_new(1);
+
+    erasure_put(registry,
+                1,
+                &(struct erasure){
+                    .id = 1, .time_ms = 1, .pattern = bytes_text("/n/a")});
+    erasure_table_follow(t, registry);
+    CHECK_PAGES(
+        {"ab", "/n/a", .request = {.erasures = t}, .page = "z1 to 2"},
+        {"ab", "/n/*", .request = {.erasures = t}, .page = "z1 a2 to 2"},
+        {"ab",
+         "/n/*",
+         .request = {VALUES(2), .erasures = t},
+         .page = "n1 a2 to 2 unsynced"});
+    t->synced_edition = t->edition;
+    CHECK_PAGES({"ab",
+                 "/n/*",
+                 .request = {VALUES(2), .erasures = t},
+                 .page = "n1 a2 to 2"});
+    erasure_table_free(t);
+    registry_free(registry);
 }
 
 TAP_MAIN()

@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "proto/appsync/cursor.h"
+#include "src/io/log/log_page_read.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/subscription.h"
 #include "tests/lib/damage.h"
@@ -89,7 +90,7 @@ static struct bytes respond(struct log *log,
     }
     log_page_init(&page);
     while (shard_next_page(shard, &request)) {
-        log_view_read(log, &request, &page);
+        log_page_read(log, &request, &page);
         (void)shard_page_read(shard, w->now, &page);
     }
     log_page_done(&page);
@@ -250,7 +251,7 @@ TAP_CASE(a_reader_passes_a_trimmed_damaged_event_before_dropped_ones)
     q.subscription = s =
         subscription_new(&table, NULL, bytes_of(NULL, 0), &name, 1, 0);
     log_page_init(&page);
-    log_view_read(log, &q, &page);
+    log_page_read(log, &q, &page);
     tap_equal(page.covered_place, 4); /* the next page begins with a gap */
     tap_equal(page.count, 1);
     tap_check(log_check_lacks(log, fixture_channel(1001), &at));
@@ -485,8 +486,8 @@ static struct outcome run(struct log *log,
     while (shard_world_turn(w) || any) {
         any = shard_next_page(w->shard, &request);
         if (any) {
-            log_view_read_within(
-                log, LOG_VIEW_LIMITS(jump_min), &request, &w->page);
+            log_page_read_within(
+                log, LOG_PAGE_LIMITS(jump_min), &request, &w->page);
             got.read_count += w->page.read_count;
             (void)shard_page_read(w->shard, w->now, &w->page);
         }

@@ -6,7 +6,7 @@
 #include "base/larger.h"
 #include "src/io/backend/backend_loop.h"
 #include "src/io/log/log_inbox.h"
-#include "src/io/log/log_view.h"
+#include "src/io/log/log_page_read.h"
 #include "src/io/net/socket.h"
 #include "src/io/net/stream.h"
 #include "src/node/client/client.h"
@@ -100,7 +100,7 @@ static bool read_pages(const struct shard_turn *turn)
 
     while (bytes < PAGES_BYTES_PER_TURN &&
            shard_next_page(turn->shard, &request)) {
-        log_view_read(turn->options->log, &request, turn->page);
+        log_page_read(turn->options->log, &request, turn->page);
         bytes += LOG_PAGE_BYTES_MAX +
                  shard_page_read(turn->shard, turn->now, turn->page);
     }

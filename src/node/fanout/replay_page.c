@@ -203,12 +203,12 @@ static void add_window_gap(const struct shard *shard,
         page->ended = true;
         return;
     }
-    if (!log_page_state_is_gap(replay->subscription->format->cursors,
-                               &replay->position,
-                               missed->erased    ? EVENT_ERASED
-                               : missed->earlier ? EVENT_EXPIRED_BEFORE
-                                                 : EVENT_EXPIRED,
-                               missed->place)) {
+    if (!log_page_is_gap(replay->subscription->format->cursors,
+                         &replay->position,
+                         missed->erased    ? EVENT_ERASED
+                         : missed->earlier ? EVENT_EXPIRED_BEFORE
+                                           : EVENT_EXPIRED,
+                         missed->place)) {
         replay_gap_pass(page, &missed->to);
         if (!missed->earlier) {
             note_passed(page, page->next.place, missed->place);
@@ -461,10 +461,10 @@ static bool add_record(struct shard *shard,
         return false;
     }
     if (record->state != EVENT_RETAINED &&
-        log_page_state_is_gap(s->format->cursors,
-                              &page->representative->position,
-                              record->state,
-                              record->place)) {
+        log_page_is_gap(s->format->cursors,
+                        &page->representative->position,
+                        record->state,
+                        record->place)) {
         bool added = add_missed(page, record);
 
         page->finished = added && finishes;

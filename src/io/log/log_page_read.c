@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a subscription gets is copied; of the rest only names are noted. */
-#include "src/node/fanout/log_page.h"
+/* Reads the records of a page, by a list of places or by a scan. An event that
+ * the subscription gets is copied; of the others, only the numbers are. */
+#include "src/io/log/log_page_read.h"
 
-#include "base/alloc.h"
 #include "base/larger.h"
+#include "src/io/log/log_page_erased.h"
+#include "src/io/log/log_page_state.h"
+#include "src/io/os/logger_flood.h"
 #include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/scope/scope.h"
-
-#include <stdlib.h>
-
-/* Far more than a request allows. */
-#define TEXT_BYTES_MAX ((size_t)64 << 20)
+#include "storage/index/index_latest.h"
+#include "storage/log/log_break.h"
+#include "storage/log/log_loss.h"
+#include "storage/upkeep/log_latest.h"
 
 /* A scan tries to jump when it has read so many records of other channels in a
  * row. */
@@ -19,22 +21,28 @@
 
 /* A scan that has tried ends its page once it has read so many bytes. A record
  * counts as its content and a little more, and a jump as the records that
- * vector_at() reads for it. */
+ * vector_before() reads for it. */
 #define SCAN_BYTES_MAX ((size_t)256 << 10)
 #define SCAN_RECORD_BYTES 64
 #define SCAN_JUMP_BYTES ((size_t)8 << 10)
 
+/* The state of one read. */
 struct log_page_reading {
-    const struct log_page_source *source;
+    struct log *log;
+    struct log_page_limits limits;
+    const struct log_visible *visible; /* when the read began */
+    struct why *why;
     const struct log_page_request *request;
     struct log_page *page;
     struct bytes channel; /* len 0: it is a scan, or has values */
     bool back;
     bool values;
-    bool listed;         /* the source says which places to read */
-    uint64_t end_place;  /* nothing behind it is read */
-    uint64_t last_place; /* taken, or passed over as pending; 0: none yet */
-    uint64_t count;      /* of the subscription's events */
+    bool listed;          /* the index says which places to read */
+    bool duplicates;      /* the log may have events to hide as duplicates */
+    uint64_t first_place; /* the base has only values, so scans skip it */
+    uint64_t end_place;   /* nothing behind it is read */
+    uint64_t last_place;  /* taken, or passed over as pending; 0: none yet */
+    uint64_t count;       /* of the subscription's events */
     bool full;
     bool gaps[2]; /* it has missed events, by whether they are erased */
 
@@ -53,17 +61,12 @@ struct log_page_reading {
     uint64_t nameless_place; /* the next corrupt one of an unknown channel */
 };
 
-void log_page_init(struct log_page *page)
+/* As log_corrupt_next(), among the places that this page may read. */
+static uint64_t next_corrupt(const struct log_page_reading *r,
+                             uint64_t from,
+                             bool nameless)
 {
-    *page = (struct log_page){0};
-    buffer_init(&page->text, TEXT_BYTES_MAX);
-}
-
-void log_page_done(struct log_page *page)
-{
-    free(page->records);
-    buffer_done(&page->text);
-    *page = (struct log_page){0};
+    return log_corrupt_next(r->log, larger(from, r->first_place), nameless);
 }
 
 /* What of the record is the subscription's. The windows are only looked at for
@@ -82,22 +85,22 @@ static enum event_state state_of(const struct log_page_reading *r,
         return EVENT_OTHER;
     }
     if (record->state == EVENT_GONE) {
-        return log_page_state_stand_in(r->source, q, record);
+        return log_page_state_stand_in(r->log, q, record);
     }
     if ((r->channel.len == 0 || q->subscription->restricted) &&
         log_page_state_hides(q, record) != ELIGIBILITY_VISIBLE) {
         return EVENT_OTHER;
     }
     if (r->channel.len == 0) {
-        state = r->source->state(r->source->context,
-                                 record->channel,
-                                 record->place,
-                                 q->position.since_place);
+        state = index_state(log_index(r->log),
+                            record->channel,
+                            record->place,
+                            q->position.since_place);
     }
     if (state == EVENT_EXPIRED && !r->back &&
         replay_wait_covers(wait, record->place) &&
-        r->source->state(
-            r->source->context, record->channel, record->place, wait.place) ==
+        index_state(
+            log_index(r->log), record->channel, record->place, wait.place) ==
             EVENT_EXPIRED) {
         state = EVENT_RETAINED;
     }
@@ -116,33 +119,31 @@ static enum event_state state_of(const struct log_page_reading *r,
  * dropped while it was read. The page ends there, and the next has the gap. */
 static bool lost_place(const struct log_page_reading *r, uint64_t place)
 {
-    const struct log_page_source *source = r->source;
     uint64_t next = r->next < r->places.count ? r->places.list[r->next] : place;
     struct loss_report lost;
 
     if (next >= place || r->values) {
         return false;
     }
-    lost = source->lost(source->context, r->channel, r->request->at);
+    lost = log_loss_report(r->log, r->channel, r->request->at);
     return next > lost.damaged_place && next <= lost.dropped_place &&
-           source->next_corrupt(source->context, next, false) != next;
+           next_corrupt(r, next, false) != next;
 }
 
 /* Whether something corrupt stands before `place`, which comes next. */
 static bool pass_corrupt(struct log_page_reading *r, uint64_t place)
 {
-    const struct log_page_source *source = r->source;
     bool any = r->nameless_place < place;
 
     while (r->next < r->places.count && r->places.list[r->next] < place) {
         uint64_t passed = r->places.list[r->next++];
 
-        any |= source->next_corrupt(source->context, passed, false) == passed;
-        r->page->complete_place = source->visible_place;
+        any |= next_corrupt(r, passed, false) == passed;
+        r->page->complete_place = r->visible->place;
     }
     r->next++;
     if (r->nameless_place < place) {
-        r->nameless_place = source->next_corrupt(source->context, place, true);
+        r->nameless_place = next_corrupt(r, place, true);
     }
     return any;
 }
@@ -151,31 +152,11 @@ static void add(struct log_page_reading *r,
                 const struct log_page_record *record,
                 enum event_state state)
 {
-    struct log_page *page = r->page;
-    struct log_page_record *added;
+    struct log_page_record *added = log_page_add(
+        r->page, record, state, state == EVENT_RETAINED && !r->back);
 
-    if (page->count == page->capacity) {
-        page->capacity = page->capacity * 2 + 64;
-        page->records = alloc_resize(page->records,
-                                     page->capacity * sizeof(page->records[0]));
-    }
-    added = &page->records[page->count++];
-    *added = (struct log_page_record){.place = record->place,
-                                      .origin = record->origin,
-                                      .sequence = record->sequence,
-                                      .predecessor = record->predecessor,
-                                      .time_ms = record->time_ms,
-                                      .key_digest = record->key_digest,
-                                      .end = record->end,
-                                      .state = state};
     if (r->listed) {
         added->after_corrupt = pass_corrupt(r, record->place);
-    }
-    if (state == EVENT_RETAINED && !r->back) {
-        added->channel.len = record->channel.len;
-        added->content.len = record->content.len;
-        buffer_append(&page->text, record->channel);
-        buffer_append(&page->text, record->content);
     }
 }
 
@@ -215,17 +196,18 @@ static bool ends_page(struct log_page_reading *r, enum event_state state)
     const struct log_page_request *q = r->request;
 
     if (state != EVENT_OTHER && !r->back &&
-        log_page_state_is_gap(q->cursors, &q->position, state, r->last_place)) {
+        log_page_is_gap(q->cursors, &q->position, state, r->last_place)) {
         r->gaps[state == EVENT_ERASED] = true;
         r->full = r->count > 0 || r->gaps[state != EVENT_ERASED];
     }
     return r->full;
 }
 
-bool log_page_take(struct log_page_reading *reading,
-                   const struct log_page_record *record)
+/* Decide what the record means for the reader, and add it to the page. False:
+ * the log is to stop reading. */
+static bool take(struct log_page_reading *r,
+                 const struct log_page_record *record)
 {
-    struct log_page_reading *r = reading;
     const struct log_page_request *q = r->request;
     struct log_page_record value;
     enum event_state state;
@@ -251,7 +233,8 @@ bool log_page_take(struct log_page_reading *reading,
     } else {
         value = *record;
         record = &value;
-        state = log_page_state_latest(r->source, q, r->page, &value);
+        state = log_page_state_latest(
+            r->log, r->visible->place, q, r->page, &value);
     }
     if (state == EVENT_RETAINED || !r->back) {
         add(r, record, state);
@@ -267,16 +250,55 @@ bool log_page_take(struct log_page_reading *reading,
     return !r->full;
 }
 
+/* The log calls this for each intact record that it reads. */
+static bool visit(uint64_t place, const struct record *record, void *context)
+{
+    struct log_page_reading *r = context;
+    struct log_page_record found = {.place = place,
+                                    .origin = record->origin,
+                                    .sequence = record->sequence,
+                                    .predecessor = record->predecessor,
+                                    .time_ms = record->time_ms,
+                                    .channel = record->channel,
+                                    .content = record->content,
+                                    .blank = record->blank,
+                                    .end = record->end,
+                                    .key_digest = record_key_digest(record)};
+
+    if (!log_visible_covers(
+            r->visible, place, record->origin, record->sequence)) {
+        found.state = EVENT_PENDING;
+    } else if (record->gone) {
+        found.state = EVENT_GONE;
+    } else if (r->duplicates && found.key_digest != 0 &&
+               log_find_is_duplicate_within(
+                   r->log, place, &r->visible->vector, r->request->at)) {
+        found.state = EVENT_OTHER;
+    }
+    return take(r, &found);
+}
+
+static bool visit_back(uint64_t place,
+                       const struct record *record,
+                       void *context)
+{
+    const struct log_page_reading *r = context;
+
+    return place >= r->first_place && visit(place, record, context);
+}
+
 /* The nearest place at which the subscription may have an event. */
 static uint64_t nearest(const struct log_page_reading *r, uint64_t from)
 {
-    const struct log_page_source *source = r->source;
     bool back = r->back;
     uint64_t place = back ? 0 : smaller(r->end_place, r->page->run_place);
 
     for (size_t i = 0; i < r->pattern_count && place != from; i++) {
-        uint64_t found = source->nearest(
-            source->context, channel_name_prefix(&r->patterns[i]), from, back);
+        uint64_t found =
+            log_page_erased_nearest(log_index(r->log),
+                                    channel_name_prefix(&r->patterns[i]),
+                                    from,
+                                    back);
 
         place = back ? larger(place, found) : smaller(place, found);
     }
@@ -289,12 +311,10 @@ static uint64_t nearest(const struct log_page_reading *r, uint64_t from)
  * corrupt, and an eviction is noted before its events leave the index. */
 static uint64_t jump_end(const struct log_page_reading *r, uint64_t from)
 {
-    const struct log_page_source *source = r->source;
-    const struct vector *at = r->request->at;
-    uint64_t place = source->first_corrupt(source->context, at);
+    uint64_t place = log_page_state_first_corrupt(r->log, r->request->at);
 
     place = smaller(place, nearest(r, from));
-    return log_page_state_lost(source, r->request, from, place) ? from : place;
+    return log_page_state_lost(r->log, r->request, from, place) ? from : place;
 }
 
 /* Without the events that are pending there, which come at later places. */
@@ -302,7 +322,7 @@ static int vector_before(const struct log_page_reading *r,
                          uint64_t place,
                          struct vector *ret)
 {
-    int rc = r->source->vector_at(r->source->context, place - 1, ret);
+    int rc = log_seek_vector_at(r->log, place - 1, ret, r->why);
 
     if (rc == 0) {
         vector_limit(ret, r->request->until_at);
@@ -347,7 +367,7 @@ static int jump_over(struct log_page_reading *r, uint64_t from, uint64_t to)
  * many. The last place is always read, as its record may be a stand-in. */
 static int jump(struct log_page_reading *r, uint64_t from)
 {
-    uint64_t jump_min = r->source->jump_min;
+    uint64_t jump_min = r->limits.jump_min;
     uint64_t to = nearest(r, from);
     uint64_t distance = r->back ? from - to : to - smaller(from, to);
     size_t read_count = r->page->read_count;
@@ -380,13 +400,24 @@ static uint64_t scan_next(const struct log_page_reading *r)
     return r->back ? r->last_place - 1 : r->last_place + 1;
 }
 
+/* Read in the scan's direction, as many records as one transaction gives. */
+static int read_from(struct log_page_reading *r, uint64_t from)
+{
+    const size_t bytes_max = r->limits.bytes_max;
+
+    if (r->back) {
+        return log_read_back(r->log, from, bytes_max, visit_back, r, r->why);
+    }
+    from = larger(from, r->first_place);
+    return log_read(r->log, from, bytes_max, visit, r, r->why);
+}
+
 static int scan(struct log_page_reading *r)
 {
-    const struct log_page_source *source = r->source;
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     int rc = 0;
 
-    if (source->jump_min > 0) {
+    if (r->limits.jump_min > 0) {
         r->patterns = patterns;
         r->pattern_count =
             subscription_patterns(r->request->subscription, patterns);
@@ -397,26 +428,33 @@ static int scan(struct log_page_reading *r)
         }
         r->paused = false;
         if (rc == 0) {
-            rc = source->read(source->context, scan_next(r), r->back, r);
+            rc = read_from(r, scan_next(r));
         }
     } while (rc == 0 && r->paused && r->read_bytes < SCAN_BYTES_MAX);
     r->patterns = NULL;
     return rc;
 }
 
-/* Between two records their names show when one is missing. */
+/* Between two records, their predecessors show when one is missing. So the page
+ * reports a corrupt record only if it has read no other. */
 static int read_scan(struct log_page_reading *r)
 {
-    const struct log_page_source *source = r->source;
     struct log_page *page = r->page;
-    int rc = scan(r);
+    int rc = 0;
 
+    if (r->limits.jump_min > 0) {
+        rc = log_page_state_skip(
+            r->log, r->request, &r->visible->vector, page, r->why);
+    }
+    if (rc != 0 || page->missed.count > 0) {
+        return rc;
+    }
+    rc = scan(r);
     page->covered_place = r->last_place;
     if (r->last_place == 0) {
         page->covered_place = r->end_place;
-        page->corrupt = source->next_corrupt(source->context,
-                                             r->request->position.place,
-                                             false) <= r->end_place;
+        page->corrupt =
+            next_corrupt(r, r->request->position.place, false) <= r->end_place;
     }
     return rc;
 }
@@ -431,19 +469,38 @@ static int read_back(struct log_page_reading *r)
     return rc;
 }
 
-static int read_channel(struct log_page_reading *r)
+/* List the places to read, and note what the reader misses before them. */
+static int find_places(struct log_page_reading *r)
 {
-    const struct log_page_source *source = r->source;
+    const struct log_page_request *q = r->request;
+    struct log_page_missed *missed = &r->page->missed;
+    const size_t count_max = r->limits.places_max;
+    int rc;
+
+    if (r->values) {
+        log_page_places_latest(log_index(r->log), q, count_max, &r->places);
+        return 0;
+    }
+    rc = log_page_places_channel(
+        r->log, q, count_max, &r->places, missed, r->why);
+    if (rc == 0 && r->limits.jump_min > 0) {
+        rc = log_page_erased_skip(
+            r->log, q, &r->visible->vector, &r->places, missed, r->why);
+    }
+    return rc;
+}
+
+static int read_listed(struct log_page_reading *r)
+{
     struct log_page *page = r->page;
     uint64_t covered_place = r->end_place;
     int rc;
 
-    r->nameless_place =
-        source->next_corrupt(source->context, r->request->position.place, true);
-    rc = source->find_places(
-        source->context, r->channel, r->request, &r->places, &page->missed);
+    r->nameless_place = next_corrupt(r, r->request->position.place, true);
+    rc = find_places(r);
     if (rc == 0) {
-        rc = source->read_places(source->context, &r->places, r);
+        rc = log_read_places(
+            r->log, r->places.list, r->places.count, visit, r, r->why);
     }
     if (rc != 0 || r->full || lost_place(r, r->end_place + 1)) {
         page->covered_place = r->last_place;
@@ -457,42 +514,162 @@ static int read_channel(struct log_page_reading *r)
     return 0;
 }
 
-void log_page_read(const struct log_page_source *source,
-                   const struct log_page_request *request,
-                   struct log_page *page)
+/* Raise the page's marks to those of the subscription's namespaces. */
+static void raise_marks(const struct log_page_reading *r)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = subscription_patterns(r->request->subscription, patterns);
+
+    for (size_t i = 0; i < count; i++) {
+        index_latest_marks(log_index(r->log),
+                           channel_name_view(&patterns[i]),
+                           &r->page->marks);
+    }
+}
+
+static int read_page(struct log *log,
+                     struct log_page_limits limits,
+                     const struct log_page_request *request,
+                     struct log_page *page,
+                     struct why *why)
 {
     bool back = replay_mode_is_back(request->position.mode);
-    uint64_t until = back ? UINT64_MAX : request->until;
+    struct log_visible visible; /* not in `r`, which would clear its 8 KB */
     struct log_page_reading r = {
-        .source = source,
+        .log = log,
+        .limits = limits,
+        .visible = &visible,
+        .why = why,
         .request = request,
         .page = page,
         .back = back,
         .values = request->position.mode == REPLAY_MODE_VALUES,
         .channel = back ? bytes_of(NULL, 0)
                         : subscription_channel(request->subscription),
-        .end_place = smaller(until, source->visible_place),
     };
     int rc;
 
-    log_page_memory_clear(page);
+    log_visible_now(log, &visible);
+    if (request->before != NULL) {
+        visible.all = false;
+        vector_limit(&visible.vector, request->before);
+    }
+    r.end_place = back ? visible.place : smaller(request->until, visible.place);
+    r.duplicates = !r.values && log_find_any_duplicate(log);
+    r.first_place = r.values ? 0 : log_latest_base_end(log);
     r.listed = r.channel.len > 0 || r.values;
+    log_page_clear(page);
     if (back) {
         rc = read_back(&r);
     } else if (r.values) {
-        source->marks(source->context, request->subscription, &page->marks);
-        rc = read_channel(&r);
-        source->marks(source->context, request->subscription, &page->marks);
-    } else if (r.listed) {
-        rc = read_channel(&r);
+        raise_marks(&r);
+        rc = read_listed(&r);
+        raise_marks(&r);
     } else {
-        rc = log_page_state_skip(source, request, page);
-        rc = rc != 0 || page->missed.count > 0 ? rc : read_scan(&r);
+        rc = r.listed ? read_listed(&r) : read_scan(&r);
     }
-    page->failed = rc != 0;
     page->damaged =
         request->before != NULL && !back &&
-        (source->first_corrupt == NULL ||
-         source->first_corrupt(source->context, request->at) <= r.end_place);
-    log_page_memory_point(page);
+        log_page_state_first_corrupt(log, request->at) <= r.end_place;
+    log_page_finish(page);
+    return rc;
+}
+
+/* Whether the reader gets a gap for the break. One that asked only for retained
+ * events gets none before its first event, and none without cursors, because a
+ * gap would close its connection again after each reconnect. */
+static bool misses_break(struct log *log,
+                         const struct log_page_request *q,
+                         const struct log_break *b)
+{
+    const struct replay_position *p = &q->position;
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = subscription_patterns(q->subscription, patterns);
+    bool past = p->only_retained && b->place < p->since_place + !q->cursors;
+
+    /* The reader may not have met a damaged record before the break. */
+    bool misses = log_corrupt_next(log, 1, false) != UINT64_MAX;
+    bool has_earlier = false;
+    struct vector after;
+
+    after.count = 0;
+    (void)vector_set(&after, VECTOR_FLOOR, UINT64_MAX);
+    (void)vector_set(
+        &after, b->origin, larger(b->after, vector_get(q->at, b->origin)));
+    for (size_t i = 0; i < count; i++) {
+        struct bytes name = channel_name_prefix(&patterns[i]);
+
+        misses |= log_loss_report(log, name, &after).any;
+        has_earlier |=
+            index_prefix_nearest(log_index(log), name, b->place, true) > 0;
+    }
+    return misses && (!past || (q->cursors && has_earlier));
+}
+
+/* Read the part of the page that precedes the break. */
+static int read_until_break(struct log *log,
+                            struct log_page_limits limits,
+                            const struct log_page_request *request,
+                            const struct log_break *b,
+                            struct log_page *page,
+                            struct why *why)
+{
+    struct log_page_request part = *request;
+    struct log_visible visible;
+    struct vector until_at;
+    int rc;
+
+    part.until =
+        smaller(request->until, larger(b->place, request->position.place - 1));
+    part.until_at = &until_at;
+    rc = log_seek_vector_at(log, part.until, &until_at, why);
+    if (rc != 0) {
+        return rc;
+    }
+    log_visible_now(log, &visible);
+    vector_limit(&until_at, &visible.vector);
+    vector_limit(&until_at, request->until_at);
+    log_break_limit(log, request->at, &until_at);
+    rc = read_page(log, limits, &part, page, why);
+    if (page->missed.count > 0) {
+        /* What lies behind the break is a gap of a later page. */
+        log_break_limit(log, request->at, &page->missed.to);
+        if (vector_covers(request->at, &page->missed.to)) {
+            page->missed.count = 0;
+        }
+    }
+    page->next_break =
+        (struct log_page_break){.to = {b->origin, b->until},
+                                .place = part.until,
+                                .is_gap = misses_break(log, request, b)};
+    return rc;
+}
+
+void log_page_read_within(struct log *log,
+                          struct log_page_limits limits,
+                          const struct log_page_request *request,
+                          struct log_page *page)
+{
+    struct log_break b;
+    struct why why;
+    int rc;
+
+    if (request->position.mode == REPLAY_MODE_FORWARD &&
+        log_break_next(log, request->at, request->until_at, &b)) {
+        rc = read_until_break(log, limits, request, &b, page, &why);
+    } else {
+        rc = read_page(log, limits, request, page, &why);
+    }
+    page->failed = rc != 0;
+    if (page->failed) {
+        logger_flood(LOGGER_FLOOD_LOG_READ, 1, "reason=\"%s\"", why.text);
+    }
+}
+
+/* A shorter jump would read as many records for its vectors as it saves. */
+void log_page_read(struct log *log,
+                   const struct log_page_request *request,
+                   struct log_page *page)
+{
+    log_page_read_within(log, LOG_PAGE_LIMITS(LOG_SEEK_SLACK), request, page);
 }

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Pages skip the runs of storage/index/index_erased.h. On the way forward, a
  * run becomes one gap with the count that its records would have given. */
+#include "src/io/log/log_page_erased.h"
+
 #include "base/larger.h"
-#include "src/io/log/log_view.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/scope/scope.h"
 #include "storage/index/index_erased.h"
 #include "storage/upkeep/log_dropped.h"
 #include "storage/upkeep/log_latest.h"
 
-uint64_t log_view_erased_nearest(struct index *index,
+uint64_t log_page_erased_nearest(struct index *index,
                                  struct bytes pattern,
                                  uint64_t from,
                                  bool back)
@@ -156,7 +157,7 @@ static int skip_run(struct erased_skip *s,
     return 0;
 }
 
-int log_view_erased_skip(struct log *log,
+int log_page_erased_skip(struct log *log,
                          const struct log_page_request *request,
                          const struct vector *visible,
                          struct log_page_places *places,
@@ -185,7 +186,7 @@ int log_view_erased_skip(struct log *log,
     return rc;
 }
 
-int log_view_erased_scan(struct log *log,
+int log_page_erased_scan(struct log *log,
                          const struct log_page_request *request,
                          const struct vector *visible,
                          struct log_page *page,

@@ -1,9 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a record means to a page's reader, where the windows do not say. */
+#include "src/io/log/log_page_state.h"
+
 #include "base/larger.h"
+#include "src/io/log/log_page_erased.h"
 #include "src/node/erasure/eligibility.h"
-#include "src/node/fanout/log_page.h"
 #include "src/node/fanout/subscription.h"
+#include "storage/log/log_loss.h"
+
+/* The log lists a limited number of corrupt records, far more than this. With
+ * so many, any place may be one. */
+#define CORRUPT_TRUSTED_MAX 1024
 
 /* A stand-in does not say when its events expired. A reader that asked only for
  * what was retained misses none of them if all had expired when it began. */
@@ -28,7 +35,7 @@ enum eligibility_hidden log_page_state_hides(
             record->channel, event_time_ms(record->sequence, record->time_ms)});
 }
 
-enum event_state log_page_state_stand_in(const struct log_page_source *source,
+enum event_state log_page_state_stand_in(struct log *log,
                                          const struct log_page_request *request,
                                          const struct log_page_record *stand_in)
 {
@@ -51,8 +58,8 @@ enum event_state log_page_state_stand_in(const struct log_page_source *source,
         &after, stand_in->origin, larger(had, stand_in->predecessor));
     count = subscription_patterns(request->subscription, patterns);
     for (size_t i = 0; state != EVENT_GONE && i < count; i++) {
-        const struct loss_report lost = source->lost(
-            source->context, channel_name_prefix(&patterns[i]), &after);
+        const struct loss_report lost =
+            log_loss_report(log, channel_name_prefix(&patterns[i]), &after);
 
         if (lost.any && eligibility_hides(
                             request->subscription->links[i].limits, 0, last) ==
@@ -67,7 +74,7 @@ enum event_state log_page_state_stand_in(const struct log_page_source *source,
     return state;
 }
 
-bool log_page_state_lost(const struct log_page_source *source,
+bool log_page_state_lost(struct log *log,
                          const struct log_page_request *request,
                          uint64_t from,
                          uint64_t to)
@@ -77,8 +84,8 @@ bool log_page_state_lost(const struct log_page_source *source,
     bool any = false;
 
     for (size_t i = 0; !any && i < count; i++) {
-        const struct loss_report lost = source->lost(
-            source->context, channel_name_prefix(&patterns[i]), request->at);
+        const struct loss_report lost = log_loss_report(
+            log, channel_name_prefix(&patterns[i]), request->at);
 
         any = lost.evicted || lost.between ||
               misses_dropped(&request->position, &lost, from, to);
@@ -102,10 +109,25 @@ bool log_page_state_passed(const struct log_page_request *request,
     return false;
 }
 
-/* The questions have the same order as for a jump (log_page.c). */
-int log_page_state_skip(const struct log_page_source *source,
+uint64_t log_page_state_first_corrupt(struct log *log, const struct vector *at)
+{
+    struct log_stat stat;
+
+    if (log_corrupt_next(log, 1, false) == UINT64_MAX) {
+        return UINT64_MAX;
+    }
+    log_stat(log, &stat);
+    return stat.corrupt_count > CORRUPT_TRUSTED_MAX
+               ? 1
+               : log_corrupt_next(log, log_seek(log, at), false);
+}
+
+/* The questions have the same order as for a jump (log_page_read.c). */
+int log_page_state_skip(struct log *log,
                         const struct log_page_request *request,
-                        struct log_page *page)
+                        const struct vector *visible,
+                        struct log_page *page,
+                        struct why *why)
 {
     const struct subscription *s = request->subscription;
     struct log_page_missed *run = &page->missed;
@@ -113,15 +135,14 @@ int log_page_state_skip(const struct log_page_source *source,
     int rc;
 
     /* A run can include early events that the cursor does not cover. */
-    if (source->jump_min == 0 ||
-        (s->restricted && (s->link_count > 1 || s->scope != NULL))) {
+    if (s->restricted && (s->link_count > 1 || s->scope != NULL)) {
         return 0;
     }
-    corrupt = source->first_corrupt(source->context, request->at);
-    rc = source->erased(source->context, request, page);
+    corrupt = log_page_state_first_corrupt(log, request->at);
+    rc = log_page_erased_scan(log, request, visible, page, why);
     if (run->count > 0 && run->place < corrupt &&
         !log_page_state_lost(
-            source, request, request->position.place, run->place)) {
+            log, request, request->position.place, run->place)) {
         page->covered_place = run->place;
     } else {
         run->count = 0;
@@ -130,21 +151,9 @@ int log_page_state_skip(const struct log_page_source *source,
     return rc;
 }
 
-bool log_page_state_is_gap(bool cursors,
-                           const struct replay_position *position,
-                           enum event_state state,
-                           uint64_t place)
-{
-    const struct eligibility_reader reader = {
-        .since_place = position->since_place,
-        .only_retained = position->only_retained,
-        .cursors = cursors};
-
-    return eligibility_of(reader, state, place) == ELIGIBILITY_GAP;
-}
-
 /* The index has chosen the records, so few need another look there. */
-enum event_state log_page_state_latest(const struct log_page_source *source,
+enum event_state log_page_state_latest(struct log *log,
+                                       uint64_t visible_place,
                                        const struct log_page_request *request,
                                        struct log_page *page,
                                        struct log_page_record *record)
@@ -159,7 +168,7 @@ enum event_state log_page_state_latest(const struct log_page_source *source,
     enum event_state state = EVENT_RETAINED;
 
     if (record->state == EVENT_GONE) { /* evicted since it was chosen */
-        page->complete_place = source->visible_place;
+        page->complete_place = visible_place;
         return EVENT_OTHER;
     }
     if (vector_get(request->at, record->origin) >= record->sequence ||
@@ -167,13 +176,13 @@ enum event_state log_page_state_latest(const struct log_page_source *source,
         return EVENT_OTHER;
     }
     if (empty || record->place < page->marks.expired_before) {
-        state = source->state(source->context,
-                              record->channel,
-                              record->place,
-                              request->position.horizon);
+        state = index_state(log_index(log),
+                            record->channel,
+                            record->place,
+                            request->position.horizon);
     }
     if (state == EVENT_OUTDATED) {
-        page->complete_place = source->visible_place;
+        page->complete_place = visible_place;
         return EVENT_OTHER;
     }
     if (hidden == ELIGIBILITY_EARLY) {
