@@ -206,8 +206,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/fanout.h \
 	%D%/fanout/fanout_state.h \
 	%D%/fanout/format.h \
+	%D%/fanout/log_page.c \
 	%D%/fanout/log_page.h \
-	%D%/fanout/log_page_memory.c \
 	%D%/fanout/progress.c \
 	%D%/fanout/progress.h \
 	%D%/fanout/replay.c \
