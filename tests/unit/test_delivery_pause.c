@@ -193,7 +193,7 @@ PAUSE_CASE(the_wait_for_a_pong_does_not_run_while_the_node_does_not_read)
     p->ignores_pings = true;
     publish(w, "1");
     receives(p, SUBSCRIBED(ID) "ping\n");
-    client_pause(p->client);
+    p->client->waiting = true;
     shard_world_wait(w, 5 * DELIVERY_PAUSE_PONG_MS_MAX);
     receives(p, "");
     p->client->waiting = false;

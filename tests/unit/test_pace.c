@@ -113,7 +113,7 @@ WS_CASE(a_client_beyond_its_window_is_not_read_but_gets_keep_alives)
     publish_numbers(p, 0, 10000);
     turn_without_commit(w);
     tap_check(p->sent.len > 0 && !shard_wants_read(p->client));
-    tap_check(client_delayed_bytes(p->client) < CLIENT_WINDOW_BYTES + 1024);
+    tap_check(client_publish_bytes(p->client) < CLIENT_WINDOW_BYTES + 1024);
     tap_check(client_charged(p->client) > CLIENT_WINDOW_BYTES);
     shard_world_wait(w, WS_KEEPALIVE_BUSY_MS);
     heard(p, KEEP_ALIVE);

@@ -245,5 +245,5 @@ enum problem access_call_ask(struct client *c, struct access_request request)
 
 bool access_call_is_void(const struct client *c)
 {
-    return pending_is_decided(c) && c->rare->running->voided;
+    return pending_is_decided(c) && pending_running(c)->voided;
 }

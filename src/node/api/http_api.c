@@ -13,7 +13,6 @@
 #include "src/node/client/arrival.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
-#include "src/node/client/pace.h"
 #include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
@@ -370,7 +369,7 @@ static void leave(struct client *client, struct moment now)
 static void on_timer(struct client *client, struct moment now)
 {
     if (client->resting) {
-        pace_retry(client);
+        pending_wake(client);
     } else {
         history_timeout(client, now);
     }

@@ -26,6 +26,7 @@
 #include "src/node/client/errand.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/pace.h"
+#include "src/node/client/pending.h"
 #include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
@@ -400,8 +401,7 @@ static void raw_step(struct client *c, struct bytes none)
     } else if (e->awaited == 0) {
         /* Nothing else slows down a sender whose channels all fail, and behind
          * a proxy its connections do not yield (receive.h). */
-        pace_postpone(
-            c, none, c->shard->now.mono_ms + 1 + (e->next - first) / 2);
+        pending_rest(c, none, 1 + (e->next - first) / 2);
     }
 }
 

@@ -81,32 +81,25 @@ struct client_rare *client_rare(struct client *c)
         list_init(&c->rare->unfinished_node);
         list_init(&c->rare->close_node);
         list_init(&c->rare->read_node);
-        list_init(&c->rare->delayed);
-        list_init(&c->rare->parked);
-        list_init(&c->rare->pending);
+        list_init(&c->rare->queue.requests);
+        list_init(&c->rare->queue.publishes);
+        list_init(&c->rare->queue.parked);
         heap_node_init(&c->rare->delay_node);
     }
     return c->rare;
 }
 
-static void drop_delayed(struct client_rare *rare)
-{
-    list_splice_back(&rare->delayed, &rare->parked);
-    for (struct list *node; (node = list_pop_front(&rare->delayed)) != NULL;) {
-        free(list_entry(node, struct client_delayed, node));
-    }
-    rare->delayed_bytes = 0;
-}
-
 static void free_rare(struct client_rare *rare)
 {
     if (rare != NULL) {
+        check(list_empty(&rare->queue.requests));
+        check(list_empty(&rare->queue.parked));
+        check(list_empty(&rare->queue.publishes));
         list_remove(&rare->write_node);
         list_remove(&rare->close_node);
         list_remove(&rare->read_node);
         heap_remove(&rare->client->shard->queues.write_delays,
                     &rare->delay_node);
-        drop_delayed(rare);
         chain_table_unref(rare->chains);
         free(rare);
     }
@@ -365,7 +358,7 @@ void client_abort(struct client *c)
 void client_end_if_done(struct client *c)
 {
     if (c->peer_done && c->websocket && !c->aborted && !c->waiting &&
-        client_delayed_bytes(c) == 0) {
+        client_publish_bytes(c) == 0) {
         client_abort(c);
     }
 }
@@ -419,6 +412,14 @@ void client_resume(struct client *c)
     }
 }
 
+void client_read_on(struct client *c)
+{
+    if (!c->aborted) {
+        client_send(c); /* after which the world asks whether to read */
+        client_resume(c);
+    }
+}
+
 void client_read_again(struct client *c)
 {
     move_to(&c->shard->queues.reading, &client_rare(c)->read_node);
@@ -451,19 +452,6 @@ void client_read_past(struct client *c, struct bytes in)
     }
 }
 
-void client_let_go(struct client *c)
-{
-    struct buffer in = client_take_input(c);
-
-    http_request_free(c->request);
-    c->request = NULL;
-    if (c->rare != NULL) {
-        drop_delayed(c->rare);
-    }
-    client_read_past(c, buffer_view(&in));
-    buffer_done(&in);
-}
-
 bool client_wants_read(const struct client *c)
 {
     const struct shard_limits *limits = c->shard->options.rules.limits;
@@ -486,33 +474,13 @@ bool client_wants_read(const struct client *c)
         return !c->held && c->in.len == 0 &&
                c->out.len <= limits->send_buffer_max && !client_is_paused(c) &&
                !c->ws.postponed &&
-               (client_delayed_bytes(c) <= CLIENT_WINDOW_BYTES ||
-                (c->rare->delayed.next == c->rare->delayed.prev &&
-                 c->rare->parked.next == c->rare->parked.prev)) &&
+               (client_publish_bytes(c) <= CLIENT_WINDOW_BYTES ||
+                (c->rare->queue.publishes.next ==
+                     c->rare->queue.publishes.prev &&
+                 c->rare->queue.parked.next == c->rare->queue.parked.prev)) &&
                (c->windowed || c->publishes_in_flight < shard_in_flight_max(c));
     case CLIENT_CLOSING:
         return true; /* to notice the peer's end; the bytes are dropped */
     }
     check_unreachable();
-}
-
-void client_pause(struct client *c)
-{
-    c->waiting = true;
-    if (!c->websocket) {
-        c->state = CLIENT_HTTP_WAITING;
-        client_wait_stop(c);
-    }
-}
-
-void client_go_on(struct client *c, struct bytes message)
-{
-    if (c->state == CLIENT_CLOSING) {
-        return;
-    }
-    c->protocol->judged(c, message);
-    if (!c->aborted) {
-        client_send(c); /* after which the world asks whether to read */
-        client_resume(c);
-    }
 }

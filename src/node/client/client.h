@@ -66,7 +66,7 @@ enum __attribute__((packed)) client_count {
     CLIENT_REQUEST,
 };
 
-/* A WebSocket is not read while its pending requests reach either limit. */
+/* A WebSocket is not read while its waiting `requests` reach either limit. */
 #define CLIENT_PENDING_MAX 64
 #define CLIENT_PENDING_BYTES ((size_t)1 << 20)
 
@@ -78,13 +78,19 @@ enum __attribute__((packed)) client_count {
 #define CLIENT_HOLD_MS 1000
 #define CLIENT_HELD_MAX 1024
 
-/* The publish messages that a windowed client may have waiting (pace.h). A
- * single one may be larger. */
+/* A WebSocket is not read while its waiting publishes exceed this. A single one
+ * may be larger. */
 #define CLIENT_WINDOW_BYTES ((size_t)1 << 20)
 
-struct client_delayed {
-    struct list node;
-    struct bytes message; /* in the same allocation */
+/* All requests of a connection that wait. pending.h explains the rules, and
+ * only pending.c changes this. The lists hold struct pending_entry. */
+struct pending_queue {
+    struct list requests; /* wait for a decision, or behind one that does */
+    struct list parked; /* publishes that wait for a subscribe in `requests` */
+    struct list publishes; /* the other publishes; the first starts next */
+    struct pending_request *running; /* the one of `requests` that runs now */
+    size_t request_bytes; /* of `requests`, for CLIENT_PENDING_BYTES */
+    size_t publish_bytes; /* of the other two lists, for CLIENT_WINDOW_BYTES */
 };
 
 /* What few clients need, or only at their end. It is allocated on first use
@@ -103,10 +109,9 @@ struct client_rare {
     uint32_t unsent_bytes; /* of `out`, as counted; 0 while it is not blocked */
     uint32_t framed_bytes; /* at the start of `out`: see client_chunk() */
 
-    /* Waiting publishes, oldest first, and the last delay (pace.h). */
-    uint32_t delayed_bytes;
-    struct list delayed;
-    struct list parked; /* they wait for subscribes, and count as delayed */
+    struct pending_queue queue;
+
+    /* The limit that last delayed a publish, and when (pace.h). */
     const char *paced_by;
     uint64_t paced_ms;
     struct chain_table *chains; /* may be NULL */
@@ -114,11 +119,6 @@ struct client_rare {
     uint64_t counted_user;   /* see limit_enter_user(); 0: none */
     uint32_t response_bytes; /* see owner_charge() */
     uint32_t response_user;
-
-    /* For pending.h. */
-    struct list pending;
-    struct pending_request *running;
-    size_t pending_bytes;
 
     uint64_t backlog_ms;   /* since when `out` has not drained; 0: it has */
     uint64_t unblocked_ms; /* when its full socket last took bytes */
@@ -155,7 +155,7 @@ struct client {
     enum client_wait wait;
     uint8_t pauses; /* of this request, to be authorized */
     enum client_count counted : 2;
-    bool waiting : 1;    /* see client_pause() */
+    bool waiting : 1;    /* a request blocks the connection: pending.h */
     bool blocked : 1;    /* the socket took less than it was given */
     bool held : 1;       /* is sent nothing, and not read, for a moment */
     bool saving : 1;     /* is sent nothing yet: resume_table.h */
@@ -167,7 +167,7 @@ struct client {
     bool has_published : 1;
     bool paced : 1;         /* asked for pacing (pace.h) */
     bool windowed : 1;      /* and for a publish window */
-    bool resting : 1;       /* its publish is delayed until its timer */
+    bool resting : 1;       /* its publishes wait for its timer: pending.h */
     bool secure : 1;        /* it speaks TLS */
     bool at_admin : 1;      /* it has come to admin.listen */
     bool shares_host : 1;   /* names no API, at the host of api_choice.h */
@@ -261,7 +261,8 @@ void client_queues_done(struct client_queues *q);
  * still to be set. */
 struct client *client_new(struct shard *shard, uint64_t id, void *socket);
 
-/* It leaves every list. It has no subscriptions and is not charged. */
+/* It leaves every list. It has no subscriptions and no waiting requests, and
+ * is not charged. */
 void client_free(struct client *c);
 
 /* Its `rare`, which is allocated if it has none. */
@@ -272,19 +273,20 @@ static inline size_t client_charged(const struct client *c)
     return c->rare != NULL ? c->rare->charged : 0;
 }
 
-static inline size_t client_delayed_bytes(const struct client *c)
+/* How much of its input waits: see struct pending_queue. */
+static inline size_t client_publish_bytes(const struct client *c)
 {
-    return c->rare != NULL ? c->rare->delayed_bytes : 0;
+    return c->rare != NULL ? c->rare->queue.publish_bytes : 0;
 }
 
-static inline size_t client_pending_bytes(const struct client *c)
+static inline size_t client_request_bytes(const struct client *c)
 {
-    return c->rare != NULL ? c->rare->pending_bytes : 0;
+    return c->rare != NULL ? c->rare->queue.request_bytes : 0;
 }
 
 static inline bool client_is_paused(const struct client *c)
 {
-    return c->waiting || client_pending_bytes(c) >= CLIENT_PENDING_BYTES;
+    return c->waiting || client_request_bytes(c) >= CLIENT_PENDING_BYTES;
 }
 
 /* The path of its request, without what says the API. */
@@ -403,12 +405,11 @@ static inline bool client_may_resume(const struct client *c)
     return c->in.len > 0 || c->unfinished_bytes > 0 || c->duplex;
 }
 
+/* Use and read the input of a client that had to wait, unless it is aborted. */
+void client_read_on(struct client *c);
+
 /* Have its socket read again although nothing is sent to it in this turn. */
 void client_read_again(struct client *c);
-
-/* It closes: what waited is read past, a request that has begun is dropped, and
- * so is the memory of both. */
-void client_let_go(struct client *c);
 
 /* Bytes from one that closes: of a WebSocket, only its goodbye matters. */
 void client_read_past(struct client *c, struct bytes in);
@@ -419,11 +420,5 @@ bool client_wants_read(const struct client *c);
 
 /* Abort a WebSocket whose input has ended, once its publishes have started. */
 void client_end_if_done(struct client *c);
-
-/* Read no more, until the caller clears `waiting`. */
-void client_pause(struct client *c);
-
-/* Have its protocol run a request that has waited, unless the client closes. */
-void client_go_on(struct client *c, struct bytes message);
 
 #endif

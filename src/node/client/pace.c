@@ -4,47 +4,16 @@
  */
 #include "src/node/client/pace.h"
 
-#include "base/alloc.h"
 #include "base/larger.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/limit.h"
+#include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
-
-#include <stdlib.h>
 
 #define DELAY_STEP_MS 100
 #define DELAY_MS_MAX 500
 #define RECENT_MS 10000
-
-/* The caller puts the copy into the client's list. */
-static struct list *keep(struct client *c, struct bytes message)
-{
-    struct client_delayed *d = alloc_raw(sizeof(*d) + message.len);
-    uint8_t *behind = (uint8_t *)(d + 1);
-
-    d->message = bytes_keep(&behind, message);
-    c->rare->delayed_bytes += (uint32_t)message.len;
-    c->ws.defers_close = c->websocket;
-    return &d->node;
-}
-
-void pace_park(struct client *client, struct bytes message)
-{
-    list_push_back(&client->rare->parked, keep(client, message));
-}
-
-void pace_postpone(struct client *client, struct bytes message, uint64_t due_ms)
-{
-    struct list *delayed = &client_rare(client)->delayed;
-
-    list_push_back(delayed->next, keep(client, message)); /* to the front */
-    client->resting = true;
-    if (!client->windowed) {
-        client_pause(client);
-    }
-    client_timer_start(client, due_ms);
-}
 
 enum problem pace_delay(struct client *client,
                         enum problem problem,
@@ -62,68 +31,11 @@ enum problem pace_delay(struct client *client,
     if (client->delays < PACE_DELAYS_MAX) {
         client->delays++;
     }
-    pace_postpone(
+    pending_rest(
         client,
         message,
-        shard->now.mono_ms +
-            smaller((uint64_t)client->delays * DELAY_STEP_MS, DELAY_MS_MAX));
+        smaller((uint64_t)client->delays * DELAY_STEP_MS, DELAY_MS_MAX));
     return PROBLEM_PENDING;
-}
-
-static void start_first(struct client *c)
-{
-    struct client_delayed *d = list_entry(
-        list_pop_front(&c->rare->delayed), struct client_delayed, node);
-
-    c->rare->delayed_bytes -= (uint32_t)d->message.len;
-    c->ws.defers_close = c->rare->delayed_bytes > 0;
-    c->pauses = 0;
-    c->waiting = false;
-    client_go_on(c, d->message);
-    free(d);
-}
-
-void pace_retry(struct client *client)
-{
-    client->resting = false;
-    if (client->windowed) {
-        pace_advance(client);
-    } else {
-        start_first(client);
-    }
-}
-
-/* A client that is sent away starts nothing, or a busy one would never go. A
- * postponed message must not find the client paused by a queued publish. */
-static bool may_start(const struct client *c)
-{
-    return c->state == CLIENT_WS_OPEN && !c->resting && !c->held &&
-           !c->leaving && !c->ws.postponed && !c->waiting &&
-           c->publishes_in_flight < shard_in_flight_max(c);
-}
-
-static bool has_queue(const struct client *c)
-{
-    return c->rare != NULL && !list_empty(&c->rare->delayed);
-}
-
-bool pace_enqueue(struct client *client, struct bytes message)
-{
-    struct list *delayed;
-
-    if (!has_queue(client) && may_start(client)) {
-        return false;
-    }
-    delayed = &client_rare(client)->delayed;
-    list_push_back(delayed, keep(client, message));
-    return true;
-}
-
-void pace_advance(struct client *client)
-{
-    while (has_queue(client) && may_start(client)) {
-        start_first(client);
-    }
 }
 
 struct chain_id pace_chain(struct client *client, uint64_t number)

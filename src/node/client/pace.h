@@ -6,12 +6,10 @@
  *
  * A WebSocket with a publish window (`windowed`) is still read meanwhile. Its
  * further publishes queue up, to CLIENT_WINDOW_BYTES, and its other messages
- * overtake them, except for a close. Waiting publishes are charged to the
- * budget of unfinished.h.
+ * overtake them, except for a close.
  *
- * A publish of any WebSocket that waits for a subscribe (pending.h) is *parked*
- * beside that queue, so that publishes to other channels pass. It counts for
- * the same limit, and returns to the front of the queue. */
+ * This file decides whether a publish is delayed, and for how long. The publish
+ * waits in its connection's queue (pending.h). */
 #ifndef NODE_CLIENT_PACE_H
 #define NODE_CLIENT_PACE_H
 
@@ -28,29 +26,11 @@ struct grant;
 #define PACE_DELAYS_MAX 60
 
 /* Delay an authorized publish that met `problem`, if waiting can resolve that.
- * Then the result is PROBLEM_PENDING, and the client's timer is set: its
- * protocol must call pace_retry() when it fires. Otherwise the result is
- * `problem`. `message` is copied; it is empty over HTTP, where the client keeps
- * its request. */
+ * Then `message` is given to pending_rest(), and the result is PROBLEM_PENDING.
+ * Otherwise the result is `problem`. */
 enum problem pace_delay(struct client *client,
                         enum problem problem,
                         struct bytes message);
-
-/* The same until `due_ms`, for any client and without a problem. */
-void pace_postpone(struct client *client,
-                   struct bytes message,
-                   uint64_t due_ms);
-
-/* Park a copy of the current publish, for which pending_delays() is true. */
-void pace_park(struct client *client, struct bytes message);
-
-/* Give the delayed publish to the protocol's `judged` again. */
-void pace_retry(struct client *client);
-
-/* Queue a copy of a WebSocket's new publish unless it can start now (false),
- * and give those whose turn has come to `judged`. */
-bool pace_enqueue(struct client *client, struct bytes message);
-void pace_advance(struct client *client);
 
 /* The client's chain with this number, without a reference. It is none for 0,
  * and for a client without a window. */

@@ -1,16 +1,49 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A request that waits for an authorizer, a key set or onSubscribe. Afterwards
- * its protocol (`judged`) runs it again from the beginning, because keys and
- * settings may have changed.
+/* The queue of a connection's requests that cannot run yet. An entry is a copy
+ * of the message. When the reason for its wait has ended, the connection's
+ * protocol (`judged`) runs the request again from the beginning, because keys
+ * and settings may have changed. The request may then wait once more.
  *
- * A subscribe delays the later messages with its id, which queue behind it, and
- * a publish to one of its channels, which is parked (pace.h). While any other
- * request waits, the node does not read its client. */
+ * A waiting request blocks some of the later ones, and all others pass it:
+ *
+ *   request      waits for            blocks                   list
+ *   -----------  -------------------  -----------------------  ---------
+ *   subscribe    a decision, or an    its id, and publishes    requests
+ *                earlier request      to its channels
+ *                with its id
+ *   unsubscribe  an earlier request   its id                   requests
+ *                with its id
+ *   publish or   a decision           the connection           requests
+ *   any other
+ *   publish      a subscribe          its channel              parked
+ *   publish      its turn             all publishes            publishes
+ *   publish      the timer            all publishes; without   publishes
+ *                                     a window, the connection
+ *
+ * A *decision* comes from an authorizer, a key set or onSubscribe. A publish
+ * has its *turn* when it is the first in `publishes` and few enough are in
+ * flight. It waits for the connection's timer after it has met a rate, a full
+ * queue (pace.h) or a pause (delivery_pause.h). pace.h explains the window.
+ *
+ * A blocked connection (`waiting`) is not read and starts no publish. An HTTP
+ * request always blocks its connection. Its entry has an empty message, because
+ * the connection keeps the request.
+ *
+ * The lists (struct pending_queue in client.h) are separate because only
+ * `requests` is short enough to search: see CLIENT_PENDING_MAX. The other two
+ * can hold thousands of publishes, and only their ends are used. All three
+ * count against the node's budget for input (unfinished.h). */
 #ifndef NODE_CLIENT_PENDING_H
 #define NODE_CLIENT_PENDING_H
 
 #include "proto/appsync/client_msg.h"
 #include "src/node/client/client.h"
+
+/* An entry of the queue. A waiting publish needs no more than this. */
+struct pending_entry {
+    struct list node;
+    struct bytes message; /* in the same allocation */
+};
 
 /* The runs of onSubscribe that make one decision (access_call.h). */
 struct pending_call {
@@ -23,67 +56,99 @@ struct pending_call {
     uint64_t not_before_ms[SUBSCRIPTION_PATTERNS_MAX]; /* for each pattern */
 };
 
+/* An entry of `requests`. It keeps its place while it runs, because it may need
+ * another decision. If its connection ends, it lives on until the decision that
+ * it waits for has come. */
 struct pending_request {
+    struct pending_entry entry;
     struct pending_call call;
     struct list node; /* with the others that wait for the same party */
-    struct list client_node;
     struct shard *shard;
     struct client *client; /* NULL: it has gone */
-    bool waits;            /* otherwise it runs, or is queued */
-    bool blocks;           /* its client is not read */
-    bool followed;         /* by a publish: see pending_delays() */
-    uint8_t pauses;        /* these three are the client's while it runs */
+    bool waits;  /* for a decision; otherwise it runs, or waits for its id */
+    bool blocks; /* the connection; otherwise only `id` and `channel` */
+    bool has_parked; /* a publish was parked because of it */
+    uint8_t pauses;  /* these three are the client's while it runs */
     uint32_t verdicts;
     uint32_t key_fetch;
-    uint32_t charged_user;
+    uint32_t charged_user; /* whose share of the budget it uses */
 
     /* What it subscribes to. Its len is 0 for nothing, or several patterns. */
     struct channel_name channel;
 
     /* For access_call.c. */
-    uint8_t calls; /* since it last waited for authorization */
+    uint8_t calls; /* of onSubscribe, since it last waited for authorization */
     bool voided;   /* by a recheck, during the last of them */
     uint32_t user; /* access_scope_user() */
 
-    struct bytes id; /* in the same allocation, as is the message */
-    struct bytes message;
+    struct bytes id; /* in the same allocation */
 };
 
-/* Keep the current request in `waiters` until pending_continue(). `msg` may be
- * NULL. Returns NULL if the node has no room for it. */
+/* Keep the current request until its decision comes, and put its `node` into
+ * `waiters`. Whoever keeps that list must call pending_continue(). `msg` may be
+ * NULL over HTTP. Returns NULL if the node has no room for the request. */
 struct pending_request *pending_wait(struct client *c,
                                      const struct client_msg *msg,
                                      struct list *waiters);
-void pending_continue(struct pending_request *p);
 
-/* Queue a WebSocket message behind the subscribes with that id, or behind all
- * if `id` is empty. False: there are none. Without room, the client closes. */
+/* Queue a WebSocket message behind the requests with that id, or behind those
+ * of every id if `id` is empty. Returns false, and queues nothing, if there are
+ * none. If the node has no room for the message, the client closes. */
 bool pending_follow(struct client *c,
                     struct bytes id,
                     const struct client_msg *msg);
 
-/* Whether a publish to `channel` must wait, because a pending subscribe may be
- * meant to see it or a reply. When such a subscribe ends, all parked publishes
- * are tried again in their order. The client must have a `rare`. */
-bool pending_delays(struct client *c, struct bytes channel);
+/* Park the current publish if a waiting subscribe covers `channel`, because
+ * that subscription may be meant to see the event or a reply. Returns whether
+ * it did. When such a subscribe ends, all parked publishes return to the front
+ * of `publishes` in their order. The client must have a `rare`. */
+bool pending_park(struct client *c, struct bytes channel, struct bytes message);
 
-/* The request that is running again, or NULL. */
+/* Queue a WebSocket's new publish until its turn. Returns false, and queues
+ * nothing, if it can start now. */
+bool pending_enqueue(struct client *c, struct bytes message);
+
+/* Put the current publish at the front of `publishes`, and start none for
+ * `wait_ms`. Meanwhile the client is `resting`, and its timer belongs to the
+ * queue: its protocol must call pending_wake() when the timer fires. */
+void pending_rest(struct client *c, struct bytes message, uint64_t wait_ms);
+
+/* The decision for `p` has come. Run it, and then the requests that only waited
+ * for it. This may free `p`. Publishes are left to pending_advance(), so that
+ * they keep their order if several decisions come in one step of the shard. */
+void pending_continue(struct pending_request *p);
+
+/* The timer of a `resting` client has fired: try its next publish. */
+void pending_wake(struct client *c);
+
+/* Start the publishes that nothing blocks any more. The shard calls this at the
+ * end of a step, after client_resume(). */
+void pending_advance(struct client *c);
+
+/* The entry of `requests` that is running again, or NULL. */
 static inline struct pending_request *pending_running(const struct client *c)
 {
-    return c->rare != NULL ? c->rare->running : NULL;
+    return c->rare != NULL ? c->rare->queue.running : NULL;
 }
 
 /* Whether that request has a decision of onSubscribe. */
 static inline bool pending_is_decided(const struct client *c)
 {
-    return pending_running(c) != NULL && c->rare->running->calls > 0;
+    return pending_running(c) != NULL && pending_running(c)->calls > 0;
 }
 
 /* The handler's words, if `problem` is its refusal of the running request. */
 const struct problem_words *pending_words(const struct client *c,
                                           enum problem problem);
 
-void pending_cancel(struct client *c);      /* before the client is freed */
-void pending_check(const struct client *c); /* of one with a `rare` */
+/* Discard the waiting publishes of a client that closes. */
+void pending_drop_publishes(struct client *c);
+
+/* Empty the whole queue, before the client is freed. */
+void pending_cancel(struct client *c);
+
+/* Assert the queue's invariants, between two steps. This visits every entry, so
+ * it is for tests. The client must have a `rare`. */
+void pending_check(const struct client *c);
 
 #endif

@@ -66,8 +66,8 @@ struct protocol {
     /* Send the shard's `isolated`, if the client understands it. May be NULL.
      */
     void (*isolation)(struct client *client);
-    /* Run a request that has waited (pending.h, pace.h): on a WebSocket, that
-     * is `message`. NULL: it makes none. */
+    /* Run a request that has waited (pending.h): on a WebSocket, that is
+     * `message`. NULL: it makes none. */
     void (*judged)(struct client *client, struct bytes message);
     /* A WebSocket pong has come while it closes. May be NULL. */
     void (*pong)(struct client *client, struct bytes payload);

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/container/list.h"
+#include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/intake.h"
 
@@ -18,7 +19,7 @@ static size_t held_by(const struct client *c)
         request += c->protocol->duplex->held(c);
     }
     return request + ws_stream_held(&c->ws) + c->in.capacity +
-           client_delayed_bytes(c);
+           client_publish_bytes(c);
 }
 
 /* What is charged for so many bytes. */
@@ -71,6 +72,19 @@ static void count(struct client *c, size_t held)
     c->unfinished_bytes = (uint32_t)held;
 }
 
+/* Free the input of a client that closes: its partly received request, its
+ * waiting publishes, and its unread bytes, of which only a close matters. */
+static void let_go(struct client *c)
+{
+    struct buffer in = client_take_input(c);
+
+    http_request_free(c->request);
+    c->request = NULL;
+    pending_drop_publishes(c);
+    client_read_past(c, buffer_view(&in));
+    buffer_done(&in);
+}
+
 /* What is left of it is charged whether there is room or not. */
 static void refuse(struct client *c, struct moment now)
 {
@@ -80,7 +94,7 @@ static void refuse(struct client *c, struct moment now)
         c->protocol->refuse(c, now);
     }
     if (c->state == CLIENT_CLOSING) {
-        client_let_go(c);
+        let_go(c);
     }
     count(c, held_by(c));
     if (price(c->unfinished_bytes) > c->rare->charged) {
@@ -124,7 +138,7 @@ void unfinished_settle(struct client *client, struct moment now)
     size_t held = 0;
 
     if (client->state == CLIENT_CLOSING) {
-        client_let_go(client);
+        let_go(client);
     }
     held = held_by(client);
     if (held != client->unfinished_bytes) {

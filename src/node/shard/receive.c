@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/inlining.h"
 #include "src/node/client/client.h"
-#include "src/node/client/pace.h"
+#include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/common/intake.h"
@@ -135,7 +135,7 @@ INLINE_NEVER void receive_waiting(struct shard *shard, struct moment now)
         if (c->duplex && c->state != CLIENT_CLOSING) {
             c->protocol->duplex->resume(c, now);
         }
-        pace_advance(c);
+        pending_advance(c);
         client_end_if_done(c);
         resume(c, now);
         unfinished_settle(c, now);
@@ -178,8 +178,7 @@ uint64_t receive_due_ms(const struct shard *shard)
 static void wake(struct client *c)
 {
     list_remove(&c->resume_node);
-    client_send(c); /* after which its socket is read again */
-    client_resume(c);
+    client_read_on(c);
 }
 
 static void serve_yielding(struct shard *shard, uint64_t now_ms)

@@ -190,7 +190,7 @@ static void end_step(struct shard *shard, struct moment now)
 static void end_of_input(struct client *c, bool reset)
 {
     c->peer_done = true;
-    if (!reset && c->websocket && !c->windowed && client_delayed_bytes(c) > 0) {
+    if (!reset && c->websocket && !c->windowed && client_publish_bytes(c) > 0) {
         return; /* client_end_if_done() ends it later */
     }
     if (reset || c->websocket || c->state == CLIENT_STREAM) {

@@ -5,6 +5,7 @@
 #include "base/larger.h"
 #include "proto/appsync/answer_connection.h"
 #include "src/node/client/pace.h"
+#include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/progress.h"
 #include "src/node/ws/ws_end.h"
@@ -14,7 +15,7 @@ static uint64_t interval_ms(const struct client *c)
 {
     uint64_t ms = c->shard->options.rules.limits->keepalive_ms;
     bool busy = c->windowed &&
-                (client_pending_bytes(c) > 0 || client_delayed_bytes(c) > 0 ||
+                (client_request_bytes(c) > 0 || client_publish_bytes(c) > 0 ||
                  ws_stream_unfinished(&c->ws));
 
     return busy ? smaller(ms, WS_KEEPALIVE_BUSY_MS) : ms;
@@ -73,6 +74,6 @@ void ws_keepalive_timer(struct client *client, struct moment now)
     }
     shard_keepalive(client, now, interval_ms(client));
     if (client->resting) {
-        pace_retry(client);
+        pending_wake(client);
     }
 }

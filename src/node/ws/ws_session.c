@@ -69,16 +69,15 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     if (problem != PROBLEM_NONE) {
         return client_record_channel(c, RIGHT_PUBLISH, msg->channel, problem);
     }
-    if (client_pending_bytes(c) > 0 &&
-        pending_delays(c, channel_name_view(&name))) {
-        pace_park(c, msg->text);
+    if (client_request_bytes(c) > 0 &&
+        pending_park(c, channel_name_view(&name), msg->text)) {
         return PROBLEM_PENDING;
     }
     if (c->has_waiters) {
         uint64_t due_ms = delivery_pause_await(c, channel_name_view(&name));
 
         if (due_ms != 0) {
-            pace_postpone(c, msg->text, due_ms);
+            pending_rest(c, msg->text, due_ms - c->shard->now.mono_ms);
             return PROBLEM_PENDING;
         }
     }
@@ -272,8 +271,8 @@ static bool enqueue(struct client *c, const struct client_msg *msg)
         return msg->id.len > 0 && pending_follow(c, msg->id, msg);
     }
     return msg->type == CLIENT_MSG_PUBLISH &&
-           (c->windowed || client_delayed_bytes(c) > 0) &&
-           pace_enqueue(c, msg->text);
+           (c->windowed || client_publish_bytes(c) > 0) &&
+           pending_enqueue(c, msg->text);
 }
 
 static void on_pong(struct client *c, struct bytes payload)
@@ -421,10 +420,7 @@ static void read_postponed(struct client *client, struct moment now)
 {
     delivery_render(client);
     (void)read_stream(client, now, bytes_of(NULL, 0));
-    if (!client->aborted) {
-        client_send(client); /* after which its socket is read again */
-        client_resume(client);
-    }
+    client_read_on(client);
 }
 
 /* The wait is over: for a postponed message, for the rest of a message, or for
@@ -461,10 +457,10 @@ static void answer(struct client *client,
         client->shard, publishes_refused, publish->problem != PROBLEM_NONE);
     publish_print(publish, publish_id(publish), ws_output_begin(client));
     ws_output_send(client);
-    if (client->windowed || client_delayed_bytes(client) > 0) {
+    if (client->windowed || client_publish_bytes(client) > 0) {
         /* The rest of a broken chain need not pay rates or run a handler. */
         chain_refused(publish->chain, CHAIN_ADMISSION, publish->problem);
-        client_resume(client); /* for pace_advance() */
+        client_resume(client); /* for pending_advance() */
     }
 }
 
