@@ -2,6 +2,7 @@
 /* WebSockets with a publish window, on a clock that the test moves. */
 #include "src/node/client/client.h"
 #include "src/node/client/pace.h"
+#include "src/node/client/pending.h"
 #include "src/node/ws/ws_keepalive.h"
 #include "tests/lib/auth_world.h"
 #include "tests/lib/shard_talk.h"
@@ -192,6 +193,39 @@ TAP_CASE(a_queued_publish_keeps_its_place_while_its_authorizer_is_slow)
     auth_world_answer(&a, list_entry(calls.next, struct call, node), 200);
     run(a.w, 1500);
     has_numbers(a.w, 4);
+    auth_world_done(&a);
+}
+
+TAP_CASE(parked_publishes_return_ahead_of_one_that_waits_for_a_rate)
+{
+    struct shard_peer *p;
+    struct auth_world a;
+    struct list calls;
+
+    auth_world_init(&a);
+    a.w->options.limits.connection_publishes_per_s = 1;
+    p = shard_world_websocket(a.w);
+    open_window(p);
+    shard_peer_say(p,
+                   "{\"type\":\"subscribe\",\"id\":\"s\","
+                   "\"channel\":\"/default/a\","
+                   "\"authorization\":{\"authorization\":\"good\"}}");
+    publish_numbers(p, 1, 3);
+    shard_peer_publish(p, "op", "/default/b", "0");
+    shard_peer_publish(p, "op", "/default/b", "3");
+    publish_numbers(p, 4, 5);
+    shard_world_settle(a.w);
+    has_numbers(a.w, 1);
+    tap_check(p->client->resting);
+    pending_check(p->client);
+
+    list_init(&calls);
+    shard_take_calls(a.w->shard, &calls);
+    auth_world_answer(&a, list_entry(calls.next, struct call, node), 200);
+    pending_check(p->client);
+    run(a.w, 6000);
+    has_numbers(a.w, 5);
+    tap_equal(a.w->metrics.unfinished_bytes, 0);
     auth_world_done(&a);
 }
 
