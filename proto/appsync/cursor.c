@@ -5,7 +5,7 @@
  *     SHARED_ORIGIN        its shared sequence, if it has one
  *     RUNS_ORIGIN + n      five runs each, from the low bits on
  *     CURSOR_CHECKS + n    two checks each, and the bit of an engine's sequence
- *     CURSOR_SNAPSHOT + o  the second vector
+ *     SNAPSHOT_ORIGIN + o  origin o of the snapshot's vector
  *     ENDED_ORIGIN         `incomplete`
  *     TOLD_ORIGIN          `told_ms`, as a sequence
  *     ENDED_ORIGIN + p     the stamp of a process
@@ -18,6 +18,7 @@
  * ignore them. Those before 0.18.0 refuse a fold and the last three kinds. */
 #include "proto/appsync/cursor.h"
 
+#include "base/alloc.h"
 #include "base/check.h"
 #include "base/event/event.h"
 #include "base/event/rank.h"
@@ -31,7 +32,8 @@
 #define FOLD_ORIGIN (CURSOR_CHECKS - CURSOR_FOLD_ENTRIES)
 #define SHARED_ORIGIN (FOLD_ORIGIN + 1)
 #define RUNS_ORIGIN (FOLD_ORIGIN + 2)
-#define ENDED_ORIGIN (2 * CURSOR_SNAPSHOT)
+#define SNAPSHOT_ORIGIN (EVENT_ORIGIN_MAX + 1)
+#define ENDED_ORIGIN (2 * SNAPSHOT_ORIGIN)
 #define TOLD_ORIGIN (ENDED_ORIGIN + 1)
 #define TOLD_SHIFT 16
 
@@ -52,12 +54,14 @@ struct folding {
     bool folded[VECTOR_ORIGINS_MAX]; /* by the cursor's entries */
 };
 
-/* The second pass through the table is for the second vector. */
+const struct vector cursor_no_snapshot;
+
+/* The second pass through the table is for the snapshot. */
 static struct vector_entry row_at(const struct cursor_table *t, size_t i)
 {
     struct vector_entry row = t->entries[i < t->count ? i : i - t->count];
 
-    row.origin |= i < t->count ? 0 : CURSOR_SNAPSHOT;
+    row.origin |= i < t->count ? 0 : SNAPSHOT_ORIGIN;
     return row;
 }
 
@@ -119,7 +123,8 @@ static void find_runs(struct folding *f,
                       const struct cursor_table *t,
                       const struct vector *cursor)
 {
-    size_t passes = cursor_in_snapshot(cursor) ? 2 : 1;
+    uint64_t last = cursor->entries[cursor->count - 1].origin;
+    size_t passes = last >= SNAPSHOT_ORIGIN ? 2 : 1;
 
     for (size_t i = 0; i < passes * t->count; i++) {
         struct vector_entry row = row_at(t, i);
@@ -154,7 +159,7 @@ static void fold_entries(const struct cursor_table *table,
 {
     struct folding f = {.shared = find_shared(cursor, table)};
     bool floor = vector_knows(cursor, VECTOR_FLOOR) ||
-                 vector_knows(cursor, CURSOR_SNAPSHOT | VECTOR_FLOOR);
+                 vector_knows(cursor, SNAPSHOT_ORIGIN | VECTOR_FLOOR);
     struct vector folded;
 
     find_runs(&f, table, cursor);
@@ -164,7 +169,7 @@ static void fold_entries(const struct cursor_table *table,
 
         /* Without a floor, a node that is not listed has 0 too. */
         bool implied = !floor && e.sequence == 0 &&
-                       (e.origin & ~CURSOR_SNAPSHOT) < FOLD_ORIGIN;
+                       (e.origin & ~SNAPSHOT_ORIGIN) < FOLD_ORIGIN;
 
         if (!f.folded[i] && !implied) {
             folded.entries[folded.count++] = e;
@@ -183,7 +188,8 @@ static void fold_entries(const struct cursor_table *table,
 
 bool cursor_expand(const struct cursor_fold *fold,
                    const struct cursor_table *table,
-                   struct vector *at)
+                   struct vector *at,
+                   struct vector *snapshot)
 {
     uint64_t sequences[RUN_ANY] = {[RUN_SHARED] = fold->shared};
     size_t next = 0;
@@ -198,11 +204,13 @@ bool cursor_expand(const struct cursor_fold *fold,
             return false;
         }
         for (; next < end; next++) {
-            struct vector_entry row = row_at(table, next);
+            struct vector_entry row = table->entries[next % table->count];
+            struct vector *v = next < table->count ? at : snapshot;
 
             sequences[RUN_LAST] = row.sequence;
-            if (kind != RUN_UNLISTED && !vector_knows(at, row.origin) &&
-                !vector_set(at, row.origin, sequences[kind])) {
+            if (kind != RUN_UNLISTED && !vector_knows(v, row.origin) &&
+                (at->count + snapshot->count == VECTOR_ORIGINS_MAX ||
+                 !vector_set(v, row.origin, sequences[kind]))) {
                 return false;
             }
         }
@@ -258,7 +266,7 @@ static __attribute__((noinline)) void encode_members(const struct cursor *c,
     const struct cursor_ended *e = &c->ended;
     struct vector v;
 
-    vector_copy(&v, &c->at);
+    cursor_join(&c->at, &c->snapshot, &v);
     for (size_t i = 0; i < c->check_count; i += 2) {
         add_entry(
             &v,
@@ -280,7 +288,8 @@ static __attribute__((noinline)) void encode_members(const struct cursor *c,
 void cursor_encode(const struct cursor *c, struct buffer *out)
 {
     check(!c->folded);
-    if (c->table != NULL || c->check_count + cursor_ended_size(&c->ended) > 0) {
+    if (c->table != NULL ||
+        c->snapshot.count + c->check_count + cursor_ended_size(&c->ended) > 0) {
         encode_members(c, out);
     } else {
         cursor_print(&c->at, out);
@@ -361,12 +370,12 @@ static void decode_entry(struct vector_entry e, struct cursor *c)
         c->ended.told_ms = e.sequence >> TOLD_SHIFT;
     } else if (e.origin == ENDED_ORIGIN) {
         c->ended.incomplete = e.sequence;
-    } else if (e.origin >= CURSOR_SNAPSHOT || e.origin < FOLD_ORIGIN) {
+    } else if (e.origin >= SNAPSHOT_ORIGIN || e.origin < FOLD_ORIGIN) {
         c->at.entries[c->at.count++] = e;
     } else if (e.origin >= CURSOR_CHECKS) {
         size_t even = 2 * (e.origin - CURSOR_CHECKS);
 
-        _Static_assert(2 * (CURSOR_SNAPSHOT - CURSOR_CHECKS) <=
+        _Static_assert(2 * (SNAPSHOT_ORIGIN - CURSOR_CHECKS) <=
                            VECTOR_ORIGINS_MAX,
                        "`checks` has room for every entry");
         for (size_t i = c->check_count; i < even + 2; i++) {
@@ -392,38 +401,49 @@ int cursor_decode(struct bytes text, struct cursor *ret)
     for (size_t i = 0; rc == 0 && i < v.count; i++) {
         decode_entry(v.entries[i], ret);
     }
+    cursor_split(&ret->at, &ret->snapshot);
     return rc;
 }
 
-/* The first vector may need as many entries, and must have them. Without the
- * others, a reader is only reset sooner. */
-void cursor_make_second(struct vector *v)
+void cursor_join(const struct vector *at,
+                 const struct vector *snapshot,
+                 struct vector *ret_list)
 {
-    v->count = smaller(v->count, VECTOR_ORIGINS_MAX - v->count);
-    for (size_t i = 0; i < v->count; i++) {
-        v->entries[i].origin |= CURSOR_SNAPSHOT;
+    size_t count = smaller(snapshot->count, VECTOR_ORIGINS_MAX - at->count);
+
+    vector_copy(ret_list, at);
+    for (size_t i = 0; i < count; i++) {
+        ret_list->entries[ret_list->count] = snapshot->entries[i];
+        ret_list->entries[ret_list->count++].origin += SNAPSHOT_ORIGIN;
     }
 }
 
-void cursor_flatten(struct vector *at, bool merge)
+void cursor_split(struct vector *list, struct vector *ret_snapshot)
 {
-    struct vector second;
-    size_t count = count_below(at, CURSOR_SNAPSHOT);
-
-    second.count = merge ? at->count - count : 0;
-    for (size_t i = 0; i < second.count; i++) {
-        second.entries[i] = at->entries[count + i];
-        second.entries[i].origin &= ~CURSOR_SNAPSHOT;
+    ret_snapshot->count = list->count - count_below(list, SNAPSHOT_ORIGIN);
+    list->count -= ret_snapshot->count;
+    for (size_t i = 0; i < ret_snapshot->count; i++) {
+        ret_snapshot->entries[i] = list->entries[list->count + i];
+        ret_snapshot->entries[i].origin -= SNAPSHOT_ORIGIN;
     }
-    at->count = count;
-    vector_merge(at, &second);
+}
+
+struct vector *cursor_compact(const struct vector *at,
+                              const struct vector *snapshot,
+                              const struct vector **ret_snapshot)
+{
+    size_t bytes = vector_bytes(at);
+    size_t more = snapshot->count > 0 ? vector_bytes(snapshot) : 0;
+    char *room = alloc_raw(bytes + more);
+
+    *ret_snapshot =
+        more > 0 ? memcpy(room + bytes, snapshot, more) : &cursor_no_snapshot;
+    return memcpy(room, at, bytes);
 }
 
 bool cursor_has_pending(const struct vector *at)
 {
-    size_t count = count_below(at, CURSOR_SNAPSHOT);
-
-    return count > 0 && at->entries[count - 1].origin >= CURSOR_CHECKS;
+    return count_below(at, CURSOR_CHECKS) < at->count;
 }
 
 uint64_t cursor_pending(const struct vector *at, size_t index)
@@ -444,12 +464,7 @@ void cursor_set_pending(struct vector *at, size_t index, uint64_t value)
 
 void cursor_clear_pending(struct vector *at)
 {
-    size_t kept = count_below(at, CURSOR_CHECKS);
-
-    for (size_t i = count_below(at, CURSOR_SNAPSHOT); i < at->count; i++) {
-        at->entries[kept++] = at->entries[i];
-    }
-    at->count = kept;
+    at->count = count_below(at, CURSOR_CHECKS);
 }
 
 static size_t oldest_stamp(const struct cursor_ended *e)
@@ -484,23 +499,28 @@ void cursor_set_stamp(struct cursor_ended *e, uint64_t process, uint64_t stamp)
     }
 }
 
+static void check_origins(const struct vector *v)
+{
+    for (size_t i = 0; i < v->count; i++) {
+        check(i == 0 || v->entries[i - 1].origin < v->entries[i].origin);
+        check(v->entries[i].origin < FOLD_ORIGIN);
+    }
+}
+
 void cursor_check(const struct cursor *c)
 {
-    const struct vector_entry *entries = c->at.entries;
     const struct cursor_ended *e = &c->ended;
-    size_t first = count_below(&c->at, CURSOR_SNAPSHOT);
 
+    check_origins(&c->at);
+    check_origins(&c->snapshot);
     for (size_t i = 0; i < c->at.count; i++) {
-        check(i == 0 || entries[i - 1].origin < entries[i].origin);
-        check((entries[i].origin & ~CURSOR_SNAPSHOT) < FOLD_ORIGIN);
-
         /* Only a cursor of partitions alone has checks. */
-        check(c->check_count == 0 || i >= first ||
-              event_is_engine(entries[i].sequence));
+        check(c->check_count == 0 ||
+              event_is_engine(c->at.entries[i].sequence));
     }
     for (size_t i = 0; i < c->check_count; i++) {
         check(c->checks[i] <= CURSOR_CHECK_MASK);
-        check(c->checks[i] == 0 || i < first);
+        check(c->checks[i] == 0 || i < c->at.count);
     }
     check(!c->folded || (c->fold.table != 0 && c->table == NULL));
     check(cursor_ended_size(e) <= CURSOR_ENDED_MAX);

@@ -12,9 +12,14 @@
  * Integers are little-endian. The other members of a `struct cursor` are
  * written as entries with reserved origins, which cursor.c describes.
  *
- * A *position* is the part that a node keeps for a reader. It stays a single
- * vector, because resume records store and replicate it in that form. Behind
- * its origins it may have pending checks and a snapshot's vector. */
+ * A *position* is the vector that a node keeps for a reader. Behind its origins
+ * it may have pending checks (src/node/scope/scope_check.h).
+ *
+ * A reader of values begins with a *snapshot*, which gives it the present value
+ * of each channel (src/node/fanout/replay_latest.h). Until that is complete, it
+ * has a second vector beside its position: the events that the node had when
+ * the snapshot began. The reader needs no removal among those. That vector is
+ * called `snapshot` everywhere, and is empty for every other reader. */
 #ifndef PROTO_APPSYNC_CURSOR_H
 #define PROTO_APPSYNC_CURSOR_H
 
@@ -30,10 +35,6 @@
 #define CURSOR_CHECKS (EVENT_ORIGIN_MAX - 255)
 #define CURSOR_CHECK_BITS 31
 #define CURSOR_CHECK_MASK ((UINT64_C(1) << CURSOR_CHECK_BITS) - 1)
-
-/* Within a snapshot of values, a position has a second vector behind the first
- * (src/node/fanout/replay_latest.h). Its origins have this bit. */
-#define CURSOR_SNAPSHOT (EVENT_ORIGIN_MAX + 1)
 
 #define CURSOR_ENDED_MAX 40
 #define CURSOR_PROCESS_MIN 2
@@ -70,7 +71,8 @@ struct cursor_fold {
 };
 
 struct cursor {
-    struct vector at; /* a position without pending checks */
+    struct vector at;       /* a position without pending checks */
+    struct vector snapshot; /* empty unless its reader is within a snapshot */
     struct cursor_ended ended;
 
     /* For the first entries of `at` (src/node/scope/scope_check.h); 0: none. */
@@ -78,15 +80,18 @@ struct cursor {
     uint32_t checks[VECTOR_ORIGINS_MAX];
 
     const struct cursor_table *table; /* to fold the text with; may be NULL */
-    bool folded; /* it was decoded, and `at` lacks the origins in `fold` */
+    bool folded; /* it was decoded, and lacks the origins in `fold` */
     struct cursor_fold fold;
 };
+
+/* The `snapshot` of a reader that is within none: an empty vector. */
+extern const struct vector cursor_no_snapshot;
 
 /* Empty every member but `at`. */
 static inline void cursor_clear(struct cursor *c)
 {
     c->ended.incomplete = c->ended.told_ms = 0;
-    c->ended.count = c->check_count = 0;
+    c->snapshot.count = c->ended.count = c->check_count = 0;
     c->table = NULL;
     c->folded = false;
 }
@@ -103,11 +108,12 @@ int cursor_decode(struct bytes text, struct cursor *ret);
 void cursor_print(const struct vector *v, struct buffer *out);
 int cursor_parse(struct bytes text, struct vector *ret);
 
-/* Add the origins of a fold to its cursor's position. False: it does not fit
- * the table that it names. */
+/* Add the origins of a fold to copies of its cursor's two vectors. False: it
+ * does not fit the table that it names. */
 bool cursor_expand(const struct cursor_fold *fold,
                    const struct cursor_table *table,
-                   struct vector *at);
+                   struct vector *at,
+                   struct vector *snapshot);
 
 /* Assert the invariants of a cursor that a node has made. For tests only,
  * because a client can send any other. */
@@ -122,17 +128,23 @@ static inline size_t cursor_ended_size(const struct cursor_ended *e)
 /* A `stamp` of 0 removes that of the process. The oldest stamps make room. */
 void cursor_set_stamp(struct cursor_ended *e, uint64_t process, uint64_t stamp);
 
-static inline bool cursor_in_snapshot(const struct vector *at)
-{
-    return at->count > 0 &&
-           at->entries[at->count - 1].origin >= CURSOR_SNAPSHOT;
-}
+/* A cursor's text and a resume record have a single list of entries, in which
+ * those of the snapshot follow the position's, with a bit set in their origins.
+ * Only the code that writes and reads those two formats may use such a list.
+ *
+ * cursor_join() makes the list. It leaves out the snapshot's entries that have
+ * no room, so that the reader may be reset sooner. cursor_split() moves the
+ * snapshot out of `list`, which is the position afterwards. */
+void cursor_join(const struct vector *at,
+                 const struct vector *snapshot,
+                 struct vector *ret_list);
+void cursor_split(struct vector *list, struct vector *ret_snapshot);
 
-/* Turn a vector into a position that has it as its second, and no first. */
-void cursor_make_second(struct vector *v);
-
-/* Remove the second vector. With `merge`, the first then covers it too. */
-void cursor_flatten(struct vector *at, bool merge);
+/* As vector_compact(), for a position and its snapshot. Freeing the result also
+ * frees `*ret_snapshot`, which takes no memory if it is empty. */
+struct vector *cursor_compact(const struct vector *at,
+                              const struct vector *snapshot,
+                              const struct vector **ret_snapshot);
 
 /* A position's pending checks, by their partitions' indexes in its scope. */
 bool cursor_has_pending(const struct vector *at);

@@ -24,10 +24,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     check(cursor_decode(bytes_of(data, len), &cursor) == 0);
     if (!cursor.folded) {
         vector_copy(&v, &cursor.at);
+        vector_copy(&again, &cursor.snapshot);
         buffer_clear(&text);
         cursor_encode(&cursor, &text);
         check(cursor_decode(buffer_view(&text), &cursor) == 0);
         check(vector_equal(&v, &cursor.at));
+        check(vector_equal(&again, &cursor.snapshot));
     }
     buffer_done(&text);
     return 0;

@@ -44,7 +44,10 @@ void fold_step(struct check *c)
     }
 }
 
-int fold_parse(struct check *c, struct bytes text, struct vector *ret)
+int fold_parse_values(struct check *c,
+                      struct bytes text,
+                      struct vector *ret_at,
+                      struct vector *ret_snapshot)
 {
     struct cursor cursor;
     int rc = cursor_decode(text, &cursor);
@@ -53,7 +56,18 @@ int fold_parse(struct check *c, struct bytes text, struct vector *ret)
         return rc;
     }
     cursor_check(&cursor);
-    return origin_table_expand(c->tables, &cursor, ret) ? 0 : RC_MALFORMED;
+    return origin_table_expand(c->tables, &cursor, ret_at, ret_snapshot)
+               ? 0
+               : RC_MALFORMED;
+}
+
+int fold_parse(struct check *c, struct bytes text, struct vector *ret)
+{
+    struct vector snapshot;
+    int rc = fold_parse_values(c, text, ret, &snapshot);
+
+    check(rc != 0 || snapshot.count == 0);
+    return rc;
 }
 
 bool fold_is_known(const struct check *c, size_t node)

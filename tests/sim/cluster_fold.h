@@ -14,6 +14,12 @@ void fold_step(struct check *c);
 /* The position of a cursor from a node, whose invariants it also checks. */
 int fold_parse(struct check *c, struct bytes text, struct vector *ret);
 
+/* The same for a reader of values, which may be within a snapshot. */
+int fold_parse_values(struct check *c,
+                      struct bytes text,
+                      struct vector *ret_at,
+                      struct vector *ret_snapshot);
+
 /* Whether the node has every table. */
 bool fold_is_known(const struct check *c, size_t node);
 

@@ -63,20 +63,24 @@ static void keep_cursor(struct sim_map *r, struct bytes cursor)
     }
 }
 
-static void parse_cursor(const struct sim_map *r, struct vector *ret)
+static void parse_cursor(const struct sim_map *r,
+                         struct vector *ret_at,
+                         struct vector *ret_snapshot)
 {
-    ret->count = 0;
-    check(r->cursor_len == 0 ||
-          fold_parse(r->map.check, bytes_of(r->cursor, r->cursor_len), ret) ==
-              0);
+    struct bytes text = bytes_of(r->cursor, r->cursor_len);
+
+    ret_at->count = ret_snapshot->count = 0;
+    check(text.len == 0 ||
+          fold_parse_values(r->map.check, text, ret_at, ret_snapshot) == 0);
 }
 
 static bool is_in_snapshot(const struct sim_map *r)
 {
     struct vector at;
+    struct vector snapshot;
 
-    parse_cursor(r, &at);
-    return cursor_in_snapshot(&at);
+    parse_cursor(r, &at, &snapshot);
+    return snapshot.count > 0;
 }
 
 static void leave(struct sim_map *r, bool silent, uint64_t away_ms)
@@ -90,16 +94,19 @@ static void note_request(struct sim_map *r)
 {
     const struct disk *d = &world_of(r)->nodes[r->client.node].disk;
     struct vector at;
+    struct vector snapshot;
 
-    parse_cursor(r, &at);
+    parse_cursor(r, &at, &snapshot);
     r->known = fold_is_known(r->map.check, r->client.node);
     for (size_t i = 0; i < at.count; i++) {
-        r->known &=
-            vector_knows(&d->have, at.entries[i].origin & ~CURSOR_SNAPSHOT);
+        r->known &= vector_knows(&d->have, at.entries[i].origin);
     }
-    r->all->moved += cursor_in_snapshot(&at);
+    for (size_t i = 0; i < snapshot.count; i++) {
+        r->known &= vector_knows(&d->have, snapshot.entries[i].origin);
+    }
+    r->all->moved += snapshot.count > 0;
     latest_asks(&r->map, r->client.node, &at);
-    cursor_flatten(&at, true);
+    vector_merge(&at, &snapshot);
     r->ahead = !vector_covers(&world_of(r)->nodes[r->client.node].walked, &at);
     check_tell(r->map.check,
                r->client.node,
@@ -131,9 +138,10 @@ static bool may_be_reset(const struct sim_map *r)
     const struct check *c = r->map.check;
     const struct disk *d = &c->world->nodes[r->client.node].disk;
     struct vector at;
+    struct vector snapshot;
 
-    parse_cursor(r, &at);
-    cursor_flatten(&at, true);
+    parse_cursor(r, &at, &snapshot);
+    vector_merge(&at, &snapshot);
     for (size_t i = 0; i < c->event_count; i++) {
         const struct check_event *e = &c->events[i];
 

@@ -96,6 +96,45 @@ TAP_CASE(each_member_has_its_reserved_origin)
     buffer_done(&text);
 }
 
+/* Clients and resume records hold these entries. */
+TAP_CASE(a_snapshot_follows_the_position_with_a_bit_in_its_origins)
+{
+    const struct vector entries = {4,
+                                   {{8, 1},
+                                    {0x400000000000000, 2},
+                                    {0x400000000000008, 3},
+                                    {0x800000000000000, 5}}};
+    struct buffer again = {.cap = CURSOR_TEXT_MAX};
+    struct buffer text;
+    struct cursor c;
+
+    tap_equal(cursor_decode(print(&entries, &text), &c), 0);
+    cursor_check(&c);
+    tap_check(c.at.count == 1 && vector_get(&c.at, 8) == 1);
+    tap_equal(c.snapshot.count, 2);
+    tap_equal(vector_get(&c.snapshot, VECTOR_FLOOR), 2);
+    tap_equal(vector_get(&c.snapshot, 8), 3);
+    cursor_encode(&c, &again);
+    tap_check(bytes_equal(buffer_view(&again), buffer_view(&text)));
+    buffer_done(&again);
+    buffer_done(&text);
+}
+
+TAP_CASE(a_snapshot_gives_up_the_room_that_its_position_needs)
+{
+    struct vector at = {0};
+    struct vector list;
+    struct vector snapshot;
+
+    for (uint64_t origin = 1; origin < VECTOR_ORIGINS_MAX; origin++) {
+        (void)vector_set(&at, origin, 7);
+    }
+    cursor_join(&at, &at, &list);
+    cursor_split(&list, &snapshot);
+    tap_check(vector_equal(&list, &at));
+    tap_check(snapshot.count == 1 && vector_get(&snapshot, 1) == 7);
+}
+
 TAP_CASE(nothing_seen_is_a_cursor_too)
 {
     struct vector v = {0};

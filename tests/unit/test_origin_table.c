@@ -36,13 +36,15 @@ static void begin(uint64_t nodes)
 }
 
 /* What a client sends back. Returns the number of entries in its text. */
-static size_t fold(const struct vector *at, struct cursor *ret)
+static size_t fold(const struct vector *at,
+                   const struct vector *snapshot,
+                   struct cursor *ret)
 {
     struct buffer text = {.cap = CURSOR_TEXT_MAX};
     struct vector entries;
 
     ret->at = *at;
-    origin_table_cursor(&table, ret);
+    origin_table_cursor(&table, snapshot, ret);
     cursor_encode(ret, &text);
     tap_equal(cursor_decode(buffer_view(&text), ret), 0);
     tap_equal(cursor_parse(buffer_view(&text), &entries), 0);
@@ -51,20 +53,33 @@ static size_t fold(const struct vector *at, struct cursor *ret)
     return entries.count;
 }
 
-static size_t round_trip(const struct vector *cursor)
+static void expect_same(const struct vector *v, const struct vector *sent)
+{
+    tap_check(vector_equal(v, sent));
+    tap_equal(vector_get(v, VECTOR_FLOOR), vector_get(sent, VECTOR_FLOOR));
+}
+
+static size_t round_trip_within(const struct vector *at,
+                                const struct vector *snapshot)
 {
     struct cursor folded;
-    size_t count = fold(cursor, &folded);
+    size_t count = fold(at, snapshot, &folded);
     struct vector v;
+    struct vector w;
 
-    tap_check(origin_table_expand(table.registry, &folded, &v));
-    tap_check(vector_equal(&v, cursor));
-    tap_equal(vector_get(&v, VECTOR_FLOOR), vector_get(cursor, VECTOR_FLOOR));
-    if (vector_knows(cursor, VECTOR_FLOOR)) {
-        tap_check(v.count == cursor->count &&
-                  memcmp(&v, cursor, vector_bytes(&v)) == 0);
+    tap_check(origin_table_expand(table.registry, &folded, &v, &w));
+    expect_same(&v, at);
+    expect_same(&w, snapshot);
+    if (vector_knows(at, VECTOR_FLOOR)) {
+        tap_check(memcmp(&v, at, vector_bytes(&v)) == 0);
+        tap_check(memcmp(&w, snapshot, vector_bytes(&w)) == 0);
     }
     return count;
+}
+
+static size_t round_trip(const struct vector *at)
+{
+    return round_trip_within(at, &cursor_no_snapshot);
 }
 
 TAP_CASE(cursors_and_tables_stay_bounded_through_1000_replacements)
@@ -80,11 +95,13 @@ TAP_CASE(cursors_and_tables_stay_bounded_through_1000_replacements)
         renew(true);
         tap_check(round_trip(&have) <= 2 * ORIGIN_TABLE_STEP);
         if (n == 100) {
-            (void)fold(&have, &old);
+            (void)fold(&have, &cursor_no_snapshot, &old);
         } else if (n == 600 || n == 1000) {
             struct vector v;
+            struct vector w;
 
-            tap_equal(origin_table_expand(table.registry, &old, &v), n == 600);
+            tap_equal(origin_table_expand(table.registry, &old, &v, &w),
+                      n == 600);
         }
     }
     renew(true);
@@ -101,6 +118,7 @@ TAP_CASE(any_cursor_expands_to_the_position_that_it_had)
     renew(false);
     for (uint64_t i = 0; i < 600; i++) {
         struct vector v = {0};
+        struct vector snapshot = {0};
         uint64_t kind = 0;
 
         for (uint64_t k = 0; k < (i % 2 + 1) * 160; k++) {
@@ -111,15 +129,14 @@ TAP_CASE(any_cursor_expands_to_the_position_that_it_had)
                 kind = splitmix_below(&random, 6);
             }
             if (kind < 5) {
-                (void)vector_set(&v,
-                                 origin_of(n) | k / 160 * CURSOR_SNAPSHOT,
-                                 sequences[kind]);
+                (void)vector_set(
+                    k < 160 ? &v : &snapshot, origin_of(n), sequences[kind]);
             }
         }
         if (i % 3 == 0) {
             (void)vector_set(&v, VECTOR_FLOOR, 50000);
         }
-        tap_check(round_trip(&v) <= v.count);
+        tap_check(round_trip_within(&v, &snapshot) <= v.count + snapshot.count);
     }
     vector_cap(&have, 70500);
     tap_equal(round_trip(&have), 3);
@@ -147,10 +164,11 @@ TAP_CASE(runs_beyond_the_table_or_the_vector_are_refused)
     for (size_t i = 0; i < 3; i++) {
         struct cursor cursor;
         struct vector v;
+        struct vector w;
 
-        (void)fold(&have, &cursor);
+        (void)fold(&have, &cursor_no_snapshot, &cursor);
         cursor.fold.runs[0] = 2 << 10 | lengths[i];
-        tap_equal(origin_table_expand(table.registry, &cursor, &v), i == 0);
+        tap_equal(origin_table_expand(table.registry, &cursor, &v, &w), i == 0);
     }
     registry_free(table.registry);
 }
@@ -165,7 +183,7 @@ TAP_CASE(the_stored_format_stays_the_same)
     renew(false);
     vector_cap(&have, 10500);
     cursor.at = have;
-    origin_table_cursor(&table, &cursor);
+    origin_table_cursor(&table, &cursor_no_snapshot, &cursor);
     cursor_encode(&cursor, &text);
     tap_check(bytes_equal_text(buffer_view(&text),
                                "Afj-______8DePizTSQBAAD5_v______AwQp"

@@ -397,16 +397,16 @@ size_t delivery_page_add(struct delivery_arena *a,
 }
 
 size_t delivery_page_overhead(const struct subscription *subscription,
-                              const struct vector *at)
+                              size_t origins)
 {
     size_t bytes = FRAME_OVERHEAD_MAX + subscription->begin_len;
-    size_t checks = subscription->scope != NULL ? (at->count + 1) / 2 : 0;
+    size_t checks = subscription->scope != NULL ? (origins + 1) / 2 : 0;
 
     if (subscription->format->cursors) {
         bytes += sizeof(",\"cursor\":\"\",\"channel\":\"\",\"time\":\"\","
                         "\"identifier\":\"\"") -
                  1 + TEXT_TIME_LEN + TEXT_UUID_LEN +
-                 (at->count + checks) * sizeof(at->entries[0]) * 4 / 3 +
+                 (origins + checks) * sizeof(struct vector_entry) * 4 / 3 +
                  subscription_channel(subscription).len;
     }
     return bytes;

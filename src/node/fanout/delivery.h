@@ -152,9 +152,9 @@ size_t delivery_page_add(struct delivery_arena *a,
                          const struct answer_event *event);
 
 /* How many bytes any event adds beside its content, at least: by this the
- * reader of the log knows when a page is full. */
+ * reader of the log knows when a page is full. Its cursor lists `origins`. */
 size_t delivery_page_overhead(const struct subscription *subscription,
-                              const struct vector *at);
+                              size_t origins);
 
 /* Give the page, all suffixes behind the mark, to a subscription: to its
  * format's `add`, or into its client's output. `bytes` estimates its size. */

@@ -15,10 +15,6 @@
 
 #include <stdlib.h>
 
-_Static_assert(offsetof(struct replay_start, at) + sizeof(struct vector) ==
-                   sizeof(struct replay_start),
-               "start_at() clears only the members before the vector");
-
 /* The formats whose suffixes a walk keeps. An event is rendered more often for
  * any further ones, like an event with many scopes. */
 #define FORMATS_MAX 8
@@ -110,7 +106,8 @@ static uint32_t render(struct fanout *f,
         } else {
             vector_copy(&cursor.at, f->narrows ? &f->nodes : &f->vector);
         }
-        origin_table_cursor(&f->deliveries.origins, &cursor);
+        origin_table_cursor(
+            &f->deliveries.origins, &cursor_no_snapshot, &cursor);
         if (scope != NULL) {
             scope_check_add(
                 &f->checks, &s->client->shard->options, scope, &cursor);
@@ -194,13 +191,11 @@ static bool is_live(const struct subscription *s, size_t send_buffer_max)
     return s->takes_live && c->out.len + c->delivery_bytes <= send_buffer_max;
 }
 
-/* A vector has room for 8 KB, which an initializer would fill for each reader.
- */
 static void start_at(const struct fanout *f,
                      uint64_t place,
                      struct replay_start *ret)
 {
-    memset(ret, 0, offsetof(struct replay_start, at));
+    replay_find_clear(ret);
     ret->position.place = place;
     vector_copy(&ret->at, &f->vector);
 }

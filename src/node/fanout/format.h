@@ -46,24 +46,27 @@ struct format {
                  uint64_t *ret_bytes,
                  uint64_t *ret_count);
 
-    /* Tell it where it begins. NULL: it does not ask. */
-    void (*begun)(struct subscription *subscription, const struct vector *at);
+    /* Tell it where it begins: at the position `at`, and within that snapshot
+     * of values unless `snapshot` is empty. NULL: it does not ask. */
+    void (*begun)(struct subscription *subscription,
+                  const struct vector *at,
+                  const struct vector *snapshot);
 
     /* Events that `at` covers are still retained (REPLAY_MODE_PROBE). */
     void (*older)(struct subscription *subscription, const struct vector *at);
 
     /* It has all that was stored when it began (replay_start.tells_live). */
     void (*caught_up)(struct subscription *subscription,
-                      const struct vector *at);
+                      const struct cursor *cursor);
 
     /* Give it a newer cursor (progress.h). NULL: it cannot ask for one. */
     void (*progress)(struct subscription *subscription,
                      const struct cursor *cursor);
 
-    /* Its stream has finished or is abandoned, and it ends (stream_end.h). */
+    /* Its stream has finished or is abandoned (stream_end.h). It ends where it
+     * is: see replay_cursor_now(). */
     void (*finish)(struct subscription *subscription,
                    struct moment now,
-                   const struct vector *at,
                    enum answer_stream outcome);
 
     /* Tell it what it can no longer have. False: it has ended instead. */

@@ -30,7 +30,7 @@ void progress_send(struct client *client)
         if (is_due(s, f->place) && client_subscribes(client) &&
             client->out.len + client->delivery_bytes <=
                 shard->options.rules.limits->send_buffer_max / 2) {
-            s->format->progress(s, replay_cursor(s, &f->vector, &cursor));
+            s->format->progress(s, replay_cursor_now(s, &cursor));
             s->after_place = f->place;
             s->replayed = false;
         }

@@ -3,11 +3,13 @@
 #include "src/node/fanout/replay.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay_ended.h"
+#include "src/node/fanout/replay_page.h"
 #include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/replay_trace.h"
 
@@ -162,6 +164,7 @@ void replay_begin(struct subscription *subscription, struct replay_start *start)
     struct replay *replay;
     struct vector at;
 
+    check(start->snapshot.count == 0 || subscription->latest);
     shard_count(shard, replays_begun, 1);
     if (start->first && subscription->format->live) {
         replay_trace_found(subscription, start->position.place, &start->at);
@@ -193,7 +196,7 @@ void replay_begin(struct subscription *subscription, struct replay_start *start)
         start->before != NULL ? vector_compact(start->before) : NULL;
     vector_copy(&at, &start->at);
     replay_narrow(replay, &at);
-    replay->at = vector_compact(&at);
+    replay->at = cursor_compact(&at, &start->snapshot, &replay->snapshot);
     replay->ahead = start->ended != NULL && replay_queue_is_ahead(replay);
     replay->tells_live = start->tells_live;
     replay->stored_place = start->stored_place;
@@ -214,17 +217,16 @@ void replay_begin(struct subscription *subscription, struct replay_start *start)
     replay_queue_add(replay);
 }
 
-void replay_advance(struct replay *replay,
-                    const struct replay_position *position,
-                    const struct vector *at)
+void replay_advance(struct replay *replay, const struct replay_page *page)
 {
-    replay_position_check(position);
-    replay->position = *position;
+    check(page->snapshot.count == 0 || page->next.mode == REPLAY_MODE_VALUES);
+    replay_position_check(&page->next);
+    replay->position = page->next;
     if (is_slow(replay)) {
         replay->position.wait = (struct replay_wait){0};
     }
     free(replay->at);
-    replay->at = vector_compact(at);
+    replay->at = cursor_compact(&page->at, &page->snapshot, &replay->snapshot);
 }
 
 void replay_rewind(struct replay *replay,

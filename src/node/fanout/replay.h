@@ -18,6 +18,7 @@
 #include "src/node/fanout/replay_find.h"
 
 struct client;
+struct replay_page;
 
 struct replay {
     struct list node;      /* in its client's list, the next to read first */
@@ -28,6 +29,11 @@ struct replay {
     struct replay_position position;
     struct vector *at;     /* compact: has seen, or was told that it cannot */
     struct vector *before; /* compact: it gets only what this covers; or NULL */
+
+    /* The vector of the snapshot that it is within (replay_latest.h), or an
+     * empty one. It shares the memory of `at`: see cursor_compact(). */
+    const struct vector *snapshot;
+
     uint64_t stored_place; /* as in struct replay_start, like the next two */
     bool resumed;
     bool tells_live;
@@ -70,10 +76,8 @@ void replay_count_slow(const struct client *client);
 /* Whether its client's socket has been full since it began. */
 bool replay_was_blocked(const struct replay *replay);
 
-/* It has had a page: it reads on from `position`, and has what `at` covers. */
-void replay_advance(struct replay *replay,
-                    const struct replay_position *position,
-                    const struct vector *at);
+/* It has had the page, and continues where that ends. */
+void replay_advance(struct replay *replay, const struct replay_page *page);
 
 /* Go back to `place` if the reader may lack `missing`, which is damaged there
  * or later. A reader of one channel notices damage only by passing its place.

@@ -9,9 +9,16 @@ struct cursor;
 struct subscription;
 struct vector;
 
-/* The subscription's cursor for the position `at`. Returns `ret`. */
+/* The subscription's cursor for the position `at`. `snapshot` is the vector
+ * of the snapshot that it is within there, or cursor_no_snapshot. Returns
+ * `ret`. */
 struct cursor *replay_cursor(const struct subscription *subscription,
                              const struct vector *at,
+                             const struct vector *snapshot,
                              struct cursor *ret);
+
+/* The same for where it is now: where its replay is, or else its shard. */
+struct cursor *replay_cursor_now(const struct subscription *s,
+                                 struct cursor *ret);
 
 #endif

@@ -133,11 +133,13 @@ static uint64_t newest_ms(const struct vector *v)
 }
 
 /* A node's fast clock must not make the cursor look recent. */
-static uint64_t cursor_ms(const struct shard *shard, const struct vector *at)
+static uint64_t cursor_ms(const struct shard *shard,
+                          const struct vector *at,
+                          const struct vector *snapshot)
 {
     uint64_t log_ms = newest_ms(&shard->fanout->vector);
     uint64_t ahead_ms = log_ms - smaller(log_ms, shard->now.wall_ms);
-    uint64_t ms = newest_ms(at);
+    uint64_t ms = larger(newest_ms(at), newest_ms(snapshot));
 
     return ms - smaller(ms, ahead_ms);
 }
@@ -172,7 +174,8 @@ void replay_ended_start(const struct subscription *s,
         latest->incomplete = ended->incomplete;
     }
     told_ms = ended != NULL && ended->told_ms > 0 ? ended->told_ms : told_ms;
-    told_ms = told_ms > 0 ? told_ms : cursor_ms(shard, &start->at);
+    told_ms =
+        told_ms > 0 ? told_ms : cursor_ms(shard, &start->at, &start->snapshot);
     latest->told_ms = larger(smaller(told_ms, shard->now.wall_ms), 1);
 }
 
@@ -207,8 +210,9 @@ void replay_ended_stamp(const struct subscription *s, struct cursor *cursor)
                 s == all->ended.entered ? all->ended.entered_ms : 0);
 
     if (s->replay == NULL && behind_ms > 0) {
-        unknown.told_ms =
-            smaller(behind_ms, cursor_ms(s->client->shard, &cursor->at));
+        unknown.told_ms = smaller(
+            behind_ms,
+            cursor_ms(s->client->shard, &cursor->at, &cursor->snapshot));
     }
     set_own(&all->ended,
             s->replay == NULL ? &unknown
@@ -300,7 +304,7 @@ bool replay_ended_lost(struct shard *shard,
         make_incomplete(e, page, l->from_cursor);
     }
     lost = (l->incomplete != 0 && l->incomplete != damage_of(e) &&
-            !(polls && cursor_in_snapshot(&page->at))) ||
+            !(polls && page->snapshot.count > 0)) ||
            (marks->ended > l->ended &&
             marks->ended_ms + e->log.lag_ms > l->told_ms) ||
            (has_deleted && predates_process(shard, page, marks)) ||
@@ -347,7 +351,7 @@ bool replay_ended_add(struct shard *shard,
     if (l->ended >= query.until ||
         replay_queue_is_ahead(page->representative) ||
         (l->ended == 0 && !page->representative->subscription->format->live &&
-         cursor_in_snapshot(&page->at))) {
+         page->snapshot.count > 0)) {
         return true;
     }
     c.page = page;

@@ -245,8 +245,7 @@ enum problem replay_find(const struct shard_options *options,
     present.patterns = patterns;
     present.pattern_count = pattern_count;
     present.place = lookup->vector(lookup->context, &present.at);
-    /* Assigning the struct would clear the vector's 8 KB. */
-    memset(ret, 0, offsetof(struct replay_start, at.entries));
+    replay_find_clear(ret);
     ret->first = true;
     ret->stored_place = present.place;
     ret->position.place = 1;
@@ -264,7 +263,8 @@ enum problem replay_find(const struct shard_options *options,
     case REPLAY_NONE:
         return place_now(&present, ret);
     case REPLAY_AFTER:
-        return origin_table_expand(options->registry, &request->after, &ret->at)
+        return origin_table_expand(
+                   options->registry, &request->after, &ret->at, &ret->snapshot)
                    ? PROBLEM_NONE
                    : PROBLEM_CURSOR_UNKNOWN;
     case REPLAY_LAST:
@@ -307,44 +307,60 @@ enum problem replay_find(const struct shard_options *options,
                      options, &present, patterns, pattern_count, ret);
 }
 
-/* `start->at` is a cursor. Only a reader of values keeps its second vector. */
+/* `start` has the two vectors of a cursor. Only a reader of values continues a
+ * snapshot. For any other, the events that it covers count as seen. */
 static enum problem place_cursor(const struct shard *shard,
                                  const struct scope *scope,
                                  const struct vector *have,
                                  bool latest,
                                  struct replay_start *start)
 {
-    struct vector cursor;
+    struct vector at;
     enum problem problem;
 
-    start->position.latest.from_cursor = start->at.count > 0;
-    if (!cursor_in_snapshot(&start->at)) {
+    start->position.latest.from_cursor =
+        start->at.count + start->snapshot.count > 0;
+    if (start->snapshot.count == 0) {
         return place_after(shard, scope, have, start);
     }
-    vector_copy(&cursor, &start->at);
-    cursor_flatten(&start->at, true);
+    scope_check_read(&shard->options, scope, have, NULL, &start->snapshot);
+    vector_copy(&at, &start->at);
+    vector_merge(&start->at, &start->snapshot);
     problem = place_after(shard, scope, have, start);
     if (latest) {
         start->position.latest.removals_from = start->position.place;
-        vector_copy(&start->at, &cursor);
-        cursor_flatten(&cursor, false);
-        start->position.place =
-            seek(&shard->options.lookup, scope, have, &cursor);
+        vector_copy(&start->at, &at);
+        start->position.place = seek(&shard->options.lookup, scope, have, &at);
+    } else {
+        start->snapshot.count = 0;
     }
     return problem;
 }
 
+/* A cursor must have room for both vectors, and the position may need all of
+ * these origins. Without some in the snapshot, a reader is only reset sooner.
+ */
+void replay_find_snapshot_vectors(struct vector *at,
+                                  struct vector *ret_snapshot)
+{
+    at->count = smaller(at->count, VECTOR_ORIGINS_MAX - at->count);
+    vector_copy(ret_snapshot, at);
+    at->count = 0;
+}
+
 void replay_find_snapshot(struct replay_start *start)
 {
-    cursor_make_second(&start->at);
+    replay_find_snapshot_vectors(&start->at, &start->snapshot);
     start->position.latest.removals_from = start->position.place;
     start->position.place = 1;
 }
 
 static bool wants_snapshot(const struct replay_request *request)
 {
+    const struct cursor *c = &request->after;
+
     return request->kind == REPLAY_AFTER
-               ? request->after.at.count == 0 && !request->after.folded
+               ? c->at.count + c->snapshot.count == 0 && !c->folded
                : request->kind != REPLAY_LAST || request->count > 0;
 }
 
@@ -386,7 +402,8 @@ enum problem replay_find_scoped(struct shard *shard,
     }
     scope_narrow(scope, &have, &ret->at, &ret->at);
     scope_unref(scope);
-    if (ret->ended != NULL && downtime_covers(options, &have, &ret->at)) {
+    if (ret->ended != NULL &&
+        downtime_covers(options, &have, &ret->at, &ret->snapshot)) {
         problem = PROBLEM_CURSOR_UNKNOWN;
     }
     if (latest > 0) {
@@ -427,8 +444,7 @@ bool replay_find_resumed(struct shard *shard,
     bool accepted = scope_accepts(scope, options->config, after);
     struct vector have;
 
-    /* Assigning the struct would clear the vector's 8 KB. */
-    memset(ret, 0, offsetof(struct replay_start, at.entries));
+    replay_find_clear(ret);
     ret->resumed = ret->first = true;
     ret->position.latest.from_cursor = true;
     ret->stored_place = lookup->vector(lookup->context, &have);

@@ -15,6 +15,8 @@
 #include "proto/appsync/replay_request.h"
 #include "src/node/fanout/replay_position.h"
 
+#include <string.h>
+
 struct shard;
 struct shard_options;
 struct subscription;
@@ -30,7 +32,15 @@ struct replay_start {
     const struct vector *before; /* see replay_find_before(); may be NULL */
     const struct cursor_ended *ended; /* the request's; may be NULL */
     struct vector at; /* in REPLAY_MODE_LAST, only what has left the log */
+    struct vector snapshot; /* empty unless it begins within one (cursor.h) */
 };
+
+/* Empty a start. An initializer would also fill the 16 KB of its vectors. */
+static inline void replay_find_clear(struct replay_start *start)
+{
+    memset(start, 0, offsetof(struct replay_start, at.entries));
+    start->snapshot.count = 0;
+}
 
 /* Where one of the node's own readers of these patterns begins, with a position
  * of all origins. It does not look up the place of REPLAY_AFTER.
@@ -64,6 +74,11 @@ enum problem replay_find_scoped(struct shard *shard,
 /* Turn a start into a snapshot of values, for a reader that needs no removal
  * from before that start. */
 void replay_find_snapshot(struct replay_start *start);
+
+/* The same for a position alone: `at` becomes the vector of the snapshot, and
+ * is empty afterwards. */
+void replay_find_snapshot_vectors(struct vector *at,
+                                  struct vector *ret_snapshot);
 
 /* Turn a start after the cursor `before` into one with the last `count` events
  * that this cursor covers, and no others. They take less than `bytes_max` and

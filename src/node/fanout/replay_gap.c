@@ -20,17 +20,34 @@ void replay_gap_pass(struct replay_page *page, const struct vector *to)
     replay_narrow(page->representative, &page->at);
 }
 
-void replay_gap_add(struct replay_page *page,
-                    const struct vector *to,
-                    const char *reason)
+/* An initializer would also fill the vectors of the gap's two cursors. */
+static void open_gap(struct replay_page *page,
+                     const struct vector *from,
+                     const char *reason)
 {
     const struct subscription *s = page->representative->subscription;
 
     page->gapped = true;
-    page->gap = (struct answer_gap){.reason = reason};
-    replay_cursor(s, &page->at, &page->gap.from);
+    page->gap.reason = reason;
+    page->gap.counted = false;
+    page->gap.missed = 0;
+    replay_cursor(s, from, &page->snapshot, &page->gap.from);
+}
+
+void replay_gap_extend(struct replay_page *page)
+{
+    const struct subscription *s = page->representative->subscription;
+
+    replay_cursor(s, &page->at, &page->snapshot, &page->gap.to);
+}
+
+void replay_gap_add(struct replay_page *page,
+                    const struct vector *to,
+                    const char *reason)
+{
+    open_gap(page, &page->at, reason);
     replay_gap_pass(page, to);
-    replay_cursor(s, &page->at, &page->gap.to);
+    replay_gap_extend(page);
 }
 
 bool replay_gap_fits(const struct replay_page *page)
@@ -75,10 +92,8 @@ void replay_gap_check(const struct shard *shard, struct replay_page *page)
     struct vector wide;
 
     if (scope_check_decide(&reader, &page->at, &from)) {
-        page->gapped = true;
-        page->gap = (struct answer_gap){.reason = "retention"};
-        replay_cursor(s, &from, &page->gap.from);
-        replay_cursor(s, &page->at, &page->gap.to);
+        open_gap(page, &from, "retention");
+        replay_gap_extend(page);
     }
 
     /* A seek can end before the cursor, so a short page would repeat for as
@@ -88,7 +103,6 @@ void replay_gap_check(const struct shard *shard, struct replay_page *page)
         return;
     }
     vector_copy(&wide, &page->at);
-    cursor_flatten(&wide, false);
     scope_widen(s->scope, &shard->fanout->vector, &wide);
     page->next.place =
         smaller(page->next.place, lookup->seek(lookup->context, &wide));
@@ -207,15 +221,13 @@ void replay_gap_beyond(const struct shard *shard, struct replay_page *page)
                                  *e,
                                  replay->began_ms + SCOPE_CHECK_FRESH_MS)) {
             if (!page->gapped) {
-                page->gapped = true;
-                page->gap = (struct answer_gap){.reason = "retention"};
-                replay_cursor(s, &page->at, &page->gap.from);
+                open_gap(page, &page->at, "retention");
             }
             e->sequence = have;
         }
     }
     if (page->gapped) {
-        replay_cursor(s, &page->at, &page->gap.to);
+        replay_gap_extend(page);
     }
 }
 
@@ -327,7 +339,7 @@ static void add_lost(const struct shard *shard, struct replay_page *page)
     lookup->low_water(lookup->context, subscription_channel(s), &low);
     replay_gap_add(page, &low, "retention");
     replay_gap_shed(shard, &page->at);
-    replay_cursor(s, &page->at, &page->gap.to);
+    replay_gap_extend(page);
 }
 
 uint64_t replay_gap_early(const struct shard *shard,

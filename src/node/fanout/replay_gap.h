@@ -37,6 +37,9 @@ void replay_gap_add(struct replay_page *page,
                     const struct vector *to,
                     const char *reason);
 
+/* Let the page's gap end where its members' cursor is now. */
+void replay_gap_extend(struct replay_page *page);
+
 /* Whether a gap may still come; one behind what the page has is for the next
  * page, which begins with it. */
 bool replay_gap_fits(const struct replay_page *page);

@@ -8,9 +8,11 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_cursor.h"
 #include "src/node/fanout/replay_gap.h"
 #include "src/node/fanout/replay_state.h"
 #include "src/node/fanout/replay_trace.h"
+#include "src/node/fanout/subscriber.h"
 #include "src/node/scope/downtime.h"
 
 /* So much is a write worth, however short. */
@@ -39,7 +41,7 @@ static void go_on(struct replay *replay, const struct replay_page *page)
 {
     const struct shard *shard = replay->subscription->client->shard;
 
-    replay_advance(replay, &page->next, &page->at);
+    replay_advance(replay, page);
     list_remove(&replay->node);
     if (page->barred) {
         replay->allowed_place = 0;
@@ -58,10 +60,12 @@ static bool tell_live(struct replay *replay, const struct replay_page *page)
 {
     struct subscription *s = replay->subscription;
     bool walked = s->client->shard->fanout->place >= replay->stored_place;
+    struct cursor cursor;
 
     if (page->finished || (walked && page->next.place > replay->stored_place)) {
         replay->tells_live = false;
-        s->format->caught_up(s, &page->at);
+        s->format->caught_up(
+            s, replay_cursor(s, &page->at, &page->snapshot, &cursor));
     }
     return walked;
 }
@@ -78,7 +82,7 @@ static void give_one(struct replay *replay,
     bool present = page->next.place > page->until_place;
 
     if (s->finished) {
-        s->format->finish(s, now, replay->at, ANSWER_STREAM_FINISHED);
+        s->format->finish(s, now, ANSWER_STREAM_FINISHED);
         return;
     }
     if (replay_mode_is_back(page->mode)) {
@@ -88,7 +92,7 @@ static void give_one(struct replay *replay,
             replay_trace_found(s, page->next.place, &page->at);
         }
         if (found && s->format->begun != NULL) {
-            s->format->begun(s, &page->at);
+            s->format->begun(s, &page->at, &page->snapshot);
         }
         if (page->older) {
             s->format->older(s, &page->at);
@@ -274,7 +278,8 @@ size_t replay_give(struct shard *shard,
     check(page->group != NULL);
     shard_count(shard, replay_pages, 1);
     if (r->ahead &&
-        downtime_covers(&shard->options, &shard->fanout->vector, r->at)) {
+        downtime_covers(
+            &shard->options, &shard->fanout->vector, r->at, r->snapshot)) {
         fail(page->group, now, PROBLEM_CURSOR_UNKNOWN);
     } else if (read->failed || (back && !take_back(shard, page, read))) {
         fail(page->group, now, PROBLEM_STORAGE_READ);

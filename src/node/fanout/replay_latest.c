@@ -23,7 +23,7 @@ static void find_known(const struct shard *shard, struct replay_page *page)
     lookup->low_water(lookup->context, bytes_of(NULL, 0), &origins);
     vector_merge(&origins, &shard->fanout->vector);
     vector_copy(&page->known, &page->at);
-    cursor_flatten(&page->known, true);
+    vector_merge(&page->known, &page->snapshot);
     scope_widen(
         page->representative->subscription->scope, &origins, &page->known);
 }
@@ -86,9 +86,9 @@ static void reset(struct shard *shard, struct replay_page *page)
     page->next.wait = (struct replay_wait){0};
     page->next.place = 1;
     scope_narrow(s->scope, &f->vector, &page->known, &page->at);
-    cursor_make_second(&page->at);
-    vector_copy(&page->gap.to.at, &page->at);
-    origin_table_cursor(&f->deliveries.origins, &page->gap.to);
+    replay_find_snapshot_vectors(&page->at, &page->snapshot);
+    page->gap.to.at.count = 0;
+    origin_table_cursor(&f->deliveries.origins, &page->snapshot, &page->gap.to);
     replay_ended_stamp(s, &page->gap.to);
     find_known(shard, page);
 }
@@ -181,7 +181,8 @@ static void advance(const struct shard *shard, struct replay_page *page)
     struct vector passed;
 
     if (page->next.place > page->next.horizon) {
-        cursor_flatten(&page->at, true);
+        vector_merge(&page->at, &page->snapshot);
+        page->snapshot.count = 0;
     }
     if (page->next.place > f->place) {
         replay_gap_pass(page, &f->vector);

@@ -7,8 +7,10 @@
  * next round ends where the shard has walked to meanwhile.
  *
  * A *snapshot* is a round from the first place that leaves out removals. While
- * it lasts, the cursor has a second vector (CURSOR_SNAPSHOT): the reader needs
- * no removal that this covers, on any node.
+ * it lasts, the reader has the vector `snapshot` beside its position, also in
+ * its cursors (proto/appsync/cursor.h). That covers the events that the node
+ * had when the snapshot began, and the reader needs no removal among them, on
+ * any node. At the end of the round it is merged into the position.
  *
  * A reader is *reset* if it lacks a removal that the log has forgotten, or if
  * its cursor stays ahead of this node, whose values it might have replaced

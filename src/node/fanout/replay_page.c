@@ -59,6 +59,7 @@ static void begin(struct shard *shard,
     page->mode = representative->position.mode;
     page->next = representative->position;
     vector_copy(&page->at, representative->at);
+    vector_copy(&page->snapshot, representative->snapshot);
     page->mark = delivery_mark(&shard->fanout->deliveries);
     page->bytes = 0;
     page->count = 0;
@@ -109,7 +110,8 @@ static size_t most_overhead(const struct shard *shard,
 
     scope_narrow(
         s->scope, &shard->fanout->vector, &shard->fanout->vector, &cursor);
-    return delivery_page_overhead(s, &cursor) + CHANNEL_NAME_BYTES_MAX + 64;
+    return delivery_page_overhead(s, cursor.count) + CHANNEL_NAME_BYTES_MAX +
+           64;
 }
 
 static void request_back(const struct shard *shard,
@@ -138,6 +140,7 @@ INLINE_NEVER bool replay_page_next(struct shard *shard,
     struct replay_page *page = &shard->replays->page;
     struct replay_group *group = replay_queue_next(&shard->replays->queue);
     const struct replay *representative;
+    size_t overhead;
 
     check(page->group == NULL);
     if (group == NULL) {
@@ -145,6 +148,8 @@ INLINE_NEVER bool replay_page_next(struct shard *shard,
     }
     begin(shard, page, group);
     representative = page->representative;
+    overhead = delivery_page_overhead(representative->subscription,
+                                      page->at.count + page->snapshot.count);
     *ret =
         (struct log_page_request){.subscription = representative->subscription,
                                   .position = page->next,
@@ -156,8 +161,7 @@ INLINE_NEVER bool replay_page_next(struct shard *shard,
                                   .erasures = pending_erasures(shard),
                                   .count_max = page->count_max,
                                   .bytes_max = page->bytes_max,
-                                  .event_bytes = delivery_page_overhead(
-                                      representative->subscription, &page->at)};
+                                  .event_bytes = overhead};
     ret->cursors = ret->subscription->format->cursors;
     if (replay_mode_is_back(page->mode)) {
         request_back(shard, page, ret);
@@ -197,7 +201,7 @@ static void add_window_gap(const struct shard *shard,
          * events, so both make one gap. */
         if (!missed->exact && !missed->erased) {
             replay_gap_pass(page, &missed->to);
-            replay_cursor(replay->subscription, &page->at, &page->gap.to);
+            replay_gap_extend(page);
             page->next.place = larger(page->next.place, missed->place + 1);
         }
         page->ended = true;
@@ -271,7 +275,7 @@ static bool add_missed(struct replay_page *page,
                         record->state != EVENT_GONE_BEFORE;
     page->gap.missed++;
     (void)vector_raise(&page->at, record->origin, record->sequence);
-    replay_cursor(page->representative->subscription, &page->at, &page->gap.to);
+    replay_gap_extend(page);
     return true;
 }
 
@@ -307,10 +311,11 @@ static void add_event(struct shard *shard,
 
     if (wanted &&
         (s->scope != NULL || (s->latest && shard->replays->ended.in_cursors))) {
-        replay_cursor(s, &page->at, &cursor);
+        replay_cursor(s, &page->at, &page->snapshot, &cursor);
     } else if (wanted) {
         vector_copy(&cursor.at, &page->at);
-        origin_table_cursor(&shard->fanout->deliveries.origins, &cursor);
+        origin_table_cursor(
+            &shard->fanout->deliveries.origins, &page->snapshot, &cursor);
     }
     page->bytes += delivery_page_add(
         &shard->fanout->deliveries,

@@ -48,6 +48,10 @@ struct replay_page {
     uint64_t oldest_ms;  /* the lowest time of its values; 0 if it has damage */
     struct vector known; /* they need no removal that this covers */
 
+    /* The vector of the snapshot that its members are within once they have had
+     * the page. It is empty if there is none, and so in every other replay. */
+    struct vector snapshot;
+
     struct replay_trace_passes passes;
     uint64_t passed_count; /* `count` at the last of those */
 };

@@ -5,7 +5,6 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/inlining.h"
-#include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
@@ -23,7 +22,7 @@
 #define PAGE_BYTES_MAX ((uint64_t)256 << 10)
 
 #define KEY_BYTES_MAX                                       \
-    (sizeof(struct group_key) + 2 * sizeof(struct vector) + \
+    (sizeof(struct group_key) + 3 * sizeof(struct vector) + \
      SUBSCRIPTION_TOPICS_BYTES_MAX)
 
 /* What a page depends on beside its channels and the cursor. */
@@ -132,6 +131,8 @@ static struct bytes key_of(struct replay_queue *queue,
     buffer_clear(&queue->key);
     buffer_append(&queue->key, bytes_of(&key, sizeof(key)));
     buffer_append(&queue->key, bytes_of(replay->at, vector_bytes(replay->at)));
+    buffer_append(&queue->key,
+                  bytes_of(replay->snapshot, vector_bytes(replay->snapshot)));
     if (replay->before != NULL) {
         buffer_append(&queue->key,
                       bytes_of(replay->before, vector_bytes(replay->before)));
@@ -207,7 +208,7 @@ bool replay_queue_is_ahead(const struct replay *replay)
     struct vector known;
 
     vector_copy(&known, replay->at);
-    cursor_flatten(&known, true);
+    vector_merge(&known, replay->snapshot);
     return !scope_covers(s->scope, &s->client->shard->fanout->vector, &known);
 }
 

@@ -30,7 +30,7 @@ static void wake(const struct wakeup *w, const struct topic *topic)
 
         if (s->latest && client_subscribes(s->client) &&
             (s->incomplete || !w->only_incomplete)) {
-            memset(&start, 0, offsetof(struct replay_start, at.entries));
+            replay_find_clear(&start);
             start.position.place = w->fanout->place + 1;
             vector_copy(&start.at, &w->fanout->vector);
             replay_begin(s, &start);

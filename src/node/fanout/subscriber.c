@@ -243,6 +243,8 @@ void subscriber_check(const struct client *client)
             check(!s->suspended || r->allowed_place != 0 ||
                   list_empty(&r->node));
             check(!r->parked || (s->suspended && list_empty(&r->wait_node)));
+            check(r->snapshot->count == 0 ||
+                  (s->latest && !s->format->unscoped));
             replay_position_check(&r->position);
         }
     }

@@ -169,11 +169,13 @@ static void progress(struct subscription *s, const struct cursor *cursor)
         delivery_output(s->client), cursor, s->client->event_source);
 }
 
-static void begun(struct subscription *s, const struct vector *at)
+static void begun(struct subscription *s,
+                  const struct vector *at,
+                  const struct vector *snapshot)
 {
     struct cursor cursor;
 
-    progress(s, replay_cursor(s, at, &cursor));
+    progress(s, replay_cursor(s, at, snapshot, &cursor));
 }
 
 static bool gap(struct subscription *s,
@@ -204,17 +206,13 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
     client_leave(c, now);
 }
 
-static void caught_up(struct subscription *s, const struct vector *at)
+static void caught_up(struct subscription *s, const struct cursor *cursor)
 {
-    struct cursor cursor;
-
-    answer_stream_live(delivery_output(s->client),
-                       replay_cursor(s, at, &cursor));
+    answer_stream_live(delivery_output(s->client), cursor);
 }
 
 static void finish(struct subscription *s,
                    struct moment now,
-                   const struct vector *at,
                    enum answer_stream outcome)
 {
     struct client *c = s->client;
@@ -222,7 +220,7 @@ static void finish(struct subscription *s,
 
     (void)now;
     answer_stream_finished(
-        delivery_output(c), replay_cursor(s, at, &cursor), outcome);
+        delivery_output(c), replay_cursor_now(s, &cursor), outcome);
     connection_record_end(c, CONNECTION_END_STREAM, 0);
     connection_event_goodbye(c, 1000, bytes_text("the stream has ended"));
     client_finish(c);
@@ -378,7 +376,7 @@ static void begin(struct client *c,
         isolation(c);
     }
     if (start->position.mode != REPLAY_MODE_LAST) {
-        begun(s, &start->at);
+        begun(s, &start->at, &start->snapshot);
     }
     if (request->options.until_end) {
         stream_end_begin(s);
@@ -428,7 +426,7 @@ bool event_stream_retry(struct client *client,
                         struct moment now,
                         enum problem problem)
 {
-    struct stream_request request = {.client = client};
+    struct stream_request request;
 
     if (!problem_is_transient(problem) || !is_returning(client) ||
         stream_request_read(client, &request) != PROBLEM_NONE ||
@@ -458,7 +456,7 @@ static enum problem refuse(const struct stream_request *request,
 enum problem event_stream_open(struct client *client, struct moment now)
 {
     struct shard *shard = client->shard;
-    struct stream_request request = {.client = client, .pattern_count = 0};
+    struct stream_request request;
     struct replay_start start;
     enum problem problem = stream_request_read(client, &request);
 

@@ -76,7 +76,7 @@ struct history_request {
     uint64_t wait_s;
     struct stream_options options;
     struct bytes before; /* in the shard's text; without data if absent */
-    struct replay_request begin;
+    struct replay_request begin; /* last, because its cursor is not cleared */
 };
 
 static enum problem take_number(struct bytes value,
@@ -126,8 +126,12 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
 static enum problem read_query(struct client *c,
                                struct history_request *request)
 {
-    enum problem problem = http_query_read(c, &request->begin, take, request);
+    enum problem problem;
 
+    memset(request, 0, offsetof(struct history_request, begin.after));
+    request->client = c;
+    request->limit = EVENTS_INITIAL;
+    problem = http_query_read(c, &request->begin, take, request);
     if (problem != PROBLEM_NONE || request->pattern.len == 0) {
         return problem != PROBLEM_NONE ? problem : PROBLEM_QUERY_MALFORMED;
     }
@@ -246,20 +250,20 @@ static void dropped(struct subscription *s)
     free(h);
 }
 
-/* Answer with what it has; `at`: the cursor behind that. */
+/* Answer with what it has; `next`: the cursor behind that. */
 static void answer_with(struct client *client,
                         struct moment now,
-                        const struct vector *at,
+                        struct cursor *next,
                         struct answer_page page)
 {
     struct history *h = client->history;
-    struct cursor next;
     struct cursor previous;
 
-    page.next = replay_cursor(h->subscription, at, &next);
-    next.ended = h->ended;
+    next->ended = h->ended;
+    page.next = next;
     if (h->previous != NULL) {
-        page.previous = replay_cursor(h->subscription, h->previous, &previous);
+        page.previous = replay_cursor(
+            h->subscription, h->previous, &cursor_no_snapshot, &previous);
     }
     page.gap = h->gap;
     answer_history_end(&h->body, &page);
@@ -267,25 +271,29 @@ static void answer_with(struct client *client,
     leave(client, now, PROBLEM_NONE, buffer_view(&h->body));
 }
 
-static void answer(struct client *client,
-                   struct moment now,
-                   const struct vector *at,
-                   bool more)
+/* The same where its subscription is, which is before a page in progress. */
+static void answer(struct client *client, struct moment now, bool more)
 {
+    struct cursor next;
+
     if (more && client->history->backward) {
         /* A record was repaired after the events were counted. */
         leave(client, now, PROBLEM_BUSY, bytes_of(NULL, 0));
     } else {
-        answer_with(client, now, at, (struct answer_page){.more = more});
+        replay_cursor_now(client->history->subscription, &next);
+        answer_with(client, now, &next, (struct answer_page){.more = more});
     }
 }
 
 static void finish(struct subscription *s,
                    struct moment now,
-                   const struct vector *at,
                    enum answer_stream outcome)
 {
-    answer_with(s->client, now, at, (struct answer_page){.outcome = outcome});
+    struct cursor next;
+
+    replay_cursor_now(s, &next);
+    answer_with(
+        s->client, now, &next, (struct answer_page){.outcome = outcome});
 }
 
 static bool is_erasure(const struct answer_gap *gap)
@@ -311,7 +319,7 @@ static bool gap(struct subscription *s,
 
     if (h->count > 0 && !h->backward &&
         (h->full || !erased || (h->gap != NULL && !is_erasure(h->gap)))) {
-        answer(s->client, now, s->replay->at, true);
+        answer(s->client, now, true);
         return false;
     }
     if (h->gap != NULL) {
@@ -342,10 +350,10 @@ static bool page_end(struct subscription *s,
     const struct fanout *f = s->client->shard->fanout;
     const struct replays *all = s->client->shard->replays;
     bool waits = h->deadline_ms != 0 && !h->begun && h->gap == NULL;
-    struct vector behind;
+    struct cursor next;
 
     if (h->more) {
-        answer(s->client, now, s->replay->at, true);
+        answer(s->client, now, true);
         return false;
     }
     h->rate.amount = all->page.bytes;
@@ -368,14 +376,15 @@ static bool page_end(struct subscription *s,
     if (!present || (waits && !s->client->peer_done)) {
         return true;
     }
-    vector_copy(&behind, at);
+    vector_copy(&next.at, at);
     if (!s->latest) {
-        vector_merge(&behind, h->backward ? s->replay->before : &f->vector);
+        vector_merge(&next.at, h->backward ? s->replay->before : &f->vector);
     }
     if (!h->backward) {
-        replay_gap_shed(s->client->shard, &behind);
+        replay_gap_shed(s->client->shard, &next.at);
     }
-    answer(s->client, now, &behind, false);
+    replay_cursor(s, &next.at, &all->page.snapshot, &next);
+    answer_with(s->client, now, &next, (struct answer_page){0});
     return false;
 }
 
@@ -407,10 +416,7 @@ void history_timeout(struct client *client, struct moment now)
         replay_ended_update(
             &client->shard->replays->ended, NULL, &client->history->ended);
     }
-    answer(client,
-           now,
-           replay != NULL ? replay->at : &client->shard->fanout->vector,
-           replay != NULL && client->history->count > 0);
+    answer(client, now, replay != NULL && client->history->count > 0);
 }
 
 void history_input_ended(struct client *client, struct moment now)
@@ -465,12 +471,16 @@ static void begin(struct client *client,
     if (h->backward) {
         bool fits = owner_charge(client, &grant->terms, BEFORE_BYTES_MAX);
         size_t bytes = fits ? BEFORE_BYTES_MAX : BEFORE_BYTES_MAX / 12;
+        struct vector snapshot;
 
         if (s->scope != NULL) {
             vector_copy(&before, &start->at);
         } else {
-            (void)origin_table_expand(
-                shard->options.registry, &request->begin.after, &before);
+            (void)origin_table_expand(shard->options.registry,
+                                      &request->begin.after,
+                                      &before,
+                                      &snapshot);
+            vector_merge(&before, &snapshot);
         }
         scope_check_drop(&shard->options, s->scope, &h->had, &before);
         replay_find_before(&shard->options, &before, h->limit, bytes, start);
@@ -491,8 +501,7 @@ static void begin(struct client *client,
 
 enum problem history_open(struct client *client, struct moment now)
 {
-    struct history_request request = {.client = client,
-                                      .limit = EVENTS_INITIAL};
+    struct history_request request;
     struct authorization auth;
     struct replay_start start;
     enum problem problem = read_query(client, &request);

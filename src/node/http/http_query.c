@@ -49,11 +49,13 @@ enum problem http_query_channel(struct client *client,
                                 enum right right,
                                 struct channel_name *ret)
 {
-    struct replay_request unused = {.kind = REPLAY_NONE};
-    enum problem problem = http_query_read(client, &unused, NULL, NULL);
+    struct replay_request unused;
+    enum problem problem;
     struct bytes rest = http_request_query(client->request);
     struct bytes text = {0};
 
+    unused.kind = REPLAY_NONE; /* an initializer would fill its cursor */
+    problem = http_query_read(client, &unused, NULL, NULL);
     *ret = (struct channel_name){0};
     while (problem == PROBLEM_NONE &&
            http_query_next(client, &rest, "channel", &text)) {

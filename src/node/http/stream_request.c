@@ -154,7 +154,7 @@ static enum problem read_last_event_id(struct client *c,
         request->ended = request->options.until_end;
     }
     if (id.len > 0) {
-        request->begin = (struct replay_request){.kind = REPLAY_NONE};
+        request->begin.kind = REPLAY_NONE;
         (void)replay_request_take(
             bytes_text("after"), id, &request->begin, &problem);
     }
@@ -164,8 +164,11 @@ static enum problem read_last_event_id(struct client *c,
 enum problem stream_request_read(struct client *client,
                                  struct stream_request *request)
 {
-    enum problem problem = read_query(client, request);
+    enum problem problem;
 
+    memset(request, 0, offsetof(struct stream_request, begin.after));
+    request->client = client;
+    problem = read_query(client, request);
     return problem != PROBLEM_NONE ? problem
                                    : read_last_event_id(client, request);
 }

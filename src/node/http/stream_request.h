@@ -24,7 +24,6 @@ struct stream_request {
     const struct grant *grants[SUBSCRIPTION_PATTERNS_MAX];
     const struct grant *grant; /* the last of those */
     size_t pattern_count;
-    struct replay_request begin;
     struct stream_options options;
     enum stream_format format;
     char name[STREAM_NAME_BYTES_MAX + 1]; /* of its messages; may be empty */
@@ -36,10 +35,10 @@ struct stream_request {
     struct bytes channel; /* the last one, as it was sent */
     struct bytes presence;
     struct bytes sent_name;
+    struct replay_request begin; /* last, because its cursor is not cleared */
 };
 
-/* `request` is zeroed, but for its client. Its grants are left to the caller.
- */
+/* Set `request` from the client's HTTP request, except for its grants. */
 enum problem stream_request_read(struct client *client,
                                  struct stream_request *request);
 

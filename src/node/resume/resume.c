@@ -8,7 +8,6 @@
 #include "base/larger.h"
 #include "cluster/resume/resume_lookup.h"
 #include "cluster/resume/resume_store.h"
-#include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
@@ -65,10 +64,8 @@ static bool start_resumed(const struct subscription *s,
     bool snapshot =
         s->latest &&
         (shard->options.clustered || claim->age != RESUME_RECORD_VALID ||
-         claim->takes_sibling || claim->may_lack_values ||
-         cursor_in_snapshot(confirmed));
+         claim->takes_sibling || claim->may_lack_values);
 
-    cursor_flatten(confirmed, true);
     if (!snapshot && claim->may_be_new) {
         if (vector_covers(confirmed, &start->at)) {
             return true;
@@ -120,10 +117,10 @@ static bool follows_mark(const struct resume_entry *e)
 
 static void track(struct subscription *s,
                   const struct resume_claim *claim,
-                  const struct vector *at)
+                  const struct replay_start *start)
 {
     struct shard *shard = s->client->shard;
-    struct resume_entry *e = resume_entry_new(s, at);
+    struct resume_entry *e = resume_entry_new(s, start);
     bool replaces = claim->age != RESUME_RECORD_MISSING;
     uint64_t weak = replaces ? 0 : resume_weak_claim(claim);
     const char *limit;
@@ -187,7 +184,7 @@ static void proceed(struct subscription *s,
          * bring it back to that gap. */
         s->replay->resumed = true;
     }
-    track(s, claim, &start->at);
+    track(s, claim, start);
 }
 
 static size_t bytes_of_start(const struct replay_start *start)
@@ -200,6 +197,7 @@ void resume_begin(struct subscription *s,
                   struct replay_start *start)
 {
     struct client *c = s->client;
+    size_t bytes = bytes_of_start(start);
     struct resume_claim *kept;
 
     resume_round_start(c->shard);
@@ -210,10 +208,13 @@ void resume_begin(struct subscription *s,
         return;
     }
     start->position.wait = replay_wait_now(s, start->stored_place);
-    kept = alloc_raw(sizeof(*kept) + bytes_of_start(start));
+    kept = alloc_raw(sizeof(*kept) + bytes + vector_bytes(&start->snapshot));
     *kept = *claim;
     kept->subscription = s;
-    kept->start = memcpy(kept + 1, start, bytes_of_start(start));
+    kept->start = memcpy(kept + 1, start, bytes);
+    kept->snapshot = memcpy((char *)(kept + 1) + bytes,
+                            &start->snapshot,
+                            vector_bytes(&start->snapshot));
     subscriber_suspend(s, SUSPEND_LOOKUP);
     list_push_back(&hold(c, RESUME_LOOKUP_MS + RESUME_SAVING_MS_MAX)->claims,
                    &kept->node);
@@ -235,6 +236,7 @@ static void finish_lookups(struct resume_session *session)
         list_remove(node);
         check(claim->subscription->suspended & SUSPEND_LOOKUP);
         memcpy(&start, claim->start, bytes_of_start(claim->start));
+        vector_copy(&start.snapshot, claim->snapshot);
         proceed(claim->subscription, claim, &start);
         subscriber_continue(claim->subscription, SUSPEND_LOOKUP);
         free(claim);

@@ -197,6 +197,7 @@ bool resume_claim_find(struct resume_claim *claim,
 {
     const struct shard *shard = c->shard;
     struct resume_record barrier;
+    struct vector snapshot;
 
     if (claim->barrier.principal != 0 &&
         resume_record_get(
@@ -209,11 +210,8 @@ bool resume_claim_find(struct resume_claim *claim,
         if (claim->by_value && resume_entry_uses(c, claim->keys[i])) {
             continue;
         }
-        claim->age = resume_record_get(shard->options.resumes,
-                                       shard->now.wall_ms,
-                                       claim->keys[i],
-                                       &claim->earlier,
-                                       ret_at);
+        claim->age = resume_entry_load(
+            shard, claim->keys[i], &claim->earlier, ret_at, &snapshot);
         if (claim->provided &&
             claim->earlier.claim == resume_weak_claim(claim) &&
             claim->earlier.owner == shard->resumes->owner) {
@@ -224,6 +222,10 @@ bool resume_claim_find(struct resume_claim *claim,
             claim->age = RESUME_RECORD_MISSING;
         }
         if (claim->age != RESUME_RECORD_MISSING) {
+            if (snapshot.count > 0) { /* it gets a new one */
+                claim->may_lack_values = true;
+                vector_merge(ret_at, &snapshot);
+            }
             return claim->age == RESUME_RECORD_VALID;
         }
     }

@@ -19,11 +19,13 @@
 
 #define NOT_LIVE UINT64_MAX
 
-struct resume_position *resume_entry_position(const struct vector *at)
+struct resume_position *resume_entry_position(const struct vector *at,
+                                              const struct vector *snapshot)
 {
     struct resume_position *p = alloc_raw(sizeof(*p));
 
-    *p = (struct resume_position){.references = 1, .at = vector_compact(at)};
+    p->references = 1;
+    p->at = cursor_compact(at, snapshot, &p->snapshot);
     return p;
 }
 
@@ -42,7 +44,7 @@ void resume_entry_unref(struct resume_position *p)
 }
 
 struct resume_entry *resume_entry_new(struct subscription *s,
-                                      const struct vector *at)
+                                      const struct replay_start *start)
 {
     struct resume_entry *e = alloc_zero(sizeof(*e));
 
@@ -51,7 +53,7 @@ struct resume_entry *resume_entry_new(struct subscription *s,
     e->client = s->client;
     e->subscription = s;
     e->scope = scope_ref(s->scope);
-    e->confirmed = resume_entry_position(at);
+    e->confirmed = resume_entry_position(&start->at, &start->snapshot);
     e->probed_place = s->replay == NULL ? s->after_place : NOT_LIVE;
     return e;
 }
@@ -72,12 +74,22 @@ bool resume_entry_covers(const struct resume_entry *e,
                          const struct resume_position *p)
 {
     return e->confirmed == p ||
-           (!cursor_in_snapshot(e->confirmed->at) &&
+           (e->confirmed->snapshot->count == 0 &&
             scope_covers(e->scope, e->confirmed->at, p->at));
 }
 
-/* A subscription can start ahead of its shard, and must not move back. Only the
- * second vector of a snapshot goes, when that has ended. */
+/* Whether `p` is at least as far as a reader with these two vectors. */
+static bool reaches(const struct resume_entry *e,
+                    const struct resume_position *p,
+                    const struct vector *at,
+                    const struct vector *snapshot)
+{
+    return scope_covers(e->scope, p->at, at) &&
+           (snapshot->count == 0 || vector_covers_nodes(p->snapshot, snapshot));
+}
+
+/* A subscription can start ahead of its shard, and must not move back. The
+ * vector of its snapshot is simply the latest: empty, when that has ended. */
 static void confirm(struct resume_entry *e, struct resume_position *p)
 {
     struct resume_position *old = e->confirmed;
@@ -86,30 +98,35 @@ static void confirm(struct resume_entry *e, struct resume_position *p)
     if (old == p) {
         return;
     }
-    e->moved |= !scope_covers(e->scope, old->at, p->at);
-    if (scope_covers(e->scope, p->at, old->at)) {
+    e->moved |= !reaches(e, old, p->at, p->snapshot);
+    if (reaches(e, p, old->at, old->snapshot)) {
         e->confirmed = resume_entry_ref(p);
     } else {
-        vector_copy(&both, old->at);
-        if (cursor_in_snapshot(old->at) && !cursor_in_snapshot(p->at)) {
-            cursor_flatten(&both, false);
+        if (old->snapshot->count > 0 && p->snapshot->count == 0) {
             e->moved = true;
         }
+        vector_copy(&both, old->at);
         vector_merge(&both, p->at);
-        e->confirmed = resume_entry_position(&both);
+        e->confirmed = resume_entry_position(&both, p->snapshot);
     }
     resume_entry_unref(old);
 }
 
+/* A snapshot's vector keeps its origins, so that it still shows that the client
+ * lacks values. It covers no more than the floor then. */
 void resume_entry_rewind(struct resume_entry *e)
 {
+    const struct vector *walked = &e->client->shard->fanout->vector;
     struct vector at;
+    struct vector snapshot;
 
     e->client->shard->resumes->calm = false;
     vector_copy(&at, e->confirmed->at);
-    vector_limit(&at, &e->client->shard->fanout->vector);
+    vector_limit(&at, walked);
+    vector_copy(&snapshot, e->confirmed->snapshot);
+    vector_cap(&snapshot, vector_get(walked, VECTOR_FLOOR));
     resume_entry_unref(e->confirmed);
-    e->confirmed = resume_entry_position(&at);
+    e->confirmed = resume_entry_position(&at, &snapshot);
     if (resume_entry_owns(e)) {
         resume_entry_write(e, RESUME_RECORD_LAGS);
     }
@@ -131,7 +148,7 @@ bool resume_entry_probe(struct resume_entry *e,
         return false;
     }
     if (replay != NULL &&
-        scope_covers(e->scope, e->confirmed->at, replay->at)) {
+        reaches(e, e->confirmed, replay->at, replay->snapshot)) {
         return false;
     }
     if (e->probe_count == RESUME_ENTRY_PROBES_MAX) {
@@ -140,9 +157,9 @@ bool resume_entry_probe(struct resume_entry *e,
         }
         resume_entry_unref(e->probes[--e->probe_count]);
     }
-    e->probes[e->probe_count] = replay == NULL
-                                    ? resume_entry_ref(walked)
-                                    : resume_entry_position(replay->at);
+    e->probes[e->probe_count] =
+        replay == NULL ? resume_entry_ref(walked)
+                       : resume_entry_position(replay->at, replay->snapshot);
     e->pings[e->probe_count++] = ping;
     e->probed_place = replay == NULL ? s->after_place : NOT_LIVE;
     return true;
@@ -292,6 +309,32 @@ const char *resume_entry_admit(struct resume_entry *e)
     return limit;
 }
 
+void resume_entry_store(const struct shard *shard,
+                        const struct resume_record *record,
+                        const struct vector *at,
+                        const struct vector *snapshot)
+{
+    struct vector list;
+
+    cursor_join(at, snapshot, &list);
+    resume_record_put(shard->options.resumes, record, &list);
+}
+
+enum resume_record_age resume_entry_load(const struct shard *shard,
+                                         struct resume_key key,
+                                         struct resume_record *ret,
+                                         struct vector *ret_at,
+                                         struct vector *ret_snapshot)
+{
+    enum resume_record_age age;
+
+    ret_at->count = 0; /* a key without a record leaves it unchanged */
+    age = resume_record_get(
+        shard->options.resumes, shard->now.wall_ms, key, ret, ret_at);
+    cursor_split(ret_at, ret_snapshot);
+    return age;
+}
+
 void resume_entry_write(struct resume_entry *e, enum resume_record_state state)
 {
     const struct shard *shard = e->client->shard;
@@ -301,6 +344,6 @@ void resume_entry_write(struct resume_entry *e, enum resume_record_state state)
     e->record.state = state;
     e->record.written_ms = shard->now.wall_ms;
     e->moved = false;
-    resume_record_put(shard->options.resumes, &e->record, &at);
+    resume_entry_store(shard, &e->record, &at, e->confirmed->snapshot);
     shard_count(shard, resume_writes, 1);
 }

@@ -9,6 +9,7 @@
 #include "cluster/resume/resume_record.h"
 
 struct client;
+struct replay_start;
 struct scope;
 struct shard;
 struct subscription;
@@ -30,10 +31,12 @@ enum resume_entry_crowded {
     RESUME_ENTRY_CROWDED_USER,
 };
 
-/* An immutable vector. Subscriptions that keep up share one. */
+/* How far a client has read. It is immutable, and subscriptions that keep up
+ * share one. Its vectors are made by cursor_compact(). */
 struct resume_position {
     size_t references;
-    struct vector *at; /* compact */
+    struct vector *at;
+    const struct vector *snapshot; /* empty unless the client is within one */
 };
 
 struct resume_entry {
@@ -58,14 +61,15 @@ struct resume_entry {
 
 /* A new position with one reference, another reference, and one less. The last
  * accepts NULL. */
-struct resume_position *resume_entry_position(const struct vector *at);
+struct resume_position *resume_entry_position(const struct vector *at,
+                                              const struct vector *snapshot);
 struct resume_position *resume_entry_ref(struct resume_position *p);
 void resume_entry_unref(struct resume_position *p);
 
-/* The entry of a subscription that starts at `at`. The caller links it, and
+/* The entry of a subscription that begins at `start`. The caller links it, and
  * sets its record. */
 struct resume_entry *resume_entry_new(struct subscription *s,
-                                      const struct vector *at);
+                                      const struct replay_start *start);
 void resume_entry_free(struct resume_entry *e); /* and unlink it */
 
 /* Note how far the subscription has been sent events. `walked` is the shard's
@@ -115,6 +119,19 @@ const char *resume_entry_limit(const struct shard *shard, uint64_t principal);
 /* The same for an entry without a record, which is `unprotected` unless the
  * result is NULL. */
 const char *resume_entry_admit(struct resume_entry *e);
+
+/* As resume_record_put() and resume_record_get(). A record has one list of
+ * entries for a position and the vector of its snapshot (cursor_join()), so a
+ * shard writes and reads positions only with these two. */
+void resume_entry_store(const struct shard *shard,
+                        const struct resume_record *record,
+                        const struct vector *at,
+                        const struct vector *snapshot);
+enum resume_record_age resume_entry_load(const struct shard *shard,
+                                         struct resume_key key,
+                                         struct resume_record *ret,
+                                         struct vector *ret_at,
+                                         struct vector *ret_snapshot);
 
 /* Write its record, with the confirmed position. */
 void resume_entry_write(struct resume_entry *e, enum resume_record_state state);

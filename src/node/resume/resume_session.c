@@ -38,7 +38,7 @@ struct resume_position *resume_session_walked(struct shard *shard)
     if (t->walked == NULL || t->walked->at->count != at->count ||
         memcmp(t->walked->at, at, vector_bytes(at)) != 0) {
         resume_entry_unref(t->walked);
-        t->walked = resume_entry_position(at);
+        t->walked = resume_entry_position(at, &cursor_no_snapshot);
     }
     return t->walked;
 }
@@ -163,8 +163,8 @@ static void provide(struct resume_claim *claim)
     struct resume_record record;
 
     if (!claim->provided && record_of(claim, &record)) {
-        resume_record_put(
-            s->client->shard->options.resumes, &record, &claim->start->at);
+        resume_entry_store(
+            s->client->shard, &record, &claim->start->at, claim->snapshot);
     }
     claim->provided = true;
 }

@@ -30,9 +30,13 @@ struct resume_claim {
     /* During its lookup. */
     struct list node; /* in its session */
     struct subscription *subscription;
-    const struct replay_start *start; /* follows it, with a compact vector */
     uint64_t ticket;
     bool provided; /* see resume_session_provide() */
+
+    /* Also then: compact copies in the memory that follows the claim. `start`
+     * ends with the entries of `at`, so its snapshot must be read from here. */
+    const struct replay_start *start;
+    const struct vector *snapshot;
 
     struct resume_key key; /* of its record */
     enum resume_entry_crowded crowded;

@@ -5,7 +5,6 @@
 
 #include "base/alloc.h"
 #include "cluster/resume/resume_lookup.h"
-#include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/resume/resume_state.h"
 
@@ -73,14 +72,15 @@ static bool survey(const struct shard *shard,
     struct resume_siblings all;
     struct resume_record record;
     struct vector at;
+    struct vector snapshot;
 
     ret->valid_count = ret->ended_count = ret->lost_count = 0;
     ret->lost_is_open = false;
     ret->expired.claim = 0;
     resume_record_siblings(store, key, &all);
     for (size_t i = 0; i < all.count; i++) {
-        enum resume_record_age age = resume_record_get(
-            store, shard->now.wall_ms, all.keys[i], &record, &at);
+        enum resume_record_age age =
+            resume_entry_load(shard, all.keys[i], &record, &at, &snapshot);
 
         if (record.key.subscription == key.subscription ||
             resume_is_barred(&record, denied_ms)) {
@@ -92,7 +92,7 @@ static bool survey(const struct shard *shard,
         if (age != RESUME_RECORD_VALID) {
             continue;
         }
-        cursor_flatten(&at, true); /* a sibling gets a new snapshot */
+        vector_merge(&at, &snapshot); /* a sibling gets a new snapshot */
         lower(&ret->earliest, ret->valid_count++ == 0, &at);
         ret->ended_count += record.state == RESUME_RECORD_ENDED;
         if (asker == NULL ||
@@ -104,10 +104,10 @@ static bool survey(const struct shard *shard,
      * successor or never started at the earliest position. */
     if (asker != NULL && ret->lost_count > 0 &&
         (asker->provisional || resume_record_asker(store, key) != UINT64_MAX) &&
-        resume_record_get(store, shard->now.wall_ms, key, &record, &at) ==
+        resume_entry_load(shard, key, &record, &at, &snapshot) ==
             RESUME_RECORD_VALID &&
         record.state == RESUME_RECORD_ENDED) {
-        cursor_flatten(&at, true);
+        vector_merge(&at, &snapshot);
         add_lost(ret, &record, &at);
     } else if (asker != NULL && asker->provisional) {
         return false; /* it has no place that would remain instead */
@@ -150,8 +150,9 @@ void resume_user_take(struct shard *shard, struct resume_key key)
     struct resume_store *store = shard->options.resumes;
     struct resume_record record;
     struct vector at;
+    struct vector snapshot;
     enum resume_record_age age =
-        resume_record_get(store, shard->now.wall_ms, key, &record, &at);
+        resume_entry_load(shard, key, &record, &at, &snapshot);
 
     if (age == RESUME_RECORD_VALID &&
         resume_entry_limit(shard, key.principal) == NULL) {
@@ -163,7 +164,7 @@ void resume_user_take(struct shard *shard, struct resume_key key)
         }
         taken.key = resume_user_taken_key(key);
         resume_entry_claim(shard, &taken, 0);
-        resume_record_put(store, &taken, &at);
+        resume_entry_store(shard, &taken, &at, &snapshot);
         shard_count(shard, resume_writes, 1);
     }
     if (age != RESUME_RECORD_MISSING) {

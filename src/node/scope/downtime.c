@@ -4,9 +4,9 @@
 #include "src/node/scope/downtime.h"
 
 #include "base/cleanup.h"
+#include "base/event/event.h"
 #include "base/larger.h"
 #include "cluster/shared/registry_key.h"
-#include "proto/appsync/cursor.h"
 
 #define ROW_BYTES ((EVENT_COPIES_MAX + 1) * sizeof(uint64_t))
 #define ROWS_BYTES_MAX (64 * ROW_BYTES)
@@ -92,18 +92,20 @@ static bool was_down(struct registry *r, struct vector_entry e)
 
 bool downtime_covers(const struct shard_options *o,
                      const struct vector *have,
-                     const struct vector *cursor)
+                     const struct vector *at,
+                     const struct vector *snapshot)
 {
-    uint64_t floor = larger(vector_get(have, VECTOR_FLOOR),
-                            vector_get(cursor, VECTOR_FLOOR));
+    uint64_t floor =
+        larger(vector_get(have, VECTOR_FLOOR), vector_get(at, VECTOR_FLOOR));
+    size_t count = at->count + snapshot->count;
     struct event_location found;
     bool lost = false;
 
-    for (size_t i = 0; o->registry != NULL && !lost && i < cursor->count; i++) {
-        struct vector_entry e = cursor->entries[i];
+    for (size_t i = 0; o->registry != NULL && !lost && i < count; i++) {
+        struct vector_entry e =
+            i < at->count ? at->entries[i] : snapshot->entries[i - at->count];
 
         /* A floor names no event. Nor does the millisecond's end of `since`. */
-        e.origin &= ~CURSOR_SNAPSHOT;
         if (e.sequence > floor && e.sequence != vector_get(have, e.origin) &&
             (uint16_t)e.sequence != UINT16_MAX && was_down(o->registry, e)) {
             o->lookup.locate(o->lookup.context, e, &found);

@@ -31,9 +31,11 @@ void downtime_correct(struct registry *r,
                       struct vector_entry last,
                       uint64_t next);
 
-/* Whether the expanded cursor names a lost event. The shard has `have`. */
+/* Whether either vector of an expanded cursor names a lost event. The shard has
+ * `have`. */
 bool downtime_covers(const struct shard_options *o,
                      const struct vector *have,
-                     const struct vector *cursor);
+                     const struct vector *at,
+                     const struct vector *snapshot);
 
 #endif

@@ -56,14 +56,16 @@ const struct cursor_table *origin_table_used(struct origin_table *t)
 
 bool origin_table_expand(struct registry *r,
                          const struct cursor *cursor,
-                         struct vector *ret)
+                         struct vector *ret_at,
+                         struct vector *ret_snapshot)
 {
     struct cursor_table table;
 
-    vector_copy(ret, &cursor->at);
+    vector_copy(ret_at, &cursor->at);
+    vector_copy(ret_snapshot, &cursor->snapshot);
     return !cursor->folded ||
            (r != NULL && load(r, cursor->fold.table, &table) &&
-            cursor_expand(&cursor->fold, &table, ret));
+            cursor_expand(&cursor->fold, &table, ret_at, ret_snapshot));
 }
 
 /* Remove the oldest tables beyond the limit. Returns the newest ID, or 0. */

@@ -31,20 +31,27 @@ struct origin_table {
 /* NULL: cursors are not folded. */
 const struct cursor_table *origin_table_used(struct origin_table *t);
 
-/* Make a cursor of `cursor->at` that is folded with that table. */
+/* Make a cursor of `cursor->at` and `snapshot` that is folded with that table.
+ */
 static inline void origin_table_cursor(struct origin_table *t,
+                                       const struct vector *snapshot,
                                        struct cursor *cursor)
 {
     cursor_clear(cursor);
-    if (cursor->at.count >= CURSOR_FOLD_ENTRIES) {
+    if (snapshot->count > 0) {
+        vector_copy(&cursor->snapshot, snapshot);
+    }
+    if (cursor->at.count + snapshot->count >= CURSOR_FOLD_ENTRIES) {
         cursor->table = origin_table_used(t);
     }
 }
 
-/* The position of a decoded cursor. False: no table here fits its fold. */
+/* The position and the snapshot of a decoded cursor, with the origins that were
+ * folded. False: no table here fits its fold. */
 bool origin_table_expand(struct registry *r,
                          const struct cursor *cursor,
-                         struct vector *ret);
+                         struct vector *ret_at,
+                         struct vector *ret_snapshot);
 
 /* Put the newest table to use, or else write one for `have` if that is due. One
  * node calls this, at intervals in which a table reaches its peers. `absent`: a

@@ -340,10 +340,10 @@ void scope_check_read(const struct shard_options *options,
     pending.count = 0;
     for (size_t i = 0; scope != NULL && i < at->count; i++) {
         struct vector_entry *in = &at->entries[i];
-        struct vector_entry e = {in->origin & ~CURSOR_SNAPSHOT, in->sequence};
+        struct vector_entry e = *in;
         uint64_t check = 0;
 
-        if (in->origin == e.origin && !scope->nodes) {
+        if (cursor != NULL && !scope->nodes) {
             check = i < cursor->check_count ? cursor->checks[i] : 0;
             check = check != 0 ? check : UNCHECKED;
         }

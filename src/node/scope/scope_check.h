@@ -41,7 +41,8 @@ void scope_check_add(struct scope_check_cache **cache,
                      struct cursor *cursor);
 
 /* The reverse: moves `at`, the position of a client's cursor, to this cluster's
- * epochs. `have` is the log's vector. */
+ * epochs. `have` is the log's vector. For the vector of a snapshot, which has
+ * no checks and gets no pending ones, `cursor` is NULL. */
 void scope_check_read(const struct shard_options *options,
                       const struct scope *scope,
                       const struct vector *have,

@@ -35,7 +35,7 @@ void sink_values_begin(struct sink_sender *s, const struct subscription *sub)
         gap.reason = "corrupt";
     }
     s->values.reset_place = shard->fanout->place + 1;
-    replay_cursor(sub, &shard->fanout->vector, &gap.from);
+    replay_cursor(sub, &shard->fanout->vector, &cursor_no_snapshot, &gap.from);
     gap.to = gap.from;
     sink_queue_add(&s->queue,
                    shard->now.mono_ms,

@@ -219,13 +219,14 @@ static const struct format format = {
  */
 static void tell_forgotten(struct sink_work *w)
 {
+    const struct vector *read = &w->sender.queue.read;
     struct answer_gap lost = {.reason = "retention"};
 
     if (w->sender.latest) {
         sink_values_gap(&w->sender, NULL, &lost);
         return;
     }
-    replay_cursor(w->subscription, &w->sender.queue.read, &lost.from);
+    replay_cursor(w->subscription, read, &cursor_no_snapshot, &lost.from);
     lost.to = lost.from;
     (void)gap(w->subscription, w->client->shard->now, &lost);
 }

@@ -129,12 +129,11 @@ static enum answer_stream outcome_of(const struct subscription *s,
 /* Ends the reader unless its stream is open. False: the reader has ended. */
 static bool go_on(struct subscription *s,
                   struct moment now,
-                  const struct vector *at,
                   enum answer_stream outcome)
 {
     if (outcome != ANSWER_STREAM_OPEN) {
         s->finished = true;
-        s->format->finish(s, now, at, outcome);
+        s->format->finish(s, now, outcome);
     }
     return outcome == ANSWER_STREAM_OPEN;
 }
@@ -156,10 +155,10 @@ bool stream_end_page(struct subscription *s,
         outcome = outcome_of(s, f->place, false);
     }
     if (outcome != ANSWER_STREAM_OPEN) {
-        /* `weir explain` goes by the position at which it ended. */
-        replay_advance(s->replay, &all->page.next, at);
+        /* Its last cursor and `weir explain` go by the replay's position. */
+        replay_advance(s->replay, &all->page);
     }
-    return go_on(s, now, at, outcome);
+    return go_on(s, now, outcome);
 }
 
 uint64_t stream_end_due_ms(const struct shard *shard)
@@ -185,16 +184,11 @@ static void check_watch(struct stream_watch *w)
         return;
     }
     if (replay == NULL) {
-        (void)go_on(s,
-                    shard->now,
-                    &shard->fanout->vector,
-                    outcome_of(s, shard->fanout->place, waited));
+        (void)go_on(s, shard->now, outcome_of(s, shard->fanout->place, waited));
     } else if (waited && !replay_mode_is_back(replay->position.mode) &&
                !replay->tells_live) {
-        (void)go_on(s,
-                    shard->now,
-                    replay->at,
-                    outcome_of(s, replay->position.place - 1, true));
+        (void)go_on(
+            s, shard->now, outcome_of(s, replay->position.place - 1, true));
     }
 }
 

@@ -29,7 +29,9 @@ static void print_plain(struct buffer *out, const struct answer_event *event)
     answer_data_suffix(out, event->content);
 }
 
-void ws_format_subscribed(struct subscription *s, const struct vector *at)
+void ws_format_subscribed(struct subscription *s,
+                          const struct vector *at,
+                          const struct vector *snapshot)
 {
     struct client *c = s->client;
     struct buffer *text = ws_output_begin(c);
@@ -39,7 +41,7 @@ void ws_format_subscribed(struct subscription *s, const struct vector *at)
         struct cursor cursor;
 
         answer_subscribed(
-            text, subscription_id(s), replay_cursor(s, at, &cursor));
+            text, subscription_id(s), replay_cursor(s, at, snapshot, &cursor));
     } else {
         answer_success(text, "subscribe_success", subscription_id(s));
     }
@@ -109,13 +111,9 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
     ws_end_subscription(s, now, problem);
 }
 
-static void caught_up(struct subscription *s, const struct vector *at)
+static void caught_up(struct subscription *s, const struct cursor *cursor)
 {
-    struct cursor cursor;
-
-    answer_live(ws_output_begin(s->client),
-                subscription_id(s),
-                replay_cursor(s, at, &cursor));
+    answer_live(ws_output_begin(s->client), subscription_id(s), cursor);
     ws_output_send(s->client);
 }
 
@@ -127,7 +125,6 @@ static void progress(struct subscription *s, const struct cursor *cursor)
 
 static void finish(struct subscription *s,
                    struct moment now,
-                   const struct vector *at,
                    enum answer_stream outcome)
 {
     struct cursor cursor;
@@ -135,7 +132,7 @@ static void finish(struct subscription *s,
     (void)now;
     answer_finished(ws_output_begin(s->client),
                     subscription_id(s),
-                    replay_cursor(s, at, &cursor),
+                    replay_cursor_now(s, &cursor),
                     outcome);
     ws_output_send(s->client);
     subscriber_drop(s);

@@ -17,6 +17,8 @@ extern const struct format ws_format_cursors;
 extern const struct format ws_format_batches;
 
 /* Say "subscribe_success"; to one with cursors, that it begins at `at`. */
-void ws_format_subscribed(struct subscription *s, const struct vector *at);
+void ws_format_subscribed(struct subscription *s,
+                          const struct vector *at,
+                          const struct vector *snapshot);
 
 #endif

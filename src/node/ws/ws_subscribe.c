@@ -141,7 +141,7 @@ static enum problem begin(struct client *c,
     presence_attach(s, presence);
     connection_event_subscription(s, "subscribed");
     if (start.position.mode != REPLAY_MODE_LAST) {
-        ws_format_subscribed(s, &start.at);
+        ws_format_subscribed(s, &start.at, &start.snapshot);
     }
     start.tells_live = msg->stream.live;
     if (msg->stream.until_end) {
@@ -349,7 +349,7 @@ void ws_subscribe_end(struct client *c, const struct client_msg *msg)
     }
     if (s->replay != NULL && s->replay->position.mode == REPLAY_MODE_LAST) {
         /* Its beginning is still looked for: it is here, with no event. */
-        s->format->begun(s, &c->shard->fanout->vector);
+        s->format->begun(s, &c->shard->fanout->vector, &cursor_no_snapshot);
     }
     resume_session_cancel(s);
     subscriber_drop(s);
