@@ -259,7 +259,7 @@ UNIT_NODE = \
 	%D%/unit/test_replay \
 	%D%/unit/test_replay_gap \
 	%D%/unit/test_replay_latest \
-	%D%/unit/test_replay_trace \
+	%D%/unit/test_reader_trace \
 	%D%/unit/test_handler_outcome \
 	%D%/unit/test_explain_report \
 	%D%/unit/test_scope \

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A shard's query for the values that have expired or were erased
- * (storage/index/index_ended.h, src/node/fanout/replay_ended.h). */
+ * (storage/index/index_ended.h, src/node/replay/replay_ended.h). */
 #ifndef BASE_EVENT_ENDED_H
 #define BASE_EVENT_ENDED_H
 

@@ -16,7 +16,7 @@
  * it may have pending checks (src/node/scope/scope_check.h).
  *
  * A reader of values begins with a *snapshot*, which gives it the present value
- * of each channel (src/node/fanout/replay_latest.h). Until that is complete, it
+ * of each channel (src/node/replay/replay_latest.h). Until that is complete, it
  * has a second vector beside its position: the events that the node had when
  * the snapshot began. The reader needs no removal among those. That vector is
  * called `snapshot` everywhere, and is empty for every other reader. */
@@ -39,7 +39,7 @@
 #define CURSOR_ENDED_MAX 40
 #define CURSOR_PROCESS_MIN 2
 
-/* What a reader knows of ended values (src/node/fanout/replay_ended.h). */
+/* What a reader knows of ended values (src/node/replay/replay_ended.h). */
 struct cursor_ended {
     uint64_t incomplete; /* names the damage beside which it has read, or 0 */
     uint64_t told_ms;    /* it may lack the `null`s since then; 0: see stamps */

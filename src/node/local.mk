@@ -195,50 +195,52 @@ libnode_a_SOURCES = \
 	%D%/config/rollout.h \
 	%D%/config/sink_options.c \
 	%D%/config/sink_options.h \
-	%D%/fanout/confirm.c \
-	%D%/fanout/confirm.h \
-	%D%/fanout/delivery.c \
-	%D%/fanout/delivery.h \
-	%D%/fanout/delivery_arena.c \
+	%D%/delivery/confirm.c \
+	%D%/delivery/confirm.h \
+	%D%/delivery/delivery.c \
+	%D%/delivery/delivery.h \
+	%D%/delivery/delivery_arena.c \
+	%D%/delivery/eligibility.c \
+	%D%/delivery/eligibility.h \
+	%D%/delivery/fanout_state.h \
+	%D%/delivery/format.h \
+	%D%/delivery/reader_trace.c \
+	%D%/delivery/reader_trace.h \
+	%D%/delivery/subscription.c \
+	%D%/delivery/subscription.h \
+	%D%/replay/log_page.c \
+	%D%/replay/log_page.h \
+	%D%/replay/replay.c \
+	%D%/replay/replay.h \
+	%D%/replay/replay_cursor.c \
+	%D%/replay/replay_cursor.h \
+	%D%/replay/replay_ended.c \
+	%D%/replay/replay_ended.h \
+	%D%/replay/replay_find.c \
+	%D%/replay/replay_find.h \
+	%D%/replay/replay_gap.c \
+	%D%/replay/replay_gap.h \
+	%D%/replay/replay_give.c \
+	%D%/replay/replay_give.h \
+	%D%/replay/replay_latest.c \
+	%D%/replay/replay_latest.h \
+	%D%/replay/replay_page.c \
+	%D%/replay/replay_page.h \
+	%D%/replay/replay_position.c \
+	%D%/replay/replay_position.h \
+	%D%/replay/replay_queue.c \
+	%D%/replay/replay_queue.h \
+	%D%/replay/replay_state.h \
+	%D%/replay/replay_wake.c \
+	%D%/replay/replay_wake.h \
 	%D%/fanout/delivery_pause.c \
 	%D%/fanout/delivery_pause.h \
 	%D%/fanout/fanout.c \
 	%D%/fanout/fanout.h \
-	%D%/fanout/fanout_state.h \
-	%D%/fanout/format.h \
-	%D%/fanout/log_page.c \
-	%D%/fanout/log_page.h \
 	%D%/fanout/progress.c \
 	%D%/fanout/progress.h \
-	%D%/fanout/replay.c \
-	%D%/fanout/replay.h \
-	%D%/fanout/replay_cursor.c \
-	%D%/fanout/replay_cursor.h \
-	%D%/fanout/replay_ended.c \
-	%D%/fanout/replay_ended.h \
-	%D%/fanout/replay_find.c \
-	%D%/fanout/replay_find.h \
-	%D%/fanout/replay_gap.c \
-	%D%/fanout/replay_gap.h \
-	%D%/fanout/replay_give.c \
-	%D%/fanout/replay_give.h \
-	%D%/fanout/replay_latest.c \
-	%D%/fanout/replay_latest.h \
-	%D%/fanout/replay_page.c \
-	%D%/fanout/replay_page.h \
-	%D%/fanout/replay_position.c \
-	%D%/fanout/replay_position.h \
-	%D%/fanout/replay_queue.c \
-	%D%/fanout/replay_queue.h \
-	%D%/fanout/replay_state.h \
-	%D%/fanout/replay_trace.c \
-	%D%/fanout/replay_trace.h \
-	%D%/fanout/replay_wake.c \
-	%D%/fanout/replay_wake.h \
 	%D%/fanout/subscriber.c \
 	%D%/fanout/subscriber.h \
-	%D%/fanout/subscription.c \
-	%D%/fanout/subscription.h \
 	%D%/access/access.c \
 	%D%/access/access.h \
 	%D%/access/access_call.c \
@@ -370,8 +372,6 @@ libnode_a_SOURCES = \
 	%D%/monitor/inspect/sink_fate_merge.h \
 	%D%/monitor/inspect/sink_history.c \
 	%D%/monitor/inspect/sink_history.h \
-	%D%/erasure/eligibility.c \
-	%D%/erasure/eligibility.h \
 	%D%/erasure/erasure.c \
 	%D%/erasure/erasure.h \
 	%D%/erasure/erasure_archive.c \

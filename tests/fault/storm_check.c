@@ -3,7 +3,7 @@
  * records, for a few random readers after each step. */
 #include "base/larger.h"
 #include "src/io/log/log_page_read.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_loss.h"
 #include "storage/log/log_state.h"

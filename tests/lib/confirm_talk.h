@@ -5,7 +5,7 @@
 
 #include "base/cleanup.h"
 #include "src/node/config/config_sink.h"
-#include "src/node/fanout/confirm.h"
+#include "src/node/delivery/confirm.h"
 #include "tests/lib/shard_world.h"
 
 #define CONFIRM_DELAY_MS 15000

@@ -6,8 +6,8 @@
  * events, duplicates, breaks or notBefore. A test of what belongs in a page
  * needs a real log and log_page_read(), as in tests/unit/test_log_page.c. */
 #include "base/larger.h"
-#include "src/node/erasure/eligibility.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/eligibility.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/scope/scope.h"
 #include "tests/lib/shard_world.h"
 

@@ -16,7 +16,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/call.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/shard/shard.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_table.h"

@@ -3,7 +3,7 @@
  * log page by page, and are live again with nothing missed and nothing twice.
  */
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/replay.h"
+#include "src/node/replay/replay.h"
 #include "tests/lib/replay_told.h"
 
 #define SEND_BUFFER_MAX 4096 /* of a replay_world */

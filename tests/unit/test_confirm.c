@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A pong confirms exactly the events that came before its ping. test_capacity
  * fills the table. */
-#include "src/node/fanout/confirm.h"
+#include "src/node/delivery/confirm.h"
 
 #include "base/splitmix.h"
 #include "proto/ws/ws_frame.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/delivery/reader_trace.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/fanout/delivery_pause.h"
-#include "src/node/fanout/replay.h"
-#include "src/node/fanout/replay_trace.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/replay/replay.h"
 #include "src/node/sink/sink_confirm.h"
 #include "src/node/ws/ws_output.h"
 #include "tests/lib/confirm_talk.h"
@@ -324,15 +324,15 @@ CONFIRM_CASE(a_replay_of_old_events_does_not_fill_the_table)
     tap_check(!confirmed(w, 0) && confirmed(w, 1));
 }
 
-static enum replay_trace_fate fate(const struct shard_peer *p, size_t n)
+static enum reader_trace_fate fate(const struct shard_peer *p, size_t n)
 {
     const struct event *e = p->world->log[n];
-    struct replay_trace_event event = {
+    struct reader_trace_event event = {
         .origin = e->origin, .sequence = e->sequence, .place = e->place};
     const struct subscription *s = list_entry(
         p->client->subscriptions.next, struct subscription, client_node);
 
-    return replay_trace_judge_open(s, replay_at(s), NULL, &event).fate;
+    return reader_trace_judge_open(s, replay_at(s), NULL, &event).fate;
 }
 
 CONFIRM_CASE(the_trace_tells_which_subscriber_has_confirmed)
@@ -343,9 +343,9 @@ CONFIRM_CASE(the_trace_tells_which_subscriber_has_confirmed)
     confirm_publish(w, 1);
     (void)confirm_read(p);
     confirm_publish(w, 1);
-    tap_equal(fate(p, 0), REPLAY_TRACE_CONFIRMED);
-    tap_equal(fate(p, 1), REPLAY_TRACE_SENT);
-    tap_equal(fate(frozen, 0), REPLAY_TRACE_SENT);
+    tap_equal(fate(p, 0), READER_TRACE_CONFIRMED);
+    tap_equal(fate(p, 1), READER_TRACE_SENT);
+    tap_equal(fate(frozen, 0), READER_TRACE_SENT);
 }
 
 CONFIRM_CASE(silent_clients_are_bounded_and_do_not_exclude_others)

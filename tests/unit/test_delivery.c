@@ -3,10 +3,10 @@
  * what is shared made once, and no more at a time than a chunk. */
 #include "proto/appsync/client_msg.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/delivery.h"
+#include "src/node/delivery/delivery.h"
+#include "src/node/delivery/fanout_state.h"
+#include "src/node/delivery/format.h"
 #include "src/node/fanout/fanout.h"
-#include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/format.h"
 #include "src/node/shard/walk.h"
 #include "tests/lib/shard_world.h"
 

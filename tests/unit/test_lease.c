@@ -6,7 +6,7 @@
 #include "src/node/auth/lease.h"
 #include "src/node/auth/revocation.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "tests/lib/shard_world.h"
 #include "tests/lib/tap.h"
 

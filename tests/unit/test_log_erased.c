@@ -11,7 +11,7 @@
 #include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_view.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/scope/origin_table.h"
 #include "src/node/scope/scope.h"
 #include "storage/index/index_erased.h"

@@ -20,8 +20,8 @@
 
 #include "base/guard.h"
 #include "cluster/shared/registry.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/erasure/erasure_table.h"
-#include "src/node/fanout/subscription.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/log_fixture.h"
 

@@ -7,7 +7,7 @@
 #include "proto/appsync/cursor.h"
 #include "src/io/log/log_page_read.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/index_check.h"
 #include "tests/lib/log_fixture.h"

@@ -7,7 +7,7 @@
 #include "src/node/commit/publish_engine.h"
 #include "src/node/common/engine_call.h"
 #include "src/node/config/source_rules.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/fanout_state.h"
 #include "tests/lib/shard_talk.h"
 
 #include <stdio.h>

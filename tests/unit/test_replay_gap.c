@@ -2,7 +2,7 @@
 /* What subscriptions that begin in the past are told they have missed. */
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "tests/lib/replay_told.h"
 
 #define KEPT EVENT_RETAINED

@@ -12,7 +12,7 @@
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/source_rules.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/resume/resume_round.h"
 #include "src/node/scope/downtime.h"
 #include "src/node/source/source_digest.h"

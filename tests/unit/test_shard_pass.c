@@ -4,7 +4,7 @@
 #include "base/cleanup.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/shard/walk.h"
 #include "tests/lib/replay_told.h"
 #include "tests/lib/shard_talk.h"

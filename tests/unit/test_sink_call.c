@@ -6,7 +6,7 @@
 #include "src/node/common/engine_call.h"
 #include "src/node/config/sink_loop.h"
 #include "src/node/config/source_rules.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/sink/sink_call.h"
 #include "tests/lib/shard_world.h"
 

@@ -4,8 +4,8 @@
 #include "base/alloc.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
-#include "src/node/fanout/replay.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
+#include "src/node/replay/replay.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>

@@ -9,7 +9,7 @@
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/namespace.h"
 #include "src/node/config/sink_options.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 
 /* clang-format off */
 #define HOOK(in, h) \

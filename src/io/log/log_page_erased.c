@@ -4,7 +4,7 @@
 #include "src/io/log/log_page_erased.h"
 
 #include "base/larger.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/scope/scope.h"
 #include "storage/index/index_erased.h"
 #include "storage/upkeep/log_dropped.h"

@@ -4,7 +4,7 @@
 #include "src/io/log/log_page_places.h"
 
 #include "base/larger.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/scope/scope.h"
 #include "storage/index/index_latest.h"
 #include "storage/log/log_loss.h"

@@ -4,7 +4,7 @@
 #ifndef IO_LOG_LOG_PAGE_PLACES_H
 #define IO_LOG_LOG_PAGE_PLACES_H
 
-#include "src/node/fanout/log_page.h"
+#include "src/node/replay/log_page.h"
 #include "storage/log/log.h"
 
 #define LOG_PAGE_PLACES_MAX 256

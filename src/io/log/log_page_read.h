@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the page that a shard has requested (src/node/fanout/log_page.h), on
+/* Reads the page that a shard has requested (src/node/replay/log_page.h), on
  * that shard's thread. The log thread may change the log meanwhile.
  *
  * For one channel, and for values, the index lists the places to read
@@ -11,7 +11,7 @@
 #define IO_LOG_LOG_PAGE_READ_H
 
 #include "src/io/log/log_page_places.h"
-#include "src/node/fanout/log_page.h"
+#include "src/node/replay/log_page.h"
 #include "storage/log/log.h"
 
 /* Fill a page that is initialized or was read before. A scan reads at most

@@ -4,8 +4,8 @@
 
 #include "base/larger.h"
 #include "src/io/log/log_page_erased.h"
-#include "src/node/erasure/eligibility.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/eligibility.h"
+#include "src/node/delivery/subscription.h"
 #include "storage/log/log_loss.h"
 
 /* The log lists a limited number of corrupt records, far more than this. With

@@ -5,8 +5,8 @@
 #ifndef IO_LOG_LOG_PAGE_STATE_H
 #define IO_LOG_LOG_PAGE_STATE_H
 
-#include "src/node/erasure/eligibility.h"
-#include "src/node/fanout/log_page.h"
+#include "src/node/delivery/eligibility.h"
+#include "src/node/replay/log_page.h"
 #include "storage/log/log.h"
 
 /* subscription_hides() for the page's reader and a record. */

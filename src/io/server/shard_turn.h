@@ -6,7 +6,7 @@
 
 #include "base/moment.h"
 #include "src/io/server/shard_loop.h"
-#include "src/node/fanout/log_page.h"
+#include "src/node/replay/log_page.h"
 
 struct shard_turn {
     const struct shard_loop_options *options;

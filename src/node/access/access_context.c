@@ -7,7 +7,7 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/handler/handler_run.h"
 
 #include <sodium.h>

@@ -8,11 +8,11 @@
 #include "src/node/access/access_call.h"
 #include "src/node/access/access_context.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/replay_queue.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/handler/handler_run.h"
 #include "src/node/mode/mode_lambda.h"
+#include "src/node/replay/replay_queue.h"
 #include "src/node/resume/resume_denial.h"
 
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/config/handler.h"
 #include "src/node/config/namespace.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 
 /* A reader's *parts* are the decisions that it depends on: one bit for each of
  * its patterns, and this one for its connection. */

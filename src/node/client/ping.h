@@ -11,7 +11,7 @@
 /* A client has this only while one of the lists, oldest first, has an entry. */
 struct ping_waiters {
     struct list pauses;   /* src/node/fanout/delivery_pause.h */
-    struct list receipts; /* src/node/fanout/confirm.h */
+    struct list receipts; /* src/node/delivery/confirm.h */
     size_t event_count;   /* of the receipts */
 };
 

@@ -8,7 +8,7 @@
 #include "base/larger.h"
 #include "src/node/client/ping.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/fanout/subscriber.h"
 
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #ifndef NODE_FANOUT_DELIVERY_PAUSE_H
 #define NODE_FANOUT_DELIVERY_PAUSE_H
 
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 
 struct shard;
 

@@ -3,9 +3,9 @@
 #include "src/node/fanout/progress.h"
 
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/format.h"
-#include "src/node/fanout/replay_cursor.h"
+#include "src/node/delivery/fanout_state.h"
+#include "src/node/delivery/format.h"
+#include "src/node/replay/replay_cursor.h"
 
 /* A replay ends at the shard's place, but its last cursor can be older. A
  * reader that stops at a stream's end must be able to resume before an erased

@@ -10,12 +10,12 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/namespace_metrics.h"
+#include "src/node/delivery/fanout_state.h"
+#include "src/node/delivery/format.h"
+#include "src/node/delivery/reader_trace.h"
 #include "src/node/fanout/fanout.h"
-#include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/format.h"
-#include "src/node/fanout/replay.h"
-#include "src/node/fanout/replay_state.h"
-#include "src/node/fanout/replay_trace.h"
+#include "src/node/replay/replay.h"
+#include "src/node/replay/replay_state.h"
 
 #define LATEST_UNSENT_BYTES ((size_t)16 << 10)
 
@@ -109,7 +109,7 @@ struct subscription *subscriber_add(struct client *client,
         limit_lag(s);
     }
     subscription_set_time(s, shard->now.wall_ms);
-    replay_trace_begin(s);
+    reader_trace_begin(s);
     s->scope = scope_get(&shard->fanout->scopes,
                          shard->options.config,
                          params.patterns,
@@ -219,7 +219,7 @@ void subscriber_restrict(struct subscription *s, const uint64_t *not_before_ms)
     }
     s->restricted = true;
     f->not_before_ms = larger(f->not_before_ms, raised_ms);
-    replay_trace_restrict(s, raised_ms);
+    reader_trace_restrict(s, raised_ms);
     if (s->replay != NULL) { /* it can no longer share its group's page */
         replay_queue_allow(s->replay, s->replay->allowed_place);
     }
@@ -260,7 +260,7 @@ void subscriber_drop(struct subscription *subscription)
     if (subscription->format->dropped != NULL) {
         subscription->format->dropped(subscription);
     }
-    replay_trace_end(subscription, NULL, NULL);
+    reader_trace_end(subscription, NULL, NULL);
     if (subscription->replay != NULL) {
         replay_end(subscription->replay);
     }

@@ -4,8 +4,8 @@
 #ifndef NODE_FANOUT_SUBSCRIBER_H
 #define NODE_FANOUT_SUBSCRIBER_H
 
-#include "src/node/fanout/format.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/format.h"
+#include "src/node/delivery/subscription.h"
 
 struct cursor_ended;
 struct grant;

@@ -4,7 +4,7 @@
 #define NODE_HTTP_STREAM_REQUEST_H
 
 #include "proto/appsync/replay_request.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 
 struct grant;
 

@@ -16,7 +16,7 @@
 #include "src/node/commit/publish.h"
 #include "src/node/commit/publish_accept.h"
 #include "src/node/config/namespace.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

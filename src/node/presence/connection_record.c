@@ -5,8 +5,8 @@
 #include "base/alloc.h"
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/replay.h"
+#include "src/node/delivery/fanout_state.h"
+#include "src/node/replay/replay.h"
 
 #include <stdlib.h>
 
@@ -118,7 +118,7 @@ static void release(struct shard *shard, struct client_record *r)
             client_record_forget(shard, s->user, r->ended_ms);
         }
         r->subscriptions = s->next;
-        replay_trace_done(&s->trace);
+        reader_trace_done(&s->trace);
         free(s);
     }
 }
@@ -201,10 +201,10 @@ static void keep(struct client_record *r, struct subscription *s)
         *behind++ = ' ';
     }
     kept->pattern.len = (size_t)(behind - kept->pattern.data) - 1;
-    replay_trace_end(s, replay_at(s), &kept->trace);
+    reader_trace_end(s, replay_at(s), &kept->trace);
     kept->next = r->subscriptions;
     r->subscriptions = kept;
-    r->bytes += (uint32_t)(bytes + replay_trace_bytes(&kept->trace));
+    r->bytes += (uint32_t)(bytes + reader_trace_bytes(&kept->trace));
 }
 
 void connection_record_dropped(struct subscription *s)

@@ -6,7 +6,7 @@
 #define NODE_PRESENCE_CONNECTION_RECORD_H
 
 #include "src/node/client/client_record.h"
-#include "src/node/fanout/replay_trace.h"
+#include "src/node/delivery/reader_trace.h"
 
 struct subscription;
 
@@ -72,7 +72,7 @@ struct connection_subscription {
     uint64_t behind;   /* places from there to the present */
     uint64_t replaying_ms;
     const struct subscription *open; /* NULL in a record */
-    struct replay_trace trace;       /* only in a record */
+    struct reader_trace trace;       /* only in a record */
     uint8_t mode;                    /* enum auth_mode */
     bool replaying;
     bool shallow; /* see subscription_make_shallow() */

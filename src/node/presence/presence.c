@@ -11,8 +11,8 @@
 #include "cluster/shared/roster.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/format.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/format.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/presence/presence_text.h"
 
 #include <stdlib.h>

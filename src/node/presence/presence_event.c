@@ -12,13 +12,13 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish_accept.h"
 #include "src/node/config/apis.h"
-#include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/format.h"
-#include "src/node/fanout/replay.h"
+#include "src/node/delivery/fanout_state.h"
+#include "src/node/delivery/format.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/fanout/subscriber.h"
-#include "src/node/fanout/subscription.h"
 #include "src/node/presence/presence.h"
 #include "src/node/presence/presence_ledger.h"
+#include "src/node/replay/replay.h"
 
 #include <stdlib.h>
 

@@ -4,7 +4,7 @@
 
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/resume/resume_session.h"
 
 /* A claim passes a barrier only while subscribes look for one, so the clock

@@ -9,9 +9,9 @@
 #include "proto/appsync/cursor.h"
 #include "src/node/client/ping.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/replay.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/fanout_state.h"
+#include "src/node/delivery/subscription.h"
+#include "src/node/replay/replay.h"
 #include "src/node/resume/resume_state.h"
 #include "src/node/scope/scope.h"
 

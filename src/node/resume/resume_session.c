@@ -6,9 +6,9 @@
 #include "base/cleanup.h"
 #include "src/node/client/ping.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/delivery.h"
-#include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/replay_trace.h"
+#include "src/node/delivery/delivery.h"
+#include "src/node/delivery/fanout_state.h"
+#include "src/node/delivery/reader_trace.h"
 #include "src/node/resume/resume_state.h"
 #include "src/node/resume/resume_user.h"
 
@@ -209,7 +209,7 @@ void resume_session_drop(struct subscription *s)
     if (e == NULL) {
         return;
     }
-    replay_trace_confirm(s, e->confirmed->at);
+    reader_trace_confirm(s, e->confirmed->at);
     s->client->shard->resumes->calm = false;
     e->subscription = NULL;
     if (e->probe_count == 0) {
@@ -232,7 +232,7 @@ void resume_session_forget(struct subscription *s)
     if (e == NULL) {
         return;
     }
-    replay_trace_confirm(s, e->confirmed->at);
+    reader_trace_confirm(s, e->confirmed->at);
     if (resume_entry_owns(e)) {
         resume_record_remove(
             shard->options.resumes, shard->now.wall_ms, &e->record);
@@ -253,7 +253,7 @@ void resume_session_cancel(struct subscription *s)
     if (rules == NULL || !rules->resume_after_unsubscribe) {
         resume_session_forget(s);
     } else if (e != NULL) {
-        replay_trace_confirm(s, e->confirmed->at);
+        reader_trace_confirm(s, e->confirmed->at);
         resume_session_finish(e);
     }
 }

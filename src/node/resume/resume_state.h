@@ -5,7 +5,7 @@
 
 #include "base/event/event.h"
 #include "base/moment.h"
-#include "src/node/fanout/replay_find.h"
+#include "src/node/replay/replay_find.h"
 #include "src/node/resume/resume_entry.h"
 
 /* A subscribe on its way to an entry (resume_claim.h). */

@@ -9,7 +9,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/common/intake.h"
-#include "src/node/fanout/delivery.h"
+#include "src/node/delivery/delivery.h"
 #include "src/node/presence/connection_record.h"
 
 #define BACKLOG_BYTES ((size_t)512 << 10)

@@ -35,7 +35,7 @@
 #include "src/node/commit/batch.h"
 #include "src/node/common/call.h"
 #include "src/node/config/shard_options.h"
-#include "src/node/fanout/log_page.h"
+#include "src/node/replay/log_page.h"
 #include "src/node/shard/drain.h"
 
 struct shard;

@@ -10,11 +10,11 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/batch.h"
 #include "src/node/commit/publish_accept.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout.h"
-#include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/replay_state.h"
 #include "src/node/handler/handler_outcome.h"
+#include "src/node/replay/replay_state.h"
 #include "src/node/shard/walk_delay.h"
 #include "src/node/sink/sink_table.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/fanout_state.h"
 
 /* Room for a few small events, so that the buffer need not grow for each. */
 #define FIRST_BYTES 2048

@@ -10,7 +10,7 @@
 #include "src/node/common/engine_call.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/sink_loop.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/sink/sink_copies.h"
 
 #include <inttypes.h>

@@ -6,8 +6,8 @@
 #include "base/larger.h"
 #include "base/text.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/confirm.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/confirm.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/sink/sink_record.h"
 
 #include <inttypes.h>

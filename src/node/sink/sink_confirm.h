@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A sink asks every shard of every node which events its clients have confirmed
- * (src/node/fanout/confirm.h).
+ * (src/node/delivery/confirm.h).
  *
  *     question  {"events": "..."}      origin and sequence, 32 hex digits each
  *     part      {"confirmed": "0110"}  one digit for each event

@@ -8,8 +8,8 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/confirm.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/confirm.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/sink/sink_confirm.h"
 
 #include <stdlib.h>

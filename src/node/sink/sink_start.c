@@ -10,8 +10,8 @@
 #include "proto/appsync/replay_request.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/sink_loop.h"
-#include "src/node/fanout/replay.h"
-#include "src/node/fanout/replay_find.h"
+#include "src/node/replay/replay.h"
+#include "src/node/replay/replay_find.h"
 #include "src/node/scope/scope.h"
 #include "src/node/sink/sink_call.h"
 

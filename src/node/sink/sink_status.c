@@ -11,7 +11,7 @@
 #include "src/node/common/call.h"
 #include "src/node/common/metrics.h"
 #include "src/node/config/sink_loop.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_redact.h"
 

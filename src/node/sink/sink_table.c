@@ -13,7 +13,7 @@
 #include "cluster/shared/registry.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/sink_loop.h"
-#include "src/node/fanout/confirm.h"
+#include "src/node/delivery/confirm.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_work.h"
 #include "src/node/sink/sink_yield.h"

@@ -5,9 +5,9 @@
 
 #include "base/cleanup.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/replay_cursor.h"
-#include "src/node/fanout/replay_state.h"
+#include "src/node/delivery/fanout_state.h"
+#include "src/node/replay/replay_cursor.h"
+#include "src/node/replay/replay_state.h"
 #include "src/node/sink/sink_call.h"
 #include "src/node/sink/sink_outcome.h"
 #include "src/node/sink/sink_start.h"

@@ -6,10 +6,10 @@
 #include "base/alloc.h"
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/format.h"
-#include "src/node/fanout/replay.h"
-#include "src/node/fanout/replay_state.h"
+#include "src/node/delivery/fanout_state.h"
+#include "src/node/delivery/format.h"
+#include "src/node/replay/replay.h"
+#include "src/node/replay/replay_state.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 
 #include "base/event/channel_start.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/fanout_state.h"
 
 /* The longest pause within a stream, without `abandon_after`. */
 #define PAUSE_MS_DEFAULT (UINT64_C(5) * 60 * 1000)

@@ -14,7 +14,7 @@
 #ifndef NODE_STREAM_STREAM_START_H
 #define NODE_STREAM_STREAM_START_H
 
-#include "src/node/fanout/replay_find.h"
+#include "src/node/replay/replay_find.h"
 
 /* As replay_find_scoped(), with its errors. */
 enum problem stream_start_find(struct shard *shard,

@@ -9,8 +9,8 @@
 #define NODE_WS_WS_FORMAT_H
 
 #include "base/event/vector.h"
-#include "src/node/fanout/format.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/format.h"
+#include "src/node/delivery/subscription.h"
 
 extern const struct format ws_format_plain;
 extern const struct format ws_format_cursors;

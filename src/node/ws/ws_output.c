@@ -7,7 +7,7 @@
 #include "proto/ws/ws_frame.h"
 #include "proto/ws/ws_stream.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/delivery.h"
+#include "src/node/delivery/delivery.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/resume/resume_session.h"
 

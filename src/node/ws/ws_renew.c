@@ -17,7 +17,7 @@
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/handler.h"
 #include "src/node/config/namespace.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/mode/modes.h"
 #include "src/node/presence/presence.h"
 

@@ -9,12 +9,12 @@
 #include "proto/json/json_edit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/usage_lookup.h"
-#include "src/node/erasure/eligibility.h"
-#include "src/node/fanout/replay_find.h"
+#include "src/node/delivery/eligibility.h"
 #include "src/node/monitor/explain/explain_origin.h"
 #include "src/node/monitor/explain/explain_user.h"
 #include "src/node/monitor/inspect/channel_row.h"
 #include "src/node/monitor/inspect/connection_walk.h"
+#include "src/node/replay/replay_find.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,10 +6,10 @@
 #include "base/event/event.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/replay.h"
-#include "src/node/fanout/replay_trace.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/reader_trace.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/presence/connection_record.h"
+#include "src/node/replay/replay.h"
 #include "src/node/resume/resume_session.h"
 
 #include <string.h>
@@ -98,7 +98,7 @@ static void judge_unsent(const struct judging *q)
     add_end(q, "");
 }
 
-static void judge_sent(const struct judging *q, struct replay_trace_verdict v)
+static void judge_sent(const struct judging *q, struct reader_trace_verdict v)
 {
     if (v.replayed && source_changed(q->subject)) {
         unknown(q,
@@ -115,7 +115,7 @@ static void judge_sent(const struct judging *q, struct replay_trace_verdict v)
                    EXPLAIN_WEIGHT_UNKNOWN,
                    "Another event has the same idempotency key, and the "
                    "subscription may have got that one instead.");
-    } else if (v.fate == REPLAY_TRACE_CONFIRMED) {
+    } else if (v.fate == READER_TRACE_CONFIRMED) {
         (void)find(q,
                    "confirmed",
                    EXPLAIN_WEIGHT_CONFIRMED,
@@ -201,18 +201,18 @@ static void judge_gap(const struct judging *q, const char *reason)
     add_end(q, "");
 }
 
-static void judge_before(const struct judging *q, enum replay_trace_fate fate)
+static void judge_before(const struct judging *q, enum reader_trace_fate fate)
 {
     const char *code = "before_replay";
     const char *rest = " with a replay that started after the event.";
 
-    if (fate == REPLAY_TRACE_BEFORE_LIVE) {
+    if (fate == READER_TRACE_BEFORE_LIVE) {
         code = "subscribed_later";
         rest = ", after the event, and asked for no replay.";
-    } else if (fate == REPLAY_TRACE_BEFORE_RESUME) {
+    } else if (fate == READER_TRACE_BEFORE_RESUME) {
         code = "before_resume";
         rest = ", and resumed an earlier one from a point after the event.";
-    } else if (fate == REPLAY_TRACE_PASSED) {
+    } else if (fate == READER_TRACE_PASSED) {
         rest = ", and its replay skipped the event, which was no longer "
                "retained.";
     } else if (q->subject->location->state != EVENT_LOCATION_RETAINED) {
@@ -226,48 +226,48 @@ static void judge_before(const struct judging *q, enum replay_trace_fate fate)
                       rest);
 }
 
-static void judge(const struct judging *q, struct replay_trace_verdict v)
+static void judge(const struct judging *q, struct reader_trace_verdict v)
 {
     switch (v.fate) {
-    case REPLAY_TRACE_SENT:
-    case REPLAY_TRACE_CONFIRMED:
+    case READER_TRACE_SENT:
+    case READER_TRACE_CONFIRMED:
         judge_sent(q, v);
         return;
-    case REPLAY_TRACE_AHEAD:
+    case READER_TRACE_AHEAD:
         judge_ahead(q);
         return;
-    case REPLAY_TRACE_BEFORE_LIVE:
-    case REPLAY_TRACE_BEFORE_REPLAY:
-    case REPLAY_TRACE_BEFORE_RESUME:
-    case REPLAY_TRACE_PASSED:
+    case READER_TRACE_BEFORE_LIVE:
+    case READER_TRACE_BEFORE_REPLAY:
+    case READER_TRACE_BEFORE_RESUME:
+    case READER_TRACE_PASSED:
         judge_before(q, v.fate);
         return;
-    case REPLAY_TRACE_EARLY:
+    case READER_TRACE_EARLY:
         explain_words_add(
             find(q, "not_before", EXPLAIN_WEIGHT_MISSED, ""),
             "It precedes the notBefore that onSubscribe returned, %s.",
             explain_words_time(v.not_before_ms).text);
         return;
-    case REPLAY_TRACE_MAYBE_EARLY:
+    case READER_TRACE_MAYBE_EARLY:
         unknown(
             q,
             "It may have been withheld: it precedes a notBefore that "
             "onSubscribe returned later, or for only some of the channels.");
         return;
-    case REPLAY_TRACE_GAP:
+    case READER_TRACE_GAP:
         judge_gap(q, v.gap_reason);
         return;
-    case REPLAY_TRACE_MAYBE_GAP:
+    case READER_TRACE_MAYBE_GAP:
         unknown(q,
                 "The subscription lost events around that time, too often "
                 "for the node to remember which.");
         return;
-    case REPLAY_TRACE_MAYBE_EXPIRED:
+    case READER_TRACE_MAYBE_EXPIRED:
         unknown(q,
                 "The subscription's replay skipped expired events of that "
                 "time, and this may have been one of them.");
         return;
-    case REPLAY_TRACE_PLACELESS:
+    case READER_TRACE_PLACELESS:
         unknown(q,
                 "The subscription's node no longer has the event, and cannot "
                 "tell whether it sent it.");
@@ -279,13 +279,13 @@ static void judge(const struct judging *q, struct replay_trace_verdict v)
 /* Whether a newer value took its place, or may have. It did not if the event
  * went out live, or if the subscription ended first. */
 static bool is_superseded(const struct judging *q,
-                          struct replay_trace_verdict v)
+                          struct reader_trace_verdict v)
 {
     const struct event_location *l = q->subject->location;
-    bool sent = v.fate == REPLAY_TRACE_SENT || v.fate == REPLAY_TRACE_CONFIRMED;
+    bool sent = v.fate == READER_TRACE_SENT || v.fate == READER_TRACE_CONFIRMED;
 
     if (l->state != EVENT_LOCATION_SUPERSEDED ||
-        (v.fate == REPLAY_TRACE_AHEAD && q->record->ended_ms != 0)) {
+        (v.fate == READER_TRACE_AHEAD && q->record->ended_ms != 0)) {
         return false;
     }
     return l->lost || v.replayed || !sent;
@@ -306,22 +306,22 @@ void explain_subscription(const struct explain_subject *subject,
     const struct event_location *l = subject->location;
     const struct subscription *open = subscription->open;
     bool to_come = is_yet_to_come(l->state);
-    const struct replay_trace_event event = {
+    const struct reader_trace_event event = {
         .origin = subject->event->name.origin,
         .sequence = subject->event->name.sequence,
         .time_ms = l->time_ms > 0 ? l->time_ms : UINT64_MAX,
         .place = to_come ? 0 : l->place,
         .expired = l->state != EVENT_LOCATION_RETAINED,
         .apis_hash = subject->shard->options.config->apis_hash};
-    struct replay_trace_verdict v =
+    struct reader_trace_verdict v =
         open != NULL
-            ? replay_trace_judge_open(
+            ? reader_trace_judge_open(
                   open, replay_at(open), resume_session_confirmed(open), &event)
-            : replay_trace_judge(&subscription->trace, &event);
-    bool due = v.fate == REPLAY_TRACE_AHEAD || v.fate == REPLAY_TRACE_PLACELESS;
+            : reader_trace_judge(&subscription->trace, &event);
+    bool due = v.fate == READER_TRACE_AHEAD || v.fate == READER_TRACE_PLACELESS;
 
     ret->time_ms = subject->time_ms;
-    if (l->duplicate && !v.replayed && v.fate != REPLAY_TRACE_BEFORE_LIVE) {
+    if (l->duplicate && !v.replayed && v.fate != READER_TRACE_BEFORE_LIVE) {
         (void)find(&q,
                    "duplicate",
                    EXPLAIN_WEIGHT_MISSED,

@@ -8,7 +8,7 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/erasure/eligibility.h"
+#include "src/node/delivery/eligibility.h"
 #include "src/node/handler/handler_state.h"
 #include "src/node/monitor/explain/explain_doubt.h"
 #include "src/node/monitor/explain/explain_event.h"

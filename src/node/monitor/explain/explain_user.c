@@ -9,7 +9,7 @@
 #include "proto/json/json_value.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/monitor/explain/explain_doubt.h"
 #include "src/node/presence/connection_record.h"
 #include "src/node/survey/survey.h"

@@ -14,9 +14,9 @@
 #include "src/node/common/intake.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/source_rules.h"
+#include "src/node/delivery/confirm.h"
 #include "src/node/erasure/erasure_archive.h"
 #include "src/node/erasure/erasure_table.h"
-#include "src/node/fanout/confirm.h"
 #include "src/node/mode/keys_in_use.h"
 #include "src/node/sink/sink_record.h"
 

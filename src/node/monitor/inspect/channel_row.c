@@ -9,7 +9,7 @@
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/usage_lookup.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/fanout_state.h"
 
 enum {
     SUBSCRIBERS,

@@ -8,7 +8,7 @@
 #include "proto/json/json_edit.h"
 #include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 
 #define TIME_DIGITS 12
 #define HASH_DIGITS 12

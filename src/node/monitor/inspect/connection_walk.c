@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/delivery/subscription.h"
 
 /* Looking at a slot, a record or a subscription costs 1, and
  * handing one to the visitor VISIT_COST. */

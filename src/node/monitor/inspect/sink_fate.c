@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/fanout_state.h"
+#include "src/node/delivery/fanout_state.h"
 #include "src/node/sink/sink_call.h"
 #include "src/node/sink/sink_outcome.h"
 #include "src/node/sink/sink_redact.h"

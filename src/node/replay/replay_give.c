@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A page for each member of a group, and what becomes of them with it. */
+#include "src/node/replay/replay_give.h"
+
+#include "base/check.h"
+#include "base/larger.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/delivery/fanout_state.h"
+#include "src/node/delivery/format.h"
+#include "src/node/delivery/reader_trace.h"
+#include "src/node/replay/replay.h"
+#include "src/node/replay/replay_cursor.h"
+#include "src/node/replay/replay_gap.h"
+#include "src/node/replay/replay_state.h"
+#include "src/node/scope/downtime.h"
+
+/* So much is a write worth, however short. */
+#define GIVEN_BYTES_MIN 4096
+
+/* A response of history is copied several times, and one short page can
+ * complete a long one. Its bytes count so many times. */
+#define RESPONSE_WEIGHT 4
+
+static void go_live(struct replay *replay, struct moment now)
+{
+    struct subscription *s = replay->subscription;
+
+    metrics_took(&s->client->shard->options.metrics->replay_ms,
+                 now.mono_ms - replay->began_ms);
+    subscription_replay(s, NULL);
+    s->after_place = s->client->shard->fanout->place;
+    replay_end(replay);
+}
+
+/* Its client's next replay has the next page. One whose cursor was got at
+ * another shard may cover events that this one has yet to walk to, which would
+ * come again if it were live: it waits for them, and is not its client's next
+ * meanwhile. */
+static void go_on(struct replay *replay, const struct replay_page *page)
+{
+    const struct shard *shard = replay->subscription->client->shard;
+
+    replay_advance(replay, page);
+    list_remove(&replay->node);
+    if (page->barred) {
+        replay->allowed_place = 0;
+    }
+    if (page->waits || (!replay_mode_is_back(page->mode) && !page->nulls_left &&
+                        page->next.place > shard->fanout->place)) {
+        replay_queue_wait(replay);
+    } else {
+        replay_queue_turn(replay);
+    }
+}
+
+/* Tell it once that it has what was stored when it began. False: its shard has
+ * not walked that far, so it must not go live yet. */
+static bool tell_live(struct replay *replay, const struct replay_page *page)
+{
+    struct subscription *s = replay->subscription;
+    bool walked = s->client->shard->fanout->place >= replay->stored_place;
+    struct cursor cursor;
+
+    if (page->finished || (walked && page->next.place > replay->stored_place)) {
+        replay->tells_live = false;
+        s->format->caught_up(
+            s, replay_cursor(s, &page->at, &page->snapshot, &cursor));
+    }
+    return walked;
+}
+
+/* `live`: with the page, it meets the present. */
+static void give_one(struct replay *replay,
+                     const struct replay_page *page,
+                     bool live,
+                     struct moment now)
+{
+    struct subscription *s = replay->subscription;
+    struct client *client = s->client;
+    struct shard *shard = client->shard;
+    bool present = page->next.place > page->until_place;
+
+    if (s->finished) {
+        s->format->finish(s, now, ANSWER_STREAM_FINISHED);
+        return;
+    }
+    if (replay_mode_is_back(page->mode)) {
+        bool found = page->next.mode != REPLAY_MODE_LAST;
+
+        if (found && s->format->live) {
+            reader_trace_found(s, page->next.place, &page->at);
+        }
+        if (found && s->format->begun != NULL) {
+            s->format->begun(s, &page->at, &page->snapshot);
+        }
+        if (page->older) {
+            s->format->older(s, &page->at);
+        }
+        go_on(replay, page);
+        replay_queue_offer(client);
+        return;
+    }
+    if (page->gapped) {
+        if (s->format->live) {
+            reader_trace_gap(s, &page->gap);
+        }
+        if (!s->format->gap(s, now, &page->gap)) {
+            return;
+        }
+        shard_count(shard, gaps, 1);
+    }
+    if (page->passes.count > 0 && s->format->live) {
+        reader_trace_pass(s, &page->passes);
+    }
+    delivery_page_give(s, page->mark, page->bytes);
+    if (s->latest) {
+        replay->position.latest = page->next.latest;
+        s->incomplete = page->next.latest.incomplete != 0;
+        replay->stored_place =
+            larger(replay->stored_place, page->complete_place);
+        present = live =
+            live && page->next.place > replay->stored_place &&
+            page->next.latest.ended >= shard->replays->ended.log.stamp;
+    }
+    if (page->waits || page->nulls_left ||
+        (replay->tells_live && !tell_live(replay, page)) ||
+        (s->format->lags != NULL && s->format->lags(s))) {
+        live = present = false;
+    }
+    if (s->format->page_end != NULL &&
+        !s->format->page_end(s, now, &page->at, present)) {
+        return;
+    }
+    if (live) {
+        go_live(replay, now);
+    } else {
+        go_on(replay, page);
+    }
+    replay_queue_offer(client);
+}
+
+static void fail(struct replay_group *group, struct moment now, enum problem p)
+{
+    struct list *node;
+
+    while ((node = list_pop_front(&group->members)) != NULL) {
+        struct subscription *s =
+            list_entry(node, struct replay, wait_node)->subscription;
+
+        if (client_subscribes(s->client)) {
+            s->format->end(s, now, p);
+        }
+    }
+}
+
+/* As many members as may be given it now; returns the bytes. */
+static size_t give(struct shard *shard,
+                   struct replay_page *page,
+                   struct moment now)
+{
+    bool live = page->next.place > shard->fanout->place &&
+                scope_covers(page->representative->subscription->scope,
+                             &shard->fanout->vector,
+                             &page->at);
+    size_t given = 0;
+
+    do {
+        struct replay *replay = replay_queue_member(page->group);
+        const struct client *c;
+
+        if (replay == NULL) {
+            break;
+        }
+        c = replay->subscription->client;
+        list_remove(&replay->wait_node);
+        give_one(replay, page, live, now);
+        given += larger(page->bytes, GIVEN_BYTES_MIN) +
+                 (c->listed ? 0 : RESPONSE_WEIGHT * (page->bytes + c->out.len));
+    } while (given < REPLAY_GIVE_BYTES_MAX);
+    return given;
+}
+
+/* The way forward begins at `place`. False: the log cannot be read. */
+static bool turn_at(const struct shard *shard,
+                    struct replay_page *page,
+                    uint64_t place)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+
+    page->next.back.first_place = place;
+    if (lookup->vector_at(lookup->context, place - 1, &page->at) != 0) {
+        return false;
+    }
+    replay_narrow(page->representative, &page->at);
+    return true;
+}
+
+/* No event is older than the start. A page of `before` then begins with the
+ * window, so that it reports the erased and damaged events before its first. */
+static bool none_older(const struct shard *shard, struct replay_page *page)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct channel_name pattern;
+    uint64_t first;
+
+    page->next.back.probes = 0;
+    if (page->representative->before == NULL) {
+        return true;
+    }
+    subscription_pattern(page->representative->subscription, &pattern);
+    first = lookup->retained_from(lookup->context, &pattern, 1);
+    return first >= page->next.back.first_place || turn_at(shard, page, first);
+}
+
+static bool take_probe(const struct shard *shard,
+                       struct replay_page *page,
+                       const struct log_page *read)
+{
+    struct replay_position *next = &page->next;
+    bool readable = true;
+
+    if (read->count == 0 && next->place == 0) {
+        readable = none_older(shard, page);
+    } else if (read->count > 0 || read->read_count >= next->back.probes) {
+        page->older = true;
+    } else {
+        next->back.probes -= read->read_count;
+        return true;
+    }
+    replay_position_turn(next);
+    return readable;
+}
+
+/* Backwards, only places are found; the events are given on the way forward.
+ * False: the log cannot be read. */
+static bool take_back(struct shard *shard,
+                      struct replay_page *page,
+                      const struct log_page *read)
+{
+    struct replay_back *back = &page->next.back;
+    bool full =
+        page->representative->before != NULL && read->bytes > back->bytes;
+    struct vector early;
+    bool readable;
+
+    page->next.place =
+        read->covered_place > replay_gap_early(shard, page, &early)
+            ? read->covered_place - 1
+            : 0;
+    if (page->mode == REPLAY_MODE_PROBE) {
+        return take_probe(shard, page, read);
+    }
+    check(read->count <= back->last);
+    if (read->count > 0) {
+        back->first_place = read->records[read->count - 1].place;
+        back->last -= read->count;
+    }
+    back->bytes -= smaller(read->bytes, back->bytes);
+    if (back->last > 0 && page->next.place > 0 && !full) {
+        return true;
+    }
+    readable = turn_at(shard, page, back->first_place) &&
+               (back->last == 0 || full || none_older(shard, page));
+    replay_position_turn(&page->next);
+    return readable;
+}
+
+size_t replay_give(struct shard *shard,
+                   struct moment now,
+                   const struct log_page *read)
+{
+    struct replay_page *page = &shard->replays->page;
+    const struct replay *r = page->representative;
+    bool back = replay_mode_is_back(page->mode);
+    size_t bytes = 0;
+
+    check(page->group != NULL);
+    shard_count(shard, replay_pages, 1);
+    if (r->ahead &&
+        downtime_covers(
+            &shard->options, &shard->fanout->vector, r->at, r->snapshot)) {
+        fail(page->group, now, PROBLEM_CURSOR_UNKNOWN);
+    } else if (read->failed || (back && !take_back(shard, page, read))) {
+        fail(page->group, now, PROBLEM_STORAGE_READ);
+    } else if (back || replay_page_take(shard, page, read)) {
+        bytes = give(shard, page, now);
+    }
+    delivery_truncate(&shard->fanout->deliveries, page->mark);
+    replay_queue_served(&shard->replays->queue, page->group);
+    page->group = NULL;
+    return bytes;
+}

@@ -1,0 +1,348 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Groups by what they want. */
+#include "src/node/replay/replay_queue.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/inlining.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/delivery/fanout_state.h"
+#include "src/node/delivery/format.h"
+#include "src/node/replay/replay.h"
+#include "src/node/replay/replay_state.h"
+
+#include <stdlib.h>
+
+#define USER_GROUPS 4
+#define RETRY_MS 1000
+#define RETRY_LATEST_MS 50
+#define AHEAD_WAIT_MS 5000
+
+/* A page is no longer than this, however large the send buffers may become. */
+#define PAGE_BYTES_MAX ((uint64_t)256 << 10)
+
+#define KEY_BYTES_MAX                                       \
+    (sizeof(struct group_key) + 3 * sizeof(struct vector) + \
+     SUBSCRIPTION_TOPICS_BYTES_MAX)
+
+/* What a page depends on beside its channels and the cursor. */
+struct group_key {
+    struct replay_position position;
+    uint64_t format;
+    uint64_t bytes_max;
+    uint64_t count_max;
+    uint64_t until_end;
+    uint64_t bounded;
+    uint64_t allowed_place;
+};
+
+void replay_queue_init(struct replay_queue *queue, uint64_t seed)
+{
+    map_init(&queue->groups, seed);
+    list_init(&queue->groups_due);
+    list_init(&queue->groups_apart);
+    list_init(&queue->walkless);
+    buffer_init(&queue->key, KEY_BYTES_MAX);
+}
+
+/* The second term allows for the error of the count in a crowd. */
+static void enqueue(struct replay_queue *queue, struct replay_group *group)
+{
+    bool over = share_held(&queue->shares, group->user) >
+                USER_GROUPS + 2 * queue->groups.count / SHARE_SLOTS;
+
+    if (over && queue->extra == NULL) {
+        queue->extra = group;
+    }
+    list_push_back(over && queue->extra != group ? &queue->groups_apart
+                                                 : &queue->groups_due,
+                   &group->queue_node);
+}
+
+static void dequeue(struct replay_queue *queue, struct replay_group *group)
+{
+    list_remove(&group->queue_node);
+    if (queue->extra == group) {
+        struct list *next = list_pop_front(&queue->groups_apart);
+
+        queue->extra = NULL;
+        if (next != NULL) {
+            queue->extra = list_entry(next, struct replay_group, queue_node);
+            list_push_back(&queue->groups_due, next);
+        }
+    }
+}
+
+static void free_group(struct replay_queue *queue, struct replay_group *group)
+{
+    check(list_empty(&group->members));
+    dequeue(queue, group);
+    share_release(&queue->shares, group->user, 1);
+    map_remove(&queue->groups, &group->node);
+    free(group);
+}
+
+void replay_queue_done(struct replay_queue *queue)
+{
+    check(list_empty(&queue->walkless));
+    while (!list_empty(&queue->groups_due)) {
+        free_group(queue,
+                   list_entry(queue->groups_due.next,
+                              struct replay_group,
+                              queue_node));
+    }
+    map_done(&queue->groups);
+    buffer_done(&queue->key);
+}
+
+void replay_queue_room(const struct replay *replay,
+                       uint64_t *ret_bytes,
+                       uint64_t *ret_count)
+{
+    const struct subscription *s = replay->subscription;
+    uint64_t bytes_max =
+        s->client->shard->options.rules.limits->send_buffer_max;
+
+    *ret_bytes = bytes_max < PAGE_BYTES_MAX ? bytes_max : PAGE_BYTES_MAX;
+    *ret_count = UINT64_MAX;
+    if (s->format->room != NULL) {
+        s->format->room(s->client, ret_bytes, ret_count);
+    }
+}
+
+static struct bytes key_of(struct replay_queue *queue,
+                           const struct replay *replay)
+{
+    struct group_key key = {
+        .position = replay->position,
+        .format = (uintptr_t)replay->subscription->format,
+        .until_end = replay->subscription->until_end,
+        .bounded = replay->before != NULL,
+        .allowed_place = replay->allowed_place,
+    };
+
+    /* Readers of one channel share a page although their waits differ. */
+    if (key.position.mode == REPLAY_MODE_FORWARD &&
+        replay_wait_covers(key.position.wait, key.position.place) &&
+        subscription_channel(replay->subscription).len > 0) {
+        key.position.wait = (struct replay_wait){.from = 1};
+    }
+    replay_queue_room(replay, &key.bytes_max, &key.count_max);
+    buffer_clear(&queue->key);
+    buffer_append(&queue->key, bytes_of(&key, sizeof(key)));
+    buffer_append(&queue->key, bytes_of(replay->at, vector_bytes(replay->at)));
+    buffer_append(&queue->key,
+                  bytes_of(replay->snapshot, vector_bytes(replay->snapshot)));
+    if (replay->before != NULL) {
+        buffer_append(&queue->key,
+                      bytes_of(replay->before, vector_bytes(replay->before)));
+    }
+    subscription_print_topics(replay->subscription, &queue->key);
+    check(!queue->key.overflowed);
+    return buffer_view(&queue->key);
+}
+
+static struct replay_group *new_group(struct replay_queue *queue,
+                                      struct bytes key,
+                                      uint32_t user)
+{
+    struct replay_group *group = alloc_raw(sizeof(*group) + key.len);
+
+    group->again_count = 0;
+    memcpy(group->key, key.data, key.len);
+    list_init(&group->members);
+    group->user = user;
+    share_add(&queue->shares, user, 1);
+    enqueue(queue, group);
+    map_insert(&queue->groups, &group->node, bytes_of(group->key, key.len));
+    return group;
+}
+
+static INLINE_NEVER void join(struct replay_queue *queue, struct replay *replay)
+{
+    struct bytes key = key_of(queue, replay);
+    struct map_node *node = map_find(&queue->groups, key);
+    struct replay_group *group =
+        node != NULL
+            ? map_entry(node, struct replay_group, node)
+            : new_group(queue, key, replay->subscription->client->user);
+
+    list_push_back(&group->members, &replay->wait_node);
+}
+
+void replay_queue_offer(struct client *client)
+{
+    struct replay *replay;
+
+    if (list_empty(&client->replays) || !client_takes_page(client)) {
+        return;
+    }
+    replay = list_entry(client->replays.next, struct replay, node);
+    if (list_empty(&replay->wait_node)) {
+        join(&client->shard->replays->queue, replay);
+    }
+}
+
+/* Where nothing is kept, what was there when it began is not for it, also where
+ * its shard has yet to walk to it, and would give it as live: it waits for
+ * that. */
+static bool is_early(const struct replay *replay, uint64_t place)
+{
+    const struct replay_position *p = &replay->position;
+
+    return !p->only_retained && p->since_place != REPLAY_SLOW &&
+           p->since_place > place;
+}
+
+/* An event that `before` covers and that arrived later would be in no page. */
+static bool lacks_before(const struct replay *replay, const struct fanout *f)
+{
+    return replay->before != NULL && !scope_covers(replay->subscription->scope,
+                                                   &f->vector,
+                                                   replay->before);
+}
+
+bool replay_queue_is_ahead(const struct replay *replay)
+{
+    const struct subscription *s = replay->subscription;
+    struct vector known;
+
+    vector_copy(&known, replay->at);
+    vector_merge(&known, replay->snapshot);
+    return !scope_covers(s->scope, &s->client->shard->fanout->vector, &known);
+}
+
+/* A reader of values that comes from a node which is further ahead may have
+ * newer ones than this node. It is reset if the wait is in vain. */
+static bool lacks_values(const struct replay *replay, struct moment now)
+{
+    return replay->position.latest.from_cursor &&
+           now.mono_ms < replay->began_ms + AHEAD_WAIT_MS &&
+           replay_queue_is_ahead(replay);
+}
+
+void replay_queue_wait(struct replay *replay)
+{
+    struct shard *shard = replay->subscription->client->shard;
+    struct replay_queue *queue = &shard->replays->queue;
+
+    list_push_back(&queue->walkless, &replay->wait_node);
+    if (replay->subscription->latest && !queue->polls) {
+        queue->polls = true;
+        queue->retry_ms = shard->now.mono_ms + RETRY_LATEST_MS;
+    }
+}
+
+void replay_queue_turn(struct replay *replay)
+{
+    struct list *turns = &replay->subscription->client->replays;
+    struct list *next = turns;
+
+    replay->parked =
+        replay->subscription->suspended && replay->allowed_place == 0;
+    if (replay->parked) {
+        return;
+    }
+    if (replay->position.mode == REPLAY_MODE_LAST && !list_empty(turns)) {
+        const struct replay *first =
+            list_entry(turns->next, struct replay, node);
+
+        next = list_empty(&first->wait_node) ? turns->next : turns->next->next;
+    }
+    list_push_back(next, &replay->node);
+}
+
+void replay_queue_allow(struct replay *replay, uint64_t place)
+{
+    replay->allowed_place =
+        replay->subscription->suspended == SUSPEND_RECHECK ? place : 0;
+    if (replay->parked || !list_empty(&replay->node)) {
+        list_remove(&replay->node);
+        list_remove(&replay->wait_node);
+        replay_queue_turn(replay);
+        replay_queue_offer(replay->subscription->client);
+    }
+}
+
+void replay_queue_add(struct replay *replay)
+{
+    struct client *client = replay->subscription->client;
+
+    if (is_early(replay, client->shard->fanout->place) ||
+        lacks_before(replay, client->shard->fanout) ||
+        lacks_values(replay, client->shard->now)) {
+        replay_queue_wait(replay);
+    } else {
+        replay_queue_turn(replay);
+    }
+    replay_queue_offer(client);
+}
+
+void replay_queue_walked(struct shard *shard)
+{
+    struct list waited;
+    struct list *node;
+
+    list_init(&waited);
+    shard->replays->queue.polls = false;
+    list_splice_back(&waited, &shard->replays->queue.walkless);
+    while ((node = list_pop_front(&waited)) != NULL) {
+        replay_queue_add(list_entry(node, struct replay, wait_node));
+    }
+}
+
+uint64_t replay_queue_due_ms(const struct shard *shard)
+{
+    const struct replays *all = shard->replays;
+
+    return list_empty(&all->queue.walkless) ? MOMENT_NEVER
+                                            : all->queue.retry_ms;
+}
+
+void replay_queue_tick(struct shard *shard)
+{
+    if (shard->now.mono_ms >= replay_queue_due_ms(shard)) {
+        shard->replays->queue.retry_ms = shard->now.mono_ms + RETRY_MS;
+        replay_queue_walked(shard);
+    }
+}
+
+/* Others are left out: they leave, or have output again and are offered a page
+ * when that is out. */
+struct replay *replay_queue_member(struct replay_group *group)
+{
+    while (!list_empty(&group->members)) {
+        struct list *node = group->members.next;
+        struct replay *replay = list_entry(node, struct replay, wait_node);
+
+        if (client_takes_page(replay->subscription->client)) {
+            return replay;
+        }
+        list_remove(node);
+    }
+    return NULL;
+}
+
+struct replay_group *replay_queue_next(struct replay_queue *queue)
+{
+    while (!list_empty(&queue->groups_due)) {
+        struct replay_group *group =
+            list_entry(queue->groups_due.next, struct replay_group, queue_node);
+
+        if (replay_queue_member(group) != NULL) {
+            return group;
+        }
+        free_group(queue, group);
+    }
+    return NULL;
+}
+
+void replay_queue_served(struct replay_queue *queue, struct replay_group *group)
+{
+    if (list_empty(&group->members)) {
+        free_group(queue, group);
+    } else {
+        dequeue(queue, group);
+        enqueue(queue, group);
+    }
+}

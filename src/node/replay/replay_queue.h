@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Who wants a page of the log. Those that want the same one (the same channels
+ * from the same place, behind the same cursor, in the same format) are a group,
+ * which is served once for all. Groups are served in turn. Those beyond a
+ * user's share wait apart, and together get one turn in each round.
+ *
+ * Of each client only one replay is in a group, and only while all of its
+ * output is out: so nobody is given more than one page that its socket has not
+ * taken. */
+#ifndef NODE_REPLAY_REPLAY_QUEUE_H
+#define NODE_REPLAY_REPLAY_QUEUE_H
+
+#include "base/buffer.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
+#include "base/container/share.h"
+
+struct client;
+struct replay;
+struct shard;
+
+/* Replays that want the same page. */
+struct replay_group {
+    struct map_node node;
+    struct list queue_node;
+    struct list members;  /* by replay.wait_node */
+    unsigned again_count; /* in a row, its page was read again */
+    uint32_t user;        /* of its first member */
+    uint8_t key[];
+};
+
+struct replay_queue {
+    struct map groups;
+    struct list groups_due; /* the next to read first */
+    struct list groups_apart;
+    struct replay_group *extra; /* the one of those that is due, or NULL */
+    struct shares shares;       /* count groups */
+    struct list walkless;       /* replays that wait for the shard to walk on */
+    uint64_t retry_ms;          /* see replay_queue_tick() */
+    bool polls;                 /* a replay of values waits */
+    struct buffer key;          /* while a group is looked for */
+};
+
+void replay_queue_init(struct replay_queue *queue, uint64_t seed);
+void replay_queue_done(struct replay_queue *queue); /* no replay may be left */
+
+/* It has its turn after its client's other replays; but next while it looks for
+ * its beginning, which sends nothing, and which its client waits to be told. */
+void replay_queue_turn(struct replay *replay);
+
+/* The same, once the shard has walked to where it may begin. */
+void replay_queue_add(struct replay *replay);
+
+/* Set its allowed_place, after its subscription's `suspended` has been set.
+ * It counts only if a recheck is the only reason. */
+void replay_queue_allow(struct replay *replay, uint64_t place);
+
+/* Whether either vector of its cursor covers events that its shard lacks. */
+bool replay_queue_is_ahead(const struct replay *replay);
+
+/* It waits for the shard to walk on, and is not its client's next meanwhile. */
+void replay_queue_wait(struct replay *replay);
+
+/* The shard has walked on: those that waited for it are added again. */
+void replay_queue_walked(struct shard *shard);
+
+/* A cursor that is ahead may turn out to name lost events, so waiting replays
+ * also retry once a second. A replay of values may wait for the log or for a
+ * time limit, and retries sooner. */
+void replay_queue_tick(struct shard *shard);
+uint64_t replay_queue_due_ms(const struct shard *shard);
+
+/* A client whose output is out has its next replay wait for a page. */
+void replay_queue_offer(struct client *client);
+
+/* How much a page for it may hold: bytes of frames, which only its last event
+ * may exceed, and events. */
+void replay_queue_room(const struct replay *replay,
+                       uint64_t *ret_bytes,
+                       uint64_t *ret_count);
+
+/* The group to read for next, which has a member that can take a page; NULL:
+ * nobody wants one. */
+struct replay_group *replay_queue_next(struct replay_queue *queue);
+
+/* Its first member that can take a page, or NULL. */
+struct replay *replay_queue_member(struct replay_group *group);
+
+/* Its page was given to as many as may have it now. Without members the group
+ * is freed; else it is the last in turn, for the others. */
+void replay_queue_served(struct replay_queue *queue,
+                         struct replay_group *group);
+
+#endif
