@@ -242,6 +242,7 @@ static bool has_earlier(const struct client *c,
                         struct bytes id)
 {
     for (struct list *n = c->rare->queue.requests.next; n != end; n = n->next) {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): release() unlinks */
         if (!request_of(n)->blocks &&
             (id.len == 0 || bytes_equal(id, request_of(n)->id))) {
             return true;
