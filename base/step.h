@@ -6,8 +6,8 @@
  * `make million` checks that.
  *
  * The loop bounds its input by time, whatever the kind of the input. Cores have
- * no clock. They divide long work into *steps* of a fixed size, and ask for
- * another turn after each. A step takes up to about 20 ms. */
+ * no clock. They divide long work into *steps* of the sizes below, and ask for
+ * another turn after each. */
 #ifndef BASE_STEP_H
 #define BASE_STEP_H
 

@@ -8,8 +8,10 @@
  * of the turn, for a limited time.
  *
  * A storm of reconnects therefore delays neither the established clients nor
- * the requests of new HTTP connections. Three queues take turns, so that it
- * also delays neither a backend's TLS handshake nor the users who have begun.
+ * the requests of new HTTP connections. Three queues take turns, so new TLS
+ * handshakes cannot hold up the users who have begun. A backend's handshake has
+ * its own queue if its address has published before. That does not help a
+ * backend that shares its address with the users.
  *
  * A parked socket is in its queue instead of the loop's socket_watch. */
 #ifndef IO_SERVER_NEWCOMERS_H
@@ -28,7 +30,7 @@ struct newcomers {
     struct list queues[NEWCOMERS_QUEUES]; /* sockets, by `watch_node` */
     struct socket_watch *watch;           /* where they return to */
     unsigned round;                       /* selects the next queue */
-    bool reading; /* parked sockets; none is parked meanwhile */
+    bool reading; /* this module is reading sockets, so it parks none */
 };
 
 void newcomers_init(struct newcomers *all, struct socket_watch *watch);

@@ -215,9 +215,9 @@ static bool void_channel(struct shard *shard,
     return true;
 }
 
-/* From the back, because a dropped reader's row gets the last one. A reader may
- * so be visited twice, but none is missed. Other users' rows cost very little.
- */
+/* The scan runs backwards, because the last row moves into a dropped reader's.
+ * It may therefore visit a reader twice, but it misses none. Rows of other
+ * users are cheap to skip, and do not count as visits. */
 void access_continue(struct shard *shard, size_t visits_max)
 {
     const struct access_table *t = shard->accesses;

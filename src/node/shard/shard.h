@@ -182,6 +182,7 @@ bool shard_wants_read(const struct client *client);
  * that no user notices yet if its input waits. */
 bool shard_is_newcomer(const struct client *client);
 
+/* Whether the client has a subscription. */
 bool shard_is_subscriber(const struct client *client);
 
 /* Whether it was allowed to publish over HTTP, as a backend is. */
