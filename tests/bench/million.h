@@ -12,7 +12,7 @@
  *     million_backend   an onSubscribe handler that allows everybody
  *     million_sockets   the clients' sockets, in memory
  *     million_threads   runs the threads in turns, and keeps the clock
- *     million_heap      counts the memory of the measured node
+ *     million_heap      gives the measured node its own heap, and counts it
  *
  * A second program has million_real in place of the last six.
  *
