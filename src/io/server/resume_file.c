@@ -47,6 +47,8 @@ int resume_file_open(struct resume_file *f,
 }
 
 /* Syncs every step but the last, which leaves little for the caller's sync.
+ * Only a start reads the file, so a large one also leaves the page cache. The
+ * kernel would otherwise free all of its pages in the turn that replaces it.
  * Returns false and sets errno if it fails. */
 static bool write_pieces(struct resume_file *f, int fd)
 {
@@ -67,7 +69,13 @@ static bool write_pieces(struct resume_file *f, int fd)
         }
         f->bytes += out.len;
     }
-    return !f->unfinished || fdatasync(fd) == 0;
+    if (f->unfinished && fdatasync(fd) != 0) {
+        return false;
+    }
+    if (f->bytes >= STEP_RESUME_FILE_BYTES && !f->closing) {
+        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    }
+    return true;
 }
 
 /* Writing the file anew reports what goes wrong here. */
