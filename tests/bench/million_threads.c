@@ -318,11 +318,24 @@ static void resume(struct coroutine *c)
     million_threads_current = NULL;
 }
 
-/* Nobody waits for the turn in which a stopped node frees its memory. */
+/* Once its shards have ended, a node has no request that could wait for its
+ * main thread. That thread then saves the node's files and frees its memory. */
+static bool is_awaited(const struct million_thread *t)
+{
+    for (size_t i = 0; t->role == MILLION_MAIN && i < all_count; i++) {
+        if (all[i].thread.node == t->node &&
+            all[i].thread.role == MILLION_SHARD && !all[i].done) {
+            return true;
+        }
+    }
+    return t->role != MILLION_MAIN;
+}
+
 static void measure_turn(struct coroutine *c)
 {
     uint64_t from_ns = system_ns(CLOCK_MONOTONIC);
     uint64_t from_cpu_ns = system_ns(CLOCK_THREAD_CPUTIME_ID);
+    bool awaited = is_awaited(&c->thread);
     struct million_cost *cost;
     uint64_t ns;
 
@@ -330,7 +343,7 @@ static void measure_turn(struct coroutine *c)
     resume(c);
     advance();
     ns = clock_cpu_ns - from_cpu_ns;
-    if (!c->thread.node->ended) {
+    if (awaited) {
         cost = &c->thread.node->costs[c->thread.role];
         cost->cpu_ns += ns;
         cost->longest_ns = larger(cost->longest_ns, ns);
