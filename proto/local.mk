@@ -19,6 +19,8 @@ libproto_a_SOURCES = \
 	%D%/appsync/credentials.h \
 	%D%/appsync/cursor.c \
 	%D%/appsync/cursor.h \
+	%D%/appsync/filter.c \
+	%D%/appsync/filter.h \
 	%D%/appsync/idempotency.c \
 	%D%/appsync/idempotency.h \
 	%D%/appsync/problem.c \

@@ -107,6 +107,7 @@ UNIT_PROTO = \
 	%D%/unit/test_http_rules \
 	%D%/unit/test_idempotency \
 	%D%/unit/test_claim \
+	%D%/unit/test_filter \
 	%D%/unit/test_json \
 	%D%/unit/test_json_edit \
 	%D%/unit/test_json_grammar \

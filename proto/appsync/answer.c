@@ -534,12 +534,12 @@ void answer_presence(struct buffer *out, struct bytes id, struct bytes presence)
     buffer_append(out, bytes_from(presence, 1));
 }
 
-void answer_add_presence(struct buffer *out, struct bytes presence)
+void answer_add_member(struct buffer *out, const char *name, struct bytes value)
 {
     check(bytes_ends_with(buffer_view(out), bytes_text("}")));
     out->len--;
-    buffer_text(out, ",\"presence\":");
-    buffer_append(out, presence);
+    buffer_printf(out, ",\"%s\":", name);
+    buffer_append(out, value);
     buffer_text(out, "}");
 }
 

@@ -67,6 +67,12 @@ void answer_subscribed(struct buffer *out,
                        struct bytes id,
                        const struct cursor *from);
 
+/* Add a member to the "subscribe_success" that `out` ends with. `value` is
+ * JSON. */
+void answer_add_member(struct buffer *out,
+                       const char *name,
+                       struct bytes value);
+
 /* An event, for those who asked for cursors: they are also told when it was
  * accepted, and the identifier that its publisher was answered with. */
 struct answer_event {
@@ -195,12 +201,10 @@ void answer_event_object(struct buffer *out, const struct answer_event *event);
 void answer_gap_object(struct buffer *out, const struct answer_gap *gap);
 
 /* Who is on a channel, an object on one line (doc/reference/presence.md): as a
- * frame, as a member of the "subscribe_success" that `out` ends with, and in a
- * stream. */
+ * frame, and in a stream. */
 void answer_presence(struct buffer *out,
                      struct bytes id,
                      struct bytes presence);
-void answer_add_presence(struct buffer *out, struct bytes presence);
 void answer_stream_presence(struct buffer *out, struct bytes presence);
 
 #define ANSWER_CONTROL_BYTES_MAX ((size_t)48 << 20) /* of the control plane */

@@ -32,13 +32,16 @@ enum member {
     MEMBER_CONFIRM = 1 << 17,
     MEMBER_FAILOVER = 1 << 18,
     MEMBER_SHALLOW = 1 << 19,
+    MEMBER_FILTER = 1 << 20,
+    MEMBER_INTERVAL = 1 << 21,
     MEMBER_UNKNOWN = 0,
 };
 
 #define MEMBERS_OF_FRAME (~0U)
-#define MEMBERS_OF_STREAMS                                    \
-    (MEMBER_END | MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH | \
-     MEMBER_PROGRESS | MEMBER_CONFIRM | MEMBER_SHALLOW)
+#define MEMBERS_OF_STREAMS                                               \
+    (MEMBER_END | MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH |            \
+     MEMBER_PROGRESS | MEMBER_CONFIRM | MEMBER_SHALLOW | MEMBER_FILTER | \
+     MEMBER_INTERVAL)
 #define MEMBERS_OF_BODY \
     (MEMBER_CHANNEL | MEMBER_EVENTS | MEMBER_KEYS | MEMBER_END)
 
@@ -66,6 +69,8 @@ static const struct {
     {BYTES_LITERAL("chain"), MEMBER_CHAIN},
     {BYTES_LITERAL("confirm"), MEMBER_CONFIRM},
     {BYTES_LITERAL("shallow"), MEMBER_SHALLOW},
+    {BYTES_LITERAL("filter"), MEMBER_FILTER},
+    {BYTES_LITERAL("intervalMs"), MEMBER_INTERVAL},
 };
 
 static const struct {
@@ -216,8 +221,11 @@ static bool is_foreign(struct msg_reading *r,
     }
     r->msg->end_ignored |= member == MEMBER_END && value->type == JSON_STRING &&
                            json_equal_text(*value, "true");
-    if (member == MEMBER_CHAIN) {
+    if (member == MEMBER_CHAIN || member == MEMBER_INTERVAL) {
         return value->type != JSON_NUMBER;
+    }
+    if (member == MEMBER_FILTER) {
+        return value->type != JSON_OBJECT_BEGIN;
     }
     return member == MEMBER_UNTIL
                ? value->type != JSON_STRING || !json_equal_text(*value, "end")
@@ -238,6 +246,13 @@ static void take_value(struct msg_reading *r,
     case MEMBER_PRESENCE:
         (void)json_skip(r->json, m->value);
         r->msg->presence = json_since(r->json, m->mark);
+        break;
+    case MEMBER_FILTER:
+        (void)json_skip(r->json, m->value);
+        r->msg->stream.filter = json_since(r->json, m->mark);
+        break;
+    case MEMBER_INTERVAL:
+        replay_request_take_interval(m->value.raw, &r->msg->stream);
         break;
     case MEMBER_REPLAY:
         r->replay =

@@ -193,6 +193,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(400,
               "BadRequestException",
               "until=end needs exactly one channel, without a wildcard"),
+    [PROBLEM_READER_MALFORMED] =
+        ALIKE(400, "BadRequestException", "filter or intervalMs is not valid"),
     [PROBLEM_BEFORE_MALFORMED] =
         ALIKE(400,
               "BadRequestException",
@@ -207,8 +209,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(400,
               "BadRequestException",
               "The query needs channel, and accepts limit (1 to 1000), wait (0 "
-              "to 60), until, batch and one of after, before, last, seconds, "
-              "since and all, each at most once"),
+              "to 60), until, batch, filter (a JSON object) and one of after, "
+              "before, last, seconds, since and all, each at most once"),
     [PROBLEM_TOKEN_MALFORMED] =
         ALIKE(400,
               "BadRequestException",

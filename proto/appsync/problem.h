@@ -65,6 +65,8 @@ enum problem {
     PROBLEM_END_MALFORMED,
     PROBLEM_STREAM_MALFORMED, /* see struct stream_options */
     PROBLEM_UNTIL_WILDCARD,
+    PROBLEM_READER_MALFORMED, /* a filter or an interval; words name the cause
+                               */
     PROBLEM_RAW_STREAM,
     PROBLEM_BEFORE_MALFORMED,
     PROBLEM_BEFORE_BEHIND,

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
 #include "proto/appsync/query.h"
+#include "proto/json/json_value.h"
 
 static const struct {
     const char *name;
@@ -120,6 +121,15 @@ bool replay_request_take(struct bytes name,
     return true;
 }
 
+void replay_request_take_interval(struct bytes number,
+                                  struct stream_options *ret)
+{
+    ret->paced = true;
+    if (!text_decimal(number, &ret->interval_ms)) {
+        ret->interval_ms = UINT64_MAX;
+    }
+}
+
 bool replay_request_take_stream(struct bytes name,
                                 struct bytes value,
                                 struct stream_options *ret,
@@ -138,6 +148,11 @@ bool replay_request_take_stream(struct bytes name,
     } else if (bytes_equal_text(name, "until")) {
         good = bytes_equal_text(value, "end");
         ret->until_end |= good;
+    } else if (bytes_equal_text(name, "filter") &&
+               json_value_type(value) == JSON_OBJECT_BEGIN) {
+        /* Two objects in a row are no JSON, so a second one is refused. */
+        ret->filter = ret->filter.len == 0 ? value : bytes_text("{}{}");
+        good = true;
     } else {
         return false;
     }

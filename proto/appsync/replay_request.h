@@ -11,6 +11,7 @@
 
 #define REPLAY_LAST_MAX 1000000
 #define REPLAY_SECONDS_MAX UINT32_MAX
+#define REPLAY_INTERVAL_MS_MAX 60000 /* a subscription stores it in 16 bits */
 
 enum replay_kind {
     REPLAY_NONE,    /* from now on */
@@ -36,6 +37,9 @@ struct stream_options {
     bool progress;  /* newer cursors while its channels are quiet */
     bool observes;  /* "confirm":false: its pongs confirm nothing to sinks */
     bool shallow;   /* a wildcard of values stands for one segment */
+    bool paced;     /* it has sent intervalMs */
+    uint64_t interval_ms; /* that number; UINT64_MAX: it is not a whole one */
+    struct bytes filter;  /* filter.h; not yet checked. len 0: none */
 };
 
 /* Read the object that `first` begins, up to its end unless it is not JSON,
@@ -54,7 +58,13 @@ bool replay_request_take(struct bytes name,
                          struct replay_request *ret,
                          enum problem *ret_problem);
 
-/* The same for the parameters live, until and batch. */
+/* Take the text of a number as intervalMs. */
+void replay_request_take_interval(struct bytes number,
+                                  struct stream_options *ret);
+
+/* As replay_request_take(), for live, until, batch and filter. Only a filter
+ * that begins with a brace is ours, because applications have used that name.
+ */
 bool replay_request_take_stream(struct bytes name,
                                 struct bytes value,
                                 struct stream_options *ret,

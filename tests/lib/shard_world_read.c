@@ -53,12 +53,11 @@ static enum event_state state_of(const struct making *m,
     if (event->gone) {
         return subscription_in(s, event->channel) ? EVENT_GONE : EVENT_OTHER;
     }
-    if (subscription_hides(
-            s,
-            (struct eligibility_event){
-                event->channel,
-                event_time_ms(event->sequence, event->time_ms)}) !=
-        ELIGIBILITY_VISIBLE) {
+    if (subscription_hides(s,
+                           (struct eligibility_event){
+                               event->channel,
+                               event_time_ms(event->sequence, event->time_ms),
+                               NULL}) != ELIGIBILITY_VISIBLE) {
         return EVENT_OTHER;
     }
     if (state == EVENT_EXPIRED && !m->back &&

@@ -62,7 +62,7 @@ static enum eligibility_hidden hides(const struct subscription *s,
                                      uint64_t time_ms)
 {
     return subscription_hides(
-        s, (struct eligibility_event){bytes_text(channel), time_ms});
+        s, (struct eligibility_event){bytes_text(channel), time_ms, NULL});
 }
 
 TAP_CASE(an_event_is_visible_if_one_matching_pattern_allows_it)

@@ -378,6 +378,9 @@ static int compile_namespace(struct compile_context *c, void *value)
         return compile_entry_refuse(
             c, "abandon_after: must be at least 1s, or 0 for never");
     }
+    if (rules->update_interval_ms > 0 && rules->keep != NAMESPACE_KEEP_LATEST) {
+        return compile_entry_refuse(c, "update_interval: needs keep = latest");
+    }
     if (rules->presence_events &&
         !bytes_equal_text(rules->window.name_space, NAMESPACE_SYSTEM)) {
         return compile_entry_refuse(

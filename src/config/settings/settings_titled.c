@@ -102,6 +102,12 @@ static const struct settings_entry namespace_entries[] = {
              "write, which saves CPU time; 0 disables it. The first event "
              "after a pause and acknowledgements are not delayed.",
              AGAIN),
+    DURATION("update_interval", rules.update_interval_ms, "0", 0,
+             REPLAY_INTERVAL_MS_MAX,
+             "With keep = latest, a subscription or event stream gets at most "
+             "one update of each channel in this time, whatever intervalMs it "
+             "asks for; 0 sets no limit.",
+             AGAIN),
     MODES("publish_auth", rules.publish_modes, "",
           "Auth modes for publishing and erasing; overrides auth.publish.",
           AGAIN, INSTEAD("publishAuthModes")),

@@ -3,6 +3,7 @@
  * the subscription gets is copied; of the others, only the numbers are. */
 #include "src/io/log/log_page_read.h"
 
+#include "base/cleanup.h"
 #include "base/larger.h"
 #include "src/io/log/log_page_erased.h"
 #include "src/io/log/log_page_state.h"
@@ -88,7 +89,7 @@ static enum event_state state_of(const struct log_page_reading *r,
         return log_page_state_stand_in(r->log, q, record);
     }
     if ((r->channel.len == 0 || q->subscription->restricted) &&
-        log_page_state_hides(q, record) != ELIGIBILITY_VISIBLE) {
+        log_page_state_hides(q, record, NULL) != ELIGIBILITY_VISIBLE) {
         return EVENT_OTHER;
     }
     if (r->channel.len == 0) {
@@ -203,6 +204,31 @@ static bool ends_page(struct log_page_reading *r, enum event_state state)
     return r->full;
 }
 
+/* Whether the reader's filter hides an event that it would otherwise get. */
+static bool is_filtered(const struct log_page_request *q,
+                        const struct log_page_record *record)
+{
+    CLEANUP(filter_event_done)
+    struct filter_event content = {.content = record->content};
+
+    return subscription_filter(q->subscription) != NULL && !record->end &&
+           log_page_state_hides(q, record, &content) == ELIGIBILITY_FILTERED;
+}
+
+/* Such an event takes no room in the page, so the cost of parsing it must end
+ * the page instead. */
+static bool take_filtered(struct log_page_reading *r,
+                          const struct log_page_record *record)
+{
+    if (!r->back) {
+        add(r, record, EVENT_OTHER);
+    }
+    r->others = 0;
+    r->page->filtered_bytes += LOG_PAGE_FILTERED_OVERHEAD + record->content.len;
+    r->full = r->page->filtered_bytes > SCAN_BYTES_MAX;
+    return !r->full;
+}
+
 /* Decide what the record means for the reader, and add it to the page. False:
  * the log is to stop reading. */
 static bool take(struct log_page_reading *r,
@@ -235,6 +261,9 @@ static bool take(struct log_page_reading *r,
         record = &value;
         state = log_page_state_latest(
             r->log, r->visible->place, q, r->page, &value);
+    }
+    if (state == EVENT_RETAINED && is_filtered(q, record)) {
+        return take_filtered(r, record);
     }
     if (state == EVENT_RETAINED || !r->back) {
         add(r, record, state);

@@ -27,12 +27,15 @@ static bool misses_dropped(const struct replay_position *position,
 
 enum eligibility_hidden log_page_state_hides(
     const struct log_page_request *request,
-    const struct log_page_record *record)
+    const struct log_page_record *record,
+    struct filter_event *content)
 {
     return subscription_hides(
         request->subscription,
         (struct eligibility_event){
-            record->channel, event_time_ms(record->sequence, record->time_ms)});
+            record->channel,
+            event_time_ms(record->sequence, record->time_ms),
+            content});
 }
 
 enum event_state log_page_state_stand_in(struct log *log,
@@ -163,7 +166,8 @@ enum event_state log_page_state_latest(struct log *log,
                                        record->sequence,
                                        record->key_digest,
                                        record->time_ms};
-    enum eligibility_hidden hidden = log_page_state_hides(request, record);
+    enum eligibility_hidden hidden =
+        log_page_state_hides(request, record, NULL);
     bool empty = record->blank != EVENT_NOT_BLANK;
     enum event_state state = EVENT_RETAINED;
 

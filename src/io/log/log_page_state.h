@@ -9,10 +9,12 @@
 #include "src/node/replay/log_page.h"
 #include "storage/log/log.h"
 
-/* subscription_hides() for the page's reader and a record. */
+/* subscription_hides() for the page's reader and a record. `content` is as in
+ * struct eligibility_event. */
 enum eligibility_hidden log_page_state_hides(
     const struct log_page_request *request,
-    const struct log_page_record *record);
+    const struct log_page_record *record,
+    struct filter_event *content);
 
 /* The state of a stand-in, the record that replaces deleted events. It is
  * EVENT_OTHER if the reader lacks none of them, and otherwise EVENT_GONE or

@@ -67,6 +67,7 @@ struct namespace_rules {
     bool resume_after_unsubscribe;
     uint64_t abandon_ms;     /* the silence that abandons a stream; 0: none */
     uint64_t write_delay_ms; /* see walk_delay.h; 0: none */
+    uint64_t update_interval_ms; /* the least of a reader of values; 0: none */
     bool presence;
     bool presence_events;   /* only NAMESPACE_SYSTEM has it */
     bool presence_by_token; /* an authorizer's members are tokens, not users */

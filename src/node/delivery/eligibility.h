@@ -10,32 +10,42 @@
  * 3. eligibility_of(): what does that state mean for the reader? It gets the
  *    event, a gap, or nothing.
  *
+ * A filter needs the event's content, which lost events lack. So a caller
+ * passes the content only for an event that the reader would otherwise get, and
+ * filters never hide a gap.
+ *
  * subscription_hides() does the first step for all patterns of a subscription.
  */
 #ifndef NODE_DELIVERY_ELIGIBILITY_H
 #define NODE_DELIVERY_ELIGIBILITY_H
 
 #include "base/check.h"
+#include "proto/appsync/filter.h"
 #include "src/node/erasure/erasure_table.h"
 
-/* What narrows one pattern of a reader. Zeroed, it hides nothing. It takes one
- * word, because every subscription has one for each pattern. */
+/* What narrows one pattern of a reader. Zeroed, it hides nothing. It is small,
+ * because every subscription has one for each pattern. */
 struct eligibility_limits {
     uint64_t not_before_ms : 63; /* onSubscribe's notBefore, in Unix time */
     uint64_t shallow : 1;        /* a wildcard stands for only one segment */
+    struct filter *filter;       /* the same for all patterns; may be NULL */
 };
 
 static inline struct eligibility_limits eligibility_limits_of(
     uint64_t not_before_ms, bool shallow)
 {
     check(not_before_ms <= INT64_MAX);
-    return (struct eligibility_limits){not_before_ms & INT64_MAX, shallow};
+    return (struct eligibility_limits){
+        not_before_ms & INT64_MAX, shallow, NULL};
 }
 
 /* The parts of an event that limits can depend on. */
 struct eligibility_event {
     struct bytes channel;
     uint64_t time_ms; /* from event_time_ms(); UINT64_MAX: after any limit */
+
+    /* NULL: it passes every filter, as does the end of a stream. */
+    struct filter_event *content;
 };
 
 /* Why a reader does not get an event. */
@@ -44,6 +54,7 @@ enum eligibility_hidden {
     ELIGIBILITY_UNMATCHED, /* no pattern matches its channel */
     ELIGIBILITY_DEEP,      /* its channel has too many segments for `shallow` */
     ELIGIBILITY_EARLY,     /* it precedes notBefore */
+    ELIGIBILITY_FILTERED,  /* its content does not match the filter */
 };
 
 /* Whether the limits of a pattern hide an event that the pattern matches.
@@ -57,8 +68,13 @@ static inline enum eligibility_hidden eligibility_hides(
         bytes_contain_text(bytes_from(event.channel, pattern_len), "/")) {
         return ELIGIBILITY_DEEP;
     }
-    return event.time_ms < limits.not_before_ms ? ELIGIBILITY_EARLY
-                                                : ELIGIBILITY_VISIBLE;
+    if (event.time_ms < limits.not_before_ms) {
+        return ELIGIBILITY_EARLY;
+    }
+    return limits.filter == NULL || event.content == NULL ||
+                   filter_matches(limits.filter, event.content)
+               ? ELIGIBILITY_VISIBLE
+               : ELIGIBILITY_FILTERED;
 }
 
 /* The state of an event. `window` is the state that its window gives it, and

@@ -344,7 +344,7 @@ static struct reader_trace_verdict judge(struct reader_trace t,
     v.not_before_ms = t.detail->not_before_ms;
     if (is_early(v.not_before_ms, e)) {
         v.fate = READER_TRACE_EARLY;
-    } else if (v.fate == READER_TRACE_SENT &&
+    } else if ((v.fate == READER_TRACE_SENT || v.fate == READER_TRACE_AHEAD) &&
                is_early(t.detail->not_before_max_ms, e)) {
         v.fate = READER_TRACE_MAYBE_EARLY;
     }

@@ -191,6 +191,7 @@ void subscription_end(struct subscription_table *t, struct subscription *s)
 void subscription_free(struct subscription *s)
 {
     check(s->link_count == 0 && s->lease.lease == NULL);
+    free(s->links[0].limits.filter);
     free(s);
 }
 
@@ -267,11 +268,11 @@ struct bytes subscription_channel(const struct subscription *s)
 void subscription_print_topics(const struct subscription *s, struct buffer *out)
 {
     for (size_t i = 0; i < s->link_count; i++) {
-        buffer_append(out,
-                      bytes_of(&s->links[i].topic, sizeof(s->links[i].topic)));
-        buffer_append(
-            out, bytes_of(&s->links[i].limits, sizeof(s->links[i].limits)));
+        buffer_u64(out, (uintptr_t)s->links[i].topic);
+        buffer_u64(out, s->links[i].limits.not_before_ms);
+        buffer_u64(out, s->links[i].limits.shallow);
     }
+    buffer_append(out, filter_bytes(subscription_filter(s)));
 }
 
 size_t subscription_topics(const struct subscription_table *t,
@@ -317,6 +318,32 @@ void subscription_make_shallow(struct subscription *s)
     s->links[0].topic->shallow = true;
 }
 
+void subscription_set_filter(struct subscription *s, struct filter *filter)
+{
+    check(subscription_filter(s) == NULL && s->replay == NULL);
+    for (size_t i = 0; i < s->link_count; i++) {
+        s->links[i].limits.filter = filter;
+        s->links[i].topic->filtered = true;
+    }
+}
+
+uint32_t subscription_sort_out(struct topic *topic,
+                               struct eligibility_event event)
+{
+    uint32_t hidden = 0;
+
+    for (uint32_t end = topic->live_count; hidden < end;) {
+        if (eligibility_hides(topic->links[hidden]->limits,
+                              topic->node.key.len,
+                              event) == ELIGIBILITY_VISIBLE) {
+            swap(topic, hidden, --end);
+        } else {
+            hidden++;
+        }
+    }
+    return hidden;
+}
+
 enum eligibility_hidden subscription_hides(const struct subscription *s,
                                            struct eligibility_event event)
 {
@@ -338,7 +365,7 @@ enum eligibility_hidden subscription_hides(const struct subscription *s,
 bool subscription_matches(const struct subscription *s, struct bytes channel)
 {
     return subscription_hides(
-               s, (struct eligibility_event){channel, UINT64_MAX}) ==
+               s, (struct eligibility_event){channel, UINT64_MAX, NULL}) ==
            ELIGIBILITY_VISIBLE;
 }
 

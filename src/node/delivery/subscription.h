@@ -30,6 +30,7 @@ struct topic {
     uint16_t metrics_slot;     /* see namespace_metrics.h */
     bool latest : 1;           /* it has had a subscription with `latest` */
     bool shallow : 1;          /* and one with a `shallow` link */
+    bool filtered : 1;         /* and one with a filter */
     uint8_t write_delay_ms;    /* of its namespace */
     struct topic_link **links; /* otherwise in no order */
     struct topic_link *only;   /* `links` points here while one fits */
@@ -41,6 +42,11 @@ struct topic_link {
     struct topic *topic;
     struct subscription *subscription;
     uint32_t slot; /* where the topic lists it */
+
+    /* Only the first link has these, because the subscription has no room. */
+    uint16_t asked_ms;    /* its client's intervalMs, or 0 */
+    uint16_t interval_ms; /* see subscription_interval_ms() */
+
     struct eligibility_limits limits;
 };
 
@@ -66,7 +72,8 @@ struct subscription {
     bool restricted : 1;       /* one of its links has a not_before_ms */
     uint8_t link_count : 6;
     bool decided : 1;    /* the application has allowed it (access.h) */
-    bool takes_live : 1; /* its format is `live`, and it is not suspended */
+    bool takes_live : 1; /* it is neither suspended nor paced, and its format is
+                            `live` */
     uint8_t id_len;
     uint8_t begin_len;
     uint8_t more_rights : 7; /* that it needs besides, a bit each */
@@ -136,14 +143,35 @@ struct bytes subscription_channel(const struct subscription *s);
 
 /* Append what tells its topics and limits from those of others. */
 #define SUBSCRIPTION_TOPICS_BYTES_MAX \
-    (SUBSCRIPTION_PATTERNS_MAX *      \
-     (sizeof(struct topic *) + sizeof(struct eligibility_limits)))
+    (SUBSCRIPTION_PATTERNS_MAX * 3 * sizeof(uint64_t) + FILTER_BYTES_MAX)
 void subscription_print_topics(const struct subscription *s,
                                struct buffer *out);
 
 /* Its wildcard matches only one segment. It must be new, read values, and have
  * one pattern. */
 void subscription_make_shallow(struct subscription *s);
+
+/* Give a new subscription a filter, which it frees. */
+void subscription_set_filter(struct subscription *s, struct filter *filter);
+
+static inline const struct filter *subscription_filter(
+    const struct subscription *s)
+{
+    return s->links[0].limits.filter;
+}
+
+/* The time that a reader of values rests after each round (replay_latest.h). It
+ * is *paced* unless that is 0. */
+static inline uint64_t subscription_interval_ms(const struct subscription *s)
+{
+    return s->links[0].interval_ms;
+}
+
+/* Reorder the topic's live links, so that those whose limits hide the event
+ * come first. Returns how many they are. The subscription of such a link can
+ * still get the event through another of its patterns. */
+uint32_t subscription_sort_out(struct topic *topic,
+                               struct eligibility_event event);
 
 /* Why it does not get the event, whatever has become of that. The event is
  * visible if any of its patterns matches it and has limits that allow it. */

@@ -88,6 +88,7 @@ void fanout_free(struct fanout *fanout)
 struct walked {
     const struct event *event;
     uint64_t sequence_before; /* its origin's last */
+    uint32_t hidden; /* so many of the current topic's first links hide it */
     size_t suffix_count;
     const struct format *formats[FORMATS_MAX];
     uint32_t suffixes[FORMATS_MAX];
@@ -265,7 +266,7 @@ static __attribute__((noinline)) void shed(struct shard *shard,
                                            const struct topic *topic,
                                            const struct walked *walked)
 {
-    for (size_t i = topic->live_count; i > 0; i--) {
+    for (size_t i = topic->live_count; i > walked->hidden; i--) {
         struct subscription *s = topic->links[i - 1]->subscription;
         const struct client *c = s->client;
 
@@ -288,7 +289,7 @@ static uint32_t walk_topic(struct shard *shard,
     size_t send_buffer_max = shard->options.rules.limits->send_buffer_max;
     uint32_t others = 0;
 
-    for (size_t i = topic->live_count; i > 0; i--) {
+    for (size_t i = topic->live_count; i > walked->hidden; i--) {
         struct subscription *s = topic->links[i - 1]->subscription;
         uint32_t suffix;
 
@@ -320,7 +321,7 @@ static void withhold_topic(struct shard *shard,
                            const struct topic *topic,
                            const struct walked *walked)
 {
-    for (size_t i = topic->live_count; i > 0; i--) {
+    for (size_t i = topic->live_count; i > walked->hidden; i--) {
         struct subscription *s = topic->links[i - 1]->subscription;
 
         if (walked->event->place > s->after_place &&
@@ -330,40 +331,28 @@ static void withhold_topic(struct shard *shard,
     }
 }
 
-/* Move the readers whose limits hide the event past it, so that the walk itself
- * needs no check. Their next progress cursor must cover it. */
-static __attribute__((noinline)) void skip_hidden(
-    const struct topic *topic, struct eligibility_event event, uint64_t place)
-{
-    for (size_t i = 0; i < topic->live_count; i++) {
-        struct subscription *s = topic->links[i]->subscription;
-
-        if (s->after_place < place &&
-            subscription_hides(s, event) != ELIGIBILITY_VISIBLE) {
-            s->after_place = place;
-            s->replayed = true;
-        }
-    }
-}
-
-/* Most events pass the strictest limits that a topic's readers can have. */
-static void apply_limits(const struct fanout *f,
-                         const struct topic *topic,
-                         const struct event *e)
+/* Returns how many of the topic's live links hide the event, which now come
+ * first. So the walk itself needs no check. Most events pass the strictest
+ * limits that a topic's readers can have. `content` is as in eligibility.h. */
+static uint32_t apply_limits(const struct fanout *f,
+                             struct topic *topic,
+                             const struct event *e,
+                             struct filter_event *content)
 {
     const struct eligibility_event event = {
-        e->channel, event_time_ms(e->sequence, e->time_ms)};
+        e->channel, event_time_ms(e->sequence, e->time_ms), content};
+    bool passes = !topic->filtered &&
+                  eligibility_hides(
+                      eligibility_limits_of(f->not_before_ms, topic->shallow),
+                      topic->node.key.len,
+                      event) == ELIGIBILITY_VISIBLE;
 
-    if (eligibility_hides(
-            eligibility_limits_of(f->not_before_ms, topic->shallow),
-            topic->node.key.len,
-            event) != ELIGIBILITY_VISIBLE) {
-        skip_hidden(topic, event, e->place);
-    }
+    return passes ? 0 : subscription_sort_out(topic, event);
 }
 
-/* Those that stop at the end of a stream have had it. They must not be dropped
- * during a walk, so a replay ends them, and gives them nothing. */
+/* Those that stop at the end of a stream have had it, unless notBefore hides
+ * it. They must not be dropped during a walk, so a replay ends them, and gives
+ * them nothing. */
 static __attribute__((noinline)) void finish_topic(const struct fanout *f,
                                                    const struct topic *topic,
                                                    uint64_t place)
@@ -374,7 +363,8 @@ static __attribute__((noinline)) void finish_topic(const struct fanout *f,
     for (size_t i = topic->live_count; i > 0; i--) {
         struct subscription *s = topic->links[i - 1]->subscription;
 
-        if (s->until_end && s->after_place == place) {
+        if (s->until_end && s->after_place <= place &&
+            client_subscribes(s->client)) {
             s->finished = true;
             replay_begin(s, &start);
         }
@@ -446,6 +436,39 @@ static void walk_loss(struct loss loss)
     advance(f, loss.origin, loss.sequence, 0);
 }
 
+static void walk_topics(struct shard *shard,
+                        struct topic *const *topics,
+                        size_t count,
+                        enum event_state state,
+                        struct walked *walked)
+{
+    const struct event *event = walked->event;
+    struct filter_event content = {.content = event->content};
+    bool filters = state == EVENT_RETAINED && !event->end;
+
+    for (size_t i = 0; i < count; i++) {
+        uint16_t slot = topics[i]->metrics_slot;
+
+        walked->hidden = apply_limits(
+            shard->fanout, topics[i], event, filters ? &content : NULL);
+        if (state != EVENT_RETAINED) {
+            withhold_topic(shard, topics[i], walked);
+            continue;
+        }
+        if (topics[i]->latest && !list_empty(&shard->queues.blocked)) {
+            shed(shard, topics[i], walked);
+        }
+        uint32_t noted = topics[i]->live_count - walked->hidden;
+        noted -= walk_topic(shard, topics[i], walked);
+        namespace_metrics_add(
+            &shard->options, slot, namespace_deliveries, noted);
+        if (event->end) {
+            finish_topic(shard->fanout, topics[i], event->place);
+        }
+    }
+    filter_event_done(&content);
+}
+
 void fanout_walk(struct shard *shard, const struct event *event)
 {
     struct fanout *f = shard->fanout;
@@ -477,25 +500,7 @@ void fanout_walk(struct shard *shard, const struct event *event)
         state == EVENT_OTHER
             ? 0
             : subscription_topics(&f->subscriptions, event->channel, topics);
-    for (size_t i = 0; i < count; i++) {
-        uint16_t slot = topics[i]->metrics_slot;
-
-        apply_limits(f, topics[i], event);
-        if (state != EVENT_RETAINED) {
-            withhold_topic(shard, topics[i], &walked);
-            continue;
-        }
-        if (topics[i]->latest && !list_empty(&shard->queues.blocked)) {
-            shed(shard, topics[i], &walked);
-        }
-        uint32_t noted = topics[i]->live_count;
-        noted -= walk_topic(shard, topics[i], &walked);
-        namespace_metrics_add(
-            &shard->options, slot, namespace_deliveries, noted);
-        if (event->end) {
-            finish_topic(f, topics[i], event->place);
-        }
-    }
+    walk_topics(shard, topics, count, state, &walked);
     f->place = event->place;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/larger.h"
+#include "proto/appsync/replay_request.h"
 #include "src/node/auth/lease.h"
 #include "src/node/client/ping.h"
 #include "src/node/client/referral.h"
@@ -85,6 +86,43 @@ static void limit_lag(const struct subscription *s)
     }
 }
 
+static bool takes_live(const struct subscription *s)
+{
+    return s->format->live && !s->suspended && subscription_interval_ms(s) == 0;
+}
+
+/* History and sinks are not paced, because they ask for each page. */
+static void follow_interval(struct subscription *s)
+{
+    const struct config_snapshot *config = s->client->shard->options.config;
+    uint64_t ms = s->links[0].asked_ms;
+
+    if (!s->latest || !s->format->live) {
+        return;
+    }
+    for (size_t i = 0; i < s->link_count; i++) {
+        const struct namespace_rules *rules = apis_namespace(
+            config, event_namespace(s->links[i].topic->node.key));
+
+        ms = larger(ms, rules != NULL ? rules->update_interval_ms : 0);
+    }
+    check(ms <= REPLAY_INTERVAL_MS_MAX);
+    s->links[0].interval_ms = (uint16_t)ms;
+    s->takes_live = takes_live(s);
+}
+
+static void take_options(struct subscription *s, const struct stream_options *o)
+{
+    struct problem_words unused;
+
+    if (o->filter.len > 0) {
+        subscription_set_filter(
+            s, filter_new(o->filter, s->client->shard->options.seed, &unused));
+        check(subscription_filter(s) != NULL);
+    }
+    s->links[0].asked_ms = (uint16_t)o->interval_ms;
+}
+
 struct subscription *subscriber_add(struct client *client,
                                     const struct grant *grant,
                                     struct subscriber_params params)
@@ -108,6 +146,10 @@ struct subscription *subscriber_add(struct client *client,
     if (s->latest && s->format->live) {
         limit_lag(s);
     }
+    if (params.options != NULL) {
+        take_options(s, params.options);
+    }
+    follow_interval(s);
     subscription_set_time(s, shard->now.wall_ms);
     reader_trace_begin(s);
     s->scope = scope_get(&shard->fanout->scopes,
@@ -128,7 +170,7 @@ struct subscription *subscriber_add(struct client *client,
     return s;
 }
 
-enum problem subscriber_review(const struct subscription *subscription)
+enum problem subscriber_review(struct subscription *subscription)
 {
     struct shard *shard = subscription->client->shard;
     const struct config_snapshot *config = shard->options.config;
@@ -139,6 +181,7 @@ enum problem subscriber_review(const struct subscription *subscription)
     bool same;
 
     move_topics(subscription);
+    follow_interval(subscription);
     count = subscription_patterns(subscription, patterns);
     if (apis_count_latest(config, patterns, count) !=
         (subscription->latest ? count : 0)) {
@@ -185,7 +228,7 @@ static void set_suspended(struct subscription *s, unsigned reasons)
                 !(s->suspended & SUSPEND_RECHECK) -
                     !(reasons & SUSPEND_RECHECK));
     s->suspended = reasons & 127;
-    s->takes_live = s->format->live && reasons == 0;
+    s->takes_live = takes_live(s);
     if (s->replay != NULL) {
         replay_note_wait(s->replay);
         replay_queue_allow(s->replay, 0);
@@ -209,8 +252,7 @@ void subscriber_restrict(struct subscription *s, const uint64_t *not_before_ms)
 
     for (size_t i = 0; i < s->link_count; i++) {
         if (not_before_ms[i] > s->links[i].limits.not_before_ms) {
-            s->links[i].limits = eligibility_limits_of(
-                not_before_ms[i], s->links[i].limits.shallow);
+            s->links[i].limits.not_before_ms = not_before_ms[i] & INT64_MAX;
             raised_ms = larger(raised_ms, not_before_ms[i]);
         }
     }
@@ -236,12 +278,14 @@ void subscriber_check(const struct client *client)
         const struct replay *r = s->replay;
 
         paused |= (s->suspended & SUSPEND_PAUSE) != 0;
-        check(s->takes_live == (s->format->live && !s->suspended));
+        check(s->takes_live == takes_live(s));
         check(!(s->suspended & SUSPEND_LOOKUP) || client->resume != NULL);
         if (r != NULL) {
             check(r->allowed_place == 0 || s->suspended == SUSPEND_RECHECK);
             check(!s->suspended || r->allowed_place != 0 ||
                   list_empty(&r->node));
+            check(!replay_is_resting(r) ||
+                  (s->latest && !r->parked && list_empty(&r->node)));
             check(!r->parked || (s->suspended && list_empty(&r->wait_node)));
             check(r->snapshot->count == 0 ||
                   (s->latest && !s->format->unscoped));

@@ -9,6 +9,7 @@
 
 struct cursor_ended;
 struct grant;
+struct stream_options;
 
 /* See subscription_new(). */
 struct subscriber_params {
@@ -18,6 +19,10 @@ struct subscriber_params {
     size_t pattern_count;
     uint64_t after_place;             /* live events follow it */
     const struct cursor_ended *ended; /* of its client's cursor; may be NULL */
+
+    /* Its filter and interval, which stream_start_check() has accepted. May be
+     * NULL. */
+    const struct stream_options *options;
 };
 
 /* Subscribe the client for as long as `grant` lasts; that is NULL for the
@@ -30,8 +35,9 @@ struct subscription *subscriber_add(struct client *client,
 /* After a change of the configuration: PROBLEM_NONE if its scope is the same.
  * Otherwise it must end, with PROBLEM_WRONG_CELL, PROBLEM_SOURCE_CHANGED or
  * PROBLEM_KEEP_CHANGED.
- * It counts in the metrics of its namespaces as they are now. */
-enum problem subscriber_review(const struct subscription *subscription);
+ * It follows the metrics and the update_interval of its namespaces as they are
+ * now. */
+enum problem subscriber_review(struct subscription *subscription);
 
 /* The words for a subscription that ends with `problem`. They are in `room`,
  * which needs referral_done(). */

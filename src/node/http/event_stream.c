@@ -357,7 +357,8 @@ static void begin(struct client *c,
                                    .patterns = request->patterns,
                                    .pattern_count = request->pattern_count,
                                    .after_place = start->position.place - 1,
-                                   .ended = start->ended});
+                                   .ended = start->ended,
+                                   .options = &request->options});
 
     s->progress = request->options.progress;
     presence_attach(s, seats);
@@ -458,6 +459,7 @@ enum problem event_stream_open(struct client *client, struct moment now)
     struct shard *shard = client->shard;
     struct stream_request request;
     struct replay_start start;
+    struct problem_words words;
     enum problem problem = stream_request_read(client, &request);
 
     if (problem != PROBLEM_NONE) {
@@ -481,6 +483,14 @@ enum problem event_stream_open(struct client *client, struct moment now)
                               request.pattern_count)) {
         return PROBLEM_NONE;
     }
+    if (!stream_start_check(shard,
+                            request.patterns,
+                            request.pattern_count,
+                            &request.options,
+                            &words)) {
+        problem = refuse(&request, PROBLEM_READER_MALFORMED);
+        return http_answer_refuse(client, problem, "%s", words.message);
+    }
     problem =
         access_call_ask(client,
                         (struct access_request){request.patterns,
@@ -495,7 +505,7 @@ enum problem event_stream_open(struct client *client, struct moment now)
                                 request.patterns,
                                 request.pattern_count,
                                 &request.begin,
-                                request.options.until_end,
+                                &request.options,
                                 &start);
     start.tells_live = request.options.live;
     if (problem == PROBLEM_NONE && !http_answer_condition(client, now)) {

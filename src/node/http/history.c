@@ -58,12 +58,14 @@ struct history {
     uint64_t limit;
     uint64_t count;
     size_t bytes;             /* of the log's pages before the current one */
+    size_t filtered_bytes;    /* likewise; see struct log_page */
     struct limiter_cost rate; /* of its user's reading */
     struct buffer body;
     bool full; /* it reads on only to see whether an event follows */
     bool more;
-    bool backward;             /* it has `before` */
-    bool begun;                /* `body` has an item */
+    bool backward; /* it has `before` */
+    bool counted;  /* `before` or `last` has bounded its search already */
+    bool begun;    /* `body` has an item */
     struct vector *previous;   /* compact; NULL: the response has none */
     struct answer_gap *gap;    /* likewise */
     struct cursor_ended ended; /* for `next`, in a namespace of values */
@@ -161,6 +163,7 @@ static struct history *new_history(const struct history_request *request,
 
     h->limit = request->limit;
     h->backward = request->before.data != NULL;
+    h->counted = h->backward || request->begin.kind == REPLAY_LAST;
     if (wait_ms_max == 0) {
         wait_ms_max = HISTORY_WAIT_MS_DEFAULT;
     }
@@ -356,7 +359,7 @@ static bool page_end(struct subscription *s,
         answer(s->client, now, true);
         return false;
     }
-    h->rate.amount = all->page.bytes;
+    h->rate.amount = all->page.bytes + all->page.filtered_bytes;
     if (h->rate.per_s > 0 && h->rate.amount > 0) {
         (void)limiter_spend(limiter, now, &h->rate, 1, LIMITER_OWE);
     }
@@ -372,6 +375,13 @@ static bool page_end(struct subscription *s,
     if (s->latest) { /* the end of a round, so that no channel comes twice */
         present = all->page.next.place > s->replay->stored_place &&
                   !all->page.waits && !all->page.nulls_left;
+    }
+    h->filtered_bytes += all->page.filtered_bytes;
+    if (!present && !h->counted &&
+        h->filtered_bytes > LOG_PAGE_FILTERED_BYTES_MAX) {
+        replay_cursor(s, at, &all->page.snapshot, &next);
+        answer_with(s->client, now, &next, (struct answer_page){.more = true});
+        return false;
     }
     if (!present || (waits && !s->client->peer_done)) {
         return true;
@@ -453,7 +463,8 @@ static void begin(struct client *client,
                                    .patterns = &request->pattern,
                                    .pattern_count = 1,
                                    .after_place = shard->fanout->place,
-                                   .ended = start->ended});
+                                   .ended = start->ended,
+                                   .options = &request->options});
 
     if (s->latest && start->ended != NULL) {
         h->ended = *start->ended;
@@ -504,6 +515,7 @@ enum problem history_open(struct client *client, struct moment now)
     struct history_request request;
     struct authorization auth;
     struct replay_start start;
+    struct problem_words words;
     enum problem problem = read_query(client, &request);
 
     if (problem == PROBLEM_NONE) {
@@ -513,6 +525,12 @@ enum problem history_open(struct client *client, struct moment now)
         http_query_wrong_cell(
             client, RIGHT_HISTORY, auth.grant, &request.pattern, 1)) {
         return problem;
+    }
+    if (problem == PROBLEM_NONE &&
+        !stream_start_check(
+            client->shard, &request.pattern, 1, &request.options, &words)) {
+        return http_answer_refuse(
+            client, PROBLEM_READER_MALFORMED, "%s", words.message);
     }
     if (problem == PROBLEM_NONE) {
         problem = access_call_ask(
@@ -533,7 +551,7 @@ enum problem history_open(struct client *client, struct moment now)
                                     &request.pattern,
                                     1,
                                     &request.begin,
-                                    request.options.until_end,
+                                    &request.options,
                                     &start);
     }
     if (problem == PROBLEM_NONE) {

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/query.h"
+#include "proto/json/json_value.h"
 #include "src/node/client/client.h"
 #include "src/node/http/http_query.h"
 
@@ -63,6 +64,10 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     }
     if (bytes_equal_text(name, "progress")) {
         request->options.progress = query_is_true(value);
+    }
+    if (bytes_equal_text(name, "intervalMs") &&
+        json_value_type(value) == JSON_NUMBER) {
+        replay_request_take_interval(value, &request->options);
     }
     if (bytes_equal_text(name, "failover")) {
         request->failover = query_is_true(value);

@@ -89,14 +89,13 @@ void connection_record_view_subscription(const struct subscription *s,
     const struct shard *shard = s->client->shard;
     uint64_t place = shard->fanout->place;
 
-    *ret =
-        (struct connection_subscription){.id = subscription_id(s),
-                                         .began_ms = subscription_time_ms(s),
-                                         .position = s->after_place,
-                                         .shallow = s->links[0].limits.shallow,
-                                         .open = s};
+    *ret = (struct connection_subscription){.id = subscription_id(s),
+                                            .began_ms = subscription_time_ms(s),
+                                            .position = s->after_place,
+                                            .limits = s->links[0].limits,
+                                            .open = s};
     ret->user = lease_user(&s->lease, &ret->mode);
-    if (s->replay != NULL) {
+    if (s->replay != NULL && !replay_is_resting(s->replay)) {
         ret->replaying = true;
         ret->replaying_ms = shard->now.mono_ms - s->replay->began_ms;
         ret->position = larger(s->replay->position.place, 1) - 1;
@@ -181,7 +180,8 @@ static void keep(struct client_record *r, struct subscription *s)
 {
     struct connection_subscription view;
     struct connection_subscription *kept;
-    size_t bytes = sizeof(*kept);
+    struct bytes filter = filter_bytes(subscription_filter(s));
+    size_t bytes = sizeof(*kept) + filter.len;
     uint8_t *behind;
 
     connection_record_view_subscription(s, &view);
@@ -193,6 +193,10 @@ static void keep(struct client_record *r, struct subscription *s)
     behind = (uint8_t *)(kept + 1);
     *kept = view;
     kept->open = NULL;
+    if (filter.len > 0) { /* first, because it must be aligned */
+        kept->limits.filter = (void *)(kept + 1);
+        (void)bytes_keep(&behind, filter);
+    }
     kept->id = bytes_keep(&behind, view.id);
     kept->user = bytes_keep(&behind, view.user);
     kept->pattern.data = behind;

@@ -6,6 +6,7 @@
 #define NODE_PRESENCE_CONNECTION_RECORD_H
 
 #include "src/node/client/client_record.h"
+#include "src/node/delivery/eligibility.h"
 #include "src/node/delivery/reader_trace.h"
 
 struct subscription;
@@ -75,7 +76,7 @@ struct connection_subscription {
     struct reader_trace trace;       /* only in a record */
     uint8_t mode;                    /* enum auth_mode */
     bool replaying;
-    bool shallow; /* see subscription_make_shallow() */
+    struct eligibility_limits limits; /* of its first pattern */
 };
 
 /* The client has become a WebSocket or a stream, and is listed from now on. The

@@ -48,7 +48,7 @@ void log_page_clear(struct log_page *page)
     page->next_break = (struct log_page_break){0};
     page->count = 0;
     page->run_place = UINT64_MAX;
-    page->read_count = 0;
+    page->read_count = page->filtered_bytes = 0;
     page->corrupt = page->unsynced = page->stale = false;
     page->marks = (struct latest_marks){0};
     page->complete_place = 0;

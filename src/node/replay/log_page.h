@@ -19,6 +19,11 @@
 struct erasure_table;
 struct subscription;
 
+/* A search for events that match a filter ends after so many filtered_bytes. An
+ * event counts as its content and LOG_PAGE_FILTERED_OVERHEAD. */
+#define LOG_PAGE_FILTERED_BYTES_MAX ((size_t)16 << 20)
+#define LOG_PAGE_FILTERED_OVERHEAD 256
+
 /* What a page is to hold. Everything that it points to is borrowed. */
 struct log_page_request {
     const struct subscription *subscription;
@@ -98,6 +103,8 @@ struct log_page {
     bool damaged; /* with `before`: a record up to `until` may be corrupt */
     size_t bytes; /* of its events, as the request's `bytes_max` counts them */
     size_t read_count; /* of the log's records that were looked at */
+    size_t
+        filtered_bytes; /* of the events that the reader's filter has hidden */
 
     /* Only in a page of values. */
     bool unsynced; /* an erasure that is not on disk has hidden a value */

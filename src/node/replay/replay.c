@@ -12,6 +12,7 @@
 #include "src/node/replay/replay_ended.h"
 #include "src/node/replay/replay_page.h"
 #include "src/node/replay/replay_queue.h"
+#include "src/node/replay/replay_state.h"
 
 #include <stdlib.h>
 
@@ -92,14 +93,15 @@ struct replay_wait replay_wait_now(const struct subscription *s,
 
 /* A cursor from another node may cover a value, but not an older one that was
  * superseded here. Its reader gets only the newest values. So does one after a
- * recheck, which can take long. */
+ * recheck, which can take long, and one that is paced. */
 void replay_note_wait(struct replay *replay)
 {
     const struct subscription *s = replay->subscription;
     struct replay_position *p = &replay->position;
 
     if (s->latest &&
-        (p->latest.from_cursor || (s->suspended & SUSPEND_RECHECK))) {
+        (p->latest.from_cursor || (s->suspended & SUSPEND_RECHECK) ||
+         subscription_interval_ms(s) > 0)) {
         p->wait = (struct replay_wait){0};
     } else if (p->wait.from == 0) {
         p->wait = replay_wait_now(s, replay->stored_place);
@@ -165,7 +167,9 @@ void replay_begin(struct subscription *subscription, struct replay_start *start)
     struct vector at;
 
     check(start->snapshot.count == 0 || subscription->latest);
-    shard_count(shard, replays_begun, 1);
+    if (start->first || subscription_interval_ms(subscription) == 0) {
+        shard_count(shard, replays_begun, 1);
+    }
     if (start->first && subscription->format->live) {
         reader_trace_found(subscription, start->position.place, &start->at);
         reader_trace_start(subscription,
@@ -183,6 +187,7 @@ void replay_begin(struct subscription *subscription, struct replay_start *start)
     replay = alloc_zero(sizeof(*replay));
     list_init(&replay->node);
     list_init(&replay->wait_node);
+    heap_node_init(&replay->rest);
     replay->subscription = subscription;
     replay->began_ms = shard->now.mono_ms;
     replay->position = first_position(subscription, start->position);
@@ -255,6 +260,7 @@ void replay_end(struct replay *replay)
 
     list_remove(&replay->wait_node);
     list_remove(&replay->node);
+    heap_remove(&shard->replays->queue.resting, &replay->rest);
     list_push_back(&shard->fanout->ended_replays, &replay->node);
     replay->subscription->replay = NULL;
 }

@@ -14,6 +14,7 @@
 #ifndef NODE_REPLAY_REPLAY_H
 #define NODE_REPLAY_REPLAY_H
 
+#include "base/container/heap.h"
 #include "base/container/list.h"
 #include "src/node/replay/replay_find.h"
 
@@ -47,7 +48,16 @@ struct replay {
     /* The shard's place and its own at the end of its last wait. */
     uint64_t continued_at;
     uint64_t continued_from;
+
+    /* Of a paced subscription (replay_latest.h). */
+    struct heap_node rest; /* while it rests; it is then in no list */
+    bool served;           /* it has had an event since its last rest */
 };
+
+static inline bool replay_is_resting(const struct replay *replay)
+{
+    return replay->rest.slot != HEAP_NO_SLOT;
+}
 
 /* The position of a subscription's replay, or NULL if it is live. */
 const struct vector *replay_at(const struct subscription *subscription);

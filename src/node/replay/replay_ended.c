@@ -326,7 +326,7 @@ static bool copy(void *context, const struct ended_value *value)
     struct copies *c = context;
     const struct subscription *s = c->page->representative->subscription;
     const struct eligibility_event event = {
-        value->channel, event_time_ms(value->sequence, value->time_ms)};
+        value->channel, event_time_ms(value->sequence, value->time_ms), NULL};
 
     if (vector_get(&c->page->at, value->origin) >= value->sequence &&
         subscription_hides(s, event) == ELIGIBILITY_VISIBLE) {

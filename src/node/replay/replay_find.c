@@ -2,6 +2,7 @@
 /* From a wish, or a cursor, to a place in the log. */
 #include "src/node/replay/replay_find.h"
 
+#include "base/check.h"
 #include "base/event/event.h"
 #include "base/larger.h"
 #include "proto/appsync/cursor.h"
@@ -231,6 +232,21 @@ static bool has_erasures(const struct shard_options *options,
                                   channel_name_view(channel));
 }
 
+void replay_find_last(const struct shard_options *options,
+                      uint64_t count,
+                      struct replay_start *start)
+{
+    const struct shard_lookup *lookup = &options->lookup;
+
+    check(count > 0);
+    start->position.mode = REPLAY_MODE_LAST;
+    start->position.back.last = count;
+    start->position.place = larger(start->stored_place, 1);
+    start->position.only_retained = true;
+    start->position.since_place = start->stored_place;
+    lookup->low_water(lookup->context, bytes_of(NULL, 0), &start->at);
+}
+
 enum problem replay_find(const struct shard_options *options,
                          struct moment now,
                          const struct channel_name *patterns,
@@ -274,12 +290,7 @@ enum problem replay_find(const struct shard_options *options,
         /* The index does not know which events are erased. */
         if (pattern_count > 1 || patterns[0].wildcard ||
             has_erasures(options, &patterns[0])) {
-            ret->position.mode = REPLAY_MODE_LAST;
-            ret->position.back.last = request->count;
-            ret->position.place = present.place;
-            ret->position.only_retained = true;
-            ret->position.since_place = present.place;
-            lookup->low_water(lookup->context, bytes_of(NULL, 0), &ret->at);
+            replay_find_last(options, request->count, ret);
             return PROBLEM_NONE;
         }
         ret->position.place = lookup->last(
@@ -421,15 +432,9 @@ void replay_find_before(const struct shard_options *options,
                         size_t bytes_max,
                         struct replay_start *start)
 {
-    const struct shard_lookup *lookup = &options->lookup;
-
+    replay_find_last(options, count, start);
     start->before = before;
-    start->position.mode = REPLAY_MODE_LAST;
     start->position.back.bytes = bytes_max;
-    start->position.back.last = count;
-    start->position.only_retained = true;
-    start->position.since_place = start->stored_place;
-    lookup->low_water(lookup->context, bytes_of(NULL, 0), &start->at);
 }
 
 bool replay_find_resumed(struct shard *shard,

@@ -80,6 +80,11 @@ void replay_find_snapshot(struct replay_start *start);
 void replay_find_snapshot_vectors(struct vector *at,
                                   struct vector *ret_snapshot);
 
+/* Turn a start into one that reads backwards for its last `count` events. */
+void replay_find_last(const struct shard_options *options,
+                      uint64_t count,
+                      struct replay_start *start);
+
 /* Turn a start after the cursor `before` into one with the last `count` events
  * that this cursor covers, and no others. They take less than `bytes_max` and
  * one more event. `before` must last until replay_begin(). */

@@ -21,15 +21,28 @@
  * complete a long one. Its bytes count so many times. */
 #define RESPONSE_WEIGHT 4
 
+/* Parsing so many bytes for a filter counts as one more record of a probe. */
+#define PROBE_FILTERED_BYTES (LOG_PAGE_FILTERED_BYTES_MAX / REPLAY_PROBES_MAX)
+
 static void go_live(struct replay *replay, struct moment now)
 {
     struct subscription *s = replay->subscription;
 
-    metrics_took(&s->client->shard->options.metrics->replay_ms,
-                 now.mono_ms - replay->began_ms);
+    if (subscription_interval_ms(s) == 0) {
+        metrics_took(&s->client->shard->options.metrics->replay_ms,
+                     now.mono_ms - replay->began_ms);
+    }
     subscription_replay(s, NULL);
     s->after_place = s->client->shard->fanout->place;
     replay_end(replay);
+}
+
+/* Whether it is paced, and the page completes a round that had events. */
+static bool rests(const struct replay *replay, const struct replay_page *page)
+{
+    return subscription_interval_ms(replay->subscription) > 0 &&
+           replay->served && !replay->tells_live && !page->waits &&
+           !page->nulls_left && page->next.place > replay->stored_place;
 }
 
 /* Its client's next replay has the next page. One whose cursor was got at
@@ -45,8 +58,11 @@ static void go_on(struct replay *replay, const struct replay_page *page)
     if (page->barred) {
         replay->allowed_place = 0;
     }
-    if (page->waits || (!replay_mode_is_back(page->mode) && !page->nulls_left &&
-                        page->next.place > shard->fanout->place)) {
+    if (rests(replay, page)) {
+        replay_queue_rest(replay);
+    } else if (page->waits ||
+               (!replay_mode_is_back(page->mode) && !page->nulls_left &&
+                page->next.place > shard->fanout->place)) {
         replay_queue_wait(replay);
     } else {
         replay_queue_turn(replay);
@@ -115,6 +131,7 @@ static void give_one(struct replay *replay,
     delivery_page_give(s, page->mark, page->bytes);
     if (s->latest) {
         replay->position.latest = page->next.latest;
+        replay->served |= page->count > 0;
         s->incomplete = page->next.latest.incomplete != 0;
         replay->stored_place =
             larger(replay->stored_place, page->complete_place);
@@ -131,7 +148,7 @@ static void give_one(struct replay *replay,
         !s->format->page_end(s, now, &page->at, present)) {
         return;
     }
-    if (live) {
+    if (live && !rests(replay, page)) {
         go_live(replay, now);
     } else {
         go_on(replay, page);
@@ -217,14 +234,16 @@ static bool take_probe(const struct shard *shard,
                        const struct log_page *read)
 {
     struct replay_position *next = &page->next;
+    size_t cost =
+        read->read_count + read->filtered_bytes / PROBE_FILTERED_BYTES;
     bool readable = true;
 
     if (read->count == 0 && next->place == 0) {
         readable = none_older(shard, page);
-    } else if (read->count > 0 || read->read_count >= next->back.probes) {
+    } else if (read->count > 0 || cost >= next->back.probes) {
         page->older = true;
     } else {
-        next->back.probes -= read->read_count;
+        next->back.probes -= cost;
         return true;
     }
     replay_position_turn(next);
@@ -256,6 +275,13 @@ static bool take_back(struct shard *shard,
         back->last -= read->count;
     }
     back->bytes -= smaller(read->bytes, back->bytes);
+    back->filtered += read->filtered_bytes;
+    if (back->filtered > LOG_PAGE_FILTERED_BYTES_MAX && back->last > 0 &&
+        !full) {
+        /* History's `previous` then lets the client continue the search. */
+        back->first_place = read->covered_place;
+        full = true;
+    }
     if (back->last > 0 && page->next.place > 0 && !full) {
         return true;
     }

@@ -6,6 +6,10 @@
  * slow reader gets every channel once in a round, however busy some are. The
  * next round ends where the shard has walked to meanwhile.
  *
+ * A *paced* reader takes no event live, so each update begins such a replay.
+ * After a round with events, the replay *rests* for the reader's interval. It
+ * turns live after a round without any, so the next update comes at once.
+ *
  * A *snapshot* is a round from the first place that leaves out removals. While
  * it lasts, the reader has the vector `snapshot` beside its position, also in
  * its cursors (proto/appsync/cursor.h). That covers the events that the node

@@ -529,6 +529,7 @@ bool replay_page_take(struct shard *shard,
                       struct replay_page *page,
                       const struct log_page *read)
 {
+    page->filtered_bytes = read->filtered_bytes;
     if (page->mode == REPLAY_MODE_VALUES) {
         if (replay_latest_accept(shard, page, read) &&
             replay_ended_add(shard, page, add_null)) {

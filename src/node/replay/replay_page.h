@@ -28,6 +28,7 @@ struct replay_page {
     struct vector at;          /* theirs behind it */
     struct delivery_mark mark; /* its events are the suffixes behind it */
     size_t bytes;              /* of frames, about */
+    size_t filtered_bytes;     /* as in struct log_page */
     uint64_t bytes_max;
     uint64_t count; /* of events */
     uint64_t count_max;

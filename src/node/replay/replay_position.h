@@ -34,6 +34,7 @@ struct replay_back {
     uint64_t first_place; /* where reading forwards will begin, so far */
     uint64_t bytes;       /* with `before`: what the events may still take */
     uint64_t probes;      /* the records that the probe may still read */
+    uint64_t filtered;    /* log_page.filtered_bytes, summed over its pages */
 };
 
 struct replay_latest {

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/inlining.h"
+#include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/delivery/fanout_state.h"
 #include "src/node/delivery/format.h"
@@ -42,6 +43,7 @@ void replay_queue_init(struct replay_queue *queue, uint64_t seed)
     list_init(&queue->groups_due);
     list_init(&queue->groups_apart);
     list_init(&queue->walkless);
+    heap_init(&queue->resting);
     buffer_init(&queue->key, KEY_BYTES_MAX);
 }
 
@@ -84,7 +86,8 @@ static void free_group(struct replay_queue *queue, struct replay_group *group)
 
 void replay_queue_done(struct replay_queue *queue)
 {
-    check(list_empty(&queue->walkless));
+    check(list_empty(&queue->walkless) && queue->resting.count == 0);
+    heap_done(&queue->resting);
     while (!list_empty(&queue->groups_due)) {
         free_group(queue,
                    list_entry(queue->groups_due.next,
@@ -233,6 +236,19 @@ void replay_queue_wait(struct replay *replay)
     }
 }
 
+/* The shard's clock counts whole milliseconds, so one more is added. */
+void replay_queue_rest(struct replay *replay)
+{
+    const struct subscription *s = replay->subscription;
+    struct shard *shard = s->client->shard;
+
+    check(list_empty(&replay->node) && list_empty(&replay->wait_node));
+    replay->served = false;
+    heap_insert(&shard->replays->queue.resting,
+                &replay->rest,
+                shard->now.mono_ms + subscription_interval_ms(s) + 1);
+}
+
 void replay_queue_turn(struct replay *replay)
 {
     struct list *turns = &replay->subscription->client->replays;
@@ -293,17 +309,31 @@ void replay_queue_walked(struct shard *shard)
 
 uint64_t replay_queue_due_ms(const struct shard *shard)
 {
-    const struct replays *all = shard->replays;
+    const struct replay_queue *queue = &shard->replays->queue;
+    uint64_t ms = list_empty(&queue->walkless) ? MOMENT_NEVER : queue->retry_ms;
 
-    return list_empty(&all->queue.walkless) ? MOMENT_NEVER
-                                            : all->queue.retry_ms;
+    return queue->resting.count > 0
+               ? smaller(ms, heap_first(&queue->resting)->due)
+               : ms;
 }
 
 void replay_queue_tick(struct shard *shard)
 {
-    if (shard->now.mono_ms >= replay_queue_due_ms(shard)) {
-        shard->replays->queue.retry_ms = shard->now.mono_ms + RETRY_MS;
+    struct replay_queue *queue = &shard->replays->queue;
+
+    if (!list_empty(&queue->walkless) &&
+        shard->now.mono_ms >= queue->retry_ms) {
+        queue->retry_ms = shard->now.mono_ms + RETRY_MS;
         replay_queue_walked(shard);
+    }
+    for (size_t left = shard_visits_max(shard); left > 0; left--) {
+        struct heap_node *first = heap_first(&queue->resting);
+
+        if (first == NULL || first->due > shard->now.mono_ms) {
+            return;
+        }
+        heap_remove(&queue->resting, first);
+        replay_queue_add(list_entry(first, struct replay, rest));
     }
 }
 

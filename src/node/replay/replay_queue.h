@@ -11,6 +11,7 @@
 #define NODE_REPLAY_REPLAY_QUEUE_H
 
 #include "base/buffer.h"
+#include "base/container/heap.h"
 #include "base/container/list.h"
 #include "base/container/map.h"
 #include "base/container/share.h"
@@ -36,6 +37,7 @@ struct replay_queue {
     struct replay_group *extra; /* the one of those that is due, or NULL */
     struct shares shares;       /* count groups */
     struct list walkless;       /* replays that wait for the shard to walk on */
+    struct heap resting;        /* paced replays, by the end of their rest */
     uint64_t retry_ms;          /* see replay_queue_tick() */
     bool polls;                 /* a replay of values waits */
     struct buffer key;          /* while a group is looked for */
@@ -61,12 +63,15 @@ bool replay_queue_is_ahead(const struct replay *replay);
 /* It waits for the shard to walk on, and is not its client's next meanwhile. */
 void replay_queue_wait(struct replay *replay);
 
+/* Likewise, a paced one waits for its subscription's interval. */
+void replay_queue_rest(struct replay *replay);
+
 /* The shard has walked on: those that waited for it are added again. */
 void replay_queue_walked(struct shard *shard);
 
 /* A cursor that is ahead may turn out to name lost events, so waiting replays
  * also retry once a second. A replay of values may wait for the log or for a
- * time limit, and retries sooner. */
+ * time limit, and retries sooner. The tick also ends rests. */
 void replay_queue_tick(struct shard *shard);
 uint64_t replay_queue_due_ms(const struct shard *shard);
 

@@ -100,7 +100,7 @@ static enum problem objection(const struct client *c,
                : PROBLEM_NONE;
 }
 
-static enum problem review_subscription(const struct subscription *s)
+static enum problem review_subscription(struct subscription *s)
 {
     const struct shard *shard = s->client->shard;
     enum problem problem = PROBLEM_NONE;

@@ -3,7 +3,9 @@
  * long pause lies between them and its first retained event. */
 #include "src/node/stream/stream_start.h"
 
+#include "base/cleanup.h"
 #include "base/event/channel_start.h"
+#include "proto/appsync/filter.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/delivery/fanout_state.h"
 
@@ -70,11 +72,45 @@ static int ask_log(struct shard *shard,
         lookup->context, channel_name_view(channel), last_place, &origins, ret);
 }
 
+bool stream_start_check(const struct shard *shard,
+                        const struct channel_name *patterns,
+                        size_t pattern_count,
+                        const struct stream_options *options,
+                        struct problem_words *ret_words)
+{
+    AUTO_FREE struct filter *filter = NULL;
+    const char *wrong = NULL;
+    bool values;
+
+    if (options->filter.len == 0 && options->interval_ms == 0) {
+        return true;
+    }
+    *ret_words = (struct problem_words){0};
+    values =
+        apis_count_latest(shard->options.config, patterns, pattern_count) > 0;
+    if (options->interval_ms > REPLAY_INTERVAL_MS_MAX) {
+        wrong = "intervalMs must be a whole number from 0 to 60000";
+    } else if (options->interval_ms > 0 && !values) {
+        wrong = "intervalMs needs a namespace with keep = latest: "
+                "other readers get every event";
+    } else if (options->filter.len > 0 && values) {
+        wrong = "A namespace with keep = latest allows no filter: "
+                "the reader would keep values that no longer match";
+    } else if (options->filter.len > 0) {
+        filter = filter_new(options->filter, 0, ret_words);
+        return filter != NULL;
+    }
+    if (wrong != NULL) {
+        memcpy(ret_words->message, wrong, strlen(wrong));
+    }
+    return wrong == NULL;
+}
+
 enum problem stream_start_find(struct shard *shard,
                                const struct channel_name *patterns,
                                size_t pattern_count,
                                const struct replay_request *request,
-                               bool until_end,
+                               const struct stream_options *options,
                                struct replay_start *ret)
 {
     static const struct replay_request everything = {.kind = REPLAY_AFTER};
@@ -84,7 +120,13 @@ enum problem stream_start_find(struct shard *shard,
         replay_find_scoped(shard, patterns, pattern_count, request, ret);
     struct channel_start start;
 
-    if (problem != PROBLEM_NONE || !past || !(until_end || request->complete) ||
+    /* The index can count a channel's events, but not those that match. */
+    if (problem == PROBLEM_NONE && past && request->kind == REPLAY_LAST &&
+        options->filter.len > 0 && ret->stored_place > 0) {
+        replay_find_last(&shard->options, request->count, ret);
+    }
+    if (problem != PROBLEM_NONE || !past ||
+        !(options->until_end || request->complete) ||
         apis_count_latest(shard->options.config, patterns, pattern_count) > 0) {
         return problem;
     }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Readers that must learn of a missing beginning: those with until=end, and
+/* Checks a reader's options, and finds where it begins with them. This is the
+ * same for subscriptions, event streams and history.
+ *
+ * Some readers must learn of a missing beginning: those with until=end, and
  * those that ask for `complete` (doc/reference/streams.md).
  *
  * If the log says that the beginning is or may be missing, such a reader starts
@@ -16,12 +19,20 @@
 
 #include "src/node/replay/replay_find.h"
 
+/* Whether the reader's filter and interval are valid for these patterns. If
+ * not, that is PROBLEM_READER_MALFORMED, and `ret_words` names the cause. */
+bool stream_start_check(const struct shard *shard,
+                        const struct channel_name *patterns,
+                        size_t pattern_count,
+                        const struct stream_options *options,
+                        struct problem_words *ret_words);
+
 /* As replay_find_scoped(), with its errors. */
 enum problem stream_start_find(struct shard *shard,
                                const struct channel_name *patterns,
                                size_t pattern_count,
                                const struct replay_request *request,
-                               bool until_end,
+                               const struct stream_options *options,
                                struct replay_start *ret);
 
 #endif

@@ -22,11 +22,25 @@
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_output.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static void print_plain(struct buffer *out, const struct answer_event *event)
 {
     answer_data_suffix(out, event->content);
+}
+
+void ws_format_add_options(const struct subscription *s, struct buffer *text)
+{
+    char number[sizeof("65535")];
+
+    if (subscription_filter(s) != NULL) {
+        answer_add_member(text, "filter", bytes_text("true"));
+    }
+    if (s->links[0].asked_ms > 0) {
+        (void)snprintf(number, sizeof(number), "%u", s->links[0].interval_ms);
+        answer_add_member(text, "intervalMs", bytes_text(number));
+    }
 }
 
 void ws_format_subscribed(struct subscription *s,
@@ -46,8 +60,9 @@ void ws_format_subscribed(struct subscription *s,
         answer_success(text, "subscribe_success", subscription_id(s));
     }
     if (present.len > 0) {
-        answer_add_presence(text, present);
+        answer_add_member(text, "presence", present);
     }
+    ws_format_add_options(s, text);
     ws_output_send(c);
     if (c->extended ||
         c->shard->options.rules.limits->subscribe_pause_ms == 0) {

@@ -108,8 +108,8 @@ static enum problem begin(struct client *c,
     struct subscription *s;
     struct resume_claim claim;
     bool replays;
-    enum problem problem = stream_start_find(
-        shard, pattern, 1, request, msg->stream.until_end, &start);
+    enum problem problem =
+        stream_start_find(shard, pattern, 1, request, &msg->stream, &start);
 
     /* What was noted for this client is older than the subscription. */
     delivery_render(c);
@@ -128,7 +128,8 @@ static enum problem begin(struct client *c,
                                    .patterns = pattern,
                                    .pattern_count = 1,
                                    .after_place = start.position.place - 1,
-                                   .ended = start.ended});
+                                   .ended = start.ended,
+                                   .options = &msg->stream});
     s->more_rights =
         authorize_more(&msg->replay, msg->presence) & CHANNEL_RIGHTS;
     s->observes = msg->stream.observes;
@@ -168,6 +169,21 @@ static bool is_for(const struct subscription *s, struct bytes channel)
            bytes_equal(channel_name_view(&own), channel_name_view(&asked));
 }
 
+/* A repeated subscribe may leave out the filter and the interval, but cannot
+ * change them. */
+static bool has_options(const struct subscription *s,
+                        const struct stream_options *o)
+{
+    struct problem_words unused;
+    AUTO_FREE struct filter *filter =
+        filter_new(o->filter, s->client->shard->options.seed, &unused);
+
+    return (!o->paced || o->interval_ms == s->links[0].asked_ms) &&
+           (filter == NULL ||
+            bytes_equal(filter_bytes(filter),
+                        filter_bytes(subscription_filter(s))));
+}
+
 /* Whether a repeated subscribe sets the info of the subscription's member. */
 static bool updates_info(const struct subscription *s,
                          const struct client_msg *msg)
@@ -188,6 +204,7 @@ static enum problem renew(struct subscription *s,
                           const struct grant *grant,
                           const struct client_msg *msg)
 {
+    struct buffer *text;
     bool updates = updates_info(s, msg);
     enum problem problem =
         updates ? presence_update(s, grant, msg->presence) : PROBLEM_NONE;
@@ -203,8 +220,9 @@ static enum problem renew(struct subscription *s,
     s->client->extended |= !ws_end_is_amplify_subscribe(msg);
     access_admit(s, &grant, msg, NULL);
     ws_renew_own(s->client, grant, msg);
-    answer_success(
-        ws_output_begin(s->client), "subscribe_success", subscription_id(s));
+    text = ws_output_begin(s->client);
+    answer_success(text, "subscribe_success", subscription_id(s));
+    ws_format_add_options(s, text);
     ws_output_send(s->client);
     return PROBLEM_NONE;
 }
@@ -226,6 +244,18 @@ static enum problem admit(struct client *c,
         ws_output_error(
             c, "subscribe_error", msg->id, PROBLEM_WRONG_CELL, &referral.words);
         return PROBLEM_WRONG_CELL;
+    }
+    if (!stream_start_check(
+            c->shard, pattern, 1, &msg->stream, &referral.words)) {
+        ws_output_error(c,
+                        "subscribe_error",
+                        msg->id,
+                        PROBLEM_READER_MALFORMED,
+                        &referral.words);
+        return PROBLEM_READER_MALFORMED;
+    }
+    if (s != NULL && !has_options(s, &msg->stream)) {
+        return PROBLEM_SUBSCRIPTION_EXISTS;
     }
     if (s == NULL &&
         c->subscription_count >= shard_api_of(c)->limits->subscriptions_max) {
@@ -324,7 +354,10 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
                                      .sent_channel = msg->channel,
                                      .grant = auth.grant});
     }
-    return problem == PROBLEM_WRONG_CELL ? PROBLEM_NONE : problem;
+    /* admit() has responded to these two, with its own words. */
+    return problem == PROBLEM_WRONG_CELL || problem == PROBLEM_READER_MALFORMED
+               ? PROBLEM_NONE
+               : problem;
 }
 
 void ws_subscribe_end(struct client *c, const struct client_msg *msg)

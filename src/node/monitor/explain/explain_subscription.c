@@ -179,6 +179,9 @@ static void judge_ahead(const struct judging *q)
     if (open->suspended & SUSPEND_RECHECK) {
         message = "The subscription is suspended until onSubscribe or the "
                   "authorizer responds to a recheck.";
+    } else if (open->replay != NULL && replay_is_resting(open->replay)) {
+        message = "The subscription is paced, and gets the channel's newest "
+                  "value at the end of its interval.";
     } else if (open->suspended || open->replay == NULL) {
         message = "The node is about to send it.";
     }
@@ -291,6 +294,38 @@ static bool is_superseded(const struct judging *q,
     return l->lost || v.replayed || !sent;
 }
 
+/* False: the subscription's filter does not decide the verdict. */
+static bool judge_filter(const struct judging *q, enum reader_trace_fate fate)
+{
+    const struct explain_subject *s = q->subject;
+    const struct eligibility_event event = {.time_ms = UINT64_MAX,
+                                            .content = s->content};
+    uint64_t ended_ms = q->record->ended_ms;
+
+    if (q->subscription->limits.filter == NULL || s->end ||
+        (ended_ms != 0 && ended_ms < s->time_ms) ||
+        (fate != READER_TRACE_SENT && fate != READER_TRACE_CONFIRMED &&
+         fate != READER_TRACE_AHEAD)) {
+        return false;
+    }
+    if (s->content == NULL) {
+        unknown(q,
+                "The subscription has a filter, and the node no longer has the "
+                "event's content to compare it with.");
+        return true;
+    }
+    if (eligibility_hides(q->subscription->limits, 0, event) !=
+        ELIGIBILITY_FILTERED) {
+        return false;
+    }
+    find(q,
+         "filtered",
+         EXPLAIN_WEIGHT_MISSED,
+         "It does not match the subscription's filter.")
+        ->level = EXPLAIN_INFO;
+    return true;
+}
+
 static bool is_yet_to_come(enum event_location_state state)
 {
     return state == EVENT_LOCATION_PENDING || state == EVENT_LOCATION_AHEAD ||
@@ -327,6 +362,8 @@ void explain_subscription(const struct explain_subject *subject,
                    EXPLAIN_WEIGHT_MISSED,
                    "An earlier event has the same idempotency key, and the "
                    "node sends only that one.");
+    } else if (!to_come && judge_filter(&q, v.fate)) {
+        return;
     } else if (is_superseded(&q, v)) {
         find(&q,
              "superseded",

@@ -9,6 +9,7 @@
 
 struct client_record;
 struct connection_subscription;
+struct filter_event;
 struct shard;
 
 /* The event, as the shard that judges knows it. */
@@ -18,6 +19,10 @@ struct explain_subject {
     const struct event_location *location;
     const struct channel_name *channel;
     uint64_t time_ms;
+
+    /* For filters. NULL: the node does not have it. */
+    struct filter_event *content;
+    bool end; /* it ends a stream, and so passes every filter */
 };
 
 /* A user's verdict follows the finding of the highest weight; among equals, the

@@ -273,17 +273,41 @@ static bool next_sink(struct shard *shard, struct survey_part *part)
            sink_fate_next(shard, &event, &s->sink_index, &part->out);
 }
 
+/* The event with its content, or NULL. A verdict must not reveal anything of an
+ * erased one. */
+static struct event *readable_record(const struct shard *shard,
+                                     const struct state *s)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct event *e = NULL;
+
+    if (s->location.place > 0 && s->location.state != EVENT_LOCATION_ERASED) {
+        e = lookup->record(lookup->context, s->event.name);
+    }
+    if (e != NULL && (e->sequence != s->event.name.sequence || e->gone ||
+                      e->blank != EVENT_NOT_BLANK)) {
+        event_unref(e);
+        return NULL;
+    }
+    return e;
+}
+
 /* An event may arrive, and be sent, between two steps. */
 static bool step_user(struct shard *shard, struct survey_part *part)
 {
     struct state *s = part->state;
     enum event_location_state state = s->location.state;
+    CLEANUP(filter_event_done) struct filter_event content = {0};
+    struct event *record;
+    bool done;
 
     if (s->user.name == NULL || state == EVENT_LOCATION_AHEAD ||
         state == EVENT_LOCATION_PENDING || state == EVENT_LOCATION_FOREIGN) {
         locate(shard, s);
     }
-    return explain_user_step(
+    record = readable_record(shard, s);
+    content.content = record != NULL ? record->content : bytes_of(NULL, 0);
+    done = explain_user_step(
         &s->user,
         part->question,
         &(struct explain_subject){
@@ -291,8 +315,12 @@ static bool step_user(struct shard *shard, struct survey_part *part)
             .event = &s->event,
             .location = &s->location,
             .channel = &s->channel,
-            .time_ms = json_value_number_at(part->question, "time_ms")},
+            .time_ms = json_value_number_at(part->question, "time_ms"),
+            .content = record != NULL ? &content : NULL,
+            .end = record != NULL && record->end},
         &part->out);
+    event_unref(record);
+    return done;
 }
 
 static bool step(struct shard *shard, struct survey_part *part)

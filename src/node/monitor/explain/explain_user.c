@@ -227,14 +227,14 @@ static void judge_refusal(const struct explain_subject *subject,
 static bool reads(const struct explain_subject *subject,
                   const struct connection_subscription *s)
 {
-    const struct eligibility_event event = {channel_name_view(subject->channel),
-                                            UINT64_MAX};
+    const struct eligibility_event event = {
+        channel_name_view(subject->channel), UINT64_MAX, NULL};
 
-    /* The subscription's trace reports notBefore, which can change. */
+    /* The subscription's trace reports notBefore, which can change, and
+     * explain_subscription() reports the filter. */
     return matches(subject, s->pattern) &&
-           eligibility_hides(eligibility_limits_of(0, s->shallow),
-                             s->pattern.len,
-                             event) == ELIGIBILITY_VISIBLE;
+           eligibility_hides(s->limits, s->pattern.len, event) ==
+               ELIGIBILITY_VISIBLE;
 }
 
 static void write_subscriptions(const struct explain_subject *subject,
