@@ -175,6 +175,17 @@ channels:
               type: boolean
               description: With cursors and `keep = latest`, the wildcard
                 matches only one segment.
+            filter:
+              type: object
+              maxProperties: 8
+              description: For each top-level member of the event, a list of
+                the values that it may equal, or such a list under `not`.
+            intervalMs:
+              type: integer
+              minimum: 0
+              maximum: 60000
+              description: With `keep = latest`, at most one update of each
+                channel in this time.
             confirm:
               type: boolean
               description: With false, the subscription confirms no event for a
@@ -197,6 +208,10 @@ channels:
           allOf: [$ref: '#/components/schemas/Operation']
           properties:
             type: {const: subscribe_success}
+            filter: {const: true, description: The node applies the filter.}
+            intervalMs:
+              type: integer
+              description: The interval that applies, if one was asked for.
             cursor: {$ref: 'openapi.yaml#/components/schemas/Cursor'}
             presence: {$ref: 'openapi.yaml#/components/schemas/Presence'}
       subscribe_error:

@@ -134,6 +134,7 @@ paths:
           schema: {$ref: '#/components/schemas/Cursor'}
         - $ref: '#/components/parameters/until'
         - $ref: '#/components/parameters/batch'
+        - $ref: '#/components/parameters/filter'
         - $ref: '#/components/parameters/limit'
         - name: wait
           in: query
@@ -247,6 +248,12 @@ paths:
         - $ref: '#/components/parameters/complete'
         - $ref: '#/components/parameters/until'
         - $ref: '#/components/parameters/batch'
+        - $ref: '#/components/parameters/filter'
+        - name: intervalMs
+          in: query
+          description: With `keep = latest`, send at most one update of each
+            channel in this time.
+          schema: {type: integer, minimum: 0, maximum: 60000}
         - name: raw
           in: query
           description: Send only the event, a string as its text and any other
@@ -1202,6 +1209,12 @@ components:
       in: query
       description: Send consecutive events of one channel together.
       schema: {type: boolean}
+    filter:
+      name: filter
+      in: query
+      description: Only the events that match this JSON object, such as
+        `{"region":["eu"],"sender":{"not":["ann"]}}`.
+      schema: {type: string}
     limit:
       name: limit
       in: query
