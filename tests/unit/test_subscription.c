@@ -184,6 +184,43 @@ TAP_CASE(a_subscription_knows_its_id_and_how_its_frames_begin)
     subscription_table_done(&t);
 }
 
+/* Each bit of `wanted` says whether that subscription's filter matches. */
+static void sort_out_eight(unsigned wanted)
+{
+    struct filter_event content = {.content = bytes_text("{\"a\":1}")};
+    struct subscription_table t;
+    struct subscription *all[8];
+    struct problem_words words;
+    uint32_t hidden;
+
+    subscription_table_init(&t, 1);
+    for (unsigned i = 0; i < 8; i++) {
+        const char *text = wanted >> i & 1 ? "{\"a\":[1]}" : "{\"a\":[2]}";
+
+        all[i] = subscribe(&t, "s", "/n/a");
+        subscription_set_filter(all[i],
+                                filter_new(bytes_text(text), 1, &words));
+    }
+    hidden = subscription_sort_out(
+        all[0]->links[0].topic,
+        (struct eligibility_event){bytes_text("/n/a"), 1, &content});
+    for (unsigned i = 0; i < 8; i++) {
+        tap_equal(all[i]->links[0].slot >= hidden, wanted >> i & 1);
+    }
+    for (unsigned i = 0; i < 8; i++) {
+        end(&t, all[i]);
+    }
+    filter_event_done(&content);
+    subscription_table_done(&t);
+}
+
+TAP_CASE(exactly_the_links_that_hide_an_event_come_first)
+{
+    for (unsigned wanted = 0; wanted < 256; wanted++) {
+        sort_out_eight(wanted);
+    }
+}
+
 TAP_CASE(an_id_may_be_one_byte_or_the_longest)
 {
     struct subscription_table t;

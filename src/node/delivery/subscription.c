@@ -327,21 +327,34 @@ void subscription_set_filter(struct subscription *s, struct filter *filter)
     }
 }
 
+static inline __attribute__((always_inline)) bool hides_at(
+    const struct topic *topic, uint32_t slot, struct eligibility_event event)
+{
+    return eligibility_hides(topic->links[slot]->limits,
+                             topic->node.key.len,
+                             event) != ELIGIBILITY_VISIBLE;
+}
+
+/* Usually nearly all links hide an event, or nearly none. Working from both
+ * ends moves few links in either case. */
 uint32_t subscription_sort_out(struct topic *topic,
                                struct eligibility_event event)
 {
     uint32_t hidden = 0;
+    uint32_t end = topic->live_count;
 
-    for (uint32_t end = topic->live_count; hidden < end;) {
-        if (eligibility_hides(topic->links[hidden]->limits,
-                              topic->node.key.len,
-                              event) == ELIGIBILITY_VISIBLE) {
-            swap(topic, hidden, --end);
-        } else {
+    for (;;) {
+        while (hidden < end && hides_at(topic, hidden, event)) {
             hidden++;
         }
+        while (hidden < end && !hides_at(topic, end - 1, event)) {
+            end--;
+        }
+        if (hidden == end) {
+            return hidden;
+        }
+        swap(topic, hidden++, --end);
     }
-    return hidden;
 }
 
 enum eligibility_hidden subscription_hides(const struct subscription *s,

@@ -81,6 +81,11 @@ struct history_request {
     struct replay_request begin; /* last, because its cursor is not cleared */
 };
 
+_Static_assert(offsetof(struct history_request, begin.after) +
+                       sizeof(struct cursor) ==
+                   sizeof(struct history_request),
+               "only the cursor is left uncleared");
+
 static enum problem take_number(struct bytes value,
                                 uint64_t least,
                                 uint64_t most,

@@ -166,6 +166,11 @@ static enum problem read_last_event_id(struct client *c,
     return problem;
 }
 
+_Static_assert(offsetof(struct stream_request, begin.after) +
+                       sizeof(struct cursor) ==
+                   sizeof(struct stream_request),
+               "only the cursor is left uncleared");
+
 enum problem stream_request_read(struct client *client,
                                  struct stream_request *request)
 {
