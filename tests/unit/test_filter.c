@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+TAP_MAIN()
+
 static bool matches_bytes(const char *text, struct bytes content)
 {
     CLEANUP(filter_event_done) struct filter_event e = {.content = content};
