@@ -20,7 +20,7 @@ EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/answers %D%/answers.mjs %D%/crowd %D%/crowd_world.py \
 	%D%/backup_load %D%/delete_ratios \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
-	%D%/million %D%/syncs %D%/unconfirmed \
+	%D%/million %D%/narrowed %D%/syncs %D%/unconfirmed \
 	%D%/shards %D%/shards_locks.c %D%/slow_subscribers
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
@@ -69,6 +69,13 @@ LATEST_OPTIONS =
 .PHONY: bench-latest
 bench-latest: all
 	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/latest $(LATEST_OPTIONS)
+
+# What filters and paced values save; NARROWED_OPTIONS names a part of
+# tests/bench/narrowed.
+NARROWED_OPTIONS =
+.PHONY: bench-narrowed
+bench-narrowed: all
+	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/narrowed $(NARROWED_OPTIONS)
 
 # Instruction counts against budget.json; BUDGET_OPTIONS=--write renews it.
 BUDGET_OPTIONS =
