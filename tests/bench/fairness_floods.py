@@ -7,6 +7,8 @@ import itertools
 import json
 import multiprocessing
 import socket
+import time
+import urllib.parse
 
 from lib import tap
 from lib.http import request
@@ -247,3 +249,68 @@ def new_channels(namespace):
     event = json.dumps("x" * 10000).encode()
     return requests(4, lambda n: http(
         "POST", f"/event?raw=true&channel=/{namespace}/eve/{n}", event), 0.004)
+
+
+# Filters
+
+# As many as one user can hold with the limits that `weir init` writes.
+FILTER_SOCKETS, FILTERS_PER_SOCKET = 20, 200
+BUSY_EVENTS_PER_S = 1000
+MEMBERS = {name: 0 for name in "abcdefgh"}
+
+
+def costliest(number):
+    """A filter of 8 members and 100 values, which differs for each number. An
+    event with MEMBERS is compared with every value, and fails only the last
+    condition."""
+    values = range(100 * number + 1, 100 * number + 101)
+    *first, last = MEMBERS
+    return {name: {"not": list(values[n::8])}
+            for n, name in enumerate(first)} | {last: list(values[7::8])}
+
+
+async def busy_channel(target):
+    """The backend's publishes, which no limit of a user applies to."""
+    events = [json.dumps(MEMBERS)] * 5
+    body = json.dumps({"channel": "/n/busy", "events": events}).encode()
+    data = request("POST", "/event", [("x-api-key", target.node.key())], body)
+    async with target.connection() as (reader, writer):
+        reading = asyncio.create_task(discard(reader))
+        for moment in itertools.count(time.monotonic(),
+                                      len(events) / BUSY_EVENTS_PER_S):
+            await asyncio.sleep(moment - time.monotonic())
+            tap.true(not reading.done(), "the backend's connection is open")
+            target.send(writer, data)
+            await writer.drain()
+
+
+def filters(target):
+    return [busy_channel(target), *sockets(FILTER_SOCKETS, lambda s: (
+        message("subscribe", n, "/n/busy",
+                filter=costliest(s * FILTERS_PER_SOCKET + n))
+        for n in range(FILTERS_PER_SOCKET)))(target)]
+
+
+def haystack(node):
+    """More than one search reads, in events that are slow to parse."""
+    event = {f"{n:x}": 0.5 for n in range(256, 15000)} | MEMBERS
+    node.publish("/n/eve", *[event] * 100, per_request=1)
+
+
+def page_searches(target):
+    """Forward and backward, on the channel and on a wildcard."""
+    def make(n):
+        text = urllib.parse.quote(json.dumps(costliest(n)))
+        return http("GET", f"/event?channel={('/n/eve', '/n/*')[n // 2 % 2]}"
+                    f"&{('all=true', 'last=100')[n % 2]}&filter={text}")
+
+    haystack(target.node)
+    return requests(200, make)(target)
+
+
+def last_searches(target):
+    haystack(target.node)
+    return sockets(FILTER_SOCKETS, lambda s: (
+        message("subscribe", n, ("/n/eve", "/n/*")[n % 2], replay={"last": 100},
+                filter=costliest(s * FILTERS_PER_SOCKET + n))
+        for n in range(FILTERS_PER_SOCKET)))(target)
