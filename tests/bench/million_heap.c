@@ -84,7 +84,8 @@ static void *others_malloc(size_t size)
                             -1,
                             0);
         check(others_begin != MAP_FAILED);
-        (void)madvise(others_begin, OTHERS_BYTES, MADV_HUGEPAGE); /* for speed */
+        (void)madvise(
+            others_begin, OTHERS_BYTES, MADV_HUGEPAGE); /* for speed */
         others_end = others_begin + BLOCK_STEP - sizeof(size_t);
     }
     memory = others_end + sizeof(size_t);
