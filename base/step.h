@@ -15,6 +15,9 @@
  * timers, its mail and its output never wait for a whole backlog. */
 #define STEP_INPUT_MS 5
 
+/* Likewise for further pages of the log, once a page has had a filter. */
+#define STEP_FILTERS_MS 1
+
 /* The timers, resume sessions, presence watches or subscriptions that a shard
  * visits: its clients divided by the divisor, and at least the minimum. The
  * number grows with the clients, because a fan-out allows only one step for

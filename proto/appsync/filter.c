@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/container/array.h"
 #include "base/hash.h"
 #include "proto/json/json_value.h"
 
@@ -41,7 +42,7 @@ static uint64_t hash_number(struct bytes raw, uint64_t seed)
     if (raw.len <= NUMBER_BYTES_MAX) {
         memcpy(text, raw.data, raw.len);
     }
-    if (digits.len > EXACT_DIGITS_MAX && strpbrk(text, ".eE") == NULL) {
+    if (digits.len > EXACT_DIGITS_MAX && strcspn(text, ".eE") == strlen(text)) {
         return hash_typed(JSON_INVALID, raw, seed);
     }
     number = strtod(text, NULL) + 0.0; /* the sum turns -0 into 0 */
@@ -66,7 +67,20 @@ static uint64_t hash_token(struct json_token token, uint64_t seed)
                : 0;
 }
 
-void filter_event_parse(struct filter_event *e, uint64_t seed)
+/* The member with that name, or else the free slot where it belongs. */
+static struct filter_member *find_member(const struct filter_event *e,
+                                         uint64_t name)
+{
+    size_t slot = (size_t)(name >> 32);
+
+    while (e->slots[slot & e->mask].name != name &&
+           e->slots[slot & e->mask].name != 0) {
+        slot++;
+    }
+    return &e->slots[slot & e->mask];
+}
+
+static void parse_event(struct filter_event *e, uint64_t seed)
 {
     struct json_pair m;
     struct json j;
@@ -83,9 +97,85 @@ void filter_event_parse(struct filter_event *e, uint64_t seed)
     while (json_next_member(&j, &m) && json_skip(&j, m.value)) {
         uint64_t name = hash_token(m.name, seed);
 
-        *filter_event_find(e, name) =
-            (struct filter_member){name, hash_token(m.value, seed)};
+        *find_member(e, name) = (struct filter_member){name, 2 * m.mark};
     }
+}
+
+uint64_t filter_event_value(struct filter_event *e,
+                            uint64_t seed,
+                            uint64_t name)
+{
+    struct filter_member *m;
+    struct json j;
+
+    if (e->slots == NULL) {
+        parse_event(e, seed);
+    }
+    m = find_member(e, name);
+    if (m->value != 0 && m->value % 2 == 0) {
+        json_init(&j, bytes_from(e->content, m->value / 2));
+        m->value = hash_token(json_next(&j), seed);
+    }
+    return m->value;
+}
+
+/* These three read a condition in struct filter's `words`. */
+
+static bool is_negated(const uint64_t *condition)
+{
+    return condition[1] % 2 == 1;
+}
+
+static const uint64_t *end_of(const uint64_t *condition)
+{
+    return condition + 2 + condition[1] / 2;
+}
+
+static bool lists(const uint64_t *condition, uint64_t value)
+{
+    return array_has_u64(condition + 2, condition[1] / 2, value);
+}
+
+#define EACH_CONDITION(c, f)                                                 \
+    for (const uint64_t *c = (f)->words; (c) < (f)->words + (f)->word_count; \
+         (c) = end_of(c))
+
+bool filter_matches(const struct filter *f, struct filter_event *e)
+{
+    EACH_CONDITION(c, f)
+    {
+        if (lists(c, filter_event_value(e, f->seed, c[0])) == is_negated(c)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+uint64_t filter_first_name(const struct filter *f)
+{
+    EACH_CONDITION(c, f)
+    {
+        if (!is_negated(c)) {
+            return c[0];
+        }
+    }
+    return 0;
+}
+
+uint32_t filter_excludes(const struct filter *f, uint64_t name)
+{
+    uint32_t bits = UINT32_MAX;
+
+    EACH_CONDITION(c, f)
+    {
+        if (c[0] == name && !is_negated(c)) {
+            for (const uint64_t *value = c + 2; value < end_of(c); value++) {
+                bits &= ~filter_bit(*value);
+            }
+            return bits;
+        }
+    }
+    return 0;
 }
 
 /* Returns what is wrong with the condition, as the end of a sentence; or NULL.
@@ -109,7 +199,7 @@ static const char *add_condition(struct filter *f,
     head[0] = hash_token(name, f->seed);
     head[1] = negated.len > 0;
     f->word_count += 2;
-    for (const uint64_t *w = f->words; w < head; w += 2 + w[1] / 2) {
+    for (const uint64_t *w = f->words; w < head; w = end_of(w)) {
         if (w[0] == head[0]) {
             return "occurs twice";
         }

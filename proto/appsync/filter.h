@@ -24,8 +24,8 @@
 #define FILTER_CONDITIONS_MAX 8
 #define FILTER_VALUES_MAX 100 /* in all conditions together */
 
-/* A hash is never 0. It is one block of memory without pointers, so it can be
- * copied and compared as bytes. */
+/* Every hash is odd. A filter is one block of memory without pointers, so it
+ * can be copied and compared as bytes. */
 struct filter {
     uint64_t seed;
     uint32_t word_count;
@@ -55,8 +55,11 @@ static inline struct bytes filter_bytes(const struct filter *f)
      (2 * FILTER_CONDITIONS_MAX + FILTER_VALUES_MAX) * sizeof(uint64_t))
 
 struct filter_member {
-    uint64_t name;  /* 0: the slot is free */
-    uint64_t value; /* 0: it equals no value */
+    uint64_t name; /* 0: the slot is free */
+
+    /* Few members are ever compared, so a value is hashed on first use. Until
+     * then, this is twice its offset in the event. 0: it equals no value. */
+    uint64_t value;
 };
 
 /* An event as filters see it. Initialize only `content`, which is borrowed. It
@@ -67,7 +70,11 @@ struct filter_event {
     size_t mask;                 /* the number of slots, minus 1 */
 };
 
-void filter_event_parse(struct filter_event *e, uint64_t seed);
+/* The hash of the event's value for that hash of a name; 0 if it has none that
+ * a filter can list. */
+uint64_t filter_event_value(struct filter_event *e,
+                            uint64_t seed,
+                            uint64_t name);
 
 /* The fan-out calls it for every event, and few have been parsed. */
 static inline void filter_event_done(struct filter_event *e)
@@ -77,43 +84,21 @@ static inline void filter_event_done(struct filter_event *e)
     }
 }
 
-/* The member with that name, or else the free slot where it belongs. */
-static inline struct filter_member *filter_event_find(
-    const struct filter_event *e, uint64_t name)
+bool filter_matches(const struct filter *f, struct filter_event *e);
+
+/* Many filters on one channel usually differ in the value of one member, such
+ * as an ID. The functions below rule out most of them without reading them.
+ * Each value has one of 32 bits. If filter_excludes() for a name has the bit of
+ * the event's value for that name, the filter does not match. */
+
+/* The hash of the name of its first condition without `not`, or 0. */
+uint64_t filter_first_name(const struct filter *f);
+
+uint32_t filter_excludes(const struct filter *f, uint64_t name);
+
+static inline uint32_t filter_bit(uint64_t value)
 {
-    size_t slot = (size_t)(name >> 32);
-
-    while (e->slots[slot & e->mask].name != name &&
-           e->slots[slot & e->mask].name != 0) {
-        slot++;
-    }
-    return &e->slots[slot & e->mask];
-}
-
-/* It is inline because the fan-out calls it for each reader of an event. */
-static inline bool filter_matches(const struct filter *f,
-                                  struct filter_event *e)
-{
-    const uint64_t *word = f->words;
-
-    if (e->slots == NULL) {
-        filter_event_parse(e, f->seed);
-    }
-    for (uint32_t left = f->condition_count; left > 0; left--) {
-        uint64_t value = filter_event_find(e, word[0])->value;
-        const uint64_t *end = word + 2 + word[1] / 2;
-        bool negated = word[1] % 2 == 1;
-
-        word += 2;
-        while (word < end && *word != value) {
-            word++;
-        }
-        if ((word < end) == negated) {
-            return false;
-        }
-        word = end;
-    }
-    return true;
+    return UINT32_C(1) << (value >> 59);
 }
 
 #endif

@@ -202,6 +202,7 @@ static void sort_out_eight(unsigned wanted)
                                 filter_new(bytes_text(text), 1, &words));
     }
     hidden = subscription_sort_out(
+        &t,
         all[0]->links[0].topic,
         (struct eligibility_event){bytes_text("/n/a"), 1, &content});
     for (unsigned i = 0; i < 8; i++) {

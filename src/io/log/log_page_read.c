@@ -27,6 +27,10 @@
 #define SCAN_RECORD_BYTES 64
 #define SCAN_JUMP_BYTES ((size_t)8 << 10)
 
+/* A page ends once a filter has hidden so much. Parsing costs far more than
+ * reading, and the shard's other clients wait meanwhile. */
+#define FILTERED_BYTES_MAX ((size_t)64 << 10)
+
 /* The state of one read. */
 struct log_page_reading {
     struct log *log;
@@ -225,7 +229,7 @@ static bool take_filtered(struct log_page_reading *r,
     }
     r->others = 0;
     r->page->filtered_bytes += LOG_PAGE_FILTERED_OVERHEAD + record->content.len;
-    r->full = r->page->filtered_bytes > SCAN_BYTES_MAX;
+    r->full = r->page->filtered_bytes > FILTERED_BYTES_MAX;
     return !r->full;
 }
 

@@ -4,18 +4,21 @@
 
 #include "base/container/list.h"
 #include "base/larger.h"
+#include "base/step.h"
 #include "src/io/backend/backend_loop.h"
 #include "src/io/log/log_inbox.h"
 #include "src/io/log/log_page_read.h"
 #include "src/io/net/socket.h"
 #include "src/io/net/stream.h"
 #include "src/node/client/client.h"
+#include "src/node/delivery/subscription.h"
 #include "src/node/shard/shard.h"
 #include "src/node/shard/walk.h"
 #include "storage/log/log.h"
 
 /* What pages of the log may lead to in one turn, reading included. */
 #define PAGES_BYTES_PER_TURN (8 * (size_t)LOG_PAGE_BYTES_MAX)
+#define FILTERS_NS_PER_TURN (STEP_FILTERS_MS * UINT64_C(1000000))
 
 /* A fan-out lets the loop read after each slice of its writes. Short slices let
  * new events join it sooner (walk.h), but lead to more commits, and each join
@@ -92,14 +95,21 @@ static void read_again(const struct shard_turn *turn)
 }
 
 /* A few pages, so that live traffic is not kept waiting; true when there were
- * any to read. */
+ * any to read. What a filter costs depends on the events' members and not only
+ * on their bytes, so the clock bounds those pages too. */
 static bool read_pages(const struct shard_turn *turn)
 {
     struct log_page_request request;
+    uint64_t until_ns = 0;
     size_t bytes = 0;
 
     while (bytes < PAGES_BYTES_PER_TURN &&
+           (until_ns == 0 || uv_hrtime() < until_ns) &&
            shard_next_page(turn->shard, &request)) {
+        if (until_ns == 0 &&
+            subscription_filter(request.subscription) != NULL) {
+            until_ns = uv_hrtime() + FILTERS_NS_PER_TURN;
+        }
         log_page_read(turn->options->log, &request, turn->page);
         bytes += LOG_PAGE_BYTES_MAX +
                  shard_page_read(turn->shard, turn->now, turn->page);

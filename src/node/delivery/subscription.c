@@ -88,6 +88,7 @@ static void grow(struct topic *topic)
     if (topic->links == &topic->only) {
         topic->links = alloc_raw(topic->capacity * sizeof(topic->links[0]));
         topic->links[0] = topic->only;
+        topic->filter_name = 0;
     } else {
         topic->links = alloc_resize(topic->links,
                                     topic->capacity * sizeof(topic->links[0]));
@@ -320,34 +321,56 @@ void subscription_make_shallow(struct subscription *s)
 
 void subscription_set_filter(struct subscription *s, struct filter *filter)
 {
-    check(subscription_filter(s) == NULL && s->replay == NULL);
+    check(subscription_filter(s) == NULL && s->replay == NULL && !s->latest);
     for (size_t i = 0; i < s->link_count; i++) {
+        struct topic *topic = s->links[i].topic;
+
         s->links[i].limits.filter = filter;
-        s->links[i].topic->filtered = true;
+        topic->filtered = true;
+        if (topic->links != &topic->only) {
+            if (topic->filter_name == 0) {
+                topic->filter_name = filter_first_name(filter);
+            }
+            s->links[i].excludes = filter_excludes(filter, topic->filter_name);
+        }
     }
 }
 
+/* `bit` is filter_bit() of the event's value for the topic's filter_name, or 0.
+ */
 static inline __attribute__((always_inline)) bool hides_at(
-    const struct topic *topic, uint32_t slot, struct eligibility_event event)
+    const struct topic *topic,
+    uint32_t slot,
+    struct eligibility_event event,
+    uint32_t bit)
 {
-    return eligibility_hides(topic->links[slot]->limits,
-                             topic->node.key.len,
-                             event) != ELIGIBILITY_VISIBLE;
+    const struct topic_link *link = topic->links[slot];
+
+    return ((link->excludes & bit) != 0 && link->limits.filter != NULL) ||
+           eligibility_hides(link->limits, topic->node.key.len, event) !=
+               ELIGIBILITY_VISIBLE;
 }
 
 /* Usually nearly all links hide an event, or nearly none. Working from both
  * ends moves few links in either case. */
-uint32_t subscription_sort_out(struct topic *topic,
+uint32_t subscription_sort_out(const struct subscription_table *t,
+                               struct topic *topic,
                                struct eligibility_event event)
 {
     uint32_t hidden = 0;
     uint32_t end = topic->live_count;
+    uint32_t bit = 0;
 
+    if (topic->links != &topic->only && topic->filter_name != 0 &&
+        event.content != NULL) {
+        bit = filter_bit(filter_event_value(
+            event.content, t->exact.seed, topic->filter_name));
+    }
     for (;;) {
-        while (hidden < end && hides_at(topic, hidden, event)) {
+        while (hidden < end && hides_at(topic, hidden, event, bit)) {
             hidden++;
         }
-        while (hidden < end && !hides_at(topic, end - 1, event)) {
+        while (hidden < end && !hides_at(topic, end - 1, event, bit)) {
             end--;
         }
         if (hidden == end) {

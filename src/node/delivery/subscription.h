@@ -33,7 +33,13 @@ struct topic {
     bool filtered : 1;         /* and one with a filter */
     uint8_t write_delay_ms;    /* of its namespace */
     struct topic_link **links; /* otherwise in no order */
-    struct topic_link *only;   /* `links` points here while one fits */
+    union {
+        struct topic_link *only; /* `links` points here while one fits */
+
+        /* After that, the name for which its links have filter_excludes(). It
+         * is 0 until a filter has had a filter_first_name(). */
+        uint64_t filter_name;
+    };
     char name[];
 };
 
@@ -43,9 +49,16 @@ struct topic_link {
     struct subscription *subscription;
     uint32_t slot; /* where the topic lists it */
 
-    /* Only the first link has these, because the subscription has no room. */
-    uint16_t asked_ms;    /* its client's intervalMs, or 0 */
-    uint16_t interval_ms; /* see subscription_interval_ms() */
+    union {
+        uint32_t excludes; /* with a filter: see `filter_name` */
+
+        /* For a reader of values, which has no filter. Only its first link has
+         * these, because the subscription has no room. */
+        struct {
+            uint16_t asked_ms;    /* its client's intervalMs, or 0 */
+            uint16_t interval_ms; /* see subscription_interval_ms() */
+        };
+    };
 
     struct eligibility_limits limits;
 };
@@ -151,7 +164,8 @@ void subscription_print_topics(const struct subscription *s,
  * one pattern. */
 void subscription_make_shallow(struct subscription *s);
 
-/* Give a new subscription a filter, which it frees. */
+/* Give a new subscription a filter, which it frees. The filter must have the
+ * seed of the subscription's table. */
 void subscription_set_filter(struct subscription *s, struct filter *filter);
 
 static inline const struct filter *subscription_filter(
@@ -164,13 +178,20 @@ static inline const struct filter *subscription_filter(
  * is *paced* unless that is 0. */
 static inline uint64_t subscription_interval_ms(const struct subscription *s)
 {
-    return s->links[0].interval_ms;
+    return s->latest ? s->links[0].interval_ms : 0;
+}
+
+/* Its client's intervalMs, which the namespace may have raised; or 0. */
+static inline uint64_t subscription_asked_ms(const struct subscription *s)
+{
+    return s->latest ? s->links[0].asked_ms : 0;
 }
 
 /* Reorder the topic's live links, so that those whose limits hide the event
  * come first. Returns how many they are. The subscription of such a link can
  * still get the event through another of its patterns. */
-uint32_t subscription_sort_out(struct topic *topic,
+uint32_t subscription_sort_out(const struct subscription_table *t,
+                               struct topic *topic,
                                struct eligibility_event event);
 
 /* Why it does not get the event, whatever has become of that. The event is

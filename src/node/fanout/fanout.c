@@ -347,7 +347,7 @@ static uint32_t apply_limits(const struct fanout *f,
                       topic->node.key.len,
                       event) == ELIGIBILITY_VISIBLE;
 
-    return passes ? 0 : subscription_sort_out(topic, event);
+    return passes ? 0 : subscription_sort_out(&f->subscriptions, topic, event);
 }
 
 /* Those that stop at the end of a stream have had it, unless notBefore hides

@@ -95,7 +95,7 @@ static bool takes_live(const struct subscription *s)
 static void follow_interval(struct subscription *s)
 {
     const struct config_snapshot *config = s->client->shard->options.config;
-    uint64_t ms = s->links[0].asked_ms;
+    uint64_t ms = subscription_asked_ms(s);
 
     if (!s->latest || !s->format->live) {
         return;
@@ -119,8 +119,9 @@ static void take_options(struct subscription *s, const struct stream_options *o)
         subscription_set_filter(
             s, filter_new(o->filter, s->client->shard->options.seed, &unused));
         check(subscription_filter(s) != NULL);
+    } else {
+        s->links[0].asked_ms = (uint16_t)o->interval_ms;
     }
-    s->links[0].asked_ms = (uint16_t)o->interval_ms;
 }
 
 struct subscription *subscriber_add(struct client *client,

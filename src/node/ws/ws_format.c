@@ -37,7 +37,7 @@ void ws_format_add_options(const struct subscription *s, struct buffer *text)
     if (subscription_filter(s) != NULL) {
         answer_add_member(text, "filter", bytes_text("true"));
     }
-    if (s->links[0].asked_ms > 0) {
+    if (subscription_asked_ms(s) > 0) {
         (void)snprintf(number, sizeof(number), "%u", s->links[0].interval_ms);
         answer_add_member(text, "intervalMs", bytes_text(number));
     }

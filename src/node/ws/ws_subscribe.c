@@ -178,7 +178,7 @@ static bool has_options(const struct subscription *s,
     AUTO_FREE struct filter *filter =
         filter_new(o->filter, s->client->shard->options.seed, &unused);
 
-    return (!o->paced || o->interval_ms == s->links[0].asked_ms) &&
+    return (!o->paced || o->interval_ms == subscription_asked_ms(s)) &&
            (filter == NULL ||
             bytes_equal(filter_bytes(filter),
                         filter_bytes(subscription_filter(s))));
