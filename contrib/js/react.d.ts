@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Types of react.js. Each hook accepts a client that is null or undefined, as
 // on a server or before a login, and then does nothing.
-import type {Explicit, Gap, Json, Meta, Presence, State, Weir, WeirError}
-    from './weir.js';
+import type {Explicit, Filter, Gap, Json, Meta, Presence, State, Weir,
+    WeirError} from './weir.js';
 
 export type Client = Weir | null | undefined;
 
@@ -18,6 +18,9 @@ export interface FeedOptions<T = any, I = Json> {
     /** How many events the list keeps; the oldest leave first. Each
      * loadOlder() raises it by the number that it loads. Default: 1000. */
     max?: number | undefined;
+    /** Lists only matching events. It may be a new object in each render. When
+     * its content changes, the list loads again. */
+    filter?: Filter | undefined;
     /** Watches the channel's members, and identifies this client to them. */
     presence?: Member<I> | undefined;
     /** Called once for each event after the stored ones, whereas a render can
@@ -73,9 +76,15 @@ export interface Values<T = any> {
     readonly state: State;
 }
 
+export interface ValuesOptions {
+    /** The server updates each channel at most once in this time, 0 to 60000.
+     * The values stay while a change of it takes effect. */
+    intervalMs?: number | undefined;
+}
+
 /** The values of a channel or wildcard in a namespace with `keep = latest`. */
 export function useLatest<T = any>(weir: Client,
-    channel: string | null | undefined): Values<T>;
+    channel: string | null | undefined, options?: ValuesOptions): Values<T>;
 
 export interface Stream<T = any> {
     /** All events so far, oldest first. */
@@ -97,7 +106,8 @@ export interface Stream<T = any> {
 
 /** Reads a channel from its oldest retained event to the first end mark. */
 export function useStream<T = any>(weir: Client,
-    channel: string | null | undefined): Stream<T>;
+    channel: string | null | undefined,
+    options?: Pick<FeedOptions, 'filter'>): Stream<T>;
 
 /** The members of a channel whose events the page does not show. `count` is 0
  * and `members` is null while they are unknown. */

@@ -7,7 +7,7 @@
 import {useCallback, useEffect, useMemo, useSyncExternalStore} from 'react';
 
 /** @import {BatchMeta, Subscription, Weir, WeirError} from './weir.js' */
-/** @import {State, StateListener} from './weir.js' */
+/** @import {Filter, HistoryOptions, State, StateListener} from './weir.js' */
 /** @import {Client, Feed, Member, Stream, Values} from './react.js' */
 /** @typedef {Omit<Feed<any, any>, 'state' | 'loadOlder'>} Snapshot */
 /** @typedef {{onError(e: WeirError): void, onState: StateListener}} Handlers */
@@ -198,6 +198,8 @@ class FeedStore extends Store {
     #member = {};
     /** @type {Subscription | null} */
     #subscription = null;
+    /** @type {AbortSignal | null} That of the last follow(). */
+    #signal = null;
     #reportsLive = false; // an older node does not say when a replay ends
     #lagMs = 0; // of the last live event, which includes the clocks' difference
     /** @type {import('./react.js').FeedOptions['onEvent']} */
@@ -207,13 +209,36 @@ class FeedStore extends Store {
      * @param {string | null} channel
      * @param {number} last
      * @param {number} max
+     * @param {Filter} [filter]
      */
-    constructor(channel, last, max) {
+    constructor(channel, last, max, filter) {
         super({events: [], loading: channel !== null, live: false,
             hasOlder: false, error: null, gap: null, presence: null});
         this.channel = channel ?? '';
         this.last = last;
         this.max = max;
+        this.filter = filter;
+    }
+
+    /**
+     * A page of history. With a filter, a node searches only so far in one
+     * request, so this continues backwards until it has an event.
+     * @param {Weir} weir
+     * @param {HistoryOptions} options
+     */
+    async #page(weir, {last, before, ...options}) {
+        const {channel, filter} = this;
+        let page =
+            await weir.history(channel, {last, before, filter, ...options});
+
+        while (filter && page.events.length === 0 && page.previous &&
+            !this.#signal?.aborted) {
+            const {events, previous, gap = page.gap} = await weir.history(
+                channel, {before: page.previous, filter, ...options});
+
+            page = {events, previous, gap, next: page.next};
+        }
+        return page;
     }
 
     /**
@@ -246,7 +271,7 @@ class FeedStore extends Store {
      * @param {string} before
      */
     async #loadBefore(weir, before) {
-        const [result] = await Promise.allSettled([weir.history(this.channel,
+        const [result] = await Promise.allSettled([this.#page(weir,
             {before, limit: this.last || PAGE_EVENTS})]);
         const {events, error, gap} = this.snapshot;
 
@@ -281,6 +306,7 @@ class FeedStore extends Store {
      * @param {AbortSignal} signal
      */
     follow(weir, presence, signal) {
+        this.#signal = signal;
         return retry(weir, signal, async () => {
             // The socket opens while the history loads. The subscription gets
             // its error again.
@@ -300,7 +326,7 @@ class FeedStore extends Store {
      * @param {AbortSignal} signal
      */
     async #load(weir, signal) {
-        const page = await weir.history(this.channel,
+        const page = await this.#page(weir,
             {last: this.last, limit: this.last, signal});
 
         signal.throwIfAborted();
@@ -383,6 +409,7 @@ class FeedStore extends Store {
                 ...this.#cursor !== null && {replay: {after: this.#cursor}},
                 ...presence && {presence: this.#member,
                     onPresence: catchUp.onPresence},
+                filter: this.filter,
                 confirm: this.max > 0 || Boolean(this.onEvent),
                 onLive: catchUp.onLive,
                 onEvent: (event, meta) => {
@@ -449,11 +476,15 @@ class StreamStore extends Store {
     #ended = false;
     #partial = false;
 
-    /** @param {string | null} channel */
-    constructor(channel) {
+    /**
+     * @param {string | null} channel
+     * @param {Filter} [filter]
+     */
+    constructor(channel, filter) {
         super({events: [], text: '', error: null, gap: null,
             status: channel === null ? 'idle' : 'loading'});
         this.channel = channel ?? '';
+        this.filter = filter;
     }
 
     /**
@@ -490,6 +521,7 @@ class StreamStore extends Store {
             /** @returns {Subscription<unknown[], BatchMeta>} */
             open: (handlers, end) => weir.subscribe(this.channel, {
                 replay: after === null ? {all: true} : {after},
+                filter: this.filter,
                 until: 'end',
                 batch: true,
                 onEvent: (events) => this.batch({
@@ -549,9 +581,11 @@ class LatestStore extends Store {
      * Runs until the signal or the client's close().
      * @param {Weir} weir
      * @param {AbortSignal} signal
+     * @param {number} [intervalMs]
      */
-    follow(weir, signal) {
-        return retry(weir, signal, () => this.#subscribe(weir, signal),
+    follow(weir, signal, intervalMs) {
+        return retry(weir, signal,
+            () => this.#subscribe(weir, signal, intervalMs),
             (error, again) => this.update(
                 {error, loading: this.snapshot.loading && again}));
     }
@@ -560,11 +594,13 @@ class LatestStore extends Store {
      * Resolves on the signal, or rejects with the subscription's error.
      * @param {Weir} weir
      * @param {AbortSignal} signal
+     * @param {number} [intervalMs]
      * @returns {Promise<void>}
      */
-    #subscribe(weir, signal) {
+    #subscribe(weir, signal, intervalMs) {
         return keep(signal, {
             open: (handlers) => weir.latest(this.channel, {
+                intervalMs,
                 onChange: (values) => {
                     this.#changed = values;
                     this.batch({loading: false});
@@ -603,6 +639,14 @@ function useClient(weir, read, initial) {
         () => initial);
 }
 
+/**
+ * Returns the same object for as long as the filter's content is the same.
+ * @param {Filter | undefined} filter
+ */
+function useFilter(filter) {
+    return useMemo(() => filter, [JSON.stringify(filter)]);
+}
+
 /** @type {typeof import('./react.js').useConnectionState} */
 export function useConnectionState(weir) {
     return useClient(weir, ({state}) => state, 'closed');
@@ -612,9 +656,10 @@ export function useConnectionState(weir) {
 export function useSubscription(weir, channel = null, options = {}) {
     const {last: wanted = PAGE_EVENTS, max = 1000, presence, onEvent} = options;
     const last = wanted === Infinity ? PAGE_EVENTS_MAX : wanted;
+    const filter = useFilter(options.filter);
     // Another client may be another user, so it starts with an empty list.
-    const store = useMemo(() => new FeedStore(channel, last, max),
-        [weir, channel, last, max]);
+    const store = useMemo(() => new FeedStore(channel, last, max, filter),
+        [weir, channel, last, max, filter]);
     const member = presence && JSON.stringify(presence);
     const watches = Boolean(presence);
     const state = useConnectionState(weir);
@@ -653,27 +698,28 @@ export function useSubscription(weir, channel = null, options = {}) {
  * @param {Client} weir
  * @param {string | null} channel
  * @param {StreamStore | LatestStore} store
+ * @param {number} [intervalMs]
  */
-function useFollow(weir, channel, store) {
+function useFollow(weir, channel, store, intervalMs) {
     const closed = useClient(weir, (it) => it.closeRequested, false);
 
     useEffect(() => {
         const abort = new AbortController();
 
         if (weir && channel !== null) {
-            store.follow(weir, abort.signal);
+            store.follow(weir, abort.signal, intervalMs);
         }
         return () => abort.abort();
-    }, [weir, channel, store, closed]);
+    }, [weir, channel, store, closed, intervalMs]);
     return closed;
 }
 
 /** @type {typeof import('./react.js').useLatest} */
-export function useLatest(weir, channel = null) {
+export function useLatest(weir, channel = null, options = {}) {
     const store = useMemo(() => new LatestStore(channel), [weir, channel]);
     const state = useConnectionState(weir);
     const snapshot = useSnapshot(store);
-    const closed = useFollow(weir, channel, store);
+    const closed = useFollow(weir, channel, store, options.intervalMs);
 
     return useMemo(() => ({...snapshot, state,
         live: snapshot.live && state !== 'closed',
@@ -681,8 +727,10 @@ export function useLatest(weir, channel = null) {
 }
 
 /** @type {typeof import('./react.js').useStream} */
-export function useStream(weir, channel = null) {
-    const store = useMemo(() => new StreamStore(channel), [weir, channel]);
+export function useStream(weir, channel = null, options = {}) {
+    const filter = useFilter(options.filter);
+    const store = useMemo(() => new StreamStore(channel, filter),
+        [weir, channel, filter]);
     const snapshot = useSnapshot(store);
     const closed = useFollow(weir, channel, store);
 

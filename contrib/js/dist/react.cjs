@@ -140,16 +140,33 @@ class FeedStore extends Store {
     #olderError = null;
     #member = {};
     #subscription = null;
+    #signal = null;
     #reportsLive = false; // an older node does not say when a replay ends
     #lagMs = 0; // of the last live event, which includes the clocks' difference
     onEvent;
 
-    constructor(channel, last, max) {
+    constructor(channel, last, max, filter) {
         super({events: [], loading: channel !== null, live: false,
             hasOlder: false, error: null, gap: null, presence: null});
         this.channel = channel ?? '';
         this.last = last;
         this.max = max;
+        this.filter = filter;
+    }
+
+    async #page(weir, {last, before, ...options}) {
+        const {channel, filter} = this;
+        let page =
+            await weir.history(channel, {last, before, filter, ...options});
+
+        while (filter && page.events.length === 0 && page.previous &&
+            !this.#signal?.aborted) {
+            const {events, previous, gap = page.gap} = await weir.history(
+                channel, {before: page.previous, filter, ...options});
+
+            page = {events, previous, gap, next: page.next};
+        }
+        return page;
     }
 
     #list(events, change) {
@@ -171,7 +188,7 @@ class FeedStore extends Store {
     }
 
     async #loadBefore(weir, before) {
-        const [result] = await Promise.allSettled([weir.history(this.channel,
+        const [result] = await Promise.allSettled([this.#page(weir,
             {before, limit: this.last || PAGE_EVENTS})]);
         const {events, error, gap} = this.snapshot;
 
@@ -199,6 +216,7 @@ class FeedStore extends Store {
     }
 
     follow(weir, presence, signal) {
+        this.#signal = signal;
         return retry(weir, signal, async () => {
             // The socket opens while the history loads. The subscription gets
             // its error again.
@@ -214,7 +232,7 @@ class FeedStore extends Store {
     }
 
     async #load(weir, signal) {
-        const page = await weir.history(this.channel,
+        const page = await this.#page(weir,
             {last: this.last, limit: this.last, signal});
 
         signal.throwIfAborted();
@@ -277,6 +295,7 @@ class FeedStore extends Store {
                 ...this.#cursor !== null && {replay: {after: this.#cursor}},
                 ...presence && {presence: this.#member,
                     onPresence: catchUp.onPresence},
+                filter: this.filter,
                 confirm: this.max > 0 || Boolean(this.onEvent),
                 onLive: catchUp.onLive,
                 onEvent: (event, meta) => {
@@ -333,10 +352,11 @@ class StreamStore extends Store {
     #ended = false;
     #partial = false;
 
-    constructor(channel) {
+    constructor(channel, filter) {
         super({events: [], text: '', error: null, gap: null,
             status: channel === null ? 'idle' : 'loading'});
         this.channel = channel ?? '';
+        this.filter = filter;
     }
 
     async follow(weir, signal) {
@@ -360,6 +380,7 @@ class StreamStore extends Store {
         return keep(signal, {
             open: (handlers, end) => weir.subscribe(this.channel, {
                 replay: after === null ? {all: true} : {after},
+                filter: this.filter,
                 until: 'end',
                 batch: true,
                 onEvent: (events) => this.batch({
@@ -407,15 +428,17 @@ class LatestStore extends Store {
         super.update({...change, ...values && {values}});
     }
 
-    follow(weir, signal) {
-        return retry(weir, signal, () => this.#subscribe(weir, signal),
+    follow(weir, signal, intervalMs) {
+        return retry(weir, signal,
+            () => this.#subscribe(weir, signal, intervalMs),
             (error, again) => this.update(
                 {error, loading: this.snapshot.loading && again}));
     }
 
-    #subscribe(weir, signal) {
+    #subscribe(weir, signal, intervalMs) {
         return keep(signal, {
             open: (handlers) => weir.latest(this.channel, {
+                intervalMs,
                 onChange: (values) => {
                     this.#changed = values;
                     this.batch({loading: false});
@@ -444,6 +467,10 @@ function useClient(weir, read, initial) {
         () => initial);
 }
 
+function useFilter(filter) {
+    return react.useMemo(() => filter, [JSON.stringify(filter)]);
+}
+
 function useConnectionState(weir) {
     return useClient(weir, ({state}) => state, 'closed');
 }
@@ -451,9 +478,10 @@ function useConnectionState(weir) {
 function useSubscription(weir, channel = null, options = {}) {
     const {last: wanted = PAGE_EVENTS, max = 1000, presence, onEvent} = options;
     const last = wanted === Infinity ? PAGE_EVENTS_MAX : wanted;
+    const filter = useFilter(options.filter);
     // Another client may be another user, so it starts with an empty list.
-    const store = react.useMemo(() => new FeedStore(channel, last, max),
-        [weir, channel, last, max]);
+    const store = react.useMemo(() => new FeedStore(channel, last, max, filter),
+        [weir, channel, last, max, filter]);
     const member = presence && JSON.stringify(presence);
     const watches = Boolean(presence);
     const state = useConnectionState(weir);
@@ -486,33 +514,35 @@ function useSubscription(weir, channel = null, options = {}) {
     }, [snapshot, state, closed, watches, loadOlder]);
 }
 
-function useFollow(weir, channel, store) {
+function useFollow(weir, channel, store, intervalMs) {
     const closed = useClient(weir, (it) => it.closeRequested, false);
 
     react.useEffect(() => {
         const abort = new AbortController();
 
         if (weir && channel !== null) {
-            store.follow(weir, abort.signal);
+            store.follow(weir, abort.signal, intervalMs);
         }
         return () => abort.abort();
-    }, [weir, channel, store, closed]);
+    }, [weir, channel, store, closed, intervalMs]);
     return closed;
 }
 
-function useLatest(weir, channel = null) {
+function useLatest(weir, channel = null, options = {}) {
     const store = react.useMemo(() => new LatestStore(channel), [weir, channel]);
     const state = useConnectionState(weir);
     const snapshot = useSnapshot(store);
-    const closed = useFollow(weir, channel, store);
+    const closed = useFollow(weir, channel, store, options.intervalMs);
 
     return react.useMemo(() => ({...snapshot, state,
         live: snapshot.live && state !== 'closed',
         loading: snapshot.loading && !closed}), [snapshot, state, closed]);
 }
 
-function useStream(weir, channel = null) {
-    const store = react.useMemo(() => new StreamStore(channel), [weir, channel]);
+function useStream(weir, channel = null, options = {}) {
+    const filter = useFilter(options.filter);
+    const store = react.useMemo(() => new StreamStore(channel, filter),
+        [weir, channel, filter]);
     const snapshot = useSnapshot(store);
     const closed = useFollow(weir, channel, store);
 

@@ -619,6 +619,92 @@ class Connection {
     }
 }
 
+// The options `filter` and `intervalMs`. A server ignores one of the wrong
+// type, and a node up to 0.19.0 ignores both. So the client checks them, and
+// can apply a filter as a node does (proto/appsync/filter.h).
+
+const CONDITIONS_MAX = 8;
+const VALUES_MAX = 100; // in all conditions together
+const INTERVAL_MS_MAX = 60000;
+
+function isObject(value) {
+    return Object.prototype.toString.call(value) === '[object Object]';
+}
+
+function readCondition(name, condition) {
+    const negated = isObject(condition) &&
+        Object.keys(condition).join() === 'not';
+    const values = negated ? condition.not : condition;
+    const wrong = (rule) =>
+        new TypeError(`weir: the filter's member ${quote(name)} ${rule}`);
+
+    if (!Array.isArray(values)) {
+        throw wrong('must be a list of values, or {not: [...]} with such a ' +
+            'list');
+    }
+    for (const value of values) {
+        if (!(value === null || Number.isFinite(value) ||
+            ['string', 'boolean'].includes(typeof value))) {
+            throw wrong('can list only strings, finite numbers, true, false ' +
+                'and null');
+        }
+        // A node compares long integers digit by digit.
+        if (Number.isInteger(value) && !Number.isSafeInteger(value)) {
+            throw wrong('has an integer that JavaScript may have rounded');
+        }
+    }
+    return {name, negated, values: [...values]};
+}
+
+// A checked copy of the application's filter.
+class Filter {
+    #conditions;
+
+    constructor(filter) {
+        if (!isObject(filter)) {
+            throw new TypeError('weir: the filter must be an object, such as ' +
+                '{"region": ["eu"]}');
+        }
+        this.#conditions = Object.entries(filter)
+            .filter(([, condition]) => condition !== undefined)
+            .map(([name, condition]) => readCondition(name, condition));
+        if (this.#conditions.length > CONDITIONS_MAX ||
+            this.#conditions.flatMap((it) => it.values).length > VALUES_MAX) {
+            throw new TypeError(`weir: a filter can have ${CONDITIONS_MAX} ` +
+                `members and ${VALUES_MAX} values in all`);
+        }
+    }
+
+    static of(option) {
+        return option === undefined || option === null ? null
+            : new Filter(option);
+    }
+
+    toJSON() {
+        return Object.fromEntries(this.#conditions.map(
+            ({name, negated, values}) =>
+                [name, negated ? {not: values} : values]));
+    }
+
+    passes(event, end) {
+        const members = isObject(event) ? event : {};
+
+        // An inherited member is a function or an object, so it equals nothing.
+        return end || this.#conditions.every(({name, negated, values}) =>
+            values.includes(members[name]) !== negated);
+    }
+}
+
+function readInterval(option) {
+    const ms = option ?? 0;
+
+    if (!Number.isInteger(ms) || ms < 0 || ms > INTERVAL_MS_MAX) {
+        throw new TypeError('weir: intervalMs must be a whole number from 0 ' +
+            `to ${INTERVAL_MS_MAX}`);
+    }
+    return ms;
+}
+
 // Calls the application's listeners, and warns on the console.
 
 const WARN_MS = 60000; // between two warnings about retries of one kind
@@ -689,6 +775,7 @@ class Flow {
     erasedTo = null; // the end of the last erased gap, with `until`
     partial = false; // a gap lies among the events so far
     active = false; // the server has confirmed `id`
+    nodeFilters = false; // and its filter; if not, the client applies that
     renewed = false; // `id` has been sent again, with another key
     key = null; // that was last sent for `id`
     firstKey = ''; // with which `id` was opened
@@ -720,6 +807,8 @@ class Flow {
         this.client = client;
         this.channel = channel;
         this.options = options;
+        this.filter = Filter.of(options.filter);
+        this.intervalMs = readInterval(options.intervalMs);
         this.#resetReady();
     }
 
@@ -805,6 +894,8 @@ class Flow {
             ...until && {until},
             ...batch && {batch: true},
             ...this.options.shallow && {shallow: true},
+            ...this.filter && {filter: this.filter},
+            ...this.intervalMs > 0 && {intervalMs: this.intervalMs},
             ...!confirm && {confirm: false},
         };
     }
@@ -850,8 +941,11 @@ class Flow {
 
     event(message) {
         const {batch, onEvent} = this.options;
-        const event = batch ? message.events ?? [JSON.parse(message.event)]
-            : JSON.parse(message.event);
+        const filter = this.nodeFilters ? null : this.filter;
+        const all = message.events ?? [JSON.parse(message.event)];
+        const events = filter ? all.filter((it, n) =>
+            filter.passes(it, message.end && n === all.length - 1)) : all;
+        const event = batch ? events : events[0];
         const meta = {
             channel: message.channel ?? this.channel,
             ...!batch && {
@@ -864,6 +958,9 @@ class Flow {
         };
 
         this.cursor = meta.cursor;
+        if (events.length === 0) {
+            return;
+        }
         if (onEvent) {
             this.call('onEvent', event, meta);
         }
@@ -934,9 +1031,15 @@ class LatestFlow extends Flow {
     values = new Map();
     #snapshot = new Map();
 
-    constructor(client, channel, {onChange, onLive, onGap, onError, onState}) {
-        super(client, channel, {replay: REPLAY_ALL, onGap, onError, onState,
-            onChange: onChange || (() => {}), onLive: onLive || (() => {})});
+    constructor(client, channel,
+        {filter, intervalMs, onChange, onLive, onGap, onError, onState}) {
+        super(client, channel, {replay: REPLAY_ALL, intervalMs, onGap, onError,
+            onState, onChange: onChange || (() => {}),
+            onLive: onLive || (() => {})});
+        if (filter) {
+            throw new TypeError('weir: latest() takes no filter: the map ' +
+                'would keep values that no longer match');
+        }
     }
 
     accepted() {} // `ready` waits for the snapshot
@@ -1136,6 +1239,8 @@ const FIRST_TRY_MS = 10000 - FIRST_RETRY_MS; // the second starts within 10 s
 const BROWSER_SOCKETS = 6; // to one host; further requests wait
 const ERASE_TIMEOUT_MS = 30000; // a frozen node delays each of its steps
 const ERASE_IDENTIFIERS_MAX = 100;
+// A node up to 0.19.0 refuses `filter` with the list of parameters it knows.
+const FILTER_UNKNOWN = /^The query needs channel(?!.*filter)/;
 
 // Sends HTTP requests to each node in turn, and again when that does no harm.
 class Http {
@@ -1164,8 +1269,28 @@ class Http {
         }).finally(() => this.publishes--);
     }
 
-    history(channel, options) {
-        const {signal, ...query} = options ?? {};
+    async history(channel, options) {
+        const {signal, filter: option, ...query} = options ?? {};
+        const filter = Filter.of(option);
+
+        if (filter === null) {
+            return this.#page(channel, query, signal);
+        }
+        try {
+            return await this.#page(
+                channel, {...query, filter: JSON.stringify(filter)}, signal);
+        } catch (/** @type {any} */ error) {
+            if (error?.status !== 400 || !FILTER_UNKNOWN.test(error.message)) {
+                throw error;
+            }
+        }
+        const page = await this.#page(channel, query, signal);
+
+        return {...page, events:
+            page.events.filter(({event, end}) => filter.passes(event, end))};
+    }
+
+    #page(channel, query, signal) {
         const search = new URLSearchParams(
             {channel, ...Object.fromEntries(position(query))});
         const waitMs = 1000 * Math.max(0, Number(search.get('wait')) || 0);
@@ -2178,6 +2303,7 @@ class Subscriber {
             break;
         case 'subscribe_success':
             if (!flow.active) {
+                flow.nodeFilters = message.filter === true;
                 this.#subscribed(flow, message.cursor ?? null);
             }
             if (message.presence) {

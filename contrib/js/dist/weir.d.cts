@@ -115,6 +115,18 @@ export type Replay = {after: string | null | undefined} |
     {last: number | undefined} | {seconds: number | undefined} |
     {since: Date | string | undefined} | {all: true} | {complete: true};
 
+export type FilterValue = string | number | boolean | null;
+
+/** Conditions on up to 8 top-level members of an event, with 100 values in all:
+ * `{region: ['eu', 'us'], sender: {not: ['ann']}}`. Each member must equal one
+ * of its values, or with `not` none. A missing member equals nothing, and an
+ * undefined condition is left out. Gaps and the end of a stream always pass.
+ * An invalid filter is a TypeError, as is one with an unsafe integer. */
+export type Filter = {
+    readonly [member: string]: readonly FilterValue[] |
+        {readonly not: readonly FilterValue[]} | undefined;
+};
+
 export interface Meta {
     /** The event's own channel, even in a wildcard subscription. */
     channel: string;
@@ -166,6 +178,11 @@ export interface Presence<I = Json> {
 
 export interface SubscribeOptions<T = any, M = Meta, I = Json> {
     replay?: Replay;
+    /** Only matching events arrive. Not with `keep = latest`. With a node up to
+     * 0.19.0, the client filters, and `last` counts all events. */
+    filter?: Filter | undefined;
+    /** With `keep = latest`, as for latest(). */
+    intervalMs?: number | undefined;
     /** Closes the subscription at the end of the stream. Not for a wildcard. */
     until?: 'end';
     /** With `until`, the last call. The subscription is closed by then. */
@@ -219,6 +236,9 @@ implements AsyncIterable<Item<T, M>> {
 }
 
 export interface LatestOptions<T = any> {
+    /** Each channel updates at most once in this time, 0 to 60000. Its last
+     * value always arrives. Nodes up to 0.19.0 send every update. */
+    intervalMs?: number | undefined;
     /** Called for each update with its channel, and for each complete snapshot
      * with all of its channels and those that have vanished. A channel that
      * `values` lacks was removed. */
@@ -261,6 +281,9 @@ export interface HistoryOptions {
     wait?: number;
     /** Stops the page at the end of the stream. Not for a wildcard. */
     until?: 'end';
+    /** As for subscribe(). A page can then be short or empty although it has
+     * `more` or `previous`, so continue while it has those. */
+    filter?: Filter | undefined;
     signal?: AbortSignal;
 }
 

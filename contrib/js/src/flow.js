@@ -7,6 +7,7 @@
 /** @import {Timer} from './time.js' */
 import {position} from './encoding.js';
 import {WeirError} from './errors.js';
+import {Filter, readInterval} from './filter.js';
 import {notify} from './reporter.js';
 
 /** @type {api.Replay} */
@@ -36,6 +37,7 @@ export class Flow {
     erasedTo = null; // the end of the last erased gap, with `until`
     partial = false; // a gap lies among the events so far
     active = false; // the server has confirmed `id`
+    nodeFilters = false; // and its filter; if not, the client applies that
     renewed = false; // `id` has been sent again, with another key
     /** @type {string | null} */
     key = null; // that was last sent for `id`
@@ -85,6 +87,8 @@ export class Flow {
         this.client = client;
         this.channel = channel;
         this.options = options;
+        this.filter = Filter.of(options.filter);
+        this.intervalMs = readInterval(options.intervalMs);
         this.#resetReady();
     }
 
@@ -178,6 +182,8 @@ export class Flow {
             ...until && {until},
             ...batch && {batch: true},
             ...this.options.shallow && {shallow: true},
+            ...this.filter && {filter: this.filter},
+            ...this.intervalMs > 0 && {intervalMs: this.intervalMs},
             ...!confirm && {confirm: false},
         };
     }
@@ -243,8 +249,12 @@ export class Flow {
      */
     event(message) {
         const {batch, onEvent} = this.options;
-        const event = batch ? message.events ?? [JSON.parse(message.event)]
-            : JSON.parse(message.event);
+        const filter = this.nodeFilters ? null : this.filter;
+        /** @type {unknown[]} */
+        const all = message.events ?? [JSON.parse(message.event)];
+        const events = filter ? all.filter((it, n) =>
+            filter.passes(it, message.end && n === all.length - 1)) : all;
+        const event = batch ? events : events[0];
         const meta = {
             channel: message.channel ?? this.channel,
             ...!batch && {
@@ -257,6 +267,9 @@ export class Flow {
         };
 
         this.cursor = meta.cursor;
+        if (events.length === 0) {
+            return;
+        }
         if (onEvent) {
             this.call('onEvent', event, meta);
         }
@@ -345,11 +358,17 @@ export class LatestFlow extends Flow {
     /**
      * @param {Weir} client
      * @param {string} channel
-     * @param {api.LatestOptions} options
+     * @param {api.LatestOptions & {filter?: unknown}} options
      */
-    constructor(client, channel, {onChange, onLive, onGap, onError, onState}) {
-        super(client, channel, {replay: REPLAY_ALL, onGap, onError, onState,
-            onChange: onChange || (() => {}), onLive: onLive || (() => {})});
+    constructor(client, channel,
+        {filter, intervalMs, onChange, onLive, onGap, onError, onState}) {
+        super(client, channel, {replay: REPLAY_ALL, intervalMs, onGap, onError,
+            onState, onChange: onChange || (() => {}),
+            onLive: onLive || (() => {})});
+        if (filter) {
+            throw new TypeError('weir: latest() takes no filter: the map ' +
+                'would keep values that no longer match');
+        }
     }
 
     accepted() {} // `ready` waits for the snapshot

@@ -7,6 +7,7 @@
 import {explainSize, readToken, shown} from './credentials.js';
 import {SMALL_BYTES, position} from './encoding.js';
 import {WeirError, explain, userChanged, wrap} from './errors.js';
+import {Filter} from './filter.js';
 import {Holds, readRetryAfter} from './retry_after.js';
 import {HOPS_MAX, Route, isReferral} from './routing.js';
 import {FIRST_RETRY_MS, PROBE_TIMEOUT_MS, RETRY_MS_MAX, TICK_MS,
@@ -17,6 +18,8 @@ const FIRST_TRY_MS = 10000 - FIRST_RETRY_MS; // the second starts within 10 s
 const BROWSER_SOCKETS = 6; // to one host; further requests wait
 const ERASE_TIMEOUT_MS = 30000; // a frozen node delays each of its steps
 const ERASE_IDENTIFIERS_MAX = 100;
+// A node up to 0.19.0 refuses `filter` with the list of parameters it knows.
+const FILTER_UNKNOWN = /^The query needs channel(?!.*filter)/;
 
 /**
  * @typedef {object} HttpRequest
@@ -75,8 +78,34 @@ export class Http {
      * @param {api.HistoryOptions} [options]
      * @returns {Promise<api.HistoryPage>}
      */
-    history(channel, options) {
-        const {signal, ...query} = options ?? {};
+    async history(channel, options) {
+        const {signal, filter: option, ...query} = options ?? {};
+        const filter = Filter.of(option);
+
+        if (filter === null) {
+            return this.#page(channel, query, signal);
+        }
+        try {
+            return await this.#page(
+                channel, {...query, filter: JSON.stringify(filter)}, signal);
+        } catch (/** @type {any} */ error) {
+            if (error?.status !== 400 || !FILTER_UNKNOWN.test(error.message)) {
+                throw error;
+            }
+        }
+        const page = await this.#page(channel, query, signal);
+
+        return {...page, events:
+            page.events.filter(({event, end}) => filter.passes(event, end))};
+    }
+
+    /**
+     * @param {string} channel
+     * @param {object} query
+     * @param {AbortSignal} [signal]
+     * @returns {Promise<api.HistoryPage>}
+     */
+    #page(channel, query, signal) {
         const search = new URLSearchParams(
             {channel, ...Object.fromEntries(position(query))});
         const waitMs = 1000 * Math.max(0, Number(search.get('wait')) || 0);

@@ -116,6 +116,7 @@ export class Subscriber {
             break;
         case 'subscribe_success':
             if (!flow.active) {
+                flow.nodeFilters = message.filter === true;
                 this.#subscribed(flow, message.cursor ?? null);
             }
             if (message.presence) {

@@ -70,6 +70,12 @@ export function mistakes(): void {
     weir.subscribe('/a/b', {batch: true, onEvent: (_, it) => it.identifier});
     // @ts-expect-error The status is called `finished`.
     useStream(weir, null).status === 'done';
+    useSubscription(weir, '/a/b', {filter: {a: [1, null], b: {not: ['c']}}});
+    useLatest(weir, '/a/*', {intervalMs: 500});
+    // @ts-expect-error A condition is a list.
+    weir.history('/a/b', {filter: {region: 'eu'}});
+    // @ts-expect-error Values have no filter.
+    weir.latest('/a/*', {filter: {region: ['eu']}});
     // @ts-expect-error Only events change the map.
     weir.latest<number>('/a/*').values.set('/a/b', 1);
     // @ts-expect-error A value has what its type says.

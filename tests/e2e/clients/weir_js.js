@@ -14,6 +14,7 @@ const {serve} = require('./providers');
 const tap = require('./tap');
 const callbacks = require('./weir_js_callbacks');
 const clock = require('./weir_js_clock');
+const filter = require('./weir_js_filter');
 const latest = require('./weir_js_latest');
 const optionCases = require('./weir_js_options');
 const queue = require('./weir_js_queue');
@@ -890,6 +891,7 @@ async function main() {
         ...optionCases({using, listen, arrived, client}),
         ...streams({using, WebSocket}),
         ...latest({using, WebSocket}),
+        ...filter({using, listen, arrived, WebSocket}),
         'a key is renewed while the connection stays': renews,
         'a key that ends is replaced and nothing is missed': keyEnds,
         'renew() renews the subscriptions of an authorizer token':
