@@ -22,10 +22,10 @@ except ModuleNotFoundError as missing:
 
 from weir import (_CONNECTIONS_MAX, _GATHER_S, _PROBE_S, _SILENCE_S, _TICK_S,
                   _TIMEOUT_S, Event, Gap, Presence, Refused, Update, _Call,
-                  _Calls, _checked, _Group, _hang_up, _is_silence, _Isolation,
-                  _Item, _Listener, _Nodes, _parse, _Proxies, _Publishes,
-                  _Reopen, _Replace, _Request, _Subscription, _timeout, _Tries,
-                  _Values, _Watch, _wrap)
+                  _Calls, _checked, _Conditions, _Group, _hang_up, _is_silence,
+                  _Isolation, _Item, _Listener, _Nodes, _parse, _Proxies,
+                  _Publishes, _Reopen, _Replace, _Request, _Subscription,
+                  _timeout, _Tries, _Values, _Watch, _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -101,6 +101,8 @@ class AsyncClient:
                   after: str | None = None, last: float | None = None,
                   seconds: float | None = None, since: str | None = None,
                   all: bool = False, complete: bool = False,
+                  filter: _Conditions | None = None,
+                  interval_ms: int | None = None,
                   on_isolated: _Listener | None = None,
                   presence: Presence | Mapping[str, object] | None = None
                   ) -> AsyncGenerator[Event | Gap, None]: ...
@@ -111,6 +113,8 @@ class AsyncClient:
                   after: str | None = None, last: float | None = None,
                   seconds: float | None = None, since: str | None = None,
                   all: bool = False, complete: bool = False,
+                  filter: _Conditions | None = None,
+                  interval_ms: int | None = None,
                   on_isolated: _Listener | None = None,
                   presence: Presence | Mapping[str, object] | None = None
                   ) -> AsyncGenerator[_Item, None]: ...
@@ -133,7 +137,12 @@ class AsyncClient:
         `presence` has the "id" and "info" that other members see. With a
         Presence, the info can change. `on_isolated` gets True when the node has
         lost its peers, so that events may be delayed, and False when it has
-        recovered or the subscription has moved to a better one."""
+        recovered or the subscription has moved to a better one.
+
+        With a `filter` such as {"region": ["eu"], "sender": {"not": ["ann"]}},
+        only events whose top-level members match arrive, and gaps and the end
+        of a stream. With a node up to 0.19.0, `last` counts all events.
+        `interval_ms` is as for latest()."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch, on_isolated)
 
@@ -190,15 +199,18 @@ class AsyncClient:
                         subscription)
             subscription.check_stream()
 
-    async def latest(self, *channels: str,
+    async def latest(self, *channels: str, interval_ms: int | None = None,
                      on_isolated: _Listener | None = None
                      ) -> AsyncGenerator[Update, None]:
         """Follows the values of a namespace with keep = latest. Yields an
         Update when the snapshot is complete, and then one for each change. The
-        map stays current for as long as you iterate."""
+        map stays current for as long as you iterate. With `interval_ms`, each
+        channel updates at most once in that time, and its last value always
+        arrives. Nodes up to 0.19.0 send every update."""
         values, isolation = _Values(), _Isolation(on_isolated)
         while True:
             items = self.subscribe(*channels, all=True, live=True,
+                                   interval_ms=interval_ms,
                                    on_isolated=isolation)
             try:
                 async for item in items:
@@ -264,6 +276,8 @@ class AsyncClient:
                 return call.result(_parse(await fetch(request)))
             except Exception as error:
                 session.check_open()
+                if call.drops_filter(error):
+                    continue
                 pause_s = tries.failed(error)
             await session.sleep(pause_s)
 

@@ -51,6 +51,8 @@ __all__ = ["Abandoned", "Batch", "Client", "Empty", "Event", "Gap", "Live",
 _T = TypeVar("_T")
 _F = TypeVar("_F", bound=Callable[..., object])
 _Listener = Callable[[bool], object]
+_FilterValues = Sequence[Union[str, float, bool, None]]
+_Conditions = Mapping[str, Union[_FilterValues, Mapping[str, _FilterValues]]]
 _BROKEN = (OSError, http.client.HTTPException)
 _CONNECTIONS_MAX = 100  # that a client keeps for its calls
 _TRIES = 8
@@ -75,6 +77,9 @@ _INFINITE = {"last": 10**6, "seconds": 2**32 - 1, "limit": 1000,
              "wait": _WAIT_MAX_S}  # the server's maximums
 _ERASE_WAIT_S = 15  # a frozen node delays each step of an erasure
 _ERASE_IDENTIFIERS_MAX = 100
+_FILTER_MEMBERS_MAX = 8
+_FILTER_VALUES_MAX = 100  # of all members together
+_INTERVAL_MS_MAX = 60000
 _KEY_TRIES = 8  # then a key function that never worked may have a bug
 _EXPIRIES_MAX = 4  # likewise, if it only returns expired tokens
 _EXPIRED = "UnauthorizedException: Token has expired."
@@ -252,6 +257,75 @@ _Item = Union[Event, Gap, Batch, Live]
 
 # The protocol, without I/O. A client only sends requests and sleeps.
 
+class _Filter:
+    """A checked filter. A node up to 0.19.0 ignores it, and an event stream
+    does not confirm it, so the client also applies it to all that arrives, by
+    the rules of proto/appsync/filter.h."""
+
+    def __init__(self, given: object) -> None:
+        self.text: Optional[str] = None  # for the query
+        self._conditions: list[tuple[str, bool, set[object]]] = []
+        if given is None:
+            return
+        if not isinstance(given, Mapping):
+            raise TypeError('the filter must be a mapping, such as '
+                            '{"region": ["eu"]}')
+        plain, count = {}, 0
+        for name, condition in given.items():
+            negated = isinstance(condition, Mapping) and [*condition] == ["not"]
+            values = self._values(name, condition["not"] if negated
+                                  else condition)
+            plain[name] = {"not": values} if negated else values
+            count += len(values)
+            self._conditions.append((name, negated, {*map(self._key, values)}))
+        if len(plain) > _FILTER_MEMBERS_MAX or count > _FILTER_VALUES_MAX:
+            raise ValueError(f"a filter can have {_FILTER_MEMBERS_MAX} members "
+                             f"and {_FILTER_VALUES_MAX} values in all")
+        self.text = _dump(plain).decode()
+
+    @staticmethod
+    def _values(name: object, values: object) -> list[object]:
+        """The values as the node reads them, so an enum becomes its value."""
+        member = f"the filter's member {name!a}"
+        if not isinstance(name, str):
+            raise TypeError(f"{member} must be named by a string")
+        if not isinstance(values, Sequence) or isinstance(values, (str, bytes)):
+            raise TypeError(f'{member} must be a list of values, or '
+                            '{"not": [...]} with such a list')
+        if not all(one is None or isinstance(one, (str, int)) or
+                   isinstance(one, float) and math.isfinite(one)
+                   for one in values):
+            raise TypeError(f"{member} can list only strings, finite numbers, "
+                            "True, False and None")
+        return list(json.loads(_dump(list(values))))
+
+    @staticmethod
+    def _key(value: object) -> object:
+        """Equal for the values that a node takes as equal. There, True is not
+        1, and an integer of more than 15 digits equals no float."""
+        return (isinstance(value, bool),
+                isinstance(value, int) and abs(value) >= 10**15, value)
+
+    def passes(self, event: object, end: bool) -> bool:
+        """The event that ends a stream passes every filter."""
+        members = event if isinstance(event, dict) else {}
+        for name, negated, keys in self._conditions:
+            value = members.get(name, [])  # a list equals nothing
+            if negated == (not isinstance(value, (list, dict)) and
+                           self._key(value) in keys):
+                return end
+        return True
+
+
+def _interval(ms: object) -> Optional[int]:
+    """A node would ignore an interval that is not a number."""
+    if ms is not None and (isinstance(ms, bool) or not isinstance(ms, int) or
+                           not 0 <= ms <= _INTERVAL_MS_MAX):
+        raise ValueError("interval_ms must be an integer from 0 to "
+                         f"{_INTERVAL_MS_MAX}")
+    return ms or None
+
+
 @dataclasses.dataclass
 class _Call(Generic[_T]):
     """A request, and the function that turns its response into the result.
@@ -264,6 +338,17 @@ class _Call(Generic[_T]):
     wait_s: float = 0
     channel: str = ""  # of a publish, without outer slashes
     replace: bool = False
+    unfiltered_path: str = ""  # of history with a filter
+
+    def drops_filter(self, error: Exception) -> bool:
+        """A node up to 0.19.0 refuses `filter` with the list of parameters that
+        it knows. The call then asks again without it, and `result` filters."""
+        if not (self.unfiltered_path and isinstance(error, Refused) and
+                "The query needs channel" in str(error) and
+                "filter" not in str(error)):
+            return False
+        self.path, self.unfiltered_path = self.unfiltered_path, ""
+        return True
 
     def timeout_s(self, usual_s: Optional[float]) -> Optional[float]:
         return usual_s and usual_s + self.wait_s
@@ -336,18 +421,26 @@ class _Calls:
                 before: Optional[str] = None, limit: Optional[float] = None,
                 wait: Optional[float] = None,
                 until: Optional[Literal["end"]] = None, complete: bool = False,
+                filter: Optional[_Conditions] = None,
                 tries: Optional[float] = _TRIES) -> _Call[Page]:
         """Returns one page of stored events, oldest first. Give at most one of
         `after`, `before`, `last`, `seconds`, `since`, `complete` and `all`,
         which is the default. `complete` adds a gap if earlier events have
         expired. `limit` bounds the page. With `wait`, the server waits up to
         that many seconds for an event. With until="end", the page stops at the
-        end of a stream."""
+        end of a stream. `filter` is as for subscribe(). A page can then be
+        empty although it has `more` or `previous`."""
+        matching = _Filter(filter)
         query = _query(channel=channel, after=after, last=last, seconds=seconds,
                        since=since, before=before, limit=limit, wait=wait,
                        until=until, all=bool(all), complete=bool(complete))
-        return _Call("GET", f"/event?{query}", _page, tries,
+        call = _Call("GET", f"/event?{query}",
+                     functools.partial(_page, matching), tries,
                      wait_s=min(wait or 0, _WAIT_MAX_S))
+        if matching.text:
+            call.unfiltered_path = call.path
+            call.path += f"&{_query(filter=matching.text)}"
+        return call
 
     def erase(self, channel: str, identifiers: Iterable[str] = _WHOLE_CHANNEL,
               *, tries: Optional[float] = _TRIES) -> _Call[dict[str, Any]]:
@@ -420,9 +513,10 @@ def _identifiers(channel: str, response: Any) -> list[str]:
     return [item["identifier"] for item in response["successful"]]
 
 
-def _page(response: Any) -> Page:
+def _page(matching: _Filter, response: Any) -> Page:
     gap = response.get("gap")
-    return Page([_event(item, item["cursor"]) for item in response["events"]],
+    return Page([_event(item, item["cursor"]) for item in response["events"]
+                 if matching.passes(item["event"], item.get("end", False))],
                 response["next"],
                 gap and Gap(gap["reason"], gap.get("missed"), gap["to"]),
                 response.get("more", False), response.get("previous"),
@@ -980,6 +1074,8 @@ class _Subscription(_Tries):
         self._channels, self._begin = begin.pop("channel", channels), begin
         self._until, self._live, self._batch = until, bool(live), bool(batch)
         self._wants_live = self._live
+        self._filter = _Filter(begin.pop("filter", None))
+        self._interval_ms = _interval(begin.pop("interval_ms", None))
         self._presence = begin.pop("presence", None)
         if isinstance(self._presence, Mapping):
             self._presence = _dump({"id": os.urandom(8).hex(), **self._presence,
@@ -1003,6 +1099,7 @@ class _Subscription(_Tries):
         self.isolated = False  # an isolated node says so before any cursor
         query = _query(channel=self._channels, until=self._until,
                        live=self._live, batch=self._batch,
+                       filter=self._filter.text, intervalMs=self._interval_ms,
                        presence=self._presence, **begin)
         is_new = key != self._key
         request = self.request(key, "GET", f"/event/stream?{query}")
@@ -1118,10 +1215,13 @@ class _Subscription(_Tries):
     def _items(self, fields: dict[str, str]) -> Iterator[_Item]:
         kind, data = fields.get("event"), json.loads(fields["data"])
         if kind is None:
-            yield _event(data, fields["id"])
+            if self._filter.passes(data["event"], data.get("end", False)):
+                yield _event(data, fields["id"])
         elif kind == "events":
-            yield Batch(data["channel"], data["events"], fields["id"],
-                        data.get("end", False))
+            end, count = data.get("end", False), len(data["events"])
+            if events := [one for n, one in enumerate(data["events"], 1)
+                          if self._filter.passes(one, end and n == count)]:
+                yield Batch(data["channel"], events, fields["id"], end)
         elif kind == "gap":
             yield Gap(data["reason"], data.get("missed"), fields["id"])
             # A node sends "live" once for each stream, and nothing else marks
@@ -1259,6 +1359,8 @@ class Client:
                   after: Optional[str] = None, last: Optional[float] = None,
                   seconds: Optional[float] = None, since: Optional[str] = None,
                   all: bool = False, complete: bool = False,
+                  filter: Optional[_Conditions] = None,
+                  interval_ms: Optional[int] = None,
                   on_isolated: Optional[_Listener] = None,
                   presence: Union[Presence, Mapping[str, object], None] = None
                   ) -> Generator[Union[Event, Gap], None, None]: ...
@@ -1269,6 +1371,8 @@ class Client:
                   after: Optional[str] = None, last: Optional[float] = None,
                   seconds: Optional[float] = None, since: Optional[str] = None,
                   all: bool = False, complete: bool = False,
+                  filter: Optional[_Conditions] = None,
+                  interval_ms: Optional[int] = None,
                   on_isolated: Optional[_Listener] = None,
                   presence: Union[Presence, Mapping[str, object], None] = None
                   ) -> Generator[_Item, None, None]: ...
@@ -1290,7 +1394,12 @@ class Client:
         `presence` has the "id" and "info" that other members see. With a
         Presence, the info can change. `on_isolated` gets True when the node has
         lost its peers, so that events may be delayed, and False when it has
-        recovered or the subscription has moved to a better one."""
+        recovered or the subscription has moved to a better one.
+
+        With a `filter` such as {"region": ["eu"], "sender": {"not": ["ann"]}},
+        only events whose top-level members match arrive, and gaps and the end
+        of a stream. With a node up to 0.19.0, `last` counts all events.
+        `interval_ms` is as for latest()."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch, on_isolated)
         opened: list[tuple[contextlib.ExitStack, http.client.HTTPResponse]] = []
@@ -1336,15 +1445,18 @@ class Client:
                 pause_s = subscription.failed(error)
             time.sleep(pause_s)
 
-    def latest(self, *channels: str,
+    def latest(self, *channels: str, interval_ms: Optional[int] = None,
                on_isolated: Optional[_Listener] = None
                ) -> Generator[Update, None, None]:
         """Follows the values of a namespace with keep = latest. Yields an
         Update when the snapshot is complete, and then one for each change. The
-        map stays current for as long as you iterate."""
+        map stays current for as long as you iterate. With `interval_ms`, each
+        channel updates at most once in that time, and its last value always
+        arrives. Nodes up to 0.19.0 send every update."""
         values, isolation = _Values(), _Isolation(on_isolated)
         while True:
             items = self.subscribe(*channels, all=True, live=True,
+                                   interval_ms=interval_ms,
                                    on_isolated=isolation)
             try:
                 with contextlib.closing(items):
@@ -1384,6 +1496,8 @@ class Client:
                     return call.result(self._publish(call, request, fetch))
                 return call.result(_parse(fetch(request)))
             except Exception as error:
+                if call.drops_filter(error):
+                    continue
                 pause_s = tries.failed(error)
             time.sleep(pause_s)
 

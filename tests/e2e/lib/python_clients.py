@@ -52,8 +52,8 @@ class Awaited:
     def subscribe(self, *channels, **begin):
         return self.iterate(self.client.subscribe(*channels, **begin))
 
-    def latest(self, *channels):
-        return self.iterate(self.client.latest(*channels))
+    def latest(self, *channels, **options):
+        return self.iterate(self.client.latest(*channels, **options))
 
     @staticmethod
     def iterate(items):
