@@ -21,11 +21,14 @@ void endpoint_page_done(struct endpoint_page *page)
     buffer_done(&page->scratch);
 }
 
-/* Without a cursor, the request asks only for the current position. */
-static void path_write(const struct endpoint_page_query *query,
-                       struct bytes before,
-                       struct buffer *out)
+/* Without a cursor, the request asks only for the current position. Returns
+ * the length of the path without the filter, which comes last. */
+static size_t path_write(const struct endpoint_page_query *query,
+                         struct bytes before,
+                         struct buffer *out)
 {
+    size_t unfiltered;
+
     buffer_text(out, "/event?channel=");
     (void)query_encode(bytes_text(query->channel), false, out);
     if (before.data == NULL) {
@@ -34,7 +37,13 @@ static void path_write(const struct endpoint_page_query *query,
         buffer_printf(out, "&limit=%" PRIu64 "&before=", query->limit);
         (void)query_encode(before, false, out);
     }
+    unfiltered = out->len;
+    if (before.data != NULL && query->filter.len > 0) {
+        buffer_text(out, "&filter=");
+        (void)query_encode(query->filter, false, out);
+    }
     buffer_u8(out, 0);
+    return unfiltered;
 }
 
 /* Whether the response sends the request elsewhere. It waits if need be. */
@@ -60,14 +69,15 @@ static bool fetch(struct endpoint_list *servers,
                   struct bytes before,
                   struct buffer *response)
 {
-    CLEANUP(buffer_done) struct buffer path = {.cap = PATH_BYTES_MAX};
+    CLEANUP(buffer_done)
+    struct buffer path = {.cap = PATH_BYTES_MAX + 3 * query->filter.len};
     CLEANUP(endpoint_route_done) struct endpoint_route route = {0};
+    size_t unfiltered = path_write(query, before, &path);
     struct endpoint server;
     struct why why;
     bool again;
     int status;
 
-    path_write(query, before, &path);
     if (path.overflowed) {
         say_line("weir", "the server sent an invalid cursor");
         return false;
@@ -84,6 +94,12 @@ static bool fetch(struct endpoint_list *servers,
         status = endpoint_ask_quietly(
             &server, (const char *)path.data, response, &failure);
         again = status == 421 && follow(&route, &server, buffer_view(response));
+        /* A node up to 0.19.0 lists the parameters that it knows. */
+        if (status == 400 && path.data[unfiltered] != 0 &&
+            !bytes_contain_text(buffer_view(response), "filter")) {
+            path.data[unfiltered] = 0;
+            again = true;
+        }
         if (again) {
             continue;
         }

@@ -109,6 +109,8 @@ static void event_print(struct sub *s,
     }
     if (msg->type == SERVER_MSG_EVENTS) {
         sub_output_batch(&s->output, channel, msg);
+    } else if (!sub_output_passes(&s->output, msg->event, msg->end)) {
+        return;
     } else if (sub_output_event(&s->output, channel, msg) != 0) {
         say_line("weir", "ignoring an event that is not JSON");
         return;
@@ -409,6 +411,7 @@ static int subscribe(struct sub *s)
     sub_output_init(&s->output, STDOUT_FILENO, s->signal_fd);
     s->output.raw = s->settings.raw;
     s->output.batch = s->settings.batch;
+    s->output.filter = s->settings.filter;
     s->links = (struct endpoint_links){.servers = &s->servers,
                                        .events = &link_events,
                                        .context = s,
@@ -450,6 +453,8 @@ int sub_run(const struct options *o, const struct sub_settings *settings)
         .until_end = settings->until_end,
         .batch = settings->batch,
         .observes = !settings->confirm || !settings->follow,
+        .interval_ms = settings->interval_ms,
+        .filter = settings->filter_text,
     };
     if (endpoint_list_init(&s.servers, &arguments, &why) != 0) {
         return options_complain(o->command, "%s", why.text);

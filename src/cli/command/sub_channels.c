@@ -7,10 +7,11 @@
 #include "base/text.h"
 #include "proto/json/json.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 /* A cursor of another server may have what JSON escapes, six bytes for one. */
-#define BEGIN_BYTES_MAX (6 * CURSOR_TEXT_MAX + 128)
+#define BEGIN_BYTES_MAX (6 * CURSOR_TEXT_MAX + SUB_FILTER_BYTES_MAX + 256)
 
 void sub_channels_init(struct sub_channels *c,
                        const char *const *names,
@@ -52,6 +53,13 @@ static void begin_write(const struct sub_channels *c,
     buffer_text(out, c->stream.batch ? ",\"batch\":true" : "");
     buffer_text(out, c->stream.observes ? ",\"confirm\":false" : "");
     buffer_text(out, ",\"progress\":true");
+    if (c->stream.filter.len > 0) {
+        buffer_text(out, ",\"filter\":");
+        buffer_append(out, c->stream.filter);
+    }
+    if (c->stream.interval_ms > 0) {
+        buffer_printf(out, ",\"intervalMs\":%" PRIu64, c->stream.interval_ms);
+    }
 }
 
 void sub_channels_request(const struct sub_channels *c,

@@ -9,7 +9,8 @@
 #include "proto/appsync/cursor.h"
 #include "proto/appsync/replay_request.h"
 
-#define SUB_CHANNELS_MAX 200 /* what AppSync takes on one connection */
+#define SUB_CHANNELS_MAX 200       /* what AppSync takes on one connection */
+#define SUB_FILTER_BYTES_MAX 16384 /* of the filter's JSON text */
 
 struct sub_channels {
     const char *begin; /* the member that says where new ones begin */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The command line of `weir sub`, and --before, which needs no subscription. */
 #include "base/cleanup.h"
+#include "base/input/duration.h"
 #include "proto/appsync/channel_name.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/option_number.h"
@@ -35,6 +36,15 @@ static const struct options_entry entries[] = {
      "CURSOR",
      "Print the last events up to CURSOR, or up to 'now', and exit. --last "
      "sets their number (default: 100, at most 1000).",
+     false},
+    {"filter",
+     "JSON",
+     "Print only the events whose members match, as in "
+     "{\"region\":[\"eu\"],\"sender\":{\"not\":[\"ann\"]}}.",
+     false},
+    {"interval",
+     "TIME",
+     "With keep = latest, get at most one update of each channel in TIME.",
      false},
     {"no-follow",
      NULL,
@@ -106,6 +116,7 @@ static bool compatible(const struct options *o)
         {"before", "until"},
         {"before", "count"},
         {"before", "batch"},
+        {"before", "interval"},
         {"batch", "count"}, /* a part of a batch has no cursor */
     };
 
@@ -143,18 +154,21 @@ static bool until_valid(const struct options *o)
 
 static void print_item(void *context, const struct server_msg *item)
 {
-    (void)sub_output_event(context, item->channel, item);
+    if (sub_output_passes(context, item->event, item->end)) {
+        (void)sub_output_event(context, item->channel, item);
+    }
 }
 
 static int print_page(struct endpoint_list *servers,
                       const struct endpoint_page_query *query,
-                      bool raw)
+                      const struct sub_settings *s)
 {
     CLEANUP(sub_output_done) struct sub_output output;
     CLEANUP(endpoint_page_done) struct endpoint_page page = {0};
 
     sub_output_init(&output, STDOUT_FILENO, -1);
-    output.raw = raw;
+    output.raw = s->raw;
+    output.filter = s->filter;
     if (!endpoint_page_read(servers, query, print_item, &output, &page)) {
         return 1;
     }
@@ -175,7 +189,7 @@ static int print_page(struct endpoint_list *servers,
     return 0;
 }
 
-static int read_before(const struct options *o)
+static int read_before(const struct options *o, const struct sub_settings *s)
 {
     static struct endpoint_list servers;
     struct endpoint_arguments arguments = endpoint_arguments(o);
@@ -183,6 +197,7 @@ static int read_before(const struct options *o)
         .channel = o->operands[0],
         .before = options_value(o, "before"),
         .limit = PAGE_EVENTS_DEFAULT,
+        .filter = s->filter_text,
     };
     struct vector v;
     struct why why;
@@ -204,13 +219,16 @@ static int read_before(const struct options *o)
     if (endpoint_list_init(&servers, &arguments, &why) != 0) {
         return options_complain(o->command, "%s", why.text);
     }
-    status = print_page(&servers, &query, options_has(o, "raw"));
+    status = print_page(&servers, &query, s);
     endpoint_list_done(&servers);
     return status;
 }
 
 static int run(const struct options *o)
 {
+    const char *interval = options_value(o, "interval");
+    AUTO_FREE struct filter *filter = NULL;
+    struct problem_words words;
     struct sub_settings s = {
         .count = UINT64_MAX,
         .follow = !options_has(o, "no-follow"),
@@ -224,8 +242,25 @@ static int run(const struct options *o)
     if (!compatible(o)) {
         return OPTIONS_EXIT_USAGE;
     }
+    if (options_has(o, "filter")) {
+        s.filter_text = bytes_text(options_value(o, "filter"));
+        s.filter = filter = filter_new(s.filter_text, 0, &words);
+        if (filter == NULL || s.filter_text.len > SUB_FILTER_BYTES_MAX) {
+            return options_complain(o->command,
+                                    "--filter: %s",
+                                    filter == NULL
+                                        ? words.message
+                                        : "The filter is longer than 16 KB");
+        }
+    }
+    if (interval != NULL &&
+        (!duration_parse(bytes_text(interval), &s.interval_ms) ||
+         s.interval_ms > REPLAY_INTERVAL_MS_MAX)) {
+        return options_complain(
+            o->command, "--interval takes a duration up to 60s, such as 500ms");
+    }
     if (options_has(o, "before")) {
-        return read_before(o);
+        return read_before(o, &s);
     }
     if (!option_number(o, "count", 1, UINT64_MAX, &s.count) ||
         !sub_begin_read(o, s.begin) || (s.until_end && !until_valid(o))) {
