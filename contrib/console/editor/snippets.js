@@ -25,10 +25,18 @@ function python(value) {
         : value === false ? 'False' : JSON.stringify(value);
 }
 
-function query(channel, replay) {
-    const asked = new URLSearchParams({channel, ...replay});
+function query(channel, replay, {filter, intervalMs} = {}) {
+    const asked = new URLSearchParams({channel, ...replay,
+        ...filter && {filter: JSON.stringify(filter)},
+        ...intervalMs && {intervalMs}});
 
     return String(asked).replaceAll('%2F', '/').replaceAll('%3A', ':');
+}
+
+// A line of an object literal for each option that is set.
+function members(options) {
+    return Object.entries(options).filter(([, value]) => value).map(
+        ([name, value]) => `\n    ${name}: ${JSON.stringify(value)},`).join('');
 }
 
 function amplify(url, rest) {
@@ -93,13 +101,14 @@ await events.post(${script(channel)}, [${texts}]);
 };
 
 export const subscribing = {
-    'curl': ({url, channel, replay}) =>
+    'curl': ({url, channel, replay, ...options}) =>
         `curl -sSN -H "x-api-key: $WEIR_API_KEY" \\
-    ${shell(`${url}/event/stream?${query(channel, replay)}`)}
+    ${shell(`${url}/event/stream?${query(channel, replay, options)}`)}
 `,
-    'Python': ({url, channel, replay}) => `import json, os, urllib.request
+    'Python': ({url, channel, replay, filter}) =>
+        `import json, os, urllib.request
 
-ask = ${python(query(channel, replay ?? {last: 0}))}
+ask = ${python(query(channel, replay ?? {last: 0}, {filter}))}
 while True:
     request = urllib.request.Request(
         ${python(`${url}/event?wait=30&`)} + ask,
@@ -108,17 +117,20 @@ while True:
         page = json.load(answer)
     for event in page["events"]:
         print(event["time"], event["channel"], event["event"], flush=True)
-    ask = ${python(`${query(channel)}&after=`)} + page["next"]
+    ask = ${python(`${query(channel, {}, {filter})}&after=`)} + page["next"]
 `,
-    'weir.js': ({url, channel, replay}) => weirJs(url, `
-weir.subscribe(${script(channel)}, {${replay ? `
-    replay: ${JSON.stringify(replay)},` : ''}
+    'weir.js': ({url, channel, replay, filter, intervalMs}) => weirJs(url, `
+weir.subscribe(${script(channel)}, {${members({replay, filter, intervalMs})}
     onEvent: (event, {channel, time}) => console.log(time, channel, event),
     onGap: ({reason, missed}) => console.log('lost:', missed, reason),
     onError: console.error,
 });
 `),
-    'amplify': ({tlsUrl, channel, replay}) => amplify(tlsUrl, `${replay ? `
+    'amplify': ({tlsUrl, channel, replay, filter, intervalMs}) =>
+        amplify(tlsUrl, `${filter ? `
+// It cannot ask for a filter, so it gets every event.` : ''}${intervalMs ? `
+// It cannot ask for an interval: set update_interval in the namespace.` : ''}${
+    replay ? `
 // It cannot ask for a replay: "replay = 60s" in the server's namespace gives it
 // the last minute.` : ''}
 const channel = await events.connect(${script(channel)});

@@ -28,11 +28,27 @@ function replayAsked() {
     }
 }
 
-// What the form holds: {channel, replay}, or null, and the browser says why.
+// Also marks the field as invalid. The client checks the filter's conditions.
+function filterAsked() {
+    const field = $('subscribe-filter');
+
+    field.setCustomValidity('');
+    try {
+        return field.value.trim() ? JSON.parse(field.value) : undefined;
+    } catch (error) {
+        field.setCustomValidity(`Not JSON: ${error.message}`);
+        return undefined;
+    }
+}
+
+// What the form holds, or null, and the browser says why.
 export function subscribeAsked() {
-    return form.reportValidity()
-        ? {channel: $('subscribe-channel').value.trim(), replay: replayAsked()}
-        : null;
+    return form.reportValidity() ? {
+        channel: $('subscribe-channel').value.trim(),
+        replay: replayAsked(),
+        filter: filterAsked(),
+        intervalMs: Number($('subscribe-interval').value) || undefined,
+    } : null;
 }
 
 function since(ms) {
@@ -59,13 +75,18 @@ for (const [id, ms] of [['since-minutes', 5 * MINUTE_MS],
     ['since-hour', 60 * MINUTE_MS], ['since-today', 0]]) {
     $(id).addEventListener('click', () => since(ms));
 }
+$('subscribe-filter').addEventListener('input', filterAsked);
+// The browser cannot point at an invalid field that is folded away.
+$('narrow-box').addEventListener('invalid', () => {
+    $('narrow-box').open = true;
+}, true);
 form.addEventListener('change', draw);
 form.addEventListener('submit', async (event) => {
-    const {channel, replay} = subscribeAsked();
+    const {channel, replay, ...options} = subscribeAsked();
 
     event.preventDefault();
     tellProblem($('subscribe-problem'), '');
-    if (await new Subscription(channel, replay).start()) {
+    if (await new Subscription(channel, replay, options).start()) {
         remember(channel);
         view('events');
     } else {

@@ -56,15 +56,19 @@ export class Subscription {
     live = null; // the row between a replay and what is published since
     quiet = null;
 
-    constructor(pattern, replay) {
+    constructor(pattern, replay, {filter, intervalMs}) {
         const end = button('×', () => this.end(), 'quiet end');
+        const limits = [filter && JSON.stringify(filter),
+            intervalMs && `at most every ${intervalMs} ms`].filter(Boolean);
 
         this.pattern = pattern;
         this.replay = replay;
+        this.options = {filter, intervalMs};
         this.totalText = element('span', 'total');
         this.stateText = element('small');
         this.row = element('li', '', element('span', `dot hue${this.hue}`),
             element('span', 'name', element('strong', '', pattern),
+                ...limits.map((text) => element('small', '', text)),
                 this.stateText), this.totalText, end);
         end.title = `Unsubscribe from ${pattern}`;
         end.setAttribute('aria-label', end.title);
@@ -83,12 +87,10 @@ export class Subscription {
         changed();
     }
 
-    // Where it stopped, or where it was to begin. Whether the server took it.
-    async start() {
-        const replay = this.cursor ? {after: this.cursor} : this.replay;
-        const asked = this.cursor === null && replay;
-        const sub = connection.client.subscribe(this.pattern, {
+    open(replay) {
+        return connection.client.subscribe(this.pattern, {
             ...replay && {replay},
+            ...this.options,
             confirm: false, // an operator must not suppress a user's push
             onEvent: (event, meta) => this.take(meta),
             onGap: (gap) => {
@@ -97,7 +99,22 @@ export class Subscription {
             },
             onError: (error) => this.fail(error),
         });
+    }
 
+    // Where it stopped, or where it was to begin. Whether the server took it.
+    async start() {
+        const replay = this.cursor ? {after: this.cursor} : this.replay;
+        const asked = this.cursor === null && replay;
+        let sub;
+
+        try {
+            sub = this.open(replay);
+        } catch (error) { // an invalid filter
+            tellProblem($('subscribe-problem'),
+                error.message.replace(/^weir: ./, (it) => it[6].toUpperCase()));
+            this.end();
+            return false;
+        }
         this.sub = sub;
         this.isReady = false;
         delete this.row.dataset.ready;
@@ -193,6 +210,8 @@ export class Subscription {
 
     stop() {
         clearTimeout(this.quiet);
+        // The client's cursor also passes events that the filter hides.
+        this.cursor = this.sub?.cursor ?? this.cursor;
         this.sub = null;
         delete this.row.dataset.ready;
         this.tell('resumes after reconnecting');

@@ -22,6 +22,7 @@ import {ago, badge, banner, bytes, capitalized, card, catalog, code, copyable,
  * @property {number} replay_ms
  * @property {number} abandon_ms
  * @property {number} write_delay_ms
+ * @property {number} update_interval_ms
  * @property {boolean} presence
  * @property {boolean} wildcard
  * @property {string[]} publish_modes
@@ -128,6 +129,8 @@ function features(one) {
         one.replay_ms > 0 && `replay ${duration(one.replay_ms)}`,
         one.abandon_ms > 0 && `abandon after ${duration(one.abandon_ms)}`,
         one.write_delay_ms > 0 && `write delay ${duration(one.write_delay_ms)}`,
+        one.update_interval_ms > 0 &&
+            `update interval ${duration(one.update_interval_ms)}`,
         !one.wildcard && 'no wildcards',
     ].filter(Boolean);
 

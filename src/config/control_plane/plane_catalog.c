@@ -101,6 +101,7 @@ static void print_namespace(const struct shard_rules *api,
     json_edit_number(out, "replay_ms", n->replay_ms);
     json_edit_number(out, "abandon_ms", n->abandon_ms);
     json_edit_number(out, "write_delay_ms", n->write_delay_ms);
+    json_edit_number(out, "update_interval_ms", n->update_interval_ms);
     json_edit_flag(out, "presence", n->presence);
     json_edit_flag(out, "wildcard", n->wildcard == NAMESPACE_ALLOW);
     print_modes(out, "publish_modes", modes_allowed(api, RIGHT_PUBLISH, n));

@@ -170,6 +170,45 @@ async function sorts(browser, node) {
     return page;
 }
 
+// Of another node, which has a namespace of values.
+async function narrows(browser, node) {
+    const other = await new Weir(`namespace "default" {}
+        namespace "v" { keep = latest }`).start();
+    const page = await open(browser, node);
+    const box = side(page, 'Subscribe');
+    const copyAs = (name) =>
+        copyBy(page, box.getByRole('button', {name, exact: true}));
+
+    await page.getByLabel('Server').fill(other.url);
+    await connect(page, other);
+    await box.getByText('Filter or interval').click();
+    await box.getByLabel('Match').fill('{"a":');
+    assert.match(await box.getByLabel('Match')
+        .evaluate((field) => field.validationMessage), /^Not JSON/);
+    await box.getByLabel('Match').fill('{"a": 1}');
+    await subscribe(page, '/default/a');
+    await page.getByRole('alert').getByText('"a" must be a list').waitFor();
+    await box.getByLabel('Match').fill('{"a": [1]}');
+    await subscribed(page, '/default/a');
+    await page.locator('#subscriptions').getByText('{"a":[1]}').waitFor();
+    await post(other, '/default/a', {a: 2}, {a: 1});
+    await arrive(page, ['{"a":1}']);
+    assert.match(await copyAs('weir.js'), /filter: \{"a":\[1\]\},/);
+    assert.strictEqual((await copyAs('Python')).match(/filter=%7B/g).length, 2);
+    await box.getByLabel('Match').fill('');
+    await box.getByLabel('Interval').fill('60000');
+    await subscribed(page, '/v/a');
+    assert.match(await copyAs('curl'), /\/v\/a&intervalMs=60000'/);
+    await post(other, '/v/a', 1);
+    await arrive(page, ['{"a":1}', '1']);
+    await post(other, '/v/a', 2);
+    await post(other, '/default/a', {a: 1});
+    await arrive(page, ['{"a":1}', '1', '{"a":1}']);
+    assert.deepStrictEqual(page.complaints, []);
+    await page.context().close();
+    await other.stop();
+}
+
 // An event is text, whatever it looks like.
 async function isNotFooled(browser, node) {
     const page = await connected(browser, node);
@@ -327,6 +366,7 @@ async function main() {
         'it replays from a point': replays,
         'it shows a gap, and which namespace there is not': showsGaps,
         'it filters, pauses, clears and unsubscribes': sorts,
+        'it subscribes with a filter or an interval': narrows,
         'an event stays text': isNotFooled,
         'numbers keep every digit': keepsNumbers,
         'keys are enough': obeysKeys,

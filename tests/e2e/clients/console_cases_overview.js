@@ -181,6 +181,7 @@ exports.healthy = {
         await rows(page, 'API Mobile app')
             .getByText(/1,000,000 events, (24\sh|1\sd)/).waitFor();
         await page.getByText(/share a log of \d/).first().waitFor();
+        await page.getByText(/update interval 2\ss/).waitFor();
         await audit(page, 'namespaces');
     },
 

@@ -114,6 +114,7 @@ class World:
                     secret_files = ["{private_file(TOKEN_SECRET)}"] }} }}
             namespace "default" {{}}
             namespace "orders" {{}}
+            namespace "prices" {{ keep = latest; update_interval = 2s }}
             namespace "chat" {{
                 on_publish {{ url = "{self.backends['moderator'].url}"
                     timeout = 30s }} }}
