@@ -89,6 +89,11 @@ uint64_t check_number(struct bytes content)
     uint64_t number = 0;
     size_t spaces = 0;
 
+    if (bytes_starts_with(content, bytes_text("{"))) {
+        struct bytes name;
+
+        (void)bytes_split(&content, ':', &name);
+    }
     while (spaces < content.len && content.data[spaces] == ' ') {
         spaces++;
     }

@@ -16,6 +16,8 @@
 #define CHECK_TEXT_BYTES 200
 #define CHECK_NAMES_MAX 32
 #define CHECK_NULL_BASE 64
+#define CHECK_OBJECT "{\"n\":" /* begins an event of cluster_filter.h */
+#define CHECK_OBJECT_ESCAPED "{\\\"n\\\":" /* the same within a string */
 #define CHECK_VIEWS 18
 #define CHECK_PARTITIONS_MAX 4
 #define CHECK_CONNECTIONS_MAX 1024
@@ -162,6 +164,15 @@ struct check {
         late[WORLD_ALL_CHANNELS]; /* forgotten before a write */
     struct check_version missed[WORLD_ALL_CHANNELS]; /* removals, by a node */
     size_t folded;                                   /* events, into maps */
+
+    /* For cluster_filter.h. */
+    bool filters; /* the run has them */
+    uint64_t filter_random;
+    size_t matched; /* events that readers with a filter got */
+
+    /* For cluster_pace.h: updates of a channel after its first. */
+    size_t paced;   /* those that had to keep the interval */
+    size_t unpaced; /* those that were allowed to come sooner */
 };
 
 void check_init(struct check *c, struct world *w, uint64_t fact_max);
@@ -193,8 +204,9 @@ void check_stored_as(struct check *c,
                      uint64_t sequence);
 void check_refused(struct check *c, uint64_t number);
 
-/* The number that a content is. That of `null` is the count of spaces before it
- * times CHECK_NULL_BASE, plus the count of those behind it. */
+/* The number that a content is, or that it has as its first member. That of
+ * `null` is the count of spaces before it times CHECK_NULL_BASE, plus the count
+ * of those behind it. */
 uint64_t check_number(struct bytes content);
 
 /* The events of `origin` behind `after`, up to `until`: where in its list. */

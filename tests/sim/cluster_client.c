@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define CONTENT_BYTES_MAX 1000
+#define CONTENT_BYTES_MAX 1024
 #define TRIES_MAX 10
 #define PROMPT_MS 1000
 #define END_ONE_IN 5 /* publishes */
@@ -60,6 +60,7 @@ void sim_client_choose(struct sim_client *c, struct sim_subscription *s)
     view_new(s->view,
              pick < count ? patterns[pick] : world_channels[pick - count],
              begins[how].view);
+    s->view->filter = sim_filter_draw(c->all->check);
     s->begin = &begins[how];
     s->cursor_len = 0;
     s->asked = false;
@@ -164,15 +165,17 @@ static void ask_publish(struct sim_client *c, struct sim_sent *s)
 
     for (size_t i = 0; i < s->count; i++) {
         uint64_t number = s->number + i;
-        int len =
-            snprintf(contents[i], sizeof(contents[i]), "%" PRIu64, number);
+        size_t len = sim_filter_print_event(c->all->check->filters &&
+                                                s->channel < WORLD_CHANNELS,
+                                            number,
+                                            contents[i],
+                                            sizeof(contents[i]));
         size_t padding = number % 4 == 0 ? number * 7919 % 960 : 0;
 
         memset(contents[i] + len, ' ', padding);
-        texts[i] = bytes_of(contents[i], (size_t)len + padding);
-        keys[i][0] = 'k';
-        memcpy(keys[i] + 1, contents[i], (size_t)len);
-        names[i] = bytes_of(keys[i], 1 + (size_t)len);
+        texts[i] = bytes_of(contents[i], len + padding);
+        snprintf(keys[i], sizeof(keys[i]), "k%" PRIu64, number);
+        names[i] = bytes_text(keys[i]);
         if (latest_is_null(s->channel, number)) {
             texts[i].len =
                 latest_print_null(number, contents[i], sizeof(contents[i]));

@@ -5,9 +5,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "proto/engine/engine_record.h"
-
-#include <inttypes.h>
-#include <stdio.h>
+#include "tests/sim/cluster_filter.h"
 
 #define OUT_BYTES_MAX 4096 /* above it, the program waits for the node */
 
@@ -82,15 +80,16 @@ static void put_next(struct model_program *p, uint32_t i)
                                  .serial = p->reads[i].serial,
                                  .number = number};
     CLEANUP(buffer_done) struct buffer body = {.cap = 256};
-    char value[32];
+    char value[96] = "{";
 
     if (kind != MODEL_HOLE) {
-        (void)snprintf(value,
-                       sizeof(value),
-                       "%s%" PRIu64,
-                       kind == MODEL_BAD ? "{" : "",
-                       (uint64_t)p->topic[i].writes[number] * MODEL_PARTITIONS +
-                           i);
+        size_t skip = kind == MODEL_BAD; /* the brace stays, and spoils it */
+
+        (void)sim_filter_print_event(
+            p->has_members,
+            (uint64_t)p->topic[i].writes[number] * MODEL_PARTITIONS + i,
+            value + skip,
+            sizeof(value) - skip);
         engine_record_put(&body,
                           &(struct engine_record){
                               .time_ms = p->topic[i].times[number],

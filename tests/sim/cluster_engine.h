@@ -33,6 +33,7 @@ struct model_program {
     const struct model_partition *topic; /* all of its partitions */
     bool cut_off;                        /* from the engine */
     bool hangs;
+    bool has_members;  /* its records do, for filters (cluster_filter.h) */
     struct buffer out; /* frames that the node has yet to read */
     struct model_read {
         uint32_t serial; /* 0: none */

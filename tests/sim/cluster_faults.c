@@ -371,6 +371,8 @@ static const struct {
     [FAULTS_RECHECK] = {"recheck", 8},
     [FAULTS_EVICT] = {"evict", 4},
     [FAULTS_AGES] = {"ages", 4},
+    [FAULTS_FILTERS] = {"filters", 2},
+    [FAULTS_PACED] = {"paced", 1},
 };
 
 const char *faults_name(size_t kind)

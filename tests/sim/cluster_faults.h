@@ -33,6 +33,8 @@ enum {
     FAULTS_RECHECK,     /* cluster_access.h, with the clients of resume */
     FAULTS_EVICT,       /* logs have small budgets, and evict from the middle */
     FAULTS_AGES,        /* logs and values have short age limits */
+    FAULTS_FILTERS,     /* cluster_filter.h */
+    FAULTS_PACED,       /* cluster_pace.h; only with values */
     FAULTS_COUNT,
 };
 

@@ -91,6 +91,7 @@ static void stream_begin(struct sim_client *c)
     sim_client_asks(c, s);
     expect(c, (struct sim_request){.subscription = s});
     buffer_printf(out, "GET /event/stream?channel=%s", s->view->pattern);
+    sim_filter_print_query(&s->view->filter, out);
     if (s->begin->view == VIEW_PAST || below(c, 2) == 0) {
         buffer_text(out, s->begin->query);
     }
@@ -201,6 +202,7 @@ static void ask_page(struct sim_client *c, struct sim_subscription *s)
                   s->view->pattern,
                   limit,
                   below(c, 3) == 0 && !hurries(c));
+    sim_filter_print_query(&s->view->filter, out);
     buffer_text(out, s->cursor_len > 0 ? "&after=" : s->begin->query);
     buffer_append(out, bytes_of(s->cursor, s->cursor_len));
     print_reader_fields(c);
@@ -229,7 +231,12 @@ static void give(struct sim_client *c,
     if (s->view->on) {
         sim_client_given(c, s, m);
     } else {
-        sim_access_delivered(c, s->view->pattern, check_number(m->event));
+        uint64_t number = check_number(m->event);
+
+        sim_access_delivered(c, s->view->pattern, number);
+        if (number > 0) {
+            sim_filter_given(c->all->check, &s->view->filter, c->node, number);
+        }
         sim_client_subscribed(c, s, cursor);
     }
 }
@@ -255,7 +262,7 @@ static void take_page(struct sim_client *c,
     } else if (end.gap.to.len > 0) {
         give(c, s, &end, end.gap.to);
     }
-    for (size_t count = 1; message_split(&events, "}", &text); count++) {
+    for (size_t count = 1; message_split_item(&events, '}', &text); count++) {
         message_read(text, &m);
         give(c, s, &m, m.cursor);
         if (count > request->limit) {

@@ -116,6 +116,21 @@ static void note_request(struct sim_map *r)
                r->cursor_len > 0 ? "continues" : "asks without a cursor");
 }
 
+/* Call it with the request. Returns the intervalMs to ask for, or 0. */
+static uint64_t begin_pace(struct sim_map *r)
+{
+    static const uint64_t intervals_ms[] = {0, 0, 0, 1, 50, 300, 1000, 2500};
+    size_t count = sizeof(intervals_ms) / sizeof(intervals_ms[0]);
+    uint64_t ms =
+        r->all->paced && r->kind != MAP_AUDITOR
+            ? intervals_ms[splitmix_below(&r->all->pace_random, count)]
+            : 0;
+
+    sim_pace_begin(
+        &r->pace, r->map.check, r->client.socket->other, r->map.pattern, ms);
+    return ms;
+}
+
 static void take_refusal(struct sim_map *r, const struct message *m)
 {
     if (sim_client_is_sent_away(&r->client, m->text)) {
@@ -194,6 +209,7 @@ static void take_live(struct sim_map *r, struct bytes cursor)
 static bool take_event(struct sim_map *r, const struct message *m)
 {
     latest_given(&r->map, m->channel, m->event);
+    sim_pace_given(&r->pace, check_number(m->event));
     keep_cursor(r, m->cursor);
     if (!is_calm(r) && below(r, MOVE_ONE_IN) == 0 &&
         (r->kind == MAP_PLAIN ? below(r, 4) == 0 : is_in_snapshot(r))) {
@@ -213,6 +229,7 @@ static void send_frame(struct sim_map *r,
 static void subscribe(struct sim_map *r)
 {
     CLEANUP(buffer_done) struct buffer out = {.cap = CLIENT_OUT_BYTES_MAX};
+    uint64_t interval_ms = begin_pace(r);
 
     note_request(r);
     buffer_printf(&out,
@@ -232,6 +249,9 @@ static void subscribe(struct sim_map *r)
     } else if (r->kind != MAP_PLAIN) {
         buffer_text(&out, ",\"cursor\":true");
     }
+    if (interval_ms > 0) {
+        buffer_printf(&out, ",\"intervalMs\":%" PRIu64, interval_ms);
+    }
     buffer_text(&out, "}");
     send_frame(r, WS_FRAME_TEXT, buffer_view(&out));
 }
@@ -246,6 +266,7 @@ static void take_text(struct sim_map *r, struct bytes text)
     } else if (bytes_equal_text(m.type, "subscribe_success")) {
         r->subscribed = true;
         r->refusals = 0;
+        sim_pace_subscribed(&r->pace);
         keep_cursor(r, m.cursor);
     } else if (bytes_equal_text(m.type, "subscribe_error")) {
         take_refusal(r, &m);
@@ -360,6 +381,7 @@ static bool take(struct sim_client *client, struct bytes *in)
     }
     r->subscribed = true;
     r->refusals = 0;
+    sim_pace_subscribed(&r->pace);
     if (r->kind == MAP_PAGES) {
         take_page(r, text);
     }
@@ -376,7 +398,12 @@ static void send_request(struct sim_map *r)
     if (r->kind == MAP_PAGES) {
         buffer_printf(out, "GET /event?limit=%d", 1 + (int)below(r, LIMIT_MAX));
     } else {
+        uint64_t interval_ms = begin_pace(r);
+
         buffer_text(out, "GET /event/stream?live=true");
+        if (interval_ms > 0) {
+            buffer_printf(out, "&intervalMs=%" PRIu64, interval_ms);
+        }
     }
     buffer_printf(out,
                   "&channel=%s%s%.*s HTTP/1.1\r\n"
@@ -451,6 +478,25 @@ void sim_maps_init(struct sim_maps *all,
         r->map.check = clients->check;
         r->map.plain = r->kind == MAP_PLAIN;
         choose(r);
+    }
+}
+
+void sim_maps_pace(struct sim_maps *all, struct world *w, uint64_t seed)
+{
+    all->paced = true;
+    all->pace_random = seed ^ UINT64_MAX / 11;
+    if (splitmix_below(&all->pace_random, 2) == 0) {
+        w->update_interval_ms = 300 + splitmix_below(&all->pace_random, 1700);
+    }
+}
+
+void sim_maps_page(struct sim_maps *all,
+                   size_t node,
+                   const struct log_page_request *request,
+                   const struct log_page *page)
+{
+    for (size_t i = 0; all->paced && i < SIM_MAPS; i++) {
+        sim_pace_page(&all->list[i].pace, node, request, page);
     }
 }
 

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "tests/sim/cluster_client.h"
 #include "tests/sim/cluster_latest.h"
+#include "tests/sim/cluster_pace.h"
 
 #define SIM_MAPS 8
 
@@ -27,6 +28,7 @@ struct sim_map {
     struct sim_maps *all;
     enum sim_map_kind kind;
     struct latest_map map;
+    struct sim_pace pace;
     bool subscribed;
     bool live;
     bool ahead; /* its cursor was, of its node */
@@ -44,6 +46,8 @@ struct sim_map {
 struct sim_maps {
     struct sim_clients *clients; /* NULL: this seed has no such namespaces */
     uint64_t random;
+    bool paced;             /* some subscribes ask for an interval */
+    uint64_t pace_random;   /* apart, so that other runs are as without it */
     size_t audits;          /* snapshots that the auditor has checked */
     uint64_t audited_count; /* of published events, when it began */
     size_t resets;
@@ -59,6 +63,16 @@ void sim_maps_init(struct sim_maps *all,
                    bool resumes);
 void sim_maps_done(struct sim_maps *all);
 void sim_maps_step(struct sim_maps *all);
+
+/* Before world_rules_add_values(): let readers be paced, by their own intervals
+ * and in some seeds by a namespace's update_interval. */
+void sim_maps_pace(struct sim_maps *all, struct world *w, uint64_t seed);
+
+/* A shard of `node` has read a page, for any reader. */
+void sim_maps_page(struct sim_maps *all,
+                   size_t node,
+                   const struct log_page_request *request,
+                   const struct log_page *page);
 
 /* Once the nodes agree: whether all maps are final and all snapshots are
  * audited; otherwise `ret` says what is not. */

@@ -38,7 +38,21 @@ static void keep(struct message *m, struct bytes name, struct bytes value)
     }
 }
 
-/* Behind a name: a string or a number; of anything else nothing. */
+/* The length of the event at the start of `text`, or 0 unless it is an object.
+ * No such event has a brace inside. */
+static size_t object_len(struct bytes text)
+{
+    struct bytes inside;
+
+    if (!bytes_starts_with(text, bytes_text(CHECK_OBJECT)) &&
+        !bytes_starts_with(text, bytes_text(CHECK_OBJECT_ESCAPED))) {
+        return 0;
+    }
+    check(bytes_split(&text, '}', &inside));
+    return inside.len + 1;
+}
+
+/* Behind a name: a string, a number or an event; of anything else nothing. */
 static struct bytes take_value(struct bytes *rest)
 {
     struct bytes value;
@@ -46,10 +60,14 @@ static struct bytes take_value(struct bytes *rest)
     check(rest->len > 1 && rest->data[0] == ':');
     if (rest->data[1] == '"') {
         *rest = bytes_from(*rest, 2);
-        check(bytes_split(rest, '"', &value));
+        check(message_split_item(rest, '"', &value));
         return value;
     }
     *rest = bytes_from(*rest, 1);
+    if (object_len(*rest) > 0) {
+        check(bytes_take(rest, object_len(*rest), &value));
+        return value;
+    }
     value = bytes_of(rest->data, 0);
     while (value.len < rest->len && value.data[value.len] >= '0' &&
            value.data[value.len] <= '9') {
@@ -79,4 +97,19 @@ bool message_split(struct bytes *rest, const char *end, struct bytes *ret)
     *ret = bytes_of(rest->data, (size_t)(at - rest->data));
     *rest = bytes_from(*rest, ret->len + strlen(end));
     return true;
+}
+
+bool message_split_item(struct bytes *rest, char end, struct bytes *ret)
+{
+    for (size_t i = 0; i < rest->len; i++) {
+        if (rest->data[i] == end) {
+            *ret = bytes_of(rest->data, i);
+            *rest = bytes_from(*rest, i + 1);
+            return true;
+        }
+        if (rest->data[i] == '{' && object_len(bytes_from(*rest, i)) > 0) {
+            i += object_len(bytes_from(*rest, i)) - 1;
+        }
+    }
+    return false;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a node says to a client, as the members of its JSON: at whatever depth,
- * without their quotes, of len 0 where there is none. No string of a simulated
+ * without their quotes, of len 0 where there is none. An event that is an
+ * object (cluster_filter.h) counts as one value. No other string of a simulated
  * cluster has a quote in it. */
 #ifndef TESTS_SIM_CLUSTER_MESSAGE_H
 #define TESTS_SIM_CLUSTER_MESSAGE_H
@@ -29,5 +30,8 @@ void message_read(struct bytes text, struct message *ret);
 /* What stands before the first `end`, and `rest` is what follows that; false:
  * there is none. */
 bool message_split(struct bytes *rest, const char *end, struct bytes *ret);
+
+/* The same for a list of events: an `end` within an event does not count. */
+bool message_split_item(struct bytes *rest, char end, struct bytes *ret);
 
 #endif

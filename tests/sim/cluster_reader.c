@@ -27,10 +27,15 @@ static uint64_t below(struct sim_reader *r, uint64_t bound)
     return splitmix_below(&r->all->random, bound);
 }
 
-static void add_number(struct numbers *n, struct bytes text)
+static void add_number(struct sim_reader *r,
+                       struct numbers *n,
+                       struct bytes text)
 {
+    uint64_t number = check_number(text);
+
     check(n->count < NUMBERS_MAX);
-    n->list[n->count++] = check_number(text);
+    n->list[n->count++] = number;
+    sim_filter_given(r->view.check, &r->view.filter, r->client.node, number);
 }
 
 static void move_to(struct sim_reader *r, struct bytes cursor)
@@ -66,7 +71,8 @@ static void check_span(struct sim_reader *r,
             given |= n->list[k] == e->number;
         }
         found += given;
-        if (!given && view_is_owed(&r->view, e) && !has_gap) {
+        if (!given && view_is_owed(&r->view, e) && !has_gap &&
+            sim_filter_passes(c, &r->view.filter, e->number)) {
             check_wrong(c,
                         "reader %zu (%s) at node %zu missed event %" PRIu64,
                         r->client.index,
@@ -96,7 +102,7 @@ static void take_page(struct sim_reader *r, struct bytes body)
 
     check(message_split(&body, "]", &events));
     while (message_split(&events, "\"event\":", &text)) {
-        add_number(&n, events);
+        add_number(r, &n, events);
     }
     if (n.count > r->limit) {
         sim_client_wrong(&r->client, "more than it asked for", body);
@@ -124,10 +130,10 @@ static void take_batch(struct sim_reader *r, struct bytes data, struct bytes id)
 
     check(message_split(&data, "\"events\":[", &text));
     check(message_split(&data, "]", &events));
-    while (message_split(&events, ",", &text)) {
-        add_number(&n, text);
+    while (message_split_item(&events, ',', &text)) {
+        add_number(r, &n, text);
     }
-    add_number(&n, events);
+    add_number(r, &n, events);
     for (size_t i = 0; i < n.count; i++) {
         if (r->ended && (i > 0 || r->kind == READER_UNTIL)) {
             sim_client_wrong(&r->client, "an event after an end", id);
@@ -342,6 +348,7 @@ static void choose_pattern(struct sim_reader *r)
                  ? wildcards[below(r, 3)]
                  : world_channels[below(r, WORLD_CHANNELS)],
              VIEW_PAST);
+    r->view.filter = sim_filter_draw(r->view.check);
     r->cursor_len = 0;
 }
 
@@ -363,6 +370,7 @@ static void send_request(struct sim_reader *r)
     } else {
         buffer_text(out, "GET /event/stream?batch=true&live=true");
     }
+    sim_filter_print_query(&r->view.filter, out);
     buffer_printf(out,
                   "&channel=%s%s&%s%.*s HTTP/1.1\r\n"
                   "Host: h\r\nx-api-key: %s\r\n\r\n",

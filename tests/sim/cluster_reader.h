@@ -20,7 +20,7 @@ struct sim_reader {
     struct sim_client client; /* first: its way casts it to the reader */
     struct sim_readers *all;
     enum sim_reader_kind kind;
-    struct check_view view; /* only for its pattern and position */
+    struct check_view view; /* only for its pattern, filter and position */
     struct vector shown;    /* by the node when the reader connected */
     bool from_start; /* it has asked for all retained events, and awaits its
                         cursor */

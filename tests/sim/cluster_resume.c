@@ -66,6 +66,7 @@ static void choose(struct sim_resume_client *c)
     splitmix_uuid(&c->all->random, id);
     text_uuid(id, c->id);
     c->pattern = patterns[below(c->all, sizeof(patterns) / sizeof(*patterns))];
+    c->filter = sim_filter_draw(c->all->clients->check);
     forget(c);
     if (c->tab != NULL) {
         if (c->tab->client.state != SIM_CLIENT_AWAY) {
@@ -73,16 +74,18 @@ static void choose(struct sim_resume_client *c)
         }
         memcpy(c->tab->id, c->id, sizeof(c->id));
         c->tab->pattern = c->pattern;
+        c->tab->filter = c->filter;
         forget(c->tab);
     }
 }
 
 static bool matches(const struct sim_resume_client *c, uint64_t number)
 {
-    const char *channel =
-        world_channels[c->all->clients->check->facts[number].channel];
+    const struct check *check = c->all->clients->check;
+    const char *channel = world_channels[check->facts[number].channel];
 
-    return strncmp(channel, c->pattern, strcspn(c->pattern, "*")) == 0;
+    return strncmp(channel, c->pattern, strcspn(c->pattern, "*")) == 0 &&
+           sim_filter_passes(check, &c->filter, number);
 }
 
 /* Count for how long each link has had more to carry than its socket takes. */
@@ -355,7 +358,9 @@ static void subscribe(struct sim_resume_client *c)
     } else {
         buffer_printf(&out, "\"x-api-key\":\"%s", c->client.all->world->key);
     }
-    buffer_text(&out, "\"}}");
+    buffer_text(&out, "\"}");
+    sim_filter_print_member(&c->filter, ",", &out);
+    buffer_text(&out, "}");
     c->known = must_know(c, c->client.node);
     c->unreached = unreached(c->all, c->client.node);
     c->visited |= 1u << c->client.node;
@@ -473,6 +478,7 @@ static void take_event(struct sim_resume_client *c, const struct message *m)
     uint64_t number = check_number(m->event);
     bool again;
 
+    sim_filter_given(check, &c->filter, c->client.node, number);
     if (number == 0 || number > check->fact_count || !matches(c, number)) {
         sim_client_wrong(&c->client, "an event of another channel", m->text);
         return;

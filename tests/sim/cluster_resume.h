@@ -66,6 +66,7 @@ struct sim_resume_client {
     struct sim_resume_client *tab; /* the other one; NULL: it is alone */
     char sent_id[TEXT_UUID_LEN + 1];
     const char *pattern;
+    struct sim_filter filter;
     size_t shard;
     uint64_t run;    /* of its node when it connected */
     bool known;      /* that node had to know it when it subscribed */

@@ -153,6 +153,12 @@ bool world_rules_expire(const struct world *w, const struct world_namespace *n)
     return w->ages && strcmp(n->name, "states") == 0;
 }
 
+uint64_t world_rules_interval(const struct world *w,
+                              const struct world_namespace *n)
+{
+    return strcmp(n->name, "prices") == 0 ? w->update_interval_ms : 0;
+}
+
 static void put_namespace(const struct world *w,
                           const struct world_namespace *n,
                           bool latest,
@@ -179,6 +185,11 @@ static void put_namespace(const struct world *w,
     }
     if (world_rules_expire(w, n)) {
         buffer_printf(&spec, ",\"age_max\":\"%ds\"", WORLD_VALUE_AGE_MS / 1000);
+    }
+    if (world_rules_interval(w, n) > 0) {
+        buffer_printf(&spec,
+                      ",\"update_interval\":\"%" PRIu64 "ms\"",
+                      world_rules_interval(w, n));
     }
     buffer_text(&spec, w->rechecks ? HANDLER : "");
     buffer_text(&spec, latest ? ",\"keep\":\"latest\"}}" : "}}");

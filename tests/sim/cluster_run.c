@@ -162,7 +162,10 @@ static void on_page(void *context,
                     const struct log_page_request *request,
                     const struct log_page *page)
 {
-    gone_page(&((struct sim *)context)->check, node, request, page);
+    struct sim *sim = context;
+
+    gone_page(&sim->check, node, request, page);
+    sim_maps_page(&sim->maps, node, request, page);
 }
 
 static void on_scrubbed(void *context, size_t node, const struct disk_record *r)
@@ -353,6 +356,9 @@ static void add_features(struct sim *sim)
     sim->world.ages = faults_has(f, FAULTS_AGES);
     sim->world.surveys = sim->world.rechecks || unconfirmed;
     if (faults_has(f, FAULTS_VALUES)) {
+        if (faults_has(f, FAULTS_PACED)) {
+            sim_maps_pace(&sim->maps, &sim->world, seed);
+        }
         world_rules_add_values(&sim->world);
     }
     sim_maps_init(&sim->maps, clients, seed, faults_has(f, FAULTS_RESUME));
@@ -432,7 +438,6 @@ struct sim *sim_new(uint64_t seed, const struct sim_options *options)
     sim->world.traced = options->hashed;
     check_init(&sim->check, &sim->world, SIM_FACTS_MAX);
     sim->check.trace = options->trace;
-    clients_init(&sim->clients, &sim->world, &sim->check);
     faults_init(&sim->faults,
                 &sim->check,
                 faults_seed,
@@ -440,6 +445,10 @@ struct sim *sim_new(uint64_t seed, const struct sim_options *options)
                 options->without);
     sim->faults.tell = on_told;
     sim->faults.context = sim;
+    if (faults_has(&sim->faults, FAULTS_FILTERS)) {
+        sim_filters_begin(&sim->check, seed);
+    }
+    clients_init(&sim->clients, &sim->world, &sim->check);
     add_features(sim);
     sim->publish_permille = 5 + splitmix_below(&sim->random, 200);
     if (options->far_ms > 0) {
@@ -523,6 +532,10 @@ void sim_print_counts(const struct sim *sim)
            sim->maps.moved,
            sim->check.versions_given,
            sim->check.forgotten);
+    printf("# %zu events through filters, %zu paced updates, %zu exempt\n",
+           sim->check.matched,
+           sim->check.paced,
+           sim->check.unpaced);
     printf("# %zu erasures\n", gone_erasure_count(&sim->check));
     printf("# %zu rechecks, %zu bans, %zu denials\n",
            sim->access.rechecks,

@@ -198,6 +198,7 @@ static void restart_program(struct sim_source_node *n)
 {
     source_reader_unlinked(n->reader, NULL);
     model_program_start(&n->program);
+    n->program.has_members = n->all->clients->check->filters;
     source_reader_linked(n->reader);
 }
 

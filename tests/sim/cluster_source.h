@@ -40,6 +40,7 @@ struct sim_source_node {
 struct sim_source_client {
     struct sim_client client; /* first, so that a way finds the rest */
     struct sim_source *all;
+    struct sim_filter filter;
     bool only_a;       /* its channel is /engine/a, not the wildcard */
     bool caught_up;    /* it has once lacked no record */
     bool told_corrupt; /* and it got a gap that may end before the damage */

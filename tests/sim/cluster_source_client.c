@@ -21,9 +21,12 @@ static bool matches(const struct sim_source_client *c,
                     size_t partition,
                     uint64_t number)
 {
-    enum model_record kind = c->all->topic[partition].records[number];
+    const struct model_partition *p = &c->all->topic[partition];
+    enum model_record kind = p->records[number];
+    uint64_t value = (uint64_t)p->writes[number] * MODEL_PARTITIONS + partition;
 
-    return kind == MODEL_A || (kind == MODEL_B && !c->only_a);
+    return (kind == MODEL_A || (kind == MODEL_B && !c->only_a)) &&
+           sim_filter_matches(&c->filter, value);
 }
 
 /* The cursor's check of a partition (src/node/scope/scope_check.h), or 0. */
@@ -229,6 +232,9 @@ static void take_event(struct sim_source_client *c,
     size_t partition = value % MODEL_PARTITIONS;
     uint64_t number = value / MODEL_PARTITIONS;
 
+    if (!sim_filter_matches(&c->filter, value)) {
+        sim_client_wrong(&c->client, "a record that its filter hides", m->text);
+    }
     if (c->all->has_epochs) {
         unsigned got = c->got[partition][number];
 
@@ -325,6 +331,7 @@ void sim_source_client_init(struct sim_source_client *c,
 {
     c->all = s;
     c->only_a = index == 0;
+    c->filter = sim_filter_draw(s->clients->check);
     c->client.all = s->clients;
     c->client.index = 2 * CLIENT_COUNT + index;
     c->client.way = &way;
@@ -348,10 +355,10 @@ static void connect(struct sim_source_client *c)
     client->state = SIM_CLIENT_BEGINS;
     client->heard_ms = w->now_ms;
     buffer_printf(out,
-                  "GET /event/stream?channel=/engine/%s&all=true HTTP/1.1\r\n"
-                  "Host: h\r\nx-api-key: %s\r\n",
-                  c->only_a ? "a" : "*",
-                  w->key);
+                  "GET /event/stream?channel=/engine/%s&all=true",
+                  c->only_a ? "a" : "*");
+    sim_filter_print_query(&c->filter, out);
+    buffer_printf(out, " HTTP/1.1\r\nHost: h\r\nx-api-key: %s\r\n", w->key);
     if (c->cursor_len > 0) {
         buffer_printf(
             out, "Last-Event-ID: %.*s\r\n", (int)c->cursor_len, c->cursor);

@@ -79,6 +79,12 @@ static bool is_for(const struct check_view *v, const struct check_event *e)
            event_sequence_ms(e->sequence) >= v->not_before_ms;
 }
 
+/* A filter hides events, but no gaps. So the checks of gaps use is_for(). */
+static bool passes(const struct check_view *v, const struct check_event *e)
+{
+    return sim_filter_passes(v->check, &v->filter, e->number);
+}
+
 static bool holds(const struct check_view *v,
                   size_t node,
                   const struct check_event *e)
@@ -196,7 +202,7 @@ static bool is_wanted(const struct check_view *v, size_t index)
     const struct check_event *e = &v->check->events[index];
 
     return v->seen[index] == UNSEEN && !v->spared[index] && e->stored &&
-           is_for(v, e);
+           is_for(v, e) && passes(v, e);
 }
 
 /* A subscriber that resumes continues with the events that are left. Its own
@@ -501,6 +507,7 @@ void view_data(struct check_view *v,
                     v->index,
                     number);
     }
+    sim_filter_given(c, &v->filter, v->node, number);
     gone_delivered(c,
                    v->node,
                    number,
@@ -574,7 +581,10 @@ static void tell(struct check_view *v,
         uint32_t index = o->events[first];
         const struct check_event *e = &c->events[index];
 
-        if (v->seen[index] == SEEN || !is_for(v, e)) {
+        /* A gap may span a retained event that the filter hides, as it spans
+         * the events of other channels. */
+        if (v->seen[index] == SEEN || !is_for(v, e) ||
+            (!passes(v, e) && is_there(v, e))) {
             continue;
         }
         if (is_there(v, e) && !is_past_a_copy(v, e)) {
@@ -589,9 +599,10 @@ static void tell(struct check_view *v,
         if ((e->had >> v->node & 1) != 0) {
             told->most++;
             told->damaged += is_damaged(v, e);
-            /* An event and its retry count as one or as two. */
+            /* An event and its retry count as one or as two. One that the
+             * filter hides may have left only after the node wrote the gap. */
             told->past += is_past(v, index, e) || v->seen[index] == TOLD ||
-                          fact_of(v, e)->name_count > 1;
+                          fact_of(v, e)->name_count > 1 || !passes(v, e);
         }
         check_tell(c,
                    v->node,

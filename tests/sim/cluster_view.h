@@ -5,7 +5,7 @@
 #ifndef TESTS_SIM_CLUSTER_VIEW_H
 #define TESTS_SIM_CLUSTER_VIEW_H
 
-#include "tests/sim/cluster_check.h"
+#include "tests/sim/cluster_filter.h"
 
 enum view_begin {
     VIEW_PLAIN,   /* no cursors: it begins anew with each connection */
@@ -22,7 +22,8 @@ struct check_view {
     enum view_begin begin;
     const char *pattern;
     bool matches[WORLD_ALL_CHANNELS];
-    uint64_t not_before_ms; /* earlier events are not for it */
+    uint64_t not_before_ms;   /* earlier events are not for it */
+    struct sim_filter filter; /* view_new() leaves it as it is */
     bool on;
     bool begun;
     bool resumes; /* it is plain, and its user has asked for `pattern` before */

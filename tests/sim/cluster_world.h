@@ -61,6 +61,10 @@ struct world;
 /* Whether the namespace's values expire after WORLD_VALUE_AGE_MS. */
 bool world_rules_expire(const struct world *w, const struct world_namespace *n);
 
+/* The namespace's update_interval in milliseconds, or 0. */
+uint64_t world_rules_interval(const struct world *w,
+                              const struct world_namespace *n);
+
 struct world_faults {
     unsigned loss_permille; /* of datagrams */
     unsigned double_permille;
@@ -239,6 +243,7 @@ struct world {
     bool source_is_read; /* each of its clients has once caught up */
     bool rules_change;   /* when a node starts */
     uint64_t rules_random;
+    uint64_t update_interval_ms; /* of one namespace of values; 0: none */
     struct config_sink
         *sink; /* of all nodes, or NULL; presence comes with it */
     struct config_node config_node;

@@ -92,6 +92,7 @@ static void subscribe(struct sim_client *c, struct sim_subscription *s)
         buffer_text(&begin, s->begin->member);
     }
     buffer_text(&begin, begin.len > 0 ? ",\"progress\":true" : "");
+    sim_filter_print_member(&s->view->filter, begin.len > 0 ? "," : "", &begin);
     buffer_init(&out, CLIENT_OUT_BYTES_MAX);
     client_request_subscribe(&who,
                              bytes_text(id),

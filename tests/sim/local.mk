@@ -23,6 +23,7 @@ tests_sim_weir_sim_SOURCES = %D%/weir_sim.c \
 	%D%/cluster_erase.c %D%/cluster_erase.h \
 	%D%/cluster_excuse.c %D%/cluster_excuse.h \
 	%D%/cluster_expiry.c \
+	%D%/cluster_filter.c %D%/cluster_filter.h \
 	%D%/cluster_fold.c %D%/cluster_fold.h \
 	%D%/cluster_gone.c %D%/cluster_gone.h \
 	%D%/cluster_survey.c %D%/cluster_survey.h \
@@ -41,6 +42,7 @@ tests_sim_weir_sim_SOURCES = %D%/weir_sim.c \
 	%D%/cluster_store.c %D%/cluster_store.h \
 	%D%/cluster_volume.c %D%/cluster_volume.h \
 	%D%/cluster_order.c %D%/cluster_order.h \
+	%D%/cluster_pace.c %D%/cluster_pace.h \
 	%D%/cluster_reader.c %D%/cluster_reader.h \
 	%D%/cluster_resume.c \
 	%D%/cluster_resume.h \
@@ -56,6 +58,7 @@ tests_sim_weir_sim_SOURCES = %D%/weir_sim.c \
 	%D%/scenario_crash.c \
 	%D%/scenario_eager.c \
 	%D%/scenario_failover.c \
+	%D%/scenario_filter.c \
 	%D%/scenario_log.c \
 	%D%/scenario_order.c \
 	%D%/scenario_removal.c \

@@ -42,8 +42,11 @@
 /* No two profiles share a seed, which would give them the same faults. */
 #define SIM_PROFILE_SEEDS_MAX 1000
 
-/* These replace the ordinary sink and subscribe, which other profiles test. */
-#define SIM_REPLACING (FAULTS_BIT(UNCONFIRMED) | FAULTS_BIT(RECHECK))
+/* These replace the ordinary sink, events and subscribes, which other profiles
+ * test. */
+#define SIM_REPLACING                                                      \
+    (FAULTS_BIT(UNCONFIRMED) | FAULTS_BIT(RECHECK) | FAULTS_BIT(FILTERS) | \
+     FAULTS_BIT(PACED))
 
 static const struct profile {
     const char *name;
@@ -87,6 +90,14 @@ static const struct profile {
      FAULTS_BIT(AGES) | FAULTS_BIT(VALUES),
      10,
      "values expire for all readers, and not early"},
+    {"filters",
+     FAULTS_BIT(FILTERS) | FAULTS_BIT(READERS) | FAULTS_BIT(RESUME),
+     12,
+     "filtered readers get exactly the events that match"},
+    {"paced",
+     FAULTS_BIT(PACED) | FAULTS_BIT(VALUES),
+     12,
+     "paced readers keep their intervals, and end with the same map"},
 };
 
 #define PROFILE_COUNT (sizeof(profiles) / sizeof(profiles[0]))
