@@ -415,6 +415,7 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_credentials \
 	%D%/fuzz/fuzz_cursor \
 	%D%/fuzz/fuzz_document \
+	%D%/fuzz/fuzz_filter \
 	%D%/fuzz/fuzz_gossip \
 	%D%/fuzz/fuzz_handshake \
 	%D%/fuzz/fuzz_http_request \

@@ -2,9 +2,11 @@
 /* Any text as a frame and as a body: what is let through keeps its limits, and
  * what a server answers to it is JSON. */
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/text.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/client_msg.h"
+#include "proto/appsync/filter.h"
 #include "proto/json/json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
@@ -55,6 +57,25 @@ static void check_limits(const struct client_msg *msg, enum problem problem)
     }
 }
 
+/* The parser passes a filter on as one whole object. The message itself serves
+ * as an event for it. */
+static void check_filter(const struct client_msg *msg, enum problem problem)
+{
+    CLEANUP(filter_event_done)
+    struct filter_event event = {.content = msg->text};
+    AUTO_FREE struct filter *filter = NULL;
+    struct problem_words words;
+
+    if (problem != PROBLEM_NONE || msg->stream.filter.len == 0) {
+        return;
+    }
+    check(json_valid(msg->stream.filter));
+    filter = filter_new(msg->stream.filter, 0, &words);
+    if (filter != NULL) {
+        (void)filter_matches(filter, &event);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     struct bytes text = bytes_of(data, len);
@@ -68,6 +89,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         check((problem == PROBLEM_MESSAGE_NOT_JSON) == !json_valid(text));
         check_limits(&msg, problem);
         check_answers(&msg, problem);
+        check_filter(&msg, problem);
     }
 
     problem =

@@ -20,6 +20,10 @@ MESSAGES = {"connection_ack", "ka", "connection_error", "subscribe_success",
             "publish_success", "publish_error", "data", "gap", "error",
             "broadcast_error"}
 
+# The namespaces with keep = latest. Their cursors need not rise: they have a
+# second vector during a snapshot, and a reset takes them back.
+OF_VALUES = ("/values/", "/paced/")
+
 
 class Wrong(Exception):
     """The finding."""
@@ -45,6 +49,7 @@ class Ask:
         self.turns = more.get("turns")        # "ws" or "stream"
         self.strange = more.get("strange", False)
         self.deflate = more.get("deflate", False)
+        self.of_values = more.get("of_values", False)  # a stream of those
 
     def __repr__(self):
         return self.name
@@ -71,6 +76,7 @@ class Oracle:
         self.cursors = []       # some that came
         self.tokens = []
         self.places = {}        # id: the last cursor's vector
+        self.of_values = False  # its event stream is of OF_VALUES
         self.kinds = {}
         self.heard = None       # called with each message
 
@@ -169,6 +175,7 @@ class Oracle:
             self.mode = "blind"  # where it goes on, nobody knows
         elif stream and status == 200 and not (ask and ask.head):
             self.mode = "stream"
+            self.of_values = ask is not None and ask.of_values
         return True
 
     def judge(self, ask, status, fields, body):
@@ -209,6 +216,8 @@ class Oracle:
     def page(self, value):
         last = None
         for event in value["events"]:
+            if event["channel"].startswith(OF_VALUES):
+                continue
             now = vector(event["cursor"])
             true(last is None or reaches(now, last) and not reaches(last, now),
                  f"cursors of a page do not rise: {last}, {now}")
@@ -327,6 +336,10 @@ class Oracle:
         cursor = message.get("cursor") or message.get("to")
         if cursor is None:
             return
+        if (message.get("channel", "").startswith(OF_VALUES) or
+                message.get("reason") == "reset"):
+            self.keep(cursor)
+            return
         now, last = vector(cursor), self.places.get(name, {})
         true(self.loose or reaches(now, last) and
              (kind == "gap" or not last or not reaches(last, now)),
@@ -361,7 +374,8 @@ class Oracle:
             self.events += 1
         elif name == b"id":
             now, last = vector(value.decode()), self.places.get("", {})
-            true(reaches(now, last), f"ids fall: {last}, {now}")
+            true(self.of_values or reaches(now, last),
+                 f"ids fall: {last}, {now}")
             self.places[""] = now
             self.keep(value.decode())
         return True

@@ -8,13 +8,21 @@ import urllib.parse
 from lib.websocket import (BINARY, CLOSE, CONTINUATION, PING, PONG, PROTOCOL,
                            TEXT, credentials, deflate, frame)
 
-from walk.oracle import Ask
+from walk.oracle import OF_VALUES, Ask
 
-NAMESPACES = ["default", "default", "quiet", "light", "small", "again"]
+NAMESPACES = ["default", "default", "quiet", "light", "small", "again",
+              "values", "paced"]
 CHANNELS = ["/{}/fuzz/a", "/{}/fuzz/b", "/{}/fuzz/a/deep", "/{}/fuzz/c/d/e"]
 PATTERNS = [*CHANNELS, "/{}/fuzz/*", "/{}/*", "/{}/fuzz/a/*"]
 BAD_CHANNELS = ["/", "/*", "default/fuzz", "/nowhere/x", "/default/fuzz/a/b/c/d",
                 "/default//a", "/default/ä", "/default/fuzz/*/b", "", "x" * 300]
+VALUES = ["red", "é", "", "1", 0, 1, 1.0, 12345678901234567, True, False, None]
+BAD_FILTERS = [
+    {"kind": "red"}, {"kind": [[1]]}, {"kind": [{}]}, {"kind": {"not": 1}},
+    {"kind": {"not": [1], "or": [2]}}, {"n": list(range(101))},
+    {name: [1] for name in "abcdefghi"}, {"x" * 300: None}, [], "kind", 5,
+]
+BAD_INTERVALS = [-1, 0.5, 60001, 1e30, "soon"]
 BAD_HEADS = [
     b"GET\r\n\r\n", b"GET / HTTP/9.9\r\nHost: h\r\n\r\n",
     b"GET / HTTP/1.1\r\n\r\n", b"GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n",
@@ -117,11 +125,33 @@ class Pieces:
                 ["1970-01-01T00:00:00Z", "9999-12-31T23:59:59.999Z"])
         return "all", True
 
+    def filter(self):
+        if self.chance(0.1):
+            return self.random.choice(BAD_FILTERS)
+        conditions = {}
+        for name in self.random.sample(["kind", "fill", "n", "absent"],
+                                       self.random.choice([0, 1, 1, 1, 2, 4])):
+            values = self.random.sample(VALUES, self.random.randrange(6))
+            conditions[name] = {"not": values} if self.chance(0.5) else values
+        return conditions
+
+    def reader_options(self, pattern):
+        """A filter or an interval, mostly where the namespace allows it."""
+        of_values = pattern.startswith(OF_VALUES)
+        options = {}
+        if self.chance(0.02 if of_values else 0.3):
+            options["filter"] = self.filter()
+        if self.chance(0.5 if of_values else 0.02):
+            options["intervalMs"] = self.random.choice(
+                BAD_INTERVALS if self.chance(0.1) else [0, 1, 50, 500, 60000])
+        return options
+
     def event(self):
         self.number += 1
         kind = self.random.random()
         size = 0 if kind < 0.7 else self.random.choice([200, 3000, 20000])
-        return json.dumps({"n": self.number, "fill": "x" * size})
+        return json.dumps({"n": self.number, "fill": "x" * size,
+                           "kind": self.random.choice([*VALUES, [1], {}])})
 
     def events(self):
         return [self.event() for _ in range(self.random.choice([1, 1, 2, 5]))]
@@ -166,6 +196,8 @@ class Pieces:
 
     def query(self, channels, **more):
         pairs = [("channel", self.pattern()) for _ in range(channels)]
+        pairs += [(name, json.dumps(value)) for name, value
+                  in self.reader_options(pairs[0][1]).items()]
         begin = self.begin()
         if begin:
             pairs.append((begin[0], "true" if begin[1] is True else begin[1]))
@@ -242,9 +274,11 @@ class Pieces:
         if self.chance(0.2):
             fields.append(("Last-Event-ID", self.cursor()))
         count = self.random.choice([1, 1, 2, 5, 17])
+        query = self.query(count, token=token)
         return self.request(
-            "GET", "/event/stream?" + self.query(count, token=token), fields,
-            good="stream", turns="stream")
+            "GET", "/event/stream?" + query, fields, good="stream",
+            turns="stream",
+            of_values=any(f"channel={name}" in query for name in OF_VALUES))
 
     def bad(self):
         data = self.random.choice(BAD_HEADS)
@@ -312,6 +346,7 @@ class Pieces:
         if self.chance(0.1):
             message["channel"] = pattern or "/small/fuzz/a"
             message["presence"] = {"watch": False, "info": self.number}
+        message.update(self.reader_options(message["channel"]))
         oracle.subscribes(name)
         oracle.owed.append(("subscribe", name))
         return json.dumps({**message, **self.authorization()})

@@ -27,6 +27,8 @@ namespace "quiet" { history = false }
 namespace "light" { durability = memory }
 namespace "small" { events_max = 20; presence = true }
 namespace "again" { replay = 10s }
+namespace "values" { keep = latest }
+namespace "paced" { keep = latest; update_interval = 100ms }
 """
 
 
