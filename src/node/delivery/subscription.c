@@ -346,7 +346,7 @@ static inline __attribute__((always_inline)) bool hides_at(
 {
     const struct topic_link *link = topic->links[slot];
 
-    return ((link->excludes & bit) != 0 && link->limits.filter != NULL) ||
+    return (link->excludes & bit) != 0 ||
            eligibility_hides(link->limits, topic->node.key.len, event) !=
                ELIGIBILITY_VISIBLE;
 }
@@ -361,8 +361,9 @@ uint32_t subscription_sort_out(const struct subscription_table *t,
     uint32_t end = topic->live_count;
     uint32_t bit = 0;
 
+    /* After a change of `keep`, paced links have no `excludes`. */
     if (topic->links != &topic->only && topic->filter_name != 0 &&
-        event.content != NULL) {
+        !topic->latest && event.content != NULL) {
         bit = filter_bit(filter_event_value(
             event.content, t->exact.seed, topic->filter_name));
     }
