@@ -543,6 +543,13 @@ void answer_add_member(struct buffer *out, const char *name, struct bytes value)
     buffer_text(out, "}");
 }
 
+void answer_add_interval(struct buffer *out, uint64_t ms)
+{
+    check(bytes_ends_with(buffer_view(out), bytes_text("}")));
+    out->len--;
+    buffer_printf(out, ",\"intervalMs\":%llu}", (unsigned long long)ms);
+}
+
 void answer_stream_presence(struct buffer *out, struct bytes presence)
 {
     buffer_text(out, "event: presence\ndata: ");

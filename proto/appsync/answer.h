@@ -72,6 +72,7 @@ void answer_subscribed(struct buffer *out,
 void answer_add_member(struct buffer *out,
                        const char *name,
                        struct bytes value);
+void answer_add_interval(struct buffer *out, uint64_t ms);
 
 /* An event, for those who asked for cursors: they are also told when it was
  * accepted, and the identifier that its publisher was answered with. */

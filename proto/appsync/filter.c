@@ -82,7 +82,8 @@ static struct filter_member *find_member(const struct filter_event *e,
 
 static void parse_event(struct filter_event *e, uint64_t seed)
 {
-    struct json_pair m;
+    struct json_token token;
+    struct bytes value;
     struct json j;
 
     check(e->slots == NULL);
@@ -94,10 +95,11 @@ static void parse_event(struct filter_event *e, uint64_t seed)
     if (!json_value_open(&j, e->content, JSON_OBJECT_BEGIN)) {
         return;
     }
-    while (json_next_member(&j, &m) && json_skip(&j, m.value)) {
-        uint64_t name = hash_token(m.name, seed);
+    while (json_value_member(&j, &token, &value)) {
+        uint64_t name = hash_token(token, seed);
+        size_t offset = (size_t)(value.data - e->content.data);
 
-        *find_member(e, name) = (struct filter_member){name, 2 * m.mark};
+        *find_member(e, name) = (struct filter_member){name, 2 * offset};
     }
 }
 

@@ -3,6 +3,7 @@
 #include "src/node/fanout/subscriber.h"
 
 #include "base/check.h"
+#include "base/inlining.h"
 #include "base/larger.h"
 #include "proto/appsync/replay_request.h"
 #include "src/node/auth/lease.h"
@@ -111,17 +112,14 @@ static void follow_interval(struct subscription *s)
     s->takes_live = takes_live(s);
 }
 
-static void take_options(struct subscription *s, const struct stream_options *o)
+static INLINE_NEVER void set_filter(struct subscription *s, struct bytes text)
 {
     struct problem_words unused;
+    struct filter *filter =
+        filter_new(text, s->client->shard->options.seed, &unused);
 
-    if (o->filter.len > 0) {
-        subscription_set_filter(
-            s, filter_new(o->filter, s->client->shard->options.seed, &unused));
-        check(subscription_filter(s) != NULL);
-    } else {
-        s->links[0].asked_ms = (uint16_t)o->interval_ms;
-    }
+    check(filter != NULL);
+    subscription_set_filter(s, filter);
 }
 
 struct subscription *subscriber_add(struct client *client,
@@ -144,13 +142,16 @@ struct subscription *subscriber_add(struct client *client,
     if (s->latest) {
         replay_ended_enter(s, params.ended);
     }
+    if (params.options != NULL && params.options->filter.len > 0) {
+        set_filter(s, params.options->filter);
+    }
     if (s->latest && s->format->live) {
+        if (params.options != NULL) {
+            s->links[0].asked_ms = (uint16_t)params.options->interval_ms;
+        }
         limit_lag(s);
+        follow_interval(s);
     }
-    if (params.options != NULL) {
-        take_options(s, params.options);
-    }
-    follow_interval(s);
     subscription_set_time(s, shard->now.wall_ms);
     reader_trace_begin(s);
     s->scope = scope_get(&shard->fanout->scopes,

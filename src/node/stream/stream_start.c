@@ -78,7 +78,6 @@ bool stream_start_check(const struct shard *shard,
                         const struct stream_options *options,
                         struct problem_words *ret_words)
 {
-    AUTO_FREE struct filter *filter = NULL;
     const char *wrong = NULL;
     bool values;
 
@@ -97,7 +96,9 @@ bool stream_start_check(const struct shard *shard,
         wrong = "A namespace with keep = latest allows no filter: "
                 "the reader would keep values that no longer match";
     } else if (options->filter.len > 0) {
-        filter = filter_new(options->filter, 0, ret_words);
+        AUTO_FREE struct filter *filter =
+            filter_new(options->filter, 0, ret_words);
+
         return filter != NULL;
     }
     if (wrong != NULL) {

@@ -22,7 +22,6 @@
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_output.h"
 
-#include <stdio.h>
 #include <string.h>
 
 static void print_plain(struct buffer *out, const struct answer_event *event)
@@ -32,14 +31,11 @@ static void print_plain(struct buffer *out, const struct answer_event *event)
 
 void ws_format_add_options(const struct subscription *s, struct buffer *text)
 {
-    char number[sizeof("65535")];
-
     if (subscription_filter(s) != NULL) {
         answer_add_member(text, "filter", bytes_text("true"));
     }
     if (subscription_asked_ms(s) > 0) {
-        (void)snprintf(number, sizeof(number), "%u", s->links[0].interval_ms);
-        answer_add_member(text, "intervalMs", bytes_text(number));
+        answer_add_interval(text, subscription_interval_ms(s));
     }
 }
 
