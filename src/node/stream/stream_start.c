@@ -3,7 +3,6 @@
  * long pause lies between them and its first retained event. */
 #include "src/node/stream/stream_start.h"
 
-#include "base/cleanup.h"
 #include "base/event/channel_start.h"
 #include "proto/appsync/filter.h"
 #include "src/node/client/shard_state.h"
@@ -96,10 +95,11 @@ bool stream_start_check(const struct shard *shard,
         wrong = "A namespace with keep = latest allows no filter: "
                 "the reader would keep values that no longer match";
     } else if (options->filter.len > 0) {
-        AUTO_FREE struct filter *filter =
-            filter_new(options->filter, 0, ret_words);
+        struct filter *filter = filter_new(options->filter, 0, ret_words);
+        bool valid = filter != NULL;
 
-        return filter != NULL;
+        free(filter);
+        return valid;
     }
     if (wrong != NULL) {
         memcpy(ret_words->message, wrong, strlen(wrong));
