@@ -138,14 +138,14 @@ static bool lists(const uint64_t *condition, uint64_t value)
     return array_has_u64(condition + 2, condition[1] / 2, value);
 }
 
-#define EACH_CONDITION(c, f)                                                 \
-    for (const uint64_t *c = (f)->words; (c) < (f)->words + (f)->word_count; \
-         (c) = end_of(c))
+static const uint64_t *end_of_all(const struct filter *f)
+{
+    return f->words + f->word_count;
+}
 
 bool filter_matches(const struct filter *f, struct filter_event *e)
 {
-    EACH_CONDITION(c, f)
-    {
+    for (const uint64_t *c = f->words; c < end_of_all(f); c = end_of(c)) {
         if (lists(c, filter_event_value(e, f->seed, c[0])) == is_negated(c)) {
             return false;
         }
@@ -155,8 +155,7 @@ bool filter_matches(const struct filter *f, struct filter_event *e)
 
 uint64_t filter_first_name(const struct filter *f)
 {
-    EACH_CONDITION(c, f)
-    {
+    for (const uint64_t *c = f->words; c < end_of_all(f); c = end_of(c)) {
         if (!is_negated(c)) {
             return c[0];
         }
@@ -168,8 +167,7 @@ uint32_t filter_excludes(const struct filter *f, uint64_t name)
 {
     uint32_t bits = UINT32_MAX;
 
-    EACH_CONDITION(c, f)
-    {
+    for (const uint64_t *c = f->words; c < end_of_all(f); c = end_of(c)) {
         if (c[0] == name && !is_negated(c)) {
             for (const uint64_t *value = c + 2; value < end_of(c); value++) {
                 bits &= ~filter_bit(*value);
