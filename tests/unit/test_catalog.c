@@ -396,7 +396,8 @@ TAP_CASE(a_namespace_is_stored_with_a_spec_for_each_release)
         "",
         "{\"settings\":{\"user_limit\":{\"events\":1}},\"tags\":{}}", /* 0.19.0
                                                                        */
-        "{\"settings\":{\"user_limit\":{\"events\":1,\"bytes_per_day\":2}},"
+        "{\"settings\":{\"user_limit\":{\"events\":1,\"bytes_per_day\":2},"
+        "\"update_interval\":\"1s\"},"
         "\"tags\":{\"weir:user_limit.bytes_per_day\":\"3\"}}"};
     struct resource r = {.kind = RESOURCE_NAMESPACE,
                          .api = "a",

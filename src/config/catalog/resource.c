@@ -2,9 +2,9 @@
 /* What is kept, with texts as blobs that end in a NUL:
  *     u8 kind, api, name, stack, u64 created_s, u64 modified_s, spec, made
  * A release does not serve a namespace with an unknown setting, but ignores
- * blobs after those that it knows. The stored `spec` therefore omits
- * user_limit, for 0.18.0. If the namespace has it, a spec without bytes_per_day
- * follows `made`, for 0.19.0, and if it has that too, the complete spec. */
+ * blobs after those that it knows. The stored `spec` therefore omits the
+ * settings that 0.18.0 lacks. If the namespace has one, the spec for 0.19.0
+ * follows `made`, and if that is incomplete too, the complete spec. */
 #include "src/config/catalog/resource.h"
 
 #include "base/alloc.h"
@@ -84,20 +84,34 @@ bool resource_take_identity(struct bytes *rest, struct resource *ret)
            resource_take_text(rest, &ret->name);
 }
 
+/* Each list ends with NULL. */
+static const char *const unknown_to_0_18[] = {
+    "user_limit", "update_interval", NULL};
+static const char *const unknown_to_0_19[] = {
+    "bytes_per_day", "update_interval", NULL};
+
+static bool names_any(struct bytes text, const char *const *settings)
+{
+    while (*settings != NULL && !bytes_contain_text(text, *settings)) {
+        settings++;
+    }
+    return *settings != NULL;
+}
+
 static void print_without(struct bytes object,
-                          const char *setting,
+                          const char *const *settings,
                           struct buffer *out)
 {
     buffer_u8(out, '{');
     for (JSON_WALK(m, object); json_walk_next(&m);) {
         struct bytes name = bytes_text(m.name);
 
-        if (bytes_contain_text(name, setting)) {
+        if (names_any(name, settings)) {
             continue;
         }
         json_edit_name(out, name);
         if (json_value_type(m.value) == JSON_OBJECT_BEGIN) {
-            print_without(m.value, setting, out);
+            print_without(m.value, settings, out);
         } else {
             buffer_append(out, m.value);
         }
@@ -107,13 +121,13 @@ static void print_without(struct bytes object,
 
 /* Returns false if that is the complete spec. */
 static bool put_spec_without(const struct resource *r,
-                             const char *setting,
+                             const char *const *settings,
                              struct buffer *out)
 {
     CLEANUP(buffer_wipe) struct buffer older = {.cap = 2 * SHAPE_BYTES_MAX};
 
-    if (r->kind == RESOURCE_NAMESPACE && bytes_contain_text(r->spec, setting)) {
-        print_without(r->spec, setting, &older);
+    if (r->kind == RESOURCE_NAMESPACE && names_any(r->spec, settings)) {
+        print_without(r->spec, settings, &older);
     }
     buffer_blob(out, older.len > 0 ? buffer_view(&older) : r->spec);
     return older.len > 0;
@@ -121,15 +135,15 @@ static bool put_spec_without(const struct resource *r,
 
 void resource_put(const struct resource *r, struct buffer *out)
 {
-    bool has_user_limit;
+    bool is_newer;
 
     resource_put_identity(r, out);
     resource_put_text(r->stack, out);
     buffer_u64(out, r->created_s);
     buffer_u64(out, r->modified_s);
-    has_user_limit = put_spec_without(r, "user_limit", out);
+    is_newer = put_spec_without(r, unknown_to_0_18, out);
     buffer_blob(out, r->made);
-    if (has_user_limit && put_spec_without(r, "bytes_per_day", out)) {
+    if (is_newer && put_spec_without(r, unknown_to_0_19, out)) {
         buffer_blob(out, r->spec);
     }
 }
