@@ -352,13 +352,19 @@ static uint32_t apply_limits(const struct fanout *f,
 
 /* Those that stop at the end of a stream have had it, unless notBefore hides
  * it. They must not be dropped during a walk, so a replay ends them, and gives
- * them nothing. */
+ * them nothing. One of values that is paced or behind must not skip the end for
+ * the channel's next value. */
 static __attribute__((noinline)) void finish_topic(const struct fanout *f,
                                                    const struct topic *topic,
                                                    uint64_t place)
 {
     struct replay_start start;
 
+    for (size_t i = topic->live_count; i < topic->count; i++) {
+        if (topic->links[i]->subscription->until_end) {
+            replay_end_round_at(topic->links[i]->subscription->replay, place);
+        }
+    }
     start_at(f, place + 1, &start);
     for (size_t i = topic->live_count; i > 0; i--) {
         struct subscription *s = topic->links[i - 1]->subscription;

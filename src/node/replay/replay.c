@@ -234,6 +234,26 @@ void replay_advance(struct replay *replay, const struct replay_page *page)
     replay->at = cursor_compact(&page->at, &page->snapshot, &replay->snapshot);
 }
 
+/* Its position has changed, so its group wants another page than it does. */
+static void leave_group(struct replay *replay)
+{
+    if (!list_empty(&replay->node)) {
+        list_remove(&replay->wait_node);
+        replay_queue_offer(replay->subscription->client);
+    }
+}
+
+void replay_end_round_at(struct replay *replay, uint64_t place)
+{
+    struct replay_position *p = &replay->position;
+
+    if (p->mode == REPLAY_MODE_VALUES && p->horizon < p->place &&
+        p->place <= place) {
+        p->horizon = place;
+        leave_group(replay);
+    }
+}
+
 void replay_rewind(struct replay *replay,
                    struct vector_entry missing,
                    uint64_t place)
@@ -248,10 +268,7 @@ void replay_rewind(struct replay *replay,
         return;
     }
     replay->position.place = place;
-    if (!list_empty(&replay->node)) { /* its group wants another page */
-        list_remove(&replay->wait_node);
-        replay_queue_offer(s->client);
-    }
+    leave_group(replay);
 }
 
 void replay_end(struct replay *replay)

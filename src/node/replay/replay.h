@@ -89,6 +89,10 @@ bool replay_was_blocked(const struct replay *replay);
 /* It has had the page, and continues where that ends. */
 void replay_advance(struct replay *replay, const struct replay_page *page);
 
+/* For a replay of values between two rounds: the next one ends at `place`, so
+ * that it has the event there even if a later one supersedes that. */
+void replay_end_round_at(struct replay *replay, uint64_t place);
+
 /* Go back to `place` if the reader may lack `missing`, which is damaged there
  * or later. A reader of one channel notices damage only by passing its place.
  * The cursor stays, so no event is repeated. */
