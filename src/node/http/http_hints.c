@@ -12,6 +12,7 @@
 static const char *const routes[][2] = {
     {"/event/stream",
      "channel after last seconds since all complete until=end avoid=isolated "
+     "filter intervalMs "
      "token presence name lasteventid last-event-id evs_last_event_id" FLAG(
          "raw") FLAG("live") FLAG("batch") FLAG("progress") FLAG("failover")},
     {"/event/presence /cluster/urls", "channel"},

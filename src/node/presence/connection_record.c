@@ -93,6 +93,8 @@ void connection_record_view_subscription(const struct subscription *s,
                                             .began_ms = subscription_time_ms(s),
                                             .position = s->after_place,
                                             .limits = s->links[0].limits,
+                                            .paced =
+                                                subscription_interval_ms(s) > 0,
                                             .open = s};
     ret->user = lease_user(&s->lease, &ret->mode);
     if (s->replay != NULL && !replay_is_resting(s->replay)) {

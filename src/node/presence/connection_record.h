@@ -76,6 +76,7 @@ struct connection_subscription {
     struct reader_trace trace;       /* only in a record */
     uint8_t mode;                    /* enum auth_mode */
     bool replaying;
+    bool paced;
     struct eligibility_limits limits; /* of its first pattern */
 };
 

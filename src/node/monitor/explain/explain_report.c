@@ -192,6 +192,9 @@ static void judge_user(const struct explain_origin *o,
                           "User %s may have got only a newer value.",
                           user);
         explain_words_add_json(v, json_value_find(best, "message"));
+    } else if (json_value_is(json_value_find(best, "code"), "filtered")) {
+        explain_words_set(
+            v, "filtered", EXPLAIN_INFO, "User %s has filtered it out.", user);
     } else if (json_value_is(level, "unknown")) {
         set_unknown(user, v);
         explain_words_add_json(v, json_value_find(best, "message"));

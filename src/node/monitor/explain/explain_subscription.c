@@ -109,6 +109,11 @@ static void judge_sent(const struct judging *q, struct reader_trace_verdict v)
         unknown(q,
                 "It is a removal, which a snapshot leaves out. Only a "
                 "subscription that had begun or resumed before it got it.");
+    } else if (q->subscription->paced &&
+               q->subject->location->state != EVENT_LOCATION_RETAINED) {
+        unknown(q,
+                "The value has ended, and the subscription is paced. It may "
+                "have got only the null.");
     } else if (q->subject->location->repeated && v.replayed) {
         (void)find(q,
                    "duplicate",

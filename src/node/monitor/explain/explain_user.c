@@ -442,7 +442,8 @@ static void visit(void *context, const struct connection_item *visited)
     }
     v->user->total++;
     v->user->present += was_open(v->subject, item->record);
-    v->user->missed += f.weight == EXPLAIN_WEIGHT_MISSED;
+    v->user->missed +=
+        f.weight == EXPLAIN_WEIGHT_MISSED && f.verdict.level == EXPLAIN_BAD;
     if (wants(&v->user->list, rank_of(v->subject, &f))) {
         keep(v, item, &f);
     }
