@@ -561,11 +561,15 @@ class LatestStore extends Store {
     /** @type {ReadonlyMap<string, unknown> | null} It has unshown changes. */
     #changed = null;
 
-    /** @param {string | null} channel */
-    constructor(channel) {
+    /**
+     * @param {string | null} channel
+     * @param {Filter} [filter] latest() refuses it, which becomes the `error`.
+     */
+    constructor(channel, filter) {
         super({values: new Map(), loading: channel !== null, live: false,
             error: null, gap: null});
         this.channel = channel ?? '';
+        this.filter = filter;
     }
 
     /** @param {Partial<Values>} change */
@@ -601,6 +605,7 @@ class LatestStore extends Store {
         return keep(signal, {
             open: (handlers) => weir.latest(this.channel, {
                 intervalMs,
+                ...this.filter && {filter: this.filter},
                 onChange: (values) => {
                     this.#changed = values;
                     this.batch({loading: false});
@@ -640,11 +645,18 @@ function useClient(weir, read, initial) {
 }
 
 /**
- * Returns the same object for as long as the filter's content is the same.
+ * Returns the same object for as long as the filter's content is the same. JSON
+ * alone would make some invalid filters look like valid ones, or throw.
  * @param {Filter | undefined} filter
  */
 function useFilter(filter) {
-    return useMemo(() => filter, [JSON.stringify(filter)]);
+    const key = JSON.stringify(filter, (_, value) => {
+        const type = Object.prototype.toString.call(value);
+
+        return /Object|Array/.test(type) ? value : type + String(value);
+    });
+
+    return useMemo(() => filter, [key]);
 }
 
 /** @type {typeof import('./react.js').useConnectionState} */
@@ -716,7 +728,9 @@ function useFollow(weir, channel, store, intervalMs) {
 
 /** @type {typeof import('./react.js').useLatest} */
 export function useLatest(weir, channel = null, options = {}) {
-    const store = useMemo(() => new LatestStore(channel), [weir, channel]);
+    const filter = useFilter(/** @type {{filter?: Filter}} */ (options).filter);
+    const store = useMemo(() => new LatestStore(channel, filter),
+        [weir, channel, filter]);
     const state = useConnectionState(weir);
     const snapshot = useSnapshot(store);
     const closed = useFollow(weir, channel, store, options.intervalMs);

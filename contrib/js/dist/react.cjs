@@ -414,10 +414,11 @@ class StreamStore extends Store {
 class LatestStore extends Store {
     #changed = null;
 
-    constructor(channel) {
+    constructor(channel, filter) {
         super({values: new Map(), loading: channel !== null, live: false,
             error: null, gap: null});
         this.channel = channel ?? '';
+        this.filter = filter;
     }
 
     update(change) {
@@ -439,6 +440,7 @@ class LatestStore extends Store {
         return keep(signal, {
             open: (handlers) => weir.latest(this.channel, {
                 intervalMs,
+                ...this.filter && {filter: this.filter},
                 onChange: (values) => {
                     this.#changed = values;
                     this.batch({loading: false});
@@ -468,7 +470,13 @@ function useClient(weir, read, initial) {
 }
 
 function useFilter(filter) {
-    return react.useMemo(() => filter, [JSON.stringify(filter)]);
+    const key = JSON.stringify(filter, (_, value) => {
+        const type = Object.prototype.toString.call(value);
+
+        return /Object|Array/.test(type) ? value : type + String(value);
+    });
+
+    return react.useMemo(() => filter, [key]);
 }
 
 function useConnectionState(weir) {
@@ -529,7 +537,9 @@ function useFollow(weir, channel, store, intervalMs) {
 }
 
 function useLatest(weir, channel = null, options = {}) {
-    const store = react.useMemo(() => new LatestStore(channel), [weir, channel]);
+    const filter = useFilter(/** @type {{filter?: Filter}} */ (options).filter);
+    const store = react.useMemo(() => new LatestStore(channel, filter),
+        [weir, channel, filter]);
     const state = useConnectionState(weir);
     const snapshot = useSnapshot(store);
     const closed = useFollow(weir, channel, store, options.intervalMs);

@@ -198,6 +198,27 @@ async function refuses(weir) {
     same(weir.state, 'closed');
 }
 
+async function reports(weir) {
+    const {render, useLatest, useSubscription} = await hooks();
+    const feed = render(
+        (filter) => useSubscription(weir, '/default/a', {filter}), {a: [1n]});
+    const values = render(() => useLatest(weir, '/v/b', {filter: EU}));
+    const error = (hook) => hook.value?.error?.message.match(
+        /can list only|must be an object|takes no filter/)[0] ?? null;
+
+    await becomes(() => error(values), 'takes no filter');
+    await becomes(() => error(feed), 'can list only');
+    for (const [filter, wanted] of [[{a: [null]}, null],
+        [{a: [undefined]}, 'can list only'], [{}, null],
+        [new Map(), 'must be an object'], [undefined, null],
+        [() => true, 'must be an object']]) {
+        feed.update(filter);
+        await becomes(() => [error(feed), feed.value.live], [wanted, !wanted]);
+    }
+    feed.unmount();
+    values.unmount();
+}
+
 module.exports = (tools) => {
     const {using, WebSocket} = tools;
     const cases = {};
@@ -222,5 +243,7 @@ module.exports = (tools) => {
     }
     return {...cases,
         'latest() and useLatest() take an interval': () => run(false, paces),
+        'a hook reports a wrong filter until it changes': () =>
+            run(false, reports),
         'a wrong filter or interval is a TypeError': () => run(false, refuses)};
 };
