@@ -11,6 +11,8 @@
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 
+#include <stdio.h>
+
 /* Open an object with its type and, when there is one, its id. */
 static inline __attribute__((always_inline)) void begin(struct buffer *out,
                                                         const char *type,
@@ -545,9 +547,10 @@ void answer_add_member(struct buffer *out, const char *name, struct bytes value)
 
 void answer_add_interval(struct buffer *out, uint64_t ms)
 {
-    check(bytes_ends_with(buffer_view(out), bytes_text("}")));
-    out->len--;
-    buffer_printf(out, ",\"intervalMs\":%llu}", (unsigned long long)ms);
+    char text[sizeof("18446744073709551615")];
+
+    (void)snprintf(text, sizeof(text), "%llu", (unsigned long long)ms);
+    answer_add_member(out, "intervalMs", bytes_text(text));
 }
 
 void answer_stream_presence(struct buffer *out, struct bytes presence)

@@ -176,7 +176,9 @@ static bool has_options(const struct subscription *s,
 {
     struct problem_words unused;
     AUTO_FREE struct filter *filter =
-        filter_new(o->filter, s->client->shard->options.seed, &unused);
+        o->filter.len > 0
+            ? filter_new(o->filter, s->client->shard->options.seed, &unused)
+            : NULL;
 
     return (!o->paced || o->interval_ms == subscription_asked_ms(s)) &&
            (filter == NULL ||
