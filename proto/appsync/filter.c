@@ -22,7 +22,7 @@
  * with a slot for every four bytes always has a free one. */
 #define BYTES_PER_SLOT 4
 
-/* A message shows no longer name. */
+/* An error message leaves out a member's name that is longer than this. */
 #define NAME_SHOWN_MAX 64
 
 /* The type enters the hash, so that "1" differs from 1. */
@@ -121,7 +121,7 @@ uint64_t filter_event_value(struct filter_event *e,
     return m->value;
 }
 
-/* These three read a condition in struct filter's `words`. */
+/* A `condition` points into struct filter's `words`. */
 
 static bool is_negated(const uint64_t *condition)
 {

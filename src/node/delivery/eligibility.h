@@ -4,7 +4,7 @@
  * steps:
  *
  * 1. eligibility_hides(): do the reader's own limits hide the event? If so, the
- *    event does not exist for that reader, and its loss is no gap.
+ *    reader does not get it. Unless a filter hides it, its loss is no gap.
  * 2. eligibility_state(): what has become of the event? It may be retained,
  *    expired or erased. This is the same for all readers who began together.
  * 3. eligibility_of(): what does that state mean for the reader? It gets the
