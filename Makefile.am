@@ -23,7 +23,7 @@ check_LIBRARIES =
 check_PROGRAMS =
 BUILT_SOURCES =
 CLEANFILES =
-EXTRA_DIST = README.md LAYERS LICENSE CONTRIBUTING.md ChangeLog \
+EXTRA_DIST = README.md LAYERS LICENSE CONTRIBUTING.md SECURITY.md ChangeLog \
 	autogen.sh demo .clang-format .editorconfig .gitignore package.json \
 	contrib doc \
 	base/README proto/README storage/README cluster/README src/node/README \
