@@ -149,6 +149,9 @@ BUILT_SOURCES += $(PROTO_GENERATED)
 CLEANFILES += $(PROTO_GENERATED)
 EXTRA_DIST += $(PROTO_FILES)
 
+# BUILT_SOURCES takes effect only for `all`, `check` and `install`.
+$(libproto_a_OBJECTS): $(PROTO_GENERATED)
+
 %D%/%.pb-c.c %D%/%.pb-c.h: %D%/%.proto
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(PROTOC_C) \
 	  --proto_path=$(srcdir) --c_out=$(builddir) $<

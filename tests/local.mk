@@ -438,6 +438,7 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_ws_stream
 
 LINT_TESTS = \
+	%D%/lint/build_order.test \
 	%D%/lint/ci.test \
 	%D%/lint/circles.test \
 	%D%/lint/cleanup.test \
@@ -522,6 +523,11 @@ PROGRAMS_FOR_TESTS = $(filter-out %.test,$(TESTS)) $(if $(shell cd $(srcdir) && 
 	grep -lE 'tests/bench|kafka_mock' /dev/null \
 	$(filter %D%/e2e/%,$(TESTS))),$(BENCH_TARGETS))
 
+# These tests include a header that protoc-c generates.
+%D%/unit/test_peer.$(OBJEXT) %D%/unit/test_peer_events.$(OBJEXT) \
+	%D%/fuzz/fuzz_peer.$(OBJEXT) %D%/bench/bench_link.$(OBJEXT): \
+	$(PROTO_GENERATED)
+
 # Optimizing a unit test takes longer than running it.
 %D%/unit/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
 
@@ -562,7 +568,7 @@ CASE =
 one = $(foreach t,$(T),$(or \
 	$(filter %/test_$(t) %/$(t),$(check_PROGRAMS)),$(t)))
 .PHONY: unit
-unit: $(BUILT_SOURCES)
+unit:
 	@test -n '$(T)' || { echo 'usage: make unit T=NAME' >&2; exit 2; }
 	@$(MAKE) $(AM_MAKEFLAGS) -s $(one)
 	@$(AM_TESTS_ENVIRONMENT) for test in $(one); do \
