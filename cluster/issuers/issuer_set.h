@@ -7,7 +7,12 @@
  * counts the higher holds. So only who knows of a withdrawal can take it back:
  * an old configuration on an empty disk cannot, nor can an old copy of a disk.
  *
- * Plain memory; zeroed: empty. */
+ * Plain memory; zeroed: empty.
+ *
+ * Rare exceptions to the guarantees (doc/reference/edge-cases.md):
+ *
+ * - Restoring another node's backup can withdraw an issuer, if only that node's
+ *   configuration file named it. List the same issuers on every node. */
 #ifndef CLUSTER_ISSUERS_ISSUER_SET_H
 #define CLUSTER_ISSUERS_ISSUER_SET_H
 

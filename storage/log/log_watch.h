@@ -7,7 +7,12 @@
  * owner has no effect, and an overlay has already copied them up. The directory
  * is not compared, because an overlay may renumber it. It is the node's own
  * while it has that data.mdb. The node can write its other files again, or
- * needs them only to start. */
+ * needs them only to start.
+ *
+ * The check runs about once a second. If only the journal was deleted or
+ * replaced, the node saves its events in data.mdb before it exits, and starts
+ * again without a loss. It writes a deleted or replaced `registry` again from
+ * memory. */
 #ifndef STORAGE_LOG_LOG_WATCH_H
 #define STORAGE_LOG_LOG_WATCH_H
 

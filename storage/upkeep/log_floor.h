@@ -12,7 +12,26 @@
  * same place.
  *
  * A node whose clock is ahead dates a floor in the future. Until that time, the
- * floor expires only what its age limit would expire by this node's clock. */
+ * floor expires only what its age limit would expire by this node's clock.
+ *
+ * Rare exceptions to the guarantees (doc/reference/edge-cases.md):
+ *
+ * - After a window is shortened, a node with a stalled disk can serve the
+ *   earlier window until the problem disk_stalled ends.
+ * - An expired event can return when its window is lengthened, if a node is
+ *   away during the change, or if another node edits the namespace at that
+ *   moment. Reloading the same change on all nodes is safe.
+ * - If an event reaches a node after a newer event of its namespace, that node
+ *   expires it only when the newer one expires. If the window is lengthened
+ *   before then, the older event can return.
+ * - A node that first reads a source after the window was lengthened can serve
+ *   expired records, if they have no time, or if it gets them after a newer
+ *   record of another partition.
+ * - A node that joins or was away can serve a source's expired events until
+ *   their `time` is older than `age_max`. A `time` does not count if it is over
+ *   a minute ahead when the node gets the event.
+ * - If a window is lengthened on a node whose clock is ahead, it grows only
+ *   when the other clocks reach that time. */
 #ifndef STORAGE_UPKEEP_LOG_FLOOR_H
 #define STORAGE_UPKEEP_LOG_FLOOR_H
 

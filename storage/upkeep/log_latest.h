@@ -16,7 +16,25 @@
  * a reader that lacks it must start again.
  *
  * The sweep also packs the base, whose values then take two to three times
- * their bytes. An origin with values in the base cannot be forgotten. */
+ * their bytes. An origin with values in the base cannot be forgotten.
+ *
+ * Rare exceptions to the guarantees (doc/reference/edge-cases.md):
+ *
+ * - A value is lost if every copy of it is damaged. The channel's readers can
+ *   then differ until its next write.
+ * - A removed value can return with a node that was forgotten, or that had
+ *   never joined. If that node brings a write that no other node had, the nodes
+ *   can disagree until the next write. Start such a node empty.
+ * - A restored node can keep a removed value if its peers have lost values too,
+ *   or if every node that knew of the removal is lost. Remove the value again.
+ * - A value that reaches a node late can outlive `age_max` there, by less than
+ *   `age_max`. A reader that then moves to another node can keep the value.
+ * - After `keep` changes to latest, a node can lack a value until the next
+ *   write, if concurrent writes had already pushed that event out of a small
+ *   window.
+ * - The log must remember each node that wrote a current value. Values from
+ *   about 100 replaced nodes therefore break paging and shorten retention.
+ *   Write old values again before that many nodes have been replaced. */
 #ifndef STORAGE_UPKEEP_LOG_LATEST_H
 #define STORAGE_UPKEEP_LOG_LATEST_H
 

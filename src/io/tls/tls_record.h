@@ -7,7 +7,12 @@
  * the handshake, the encryption and the derivation of keys; this module frames
  * records and handles alerts and key updates.
  *
- * Private to src/io/tls. */
+ * Private to src/io/tls.
+ *
+ * At startup and at each reload, the node tests this module with each enabled
+ * cipher suite against the loaded OpenSSL. If that fails, OpenSSL frames the
+ * records, as it always does for TLS 1.2, CCM and the maximum fragment length
+ * extension. RecordPadding in openssl.cnf applies only to the handshake. */
 #ifndef IO_TLS_TLS_RECORD_H
 #define IO_TLS_TLS_RECORD_H
 

@@ -5,7 +5,11 @@
  *   "revoked/" and a grant's name, in hex   u64 end_ms, blob id
  *
  * Each shard has the names in a table of its own, and applies each change of
- * the registry to it. */
+ * the registry to it.
+ *
+ * A revocation takes about 200 bytes on every node, and 100 more for each
+ * shard. At the default `limits.revocations_max` a start takes about 5 s
+ * longer, and that time grows with the square of the number. */
 #ifndef NODE_AUTH_REVOCATION_H
 #define NODE_AUTH_REVOCATION_H
 

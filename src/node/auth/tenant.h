@@ -4,7 +4,12 @@
  *
  * A tenant's name comes from a token that is not verified yet, and goes into a
  * URL. So its alphabet cannot leave a path segment, and only listed names may
- * be part of a host. */
+ * be part of a host.
+ *
+ * A name has at most 100 letters, digits, ".", "_" and "-", and starts with a
+ * letter or digit. With "*", a discovered jwks_uri must be on the issuer's
+ * host. If a shared key's `issuer` names one tenant, as with some of Entra's
+ * keys, it verifies only that tenant's tokens. */
 #ifndef NODE_AUTH_TENANT_H
 #define NODE_AUTH_TENANT_H
 

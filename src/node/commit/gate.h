@@ -6,7 +6,12 @@
  * during a round start their own instead of waiting for its end. None passes
  * while too few peers respond, because the others may acknowledge events then.
  *
- * One gate serves one number of copies. Pure. Belongs to the log thread. */
+ * One gate serves one number of copies. Pure. Belongs to the log thread.
+ *
+ * Rare exceptions to the guarantees (doc/reference/edge-cases.md):
+ *
+ * - Two publishes can swap if `copies` changes between them, or if the first
+ *   has expired or is damaged on some node. */
 #ifndef NODE_COMMIT_GATE_H
 #define NODE_COMMIT_GATE_H
 

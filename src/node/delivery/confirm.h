@@ -9,7 +9,10 @@
  * gaps, duplicates and skipped values.
  *
  * At any limit an event stays unconfirmed, and confirmations_dropped counts it.
- */
+ *
+ * Each shard holds about 260,000 confirmations, each for a little longer than
+ * the sink's delay. A stopping node hands its confirmations to its peers, which
+ * need room for them too. */
 #ifndef NODE_DELIVERY_CONFIRM_H
 #define NODE_DELIVERY_CONFIRM_H
 

@@ -24,7 +24,20 @@
  * partition, or may have a record in another epoch. So it covers an engine's
  * events by their time, like those of a node that did not respond. Its bounds
  * add the events that are dated a little later, and its names have no epochs.
- */
+ *
+ * A node whose clock is behind an erasure's time dates its next events of that
+ * channel just after that time.
+ *
+ * Rare exceptions to the guarantees (doc/reference/edge-cases.md):
+ *
+ * - A node that did not respond applies the erasure by its own clock. It erases
+ *   the events that it accepted up to the erasure's time, but none that it
+ *   accepted after it received the erasure. If the clocks differ, it erases too
+ *   many or too few.
+ * - A source that reads its topic again recognizes erased records by offset and
+ *   timestamp. So a record of a recreated topic is taken for an erased one if
+ *   it has the same channel and offset, and a timestamp no later than the
+ *   erasure or the former records. */
 #ifndef NODE_ERASURE_ERASURE_H
 #define NODE_ERASURE_ERASURE_H
 

@@ -8,7 +8,13 @@
  *
  * An item is u64 ID and the entry's value. Its time is that of the newest event
  * of a node that it can cover. Its terms are those of its rows in an
- * erasure_table. An engine's record can have any date, so each is looked up. */
+ * erasure_table. An engine's record can have any date, so each is looked up.
+ *
+ * An erasure takes about 400 bytes in the file, plus up to 16 for each
+ * partition of a source. None expires while the file holds less than 16 MB, or
+ * up to 64 MB in a cluster that has had a source. While the node cannot write
+ * its files, it holds 16 MB of erasures in memory. After that only admins can
+ * erase, and they get 409 at 48 MB. */
 #ifndef NODE_ERASURE_ERASURE_ARCHIVE_H
 #define NODE_ERASURE_ERASURE_ARCHIVE_H
 

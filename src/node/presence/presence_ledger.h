@@ -4,7 +4,13 @@
  *
  * Every node keeps a ledger, so any of them can take over the reporting. An
  * event changes the ledger only once it is stored, so whatever fails to be
- * stored is planned again. */
+ * stored is planned again.
+ *
+ * Rare exceptions to the guarantees (doc/reference/edge-cases.md):
+ *
+ * - After a restart of all nodes, a member's `left` can be missing if its
+ *   `joined` has left the window of the namespace `weir`. A receiver should
+ *   read the member list again after such a restart. */
 #ifndef NODE_PRESENCE_PRESENCE_LEDGER_H
 #define NODE_PRESENCE_PRESENCE_LEDGER_H
 

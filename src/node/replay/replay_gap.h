@@ -15,7 +15,21 @@
  * a wildcard also reads the records of other channels.
  *
  * Without history, a slow subscriber with cursors gets a gap and continues
- * live. One without cursors gets the events late, while the log has them. */
+ * live. One without cursors gets the events late, while the log has them.
+ *
+ * Rare exceptions to the guarantees (doc/reference/edge-cases.md):
+ *
+ * - When very many channels have lost events, the gap goes to their whole
+ *   namespace.
+ * - In a full log, a wildcard reader can get one gap too many.
+ * - If events were deleted shortly before a stream began, a new node can report
+ *   that the stream's beginning is missing. So can any node after a fork
+ *   (doc/internals/replication.md). "Shortly" means within `abandon_after`, or
+ *   five minutes without that setting. For `complete` it means within
+ *   `age_max`.
+ * - A cursor can skip a source's events without a gap, if the source was added
+ *   and removed again after the cursor was made, or if a change of the source
+ *   was undone. */
 #ifndef NODE_REPLAY_REPLAY_GAP_H
 #define NODE_REPLAY_REPLAY_GAP_H
 

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The latest requests that this node has made for one sink, in memory.
  * Successes and failures are kept apart, so that a busy sink's successes do not
- * displace its failures. */
+ * displace its failures.
+ *
+ * It keeps the last 32 of each, or fewer if they had more than 4,096 events. */
 #ifndef NODE_SINK_SINK_ATTEMPTS_H
 #define NODE_SINK_SINK_ATTEMPTS_H
 

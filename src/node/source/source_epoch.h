@@ -22,7 +22,22 @@
  * the next epoch begins at the earlier one.
  *
  * Comparing records works with every engine. Debian 12's librdkafka exposes
- * neither leader epochs nor topic IDs. */
+ * neither leader epochs nor topic IDs.
+ *
+ * Rare exceptions to the guarantees (doc/reference/edge-cases.md):
+ *
+ * - A loss goes unnoticed if there is no record to compare, and readers then
+ *   miss the new records at the reused offsets. That can happen if the node
+ *   that read the lost records loses its disk before a peer has compared them,
+ *   or if a cursor names a record that its cell does not have.
+ * - Without a control topic, a cell that had read none of the lost records does
+ *   not learn of the loss. It reports a gap only to readers with a cursor from
+ *   another cell. A cell that knows of the loss reports a gap to each reader
+ *   that comes from such a cell.
+ * - Compaction can look like a loss, and readers then get a gap and repeated
+ *   events. That happens if it removes the last record that a node has read,
+ *   the earlier records have left that node's log, and one of them has a later
+ *   time than the removed one. */
 #ifndef NODE_SOURCE_SOURCE_EPOCH_H
 #define NODE_SOURCE_SOURCE_EPOCH_H
 
