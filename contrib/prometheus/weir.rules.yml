@@ -3,9 +3,13 @@
 # are being refused or soon will be. A `warning` can wait until working hours.
 #
 # With a scrape and evaluation interval of up to 15 seconds, one alert names a
-# fault's cause within a minute. A rule that mentions ALERTS stays quiet while
-# an earlier one names the cause, so the order matters. The subqueries count the
-# seconds of a state that can come and go, whatever the interval is.
+# fault's cause within a minute. At Prometheus's default of a minute, every
+# alert still fires, but later.
+#
+# A rule that mentions ALERTS stays quiet while an earlier one names the cause,
+# so the order matters. The subqueries count the seconds of a state that can
+# come and go, whatever the interval is. A rate needs two samples, so a range of
+# 3m works at an interval of a minute, even if one scrape fails.
 groups:
   - name: weir
     rules:
@@ -85,8 +89,8 @@ groups:
 
       - alert: WeirPublishesRefused
         expr: >-
-          rate(weir_publishes_refused_total[1m])
-          > 0.01 * rate(weir_publishes_total[1m])
+          rate(weir_publishes_refused_total[3m])
+          > 0.01 * rate(weir_publishes_total[3m])
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -104,10 +108,12 @@ groups:
           description: >-
             The node refuses publishes. Correct its clock and enable NTP.
 
+      # irate() compares the last two scrapes, even if 45s holds only one.
       - alert: WeirLogFailed
         expr: >-
           weir_log_write_failing == 1
           or increase(weir_log_failures_total[45s]) > 0
+          or irate(weir_log_failures_total[3m]) > 0
           or weir_disk_free_bytes < 2^20 and weir_disk_size_bytes > 0
         labels: {severity: critical}
         annotations:
@@ -232,7 +238,7 @@ groups:
 
       - alert: WeirPublishesSlow
         expr: >-
-          histogram_quantile(0.99, rate(weir_publish_seconds_bucket[1m])) > 1
+          histogram_quantile(0.99, rate(weir_publish_seconds_bucket[3m])) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -286,8 +292,8 @@ groups:
         expr: >-
           count by (job, namespace) (
             count_over_time((weir_source_up == 0)[45s:1s]) > 16
-            unless on (job, instance) max_over_time(
-              ALERTS{alertname="WeirOutOfDescriptors",alertstate="firing"}[1m]))
+            unless on (job, instance) max_over_time(ALERTS{
+              alertname="WeirOutOfDescriptors",alertstate="firing"}[90s]))
         labels: {severity: warning}
         annotations:
           summary: >-
