@@ -323,6 +323,7 @@ static int serve(struct serve *s, struct why *why)
         options_value(o->command_line, "config"), &o->settings, &server, why);
 
     settings_doubts_tell(&o->settings, o->is_dev, log_doubt);
+    settings_doubts_cluster(&o->settings, log_doubt);
     plane_init(&s->plane,
                (struct plane_source){&o->settings, &server.declared});
     server.options.loop.shard.development = o->is_dev;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* --check reads everything that a start would read, makes nothing, and asks
- * nobody: names of hosts need not be known where a file is checked. */
+/* --check reads everything that a start would read, and makes nothing. Names of
+ * hosts need not be known where a file is checked. */
 #include "src/cli/command/serve_options.h"
 
 #include "base/check.h"
@@ -392,6 +392,7 @@ static int read_config(const struct options *o, struct settings *s)
     }
     settings_doubts_tell(s, false, say_doubt);
     settings_doubts_check(s, say_doubt);
+    settings_doubts_cluster(s, say_doubt);
     say_users_to_fill(settings_doubts_users_to_fill(s));
     plane_check((struct plane_source){s, &said}, &warnings);
     for (size_t i = 0; i < warnings.count; i++) {

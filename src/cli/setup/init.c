@@ -6,9 +6,13 @@
 #include "src/cli/args/commands.h"
 
 #include "base/cleanup.h"
+#include "proto/appsync/url.h"
+#include "proto/proxy/ip.h"
 #include "src/cli/args/options.h"
+#include "src/cli/args/say.h"
 #include "src/cli/setup/key_file.h"
 #include "src/config/load/settings_doubts.h"
+#include "src/io/cluster/cluster_address.h"
 #include "src/io/os/file.h"
 #include "src/io/os/issuer.h"
 
@@ -25,7 +29,9 @@ static int run(const struct options *o);
 static const struct options_entry entries[] = {
     {"jwt", "ISSUER", "Accept users' JWTs, signed with jwt.secret.", false},
     {"origin", "ORIGIN", "Allow only pages from these origins.", true},
-    {"node", "HOST", "A node of the cluster; name this one first.", true},
+    {"node", "HOST", "A node of the cluster, including this one.", true},
+    {"proxy", "ADDRESS", "Trust the proxy at this address or network.", true},
+    {"url", "URL", "The cluster's public URL, for use with --node.", false},
 };
 
 const struct command init_command = {
@@ -125,12 +131,68 @@ static int make_secret(const char *dir, struct why *why)
                : file_create(path, 0600, bytes_text(hex), why);
 }
 
+/* All values of the option `name`, if it is given, as a list after `start`. */
+static void print_list(const struct options *o,
+                       const char *name,
+                       const char *start,
+                       struct buffer *text)
+{
+    const char *port = strcmp(name, "node") == 0 ? ":7946" : "";
+    const char *value;
+
+    for (size_t i = 0; (value = options_value_at(o, name, i)); i++) {
+        buffer_printf(text, "%s\"%s%s\"", i == 0 ? start : ", ", value, port);
+    }
+    buffer_text(text, options_has(o, name) ? "]\n" : "");
+}
+
+/* The first node that is this machine, or else the first of all. Debian maps a
+ * machine's own name to 127.0.1.1, which no peer can reach. For such a name,
+ * `ret_route` gets this machine's address on the route to a peer. */
+static const char *find_own(const struct options *o,
+                            struct gossip_address *ret_route)
+{
+    char bare[ADDRESS_HOST_BYTES_MAX + 1];
+    const char *own = NULL;
+    const char *host;
+    bool hidden = false;
+    struct ip ip;
+
+    for (size_t i = 0; (host = options_value_at(o, "node", i)); i++) {
+        struct cluster_place place = cluster_address_locate(
+            sscanf(host, "[%255[^]]", bare) == 1 ? bare : host, true);
+
+        if (place.local && own == NULL) {
+            own = host;
+            hidden =
+                place.loopback && !ip_parse_authority(bytes_text(host), &ip);
+        } else if (!place.local && place.source.port != 0) {
+            *ret_route = place.source;
+        }
+    }
+    ret_route->port = hidden && ret_route->port != 0 ? 7946 : 0;
+    host = own != NULL ? own : options_value(o, "node");
+    say_line("weir init",
+             own != NULL ? "this machine is the node %s"
+                         : "warning: no --node is an address of this machine, "
+                           "so the files are for %s",
+             host);
+    return host;
+}
+
 /* The node runs as a service, and serves clients only over TLS. Its address
- * limit has room for 500 users with all of their connections. */
+ * limit has room for 500 users with all of their connections, and does not
+ * apply to a trusted proxy. */
 static void print_cluster(const struct options *o, struct buffer *text)
 {
-    const char *host = options_value(o, "node");
+    struct gossip_address route = {.port = 0};
+    const char *host = find_own(o, &route);
+    char listen[ADDRESS_TEXT_BYTES_MAX];
 
+    (void)snprintf(listen, sizeof(listen), "%s:7946", host);
+    if (route.port != 0) {
+        cluster_address_print(&route, listen);
+    }
     buffer_printf(text,
                   "search_working_directory = false\n"
                   "data_dir = \"/var/lib/weir\"\n"
@@ -139,15 +201,17 @@ static void print_cluster(const struct options *o, struct buffer *text)
                   "limits.address_connections_max = 10000\n\n"
                   "tls.listen = \"%s:8443\"\n"
                   "tls { certificate = cert.pem; key = key.pem }\n\n"
-                  "cluster.listen = \"%s:7946\"\n"
-                  "cluster.secret_file = secret\n"
-                  "cluster.join = [",
-                  host,
-                  host);
-    for (size_t i = 0; (host = options_value_at(o, "node", i)); i++) {
-        buffer_printf(text, "%s\"%s:7946\"", i == 0 ? "" : ", ", host);
+                  "cluster.listen = \"%s\"\n"
+                  "cluster.secret_file = secret\n",
+                  route.port == 0    ? host
+                  : listen[0] == '[' ? "[::]"
+                                     : "0.0.0.0",
+                  listen);
+    print_list(o, "node", "cluster.join = [", text);
+    print_list(o, "url", "cluster.urls = [", text);
+    if (route.port != 0 && !options_has(o, "url")) {
+        buffer_printf(text, "cluster.urls = [\"https://%s:8443\"]\n", host);
     }
-    buffer_text(text, "]\n");
 }
 
 static int make_config(const struct options *o,
@@ -155,7 +219,6 @@ static int make_config(const struct options *o,
                        struct why *why)
 {
     CLEANUP(buffer_done) struct buffer text = {.cap = SIZE_MAX / 4};
-    const char *origin;
     AUTO_FREE char *value = escape_variables(dir);
     char path[FILE_PATH_BYTES_MAX];
     int rc = file_join(dir, "weir.conf", path, why);
@@ -188,11 +251,8 @@ static int make_config(const struct options *o,
                   "}\n",
                   dir,
                   value);
-    for (size_t i = 0; (origin = options_value_at(o, "origin", i)); i++) {
-        buffer_text(&text, i == 0 ? "\ncors.allowed_origins = [" : ", ");
-        buffer_printf(&text, "\"%s\"", origin);
-    }
-    buffer_text(&text, options_has(o, "origin") ? "]\n" : "");
+    print_list(o, "origin", "\ncors.allowed_origins = [", &text);
+    print_list(o, "proxy", "\nproxies.trusted = [", &text);
     if (rc == 0 && options_has(o, "jwt")) {
         buffer_printf(&text,
                       "\nauth {\n"
@@ -215,6 +275,31 @@ static int make_config(const struct options *o,
                    : why_wrap(why, rc, "only the issuer and keys are set up");
 }
 
+/* NULL: the option's value is valid. */
+static const char *find_fault(const char *name,
+                              const char *value,
+                              struct why *why)
+{
+    struct ip_network network;
+    struct url url;
+
+    if (!text_is_word(bytes_text(value), "-._~:/@[]*")) {
+        return "expected letters, digits or -._~:/@[]*";
+    }
+    if (strcmp(name, "node") == 0 && strchr(value, ':') != NULL &&
+        !bytes_ends_with(bytes_text(value), bytes_text("]"))) {
+        return "expected a host without a port, or [IPv6]";
+    }
+    if (strcmp(name, "proxy") == 0 &&
+        !ip_network_parse(bytes_text(value), &network)) {
+        return "expected an IP address, or a network such as 10.0.0.0/8";
+    }
+    if (strcmp(name, "url") == 0 && url_parse(value, &url, why) != 0) {
+        return why->text;
+    }
+    return strcmp(name, "origin") == 0 ? settings_doubts_origin(value) : NULL;
+}
+
 static int run(const struct options *o)
 {
     char dir[FILE_PATH_BYTES_MAX];
@@ -225,19 +310,14 @@ static int run(const struct options *o)
 
     for (size_t i = 0; i < o->given_count; i++) {
         const char *name = o->given[i].entry->name;
-        const char *value = o->given[i].value;
-        const char *fault =
-            strcmp(name, "origin") == 0 ? settings_doubts_origin(value) : NULL;
+        const char *fault = find_fault(name, o->given[i].value, &why);
 
-        if (!text_is_word(bytes_text(value), "-._~:/@[]*")) {
-            fault = "expected letters, digits or -._~:/@[]*";
-        } else if (strcmp(name, "node") == 0 && strchr(value, ':') != NULL &&
-                   !bytes_ends_with(bytes_text(value), bytes_text("]"))) {
-            fault = "expected a host without a port, or [IPv6]";
-        }
         if (fault != NULL) {
             return options_complain(o->command, "--%s: %s", name, fault);
         }
+    }
+    if (options_has(o, "url") && !options_has(o, "node")) {
+        return options_complain(o->command, "--url needs --node");
     }
     rc = find(o->operands[0], dir, &why);
     rc = rc != 0 ? rc : file_join(dir, "issuer", issuer, &why);

@@ -14,6 +14,7 @@
 #include "src/config/load/load_engines.h"
 #include "src/config/settings/settings_rows.h"
 #include "src/config/settings/settings_table.h"
+#include "src/io/cluster/cluster_address.h"
 #include "src/io/os/file.h"
 #include "src/io/os/machine.h"
 #include "src/node/auth/permissions.h"
@@ -420,6 +421,46 @@ void settings_doubts_check(const struct settings *s, doubt_teller *tell)
                  "limit; add, for example, user_limit { events = "
                  "100; bytes = 1M; period = 10s; bytes_per_day = 20M }",
                  name);
+        }
+    }
+}
+
+/* The names of peers are looked up only if this node is on loopback, so that a
+ * slow resolver does not delay the start of a working node. A socket on ::
+ * reaches both families. */
+void settings_doubts_cluster(const struct settings *s, doubt_teller *tell)
+{
+    const char *host = s->cluster.listen.host;
+    struct cluster_place own = cluster_address_locate(host, true);
+    bool hidden =
+        own.loopback ||
+        cluster_address_locate(s->cluster.advertise.host, true).loopback;
+    struct address seed;
+
+    if (own.family != AF_UNSPEC && !own.local) {
+        warn(tell,
+             "cluster.listen",
+             "this machine does not have the address %s",
+             host);
+    }
+    for (size_t i = 0; own.local && i < s->cluster_join.count; i++) {
+        const char *text = s->cluster_join.items[i];
+        struct cluster_place peer = cluster_address_locate(
+            address_parse(bytes_text(text), &seed, NULL) == 0 ? seed.host : "",
+            hidden);
+
+        if (peer.family != AF_UNSPEC && hidden && !peer.local) {
+            warn(tell,
+                 own.loopback ? "cluster.listen" : "cluster.advertise",
+                 "%s cannot reach this node on loopback; use the machine's "
+                 "network address, or correct its name in /etc/hosts",
+                 text);
+        } else if (peer.family != AF_UNSPEC && peer.family != own.family &&
+                   strcmp(host, "::") != 0) {
+            warn(tell,
+                 "cluster.join",
+                 "%s and cluster.listen mix IPv4 and IPv6",
+                 text);
         }
     }
 }

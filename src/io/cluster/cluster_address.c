@@ -3,6 +3,7 @@
 #include "src/io/cluster/cluster_address.h"
 
 #include "base/rc.h"
+#include "proto/proxy/ip.h"
 #include "src/io/os/logger.h"
 
 #include <arpa/inet.h>
@@ -11,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
 
@@ -158,4 +160,33 @@ int cluster_address_check(const struct address *listen,
     int rc = find(listen, advertise, AI_NUMERICHOST, &address, why);
 
     return rc == RC_NOT_FOUND ? 0 : rc;
+}
+
+/* Connecting a UDP socket only chooses a route. It fails from an IPv4 address
+ * that the socket could bind merely because of ip_nonlocal_bind. */
+struct cluster_place cluster_address_locate(const char *host, bool look_up)
+{
+    const struct addrinfo hints = {.ai_flags = look_up ? 0 : AI_NUMERICHOST};
+    struct cluster_place ret = {.family = AF_UNSPEC};
+    struct sockaddr_storage from = {0};
+    socklen_t len = sizeof(from);
+    struct addrinfo *at;
+
+    if (host[0] != '\0' && getaddrinfo(host, NULL, &hints, &at) == 0) {
+        int fd = socket(at->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        struct gossip_address to = cluster_address_of(at->ai_addr);
+        struct ip ip = ip_of(bytes_of(to.ip, sizeof(to.ip)));
+        bool bound = bind(fd, at->ai_addr, at->ai_addrlen) == 0;
+
+        if (connect(fd, at->ai_addr, at->ai_addrlen) == 0) {
+            (void)getsockname(fd, (struct sockaddr *)&from, &len);
+        }
+        ret.family = at->ai_family;
+        ret.loopback = ip_is_loopback(&ip);
+        ret.source = cluster_address_of((struct sockaddr *)&from);
+        ret.local = bound && (ret.source.port != 0 || is_wildcard(&to));
+        close(fd);
+        freeaddrinfo(at);
+    }
+    return ret;
 }

@@ -38,6 +38,18 @@ int cluster_address_check(const struct address *listen,
                           const struct address *advertise,
                           struct why *why);
 
+/* How a host's first address relates to this machine. */
+struct cluster_place {
+    int family; /* AF_UNSPEC: the host is not known */
+    bool local; /* this machine has the address, or it is a wildcard */
+    bool loopback;
+    struct gossip_address source; /* of packets to it; port 0: no route */
+};
+
+/* Sends nothing to the host. Without `look_up`, only an IP address is known;
+ * with it, the call can block on the resolver. */
+struct cluster_place cluster_address_locate(const char *host, bool look_up);
+
 /* "192.0.2.1:7946", "[2001:db8::1]:7946" */
 void cluster_address_print(const struct gossip_address *address,
                            char ret[CLUSTER_ADDRESS_TEXT_BYTES]);
