@@ -5,7 +5,13 @@
  *
  * The directory belongs here if a peer knows any node that it knows, as a
  * member or as an origin. It may also join a peer that has never had an event.
- * A peer's origins are in its HELLO, which the node reads over a trial link. */
+ * A peer's origins are in its HELLO, which the node reads over a trial link.
+ *
+ * Nodes can start apart and link later, so a cluster has no ID besides its
+ * secret. A data directory records a key that is derived from the secret. The
+ * quarantine begins if that key differs, or if it is missing and no listed
+ * member has the node's address. A node that does not belong exits, but a
+ * former single node does so only if it has taken a member's address. */
 #include "base/event/event.h"
 #include "cluster/hub/hub_state.h"
 

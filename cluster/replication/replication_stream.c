@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The stream to one peer: one walk over the log's places for all the origins
  * that it wants. Partitions have a second walk and at most half of the link, so
- * that a backlog from an engine does not delay the events of nodes. */
+ * that a backlog from an engine does not delay the events of nodes.
+ *
+ * The sender puts a stand-in into each hole between the values that trimming
+ * has passed. It names the namespaces that may have had events there, and ends
+ * at the last deleted event of any of them, so that other readers get no gap.
+ * The sender splits the stand-ins of a full log at the same points. */
 #include "cluster/replication/replication_state.h"
 
 #include "base/larger.h"

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A bucket's digest is the sum of its entries' hashes, which registry_table
- * updates with each change. A comparison therefore reads no values. */
+ * updates with each change. A comparison therefore reads no values.
+ *
+ * The question and its response are the frames COMPARE and COMPARED. A node
+ * asks twice a second while it has unverified entries, so a change passes a
+ * missing link or a dead author in about half a second for each hop. */
 #include "cluster/shared/registry_feed.h"
 
 #include "base/alloc.h"

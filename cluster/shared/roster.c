@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Own seats stand in the order of their numbers, and each link is somewhere in
  * that list. A seat that is left behind a link is noted for it, and such notes
- * go first: so they are never more than the seats that there were at once. */
+ * go first: so they are never more than the seats that there were at once.
+ *
+ * A node numbers its seats upward from a random start. When a link opens, each
+ * node names the last seat that it has received. The peer confirms its
+ * remaining seats up to that one with bitmaps, and sends only the later ones in
+ * full. The node then drops the seats that were not confirmed. */
 #include "cluster/shared/roster.h"
 
 #include "base/alloc.h"

@@ -1,6 +1,37 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The record of losses in `meta`; doc/internals/log-format.md has the keys.
- * Only the log thread changes the table, and so saves it without the lock. */
+/* Stores the record of losses in `meta` (doc/internals/log-format.md). Only the
+ * log thread changes the table, and so saves it without the lock. The keys are:
+ *
+ * - `removed`, in 8-byte numbers: the value of `place`, a hash seed, the number
+ *   of slots, and the next slot to reuse. Then for each origin: its ID, its low
+ *   water, and the highest sequence that went missing without its channel being
+ *   known. A partition also has the times of that loss and of the one before.
+ * - `removed/N`: up to 500 slots of 8 bytes, from slot number 500 N on. The
+ *   upper 61 bits are a hash of a channel, and bit 0 says that its last lost
+ *   event ended a stream.
+ * - `gone`, in 8-byte numbers: a hash seed, then the number of rows and the
+ *   next row to write, for `gone/s` and for `gone/c`. Then for each origin: its
+ *   ID, the sequence up to which the rows are complete, and the highest
+ *   sequence that they do not describe. Last comes a zero if `gone/r` is
+ *   current.
+ * - `gone/s/N`: up to 126 rows. Each has a hash of a namespace and an origin,
+ *   its last lost sequence, the origin, and the sequence up to which its
+ *   channels are unknown.
+ * - `gone/c/N`: up to 168 rows. Each has a hash of a channel or prefix and an
+ *   origin, its last lost sequence, and the hash of its namespace.
+ * - `gone/r/N`: for each row of `gone/s/N`, the last lost sequence that may
+ *   have removed a value.
+ *
+ * `removed` has a slot for each channel that has lost some of its events, and
+ * for about 65,000 channels that have lost all. Its low water includes skipped
+ * events unless they are in `breaks`, so that a restart does not take them for
+ * part of a damaged record.
+ *
+ * The value of each `gone` key ends with an 8-byte checksum. These keys are
+ * valid only while `vector` ends with a second pair for its first origin, with
+ * sequence 0. A release that does not maintain them drops that pair. A release
+ * that does not maintain `gone/r` drops the last zero of `gone`, and each event
+ * that was lost until then counts as a possible removal. */
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/hash.h"

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the topic into the registry, and writes what the topic lacks. */
+/* Reads the topic into the registry, and writes what the topic lacks.
+ *
+ * A starting node waits for this reading before it opens its ports. It stops
+ * waiting after five seconds without progress, or 30 seconds without a new
+ * erasure. */
 #include "src/node/cell/cell_topic.h"
 
 #include "base/alloc.h"
