@@ -102,7 +102,7 @@ exampledir = $(docdir)/examples
 example_DATA = contrib/weir.conf.sample contrib/grafana/weir-dashboard.json \
 	contrib/prometheus/prometheus.yml contrib/prometheus/weir.rules.yml \
 	contrib/proxies/Caddyfile contrib/proxies/haproxy.cfg \
-	contrib/proxies/nginx.conf
+	contrib/proxies/nginx.conf contrib/proxies/traefik.yml
 
 install-data-local:
 	$(srcdir)/contrib/manual install '$(DESTDIR)$(docdir)'

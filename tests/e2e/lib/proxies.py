@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the samples of contrib/proxies in front of a cluster."""
+"""Runs the samples of contrib/proxies in front of a cluster. Its nodes serve
+plain HTTP, so each sample is changed as its comment says for such nodes."""
 import functools
 import os
-import pathlib
 import re
+import shutil
 import ssl
 import subprocess
 
 from lib import tap
 from lib.client import Client
+from lib.document import TOP
 from lib.http import Http
 from lib.node import directory
 from lib.ports import free_port
@@ -16,8 +18,14 @@ from lib.stream import Closed
 from lib.tap import equal, true, until
 from lib.timeouts import RESPONSE_S
 
-EXAMPLES = pathlib.Path(__file__).resolve().parents[3] / "contrib/proxies"
-SEARCH = os.environ.get("PATH", "") + ":/usr/sbin:/sbin"
+EXAMPLES = TOP / "contrib/proxies"
+SEARCH = f"{TOP}/b/tools:{os.environ.get('PATH', '')}:/usr/sbin:/sbin"
+NODE_TLS = re.compile(
+    r" ssl verify .*|^\s*(proxy_ssl_|tls_trusted_ca_certs|rootCAs).*\n"
+    r"|(?<=http)s(?=://(weir|10\.))", re.MULTILINE)
+# These keep Traefik from calling its makers.
+TRAEFIK_OFFLINE = ["--global.checkNewVersion=false",
+                   "--global.sendAnonymousUsage=false"]
 
 
 @functools.cache
@@ -28,16 +36,16 @@ def app_port():
 
 def example(name, cluster, at, addresses):
     """The file's text, with other addresses: each is there."""
-    text = (EXAMPLES / name).read_text()
+    text = NODE_TLS.sub("", (EXAMPLES / name).read_text())
     addresses = {"127.0.0.1:8000": f"127.0.0.1:{app_port()}", **addresses,
                  "app.example.com": "app.localhost"}
     for number, member in enumerate(cluster, 1):
-        addresses[f"10.0.0.{number}:8080"] = f"{member.host}:{member.port}"
+        addresses[f"10.0.0.{number}:8443"] = f"{member.host}:{member.port}"
     for old, new in addresses.items():
         true(old in text, f"{name} has {old}")
         text = text.replace(old, new)
-    equal(re.findall(r"10\.0\.0\.\d|/etc/(?!nginx/conf|haproxy/)\S+",
-                     text), [], f"other addresses in {name}")
+    equal(re.findall(r"10\.0\.0\.\d|/etc/\S+", re.sub("#.*", "", text)), [],
+          f"other addresses in {name}")
     (at / name).write_text(text)
     return at / name
 
@@ -82,12 +90,37 @@ def caddy(cluster, at, port):
     """It makes its certificate by itself here as well, and says nothing of it
     to the system."""
     file = example("Caddyfile", cluster, at, {
-        "\nevents.example.com {": "\n{\nadmin off\nskip_install_trust\n"
-                                  "auto_https disable_redirects\n"
-                                  f"storage file_system {at}\n}}\n"
-                                  f"https://localhost:{port} {{",
+        "\n(weir_nodes) {": "\n{\nadmin off\nskip_install_trust\n"
+                            "auto_https disable_redirects\n"
+                            f"storage file_system {at}\n}}\n(weir_nodes) {{",
+        "\nevents.example.com {": f"\nhttps://localhost:{port} {{",
         "\napp.example.com {": f"\nhttps://app.example.com:{port} {{"})
     return ["run", "--adapter", "caddyfile", "--config", file]
+
+
+def traefik_options(file):
+    """The options that the comment in Traefik's sample lists."""
+    return [*TRAEFIK_OFFLINE, *re.findall(r"(?m)^# +(--.*)", file.read_text())]
+
+
+def traefik(cluster, at, port):
+    pem = str(certificate(cluster, at))
+    return traefik_options(example("traefik.yml", cluster, at, {
+        "/etc/traefik/weir.yml": str(at / "traefik.yml"),
+        "address=:443": f"address=127.0.0.1:{port}",
+        "/etc/ssl/app.example.com.pem": pem,
+        "/etc/ssl/private/app.example.com.key": pem,
+        "/etc/ssl/events.example.com.pem": pem,
+        "/etc/ssl/private/events.example.com.key": pem,
+        "Host(`events.example.com`)": "PathPrefix(`/`)"}))
+
+
+SAMPLES = nginx, haproxy, caddy, traefik
+
+
+def find(name):
+    """The path of a proxy's program, or None."""
+    return shutil.which(name, path=SEARCH)
 
 
 class Proxy(Client):
