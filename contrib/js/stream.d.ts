@@ -14,6 +14,8 @@ export interface WeirErrorEvent extends Event {
     /** The HTTP status of the stream or the renewal, or 0 without one. */
     readonly status: number;
     readonly message: string;
+    /** The response seems to come from a proxy that has no route. */
+    readonly foreign: boolean;
 }
 
 export interface WeirEventSourceEventMap {

@@ -12,10 +12,16 @@ const OVERLAP_MS = 2000;
 const TIMER_MAX_MS = 2 ** 31 - 1;
 const RELOAD_PAUSE_MIN_MS = 30_000;
 const RELOAD_PAUSE_MAX_MS = 900_000;
+// A proxy refuses the user or the request's size, and would do so again.
+const REFUSALS = [401, 403, 413, 414, 431];
 
 /** @typedef {{type: string, data?: string, id?: string}} Message */
 
 class StatusError extends Error {
+    // Something else has responded in place of the server that was asked. That
+    // is an outage if the URL has worked: see doc/reference/http.md.
+    foreign = false;
+
     /**
      * @param {number} status
      * @param {string} message
@@ -143,11 +149,16 @@ class Connection {
             const body = await watched(response.json(), this.request)
                 .catch(() => null);
             const {message, errorType} = body?.errors?.[0] ?? {};
-            const reason = headers.get('weir-hint') || message || errorType ||
-                'no event stream';
-
-            throw new StatusError(
+            const own = typeof errorType === 'string';
+            const reason = headers.get('weir-hint') ||
+                (own ? message || errorType : 'no event stream');
+            const error = new StatusError(
                 status, `${url.pathname}: ${status}, ${reason}`, response);
+
+            // 204 ends a stream, and a page after a redirect is a login form.
+            error.foreign = !own && !REFUSALS.includes(status) &&
+                (status >= 400 || status === 200 && !response.redirected);
+            throw error;
         }
         const seconds = Number(headers.get('weir-expires-in') ?? Infinity);
 
@@ -255,6 +266,7 @@ export class WeirEventSource extends EventTarget {
     #renewUrl;
     #renewedAt = 0;
     #renewAt = Infinity;
+    #worked = false; // a stream has been open
     #life = new AbortController(); // until close()
     #visit = new AbortController(); // until the page is left
     /** @type {Set<string>} Identifiers that the next connection may repeat. */
@@ -326,7 +338,7 @@ export class WeirEventSource extends EventTarget {
 
             try {
                 if (renew) {
-                    await this.#renew(signal);
+                    await this.#renew(signal, true);
                 } else if (performance.now() > this.#renewAt) {
                     this.#checkLogin();
                 }
@@ -334,6 +346,7 @@ export class WeirEventSource extends EventTarget {
                 const openedAt = performance.now();
 
                 renew = false;
+                this.#worked = true;
                 await this.#follow(connection, signal);
                 if (performance.now() - openedAt > STABLE_MS) {
                     failures = 0;
@@ -362,8 +375,14 @@ export class WeirEventSource extends EventTarget {
             .catch((error) => this.#failIfFinal(error));
     }
 
-    /** @param {AbortSignal} signal */
-    async #renew(signal) {
+    /**
+     * A 404 may come from a proxy while the application restarts, or from the
+     * application after a logout. It is therefore final only if the stream
+     * cannot continue without the renewal.
+     * @param {AbortSignal} signal
+     * @param {boolean} [required]
+     */
+    async #renew(signal, required = false) {
         if (!this.#renewUrl) {
             return;
         }
@@ -381,8 +400,9 @@ export class WeirEventSource extends EventTarget {
                 throw new StatusError(401, 'The renewal was redirected');
             }
             if (!response.ok) {
-                throw new StatusError(response.status,
-                    `The renewal got ${response.status}`, response);
+                throw Object.assign(new StatusError(response.status,
+                    `The renewal got ${response.status}`, response),
+                {foreign: response.status === 404 && !required});
             }
             await watched(response.arrayBuffer(), request);
         } finally {
@@ -530,7 +550,8 @@ export class WeirEventSource extends EventTarget {
 
     /** @param {unknown} error */
     #failIfFinal(error) {
-        const final = error instanceof StatusError && error.final;
+        const final = error instanceof StatusError && error.final &&
+            !(error.foreign && this.#worked);
 
         if (final && this.readyState !== this.CLOSED) {
             this.close();
@@ -543,6 +564,7 @@ export class WeirEventSource extends EventTarget {
     #report(error) {
         this.dispatchEvent(Object.assign(new Event('error'), {
             status: error instanceof StatusError ? error.status : 0,
+            foreign: error instanceof StatusError && error.foreign,
             message: error instanceof Error
                 ? error.message : 'The connection has ended',
         }));
@@ -577,7 +599,8 @@ async function isPageAvailable(signal) {
             response && new StatusError(response.status, '', response);
 
         request.abort();
-        if (error?.final) {
+        // A proxy responds with 404 while it has no route to the application.
+        if (error?.final && error.status !== 404) {
             return error.status < 400 || [401, 403].includes(error.status);
         }
         await sleep(backoff(failures, error), signal);
@@ -658,6 +681,9 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     #state = ''; // the last one other than `stale`
     #src = '';
     #cursor = '';
+    #restarts = 0;
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    #restartTimer;
 
     connectedCallback() {
         this.#start();
@@ -675,6 +701,7 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     disconnectedCallback() {
         this.#cursor = this.#source?.lastEventId ?? '';
         this.#source?.close();
+        clearTimeout(this.#restartTimer);
         // An element that was only moved still needs its reload.
         queueMicrotask(() => {
             if (!this.isConnected) {
@@ -778,12 +805,22 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
 
     /** @param {Event} event */
     #interrupted(event) {
-        const {status, message} = /** @type {Event & StatusError} */ (event);
+        const {status, message, foreign} =
+            /** @type {Event & StatusError} */ (event);
 
         if (this.#source?.readyState !== WeirEventSource.CLOSED) {
             this.#setState('connecting');
         } else if (status === 204) {
             this.#setState('ended');
+        } else if (foreign) {
+            // The URL is wrong, or the page was loaded during an outage. After
+            // a reload, the page might not even get this script.
+            console.error(`weir-stream: ${message}`);
+            this.#setState('failed');
+            if (this.#tell('failed', {status, message}) && this.isConnected) {
+                this.#restartTimer = setTimeout(
+                    () => this.#start(), backoff(this.#restarts++, null));
+            }
         } else {
             console.error(`weir-stream: ${message}`);
             if (this.hasAttribute('renew') && [401, 403].includes(status)) {

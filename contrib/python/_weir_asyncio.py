@@ -23,9 +23,9 @@ except ModuleNotFoundError as missing:
 from weir import (_CONNECTIONS_MAX, _GATHER_S, _PROBE_S, _SILENCE_S, _TICK_S,
                   _TIMEOUT_S, Event, Gap, Presence, Refused, Update, _Call,
                   _Calls, _checked, _Conditions, _Group, _hang_up, _is_silence,
-                  _Isolation, _Item, _Listener, _Nodes, _parse, _Proxies,
-                  _Publishes, _Reopen, _Replace, _Request, _Subscription,
-                  _timeout, _Tries, _Values, _Watch, _wrap)
+                  _Isolation, _Item, _Listener, _Nodes, _Proxies, _Publishes,
+                  _Reopen, _Replace, _Request, _Subscription, _timeout,
+                  _Tries, _Values, _Watch, _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -271,9 +271,11 @@ class AsyncClient:
                 request = tries.request(await self._current_key(tries),
                                         call.method, call.path, call.body)
                 if call.channel and tries.is_first():
-                    return call.result(
-                        await session.publish(call.channel, request, fetch))
-                return call.result(_parse(await fetch(request)))
+                    response = await session.publish(call.channel, request,
+                                                     fetch)
+                else:
+                    response = request.parse(await fetch(request))
+                return tries.succeeded(call, response)
             except Exception as error:
                 session.check_open()
                 if call.drops_filter(error):
@@ -509,7 +511,7 @@ class _Session:
                         group.task.cancel()
                 if response := group.response(index, request):
                     return response
-            response = _parse(await fetch(request))
+            response = request.parse(await fetch(request))
             self.publishes.accepted(request)
             return response
         finally:
@@ -534,9 +536,15 @@ class _Session:
     async def stream(self, request: _Request,
                      tries: _Tries) -> aiohttp.ClientResponse:
         with _Guard(self, request, tries) as watch:
-            return await self._send(request, aiohttp.ClientTimeout(
+            response = await self._send(request, aiohttp.ClientTimeout(
                 connect=_SILENCE_S, sock_connect=watch.dead_s,
                 sock_read=_SILENCE_S))
+        try:
+            request.check_stream_type(response.headers.get("content-type"))
+        except ConnectionError:
+            response.close()
+            raise
+        return response
 
     async def probe(self, request: _Request) -> None:
         """With a pool of its own, because an idle connection may be dead."""

@@ -83,6 +83,8 @@ _INTERVAL_MS_MAX = 60000
 _KEY_TRIES = 8  # then a key function that never worked may have a bug
 _EXPIRIES_MAX = 4  # likewise, if it only returns expired tokens
 _EXPIRED = "UnauthorizedException: Token has expired."
+_REFUSALS = (401, 403, 413, 414, 431)  # a proxy would repeat them
+_RESULT_LISTS = {"POST": "failed", "GET": "events"}  # in a result of /event
 _USER_AGENT = "weir-client-python"
 _HOPS_AT_ONCE = 2  # referrals in a row that are followed without a pause
 _HOPS_MAX = 7  # then a reader that has not begun gives up
@@ -100,6 +102,7 @@ class Refused(Exception):
     `retry_after_s` is the wait that the server asked for."""
     urls: Optional[list[str]] = None
     retry_after_s: float = 0
+    _foreign = _outage = False  # it is not from weir; and worth a retry
 
     def __init__(self, status: int, kind: str, message: Optional[str],
                  failed: Sequence[Mapping[str, Any]] = ()) -> None:
@@ -123,8 +126,14 @@ class Refused(Exception):
                     isinstance(error.get("urls"), list)):
                 refused.urls = [str(url) for url in error["urls"]]
             return refused
-        except (ValueError, LookupError, TypeError):  # not from weir
-            return cls(status, f"HTTP {status}", None)
+        except (ValueError, LookupError, TypeError, AttributeError):
+            refused = cls(status, f"HTTP {status}", None)
+            refused._foreign = True
+            return refused
+
+
+class _WrongUrl(ConnectionError):
+    """A 200 that is not from weir, although no URL has ever worked."""
 
 
 def _restore(kind: type[Refused], *args: object) -> Refused:
@@ -537,6 +546,7 @@ class _Request:
     body: Optional[bytes]
     headers: dict[str, str] = dataclasses.field(repr=False)
     referred: bool = False  # to another cell, so its connection is not kept
+    tolerant: bool = False  # a URL has worked, or another one is still untried
 
     def probe(self) -> "_Request":
         """Keeps the prefix, by which a proxy may route."""
@@ -550,7 +560,27 @@ class _Request:
             query["channel"] = [str(first.get("channel", "*"))]
         refused = Refused.of(status, body, query.get("channel", ()))
         refused.retry_after_s = _retry_after_s(retry_after)
+        refused._outage = (refused._foreign and self.tolerant and
+                           status // 100 != 3 and status not in _REFUSALS)
         return refused
+
+    def parse(self, body: bytes) -> Any:
+        """Returns the JSON of a response with status 200, if weir sent it."""
+        if body.lstrip().startswith(b"{"):
+            response = _parse(body)
+            if (not self.path.partition("?")[0].endswith("/event") or
+                    self.method not in _RESULT_LISTS or
+                    _RESULT_LISTS[self.method] in response):
+                return response
+        raise self._not_weir()
+
+    def check_stream_type(self, content_type: Optional[str]) -> None:
+        if content_type and not content_type.startswith("text/event-stream"):
+            raise self._not_weir()
+
+    def _not_weir(self) -> ConnectionError:
+        return (ConnectionError if self.tolerant else _WrongUrl)(
+            "HTTP 200, but the response is not from weir")
 
 
 def _retry_after_s(header: str) -> float:
@@ -658,6 +688,7 @@ class _Nodes:
         self.first = 0
         self.health: dict[str, _Health] = collections.defaultdict(_Health)
         self.last_key: Optional[str] = None
+        self.worked = False  # a request has succeeded at one of the URLs
 
 
 class _Watch:
@@ -817,7 +848,12 @@ class _Tries:
         if self._left:
             headers["connection"] = "close"
         return _Request(origin, method, prefix + path, body, headers,
-                        bool(self._left))
+                        bool(self._left), self._nodes.worked or
+                        self._failures + 1 < len(self._nodes.urls))
+
+    def succeeded(self, call: _Call[_T], response: Any) -> _T:
+        self._nodes.worked = True
+        return call.result(response)
 
     @contextlib.contextmanager
     def getting_key(self) -> Iterator[None]:
@@ -845,6 +881,7 @@ class _Tries:
         outdated, and its URLs must not get the key again."""
         self._failures, self._hops, self._hop_limit = 0, 0, self._limit
         self._silences, self._expiries_left = 0, math.inf
+        self._nodes.worked = True
         if not self._left:
             self._known = []
 
@@ -916,9 +953,11 @@ def _asked_s(error: Exception) -> float:
 
 
 def _is_temporary(error: Exception) -> bool:
+    """The rule of doc/reference/http.md, "Which errors clients retry"."""
     if isinstance(error, Refused):
-        return bool(error.status in (408, 429) or error.status >= 500)
-    return isinstance(error, _BROKEN)
+        return bool(error._outage or error.status in (408, 429) or
+                    error.status >= 500)
+    return isinstance(error, _BROKEN) and not isinstance(error, _WrongUrl)
 
 
 class _Group:
@@ -1170,8 +1209,7 @@ class _Subscription(_Tries):
         except (Refused, *_BROKEN) as error:
             if self._searching:
                 self._plan_search()
-            elif (isinstance(error, Refused) and
-                  (_is_temporary(error) or error.status == 404) and
+            elif (isinstance(error, Refused) and _is_temporary(error) and
                   _user(self._key) == _user(kept[0])):
                 self._warn(error)
             else:
@@ -1413,6 +1451,7 @@ class Client:
                 response, wire = self._send(connection, request, subscription,
                                             _SILENCE_S)
                 stream.callback(_end, response, os.getpid())
+                request.check_stream_type(response.getheader("content-type"))
                 wire.tick = lambda _: renew()
                 opened.append((stream.pop_all(), response))
 
@@ -1493,8 +1532,10 @@ class Client:
                 request = tries.request(self._current_key(tries), call.method,
                                         call.path, call.body)
                 if call.channel and tries.is_first():
-                    return call.result(self._publish(call, request, fetch))
-                return call.result(_parse(fetch(request)))
+                    response = self._publish(call, request, fetch)
+                else:
+                    response = request.parse(fetch(request))
+                return tries.succeeded(call, response)
             except Exception as error:
                 if call.drops_filter(error):
                     continue
@@ -1519,7 +1560,7 @@ class Client:
                 group.done.wait()
                 if response := group.response(index, request):
                     return response
-            response = _parse(fetch(request))
+            response = request.parse(fetch(request))
             publishes.accepted(request)
             return response
         finally:

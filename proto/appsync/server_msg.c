@@ -7,6 +7,7 @@
 #include "base/rc.h"
 #include "base/text.h"
 #include "proto/json/json.h"
+#include "proto/json/json_value.h"
 
 struct reader {
     struct json json;
@@ -299,4 +300,16 @@ int server_msg_parse(struct bytes text,
     check(!scratch->overflowed);
     *ret = msg;
     return 0;
+}
+
+int server_msg_classify(int status, struct bytes body)
+{
+    bool own = bytes_contain_text(json_value_find(body, "errors"), "errorType");
+    bool login = status / 100 == 3 || status == 401 || status == 403;
+    bool large = status == 413 || status == 414 || status == 431;
+
+    if (status == 408 || status == 429 || status >= 500) {
+        return RC_BUSY;
+    }
+    return own || login || large ? RC_DENIED : RC_NOT_FOUND;
 }

@@ -79,6 +79,12 @@ int server_msg_parse(struct bytes text,
                      struct buffer *scratch,
                      struct server_msg *ret);
 
+/* Classifies an HTTP response that is not the expected one, by the rule in
+ * doc/reference/http.md. RC_BUSY: try again. RC_DENIED: a final refusal.
+ * RC_NOT_FOUND: weir did not send it, so it is an outage if the URL has worked,
+ * and otherwise a wrong URL. */
+int server_msg_classify(int status, struct bytes body);
+
 /* Reads the rest of an event's value, whose first token is `first`, and returns
  * all of its text. Unlike json_skip(), it does not count the levels around the
  * event, which may itself have JSON_DEPTH_MAX. False: it is not JSON. */

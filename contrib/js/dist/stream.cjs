@@ -17,8 +17,14 @@ const OVERLAP_MS = 2000;
 const TIMER_MAX_MS = 2 ** 31 - 1;
 const RELOAD_PAUSE_MIN_MS = 30_000;
 const RELOAD_PAUSE_MAX_MS = 900_000;
+// A proxy refuses the user or the request's size, and would do so again.
+const REFUSALS = [401, 403, 413, 414, 431];
 
 class StatusError extends Error {
+    // Something else has responded in place of the server that was asked. That
+    // is an outage if the URL has worked: see doc/reference/http.md.
+    foreign = false;
+
     constructor(status, message, response) {
         const after = response?.headers.get('retry-after') ?? '';
 
@@ -106,11 +112,16 @@ class Connection {
             const body = await watched(response.json(), this.request)
                 .catch(() => null);
             const {message, errorType} = body?.errors?.[0] ?? {};
-            const reason = headers.get('weir-hint') || message || errorType ||
-                'no event stream';
-
-            throw new StatusError(
+            const own = typeof errorType === 'string';
+            const reason = headers.get('weir-hint') ||
+                (own ? message || errorType : 'no event stream');
+            const error = new StatusError(
                 status, `${url.pathname}: ${status}, ${reason}`, response);
+
+            // 204 ends a stream, and a page after a redirect is a login form.
+            error.foreign = !own && !REFUSALS.includes(status) &&
+                (status >= 400 || status === 200 && !response.redirected);
+            throw error;
         }
         const seconds = Number(headers.get('weir-expires-in') ?? Infinity);
 
@@ -207,6 +218,7 @@ class WeirEventSource extends EventTarget {
     #renewUrl;
     #renewedAt = 0;
     #renewAt = Infinity;
+    #worked = false; // a stream has been open
     #life = new AbortController(); // until close()
     #visit = new AbortController(); // until the page is left
     #delivered = new Set();
@@ -272,7 +284,7 @@ class WeirEventSource extends EventTarget {
 
             try {
                 if (renew) {
-                    await this.#renew(signal);
+                    await this.#renew(signal, true);
                 } else if (performance.now() > this.#renewAt) {
                     this.#checkLogin();
                 }
@@ -280,6 +292,7 @@ class WeirEventSource extends EventTarget {
                 const openedAt = performance.now();
 
                 renew = false;
+                this.#worked = true;
                 await this.#follow(connection, signal);
                 if (performance.now() - openedAt > STABLE_MS) {
                     failures = 0;
@@ -308,7 +321,7 @@ class WeirEventSource extends EventTarget {
             .catch((error) => this.#failIfFinal(error));
     }
 
-    async #renew(signal) {
+    async #renew(signal, required = false) {
         if (!this.#renewUrl) {
             return;
         }
@@ -326,8 +339,9 @@ class WeirEventSource extends EventTarget {
                 throw new StatusError(401, 'The renewal was redirected');
             }
             if (!response.ok) {
-                throw new StatusError(response.status,
-                    `The renewal got ${response.status}`, response);
+                throw Object.assign(new StatusError(response.status,
+                    `The renewal got ${response.status}`, response),
+                {foreign: response.status === 404 && !required});
             }
             await watched(response.arrayBuffer(), request);
         } finally {
@@ -455,7 +469,8 @@ class WeirEventSource extends EventTarget {
     }
 
     #failIfFinal(error) {
-        const final = error instanceof StatusError && error.final;
+        const final = error instanceof StatusError && error.final &&
+            !(error.foreign && this.#worked);
 
         if (final && this.readyState !== this.CLOSED) {
             this.close();
@@ -467,6 +482,7 @@ class WeirEventSource extends EventTarget {
     #report(error) {
         this.dispatchEvent(Object.assign(new Event('error'), {
             status: error instanceof StatusError ? error.status : 0,
+            foreign: error instanceof StatusError && error.foreign,
             message: error instanceof Error
                 ? error.message : 'The connection has ended',
         }));
@@ -496,7 +512,8 @@ async function isPageAvailable(signal) {
             response && new StatusError(response.status, '', response);
 
         request.abort();
-        if (error?.final) {
+        // A proxy responds with 404 while it has no route to the application.
+        if (error?.final && error.status !== 404) {
             return error.status < 400 || [401, 403].includes(error.status);
         }
         await sleep(backoff(failures, error), signal);
@@ -563,6 +580,8 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     #state = ''; // the last one other than `stale`
     #src = '';
     #cursor = '';
+    #restarts = 0;
+    #restartTimer;
 
     connectedCallback() {
         this.#start();
@@ -580,6 +599,7 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     disconnectedCallback() {
         this.#cursor = this.#source?.lastEventId ?? '';
         this.#source?.close();
+        clearTimeout(this.#restartTimer);
         // An element that was only moved still needs its reload.
         queueMicrotask(() => {
             if (!this.isConnected) {
@@ -675,12 +695,22 @@ class WeirStreamElement extends (globalThis.HTMLElement ?? Object) {
     }
 
     #interrupted(event) {
-        const {status, message} = /** @type {Event & StatusError} */ (event);
+        const {status, message, foreign} =
+            /** @type {Event & StatusError} */ (event);
 
         if (this.#source?.readyState !== WeirEventSource.CLOSED) {
             this.#setState('connecting');
         } else if (status === 204) {
             this.#setState('ended');
+        } else if (foreign) {
+            // The URL is wrong, or the page was loaded during an outage. After
+            // a reload, the page might not even get this script.
+            console.error(`weir-stream: ${message}`);
+            this.#setState('failed');
+            if (this.#tell('failed', {status, message}) && this.isConnected) {
+                this.#restartTimer = setTimeout(
+                    () => this.#start(), backoff(this.#restarts++, null));
+            }
         } else {
             console.error(`weir-stream: ${message}`);
             if (this.hasAttribute('renew') && [401, 403].includes(status)) {

@@ -1241,6 +1241,20 @@ const ERASE_TIMEOUT_MS = 30000; // a frozen node delays each of its steps
 const ERASE_IDENTIFIERS_MAX = 100;
 // A node up to 0.19.0 refuses `filter` with the list of parameters it knows.
 const FILTER_UNKNOWN = /^The query needs channel(?!.*filter)/;
+// A proxy refuses the user or the request's size, and would do so again.
+const REFUSALS = [401, 403, 413, 414, 431];
+const RESULT_LISTS = {publish: 'failed', history: 'events'};
+
+function parseResult(text) {
+    try {
+        return JSON.parse(text);
+    } catch (error) {
+        if (text.startsWith('{')) {
+            throw error;
+        }
+        return null;
+    }
+}
 
 // Sends HTTP requests to each node in turn, and again when that does no harm.
 class Http {
@@ -1248,6 +1262,7 @@ class Http {
     #requests = new Set();
     #probes = new Map();
     publishes = 0;
+    worked = false; // a request or a WebSocket of the client has succeeded
 
     constructor(client) {
         this.#client = client;
@@ -1365,6 +1380,7 @@ class Http {
             const url = next();
             let error;
 
+            request.hasOtherUrl = attempt + 1 < urls.length;
             try {
                 return await this.#ask(url, request,
                     Math.max(1, Math.min(timeoutMs, end - Date.now())));
@@ -1509,7 +1525,8 @@ class Http {
             });
 
             return await abortable(Promise.resolve(response)
-                .then((it) => this.#answer(it, progress)), abort.signal);
+                .then((it) => this.#answer(it, request, progress)),
+            abort.signal);
         } catch (error) {
             abort.signal.throwIfAborted();
             throw explainSize(error instanceof WeirError ? error
@@ -1529,28 +1546,47 @@ class Http {
             const {value, done} = await reader.read();
 
             if (done) {
-                return JSON.parse(text);
+                return parseResult(text);
             }
             text += decoder.decode(value, {stream: true});
         }
     }
 
-    async #answer(response, progress) {
+    async #answer(response, {operation, hasOtherUrl}, progress) {
+        const {status, headers} = response;
+        const patient = this.worked || Boolean(hasOtherUrl);
+
         if (response.ok) {
             const reader = response.body?.getReader?.();
+            const result =
+                await (reader ? this.#read(reader, progress) : response.json());
+            // A fetch() in an application's tests may return any JSON, and
+            // usually does not label it.
+            const list = headers?.get('content-type')?.includes('json') &&
+                RESULT_LISTS[operation];
 
-            return reader ? this.#read(reader, progress) : response.json();
+            if (list ? result?.[list] : result) {
+                this.worked = true;
+                return result;
+            }
+            // A redirect that fetch() has followed leads to a login form.
+            throw new WeirError('ConnectionLost',
+                `HTTP status ${status}, but the response is not from weir`,
+                {status, again: patient && !response.redirected});
         }
-        const {errors} = await response.json().catch(() => ({}));
-        const retryAfterMs = response.headers && // an app's fetch may have none
-            readRetryAfter(response.headers);
+        const errors = (await response.json().catch(() => null))?.errors;
+        const own = typeof errors?.[0]?.errorType === 'string';
+        const outage =
+            patient && !own && status >= 400 && !REFUSALS.includes(status);
+        // An application's fetch may return no headers.
+        const retryAfterMs = headers && readRetryAfter(headers);
 
-        throw WeirError.from(errors ?? [{
-            errorType: response.headers.get('x-amzn-errortype') ?? 'Unknown',
-            message: `HTTP status ${response.status}`,
+        throw WeirError.from(own || errors?.[0]?.message ? errors : [{
+            errorType: headers?.get('x-amzn-errortype') ?? 'Unknown',
+            message: `HTTP status ${status}`,
         }], {
-            status: response.status,
-            again: response.status === 429 || response.status >= 500,
+            status,
+            again: outage || status === 408 || status === 429 || status >= 500,
             ...retryAfterMs > 0 && {retryAfterMs},
         });
     }
@@ -2902,6 +2938,7 @@ class Weir {
                 onIsolated: undefined});
 
         child.#reporter = this.#reporter;
+        child.#http.worked = this.#http.worked;
         child.#credentials.lastUser = this.#credentials.lastUser;
         return child;
     }
@@ -3028,7 +3065,7 @@ class Weir {
     }
 
     #opened(connection) {
-        this.#openedOnce = true;
+        this.#openedOnce = this.#http.worked = true;
         this.#openedAt = Date.now();
         this.#keyError = null;
         this.#renewal.noteUser(connection.key);

@@ -355,6 +355,7 @@ export class Weir {
                 onIsolated: undefined});
 
         child.#reporter = this.#reporter;
+        child.#http.worked = this.#http.worked;
         child.#credentials.lastUser = this.#credentials.lastUser;
         return child;
     }
@@ -499,7 +500,7 @@ export class Weir {
 
     /** @param {Connection} connection */
     #opened(connection) {
-        this.#openedOnce = true;
+        this.#openedOnce = this.#http.worked = true;
         this.#openedAt = Date.now();
         this.#keyError = null;
         this.#renewal.noteUser(connection.key);

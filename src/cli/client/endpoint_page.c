@@ -14,6 +14,8 @@
 #include <inttypes.h>
 
 #define PATH_BYTES_MAX (3 * (CURSOR_TEXT_MAX + CHANNEL_NAME_BYTES_MAX) + 64)
+#define BUSY_TRIES_MAX 30
+#define BUSY_PAUSE_MS 1000 /* the Retry-After of a node's 429 */
 
 void endpoint_page_done(struct endpoint_page *page)
 {
@@ -76,7 +78,7 @@ static bool fetch(struct endpoint_list *servers,
     struct endpoint server;
     struct why why;
     bool again;
-    int status;
+    int status, busy_tries = 0;
 
     if (path.overflowed) {
         say_line("weir", "the server sent an invalid cursor");
@@ -99,13 +101,18 @@ static bool fetch(struct endpoint_list *servers,
             !bytes_contain_text(buffer_view(response), "filter")) {
             path.data[unfiltered] = 0;
             again = true;
+        } else if (status == 429 && ++busy_tries < BUSY_TRIES_MAX) {
+            uv_sleep(BUSY_PAUSE_MS);
+            again = true;
         }
         if (again) {
             continue;
         }
-        again = (status == 0 || status >= 500) &&
-                (cell != NULL ? ++route.next < route.count
-                              : endpoint_list_failed(servers, RC_IO));
+        again =
+            status != 200 &&
+            server_msg_classify(status, buffer_view(response)) != RC_DENIED &&
+            (cell != NULL ? ++route.next < route.count
+                          : endpoint_list_failed(servers, RC_IO));
         if (status != 200) {
             say_line("weir",
                      "%.*s%s",

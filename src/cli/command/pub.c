@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/duration.h"
+#include "proto/json/json_value.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/say.h"
 #include "src/cli/client/endpoint.h"
@@ -34,6 +35,7 @@ struct pub {
     const char *channel;
     const char *key; /* of all events together; NULL: none */
     bool retries;
+    bool worked;                            /* weir has responded at this URL */
     char own_key[2 * sizeof(uint64_t) + 1]; /* when it retries without one */
     uv_timer_t again;                       /* runs until it connects again */
     unsigned failures;                      /* in a row */
@@ -147,12 +149,12 @@ static void on_again(uv_timer_t *timer)
 }
 
 /* The connection is of no use, or ended: what has no answer goes out on
- * another, if it may. */
-static void lose(struct pub *p, const char *sentence)
+ * another, if it may. `rc` is the cause, as in server_msg_classify(). */
+static void lose(struct pub *p, int rc, const char *sentence)
 {
     uint64_t ms;
 
-    if (!p->retries) {
+    if (!p->retries || rc == RC_DENIED || (rc == RC_NOT_FOUND && !p->worked)) {
         fail_between(p, sentence);
         return;
     }
@@ -213,12 +215,13 @@ static void answered(struct pub *p, const struct server_msg *msg)
                       (const char *)msg->error_type.data,
                       (int)msg->error_message.len,
                       (const char *)msg->error_message.data);
-        lose(p, why.text);
+        lose(p, RC_BUSY, why.text);
         return;
     }
     batch = pub_batch_take(&p->waiting);
     rc = pub_batch_judge(batch, msg, &why);
     p->failures = 0;
+    p->worked = true;
     (void)uv_timer_stop(&p->patience);
     if (rc != 0) {
         say_line("weir", "%s", why.text);
@@ -247,20 +250,18 @@ static void http_answered(void *context, int status, struct bytes body)
     CLEANUP(buffer_done) struct buffer scratch = {.cap = ANSWER_BYTES_MAX};
 
     if (server_msg_parse(body, &scratch, &msg) == 0 &&
-        (status == 200 || msg.error_count > 0)) {
+        (status == 200 ? json_value_find(body, "successful").len > 0
+                       : msg.error_type.len > 0 && status != 408)) {
         answered(p, &msg);
     } else {
         char sentence[80];
 
         (void)snprintf(sentence,
                        sizeof(sentence),
-                       "the server responded with HTTP status %d",
-                       status);
-        if (status >= 500) {
-            lose(p, sentence); /* a proxy's, whose node is away */
-        } else {
-            fail_between(p, sentence);
-        }
+                       "the server responded with HTTP status %d%s",
+                       status,
+                       status == 200 ? ", but not as weir does" : "");
+        lose(p, server_msg_classify(status, body), sentence);
     }
 }
 
@@ -287,10 +288,8 @@ static void closed(void *context, int rc, const struct why *why)
     if (unopened || !pub_batch_none(&p->waiting)) {
         if (rc == RC_DENIED) {
             p->denied = p->over_ws ? RIGHT_CONNECT : RIGHT_NONE;
-            fail_between(p, why->text);
-        } else {
-            lose(p, why->text);
         }
+        lose(p, rc, why->text);
     }
 }
 
@@ -298,7 +297,7 @@ static void ws_opened(void *context)
 {
     struct pub *p = context;
 
-    p->ws_opened = true;
+    p->ws_opened = p->worked = true;
     if (pub_batch_none(&p->waiting)) {
         (void)uv_timer_stop(&p->patience);
     }

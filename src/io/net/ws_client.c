@@ -230,9 +230,8 @@ static bool handshake_agreed(struct ws_client *c)
     int status = http_response_status(r);
 
     if (status != 101) {
-        /* A proxy in front of a server that is away, too, says 5xx. */
         fail(c,
-             status == 429 || status >= 500 ? RC_BUSY : RC_DENIED,
+             server_msg_classify(status, http_response_body(r)),
              "the server refused the WebSocket with HTTP status %d",
              status);
         return false;

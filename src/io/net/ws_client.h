@@ -34,7 +34,8 @@ struct ws_client_events {
      * reads frames without wslay and JSON. Then silence is not watched. */
     void (*received)(void *context, struct bytes bytes);
     /* The last call, and the connection's end. RC_DENIED: the server refused
-     * it, so that trying again is of no use. */
+     * it, so that trying again is of no use. RC_NOT_FOUND: the response to the
+     * handshake did not come from weir; see server_msg_classify(). */
     void (*closed)(void *context, int rc, const struct why *why);
 };
 

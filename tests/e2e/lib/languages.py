@@ -20,6 +20,18 @@ EXAMPLES = {example.name: example for example in examples(
     "curl weir.go Weir.java weir.php weir.rb generate main.go")}
 JAVA = ("java -XX:-UsePerfData -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "
         '-Djava.io.tmpdir="$TMPDIR"')
+GSON = "/usr/share/java/gson.jar"
+# The manual's file, its driver, their tools, and the command that runs them.
+LANGUAGES = {
+    "go": ("weir.go", "driver.go", ["/usr/bin/go"],
+           "mkdir weir; mv weir.go weir; go mod init example 2>/dev/null; "
+           "go build; exec ./example"),
+    "java": ("Weir.java", "Driver.java", ["/usr/bin/javac", GSON],
+             f"{JAVA} -m jdk.compiler/com.sun.tools.javac.Main -cp {GSON} "
+             f"*.java; exec {JAVA} -cp {GSON}:. Driver"),
+    "php": ("weir.php", "driver.php", ["/usr/bin/php"], "exec php driver.php"),
+    "ruby": ("weir.rb", "driver.rb", ["/usr/bin/ruby"], "exec ruby driver.rb"),
+}
 
 
 class Workspace(Place):
@@ -66,3 +78,12 @@ class Driver:
                        or self.process.poll() is not None, call, HANG_S)
         equal(self.process.poll(), None, "the driver's exit status")
         return json.loads(self.out.text[before:])
+
+
+def start_driver(language, node, **environment):
+    """The driver of one of the manual's files."""
+    example, program, tools, command = LANGUAGES[language]
+    place = Workspace(node, program, tools)
+    place.environment |= environment
+    place.save(EXAMPLES[example])
+    return Driver(place, command)
