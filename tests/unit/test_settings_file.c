@@ -3,6 +3,7 @@
  * see. */
 #include "src/config/load/settings_file.h"
 
+#include "src/config/load/settings_load.h"
 #include "src/io/os/file.h"
 #include "tests/lib/tap.h"
 
@@ -371,6 +372,37 @@ TAP_CASE(settings_file_reads_a_file_and_says_which_is_not_there)
               RC_NOT_FOUND);
     tap_check(strstr(why.text, "'/no/such.conf'") != NULL);
     settings_done(&s);
+}
+
+static void expect_user_rates(const char *text,
+                              uint64_t subscribes,
+                              uint64_t history)
+{
+    struct settings s;
+    struct config_node node;
+
+    settings_init(&s);
+    tap_equal(settings_file_parse(&s, "f", bytes_text(text), NULL, NULL), 0);
+    node = settings_load_node(&s);
+    tap_equal(node.limits.user_subscribes_per_min, subscribes);
+    tap_equal(node.limits.user_history_per_s, history);
+    settings_done(&s);
+}
+
+TAP_CASE(settings_file_derives_only_the_user_rates_that_are_not_set)
+{
+    expect_user_rates("", 0, 0);
+    expect_user_rates("namespace a { user_limit.events = 1 }", 0, 0);
+    expect_user_rates("limits.user_limit.events = 1", 4800, 1 << 20);
+    expect_user_rates(
+        "limits { user_limit.events = 1; subscriptions_max = 10 }",
+        240,
+        1 << 20);
+    expect_user_rates("limits { user_limit.events = 1\n"
+                      "user_subscribes_per_minute = 0\n"
+                      "user_history_bytes_per_second = 2K }",
+                      0,
+                      2048);
 }
 
 TAP_MAIN()

@@ -24,8 +24,6 @@
 
 #include <time.h>
 
-#define FEW_USERS 20
-
 static void print_settings(void (*print)(struct buffer *out))
 {
     CLEANUP(buffer_done) struct buffer text = {.cap = SETTINGS_PRINT_BYTES_MAX};
@@ -342,13 +340,12 @@ static void say_doubt(const char *setting, const char *reason)
 /* A note and no warning, because an application may trust its users. */
 static void say_users_to_fill(uint64_t users)
 {
-    if (users < FEW_USERS) {
-        say_line(
-            "weir serve",
-            "note: %d user%s within the limits of one node can fill the log in "
-            "a day; set or lower bytes_per_day, or raise log.bytes_max",
-            (int)users,
-            users == 1 ? "" : "s");
+    if (users < SETTINGS_LOAD_USERS) {
+        say_line("weir serve",
+                 "note: %d user%s within their limits can fill the log in "
+                 "a day; set or lower bytes_per_day, or raise log.bytes_max",
+                 (int)users,
+                 users == 1 ? "" : "s");
     }
 }
 

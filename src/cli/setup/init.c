@@ -239,15 +239,15 @@ static int make_config(const struct options *o,
                   "keys {\n"
                   "    issuer_files = [\"%s/issuer.pub\"]\n"
                   "}\n\n"
-                  "# The limits for each user do not apply to API keys.\n"
+                  "# Limits for each user, but not for API keys. Other limits "
+                  "follow from these.\n"
                   "limits.user_connections_max = 20\n"
-                  "limits.user_subscribes_per_minute = 1000\n"
-                  "limits.user_history_bytes_per_second = 1M\n\n"
+                  "limits.user_limit { events = 100; period = 10s }\n"
+                  "# log.bytes_max = 1G # sets the users' daily quota too\n\n"
                   "# The first segment of a channel, such as /default/room, is "
                   "its namespace.\n"
                   "namespace \"default\" {\n"
-                  "    user_limit { events = 100; bytes = 1M; period = 10s; "
-                  "bytes_per_day = 20M }\n"
+                  "    # user_limit.bytes_per_day = 20M # a quota of its own\n"
                   "}\n",
                   dir,
                   value);

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "base/splitmix.h"
 #include "proto/json/json_value.h"
 #include "src/config/catalog/grounds.h"
@@ -43,7 +44,11 @@ static uint64_t hash_inputs(const struct compile_context *c,
                             const struct compile_entry *e)
 {
     uint64_t hash = c->resource->kind == RESOURCE_API ? c->node->revision : 0;
+    const struct namespace_user_limit *limit = &c->node->user_limit;
 
+    if (c->resource->kind == RESOURCE_NAMESPACE) {
+        hash = hash_checksum(bytes_of((const void *)limit, sizeof(*limit)));
+    }
     for (size_t i = 0; i < e->references.count; i++) {
         hash = splitmix_next(&hash) ^ hash_reference(c, e->references.items[i]);
     }

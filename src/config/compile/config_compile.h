@@ -28,6 +28,7 @@ struct config_node {
     enum compatibility compatibility_setting;
     bool upgrade_hold;
     bool dev_default;
+    struct namespace_user_limit user_limit; /* namespaces inherit it */
     uint64_t revision;
 
     /* These must be as they were for the previous snapshot. */
@@ -57,6 +58,10 @@ struct config_error {
 struct config_snapshot *config_compile(const struct catalog *catalog,
                                        const struct config_node *node,
                                        const struct config_snapshot *previous);
+
+/* Complete a namespace's user_limit with the node's. */
+void config_compile_user_limit(const struct config_node *node,
+                               struct namespace_rules *rules);
 
 /* The first error that `next` has and `before` has not; NULL: there is none.
  * So an error that a merge caused blocks no other change. Tolerated errors

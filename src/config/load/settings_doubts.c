@@ -7,11 +7,13 @@
 #include "base/cleanup.h"
 #include "base/input/duration.h"
 #include "base/input/plain_text.h"
+#include "base/larger.h"
 #include "base/text.h"
 #include "base/texts.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/bridge/signature.h"
 #include "src/config/load/load_engines.h"
+#include "src/config/load/settings_load.h"
 #include "src/config/settings/settings_rows.h"
 #include "src/config/settings/settings_table.h"
 #include "src/io/cluster/cluster_address.h"
@@ -407,7 +409,8 @@ void settings_doubts_check(const struct settings *s, doubt_teller *tell)
         uint64_t any = has_user_limit(r) | r->rates.events_per_s |
                        r->rates.bytes_per_s | l->key.events_per_s |
                        l->key.bytes_per_s | l->address.events_per_s |
-                       l->address.bytes_per_s;
+                       l->address.bytes_per_s | s->user_limit.events |
+                       s->user_limit.bytes | s->user_limit.bytes_per_day;
         AUTO_FREE char *name = texts_string(r->window.name_space);
         AUTO_FREE char *warning = handler_code_warning(s->namespaces[i].code);
 
@@ -418,8 +421,7 @@ void settings_doubts_check(const struct settings *s, doubt_teller *tell)
             warn(tell,
                  "user_limit",
                  "users may publish to namespace \"%s\" without a "
-                 "limit; add, for example, user_limit { events = "
-                 "100; bytes = 1M; period = 10s; bytes_per_day = 20M }",
+                 "limit; add limits.user_limit { events = 100; period = 10s }",
                  name);
         }
     }
@@ -469,21 +471,26 @@ void settings_doubts_cluster(const struct settings *s, doubt_teller *tell)
  * namespace with log_bytes_max refuses publishes instead of filling it. */
 uint64_t settings_doubts_users_to_fill(const struct settings *s)
 {
+    struct config_node node = settings_load_node(s);
     uint64_t bytes = 0;
 
     for (size_t i = 0; i < s->namespace_count; i++) {
-        const struct namespace_rules *r = &s->namespaces[i].rules;
-        const struct namespace_user_limit *l = &r->user_limit;
-        uint64_t by_rate =
-            limiter_stricter(l->bytes, l->events * CLIENT_MSG_EVENT_BYTES_MAX) *
-            (DAY / l->period_ms);
+        struct namespace_rules r = s->namespaces[i].rules;
+        const struct namespace_user_limit *l = &r.user_limit;
+        uint64_t rate;
 
-        if (users_publish(s, &s->namespaces[i]) && r->history &&
-            r->keep == NAMESPACE_KEEP_ALL && r->log_bytes_max == 0) {
-            bytes += limiter_stricter(l->bytes_per_day, by_rate);
+        config_compile_user_limit(&node, &r);
+        rate =
+            limiter_stricter(l->bytes, l->events * CLIENT_MSG_EVENT_BYTES_MAX);
+        /* Half, because the cost counts a refill, which a rate includes. */
+        rate *= DAY / 2 / l->period_ms;
+        if (users_publish(s, &s->namespaces[i]) && r.history &&
+            r.keep == NAMESPACE_KEEP_ALL && r.log_bytes_max == 0) {
+            bytes += limiter_stricter(l->bytes_per_day, rate);
         }
     }
-    return bytes > 0 ? (s->server.log.bytes_max - 1) / bytes + 1 : UINT64_MAX;
+    bytes = smaller(bytes, node.log_bytes_max) * settings_load_quota_cost(s);
+    return bytes > 0 ? (node.log_bytes_max - 1) / bytes + 1 : UINT64_MAX;
 }
 
 void settings_doubts_tell(const struct settings *s,

@@ -23,8 +23,8 @@ void settings_doubts_check(const struct settings *s, doubt_teller *tell);
  * because it can block on the resolver. An unknown name causes no warning. */
 void settings_doubts_cluster(const struct settings *s, doubt_teller *tell);
 
-/* How many users at their limits, each at one node, publish as much in a day as
- * the log holds. UINT64_MAX: no namespace with history has such limits. */
+/* How many users at their limits, through all nodes, can fill the log in a
+ * day. UINT64_MAX: no namespace with history has such limits. */
 uint64_t settings_doubts_users_to_fill(const struct settings *s);
 
 /* Why no page has this origin; NULL: one may. */

@@ -18,6 +18,7 @@
 #include "src/config/load/load_catalog.h"
 #include "src/config/settings/settings.h"
 #include "src/config/settings/settings_auth.h"
+#include "src/config/settings/settings_rows.h"
 #include "src/config/settings/settings_value.h"
 #include "src/io/backend/backend_reach.h"
 #include "src/io/backend/worker.h"
@@ -449,11 +450,45 @@ void settings_load_compatibility(const struct settings *s,
                                          : s->resume_long_ids == 0;
 }
 
+/* cluster.join may be one name for all nodes. A user can spend the quota and a
+ * day's refill, and a record of 2 KB takes a page of 4 KB. */
+uint64_t settings_load_quota_cost(const struct settings *s)
+{
+    bool alone = s->cluster.listen.host[0] == '\0';
+
+    return (alone ? 1 : larger(s->cluster_join.count, 3)) * 2 * 2;
+}
+
+/* With limits.user_limit.events, the other limits for users have defaults. The
+ * subscribe rate lets a full tab reconnect and load its pages every 5 seconds.
+ */
+static void derive_limits(const struct settings *s, struct config_node *node)
+{
+    struct namespace_user_limit *user = &node->user_limit;
+    struct shard_limits *l = &node->limits;
+    bool on = user->events > 0;
+
+    if (on && user->bytes == 0) {
+        user->bytes = larger(user->events * 10 * K, 1 * M);
+    }
+    if (on && user->bytes_per_day == 0) {
+        user->bytes_per_day = node->log_bytes_max / SETTINGS_LOAD_USERS /
+                              settings_load_quota_cost(s);
+    }
+    if (l->user_subscribes_per_min == SETTINGS_UNSET) {
+        l->user_subscribes_per_min = on ? 24 * l->subscriptions_max : 0;
+    }
+    if (l->user_history_per_s == SETTINGS_UNSET) {
+        l->user_history_per_s = on ? 1 * M : 0;
+    }
+}
+
 struct config_node settings_load_node(const struct settings *s)
 {
     struct config_node node = {
         .limits = s->api.limits,
         .auth = s->api.rules,
+        .user_limit = s->user_limit,
         .log_bytes_max = s->server.log.bytes_max,
         .log_age_max_ms = s->server.log_thread.age_max_ms,
         .copies = s->cluster.listen.host[0] != '\0' ? s->cluster.copies : 0,
@@ -468,6 +503,7 @@ struct config_node settings_load_node(const struct settings *s)
         .check_identity = tls_identity_check};
     size_t descriptors;
 
+    derive_limits(s, &node);
     node.limits.close_timeout_ms = CLOSE_TIMEOUT_MS;
     node.limits.connections_max =
         smaller(node.limits.connections_max,

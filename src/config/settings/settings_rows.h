@@ -88,6 +88,24 @@
          "without whsec_, and not also with its decoded bytes.", __VA_ARGS__), \
     BACKEND_AUTH(in, b.auth, __VA_ARGS__)
 
+/* The rows of a struct namespace_user_limit. The last three arguments continue
+ * the help texts, and say what 0 means. */
+#define USER_LIMIT(in, l, no_events, no_bytes, no_quota) \
+    NUMBER(in "user_limit.events", l.events, "0", 0, 1000000, \
+           "Events that one user may publish to a namespace in each period, " \
+           "on each node. API keys are exempt. " no_events, AGAIN), \
+    SIZE(in "user_limit.bytes", l.bytes, "0", 0, 8 * G, \
+         "Bytes that one user may publish to a namespace in each period, on " \
+         "each node. API keys are exempt. " no_bytes, AGAIN), \
+    DURATION(in "user_limit.period", l.period_ms, "1s", 1 * SECOND, 1 * HOUR, \
+             "Time in which a user's allowance of events and bytes refills. " \
+             "A user can spend all of it at once.", AGAIN), \
+    SIZE(in "user_limit.bytes_per_day", l.bytes_per_day, "0", 0, \
+         NAMESPACE_QUOTA_MAX, \
+         "Bytes of the log that one user's events in a namespace may take in " \
+         "a day, on each node. API keys are exempt. " no_quota, AGAIN)
+#define INHERITED "With 0, limits.user_limit applies, by default no limit."
+
 #define PEM(name, field, ...) \
     ENTRY(SETTINGS_TEXT, name, field, "", 0, BACKEND_AUTH_PEM_BYTES_MAX, NULL, \
           __VA_ARGS__)

@@ -275,10 +275,13 @@ static const struct settings_entry node_entries[] = {
     NUMBER("limits.user_subscribes_per_minute",
            api.limits.user_subscribes_per_min, "0", 0, 1000000,
            "Subscribes and new WebSockets per minute of one user to an API on "
-           "this node; 0 means no limit. API keys are exempt.", AGAIN),
+           "this node; 0 means no limit. API keys are exempt. With "
+           "limits.user_limit.events, the default is 24 times "
+           "limits.subscriptions_max.", AGAIN, OPTIONAL),
     SIZE("limits.user_history_bytes_per_second", api.limits.user_history_per_s,
          "0", 0, 128 * M, "Bytes of history pages per second of one user on "
-         "this node; 0 means no limit. API keys are exempt.", AGAIN),
+         "this node; 0 means no limit. API keys are exempt. With "
+         "limits.user_limit.events, the default is 1M.", AGAIN, OPTIONAL),
     NUMBER("limits.address_connections_max",
            api.limits.address_connections_max, "0", 0, 1000000000,
            "Open connections per client address; 0 means no limit.", AGAIN),
@@ -300,6 +303,11 @@ static const struct settings_entry node_entries[] = {
            1, 10000000,
            "Burst of new WebSockets allowed above that rate, for example after "
            "another node fails.", EITHER),
+    USER_LIMIT("limits.", user_limit,
+               "Namespaces inherit this section. 0 means no limit.",
+               "If events is set, 0 means 10K for each, and at least 1M.",
+               "If events is set, 0 means so much that it takes 20 users to "
+               "fill log.bytes_max in a day."),
     BOOL("websocket.compression", server.loop.shard.compression, "false",
          "Allow WebSocket compression (permessage-deflate). Messages that "
          "inflate to more than 8 times their size share 8 MB/s in each shard."),

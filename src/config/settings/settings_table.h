@@ -64,7 +64,8 @@ struct settings_entry {
     const char *help;    /* one sentence */
     bool again;          /* read again while the node runs, on SIGHUP */
     /* Not being set is a state of its own. A list is then not an empty one, and
-     * a number or duration is SETTINGS_UNSET: its reader applies `initial`. */
+     * a number, size or duration is SETTINGS_UNSET: its reader applies
+     * `initial`. */
     bool optional;
     bool or_zero;  /* 0 is valid although it is below `least` */
     bool patterns; /* of claim_pattern.h: ${NAME} is not the environment's */

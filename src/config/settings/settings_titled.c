@@ -125,20 +125,7 @@ static const struct settings_entry namespace_entries[] = {
     SIZE("bytes_per_second", rules.rates.bytes_per_s, "0", 0, 8 * G,
          "Bytes per second that all clients together may publish to the "
          "namespace on this node; 0 means no limit.", AGAIN),
-    NUMBER("user_limit.events", rules.user_limit.events, "0", 0, 1000000,
-           "Events that one user may publish to the namespace in each period, "
-           "on each node; 0 means no limit. API keys are exempt.", AGAIN),
-    SIZE("user_limit.bytes", rules.user_limit.bytes, "0", 0, 8 * G,
-         "Bytes that one user may publish to the namespace in each period, on "
-         "each node; 0 means no limit. API keys are exempt.", AGAIN),
-    DURATION("user_limit.period", rules.user_limit.period_ms, "1s", 1 * SECOND,
-             1 * HOUR,
-             "Time in which a user's allowance of events and bytes refills. A "
-             "user can spend all of it at once.", AGAIN),
-    SIZE("user_limit.bytes_per_day", rules.user_limit.bytes_per_day, "0", 0,
-         8 * G,
-         "Bytes of the log that one user's events in the namespace may take in "
-         "a day, on each node; 0 means no limit. API keys are exempt.", AGAIN),
+    USER_LIMIT("", rules.user_limit, INHERITED, INHERITED, INHERITED),
     SIZE("log_bytes_max", rules.log_bytes_max, "0", 0, 16 * 1024 * G,
          "Disk quota of the namespace. Events count until log.age_max, and "
          "publishes above the quota are refused; 0 means no limit. With "

@@ -368,8 +368,8 @@ void settings_value_begin(const struct settings_table *table, void *target)
         if (!settings_table_has(table, entry)) {
             continue;
         }
-        if (entry->optional && (entry->type == SETTINGS_DURATION ||
-                                entry->type == SETTINGS_NUMBER)) {
+        if (entry->optional && entry->type >= SETTINGS_NUMBER &&
+            entry->type <= SETTINGS_DURATION) {
             number_store(entry, target, SETTINGS_UNSET);
         } else if (entry->optional && entry->type == SETTINGS_BOOL) {
             ((uint8_t *)target)[entry->offset] = SETTINGS_BOOL_UNSET;

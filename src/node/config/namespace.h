@@ -47,6 +47,8 @@ enum namespace_keep {
     NAMESPACE_KEEP_LATEST,
 };
 
+#define NAMESPACE_QUOTA_MAX (UINT64_C(8) << 30) /* of bytes_per_day */
+
 /* What one user may publish in a period; 0: no limit. */
 struct namespace_user_limit {
     uint64_t events;
