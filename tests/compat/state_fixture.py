@@ -2,6 +2,8 @@
 """The nodes that make_state_fixture writes and old_state.test opens. Each has
 a directory of its own, and each source has a PostgreSQL topic of its own."""
 import json
+import re
+import struct
 from pathlib import Path
 from typing import Any
 
@@ -40,6 +42,34 @@ PUSH = DEFAULT + f"""sink "s" {{ channels = ["/default/*"]
 def source(topic: str, settings: str = "") -> str:
     return DEFAULT + f"""namespace "feed" {{
         source {{ engine = main; topic = {topic}; {settings} }} }}\n"""
+
+
+AGING_SOURCE = "log.scrub_after = 0\n" + source("aged").replace(
+    "source {", "age_max = 1h\nsource {")
+STEPS_PARTITIONS = 240
+STEPS_SOURCE = source("steps", f"partitions = {STEPS_PARTITIONS}").replace(
+    "source {", "resume = 1h\nsource {")
+STEP_BYTES = 4 << 20  # of one append to the file "resume"
+
+
+def resume_saves(data: Path) -> list[int]:
+    """The bytes before each manifest in the file "resume", and then those after
+    the last. src/io/cluster/registry_file.h describes the pieces."""
+    content, sizes = (data / "resume").read_bytes(), [0]
+    at = content.index(b"\n") + 1
+    while at + 8 <= len(content):
+        size = 16 + struct.unpack_from("<I", content, at + 4)[0]
+        sizes[-1] += size
+        if content.startswith(b".manifest", at + 28):
+            sizes.append(0)
+        at += size
+    return sizes
+
+
+def has_unknown_downtime(one: Node) -> bool:
+    """Whether the sequence of a node's second origin has all bits set."""
+    return bool(re.search(rb"(?s)downtime/[0-9a-f]{16}.{12}\xff{8}",
+                          (one.data / "registry").read_bytes()))
 
 
 def by_user(root: Path) -> str:
