@@ -183,19 +183,55 @@ HTTP_CASE(a_proxy_gets_no_response_before_its_last_chunk)
     (void)read_all(p);
 }
 
-HTTP_CASE(a_proxied_stream_that_never_pauses_gets_its_results)
+SHARD_CASE(no_pause_and_no_length_starts_the_response_behind_a_proxy)
 {
-    begin(p, PROXY, CHUNKED);
-    flow(p, w->options.limits.request_timeout_ms + 500);
-    tap_equal(count_of(shard_peer_take(p), "\"identifier\""), w->log_count);
+    static const char *const fields[] = {
+        PROXY,
+        "Via: 1.1 proxy\r\n",
+        "Forwarded: for=192.0.2.1\r\n",
+        "x-forwarded-for: 192.0.2.1, 192.0.2.2\r\n",
+        "x-forwarded-for: 192.0.2.1\r\nx-forwarded-for: 192.0.2.2\r\n",
+        "x-forwarded-for: 192.0.2.1\r\nx-forwarded-host: h\r\n"};
+
+    for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
+        struct shard_peer *p = shard_world_connect(w);
+        size_t before = w->log_count;
+
+        begin(p, fields[i], CHUNKED);
+        shard_peer_send(p, "2\r\n1\n\r\n");
+        pass(w, w->options.limits.idle_timeout_ms - 100);
+        flow(p, w->options.limits.request_timeout_ms + 500);
+        tap_equal(p->got.len, 0);
+        shard_peer_send(p, "0\r\n\r\n");
+        pass(w, 100);
+        tap_equal(count_of(shard_peer_take(p), "\"identifier\""),
+                  w->log_count - before);
+    }
 }
 
-HTTP_CASE(a_slow_proxied_stream_gets_its_results_soon)
+HTTP_CASE(a_sender_that_waits_for_results_behind_a_proxy_is_told_the_remedy)
 {
+    struct bytes got;
+
     begin(p, PROXY, CHUNKED);
     shard_peer_send(p, "2\r\n1\n\r\n");
-    pass(w, 550);
-    tap_equal(count_of(shard_peer_take(p), "\"identifier\""), 1);
+    pass(w, w->options.limits.idle_timeout_ms + 100);
+    got = shard_peer_take(p);
+    tap_equal(count_of(got, "\"identifier\""), 1);
+    tap_equal(count_of(got, "Expect: 100-continue"), 1);
+}
+
+SHARD_CASE_IN(small_world(), behind_a_proxy_too_many_results_end_the_request)
+{
+    struct shard_peer *p = shard_world_connect(w);
+
+    w->read_bytes_max = 4096;
+    begin_with(p, "&end=true", PROXY, CHUNKED);
+    shard_peer_send(p, "30d40\r\n");
+    send_lines(p, 100000);
+    shard_peer_send(p, "\r\n0\r\n\r\n");
+    tap_equal(count_of(read_all(p), "too many results are unread"), 1);
+    tap_check(w->log_count < 100000 && !w->log[w->log_count - 1]->end);
 }
 
 HTTP_CASE(a_proxy_does_not_wait_for_a_slow_log_to_get_its_response)
@@ -249,14 +285,15 @@ SHARD_CASE_IN(busy_world(), reading_ahead_leaves_room_for_the_results_of_all)
 
 SHARD_CASE(a_sender_that_waits_for_results_gets_them_as_it_goes)
 {
-    static const char *const fields[] = {"", PROXY};
+    static const char *const fields[] = {
+        "", "x-forwarded-for: 192.0.2.1\r\n", PROXY "Expect: 100-continue\r\n"};
 
-    for (size_t i = 0; i < 2; i++) {
+    for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
         struct shard_peer *p = shard_world_connect(w);
 
         begin(p, fields[i], 100);
         send_lines(p, 1);
-        pass(w, i == 0 ? 550 : 2050);
+        pass(w, 550);
         tap_equal(count_of(shard_peer_take(p), "\"identifier\""), 1);
         send_lines(p, 1);
         tap_equal(count_of(shard_peer_take(p), "\"identifier\""), 1);
@@ -417,7 +454,8 @@ SHARD_CASE(a_body_that_breaks_off_publishes_its_lines_but_no_end)
     begin_with(p, ENDING, "", CHUNKED);
     shard_peer_send(p, "2\r\n6\n\r\n");
     pass(w, w->options.limits.idle_timeout_ms + 100);
-    tap_check(p->closed);
+    expect_response(p, 1, "timed out");
+    tap_check(p->half_closed);
     expect_log(w, "1 2 4 5 6 ");
 }
 

@@ -28,6 +28,7 @@
 #include <string.h>
 
 #define REASON_CREDENTIAL "the credential was refused"
+#define REASON_UNREAD "too many results are unread"
 #define BUSY_MS 10 /* before a line is offered again that found no room */
 
 /* What is parsed at once of the bytes that were read ahead. */
@@ -237,6 +238,11 @@ static void flush(struct client *c, struct moment now)
     struct lines_errand *e = errand_of(c);
     uint64_t due_ms;
 
+    /* This proxy would lose lines if the response started to make room. */
+    if (e->request.proxied && e->request.unread > 0 && !e->ended &&
+        is_full(c)) {
+        cut(c, PROBLEM_BUSY, REASON_UNREAD);
+    }
     if (line_request_takes_response(&e->request) || (is_full(c) && !e->ended)) {
         line_response_start(&e->response, c, now);
     }
@@ -415,7 +421,7 @@ static bool stalled(struct client *c, struct moment now)
 
     (void)now;
     if (sends && is_full(c)) {
-        cut(c, PROBLEM_BUSY, "too many results are unread");
+        cut(c, PROBLEM_BUSY, REASON_UNREAD);
     }
     client_resume(c);
     return line_request_take_progress(&e->request) || sends;
@@ -435,8 +441,15 @@ static void input_ended(struct client *c, struct moment now)
 
 static void timeout(struct client *c, struct moment now)
 {
+    const struct lines_errand *e = errand_of(c);
+
     shard_count(c->shard, timeouts, 1);
-    cut(c, PROBLEM_BUSY, "timed out receiving or queuing a line");
+    cut(c,
+        PROBLEM_BUSY,
+        e->request.proxied && c->in.len == 0 && !e->busy
+            ? "timed out receiving a line. Behind this proxy, results come "
+              "after the body unless the request has Expect: 100-continue"
+            : "timed out receiving or queuing a line");
     flush(c, now);
 }
 

@@ -18,7 +18,7 @@
 #define QUIET_LOOKS 8
 #define QUIET_BYTES 4096
 
-/* A sender that is not known as a proxy gets its response at this look. */
+/* A sender that is not `proxied` gets its response at this look. */
 #define DIRECT_LOOKS 2
 
 static bool is_event_path(struct bytes path)
@@ -39,18 +39,33 @@ INLINE_CALLS bool line_request_asked(const struct http_request *request)
            is_event_path(http_request_path(request));
 }
 
-/* By default, nginx adds no header but speaks HTTP/1.0. */
-static bool is_proxied(const struct http_request *request)
+/* Whether a proxy may lose a part of the body once the response starts. By
+ * default, nginx adds no header but speaks HTTP/1.0.
+ *
+ * Two kinds of request are known to be safe. Go's servers, such as Traefik and
+ * Caddy, discard nothing after `Expect: 100-continue`, and nginx does not pass
+ * that header on. HAProxy and Envoy, which never lose a body, write names in
+ * lower case; Go's proxies cannot. A further address or header means that there
+ * may be a second proxy. */
+static bool may_lose_body(const struct http_request *request)
 {
     static const char *const names[] = {
-        "x-forwarded-for", "forwarded", "x-real-ip", "via"};
+        "x-forwarded-for", "x-forwarded-host", "forwarded", "x-real-ip", "via"};
+    const struct http_head *head = http_request_head(request);
+    size_t hops = 0;
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (http_request_field(request, names[i]).data != NULL) {
-            return true;
+    for (size_t i = 0; i < head->field_count; i++) {
+        struct bytes name;
+        struct bytes value = http_head_at(head, i, &name);
+        bool safe = bytes_equal_text(name, names[0]) &&
+                    memchr(value.data, ',', value.len) == NULL;
+
+        for (size_t k = 0; k < sizeof(names) / sizeof(names[0]); k++) {
+            hops += bytes_equal_nocase(name, names[k]) ? 2 - safe : 0;
         }
     }
-    return http_request_1_0(request);
+    return http_request_1_0(request) ||
+           (hops > 1 && !http_request_expects_continue(request));
 }
 
 void line_request_init(struct line_request *r,
@@ -62,16 +77,11 @@ void line_request_init(struct line_request *r,
 
     *r = (struct line_request){
         .unread = body->chunked ? CHUNKED : smaller(body->left, CHUNKED - 1),
-        .proxied = is_proxied(c->request),
+        .proxied = may_lose_body(c->request),
         .discard_max_ms = limits->idle_timeout_ms};
     r->holds_response = r->proxied || r->unread <= limits->body_bytes_max;
-    r->hold_until_ms = MOMENT_NEVER;
-    if (body->chunked && r->proxied) {
-        /* A stream that begins slowly is live, and not an upload. */
-        r->quiet_looks = QUIET_LOOKS - DIRECT_LOOKS;
-        r->hold_until_ms = now.mono_ms + limits->request_timeout_ms;
-    }
-    r->look_ms = r->holds_response ? now.mono_ms + LOOK_MS : MOMENT_NEVER;
+    r->look_ms =
+        r->holds_response && !r->proxied ? now.mono_ms + LOOK_MS : MOMENT_NEVER;
     buffer_init(&r->ahead, limits->body_bytes_max);
 }
 
@@ -136,10 +146,8 @@ bool line_request_look(struct line_request *r, struct moment now, bool delayed)
         return true;
     }
     r->look_bytes = 0;
-    r->quiet_looks =
-        flows && (r->proxied || r->discarding) ? 0 : r->quiet_looks + 1;
-    if (r->quiet_looks >= (r->proxied ? QUIET_LOOKS : DIRECT_LOOKS) ||
-        now.mono_ms >= r->hold_until_ms) {
+    r->quiet_looks = flows && r->discarding ? 0 : r->quiet_looks + 1;
+    if (r->quiet_looks >= (r->proxied ? QUIET_LOOKS : DIRECT_LOOKS)) {
         r->holds_response = false;
     }
     r->look_ms = r->unread > 0 && (r->holds_response || r->discarding)

@@ -3,11 +3,15 @@
  * start and when the connection may close.
  *
  * nginx stops sending a body as soon as it sees the response's headers, and
- * Caddy then drops a part of it. So the response starts when the body has
- * arrived, or when its sender seems to wait for results. To make that soon, the
- * last limits.body_bytes_max of a body of known length may be read ahead of the
- * parser. A chunked body may never end, so its response waits only behind a
- * proxy, and for at most limits.request_timeout.
+ * Traefik and Caddy then drop lines from it without a trace. A pause does not
+ * show whether a sender waits for results or is only slow. So behind such a
+ * proxy, the response starts when the body has arrived or the node has given up
+ * on it. To make that soon, the last limits.body_bytes_max of a body of known
+ * length may be read ahead of the parser.
+ *
+ * Other senders get the response at once. If their body is short enough to be
+ * read ahead, it has half a second to arrive first, in case a proxy has left no
+ * sign in the request.
  *
  * When the node gives up on a body, it reads past the rest: a client that is
  * still sending would otherwise fail before it has read its results. */
@@ -26,9 +30,8 @@ struct line_request {
     struct buffer ahead;
     size_t ahead_used;
 
-    uint64_t hold_until_ms;
     bool holds_response;
-    bool proxied;
+    bool proxied; /* by a proxy that may lose a part of the body */
     bool discarding;
     bool progress;
     unsigned quiet_looks;

@@ -39,7 +39,8 @@ static void expire_waits(struct shard *shard,
             c->blocked) {
             continue; /* the write timeout applies until client_unblock() */
         }
-        if (wait == CLIENT_WAIT_IDLE || wait == CLIENT_WAIT_CLOSE ||
+        if ((wait == CLIENT_WAIT_IDLE && !c->duplex) ||
+            wait == CLIENT_WAIT_CLOSE ||
             (c->unwelcome && c->state == CLIENT_CLOSING)) {
             client_abort(c);
         } else {
