@@ -180,7 +180,7 @@ static struct history *new_history(const struct history_request *request,
 }
 
 /* The body takes all of the log's page or none of it. If there is no memory for
- * it, the response ends with `more`, even if it is empty. */
+ * it, the response ends there (see page_end()). */
 static void add(struct client *client, struct bytes item)
 {
     struct history *h = client->history;
@@ -360,6 +360,14 @@ static bool page_end(struct subscription *s,
     bool waits = h->deadline_ms != 0 && !h->begun && h->gap == NULL;
     struct cursor next;
 
+    /* Without memory, a page would look empty, or `last` would lack its newest
+     * events. A long poll may be empty, and needs its cursor to miss nothing.
+     */
+    if (h->more && !h->full && h->deadline_ms == 0 &&
+        (h->counted || !h->begun)) {
+        leave(s->client, now, PROBLEM_BUSY, bytes_of(NULL, 0));
+        return false;
+    }
     if (h->more) {
         answer(s->client, now, true);
         return false;
