@@ -72,6 +72,18 @@ CONFIRM_CASE(a_pong_confirms_what_was_sent_and_outlasts_the_connection)
     tap_check(!confirmed(w, 1) && confirm_due_ms(w->shard) == MOMENT_NEVER);
 }
 
+CONFIRM_CASE(the_subscriptions_of_one_write_share_a_ping)
+{
+    struct shard_peer *p = subscriber(w);
+
+    subscribes(p, "t", "/default/a");
+    confirm_publish(w, 1);
+    tap_equal(p->client->last_ping, 1);
+    (void)confirm_read(p);
+    tap_check(confirmed(w, 0));
+    tap_equal(w->metrics.confirmations_awaited, 0);
+}
+
 WS_CASE(an_open_subscription_is_pinged_while_a_sink_covers_its_channel)
 {
     subscribes(p, "s", "/default/a");

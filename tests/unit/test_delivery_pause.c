@@ -67,6 +67,36 @@ PAUSE_CASE(the_wait_for_a_pong_is_bounded_and_begins_with_the_write)
     receives_after(p, DELIVERY_PAUSE_PONG_MS_MAX, DATA(ID, "1"));
 }
 
+PAUSE_CASE(many_subscribes_share_a_ping_even_if_each_has_its_own_write)
+{
+    struct shard_peer *p = shard_world_websocket(w);
+    char id[] = ID;
+
+    p->ignores_pings = true;
+    for (int i = 0; i < 10; i++) {
+        id[1] = (char)('0' + i);
+        shard_peer_subscribe(p, id, CHANNEL);
+        shard_world_settle(w);
+        shard_world_wait(w, RESUME_SAVING_MS_MAX / 4);
+    }
+    shard_world_wait(w, RESUME_SAVING_MS_MAX);
+    shard_world_settle(w);
+    publish(w, "1");
+    p->ignores_pings = false;
+    tap_equal(times_heard(p, "ping\n"), 1);
+
+    /* The first pong ends only the first pause. */
+    shard_world_settle(w);
+    shard_world_wait(w, PAUSE_MS);
+    shard_world_settle(w);
+    tap_equal(p->client->last_ping, 2);
+    tap_equal(times_heard(p, "\"data\""), 1);
+    shard_world_settle(w);
+    shard_world_wait(w, PAUSE_MS);
+    shard_world_settle(w);
+    tap_equal(times_heard(p, "\"data\""), 9);
+}
+
 PAUSE_CASE(an_own_publish_waits_for_the_pause_but_for_no_pong)
 {
     struct shard_peer *p = shard_world_websocket(w);

@@ -175,7 +175,7 @@ static void count_awaited(const struct client *c, int64_t change)
     shard_count(c->shard, confirmations_awaited, change);
 }
 
-void confirm_sent(const struct delivery *note, struct buffer *out)
+bool confirm_sent(const struct delivery *note)
 {
     struct subscription *s = note->subscription;
     struct shard *shard = s->client->shard;
@@ -189,7 +189,7 @@ void confirm_sent(const struct delivery *note, struct buffer *out)
     /* The null for a value that has ended has the identifier of that value. */
     if (note->count == 0 || all[note->last].event.origin == 0 || s->latest ||
         s->observes || subscription_channel(s).len == 0) {
-        return;
+        return false;
     }
     delay_ms = confirm_delay_ms(table_of(shard), subscription_channel(s));
     for (uint32_t i = 0; i < note->count; i++) {
@@ -199,7 +199,7 @@ void confirm_sent(const struct delivery *note, struct buffer *out)
     count = smaller(wanted, room_of(s->client));
     shard_count(shard, confirmations_dropped, wanted - count);
     if (count == 0) {
-        return;
+        return false;
     }
     p = alloc_zero(sizeof(*p) + count * sizeof(p->events[0]));
     p->subscription = s;
@@ -209,9 +209,10 @@ void confirm_sent(const struct delivery *note, struct buffer *out)
             p->events[p->count++] = all[i].event;
         }
     }
-    p->ping = ping_send(s->client, out);
+    p->ping = s->client->last_ping + 1;
     list_push_back(&ping_waiters(s->client)->receipts, &p->node);
     count_awaited(s->client, p->count);
+    return true;
 }
 
 static void free_receipt(const struct client *c, struct receipt *p)

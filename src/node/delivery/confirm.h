@@ -39,8 +39,10 @@ void confirm_free(struct confirm_table *t); /* accepts NULL */
 /* The longest unconfirmed_after of the channel's sinks, or 0. */
 uint32_t confirm_delay_ms(const struct confirm_table *t, struct bytes channel);
 
-/* The note's events have just been appended to `out`. Requires the table. */
-void confirm_sent(const struct delivery *note, struct buffer *out);
+/* The note's events have just been rendered. Returns true if they await the
+ * client's next ping, which the caller sends after all its notes. Requires the
+ * table. */
+bool confirm_sent(const struct delivery *note);
 
 void confirm_pong(struct client *c, uint32_t pong);
 

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "proto/ws/ws_deflate.h"
 #include "proto/ws/ws_frame.h"
+#include "src/node/client/ping.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/delivery/confirm.h"
 #include "src/node/delivery/fanout_state.h"
@@ -319,6 +320,7 @@ static inline __attribute__((always_inline)) void render_notes(
 {
     struct delivery_arena *a = &c->shard->fanout->deliveries;
     uint64_t count = 0;
+    bool pings = false;
 
     /* An aborted client is in no queue, so its chunk may have ended. */
     uint32_t first = c->aborted ? 0 : c->first_delivery;
@@ -328,9 +330,12 @@ static inline __attribute__((always_inline)) void render_notes(
 
         render_note(a, d, out);
         if (a->confirms != NULL) {
-            confirm_sent(&a->list[i - 1], out);
+            pings |= confirm_sent(&a->list[i - 1]);
         }
         count += d.count;
+    }
+    if (pings) {
+        (void)ping_send(c, out);
     }
     a->queued -= first != 0;
     c->first_delivery = 0;
@@ -435,8 +440,8 @@ void delivery_page_give(struct subscription *subscription,
         /* Growing by steps would copy the page and need twice its memory. */
         (void)buffer_reserve(out, bytes + PAGE_TRAILER_BYTES);
         render_note(a, page, out);
-        if (a->confirms != NULL) {
-            confirm_sent(&page, out);
+        if (a->confirms != NULL && confirm_sent(&page)) {
+            (void)ping_send(c, out);
         }
     }
     count_deliveries(c, page.count);

@@ -8,12 +8,14 @@
 #include "base/larger.h"
 #include "src/node/client/ping.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/delivery/delivery.h"
 #include "src/node/delivery/fanout_state.h"
 #include "src/node/fanout/subscriber.h"
 
 #include <stdlib.h>
 
 #define PONG_STEP_MS 250
+#define PONG_STEPS (DELIVERY_PAUSE_PONG_MS_MAX / PONG_STEP_MS)
 #define UNWRITTEN_MS 25
 
 /* No network delays the response to a client that is not `remote`. */
@@ -58,16 +60,20 @@ static void free_pause(struct pause *p)
 
 void delivery_pause_begin(struct subscription *s, bool pings)
 {
+    struct list *all = &ping_waiters(s->client)->pauses;
     struct pause *p = alloc_zero(sizeof(*p));
 
     check(!(s->suspended & SUSPEND_PAUSE) && s->client->out.len > 0);
     p->subscription = s;
     heap_node_init(&p->timer);
-    list_push_back(&ping_waiters(s->client)->pauses, &p->node);
     if (pings) {
-        p->ping = ping_send(s->client, client_output(s->client));
-        p->pong_steps = DELIVERY_PAUSE_PONG_MS_MAX / PONG_STEP_MS;
+        bool awaits = !list_empty(all) && pause_at(all->prev)->pong_steps > 0;
+
+        p->ping = awaits ? s->client->last_ping + 1
+                         : ping_send(s->client, client_output(s->client));
+        p->pong_steps = PONG_STEPS;
     }
+    list_push_back(all, &p->node);
     subscriber_suspend(s, SUSPEND_PAUSE);
 }
 
@@ -109,6 +115,8 @@ uint64_t delivery_pause_await(struct client *c, struct bytes channel)
 
 void delivery_pause_pong(struct client *c, uint32_t pong)
 {
+    bool pings = false;
+
     if (!c->has_waiters) {
         return;
     }
@@ -120,7 +128,13 @@ void delivery_pause_pong(struct client *c, uint32_t pong)
             ping_covers(pong, p->ping)) {
             p->pong_steps = 0;
             start_timer(p, c->shard->now.mono_ms);
+        } else if (p->pong_steps > 0 && p->ping == c->last_ping + 1) {
+            p->pong_steps = PONG_STEPS;
+            pings = true;
         }
+    }
+    if (pings && c->state == CLIENT_WS_OPEN) {
+        (void)ping_send(c, delivery_output(c));
     }
 }
 

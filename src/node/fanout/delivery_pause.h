@@ -6,7 +6,11 @@
  * The subscription is suspended (subscriber.h) for a time that begins when the
  * response is written to the socket. A slow network can deliver both at once
  * after a mere delay, so the pause can first wait for the pong to a ping behind
- * the response. */
+ * the response.
+ *
+ * A connection has one such ping under way. The subscriptions that begin
+ * meanwhile share the next one, which follows the pong. npm's ws ends a
+ * connection on which many pings arrive at once. */
 #ifndef NODE_FANOUT_DELIVERY_PAUSE_H
 #define NODE_FANOUT_DELIVERY_PAUSE_H
 
