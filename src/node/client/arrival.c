@@ -14,6 +14,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/limit.h"
+#include "src/node/client/owner.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/limiter.h"
 #include "src/node/config/auth_rules.h"
@@ -56,7 +57,7 @@ void arrival_open(struct client *client, const struct ip *address)
     }
 }
 
-/* A request that names nobody is not the last one's. */
+/* A request has neither the address nor the user of the one before it. */
 static enum problem take_forwarded(struct client *c)
 {
     const struct auth_rules *rules = c->shard->options.rules.auth;
@@ -65,6 +66,7 @@ static enum problem take_forwarded(struct client *c)
     bool further = field != FORWARDED_NONE;
 
     limit_leave(c);
+    owner_set(c, shard_user(c, 0));
     if (c->forwarded) {
         c->address = (struct ip){{0}};
         c->forwarded = false;

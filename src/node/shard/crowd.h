@@ -7,7 +7,8 @@
  * The *idle* connections without a user share as one user: those on which the
  * node waits for a request or a close. They give way first, the oldest first,
  * but none within two seconds, so newcomers do not displace each other. A
- * trusted proxy's are exempt, because it may be sending a request on one.
+ * trusted proxy's are exempt between two requests, because it may be sending
+ * the next one.
  *
  * A poll gets 503 and a WebSocket close code 1013. The node does not wait for
  * the peer's half of the close. */
