@@ -431,6 +431,8 @@ libnode_a_SOURCES = \
 	%D%/shard/deadline.h \
 	%D%/shard/drain.c \
 	%D%/shard/drain.h \
+	%D%/shard/limit_timer.c \
+	%D%/shard/limit_timer.h \
 	%D%/shard/receive.c \
 	%D%/shard/receive.h \
 	%D%/shard/rules.c \

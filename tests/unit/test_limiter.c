@@ -27,8 +27,8 @@ TAP_CASE(a_second_passes_at_once_and_then_the_rate)
 
 TAP_CASE(what_one_limit_refuses_costs_nothing_of_another)
 {
-    const struct limiter_cost costs[] = {{1, 1, 2, 0, false},
-                                         {2, 50, 10, 0, false}};
+    const struct limiter_cost costs[] = {{1, 1, 2, 0, false, 0},
+                                         {2, 50, 10, 0, false, 0}};
     struct limiter *l = limiter_new(1, (struct guard){0});
 
     tap_equal(limiter_spend(l, at(0), costs, 2, LIMITER_LOOK), 2);
@@ -43,12 +43,12 @@ TAP_CASE(what_one_limit_refuses_costs_nothing_of_another)
 
 TAP_CASE(a_crowd_does_not_have_one_forgiven_who_owes_more)
 {
-    const struct limiter_cost much = {1, 100, 100, 0, false};
+    const struct limiter_cost much = {1, 100, 100, 0, false, 0};
     struct limiter *l = limiter_new(1, (struct guard){0});
 
     tap_equal(limiter_spend(l, at(0), &much, 1, LIMITER_TRY), 1);
     for (uint64_t i = 2; i < 4 * LIMITER_SLOTS; i++) {
-        const struct limiter_cost little = {i, 1, 100, 0, false};
+        const struct limiter_cost little = {i, 1, 100, 0, false, 0};
 
         tap_equal(limiter_spend(l, at(0), &little, 1, LIMITER_TRY), 1);
     }
@@ -64,7 +64,7 @@ static bool spend_daily(struct limiter *l,
                         uint64_t amount,
                         uint64_t max)
 {
-    const struct limiter_cost cost = {whose, amount, max, 0, true};
+    const struct limiter_cost cost = {whose, amount, max, 0, true, 0};
 
     return limiter_spend(l, at(ms), &cost, 1, LIMITER_TRY) == 1;
 }

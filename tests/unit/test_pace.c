@@ -72,6 +72,39 @@ WS_CASE(a_plain_client_keeps_64_in_flight)
     tap_equal(p->client->publishes_in_flight, 64);
 }
 
+/* For six seconds the log stalls, and so the node soon stops reading. */
+static size_t stored_after_a_stall(struct shard_peer *p, int per_s)
+{
+    struct shard_world *w = p->world;
+    size_t before = w->log_count;
+
+    for (int second = 0; second < 6; second++) {
+        publish_numbers(p, 0, per_s);
+        turn_without_commit(w);
+        shard_world_wait(w, 1000);
+    }
+    shard_world_settle(w);
+    return w->log_count - before;
+}
+
+WS_CASE(publishes_that_the_node_has_held_back_are_no_burst)
+{
+    w->options.limits.connection_publishes_per_s = 25;
+    w->options.limits.key.events_per_s = 25;
+    w->options.limits.publishes_in_flight_max = 4;
+    tap_equal(stored_after_a_stall(p, 20), 120);
+
+    /* The rate still holds, during the stall and after it. */
+    run(w, 5000);
+    tap_check(stored_after_a_stall(p, 100) <= 7 * 25);
+    run(w, 5000);
+    w->options.limits.publishes_in_flight_max = 1000;
+    (void)shard_peer_lines(p);
+    publish_numbers(p, 0, 100);
+    shard_world_settle(w);
+    tap_equal(times_heard(p, "publish_success"), 25);
+}
+
 WS_CASE(other_messages_overtake_paced_publishes_which_keep_their_order)
 {
     w->options.limits.connection_publishes_per_s = 10;

@@ -275,8 +275,8 @@ static const struct settings_entry node_entries[] = {
     NUMBER("limits.user_subscribes_per_minute",
            api.limits.user_subscribes_per_min, "0", 0, 1000000,
            "Subscribes and new WebSockets per minute of one user to an API on "
-           "this node; 0 means no limit. API keys are exempt. With "
-           "limits.user_limit.events, the default is 24 times "
+           "this node; further ones wait. 0 means no limit. API keys are "
+           "exempt. With limits.user_limit.events, the default is 24 times "
            "limits.subscriptions_max.", AGAIN, OPTIONAL),
     SIZE("limits.user_history_bytes_per_second", api.limits.user_history_per_s,
          "0", 0, 128 * M, "Bytes of history pages per second of one user on "

@@ -82,7 +82,7 @@ static enum problem start(struct client *c, const struct access_request *r)
 
     if (!notified && r->msg == NULL &&
         (r->stream || handler_has(first, HANDLER_SUBSCRIBE))) {
-        problem = limit_subscribes(c, r->grants[0], r->count);
+        problem = limit_subscribes(c, r->grants[0], r->count, NULL, LIMIT_WAIT);
     }
     for (size_t i = 0; problem == PROBLEM_NONE && i < r->count; i++) {
         const struct channel_name *pattern = &r->patterns[i];

@@ -39,6 +39,7 @@ void client_queues_init(struct client_queues *q)
     heap_init(&q->timers);
     heap_init(&q->write_delays);
     list_init(&q->unfinished);
+    list_init(&q->limited);
 }
 
 void client_queues_done(struct client_queues *q)

@@ -114,9 +114,15 @@ struct client_rare {
     /* The limit that last delayed a publish, and when (pace.h). */
     const char *paced_by;
     uint64_t paced_ms;
+
+    /* The time in which the node last held its input back (pending.h). */
+    uint64_t held_from_ms;
+    uint64_t held_until_ms;
+
     struct chain_table *chains; /* may be NULL */
 
     uint64_t counted_user;   /* see limit_enter_user(); 0: none */
+    uint64_t probe_due_ms;   /* for a pong (limit_timer.h); 0: no probe */
     uint32_t response_bytes; /* see owner_charge() */
     uint32_t response_user;
 
@@ -252,6 +258,11 @@ struct client_queues {
     struct heap timers;
     struct heap write_delays; /* by delay_node */
     struct list unfinished;   /* are charged, the newest last */
+
+    /* For limit_timer.h. */
+    struct list limited; /* of struct pending_request: they wait for a limit */
+    uint64_t limited_tick_ms;
+    size_t probed_parts;
 };
 
 void client_queues_init(struct client_queues *q);

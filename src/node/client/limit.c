@@ -9,6 +9,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
+#include "src/node/client/pending.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
 #include "src/node/config/shard_options.h"
@@ -17,11 +18,13 @@
 
 #define US UINT64_C(1000000)             /* in a second */
 #define USER_COST_US_MAX (US * 5 * 3600) /* more would overflow the limiter */
+#define SUBSCRIBES_BURST_MAX 100000000   /* likewise */
 #define WARNING_LEVEL(max) (4 * (max) / 5)
 
 struct limit_bill {
     uint64_t events; /* of a publish */
     uint64_t bytes;
+    uint16_t late_ms;
     size_t count;
     struct limiter_cost costs[LIMITER_COSTS_MAX];
     enum problem problems[LIMITER_COSTS_MAX];
@@ -88,7 +91,7 @@ static void add(struct limit_bill *bill,
 {
     if (per_s > 0) {
         bill->costs[bill->count] = (struct limiter_cost){
-            .whose = whose + problem, .amount = amount, .per_s = per_s};
+            whose + problem, amount, per_s, .late_ms = bill->late_ms};
         bill->problems[bill->count++] = problem;
     }
 }
@@ -237,6 +240,7 @@ static enum problem pay_rates(const struct client *c,
 
     bill.count = bill.bytes = 0;
     bill.events = msg->event_count;
+    bill.late_ms = pending_late_ms(c, c->shard->now.mono_ms);
     for (size_t i = 0; i < bill.events; i++) {
         bill.bytes += msg->events[i].len;
     }
@@ -297,6 +301,7 @@ enum problem limit_publish(struct client *client,
     const struct shard *shard = client->shard;
     const struct limiter_cost one = {
         .amount = 1,
+        .late_ms = pending_late_ms(client, shard->now.mono_ms),
         .per_s = client->websocket ? shard_publishes_per_s(client) : 0};
     enum problem problem = PROBLEM_NONE;
 
@@ -349,6 +354,41 @@ void limit_leave(struct client *client)
     }
 }
 
+/* Let the current request wait for `need`, unless it has waited long enough. */
+static enum problem wait_or_refuse(struct client *c,
+                                   const struct client_msg *msg,
+                                   enum limit_patience patience,
+                                   struct limiter_cost need,
+                                   enum problem problem)
+{
+    struct pending_request *p = pending_running(c);
+    uint64_t now_ms = c->shard->now.mono_ms;
+    bool overdue =
+        p != NULL && p->need.whose != 0 && now_ms >= p->need_until_ms;
+
+    if (patience == LIMIT_NO_WAIT ||
+        (overdue && patience != LIMIT_WAIT_ALWAYS) ||
+        (p = pending_wait(c, msg, &c->shard->queues.limited)) == NULL) {
+        return patience == LIMIT_ONLY_DELAY ? PROBLEM_NONE : refuse(c, problem);
+    }
+    p->need = need;
+    if (now_ms >= p->need_until_ms) {
+        p->need_until_ms = now_ms + LIMIT_WAIT_MS;
+    }
+    return PROBLEM_PENDING;
+}
+
+bool limit_ends_wait(const struct pending_request *p)
+{
+    struct limiter *l = p->shard->options.limiter;
+    struct moment now = p->shard->now;
+
+    return now.mono_ms >= p->need_until_ms ||
+           (p->need.per_s > 0
+                ? limiter_spend(l, now, &p->need, 1, LIMITER_LOOK) == 1
+                : limiter_want(l, now, p->need.whose, p->need.amount));
+}
+
 enum problem limit_enter_user(struct client *client,
                               const struct grant *grant,
                               enum limit_kind kind)
@@ -368,7 +408,13 @@ enum problem limit_enter_user(struct client *client,
     max *= kind == LIMIT_PAGE ? LIMIT_PAGES_PER_SOCKET : 1;
     count = limiter_enter(options->limiter, whose, max);
     if (count == 0) {
-        return refuse(client, PROBLEM_LIMIT_USER_CONNECTIONS);
+        bool is_new = kind == LIMIT_SOCKET && !client->websocket;
+
+        return wait_or_refuse(client,
+                              NULL,
+                              is_new ? LIMIT_WAIT : LIMIT_NO_WAIT,
+                              (struct limiter_cost){whose, .amount = max},
+                              PROBLEM_LIMIT_USER_CONNECTIONS);
     }
     limit_leave_user(client);
     client->rare->counted_user = whose;
@@ -422,22 +468,32 @@ void limit_leave_user(struct client *client)
     }
 }
 
-/* aws-amplify repeats all its subscribes on a new connection if one is refused.
- * A WebSocket therefore leaves a tenth of the burst for them, or a user's tabs
- * could take turns at failing for ever. A subscribe costs 60 units. */
-enum problem limit_subscribes(struct client *c, const struct grant *g, size_t n)
+/* All of a user's tabs may reconnect together, so the burst covers every
+ * connection and subscription that the other limits allow. A subscribe costs 60
+ * units. */
+enum problem limit_subscribes(struct client *c,
+                              const struct grant *g,
+                              size_t n,
+                              const struct client_msg *msg,
+                              enum limit_patience patience)
 {
-    uint64_t max = c->shard->options.rules.limits->user_subscribes_per_min;
+    const struct shard_options *o = &c->shard->options;
+    uint64_t max = o->rules.limits->user_subscribes_per_min;
     uint64_t whose = g->user + shard_api_of(c)->api.mark + (max << 8);
-    struct limiter_cost cost = {
-        whose, 60 * larger(n, 1), max, .burst = 60 * max};
+    struct limiter_cost cost = {whose, 60 * n, .per_s = max};
+    uint64_t all;
 
     if (max == 0 || !is_user(g)) {
         return PROBLEM_NONE;
     }
+    all = larger(o->rules.limits->user_connections_max, 1) *
+          (shard_api_of(c)->limits->subscriptions_max + 1);
+    cost.burst = 60 * larger(max, smaller(all, SUBSCRIBES_BURST_MAX));
     (void)warn_if_near(c->shard, g, PROBLEM_LIMIT_USER_SUBSCRIBES, cost);
-    cost.burst = (n == LIMIT_CONNECT ? 54 : 60) * max;
-    return pay(c, PROBLEM_LIMIT_USER_SUBSCRIBES, cost);
+    return limiter_spend(o->limiter, c->shard->now, &cost, 1, LIMITER_TRY) == 1
+               ? PROBLEM_NONE
+               : wait_or_refuse(
+                     c, msg, patience, cost, PROBLEM_LIMIT_USER_SUBSCRIBES);
 }
 
 enum problem limit_websocket(struct client *client)

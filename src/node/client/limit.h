@@ -12,6 +12,7 @@
 struct authorization;
 struct client;
 struct grant;
+struct pending_request;
 
 /* Check an authorized publish against the limits, and charge it to them. */
 enum problem limit_publish(struct client *client,
@@ -53,7 +54,9 @@ enum limit_kind {
 #define LIMIT_PAGES_PER_SOCKET 16
 
 /* Count the connection for the user of `grant`, instead of any earlier user,
- * until limit_leave_user(). A refusal changes nothing. */
+ * until limit_leave_user(). A refusal changes nothing. At the limit, the
+ * request for a new LIMIT_SOCKET waits while the user's other connections are
+ * probed (limit_timer.h); the result is then PROBLEM_PENDING. */
 enum problem limit_enter_user(struct client *client,
                               const struct grant *grant,
                               enum limit_kind kind);
@@ -72,11 +75,35 @@ enum problem limit_enter_request(struct client *c,
 struct limiter_cost limit_reading(const struct client *c,
                                   const struct grant *g);
 
-/* Charge the user of `g` for `n` subscribes, or for a new WebSocket. */
-#define LIMIT_CONNECT 0
+/* How long a request waits for a limit of its user before it is refused.
+ * weir.js waits 10 seconds for a connection, and aws-amplify 15 seconds for a
+ * subscription. */
+#define LIMIT_WAIT_MS 7000
+
+enum limit_patience {
+    LIMIT_NO_WAIT,
+    LIMIT_WAIT,
+
+    /* For a new WebSocket, which passes after the wait. aws-amplify stops
+     * reconnecting for good once a handshake has been refused. */
+    LIMIT_ONLY_DELAY,
+
+    /* For a subscribe whose refusal would close the connection (ws_end.h). Its
+     * client would repeat all of its subscribes, and might never get through.
+     */
+    LIMIT_WAIT_ALWAYS,
+};
+
+/* Charge the user of `g` for `n` subscribes. Over the rate, the result is
+ * PROBLEM_PENDING if the request waits (pending.h). `msg` is NULL over HTTP. */
 enum problem limit_subscribes(struct client *c,
                               const struct grant *g,
-                              size_t n);
+                              size_t n,
+                              const struct client_msg *msg,
+                              enum limit_patience patience);
+
+/* Whether a request that waits for a limit should run again now. */
+bool limit_ends_wait(const struct pending_request *p);
 
 /* May it, which was just authorized, become a WebSocket? */
 enum problem limit_websocket(struct client *client);

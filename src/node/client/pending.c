@@ -12,6 +12,9 @@
 
 #include <stdlib.h>
 
+/* The time to read what has gathered in the socket of a client that waited. */
+#define BACKLOG_MS 1000
+
 static struct pending_request *request_of(struct list *node)
 {
     return list_entry(node, struct pending_request, entry.node);
@@ -26,8 +29,22 @@ static void block_connection(struct client *c)
     }
 }
 
+/* A paced client is never refused for a burst, and needs no allowance. */
+void pending_released(struct client *c, uint64_t since_ms)
+{
+    if (c->websocket && !c->paced) {
+        struct client_rare *r = client_rare(c);
+        uint64_t now_ms = c->shard->now.mono_ms;
+
+        r->held_from_ms = smaller(
+            since_ms, now_ms < r->held_until_ms ? r->held_from_ms : now_ms);
+        r->held_until_ms = now_ms + BACKLOG_MS;
+    }
+}
+
 static void run(struct client *c, const struct pending_entry *p, uint8_t pauses)
 {
+    pending_released(c, p->since_ms);
     c->pauses = pauses;
     if (c->state != CLIENT_CLOSING) {
         c->protocol->judged(c, p->message);
@@ -42,6 +59,7 @@ static void add_publish(struct client *c, struct list *next, struct bytes text)
     uint8_t *behind = (uint8_t *)(p + 1);
 
     p->message = bytes_keep(&behind, text);
+    p->since_ms = c->shard->now.mono_ms;
     list_push_back(next, &p->node);
     c->rare->queue.publish_bytes += text.len;
     c->ws.defers_close = c->websocket;
@@ -162,6 +180,7 @@ static struct pending_request *add_request(struct client *c,
     p->charged_user = c->user;
     p->id = bytes_keep(&behind, id);
     p->entry.message = bytes_keep(&behind, text);
+    p->entry.since_ms = c->shard->now.mono_ms;
     if (msg != NULL && id.len > 0 && msg->type == CLIENT_MSG_SUBSCRIBE &&
         client_channel(c, msg->channel, true, &p->channel) != PROBLEM_NONE) {
         p->channel.len = 0;

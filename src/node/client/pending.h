@@ -20,10 +20,11 @@
  *   publish      the timer            all publishes; without   publishes
  *                                     a window, the connection
  *
- * A *decision* comes from an authorizer, a key set or onSubscribe. A publish
- * has its *turn* when it is the first in `publishes` and few enough are in
- * flight. It waits for the connection's timer after it has met a rate, a full
- * queue (pace.h) or a pause (delivery_pause.h). pace.h explains the window.
+ * A *decision* comes from an authorizer, a key set, onSubscribe or one of the
+ * user's limits (limit.h). A publish has its *turn* when it is the first in
+ * `publishes` and few enough are in flight. It waits for the connection's timer
+ * after it has met a rate, a full queue (pace.h) or a pause (delivery_pause.h).
+ * pace.h explains the window.
  *
  * A blocked connection (`waiting`) is not read and starts no publish. An HTTP
  * request always blocks its connection. Its entry has an empty message, because
@@ -38,11 +39,13 @@
 
 #include "proto/appsync/client_msg.h"
 #include "src/node/client/client.h"
+#include "src/node/common/limiter.h"
 
 /* An entry of the queue. A waiting publish needs no more than this. */
 struct pending_entry {
     struct list node;
     struct bytes message; /* in the same allocation */
+    uint64_t since_ms;    /* when it joined the queue */
 };
 
 /* The runs of onSubscribe that make one decision (access_call.h). */
@@ -75,6 +78,11 @@ struct pending_request {
 
     /* What it subscribes to. Its len is 0 for nothing, or several patterns. */
     struct channel_name channel;
+
+    /* For limit.c: what it waits for, and until when at most. Without `per_s`,
+     * it waits until `whose` has fewer than `amount` connections. */
+    struct limiter_cost need;
+    uint64_t need_until_ms;
 
     /* For access_call.c. */
     uint8_t calls; /* of onSubscribe, since it last waited for authorization */
@@ -124,6 +132,19 @@ void pending_wake(struct client *c);
 /* Start the publishes that nothing blocks any more. The shard calls this at the
  * end of a step, after client_resume(). */
 void pending_advance(struct client *c);
+
+/* The node has held back the client's input since that time, and now uses it.
+ * The queue calls this itself. */
+void pending_released(struct client *c, uint64_t since_ms);
+
+/* Over how long a time the client may have sent the publishes that now start at
+ * once. A rate must not take them for a burst. */
+static inline uint16_t pending_late_ms(const struct client *c, uint64_t now_ms)
+{
+    return c->rare != NULL && now_ms < c->rare->held_until_ms
+               ? (uint16_t)smaller(now_ms - c->rare->held_from_ms, UINT16_MAX)
+               : 0;
+}
 
 /* The entry of `requests` that is running again, or NULL. */
 static inline struct pending_request *pending_running(const struct client *c)

@@ -8,9 +8,11 @@
 #include "base/hash.h"
 #include "base/splitmix.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 
 #define WAYS 4
+#define WISHES 1021
 #define NS_PER_MS UINT64_C(1000000)
 #define NS_PER_S (1000 * NS_PER_MS)
 
@@ -24,11 +26,18 @@ struct limiter_site {
     size_t connections;
 };
 
+struct limiter_wish {
+    _Atomic uint64_t whose;
+    _Atomic uint64_t until_ms;
+};
+
 struct limiter {
     struct guard guard;
     uint64_t seed;
     struct map sites;
-    struct limiter_slot *slots; /* NULL until something is spent */
+    struct limiter_slot *slots;       /* NULL until something is spent */
+    _Atomic uint64_t wanted_until_ms; /* of the latest wish */
+    struct limiter_wish wishes[WISHES];
 };
 
 struct limiter *limiter_new(uint64_t seed, struct guard guard)
@@ -51,6 +60,11 @@ void limiter_free(struct limiter *l)
     }
 }
 
+static uint64_t began_ns(uint64_t now_ns, const struct limiter_cost *cost)
+{
+    return now_ns - smaller(now_ns, cost->late_ms * NS_PER_MS);
+}
+
 /* Owe it, and say whether that was allowed. */
 static bool owe(uint64_t *paid_ns,
                 uint64_t now_ns,
@@ -62,7 +76,7 @@ static bool owe(uint64_t *paid_ns,
         cost->burst > 0 ? cost->burst * NS_PER_S / cost->per_s : NS_PER_S;
     bool paid = *paid_ns <= now_ns;
 
-    *paid_ns = larger(*paid_ns, now_ns) + cost_ns * period_s;
+    *paid_ns = larger(*paid_ns, began_ns(now_ns, cost)) + cost_ns * period_s;
     return paid || *paid_ns <= now_ns + burst_ns * period_s;
 }
 
@@ -114,7 +128,7 @@ size_t limiter_spend(struct limiter *l,
         l->slots = alloc_zero(LIMITER_SLOTS * sizeof(l->slots[0]));
     }
     for (; n < count; n++) {
-        slots[n] = slot_of(l, costs[n].whose, now_ns);
+        slots[n] = slot_of(l, costs[n].whose, began_ns(now_ns, &costs[n]));
         after[n] = *slots[n];
         if (!owe(&after[n].paid_ns, now_ns, &costs[n]) && use != LIMITER_OWE) {
             break;
@@ -162,4 +176,31 @@ void limiter_leave(struct limiter *l, uint64_t whose)
         map_delete(&l->sites, &site->node);
     }
     guard_unlock(&l->guard, false);
+}
+
+bool limiter_want(struct limiter *l,
+                  struct moment now,
+                  uint64_t whose,
+                  size_t max)
+{
+    struct limiter_wish *wish = &l->wishes[whose % WISHES];
+    bool room = limiter_enter(l, whose, max) > 0;
+
+    if (room) {
+        limiter_leave(l, whose);
+    } else {
+        wish->whose = whose;
+        wish->until_ms = l->wanted_until_ms = now.mono_ms + LIMITER_WANTED_MS;
+    }
+    return room;
+}
+
+bool limiter_is_wanted(const struct limiter *l,
+                       struct moment now,
+                       uint64_t whose)
+{
+    const struct limiter_wish *wish = &l->wishes[whose % WISHES];
+
+    return whose == 0 ? now.mono_ms < l->wanted_until_ms
+                      : wish->whose == whose && now.mono_ms < wish->until_ms;
 }

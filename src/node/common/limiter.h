@@ -16,6 +16,7 @@
 
 #define LIMITER_SLOTS 131072
 #define LIMITER_COSTS_MAX 8
+#define LIMITER_WANTED_MS 750
 
 /* Of publishes; 0: no limit. */
 struct limiter_rates {
@@ -26,9 +27,10 @@ struct limiter_rates {
 struct limiter_cost {
     uint64_t whose; /* a hash, of the limit as well */
     uint64_t amount;
-    uint64_t per_s; /* not 0 */
-    uint64_t burst; /* may be spent at once; 0: `per_s` */
-    bool daily;     /* `per_s` is what a day allows, instead of a second */
+    uint64_t per_s;   /* not 0 */
+    uint64_t burst;   /* may be spent at once; 0: `per_s` */
+    bool daily;       /* `per_s` is what a day allows, instead of a second */
+    uint16_t late_ms; /* the amount may be spread over so much of the past */
 };
 
 enum limiter_use {
@@ -68,5 +70,18 @@ uint64_t limiter_whose(const struct limiter *l, const struct ip *address);
  * new count, or 0 if there are `max` already. `max` is not 0. */
 size_t limiter_enter(struct limiter *l, uint64_t whose, size_t max);
 void limiter_leave(struct limiter *l, uint64_t whose);
+
+/* Whether limiter_enter() would succeed. If not, room for `whose` is *wanted*
+ * for the next LIMITER_WANTED_MS. */
+bool limiter_want(struct limiter *l,
+                  struct moment now,
+                  uint64_t whose,
+                  size_t max);
+
+/* `whose` 0 asks for anybody. This takes no lock. One wish can displace
+ * another, until that is repeated. */
+bool limiter_is_wanted(const struct limiter *l,
+                       struct moment now,
+                       uint64_t whose);
 
 #endif

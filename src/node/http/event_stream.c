@@ -394,9 +394,9 @@ static enum problem answer(struct client *c,
                            struct replay_start *start)
 {
     struct presence *seats = NULL;
-    enum problem problem = limit_enter_user(c, request->grant, LIMIT_SOCKET);
+    enum problem problem = PROBLEM_NONE;
 
-    if (problem == PROBLEM_NONE && !c->head_only) {
+    if (!c->head_only) {
         problem = presence_enter(c,
                                  request->grant,
                                  request->patterns,
@@ -405,7 +405,6 @@ static enum problem answer(struct client *c,
                                  &seats);
     }
     if (problem != PROBLEM_NONE) {
-        limit_leave_user(c);
         return problem;
     }
     shard_count(c->shard, http_requests, 1);
@@ -490,6 +489,12 @@ enum problem event_stream_open(struct client *client, struct moment now)
                             &words)) {
         problem = refuse(&request, PROBLEM_READER_MALFORMED);
         return http_answer_refuse(client, problem, "%s", words.message);
+    }
+    /* This comes first, so that a request that waits calls no handler twice. If
+     * a later step refuses it, owner_settle() releases the count. */
+    problem = limit_enter_user(client, request.grant, LIMIT_SOCKET);
+    if (problem != PROBLEM_NONE) {
+        return refuse(&request, problem);
     }
     problem =
         access_call_ask(client,

@@ -115,9 +115,6 @@ enum problem upgrade_accept(struct client *c, struct moment now)
     bool deflate = choose_deflate(c);
     struct buffer *out;
 
-    if (problem == PROBLEM_PENDING) {
-        return problem;
-    }
     /* This comes first, so that one user cannot use up the API's rate. It is
      * reported on the WebSocket, because a page cannot read an HTTP status. */
     if (problem == PROBLEM_NONE) {
@@ -125,8 +122,10 @@ enum problem upgrade_accept(struct client *c, struct moment now)
             c, limit_enter_user(c, auth.grant, LIMIT_SOCKET), auth.grant);
     }
     if (problem == PROBLEM_NONE) {
-        problem = refuse(
-            c, limit_subscribes(c, auth.grant, LIMIT_CONNECT), auth.grant);
+        problem = limit_subscribes(c, auth.grant, 1, NULL, LIMIT_ONLY_DELAY);
+    }
+    if (problem == PROBLEM_PENDING) {
+        return problem;
     }
     if (problem == PROBLEM_NONE && limit_websocket(c) != PROBLEM_NONE) {
         limit_leave_user(c);

@@ -24,6 +24,9 @@ struct subscription;
     X(SILENCE,                                                             \
       "silence",                                                           \
       "the client acknowledged nothing for limits.silence_timeout")        \
+    X(REPLACED,                                                            \
+      "replaced",                                                          \
+      "it gave way to a newer one at limits.user_connections_max")         \
     X(STALLED,                                                             \
       "slow_consumer",                                                     \
       "the client kept sending but read nothing for limits.write_timeout") \

@@ -43,6 +43,7 @@
 #include "src/node/resume/resume_table.h"
 #include "src/node/shard/crowd.h"
 #include "src/node/shard/deadline.h"
+#include "src/node/shard/limit_timer.h"
 #include "src/node/shard/receive.h"
 #include "src/node/shard/rules.h"
 #include "src/node/shard/timers.h"
@@ -126,6 +127,7 @@ void shard_free(struct shard *shard)
             empty(shard->clients.slots[i]);
         }
     }
+    limit_timer_retry(shard);
     sink_table_free(shard);
     stream_end_free(shard);
     presence_event_free(shard);

@@ -18,6 +18,7 @@
 #include "src/node/shard/crowd.h"
 #include "src/node/shard/deadline.h"
 #include "src/node/shard/drain.h"
+#include "src/node/shard/limit_timer.h"
 #include "src/node/shard/receive.h"
 #include "src/node/shard/rules.h"
 #include "src/node/sink/sink_confirm.h"
@@ -62,6 +63,7 @@ static const struct {
     {due_modes, tick_modes},
     {deadline_next_ms, deadline_expire},
     {crowd_due_ms, crowd_thin},
+    {limit_timer_due_ms, limit_timer_tick},
     {access_question_due_ms, tick_access},
     {presence_due_ms, presence_tick},
     {presence_event_due_ms, presence_event_tick},

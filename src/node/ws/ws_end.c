@@ -103,7 +103,7 @@ bool ws_end_is_amplify_subscribe(const struct client_msg *msg)
 
 /* aws-amplify and SST subscribe again only after a close. An application on
  * AWS's Android library retries an error as it does a close. */
-static bool needs_close(const struct client *c, const struct client_msg *msg)
+bool ws_end_needs_close(const struct client *c, const struct client_msg *msg)
 {
     return is_plain_subscribe(msg) && !c->ignores_close &&
            resume_id_is_random(msg->id, msg->channel, c->shard->now.wall_ms);
@@ -118,7 +118,7 @@ bool ws_end_is_returning(const struct client *client,
     }
     return (exists ||
             client->shard->now.wall_ms < client->opened_ms + RETURNING_MS) &&
-           needs_close(client, msg);
+           ws_end_needs_close(client, msg);
 }
 
 bool ws_end_defer_refusal(struct client *client,
@@ -127,7 +127,7 @@ bool ws_end_defer_refusal(struct client *client,
 {
     uint64_t now_ms = client->shard->now.mono_ms;
 
-    if (!problem_is_transient(problem) || !needs_close(client, msg)) {
+    if (!problem_is_transient(problem) || !ws_end_needs_close(client, msg)) {
         return false;
     }
     if (client_rare(client)->outage == PROBLEM_NONE) {

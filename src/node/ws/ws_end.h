@@ -41,6 +41,9 @@ void ws_end_subscription(struct subscription *s,
  * and no request for cursors. */
 bool ws_end_is_amplify_subscribe(const struct client_msg *msg);
 
+/* Whether the client would repeat this subscribe only after a close. */
+bool ws_end_needs_close(const struct client *c, const struct client_msg *msg);
+
 /* Whether a subscribe may continue an earlier one, whose id still `exists` or
  * whose connection was lost. A new subscription on an established connection
  * does not, and must not cost the others their connection. */

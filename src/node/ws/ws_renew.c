@@ -104,7 +104,8 @@ static void renew_subscriptions(struct client *c,
 
         if (outlasts(g, &s->lease) && (!own_only || is_own(&s->lease, g)) &&
             allows(s, g) &&
-            (!s->decided || limit_subscribes(c, g, 1) == PROBLEM_NONE)) {
+            (!s->decided ||
+             limit_subscribes(c, g, 1, NULL, LIMIT_NO_WAIT) == PROBLEM_NONE)) {
             s->renewed = true;
             hold_subscription(s, g, msg);
         }

@@ -279,6 +279,9 @@ static void on_pong(struct client *c, struct bytes payload)
 {
     uint32_t pong;
 
+    if (c->rare != NULL) {
+        c->rare->probe_due_ms = 0;
+    }
     if (ping_parse(c, payload, &pong)) {
         delivery_pause_pong(c, pong);
         resume_session_pong(c, pong);
@@ -449,7 +452,9 @@ static void answer(struct client *client,
 {
     (void)now;
     check(client->publishes_in_flight > 0);
-    client->publishes_in_flight--;
+    if (client->publishes_in_flight-- >= shard_in_flight_max(client)) {
+        pending_released(client, publish->taken_ms); /* it was not read */
+    }
     if (client->state != CLIENT_WS_OPEN) {
         return;
     }

@@ -267,7 +267,12 @@ static enum problem admit(struct client *c,
     }
     return pending_is_decided(c) || (s != NULL && lease_is_of(&s->lease, grant))
                ? PROBLEM_NONE
-               : limit_subscribes(c, grant, 1);
+               : limit_subscribes(c,
+                                  grant,
+                                  1,
+                                  msg,
+                                  ws_end_needs_close(c, msg) ? LIMIT_WAIT_ALWAYS
+                                                             : LIMIT_WAIT);
 }
 
 /* An open subscription needs a decision first only for another user. */

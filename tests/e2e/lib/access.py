@@ -3,14 +3,16 @@
 import contextlib
 import json
 import threading
+from socket import SHUT_RDWR
 
 from lib import auth
 from lib.auth import Shown, ask, outcome
 from lib.backend import Backend
 from lib.node import Node
+from lib.stream import Closed
 from lib.tap import case, equal, until
 from lib.timeouts import HANG_S
-from lib.websocket import PING, PONG
+from lib.websocket import PING, PONG, TEXT
 
 ROOM = "/rooms/a"
 
@@ -86,21 +88,50 @@ class App(Backend):
         until(lambda: self.node.metric(name) == value, f"{name} is {value}")
 
 
-class Reader(auth.Socket):
-    def __init__(self, node, who, channel=ROOM, name="s", **more):
-        super().__init__(node, who)
-        self.outcome = outcome(self.do(who, "subscribe", channel, name, **more))
+class Ponging(auth.Socket):
+    """Responds to pings while it is read."""
 
     def frame(self):
         while (frame := super().frame())[0] == PING:
             self.send_frame(PONG, frame[1])
         return frame
 
+
+class Reader(Ponging):
+    def __init__(self, node, who, channel=ROOM, name="s", **more):
+        super().__init__(node, who)
+        self.outcome = outcome(self.do(who, "subscribe", channel, name, **more))
+
     def gets(self, *expected):
         """Events, and the types of other messages."""
         messages = [self.reply() for _ in expected]
         equal([json.loads(m["event"]) if m["type"] == "data" else m["type"]
                for m in messages], list(expected))
+
+
+class Responsive(Ponging):
+    """A thread reads it all the time, and adds its events to `events`. With a
+    `channel`, it subscribes first."""
+
+    def __init__(self, node, who, channel=None):
+        super().__init__(node, who)
+        self.events = []
+        if channel:
+            self.listen(who, channel)
+        threading.Thread(target=self.respond, daemon=True).start()
+
+    def respond(self):
+        with contextlib.suppress(Closed, OSError):
+            while True:
+                opcode, payload = self.frame()
+                if opcode == TEXT and "event" in (m := json.loads(payload)):
+                    self.events.append(json.loads(m["event"]))
+
+    def close(self):
+        """A plain close would wait for the thread's read."""
+        with contextlib.suppress(OSError):
+            self.socket.shutdown(SHUT_RDWR)
+        super().close()
 
 
 def both(function):
