@@ -173,7 +173,7 @@ static const char *find_own(const struct options *o,
     ret_route->port = hidden && ret_route->port != 0 ? 7946 : 0;
     host = own != NULL ? own : options_value(o, "node");
     say_line("weir init",
-             own != NULL ? "this machine is the node %s"
+             own != NULL ? "the files are for this machine, the node %s"
                          : "warning: no --node is an address of this machine, "
                            "so the files are for %s",
              host);
@@ -275,49 +275,38 @@ static int make_config(const struct options *o,
                    : why_wrap(why, rc, "only the issuer and keys are set up");
 }
 
-/* NULL: the option's value is valid. */
-static const char *find_fault(const char *name,
-                              const char *value,
-                              struct why *why)
-{
-    struct ip_network network;
-    struct url url;
-
-    if (!text_is_word(bytes_text(value), "-._~:/@[]*")) {
-        return "expected letters, digits or -._~:/@[]*";
-    }
-    if (strcmp(name, "node") == 0 && strchr(value, ':') != NULL &&
-        !bytes_ends_with(bytes_text(value), bytes_text("]"))) {
-        return "expected a host without a port, or [IPv6]";
-    }
-    if (strcmp(name, "proxy") == 0 &&
-        !ip_network_parse(bytes_text(value), &network)) {
-        return "expected an IP address, or a network such as 10.0.0.0/8";
-    }
-    if (strcmp(name, "url") == 0 && url_parse(value, &url, why) != 0) {
-        return why->text;
-    }
-    return strcmp(name, "origin") == 0 ? settings_doubts_origin(value) : NULL;
-}
-
 static int run(const struct options *o)
 {
     char dir[FILE_PATH_BYTES_MAX];
     char issuer[FILE_PATH_BYTES_MAX];
     const char *port = options_has(o, "node") ? "8090" : "8080";
+    struct ip_network network;
+    struct url url;
     struct why why;
     int rc;
 
     for (size_t i = 0; i < o->given_count; i++) {
         const char *name = o->given[i].entry->name;
-        const char *fault = find_fault(name, o->given[i].value, &why);
+        const char *value = o->given[i].value;
+        const char *fault =
+            strcmp(name, "origin") == 0 ? settings_doubts_origin(value) : NULL;
 
+        if (!text_is_word(bytes_text(value), "-._~:/@[]*")) {
+            fault = "expected letters, digits or -._~:/@[]*";
+        } else if (strcmp(name, "node") == 0 && strchr(value, ':') != NULL &&
+                   !bytes_ends_with(bytes_text(value), bytes_text("]"))) {
+            fault = "expected a host without a port, or [IPv6]";
+        } else if (strcmp(name, "proxy") == 0 &&
+                   !ip_network_parse(bytes_text(value), &network)) {
+            fault = "expected an IP address, or a network such as 10.0.0.0/8";
+        } else if (strcmp(name, "url") == 0 && !options_has(o, "node")) {
+            fault = "requires --node";
+        } else if (strcmp(name, "url") == 0 && url_parse(value, &url, &why)) {
+            fault = why.text;
+        }
         if (fault != NULL) {
             return options_complain(o->command, "--%s: %s", name, fault);
         }
-    }
-    if (options_has(o, "url") && !options_has(o, "node")) {
-        return options_complain(o->command, "--url needs --node");
     }
     rc = find(o->operands[0], dir, &why);
     rc = rc != 0 ? rc : file_join(dir, "issuer", issuer, &why);

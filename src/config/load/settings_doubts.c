@@ -440,29 +440,23 @@ void settings_doubts_cluster(const struct settings *s, doubt_teller *tell)
     struct address seed;
 
     if (own.family != AF_UNSPEC && !own.local) {
-        warn(tell,
-             "cluster.listen",
-             "this machine does not have the address %s",
-             host);
+        warn(tell, "cluster.listen", "%s is not this machine's address", host);
     }
     for (size_t i = 0; own.local && i < s->cluster_join.count; i++) {
         const char *text = s->cluster_join.items[i];
-        struct cluster_place peer = cluster_address_locate(
-            address_parse(bytes_text(text), &seed, NULL) == 0 ? seed.host : "",
-            hidden);
+        int rc = address_parse(bytes_text(text), &seed, NULL);
+        struct cluster_place peer =
+            cluster_address_locate(rc == 0 ? seed.host : "", hidden);
 
         if (peer.family != AF_UNSPEC && hidden && !peer.local) {
             warn(tell,
                  own.loopback ? "cluster.listen" : "cluster.advertise",
-                 "%s cannot reach this node on loopback; use the machine's "
-                 "network address, or correct its name in /etc/hosts",
+                 "%s cannot reach this node on loopback; correct the name in "
+                 "/etc/hosts, or listen on the machine's network address",
                  text);
         } else if (peer.family != AF_UNSPEC && peer.family != own.family &&
                    strcmp(host, "::") != 0) {
-            warn(tell,
-                 "cluster.join",
-                 "%s and cluster.listen mix IPv4 and IPv6",
-                 text);
+            warn(tell, "cluster.join", "%s is of the other IP version", text);
         }
     }
 }
