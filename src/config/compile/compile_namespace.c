@@ -15,8 +15,6 @@
 #include "src/config/settings/settings_value.h"
 #include "src/node/config/undeclared.h"
 
-#define VALUES_TIMES 100 /* the daily quota of history */
-
 static const struct {
     const char *name;
     const char *section;
@@ -349,29 +347,6 @@ static int make_source(struct compile_context *c, struct settings_namespace *n)
     compile_entry_engine(
         c, "source.", n->source.engine, n->source.topic, &n->source);
     return 0;
-}
-
-/* The catalog omits zeros, so 0 is not set. Replaced values and events without
- * history leave a full log first, and push out nobody's history. Values still
- * get a quota, because that keeps users from filling the room for values. */
-void config_compile_user_limit(const struct config_node *node,
-                               struct namespace_rules *rules)
-{
-    const struct namespace_user_limit *all = &node->user_limit;
-    struct namespace_user_limit *own = &rules->user_limit;
-    uint64_t times = rules->keep == NAMESPACE_KEEP_ALL ? 1 : VALUES_TIMES;
-
-    if ((own->events | own->bytes) == 0) {
-        own->events = all->events;
-        own->period_ms = all->period_ms;
-    }
-    if (own->bytes == 0 && all->bytes > 0) {
-        own->bytes = all->bytes * own->period_ms / all->period_ms;
-    }
-    if (own->bytes_per_day == 0 && rules->history) {
-        own->bytes_per_day =
-            smaller(all->bytes_per_day * times, NAMESPACE_QUOTA_MAX);
-    }
 }
 
 static int compile_namespace(struct compile_context *c, void *value)

@@ -472,8 +472,10 @@ static void derive_limits(const struct settings *s, struct config_node *node)
         user->bytes = larger(user->events * 10 * K, 1 * M);
     }
     if (on && user->bytes_per_day == 0) {
-        user->bytes_per_day = node->log_bytes_max / SETTINGS_LOAD_USERS /
-                              settings_load_quota_cost(s);
+        uint64_t share = node->log_bytes_max / SETTINGS_LOAD_USERS;
+
+        user->bytes_per_day =
+            smaller(share / settings_load_quota_cost(s), NAMESPACE_QUOTA_MAX);
     }
     if (l->user_subscribes_per_min == SETTINGS_UNSET) {
         l->user_subscribes_per_min = on ? 24 * l->subscriptions_max : 0;

@@ -163,7 +163,7 @@ int cluster_address_check(const struct address *listen,
 }
 
 /* Connecting a UDP socket only chooses a route. It fails from an IPv4 address
- * that the socket could bind merely because of ip_nonlocal_bind. */
+ * that the socket could bind merely because the kernel allows foreign ones. */
 struct cluster_place cluster_address_locate(const char *host, bool look_up)
 {
     const struct addrinfo hints = {.ai_flags = look_up ? 0 : AI_NUMERICHOST};
