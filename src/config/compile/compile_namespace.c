@@ -389,7 +389,7 @@ static int compile_namespace(struct compile_context *c, void *value)
             NAMESPACE_SYSTEM);
     }
     rules->copies = rules->copies != 0 ? rules->copies : c->node->copies;
-    config_compile_user_limit(c->node, rules);
+    namespace_inherit_limit(rules, &c->node->user_limit);
     rules->name = hash_checksum(rules->window.name_space);
     rules->handler =
         handler_new(rules->window.name_space, n->handler_queue_bytes_max);

@@ -549,26 +549,6 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
     return &result->snapshot;
 }
 
-/* The catalog omits zeros, so 0 means that a limit is not set. Events without
- * history leave a full log first, so they need no quota. */
-void config_compile_user_limit(const struct config_node *node,
-                               struct namespace_rules *rules)
-{
-    const struct namespace_user_limit *all = &node->user_limit;
-    struct namespace_user_limit *own = &rules->user_limit;
-
-    if ((own->events | own->bytes) == 0) {
-        own->events = all->events;
-        own->period_ms = all->period_ms;
-    }
-    if (own->bytes == 0 && all->bytes > 0) {
-        own->bytes = all->bytes * own->period_ms / all->period_ms;
-    }
-    if (own->bytes_per_day == 0 && rules->history) {
-        own->bytes_per_day = all->bytes_per_day;
-    }
-}
-
 static bool has_error(const struct config_snapshot *s,
                       const struct config_error *e)
 {

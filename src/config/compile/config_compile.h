@@ -59,10 +59,6 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
                                        const struct config_node *node,
                                        const struct config_snapshot *previous);
 
-/* Complete a namespace's user_limit with the node's. */
-void config_compile_user_limit(const struct config_node *node,
-                               struct namespace_rules *rules);
-
 /* The first error that `next` has and `before` has not; NULL: there is none.
  * So an error that a merge caused blocks no other change. Tolerated errors
  * count only if `strict` or `of_engine`. `before` may be NULL. */

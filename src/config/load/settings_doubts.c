@@ -473,7 +473,7 @@ uint64_t settings_doubts_users_to_fill(const struct settings *s)
         const struct namespace_user_limit *l = &r.user_limit;
         uint64_t rate;
 
-        config_compile_user_limit(&node, &r);
+        namespace_inherit_limit(&r, &node.user_limit);
         rate =
             limiter_stricter(l->bytes, l->events * CLIENT_MSG_EVENT_BYTES_MAX);
         /* Half, because the cost counts a refill, which a rate includes. */

@@ -87,3 +87,22 @@ const struct namespace_rules *namespace_table_find(
                ? &t->others
                : NULL;
 }
+
+/* The catalog omits zeros, so 0 means that a limit is not set. Events without
+ * history leave a full log first, so they need no quota. */
+void namespace_inherit_limit(struct namespace_rules *rules,
+                             const struct namespace_user_limit *all)
+{
+    struct namespace_user_limit *own = &rules->user_limit;
+
+    if ((own->events | own->bytes) == 0) {
+        own->events = all->events;
+        own->period_ms = all->period_ms;
+    }
+    if (own->bytes == 0 && all->bytes > 0) {
+        own->bytes = all->bytes * own->period_ms / all->period_ms;
+    }
+    if (own->bytes_per_day == 0 && rules->history) {
+        own->bytes_per_day = all->bytes_per_day;
+    }
+}

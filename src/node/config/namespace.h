@@ -93,6 +93,10 @@ struct namespace_rules {
     struct log_window window; /* includes the scoped name */
 };
 
+/* Complete a namespace's user_limit with `all`, which is the node's. */
+void namespace_inherit_limit(struct namespace_rules *rules,
+                             const struct namespace_user_limit *all);
+
 /* Zeroed, it is empty. It borrows the rules that are added. */
 struct namespace_table {
     const struct namespace_rules **items; /* sorted by name */
