@@ -87,6 +87,23 @@ static void add_behind(struct table *t, struct bytes item)
     table_printf(t, "%" PRIu64, behind);
 }
 
+static void add_open(struct table *t, struct bytes item)
+{
+    table_member(t, item, "id");
+    add_user(t, item);
+    table_member(t, item, "address");
+    table_member(t, item, "node");
+    table_member(t,
+                 item,
+                 json_value_is(json_value_find(item, "state"), "open")
+                     ? "transport"
+                     : "state");
+    table_duration(t, json_value_find(item, "age_ms"));
+    table_size(t, json_value_find(item, "unsent_bytes"));
+    add_behind(t, item);
+    add_channels(t, item);
+}
+
 void connections_print_open(struct bytes response)
 {
     static const char *const titles[] = {"ID",
@@ -99,27 +116,10 @@ void connections_print_open(struct bytes response)
                                          ">BEHIND",
                                          "CHANNELS",
                                          NULL};
-    struct table *t = table_new(titles);
-    struct bytes item;
-    struct json j;
+    struct bytes items = json_value_find(response, "items");
 
-    json_value_items(&j, json_value_find(response, "items"));
-    while (json_value_item(&j, &item)) {
-        table_member(t, item, "id");
-        add_user(t, item);
-        table_member(t, item, "address");
-        table_member(t, item, "node");
-        table_member(t,
-                     item,
-                     json_value_is(json_value_find(item, "state"), "open")
-                         ? "transport"
-                         : "state");
-        table_duration(t, json_value_find(item, "age_ms"));
-        table_size(t, json_value_find(item, "unsent_bytes"));
-        add_behind(t, item);
-        add_channels(t, item);
-    }
-    table_end(t, "No open connections match.");
+    table_end(table_of_list(titles, items, add_open),
+              "No open connections match.");
 }
 
 /* "closed", or "refused subscribe x3". */
@@ -239,6 +239,17 @@ static void print_members(struct bytes item)
     table_end(t, NULL);
 }
 
+static void add_subscription(struct table *t, struct bytes s)
+{
+    table_member(t, s, "id");
+    table_member(t, s, "channel");
+    table_member(t, s, "user");
+    table_time(t, json_value_find(s, "subscribed_ms"));
+    table_member(t, s, "state");
+    table_member(t, s, "position");
+    table_member(t, s, "behind");
+}
+
 static void print_subscriptions(struct bytes subscriptions)
 {
     static const char *const titles[] = {"SUBSCRIPTION",
@@ -249,20 +260,19 @@ static void print_subscriptions(struct bytes subscriptions)
                                          ">POSITION",
                                          ">BEHIND",
                                          NULL};
-    struct table *t = table_new(titles);
-    struct bytes s;
-    struct json j;
 
-    for (json_value_items(&j, subscriptions); json_value_item(&j, &s);) {
-        table_member(t, s, "id");
-        table_member(t, s, "channel");
-        table_member(t, s, "user");
-        table_time(t, json_value_find(s, "subscribed_ms"));
-        table_member(t, s, "state");
-        table_member(t, s, "position");
-        table_member(t, s, "behind");
+    table_end_section(table_of_list(titles, subscriptions, add_subscription));
+}
+
+static void add_record(struct table *t, struct bytes item)
+{
+    if (!is_connection(item)) {
+        table_time(t, json_value_find(item, "ended_ms"));
+        add_what(t, item);
+        add_user(t, item);
+        add_channels(t, item);
+        add_reason(t, item);
     }
-    table_end_section(t);
 }
 
 void connections_print_one(struct bytes response, struct bytes subscriptions)
@@ -270,22 +280,11 @@ void connections_print_one(struct bytes response, struct bytes subscriptions)
     static const char *const titles[] = {
         "TIME", "EVENT", "USER", "CHANNEL", "REASON", NULL};
     struct bytes connection = connections_print_find(response);
-    struct table *t = table_new(titles);
-    struct bytes item;
-    struct json j;
+    struct table *t =
+        table_of_list(titles, json_value_find(response, "items"), add_record);
 
     print_members(connection);
     print_subscriptions(subscriptions);
-    json_value_items(&j, json_value_find(response, "items"));
-    while (json_value_item(&j, &item)) {
-        if (!is_connection(item)) {
-            table_time(t, json_value_find(item, "ended_ms"));
-            add_what(t, item);
-            add_user(t, item);
-            add_channels(t, item);
-            add_reason(t, item);
-        }
-    }
     if (connection.len > 0) {
         table_end_section(t);
     } else {

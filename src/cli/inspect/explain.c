@@ -92,21 +92,6 @@ static void print_event(struct bytes response)
     table_end_section(t);
 }
 
-/* `add` makes the rows of one item. */
-static void print_list(struct bytes list,
-                       const char *const *titles,
-                       void (*add)(struct table *t, struct bytes item))
-{
-    struct table *t = table_new(titles);
-    struct bytes item;
-    struct json j;
-
-    for (json_value_items(&j, list); json_value_item(&j, &item);) {
-        add(t, item);
-    }
-    table_end_section(t);
-}
-
 static void add_verdict(struct table *t, struct bytes item)
 {
     table_member(t, item, "code");
@@ -188,11 +173,12 @@ static void print(struct bytes response)
     table_value(t, json_value_at(response, "conclusion.message"));
     table_end(t, NULL);
     print_event(response);
-    print_list(json_value_find(response, "nodes"), nodes, add_node);
-    print_list(sink_list, sinks, add_sink);
-    print_list(sink_list, attempts, add_attempts);
-    print_list(
-        json_value_find(user, "connections"), connections, add_connection);
+    table_end_section(
+        table_of_list(nodes, json_value_find(response, "nodes"), add_node));
+    table_end_section(table_of_list(sinks, sink_list, add_sink));
+    table_end_section(table_of_list(attempts, sink_list, add_attempts));
+    table_end_section(table_of_list(
+        connections, json_value_find(user, "connections"), add_connection));
     print_omitted(user);
 }
 

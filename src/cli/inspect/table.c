@@ -79,6 +79,20 @@ struct table *table_new(const char *const *titles)
     return t;
 }
 
+struct table *table_of_list(const char *const *titles,
+                            struct bytes list,
+                            void (*add)(struct table *t, struct bytes item))
+{
+    struct table *t = table_new(titles);
+    struct bytes item;
+    struct json j;
+
+    for (json_value_items(&j, list); json_value_item(&j, &item);) {
+        add(t, item);
+    }
+    return t;
+}
+
 void table_free(struct table *t)
 {
     buffer_done(&t->cells);

@@ -17,6 +17,11 @@ struct table;
 /* `titles` ends with NULL. A title that starts with '>' aligns its column to
  * the right. If all are "", there is no title row, as for names and values. */
 struct table *table_new(const char *const *titles);
+
+/* A new table with the rows that `add` makes of each item of a JSON array. */
+struct table *table_of_list(const char *const *titles,
+                            struct bytes list,
+                            void (*add)(struct table *t, struct bytes item));
 void table_free(struct table *t);
 
 /* Each of these adds one cell. */

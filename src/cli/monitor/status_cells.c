@@ -28,51 +28,49 @@ static void add_sources(struct table *t, struct bytes cell)
     }
 }
 
+static void add_cell(struct table *t, struct bytes cell)
+{
+    table_member(t, cell, "name");
+    table_member(t, cell, "state");
+    table_duration(t, json_value_find(cell, "age_ms"));
+    table_printf(t,
+                 "%s",
+                 json_value_true(json_value_find(cell, "catalog")) ? "shared"
+                                                                   : "own");
+    table_member(t, cell, "urls");
+}
+
 static void print_tables(struct bytes report)
 {
-    struct table *cells = table_new((const char *const[]){
-        "CELL", "STATE", ">HEARD", "CATALOG", "URLS", NULL});
-    struct table *sources = table_new((const char *const[]){"CELL",
-                                                            "NAMESPACE",
-                                                            "TOPIC",
-                                                            ">GENERATION",
-                                                            ">PARTITIONS",
-                                                            "TAKE",
-                                                            NULL});
-    struct bytes cell;
-    struct json j;
+    static const char *const cells[] = {
+        "CELL", "STATE", ">HEARD", "CATALOG", "URLS", NULL};
+    static const char *const sources[] = {"CELL",
+                                          "NAMESPACE",
+                                          "TOPIC",
+                                          ">GENERATION",
+                                          ">PARTITIONS",
+                                          "TAKE",
+                                          NULL};
+    struct bytes list = json_value_find(report, "cells");
 
-    json_value_items(&j, json_value_find(report, "cells"));
-    while (json_value_item(&j, &cell)) {
-        table_member(cells, cell, "name");
-        table_member(cells, cell, "state");
-        table_duration(cells, json_value_find(cell, "age_ms"));
-        table_printf(cells,
-                     "%s",
-                     json_value_true(json_value_find(cell, "catalog"))
-                         ? "shared"
-                         : "own");
-        table_member(cells, cell, "urls");
-        add_sources(sources, cell);
-    }
-    table_end(cells, "no cell has announced itself");
-    table_end_section(sources);
+    table_end(table_of_list(cells, list, add_cell),
+              "no cell has announced itself");
+    table_end_section(table_of_list(sources, list, add_sources));
+}
+
+static void add_problem(struct table *t, struct bytes problem)
+{
+    table_member(t, problem, "code");
+    table_member(t, problem, "message");
 }
 
 static void print_problems(struct bytes report)
 {
-    struct table *t =
-        table_new((const char *const[]){"PROBLEM", "MESSAGE", NULL});
+    static const char *const titles[] = {"PROBLEM", "MESSAGE", NULL};
     uint64_t rejected = json_value_number_at(report, "rejected_records");
-    struct bytes problem;
-    struct json j;
+    struct bytes problems = json_value_find(report, "problems");
 
-    json_value_items(&j, json_value_find(report, "problems"));
-    while (json_value_item(&j, &problem)) {
-        table_member(t, problem, "code");
-        table_member(t, problem, "message");
-    }
-    table_end_section(t);
+    table_end_section(table_of_list(titles, problems, add_problem));
     if (rejected > 0) {
         printf("\nrejected records: %" PRIu64
                "; see cell.rejected in the log\n",

@@ -48,6 +48,13 @@ static int fail(const struct options *o, const struct status_response *r)
     return 1;
 }
 
+static void add_problem(struct table *t, struct bytes problem)
+{
+    table_member(t, problem, "severity");
+    table_member(t, problem, "code");
+    table_member(t, problem, "message");
+}
+
 static int print_verdict(const struct options *o, struct bytes stats)
 {
     static const char *const titles[] = {"", "", "", NULL};
@@ -56,9 +63,7 @@ static int print_verdict(const struct options *o, struct bytes stats)
         json_value_string(json_value_find(health, "status"));
     AUTO_FREE char *omitted =
         json_value_word(json_value_find(health, "problems_omitted"));
-    struct bytes problem;
-    struct table *t;
-    struct json j;
+    struct bytes problems = json_value_find(health, "problems");
 
     if (status == NULL) {
         say_line(o->command->name, "the server's response has no verdict");
@@ -67,14 +72,8 @@ static int print_verdict(const struct options *o, struct bytes stats)
     if (options_has(o, "json")) {
         say_json(stdout, health);
     } else {
-        t = table_new(titles);
-        json_value_items(&j, json_value_find(health, "problems"));
-        while (json_value_item(&j, &problem)) {
-            table_member(t, problem, "severity");
-            table_member(t, problem, "code");
-            table_member(t, problem, "message");
-        }
-        status_terminal_print_table(t);
+        status_terminal_print_table(
+            table_of_list(titles, problems, add_problem));
         if (omitted != NULL) {
             say_line(
                 o->command->name, "%s more problems are not listed", omitted);

@@ -189,29 +189,24 @@ static void add_addresses(struct table *t, struct bytes member)
 /* On a terminal, the columns are spread over two tables. */
 static void print_narrow(struct bytes members)
 {
-    struct table *states = table_new((const char *const[]){"node",
-                                                           "state",
-                                                           ">for",
-                                                           "link",
-                                                           ">lag",
-                                                           ">behind",
-                                                           ">backlog",
-                                                           ">clock",
-                                                           "version",
-                                                           ">clients",
-                                                           NULL});
-    struct table *addresses = table_new(
-        (const char *const[]){"node", "host", "address", "urls", NULL});
-    struct bytes member;
-    struct json j;
+    static const char *const states[] = {"node",
+                                         "state",
+                                         ">for",
+                                         "link",
+                                         ">lag",
+                                         ">behind",
+                                         ">backlog",
+                                         ">clock",
+                                         "version",
+                                         ">clients",
+                                         NULL};
+    static const char *const addresses[] = {
+        "node", "host", "address", "urls", NULL};
 
-    for (json_value_items(&j, members); json_value_item(&j, &member);) {
-        add_state(states, member);
-        add_addresses(addresses, member);
-    }
-    status_terminal_print_table(states);
+    status_terminal_print_table(table_of_list(states, members, add_state));
     printf("\n");
-    status_terminal_print_table(addresses);
+    status_terminal_print_table(
+        table_of_list(addresses, members, add_addresses));
     printf("\n");
 }
 

@@ -471,33 +471,29 @@ static void add_status(struct table *t, struct bytes item)
     table_value(t, json_value_number(status) != 0 ? status : bytes_of(NULL, 0));
 }
 
+static void add_parked(struct table *t, struct bytes e)
+{
+    AUTO_FREE char *reason = json_value_string(json_value_find(e, "reason"));
+    bool skipped = json_value_true(json_value_find(e, "skipped"));
+
+    table_time(t, json_value_find(e, "time_ms"));
+    table_member(t, e, "identifier");
+    table_member(t, e, "channel");
+    add_status(t, e);
+    table_printf(t,
+                 "%s%s",
+                 skipped ? "skipped by an operator: " : "",
+                 reason != NULL ? reason : "");
+}
+
 static void print_parked(const struct shown *s, uint64_t total)
 {
     static const char *const titles[] = {
         "PARKED AT", "IDENTIFIER", "CHANNEL", ">STATUS", "REASON", NULL};
-    struct table *t = table_new(titles);
-    uint64_t count = 0;
-    struct bytes e;
-    struct json j;
+    struct bytes parked = member(&s->parked, "parked");
 
-    for (json_value_items(&j, member(&s->parked, "parked"));
-         json_value_item(&j, &e);
-         count++) {
-        AUTO_FREE char *reason =
-            json_value_string(json_value_find(e, "reason"));
-        bool skipped = json_value_true(json_value_find(e, "skipped"));
-
-        table_time(t, json_value_find(e, "time_ms"));
-        table_member(t, e, "identifier");
-        table_member(t, e, "channel");
-        add_status(t, e);
-        table_printf(t,
-                     "%s%s",
-                     skipped ? "skipped by an operator: " : "",
-                     reason != NULL ? reason : "");
-    }
-    table_end_section(t);
-    if (count < total) {
+    table_end_section(table_of_list(titles, parked, add_parked));
+    if (json_value_count(parked) < total) {
         printf("weir sink parked lists all %" PRIu64 ".\n", total);
     }
 }
