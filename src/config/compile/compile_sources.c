@@ -13,25 +13,19 @@
 #include <string.h>
 
 static void add_error(struct config_snapshot *s,
-                      struct compile_sources_errors *errors,
                       const struct resource *r,
                       const struct why *why)
 {
     struct config_error *e = alloc_raw(sizeof(*e));
 
     *e = (struct config_error){.resource = resource_new(r), .why = *why};
-    errors->items =
-        alloc_resize(errors->items, (errors->count + 1) * sizeof(void *));
-    errors->items[errors->count++] = e;
     s->errors = alloc_resize(s->errors, (s->error_count + 1) * sizeof(void *));
     s->errors[s->error_count++] = e;
     s->unusable_count++;
 }
 
 /* An added sink never counts as an error, but it does not run in a loop. */
-static void find_loops(struct config_snapshot *s,
-                       const struct catalog *catalog,
-                       struct compile_sources_errors *errors)
+static void find_loops(struct config_snapshot *s, const struct catalog *catalog)
 {
     struct why why;
 
@@ -39,17 +33,14 @@ static void find_loops(struct config_snapshot *s,
         const struct sink_options *o = &s->sinks[i]->options;
 
         if (sink_loop_check(s, o, &why) != 0) {
-            add_error(s,
-                      errors,
-                      catalog_find(catalog, RESOURCE_SINK, "", o->name),
-                      &why);
+            add_error(
+                s, catalog_find(catalog, RESOURCE_SINK, "", o->name), &why);
         }
     }
 }
 
 void compile_sources_list(struct config_snapshot *s,
-                          const struct catalog *catalog,
-                          struct compile_sources_errors *errors)
+                          const struct catalog *catalog)
 {
     struct settings_source_all all = {0};
     struct why why;
@@ -66,7 +57,6 @@ void compile_sources_list(struct config_snapshot *s,
             if (settings_source_add(&all, source, &why) != 0) {
                 add_error(
                     s,
-                    errors,
                     catalog_namespace(catalog, bytes_text(source->name_space)),
                     &why);
                 continue;
@@ -75,16 +65,7 @@ void compile_sources_list(struct config_snapshot *s,
             s->sources[s->source_count++] = t->items[k];
         }
     }
-    find_loops(s, catalog, errors);
-}
-
-void compile_sources_errors_done(struct compile_sources_errors *errors)
-{
-    for (size_t i = 0; i < errors->count; i++) {
-        free(errors->items[i]->resource);
-        free(errors->items[i]);
-    }
-    free(errors->items);
+    find_loops(s, catalog);
 }
 
 /* The setting that moves channels; NULL: none does. An origin covers the

@@ -6,21 +6,13 @@
 
 #include "src/config/compile/config_compile.h"
 
-/* Owns the errors that were added to a snapshot. Zeroed, it is empty. */
-struct compile_sources_errors {
-    struct config_error **items;
-    size_t count;
-};
-
 /* Fill `s->sources` from the snapshot's APIs. A source that conflicts with
  * earlier ones is an error of the snapshot and is not listed, so it is not
  * read. Its namespace still serves the events that it has. A sink that feeds
- * its own source is an error too. */
+ * its own source is an error too. These errors are appended to `s->errors`, and
+ * the caller frees each one with its resource. */
 void compile_sources_list(struct config_snapshot *s,
-                          const struct catalog *catalog,
-                          struct compile_sources_errors *errors);
-
-void compile_sources_errors_done(struct compile_sources_errors *errors);
+                          const struct catalog *catalog);
 
 /* The namespace whose channels `next` moves to other partitions while their
  * events keep their names; NULL: there is none. Such a change would reorder

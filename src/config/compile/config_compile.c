@@ -54,7 +54,10 @@ struct compile_result {
     struct config_snapshot snapshot;
     struct compile_group **groups; /* the other resources, then APIs by ID */
     size_t group_count;
-    struct compile_sources_errors source_errors;
+
+    /* The entries own this many of the snapshot's errors. The later ones are
+     * about sources, and belong to this result. */
+    size_t entry_error_count;
     struct settings_api deleted; /* for the clients of a deleted API */
 };
 
@@ -483,7 +486,10 @@ static void destroy(struct config_snapshot *s)
     compile_unserved_done(s);
     texts_done(&s->engines);
     free(s->cell_name);
-    compile_sources_errors_done(&result->source_errors);
+    for (size_t i = result->entry_error_count; i < s->error_count; i++) {
+        free(s->errors[i]->resource);
+        free((void *)(uintptr_t)s->errors[i]);
+    }
     free(s->errors);
     free(result);
 }
@@ -545,7 +551,8 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
     finish(result, node);
     compile_quotas_count(&result->snapshot, catalog);
     compile_unserved_list(&result->snapshot, catalog);
-    compile_sources_list(&result->snapshot, catalog, &result->source_errors);
+    result->entry_error_count = result->snapshot.error_count;
+    compile_sources_list(&result->snapshot, catalog);
     return &result->snapshot;
 }
 
