@@ -174,6 +174,11 @@ static const char *value_of(const struct engine_settings *e, const char *prefix)
     return NULL;
 }
 
+bool engine_options_has(const struct engine_settings *e, const char *prefix)
+{
+    return value_of(e, prefix) != NULL;
+}
+
 const char *engine_options_token_file(const struct engine_settings *e)
 {
     return e->kind == ENGINE_KAFKA ? value_of(e, "token_file=") : NULL;

@@ -16,6 +16,9 @@ int engine_options_check_names(const struct engine_settings *e,
 /* Also refuses PostgreSQL session parameters that weir depends on. */
 int engine_options_check(const struct engine_settings *e, struct why *why);
 
+/* Whether an option, written as NAME=VALUE, starts with `prefix`. */
+bool engine_options_has(const struct engine_settings *e, const char *prefix);
+
 /* The value of Kafka's option token_file, which weir defines; or NULL. */
 const char *engine_options_token_file(const struct engine_settings *e);
 

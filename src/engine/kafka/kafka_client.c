@@ -135,24 +135,12 @@ static int set_option(rd_kafka_conf_t *conf,
                    name);
 }
 
-bool kafka_client_has_option(const struct engine_settings *settings,
-                             const char *prefix)
-{
-    for (size_t i = 0; i < settings->options.count; i++) {
-        if (bytes_starts_with(bytes_text(settings->options.items[i]),
-                              bytes_text(prefix))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Mechanisms such as OAUTHBEARER need no user. */
 static bool uses_sasl(const struct engine_settings *settings)
 {
     return settings->user != NULL || settings->password != NULL ||
            engine_options_token_file(settings) != NULL ||
-           kafka_client_has_option(settings, "sasl.mechanism");
+           engine_options_has(settings, "sasl.mechanism");
 }
 
 /* The OAUTHBEARER token of the option token_file. Another program renews that
@@ -433,8 +421,8 @@ void kafka_client_stop(struct kafka_client *client, rd_kafka_topic_t *topic)
 static void explain_login(struct kafka_client *client)
 {
     if (rd_kafka_version() < SCRAM_VERSION_MIN &&
-        (kafka_client_has_option(client->settings, "sasl.mechanism=SCRAM") ||
-         kafka_client_has_option(client->settings, "sasl.mechanisms=SCRAM"))) {
+        (engine_options_has(client->settings, "sasl.mechanism=SCRAM") ||
+         engine_options_has(client->settings, "sasl.mechanisms=SCRAM"))) {
         (void)why_wrap(
             &client->last_error,
             RC_IO,

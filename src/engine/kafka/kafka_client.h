@@ -41,9 +41,6 @@ rd_kafka_conf_t *kafka_client_conf(const struct engine_settings *settings,
                                    rd_kafka_type_t type,
                                    struct why *why);
 
-bool kafka_client_has_option(const struct engine_settings *settings,
-                             const char *prefix);
-
 /* Sets a property that is known to be valid. */
 void kafka_client_set_number(rd_kafka_conf_t *conf,
                              const char *name,

@@ -3,6 +3,7 @@
 #include "src/engine/kafka/kafka_fetch.h"
 
 #include "base/alloc.h"
+#include "proto/engine/engine_options.h"
 #include "src/engine/common/engine_program.h"
 #include "src/engine/kafka/kafka_gate.h"
 
@@ -51,7 +52,7 @@ void kafka_fetch_init(const struct engine_open *open)
 {
     topic_name = open->topic;
     client.settings = &open->settings;
-    reads_followers = kafka_client_has_option(client.settings, "client.rack=");
+    reads_followers = engine_options_has(client.settings, "client.rack=");
     buffer_init(&headers, ENGINE_FRAME_BODY_BYTES_MAX);
 }
 
