@@ -7,7 +7,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "base/larger.h"
+#include "base/container/array.h"
 #include "src/engine/common/engine_program.h"
 #include "src/engine/nats/nats_nkey.h"
 
@@ -53,11 +53,7 @@ static struct texts hosts;
 
 void nats_link_add(struct nats_link_batch *batch, natsMsg *message)
 {
-    if (batch->count == batch->capacity) {
-        batch->capacity = larger(2 * batch->capacity, 16);
-        batch->items =
-            alloc_resize(batch->items, batch->capacity * sizeof(natsMsg *));
-    }
+    batch->items = ARRAY_GROW(batch->items, batch->count, &batch->capacity);
     batch->items[batch->count++] = message;
 }
 
