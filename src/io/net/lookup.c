@@ -84,6 +84,7 @@ static void *run(void *argument)
 {
     struct lookup *l = argument;
 
+    check(pthread_detach(pthread_self()) == 0);
     l->error = service_is(l->at.host) ? find_service(l->at.host, &l->found)
                                       : find_host(&l->at, &l->found);
     pthread_mutex_lock(&l->lock);
@@ -123,26 +124,13 @@ static void on_found_out(uv_async_t *async)
     l->done(l->context, l->error, found);
 }
 
-static int start_thread(struct lookup *l)
-{
-    pthread_attr_t attributes;
-    pthread_t thread;
-    int error;
-
-    check(pthread_attr_init(&attributes) == 0);
-    check(pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED) ==
-          0);
-    error = pthread_create(&thread, &attributes, run, l);
-    pthread_attr_destroy(&attributes);
-    return error;
-}
-
 struct lookup *lookup_begin(uv_loop_t *loop,
                             const struct address *at,
                             lookup_done *done,
                             void *context)
 {
     struct lookup *l = alloc_raw(sizeof(*l));
+    pthread_t thread;
 
     *l = (struct lookup){.done = done,
                          .context = context,
@@ -152,7 +140,7 @@ struct lookup *lookup_begin(uv_loop_t *loop,
     check(pthread_mutex_init(&l->lock, NULL) == 0);
     check(uv_async_init(loop, &l->found_out, on_found_out) == 0);
     l->found_out.data = l;
-    if (start_thread(l) != 0) {
+    if (pthread_create(&thread, NULL, run, l) != 0) {
         drop(l);
         lookup_end(l);
         return NULL;
