@@ -3,7 +3,6 @@
  * break it into two. Before logger_init() lines go to standard error. */
 #include "src/io/os/logger.h"
 
-#include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/timestamp.h"
@@ -145,16 +144,12 @@ static char *expand(const char *format, size_t len, va_list arguments)
     AUTO_FREE char *start = texts_string(bytes_of(format, len));
     va_list copy;
     char *text;
-    int size;
+    int printed;
 
     va_copy(copy, arguments);
-    size = vsnprintf(NULL, 0, start, copy) + 1;
+    printed = vasprintf(&text, start, copy);
     va_end(copy);
-    check(size > 0);
-    text = alloc_raw((size_t)size);
-    va_copy(copy, arguments);
-    (void)vsnprintf(text, (size_t)size, start, copy);
-    va_end(copy);
+    check(printed >= 0);
     return text;
 }
 #pragma GCC diagnostic pop
