@@ -163,12 +163,10 @@ static struct bytes order_of(uint64_t ms,
 
 uint64_t explain_search_time(struct bytes order)
 {
-    char digits[] = "0000000000000000";
     uint64_t ms = 0;
 
     if (order.len == EXPLAIN_SEARCH_ORDER_LEN) {
-        memcpy(digits + 16 - TIME_DIGITS, order.data, TIME_DIGITS);
-        (void)text_hex_u64(bytes_text(digits), &ms);
+        (void)text_hex_u64(bytes_of(order.data, TIME_DIGITS), &ms);
     }
     return ms;
 }
