@@ -39,20 +39,16 @@ INLINE_CALLS bool line_request_asked(const struct http_request *request)
            is_event_path(http_request_path(request));
 }
 
-/* Whether a proxy may lose a part of the body once the response starts. By
- * default, nginx adds no header but speaks HTTP/1.0.
- *
- * Two kinds of request are known to be safe. Go's servers, such as Traefik and
- * Caddy, discard nothing after `Expect: 100-continue`, and nginx does not pass
- * that header on. HAProxy and Envoy, which never lose a body, write names in
- * lower case; Go's proxies cannot. A further address or header means that there
- * may be a second proxy. */
-static bool may_lose_body(const struct http_request *request)
+/* 0 without a proxy, 1 behind a single proxy that never loses a body, and more
+ * behind any other. HAProxy and Envoy, which lose none, write a header's name
+ * in lower case, and Go's proxies cannot. A further address or header may come
+ * from a second proxy. By default, nginx adds no header but speaks HTTP/1.0. */
+static size_t proxy_risk(const struct http_request *request)
 {
     static const char *const names[] = {
         "x-forwarded-for", "x-forwarded-host", "forwarded", "x-real-ip", "via"};
     const struct http_head *head = http_request_head(request);
-    size_t hops = 0;
+    size_t risk = http_request_1_0(request) ? 2 : 0;
 
     for (size_t i = 0; i < head->field_count; i++) {
         struct bytes name;
@@ -61,25 +57,28 @@ static bool may_lose_body(const struct http_request *request)
                     memchr(value.data, ',', value.len) == NULL;
 
         for (size_t k = 0; k < sizeof(names) / sizeof(names[0]); k++) {
-            hops += bytes_equal_nocase(name, names[k]) ? 2 - safe : 0;
+            risk += bytes_equal_nocase(name, names[k]) ? 2 - safe : 0;
         }
     }
-    return http_request_1_0(request) ||
-           (hops > 1 && !http_request_expects_continue(request));
+    return risk;
 }
 
+/* Go's servers, such as Traefik and Caddy, discard nothing after `Expect:
+ * 100-continue`, and nginx does not pass that header on. Even then the response
+ * waits for a moment: HAProxy 2.6 ends one that arrives with the 100. */
 void line_request_init(struct line_request *r,
                        struct client *c,
                        struct moment now)
 {
     const struct http_body *body = http_request_incoming(c->request);
     const struct shard_limits *limits = c->shard->options.rules.limits;
+    size_t risk = proxy_risk(c->request);
 
     *r = (struct line_request){
         .unread = body->chunked ? CHUNKED : smaller(body->left, CHUNKED - 1),
-        .proxied = may_lose_body(c->request),
+        .proxied = risk > 1 && !http_request_expects_continue(c->request),
         .discard_max_ms = limits->idle_timeout_ms};
-    r->holds_response = r->proxied || r->unread <= limits->body_bytes_max;
+    r->holds_response = risk > 0 || r->unread <= limits->body_bytes_max;
     r->look_ms =
         r->holds_response && !r->proxied ? now.mono_ms + LOOK_MS : MOMENT_NEVER;
     buffer_init(&r->ahead, limits->body_bytes_max);

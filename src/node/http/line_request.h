@@ -9,9 +9,8 @@
  * on it. To make that soon, the last limits.body_bytes_max of a body of known
  * length may be read ahead of the parser.
  *
- * Other senders get the response at once. If their body is short enough to be
- * read ahead, it has half a second to arrive first, in case a proxy has left no
- * sign in the request.
+ * Behind another proxy, or if the body is short enough to be read ahead, the
+ * response waits for half a second at most. Other senders get it at once.
  *
  * When the node gives up on a body, it reads past the rest: a client that is
  * still sending would otherwise fail before it has read its results. */
