@@ -14,12 +14,13 @@ scrape_configs:
   - job_name: weir # the alerts know the nodes by this name
     authorization:
       credentials_file: /etc/prometheus/weir-key
+    # For the nodes of doc/operate/deployment.md, with a copy of their ca.pem.
+    # For plain HTTP, delete `scheme` and `tls_config`, and change 8443 to 8080.
+    scheme: https
+    tls_config:
+      ca_file: /etc/prometheus/weir-ca.pem
     static_configs:
       - targets:
-          - weir1.example.com:8080
-          - weir2.example.com:8080
-          - weir3.example.com:8080
-    # Over TLS: the port is that of tls.listen, and
-    # scheme: https
-    # tls_config:
-    #   ca_file: /etc/prometheus/weir-ca.pem # of an authority of your own
+          - 10.0.0.1:8443
+          - 10.0.0.2:8443
+          - 10.0.0.3:8443
