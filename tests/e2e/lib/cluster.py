@@ -177,12 +177,10 @@ class Traveller(Wanderer):
 
 
 class Traffic:
-    """Publishers on every node, travellers between them, and the book. With
-    `doors` the travellers come through these, as many as there are nodes."""
+    """Publishers on every node, travellers between them, and the book."""
 
     def __init__(self, cluster, transports=("ws", "sse", "http"), **habits):
         self.cluster = cluster
-        self.doors = habits.pop("doors", cluster)
         self.ledger = Ledger()
         self.transports = list(transports)
         self.subscribers = []
@@ -203,7 +201,7 @@ class Traffic:
     def add(self, pattern=None, **habits):
         habits.setdefault("transports", self.transports)
         subscriber = Traveller(
-            self.doors, pattern or self.random.choice(PATTERNS),
+            self.cluster, pattern or self.random.choice(PATTERNS),
             f"s{len(self.subscribers)}", SEED, CHANNELS, **habits)
         subscriber.ledger = self.ledger if self.gaps else None
         subscriber.thread.start()

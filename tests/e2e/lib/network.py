@@ -63,6 +63,7 @@ def prepare():
     pathlib.Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
     if not can("ip", "rule", "add", "from", "192.0.2.1", "blackhole"):
         _missing = "the kernel has no rules for routing"
+    heal()
 
 
 def need():
@@ -112,10 +113,8 @@ def part(one_side, other_side):
 
 def heal():
     """All wires are whole."""
-    while can("ip", "rule", "del", "to", "10.77.0.0/16", "blackhole"):
-        pass
     for line in run("ip", "rule", "list").splitlines():
-        if "10.77." in line:
+        if "blackhole" in line:
             run("ip", "rule", "del", "pref", line.split(":")[0])
 
 

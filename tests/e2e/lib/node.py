@@ -77,7 +77,6 @@ class Node(Client):
                                 # that is published then; (): as for people
     limits = ("--set", "limits.connection_publishes_per_second=0")  # (): AWS's
     admin_url = None    # of its control plane, where it has one
-    unavailable = ()    # what a proxy in its place says while nodes are away
 
     def __init__(self, config=None, path=None, listen=None, tls=False,
                  admin=False, flags=()):

@@ -26,8 +26,9 @@ class Authority:
     def issue(self, name, address="127.0.0.1", days=30, before=()):
         """The files of a certificate and of its key. `before` is that of a
         Clock, for a certificate that was issued at another time."""
+        kind = "DNS" if address[-1].isalpha() and ":" not in address else "IP"
         return self._create(name, "-CA", self.file, "-CAkey", self.key,
-                            "-addext", f"subjectAltName=IP:{address}",
+                            "-addext", f"subjectAltName={kind}:{address}",
                             "-addext", "basicConstraints=CA:FALSE",
                             "-days", str(days), before=before)
 

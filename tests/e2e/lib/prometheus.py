@@ -22,21 +22,28 @@ def instance(node):
     return f"{node.host}:{node.port}"
 
 
+def need_prometheus():
+    if shutil.which("prometheus") is None:
+        raise tap.Skip("prometheus is not installed")
+
+
 class Prometheus:
     host = "127.0.0.1"
 
     def __init__(self, cluster):
-        if shutil.which("prometheus") is None:
-            raise tap.Skip("prometheus is not installed")
-        self.port = free_port()
-        path = directory()
-        (path / "config.yml").write_text(json.dumps({
+        self.start(json.dumps({
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
             "rule_files": [str(RULES)],
             "scrape_configs": [{
                 "job_name": "weir",
                 "authorization": {"credentials": cluster[0].issue("--monitor")},
                 "static_configs": [{"targets": [*map(instance, cluster)]}]}]}))
+
+    def start(self, config):
+        need_prometheus()
+        self.port = free_port()
+        path = directory()
+        (path / "config.yml").write_text(config)
         self.process = subprocess.Popen(
             ["prometheus", f"--config.file={path}/config.yml",
              "--log.level=error", f"--storage.tsdb.path={path}/data",

@@ -128,7 +128,6 @@ class Proxy(Client):
 
     host = "127.0.0.1"
     port = 0  # there is TLS only
-    unavailable = (502, 503, 504)
 
     def __init__(self, program, write, cluster):
         self.node = cluster[0]
@@ -159,8 +158,9 @@ class Proxy(Client):
     def key(self):
         return self.node.key()
 
+    def ca_file(self):
+        own = self.path / "pki/authorities/local/root.crt"
+        return own if own.exists() else self.node.path / "dev/ca.pem"
+
     def tls_context(self):
-        authority = self.path / "pki/authorities/local/root.crt"
-        if not authority.exists():
-            authority = self.node.path / "dev/ca.pem"
-        return ssl.create_default_context(cafile=authority)
+        return ssl.create_default_context(cafile=self.ca_file())

@@ -39,8 +39,7 @@ class Publisher(threading.Thread):
         self.fill = habits.get("fill", "")
         self.rest_s = habits.get("rest_s", 0.01)
         self.refusals = {503} | ({500} if habits.get("disk_fills") else set()) \
-            | ({429} if habits.get("busy") else set()) \
-            | set(node.unavailable)
+            | ({429} if habits.get("busy") else set())
         self.late_writes = habits.get("late_writes", False)
         self.failures = 0
         self.stopping = False

@@ -164,8 +164,6 @@ class Wanderer(Subscription):
         return False
 
     def let_in(self, answer, status=200):
-        if answer.status in self.node.unavailable:
-            raise Gone(f"status {answer.status}")
         tap.equal(answer.status, status, f"the status, with {answer.body[:200]}")
 
     # WebSocket
