@@ -22,10 +22,10 @@ const access = JSON.parse(process.env.ACCESS);
 const FEED = '/default/shared/feed';
 const ROOMS = 200;
 const FIRST_TOKEN_S = 15;
-const VANISH_MS = 2500;
+const VANISH_MS = 5500; // after a shorter connection, weir.js backs off
 // Behind a proxy, the phone's earlier connections are still open. A node allows
 // a user 20, so the phone reaches that limit soon.
-const EARLIER_CONNECTIONS = 16;
+const EARLIER_CONNECTIONS = 19;
 const STORED_SCORES = 100;
 const ANSWER_LINES = 30;
 const RETRY_MS = 500;
@@ -193,12 +193,13 @@ function readWithLibrary(client, begin = 'all=true') {
         client.take(JSON.parse(data).event);
     };
     source.addEventListener('gap', ({data}) => client.fail(`a gap: ${data}`));
-    source.onerror = () => {
-        if (source.readyState === EventSource.CLOSED) {
+    // After a failed connect, undici closes only when its last event is over.
+    source.onerror = () => setImmediate(() => {
+        if (source.readyState === EventSource.CLOSED && source.onerror) {
             source.onerror = null;
             setTimeout(() => readWithLibrary(client, again), 3000);
         }
-    };
+    });
 }
 
 // One user types numbers, and another one must see them all.
