@@ -89,7 +89,8 @@ const struct namespace_rules *namespace_table_find(
 }
 
 /* The catalog omits zeros, so 0 means that a limit is not set. Events without
- * history leave a full log first, so they need no quota. */
+ * history leave a full log first, so they need no quota. A shorter period must
+ * not make the burst of bytes smaller. */
 void namespace_inherit_limit(struct namespace_rules *rules,
                              const struct namespace_user_limit *all)
 {
@@ -100,7 +101,8 @@ void namespace_inherit_limit(struct namespace_rules *rules,
         own->period_ms = all->period_ms;
     }
     if (own->bytes == 0 && all->bytes > 0) {
-        own->bytes = all->bytes * own->period_ms / all->period_ms;
+        own->bytes = all->bytes * larger(own->period_ms, all->period_ms) /
+                     all->period_ms;
     }
     if (own->bytes_per_day == 0 && rules->history) {
         own->bytes_per_day = all->bytes_per_day;
