@@ -189,9 +189,10 @@ bool limiter_want(struct limiter *l,
     if (room) {
         limiter_leave(l, whose);
     } else {
-        wish->whose = whose;
-        wish->until_ms = l->wanted_until_ms = now.mono_ms + LIMITER_WANTED_MS;
+        l->wanted_until_ms = now.mono_ms + LIMITER_WANTED_MS;
     }
+    wish->whose = whose;
+    wish->until_ms = room ? 0 : now.mono_ms + LIMITER_WANTED_MS;
     return room;
 }
 

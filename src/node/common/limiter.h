@@ -72,7 +72,7 @@ size_t limiter_enter(struct limiter *l, uint64_t whose, size_t max);
 void limiter_leave(struct limiter *l, uint64_t whose);
 
 /* Whether limiter_enter() would succeed. If not, room for `whose` is *wanted*
- * for the next LIMITER_WANTED_MS. */
+ * for the next LIMITER_WANTED_MS, or until a call finds room. */
 bool limiter_want(struct limiter *l,
                   struct moment now,
                   uint64_t whose,

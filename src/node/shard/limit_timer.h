@@ -7,8 +7,9 @@
  * connections of that user. The node cannot otherwise see that a client has
  * vanished, because a proxy acknowledges the packets in its place. A WebSocket
  * gives way if it does not respond to a ping. An event stream cannot respond,
- * so it is ended unless it is new: a reader that is still there continues from
- * its cursor. Nobody is probed while the user is within the limit. */
+ * so one that is not new is ended for each request: a reader that is still
+ * there continues from its cursor. Nobody is probed while the user is within
+ * the limit. */
 #ifndef NODE_SHARD_LIMIT_TIMER_H
 #define NODE_SHARD_LIMIT_TIMER_H
 
