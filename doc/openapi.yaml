@@ -54,6 +54,12 @@ paths:
           in: header
           description: Delay the publish instead of refusing it with 429.
           schema: {type: boolean}
+        - name: Weir-Duplex
+          in: header
+          description: Send the results of NDJSON lines before the body has
+            ended, even behind a proxy. A proxy that is not full duplex then
+            loses lines.
+          schema: {type: boolean}
         - name: channel
           in: query
           description: The channel of a raw publish, NDJSON lines or

@@ -22,6 +22,12 @@ http:
       middlewares: [weir-retry]
       service: weir
       tls: {}
+    weir-lines:
+      entryPoints: [websecure]
+      rule: Host(`events.example.com`) && HeaderRegexp(`Content-Type`, `^application/x-ndjson`) && !HeaderRegexp(`Content-Length`, `.`) && !HeaderRegexp(`X-Forwarded-For`, `.`)
+      middlewares: [weir-duplex, weir-retry]
+      service: weir
+      tls: {}
 
     # Only for pages that read event streams from your application's own origin.
     # The longer rule takes precedence over the application's own router.
@@ -42,6 +48,13 @@ http:
     weir-retry:
       retry:
         attempts: 4
+    # Traefik drops parts of a body once the response has started, unless it
+    # closes the connection afterwards. With these headers, the sender of a
+    # streamed publish can read its results while it sends.
+    weir-duplex:
+      headers:
+        customRequestHeaders: {Weir-Duplex: "true"}
+        customResponseHeaders: {Connection: close}
 
   services:
     # If no node can store publishes, those that are alive still serve readers.

@@ -218,7 +218,7 @@ HTTP_CASE(a_sender_that_waits_for_results_behind_a_proxy_is_told_the_remedy)
     pass(w, w->options.limits.idle_timeout_ms + 100);
     got = shard_peer_take(p);
     tap_equal(count_of(got, "\"identifier\""), 1);
-    tap_equal(count_of(got, "Expect: 100-continue"), 1);
+    tap_equal(count_of(got, "Weir-Duplex"), 1);
 }
 
 SHARD_CASE_IN(small_world(), behind_a_proxy_too_many_results_end_the_request)
@@ -285,8 +285,10 @@ SHARD_CASE_IN(busy_world(), reading_ahead_leaves_room_for_the_results_of_all)
 
 SHARD_CASE(a_sender_that_waits_for_results_gets_them_as_it_goes)
 {
-    static const char *const fields[] = {
-        "", "x-forwarded-for: 192.0.2.1\r\n", PROXY "Expect: 100-continue\r\n"};
+    static const char *const fields[] = {"",
+                                         "x-forwarded-for: 192.0.2.1\r\n",
+                                         PROXY "Expect: 100-continue\r\n",
+                                         PROXY "Weir-Duplex: true\r\n"};
 
     for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
         struct shard_peer *p = shard_world_connect(w);

@@ -448,7 +448,7 @@ static void timeout(struct client *c, struct moment now)
         PROBLEM_BUSY,
         e->request.proxied && c->in.len == 0 && !e->busy
             ? "timed out receiving a line. Behind this proxy, results come "
-              "after the body unless the request has Expect: 100-continue"
+              "after the body unless the request has Weir-Duplex: true"
             : "timed out receiving or queuing a line");
     flush(c, now);
 }

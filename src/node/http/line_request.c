@@ -6,6 +6,7 @@
 #include "base/inlining.h"
 #include "base/larger.h"
 #include "proto/appsync/api_id.h"
+#include "proto/appsync/query.h"
 #include "proto/http/http_request.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
@@ -64,7 +65,8 @@ static size_t proxy_risk(const struct http_request *request)
 }
 
 /* Go's servers, such as Traefik and Caddy, discard nothing after `Expect:
- * 100-continue`, and nginx does not pass that header on. Even then the response
+ * 100-continue`, and nginx does not pass that header on. With Weir-Duplex, the
+ * sender or the proxy vouches for the path. Even then the response
  * waits for a moment: HAProxy 2.6 ends one that arrives with the 100. */
 void line_request_init(struct line_request *r,
                        struct client *c,
@@ -73,10 +75,12 @@ void line_request_init(struct line_request *r,
     const struct http_body *body = http_request_incoming(c->request);
     const struct shard_limits *limits = c->shard->options.rules.limits;
     size_t risk = proxy_risk(c->request);
+    bool duplex = http_request_expects_continue(c->request) ||
+                  query_is_true(http_request_field(c->request, "weir-duplex"));
 
     *r = (struct line_request){
         .unread = body->chunked ? CHUNKED : smaller(body->left, CHUNKED - 1),
-        .proxied = risk > 1 && !http_request_expects_continue(c->request),
+        .proxied = risk > 1 && !duplex,
         .discard_max_ms = limits->idle_timeout_ms};
     r->holds_response = risk > 0 || r->unread <= limits->body_bytes_max;
     r->look_ms =
