@@ -368,7 +368,14 @@ TAP_CASE(ws_client_does_not_take_another_status)
 {
     prepare();
     status_line = "HTTP/1.1 404 Not Found";
-    fails(RC_DENIED, "status 404");
+    fails(RC_NOT_FOUND, "status 404");
+}
+
+TAP_CASE(ws_client_takes_a_demand_to_log_in_as_final)
+{
+    prepare();
+    status_line = "HTTP/1.1 401 Unauthorized";
+    fails(RC_DENIED, "status 401");
 }
 
 TAP_CASE(ws_client_tells_a_server_that_may_be_asked_again)
