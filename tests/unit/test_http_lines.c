@@ -234,7 +234,7 @@ SHARD_CASE_IN(small_world(), behind_a_proxy_too_many_results_end_the_request)
     tap_check(w->log_count < 100000 && !w->log[w->log_count - 1]->end);
 }
 
-HTTP_CASE(a_proxy_does_not_wait_for_a_slow_log_to_get_its_response)
+HTTP_CASE(a_proxy_gets_its_response_with_the_first_results_of_a_long_body)
 {
     begin(p, PROXY, 200000);
     for (int i = 0; i < 100000; i++) {
@@ -242,10 +242,23 @@ HTTP_CASE(a_proxy_does_not_wait_for_a_slow_log_to_get_its_response)
     }
     while (shard_world_turn(w)) {
     }
-    tap_check(w->log_count == 0 && p->sent.len == 0 && p->got.len > 0);
+    tap_check(w->log_count == 0 && p->sent.len == 0 && p->got.len == 0);
+    shard_world_commit(w);
+    shard_world_turn(w);
+    tap_check(w->log_count < 100000 && p->got.len > 0);
     shard_peer_end(p, false);
     (void)read_all(p);
     tap_equal(w->log_count, 100000);
+}
+
+HTTP_CASE(a_proxy_gets_the_headers_of_a_short_body_with_its_results)
+{
+    begin(p, PROXY, 4);
+    shard_peer_send(p, "1\n2\n");
+    while (shard_world_turn(w)) {
+    }
+    tap_equal(p->got.len, 0);
+    (void)read_all(p);
 }
 
 static struct shard_world *busy_world(void)
@@ -456,8 +469,7 @@ SHARD_CASE(a_body_that_breaks_off_publishes_its_lines_but_no_end)
     begin_with(p, ENDING, "", CHUNKED);
     shard_peer_send(p, "2\r\n6\n\r\n");
     pass(w, w->options.limits.idle_timeout_ms + 100);
-    expect_response(p, 1, "timed out");
-    tap_check(p->half_closed);
+    tap_check(p->closed);
     expect_log(w, "1 2 4 5 6 ");
 }
 

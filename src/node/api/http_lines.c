@@ -238,15 +238,13 @@ static void flush(struct client *c, struct moment now)
     struct lines_errand *e = errand_of(c);
     uint64_t due_ms;
 
+    line_slots_send(&e->slots, &e->response, c);
     /* This proxy would lose lines if the response started to make room. */
     if (e->request.proxied && e->request.unread > 0 && !e->ended &&
         is_full(c)) {
         cut(c, PROBLEM_BUSY, REASON_UNREAD);
+        line_slots_send(&e->slots, &e->response, c);
     }
-    if (line_request_takes_response(&e->request) || (is_full(c) && !e->ended)) {
-        line_response_start(&e->response, c, now);
-    }
-    line_slots_send(&e->slots, &e->response, c);
     if (e->end.state == LINE_END_WAITING && is_answered(e)) {
         e->end.state = LINE_END_DUE;
         take_line(c, now);
@@ -255,6 +253,13 @@ static void flush(struct client *c, struct moment now)
     if (e->end.state == LINE_END_LINE && is_answered(e)) {
         line_end_report(&e->end, line_slots_add(&e->slots, 0));
         line_slots_send(&e->slots, &e->response, c);
+    }
+    /* Go's proxies can cut off a response that follows the body's last byte at
+     * once, so it then waits for the results. */
+    if ((line_request_takes_response(&e->request) &&
+         (!e->request.proxied || is_answered(e))) ||
+        (is_full(c) && !e->ended)) {
+        line_response_start(&e->response, c, now);
     }
     if (line_response_flush(&e->response, c) && is_answered(e) &&
         !e->complete) {
@@ -443,6 +448,12 @@ static void timeout(struct client *c, struct moment now)
 {
     const struct lines_errand *e = errand_of(c);
 
+    /* An idle sender that has its results sees a failure, and not an end. */
+    if (e->response.started && !e->busy &&
+        http_request_incoming(c->request)->kept.len == 0) {
+        client_abort(c);
+        return;
+    }
     shard_count(c->shard, timeouts, 1);
     cut(c,
         PROBLEM_BUSY,
