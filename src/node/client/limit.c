@@ -131,6 +131,14 @@ static bool is_user(const struct grant *grant)
     return grant->user != 0 && grant->terms.mode != AUTH_CLIENT_CERTIFICATE;
 }
 
+/* Backends that come from AWS sign with IAM, and their APIs may accept no key.
+ * So only a namespace's own user_limit binds them. */
+static bool has_user_limit(const struct authorization *auth)
+{
+    return is_user(auth->grant) && !(auth->rules->inherits_limit &&
+                                     auth->grant->terms.mode == AUTH_AWS_IAM);
+}
+
 static void warn(struct shard *shard, const struct grant *g, enum problem limit)
 {
     char room[GRANT_USER_BYTES_MAX + 1];
@@ -186,7 +194,7 @@ struct limiter_cost limit_quota(const struct authorization *auth)
     uint64_t whose = hash_checksum(bytes_of(key, sizeof(key)));
 
     return (struct limiter_cost){
-        .whose = whose, .per_s = is_user(auth->grant) ? max : 0, .daily = true};
+        .whose = whose, .per_s = has_user_limit(auth) ? max : 0, .daily = true};
 }
 
 /* Unlike a rate, the quota never passes more than all of it at once. Events
@@ -245,7 +253,7 @@ static enum problem pay_rates(const struct client *c,
         bill.bytes += msg->events[i].len;
     }
     /* Before the rates, so that a paced client does not wait for a refusal. */
-    if (rules->user_limit.bytes_per_day > 0 && is_user(auth->grant) &&
+    if (rules->user_limit.bytes_per_day > 0 && has_user_limit(auth) &&
         exceeds_quota(
             c->shard, auth, channel_name_view(channel), msg, bill.bytes)) {
         return refuse(c, PROBLEM_LIMIT_USER_QUOTA);
@@ -258,7 +266,7 @@ static enum problem pay_rates(const struct client *c,
     add_rates(
         &bill, PROBLEM_LIMIT_NAMESPACE_EVENTS, rules->name, &rules->rates);
     if ((rules->user_limit.events | rules->user_limit.bytes) != 0 &&
-        is_user(auth->grant)) {
+        has_user_limit(auth)) {
         add_user(c->shard, auth, &bill, PROBLEM_LIMIT_USER_EVENTS, bill.events);
         add_user(c->shard, auth, &bill, PROBLEM_LIMIT_USER_BYTES, bill.bytes);
     }

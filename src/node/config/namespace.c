@@ -96,6 +96,8 @@ void namespace_inherit_limit(struct namespace_rules *rules,
 {
     struct namespace_user_limit *own = &rules->user_limit;
 
+    rules->inherits_limit =
+        (own->events | own->bytes | own->bytes_per_day) == 0;
     if ((own->events | own->bytes) == 0) {
         own->events = all->events;
         own->period_ms = all->period_ms;

@@ -71,6 +71,7 @@ struct namespace_rules {
     uint64_t write_delay_ms; /* see walk_delay.h; 0: none */
     uint64_t update_interval_ms; /* the least of a reader of values; 0: none */
     bool presence;
+    bool inherits_limit;    /* it sets no part of user_limit itself */
     bool presence_events;   /* only NAMESPACE_SYSTEM has it */
     bool presence_by_token; /* an authorizer's members are tokens, not users */
     uint64_t presence_grace_ms;
