@@ -54,12 +54,14 @@ class Reader(threading.Thread):
 
     def load_slowly(self, query):
         """A page of history, over a connection with a small window."""
-        client = http.client.HTTPSConnection(
-            ACCESS["url"].removeprefix("https://"), context=TLS)
+        scheme, address = ACCESS["url"].split("://")
+        client = (http.client.HTTPSConnection(address, context=TLS)
+                  if scheme == "https" else http.client.HTTPConnection(address))
         plain = socket.socket()
         plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, CHUNK_BYTES)
         plain.connect((client.host, client.port))
-        client.sock = TLS.wrap_socket(plain, server_hostname=client.host)
+        client.sock = (TLS.wrap_socket(plain, server_hostname=client.host)
+                       if scheme == "https" else plain)
         client.request("GET", f"/event?channel={SCORES}&{query}",
                        headers={"x-api-key": ACCESS["public_key"]})
         response, body = client.getresponse(), b""

@@ -8,7 +8,6 @@
 'use strict';
 
 const fs = require('fs');
-const https = require('https');
 const path = require('path');
 const readline = require('readline');
 const {createHmac} = require('crypto');
@@ -19,6 +18,8 @@ const {RESPONSE_MS} = require('./timeouts');
 const load = require('module').createRequire(`${process.env.clients}/x.js`);
 
 const access = JSON.parse(process.env.ACCESS);
+const isSecure = access.url.startsWith('https:');
+const http = require(isSecure ? 'https' : 'http');
 const FEED = '/default/shared/feed';
 const ROOMS = 200;
 const FIRST_TOKEN_S = 15;
@@ -56,12 +57,14 @@ class Client {
     }
 
     // A WebSocket class that counts the client's connections and refusals.
+    // aws-amplify asks for wss even if its endpoint has no TLS.
     sockets() {
         const client = this;
 
         return class extends load('ws') {
-            constructor(...args) {
-                super(...args);
+            constructor(url, ...args) {
+                super(isSecure ? url : String(url).replace(/^wss:/, 'ws:'),
+                    ...args);
                 this.on('message', (data) => client.#inspect(String(data)));
             }
         };
@@ -260,14 +263,14 @@ async function page() {
     }
 }
 
-const pool = new https.Agent({keepAlive: true, maxSockets: 8});
+const pool = new http.Agent({keepAlive: true, maxSockets: 8});
 
 // Sends a request until weir responds to it, as a backend does. `write` sends
 // the body, and `isDone` checks the lines of a response with status 200.
 async function post(client, query, headers, write, isDone) {
     for (; ; await sleep(RETRY_MS)) {
         const {status, body} = await new Promise((resolve) => {
-            const request = https.request(`${access.url}/event?${query}`, {
+            const request = http.request(`${access.url}/event?${query}`, {
                 method: 'POST', agent: pool, timeout: 2 * RESPONSE_MS,
                 headers: {...headers, 'x-api-key': access.key},
             }, (response) => response.toArray().then(

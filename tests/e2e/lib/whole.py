@@ -4,7 +4,6 @@ deployment of whole_site.py, through steady traffic and each ordinary fault.
 
 The scenario runs once, and each case then checks one of its results."""
 import contextlib
-import functools
 import time
 import types
 
@@ -14,7 +13,7 @@ from lib.prometheus import need_prometheus
 from lib.timeouts import SETTLE_S
 from lib.whole_hosts import OUTSIDE
 from lib.whole_site import Site
-from lib.whole_users import KINDS, Access, Application, Users
+from lib.whole_users import Access, Application, Outcome, Users, add_case
 
 NO_ROUTE_S = 10
 # An expiry, a kill, a lost route, three restarts and a cut. Each may move a
@@ -67,16 +66,9 @@ def run_scenario(site, application):
     return users
 
 
-def add_case(sentence, function):
-    def case():
-        function()
-
-    case.__name__ = sentence.replace(" ", "_")
-    tap.case(case)
-
-
 def main(proxy_class, by_name=True):
-    done = types.SimpleNamespace(site=None, users=None, verdicts=None)
+    done = types.SimpleNamespace(site=None)
+    outcome = Outcome()
 
     def the_steps_make_a_cluster():
         site.follow_page(by_name)
@@ -85,21 +77,14 @@ def main(proxy_class, by_name=True):
 
     def the_faults_happen():
         tap.true(done.site, "the deployment is up")
-        done.users = run_scenario(site, application)
-        done.verdicts = done.users.verdicts(MOVES_MAX)
-
-    def is_served(kind):
-        tap.true(done.verdicts, "the scenario has run")
-        if kind in done.users.skipped:
-            raise done.users.skipped[kind]
-        tap.true(not done.verdicts[kind], "\n".join(done.verdicts[kind]))
+        outcome.record(run_scenario(site, application), MOVES_MAX)
 
     def no_limit_refuses():
-        tap.true(done.verdicts, "the scenario has run")
+        outcome.need()
         tap.equal(dict(site.refusals), {}, "the nodes' count of refusals")
 
     def alerts_fit():
-        tap.true(done.verdicts, "the scenario has run")
+        outcome.need()
         tap.equal(site.alerts() - POSSIBLE_ALERTS, {DEAD}, "the set of alerts")
 
     network.enter()
@@ -112,9 +97,7 @@ def main(proxy_class, by_name=True):
     add_case(f"the page's steps make a cluster {behind}",
              the_steps_make_a_cluster)
     add_case(f"the nodes come through every fault {behind}", the_faults_happen)
-    for kind in KINDS:
-        add_case(f"{behind}, every event reaches {kind}",
-                 functools.partial(is_served, kind))
+    outcome.add_cases(behind)
     add_case(f"{behind}, no limit refuses a user", no_limit_refuses)
     add_case(f"{behind}, Prometheus reports the dead node and no false alarm",
              alerts_fit)

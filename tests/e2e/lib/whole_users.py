@@ -4,17 +4,28 @@ and credentials, so they can run against any deployment.
 
 Each kind of user reads a flow of events that are numbered from 0. A publisher
 repeats an event until it is acknowledged. A reader has therefore missed nothing
-as long as the first number that it lacks keeps rising."""
+as long as the first number that it lacks keeps rising.
+
+    application = Application(an address that the nodes can reach)
+    ... deploy weir with application.configure(the text of weir.conf) ...
+    users = Users(Access(...), application)
+    users.await_served("steady traffic"), and again after each fault
+    outcome.record(users, moves_max), for the cases of Outcome.add_cases()"""
+import contextlib
 import dataclasses
+import functools
+import http.client
 import json
 import re
+import ssl
 import subprocess
 import sys
 import time
+import urllib.parse
 
 from lib import tap
 from lib.auth import hs256, private_file
-from lib.backend import E2E, Backend
+from lib.backend import E2E, RAW, Backend
 from lib.browsers import need_browser
 from lib.document import TOP
 from lib.node import PROGRAM
@@ -49,9 +60,9 @@ PAGE = f"""<!doctype html>
 
 @dataclasses.dataclass
 class Access:
-    url: str         # of weir
-    app_url: str     # the origin that passes requests to the Application
-    ca_file: str     # verifies both
+    url: str         # of weir, with https or http
+    app_url: str     # the Application's own url, or that of a proxy before it
+    ca_file: str     # verifies both; "" without TLS
     key: str         # the backend's API key
     public_key: str  # an API key that can only read, below /default
     jwt_secret: str
@@ -78,17 +89,49 @@ class Application(Backend):
     def __init__(self, host):
         super().__init__(self.respond, host)
         self.address = f"{host}:{self.port}"
-        self.secret_file = None
+        self.access = self.secret_file = None
+
+    def serve(self, access):
+        self.access, self.secret_file = access, private_file(access.jwt_secret)
 
     def respond(self, request):
         if request.path == "/hook":
             return self.take(request)
         if request.path == "/renew":
             token = hs256(self.secret_file, iss="app", sub="pat")
-            return 200, b"", ("set-cookie", f"weir_token={token}; Secure")
+            secure = "; Secure" * self.access.app_url.startswith("https:")
+            return 200, b"", ("set-cookie", f"weir_token={token}{secure}")
         if request.path == "/":
             return 200, PAGE.encode(), ("content-type", "text/html")
+        if (request.path.startswith("/event/stream")
+                and self.access.app_url == self.url):
+            return self.relay(request)
         return 404, b"Not found"
+
+    def relay(self, request):
+        """Without a proxy, the application passes the page's stream on."""
+        url = urllib.parse.urlsplit(self.access.url)
+        if url.scheme == "https":
+            weir = http.client.HTTPSConnection(
+                url.netloc,
+                context=ssl.create_default_context(cafile=self.access.ca_file))
+        else:
+            weir = http.client.HTTPConnection(url.netloc)
+        with contextlib.closing(weir), contextlib.suppress(
+                http.client.HTTPException):
+            weir.request("GET", request.path, headers={
+                name: value for name, value in request.headers.items()
+                if name.lower() != "host"})
+            response = weir.getresponse()
+            request.send_response_only(response.status)
+            for name, value in response.getheaders():
+                if name.lower() not in ("connection", "transfer-encoding"):
+                    request.send_header(name, value)
+            request.send_header("connection", "close")
+            request.end_headers()
+            while part := response.read1():
+                request.wfile.write(part)
+        return RAW
 
     def configure(self, text):
         """Adds what the guides say for pages, documents and webhooks to the
@@ -96,6 +139,7 @@ class Application(Backend):
         guide = (TOP / "doc/build/documents.md").read_text()
         documents = re.findall(r"(?m)^\+( +(?:keep|presence|user_limit).*\n)",
                                guide)
+        text = text.replace("# publish =", "publish =")
         text = text.replace('"/default/shared/*"',
                             '"/default/shared/*", "/docs/*"')
         text = text.replace('issuer = "app"',
@@ -136,11 +180,14 @@ class Users:
 
     def __init__(self, access, application):
         self.application = application
-        application.secret_file = private_file(access.jwt_secret)
+        application.serve(access)
         self.environment = npm_environment() | {
-            "NODE_EXTRA_CA_CERTS": access.ca_file, "WEIR_CA": access.ca_file,
-            "SSL_CERT_FILE": access.ca_file, "WEIR_API_KEY": access.key,
-            "no_proxy": "*", "ACCESS": json.dumps(dataclasses.asdict(access))}
+            "WEIR_API_KEY": access.key, "no_proxy": "*",
+            "ACCESS": json.dumps(dataclasses.asdict(access))}
+        if access.ca_file:
+            self.environment |= dict.fromkeys(
+                ("NODE_EXTRA_CA_CERTS", "WEIR_CA", "SSL_CERT_FILE"),
+                access.ca_file)
         self.absences = {}  # for each kind that stayed away: when, and how far
         self.skipped = {}
         self.backend = self.javascript("backend")
@@ -236,6 +283,11 @@ class Users:
         tap.say(f"{phase}: {time.monotonic() - begin:.0f} s, the last to be "
                 f"served: {', '.join(sorted(last))}")
 
+    def stop(self):
+        """Ends the traffic before the test does, for the cases that follow."""
+        for program in {self.command}.union(*self.programs.values()):
+            program.stop()
+
     def verdicts(self, moves_max):
         """For each kind that ran, the list of what went wrong."""
         found = {}
@@ -251,3 +303,35 @@ class Users:
             if moves > moves_max:
                 found[kind].append(f"{moves} moves, of {moves_max} at most")
         return found
+
+
+class Outcome:
+    """One case runs the scenario, and a later one reports each kind of user."""
+
+    def __init__(self):
+        self.skipped = self.verdicts = None
+
+    def record(self, users, moves_max):
+        self.skipped, self.verdicts = users.skipped, users.verdicts(moves_max)
+
+    def need(self):
+        tap.true(self.verdicts, "the scenario has run")
+
+    def check(self, kind):
+        self.need()
+        if kind in self.skipped:
+            raise self.skipped[kind]
+        tap.true(not self.verdicts[kind], "\n".join(self.verdicts[kind]))
+
+    def add_cases(self, where):
+        for kind in KINDS:
+            add_case(f"{where}, every event reaches {kind}",
+                     functools.partial(self.check, kind))
+
+
+def add_case(sentence, function):
+    def case():
+        function()
+
+    case.__name__ = sentence.replace(" ", "_")
+    tap.case(case)
