@@ -467,6 +467,11 @@ EXTRA_DIST += %D%/analysis/analyze.test %D%/analysis/analyze \
 	%D%/analysis/javascript.cjs %D%/analysis/package.json \
 	%D%/analysis/package-lock.json
 
+# Only .ci/run runs these tests, because they need a container engine.
+EXTRA_DIST += %D%/containers/engine.py %D%/containers/fetch \
+	%D%/containers/image %D%/containers/private.sh \
+	%D%/containers/with-docker %D%/containers/with-kubernetes
+
 # The files of TIERS up to a tier. The longest come first, so that none is left
 # alone at the end. configure.ac defines TESTS_E2E as all of them.
 up_to_tier = $(shell $(AWK) '/^[a-z]/ && !/^ci\// && $$2 <= $(1) \
