@@ -31,6 +31,7 @@ int cluster_secret_parse(struct bytes text, uint8_t ret[CLUSTER_SECRET_BYTES]);
  *     "weir gossip 1"    proto/peer/seal
  *     "weir cells 1"     src/node/cell/cell_record
  *     "weir directory 1" src/io/cluster/cluster_directory
+ *     "weir issuer 1"    src/cli/key/key_issuer
  *     "weir token 1"     src/node/auth/token
  */
 void cluster_secret_derive(const uint8_t secret[CLUSTER_SECRET_BYTES],

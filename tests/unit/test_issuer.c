@@ -26,7 +26,7 @@ TAP_CASE(issuer_create_makes_a_secret_and_its_public_key)
 
     at("made", path);
     at("made.pub", public_path);
-    tap_equal(issuer_create(path, &why), 0);
+    tap_equal(issuer_create(path, NULL, &why), 0);
     tap_equal(issuer_read_secret(path, secret, &why), 0);
     tap_equal(issuer_read_public(public_path, public_key, &why), 0);
     tap_equal(crypto_sign_ed25519_sk_to_pk(derived, secret), 0);
@@ -45,11 +45,11 @@ TAP_CASE(issuer_create_keeps_what_is_there)
 
     at("kept", path);
     at("kept.pub", public_path);
-    tap_equal(issuer_create(path, &why), 0);
+    tap_equal(issuer_create(path, NULL, &why), 0);
     tap_equal(issuer_read_secret(path, before, &why), 0);
-    tap_equal(issuer_create(path, &why), RC_EXISTS);
+    tap_equal(issuer_create(path, NULL, &why), RC_EXISTS);
     tap_equal(remove(public_path), 0);
-    tap_equal(issuer_create(path, &why), RC_EXISTS);
+    tap_equal(issuer_create(path, NULL, &why), RC_EXISTS);
     tap_equal(issuer_read_secret(path, after, &why), 0);
     tap_equal(memcmp(before, after, sizeof(before)), 0);
 }
@@ -107,7 +107,7 @@ TAP_CASE(issuer_read_secret_refuses_a_file_that_others_can_read)
     struct why why;
 
     at("open", path);
-    tap_equal(issuer_create(path, &why), 0);
+    tap_equal(issuer_create(path, NULL, &why), 0);
     tap_equal(chmod(path, 0640), 0);
     tap_equal(issuer_read_secret(path, secret, &why), RC_DENIED);
     tap_check(strstr(why.text, "chmod 600") != NULL);

@@ -95,7 +95,7 @@ static int make_issuer(const struct dev *dev, struct why *why)
             dev->issuer_public,
             dev->issuer);
     }
-    return issuer_create(dev->issuer, why);
+    return issuer_create(dev->issuer, NULL, why);
 }
 
 static int make_api_key(const struct dev *dev, struct why *why)

@@ -109,7 +109,7 @@ static void say_ready(void *context,
 
     (void)context;
     printf("weir ready");
-    for (enum server_port port = 0; port < SERVER_PORTS; port++) {
+    for (enum server_port port = 0; port <= SERVER_ADMIN; port++) {
         if (serve_options_url(o, at, port, urls[port])) {
             printf(" %s%s", port == SERVER_ADMIN ? "admin=" : "", urls[port]);
         }

@@ -3,11 +3,22 @@
  */
 #include "src/cli/args/commands.h"
 
+#include "proto/peer/cluster_secret.h"
 #include "src/cli/args/options.h"
+#include "src/cli/key/key_secret.h"
 #include "src/io/os/file.h"
 #include "src/io/os/issuer.h"
 
+#include <sodium.h>
+
 static int run(const struct options *o);
+
+static const struct options_entry entries[] = {
+    {"from",
+     "FILE",
+     "Derive the issuer from the cluster secret in FILE.",
+     false},
+};
 
 const struct command key_issuer_command = {
     .name = "weir key issuer",
@@ -19,8 +30,24 @@ const struct command key_issuer_command = {
         "Create an issuer: write its private key to FILE, which must not "
         "exist, and its public key to FILE.pub. Give the public key to the "
         "nodes, and keep the private key where you issue API keys.",
+    COMMAND_OPTIONS(entries),
     .run = run,
 };
+
+static int create(const char *path, const char *from, struct why *why)
+{
+    uint8_t secret[CLUSTER_SECRET_BYTES];
+    uint8_t seed[CLUSTER_SECRET_KEY_BYTES];
+    int rc = key_secret_get(from, secret, why);
+
+    if (rc == 0) {
+        cluster_secret_derive(secret, "weir issuer 1", seed);
+        rc = issuer_create(path, seed, why);
+    }
+    sodium_memzero(secret, sizeof(secret));
+    sodium_memzero(seed, sizeof(seed));
+    return rc;
+}
 
 static int run(const struct options *o)
 {
@@ -29,7 +56,7 @@ static int run(const struct options *o)
     char text[ISSUER_PUBLIC_TEXT_BYTES];
     uint8_t public_key[ISSUER_PUBLIC_BYTES];
 
-    if (issuer_create(o->operands[0], &why) != 0) {
+    if (create(o->operands[0], options_value(o, "from"), &why) != 0) {
         return options_fail(o, &why);
     }
     snprintf(public_path, sizeof(public_path), "%s.pub", o->operands[0]);

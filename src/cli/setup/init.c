@@ -12,6 +12,8 @@
 #include "src/cli/args/say.h"
 #include "src/cli/setup/key_file.h"
 #include "src/config/load/settings_doubts.h"
+#include "src/config/load/settings_file.h"
+#include "src/config/settings/config_merge.h"
 #include "src/io/cluster/cluster_address.h"
 #include "src/io/os/file.h"
 #include "src/io/os/issuer.h"
@@ -24,6 +26,19 @@
 #define DAY_S UINT64_C(86400)
 #define URL "http://127.0.0.1:%s"
 
+#define USUAL_SETTINGS                                                        \
+    "\ncluster.when_isolated = disconnect # once it has peers\n\n"            \
+    "# Limits for each user, but not for API keys. Other limits follow from " \
+    "these.\n"                                                                \
+    "limits.user_connections_max = 20\n"                                      \
+    "limits.user_limit { events = 100; period = 10s }\n"                      \
+    "# log.bytes_max = 1G # sets the users' daily quota too\n\n"              \
+    "# The first segment of a channel, such as /default/room, is its "        \
+    "namespace.\n"                                                            \
+    "namespace \"default\" {\n"                                               \
+    "    # user_limit.bytes_per_day = 20M # a quota of its own\n"             \
+    "}\n"
+
 static int run(const struct options *o);
 
 static const struct options_entry entries[] = {
@@ -32,6 +47,9 @@ static const struct options_entry entries[] = {
     {"node", "HOST", "A node of the cluster, including this one.", true},
     {"proxy", "ADDRESS", "Trust the proxy at this address or network.", true},
     {"url", "URL", "The cluster's public URL, for use with --node.", false},
+    {"issuer", "FILE", "Trust this public key, and create no keys.", true},
+    {"minimal", NULL, "Write no limits and no namespace.", false},
+    {"settings", "FILE", "Add these settings, which replace others.", true},
 };
 
 const struct command init_command = {
@@ -102,6 +120,18 @@ static int make_key(const char *dir,
                ? rc
                : key_file_make(
                      path, issuer, !rights_of_operator(role), &key, why);
+}
+
+static int make_keys(const char *dir, struct why *why)
+{
+    char issuer[FILE_PATH_BYTES_MAX];
+    int rc = file_join(dir, "issuer", issuer, why);
+
+    rc = rc != 0 || file_exists(issuer) ? rc : issuer_create(issuer, NULL, why);
+    rc = rc != 0 ? rc : make_key(dir, issuer, "admin-key", RIGHT_ADMIN, why);
+    rc =
+        rc != 0 ? rc : make_key(dir, issuer, "monitor-key", RIGHT_MONITOR, why);
+    return rc != 0 ? rc : make_key(dir, issuer, "key", RIGHT_PUBLISH, why);
 }
 
 /* As a value in weir.conf, where ${ would begin a variable. */
@@ -214,6 +244,24 @@ static void print_cluster(const struct options *o, struct buffer *text)
     }
 }
 
+static int add_settings(const struct options *o,
+                        struct buffer *text,
+                        struct why *why)
+{
+    const char *path;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && (path = options_value_at(o, "settings", i));
+         i++) {
+        CLEANUP(buffer_wipe)
+        struct buffer more = {.cap = SETTINGS_FILE_BYTES_MAX};
+
+        rc = file_read_text(path, &more, why);
+        rc = rc != 0 ? rc : config_merge(text, buffer_view(&more), path, why);
+    }
+    return rc;
+}
+
 static int make_config(const struct options *o,
                        const char *dir,
                        struct why *why)
@@ -232,25 +280,18 @@ static int make_config(const struct options *o,
         buffer_printf(
             &text, "data_dir = \"%s/data\"\nlisten = 127.0.0.1:8080\n", value);
     }
-    buffer_printf(&text,
-                  "cluster.when_isolated = disconnect # once it has peers\n\n"
-                  "# Trusted issuers. To issue a key: weir key issue --issuer "
-                  "'%s/issuer'\n"
-                  "keys {\n"
-                  "    issuer_files = [\"%s/issuer.pub\"]\n"
-                  "}\n\n"
-                  "# Limits for each user, but not for API keys. Other limits "
-                  "follow from these.\n"
-                  "limits.user_connections_max = 20\n"
-                  "limits.user_limit { events = 100; period = 10s }\n"
-                  "# log.bytes_max = 1G # sets the users' daily quota too\n\n"
-                  "# The first segment of a channel, such as /default/room, is "
-                  "its namespace.\n"
-                  "namespace \"default\" {\n"
-                  "    # user_limit.bytes_per_day = 20M # a quota of its own\n"
-                  "}\n",
-                  dir,
-                  value);
+    print_list(o, "issuer", "keys.issuer_files = [", &text);
+    if (!options_has(o, "issuer")) {
+        buffer_printf(&text,
+                      "\n# Trusted issuers. To issue a key: weir key issue "
+                      "--issuer '%s/issuer'\n"
+                      "keys {\n"
+                      "    issuer_files = [\"%s/issuer.pub\"]\n"
+                      "}\n",
+                      dir,
+                      value);
+    }
+    buffer_text(&text, options_has(o, "minimal") ? "" : USUAL_SETTINGS);
     print_list(o, "origin", "\ncors.allowed_origins = [", &text);
     print_list(o, "proxy", "\nproxies.trusted = [", &text);
     if (rc == 0 && options_has(o, "jwt")) {
@@ -270,15 +311,21 @@ static int make_config(const struct options *o,
                       value);
         rc = make_secret(dir, why);
     }
-    rc = rc == 0 ? file_create(path, 0644, buffer_view(&text), why) : rc;
-    return rc == 0 ? 0
-                   : why_wrap(why, rc, "only the issuer and keys are set up");
+    rc = rc != 0 ? rc : add_settings(o, &text, why);
+    /* Further settings may contain secrets. */
+    rc = rc != 0 ? rc
+                 : file_create(path,
+                               options_has(o, "settings") ? 0600 : 0644,
+                               buffer_view(&text),
+                               why);
+    return rc == 0 || options_has(o, "issuer")
+               ? rc
+               : why_wrap(why, rc, "only the issuer and keys are set up");
 }
 
 static int run(const struct options *o)
 {
     char dir[FILE_PATH_BYTES_MAX];
-    char issuer[FILE_PATH_BYTES_MAX];
     const char *port = options_has(o, "node") ? "8090" : "8080";
     struct ip_network network;
     struct url url;
@@ -291,6 +338,9 @@ static int run(const struct options *o)
         const char *fault =
             strcmp(name, "origin") == 0 ? settings_doubts_origin(value) : NULL;
 
+        if (value == NULL || strcmp(name, "settings") == 0) {
+            continue;
+        }
         if (!text_is_word(bytes_text(value), "-._~:/@[]*")) {
             fault = "expected letters, digits or -._~:/@[]*";
         } else if (strcmp(name, "node") == 0 && strchr(value, ':') != NULL &&
@@ -309,15 +359,13 @@ static int run(const struct options *o)
         }
     }
     rc = find(o->operands[0], dir, &why);
-    rc = rc != 0 ? rc : file_join(dir, "issuer", issuer, &why);
-    rc = rc != 0 || file_exists(issuer) ? rc : issuer_create(issuer, &why);
-    rc = rc != 0 ? rc : make_key(dir, issuer, "admin-key", RIGHT_ADMIN, &why);
-    rc = rc != 0 ? rc
-                 : make_key(dir, issuer, "monitor-key", RIGHT_MONITOR, &why);
-    rc = rc != 0 ? rc : make_key(dir, issuer, "key", RIGHT_PUBLISH, &why);
+    rc = rc != 0 || options_has(o, "issuer") ? rc : make_keys(dir, &why);
     rc = rc != 0 ? rc : make_config(o, dir, &why);
     if (rc != 0) {
         return options_fail(o, &why);
+    }
+    if (options_has(o, "issuer")) {
+        return 0;
     }
     printf("The configuration is written. Its keys are valid for %d days:\n"
            "  weir serve --config '%s/weir.conf'\n"

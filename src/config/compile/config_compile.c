@@ -207,10 +207,18 @@ static void assemble_api(struct compile_context *c,
 {
     bool usable = begin_api(c, a, api);
     struct api *served = &a->group->rules.api;
+    size_t fixed = served->id[0] == '\0' && a->group->served
+                       ? c->node->auth->static_key_count
+                       : 0;
 
-    served->keys =
-        alloc_raw((size_t)(own[RESOURCE_KEY].end - own[RESOURCE_KEY].at) *
-                  sizeof(*served->keys));
+    served->keys = alloc_raw(
+        ((size_t)(own[RESOURCE_KEY].end - own[RESOURCE_KEY].at) + fixed) *
+        sizeof(*served->keys));
+    for (served->has_static_keys = fixed > 0; served->key_count < fixed;
+         served->key_count++) {
+        served->keys[served->key_count] =
+            c->node->auth->static_keys[served->key_count];
+    }
     for (enum resource_kind kind = 0; kind < RESOURCE_KINDS; kind++) {
         for (struct resource *const *r = own[kind].at;
              r != own[kind].end && (usable || kind != RESOURCE_NAMESPACE);

@@ -29,6 +29,8 @@
 #include "src/io/tls/tls_identity.h"
 #include "src/node/auth/iam_token.h"
 
+#include <assert.h>
+
 /* How long a peer may take to answer our close. */
 #define CLOSE_TIMEOUT_MS 5000
 
@@ -394,6 +396,23 @@ static int make_arrival(const struct settings *s,
     return 0;
 }
 
+static_assert(SECRET_FILE_HASH_BYTES == API_SUM_BYTES, "as api_key_sum()");
+
+static int read_static_keys(const struct texts *files,
+                            struct auth_rules *r,
+                            struct why *why)
+{
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < files->count; i++) {
+        r->static_keys[i].end_ms = MOMENT_NEVER;
+        rc =
+            secret_file_hash(files->items[i], NULL, r->static_keys[i].sum, why);
+    }
+    r->static_key_count = files->count;
+    return rc == 0 ? 0 : why_wrap(why, rc, "keys.static_key_files");
+}
+
 /* Complete what all APIs inherit from the node: hosts, proxies, certificates
  * and access keys. */
 static int load_auth_node(struct settings *s, struct why *why)
@@ -404,6 +423,7 @@ static int load_auth_node(struct settings *s, struct why *why)
     r->options = s->api.auth;
     compile_auth_accounts(&r->certificates);
     rc = rc != 0 ? rc : read_iam_providers(r, why);
+    rc = rc != 0 ? rc : read_static_keys(&s->static_key_files, r, why);
     return rc == 0 && s->credentials_file != NULL
                ? read_access_keys(s->credentials_file, r, why)
                : rc;
@@ -614,6 +634,7 @@ void settings_load_files(const struct settings *s, struct texts *files)
         }
         texts_add_all(files, &p->secret_files);
     }
+    texts_add_all(files, &s->static_key_files);
     add_file(s->credentials_file, files);
     add_file(s->aws.credentials_file, files);
     add_file(s->server.cell.secret_file, files);

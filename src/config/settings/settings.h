@@ -44,6 +44,7 @@ struct settings {
     struct aws_options aws;
     struct texts issuers;      /* checked: issuer_parse() */
     struct texts issuer_files; /* not read yet */
+    struct texts static_key_files;
     struct texts cluster_join; /* HOST:PORT, not read yet */
     struct texts cluster_urls;
     const char *cluster_secret_file;

@@ -25,6 +25,8 @@ static const struct settings_entry node_entries[] = {
     ADDRESS("listen", server.listen, "127.0.0.1:8080",
             "Address for HTTP and WebSocket without TLS. The value none "
             "disables it and requires tls.listen."),
+    ADDRESS("listen_also", server.listen_also, "",
+            "A second address for HTTP and WebSocket without TLS."),
     NUMBER("shards", server.shards, "0", 0, 256,
            "Number of threads that serve connections; 0 means one per core, "
            "even in a container with a lower CPU limit."),
@@ -122,6 +124,11 @@ static const struct settings_entry node_entries[] = {
     PATHS("keys.issuer_files", issuer_files, "", SETTINGS_LIST_MAX,
          "Files that each contain the public key of a trusted issuer.",
          AGAIN),
+    PATHS("keys.static_key_files", static_key_files, "", AUTH_STATIC_KEYS_MAX,
+          "Files that each contain a random string of at least 32 characters. "
+          "The string is an API key of the default API that may publish and "
+          "subscribe on all channels. Give every node the same ones.",
+          AGAIN),
     CHOICE("keys.on_expiry", server.loop.shard.on_expiry, "close", "close keep",
            "Whether to close or keep connections and subscriptions when their "
            "issued API key expires. New requests with that key are always "

@@ -74,7 +74,7 @@ static int create_public(const char *path,
                               why);
 }
 
-int issuer_create(const char *path, struct why *why)
+int issuer_create(const char *path, const uint8_t *seed, struct why *why)
 {
     char public_path[FILE_PATH_BYTES_MAX];
     uint8_t public_key[ISSUER_PUBLIC_BYTES];
@@ -88,7 +88,8 @@ int issuer_create(const char *path, struct why *why)
         return why_set(why, RC_EXISTS, "'%s' already exists", public_path);
     }
     check(sodium_init() >= 0);
-    check(crypto_sign_keypair(public_key, secret) == 0);
+    check((seed != NULL ? crypto_sign_seed_keypair(public_key, secret, seed)
+                        : crypto_sign_keypair(public_key, secret)) == 0);
     rc = secret_file_create(
         path, 0600, SECRET_PREFIX, bytes_of(secret, sizeof(secret)), why);
     if (rc == 0) {

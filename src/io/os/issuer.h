@@ -24,8 +24,9 @@ int issuer_parse(struct bytes text,
                  struct why *why);
 
 /* Make a new pair: the secret in `path`, mode 0600, the public key in
- * `path`.pub. RC_EXISTS: one of the two files is there, and kept. */
-int issuer_create(const char *path, struct why *why);
+ * `path`.pub. RC_EXISTS: one of the two files is there, and kept. The
+ * pair follows from the 32 bytes of `seed`, or is random if that is NULL. */
+int issuer_create(const char *path, const uint8_t *seed, struct why *why);
 
 /* Make `path`.pub, which is not there, from the secret in `path`: whoever made
  * the pair may have been ended between the two. As issuer_read_secret(). */

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
+#include "base/larger.h"
 #include "base/text.h"
 #include "src/io/os/file.h"
 
@@ -66,4 +67,38 @@ int secret_file_read(const char *path,
         rc = parse(plain_text_trim(buffer_view(&text)), ret);
     }
     return rc;
+}
+
+int secret_file_hash(const char *path,
+                     int (*parse)(struct bytes text, uint8_t *ret),
+                     uint8_t ret[SECRET_FILE_HASH_BYTES],
+                     struct why *why)
+{
+    CLEANUP(buffer_wipe) struct buffer saved = {.cap = SECRET_FILE_BYTES_MAX};
+    int rc = file_read_text(path, &saved, why);
+    struct bytes text = plain_text_trim(buffer_view(&saved));
+    bool good = text.len >= 32;
+
+    if (rc != 0 || (parse != NULL && parse(text, ret) == 0)) {
+        return rc;
+    }
+    for (size_t i = 0; i < text.len; i++) {
+        good &= text.data[i] > ' ' && text.data[i] <= '~';
+    }
+    if (bytes_starts_with(text, bytes_text("weir")) &&
+        memmem(text.data, smaller(text.len, 13), "1_", 2) != NULL) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "'%s' has a key that weir has made, but a damaged one "
+                       "or one for another purpose; use a random string",
+                       path);
+    }
+    crypto_generichash(
+        ret, SECRET_FILE_HASH_BYTES, text.data, text.len, NULL, 0);
+    return good ? 0
+                : why_set(why,
+                          RC_MALFORMED,
+                          "'%s' must have at least 32 random ASCII characters, "
+                          "without spaces or line breaks between them",
+                          path);
 }

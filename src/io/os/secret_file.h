@@ -9,6 +9,7 @@
 #include "base/why.h"
 
 #define SECRET_FILE_BYTES_MAX 1024
+#define SECRET_FILE_HASH_BYTES 32
 
 /* Append a key as text, without an end of line. `out` must have room. */
 void secret_file_print(const char *prefix,
@@ -36,6 +37,18 @@ int secret_file_create(const char *path,
 int secret_file_read(const char *path,
                      int (*parse)(struct bytes text, uint8_t *ret),
                      uint8_t *ret,
+                     struct why *why);
+
+/* The BLAKE2b-256 of a random string that a user has chosen, such as the output
+ * of `openssl rand -hex 32`. If `parse` is not NULL and accepts the text, its
+ * result is taken instead.
+ *
+ * RC_MALFORMED: the string is too weak, cannot be sent in an HTTP header, or
+ * begins like a key that weir has written. The last is a damaged key or the
+ * wrong file, which may even be public. Otherwise as file_read_text(). */
+int secret_file_hash(const char *path,
+                     int (*parse)(struct bytes text, uint8_t *ret),
+                     uint8_t ret[SECRET_FILE_HASH_BYTES],
                      struct why *why);
 
 #endif

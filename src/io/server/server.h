@@ -81,6 +81,7 @@ struct server_options {
     const char *aws_token_file; /* NULL: none; a change needs no reload */
     const char *audit_file;     /* NULL: none */
     struct address listen;
+    struct address listen_also;   /* host "": none */
     const struct server_tls *tls; /* NULL: none */
     struct address admin_listen;  /* host "": none */
     bool admin_tls;

@@ -105,12 +105,12 @@ static void make_urls(const struct server_threads *threads, char *urls)
 {
     const struct server_cluster *cluster = threads->common->options->cluster;
 
-    for (enum server_port port = 0; port < SERVER_PORTS; port++) {
+    for (enum server_port port = 0; port <= SERVER_TLS; port++) {
         struct address at = threads->ports->at[port];
         char url[ADDRESS_URL_BYTES_MAX];
         size_t len = strlen(urls);
 
-        if (port == SERVER_ADMIN || at.host[0] == '\0') {
+        if (at.host[0] == '\0') {
             continue;
         }
         if (cluster != NULL &&

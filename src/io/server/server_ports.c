@@ -16,6 +16,7 @@ void server_ports_init(struct server_ports *p,
     check(count <= SERVER_SHARDS_MAX);
     *p = (struct server_ports){.at[SERVER_PLAIN] = options->listen,
                                .at[SERVER_ADMIN] = options->admin_listen,
+                               .at[SERVER_ALSO] = options->listen_also,
                                .count = count};
     if (options->tls != NULL) {
         p->at[SERVER_TLS] = options->tls->listen;

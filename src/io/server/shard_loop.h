@@ -22,6 +22,7 @@ enum server_port {
     SERVER_PLAIN,
     SERVER_TLS,
     SERVER_ADMIN,
+    SERVER_ALSO, /* like SERVER_PLAIN */
     SERVER_PORTS,
 };
 

@@ -12,7 +12,7 @@
 #define API_COUNT_MAX 128 /* that can be made; a partition may leave more */
 #define API_SUM_BYTES 32
 
-/* A key that the control plane has made. */
+/* A key of the control plane, or one of keys.static_key_files. */
 struct api_listed_key {
     uint8_t sum[API_SUM_BYTES]; /* of its text */
     uint64_t end_ms;            /* of wall time */
@@ -28,6 +28,7 @@ struct api {
     struct texts unassociated; /* default API only: domain names of no API */
     struct api_listed_key *keys;
     size_t key_count;
+    bool has_static_keys;
     struct metrics_api *metrics; /* a reference; may be NULL */
 };
 

@@ -40,6 +40,7 @@ enum auth_mode {
 #define AUTH_ROLES_MAX 256     /* of each provider */
 #define AUTH_ACCOUNTS_MAX 1024 /* of each kind */
 #define AUTH_PROXIES_MAX 64
+#define AUTH_STATIC_KEYS_MAX 8
 #define AUTH_LEEWAY_MS_MAX 300000
 #define AUTH_ROLE_CLAIM "roles" /* the default */
 
@@ -148,6 +149,10 @@ struct auth_rules {
     struct texts hosts;
     struct ip_network proxies[AUTH_PROXIES_MAX];
     size_t proxy_count;
+
+    /* The default API lists these. Other APIs do not inherit them. */
+    struct api_listed_key static_keys[AUTH_STATIC_KEYS_MAX];
+    size_t static_key_count;
 };
 
 /* API keys and nothing else; it is not counted. */

@@ -42,13 +42,21 @@ static const char *reason_of(int rc,
                : "the key is not signed by a trusted issuer, or was deleted";
 }
 
-/* As at AWS, it may publish and subscribe wherever its API accepts keys. */
-static void grant_of_imported(struct bytes text, struct grant *ret)
+/* An imported or static key states no permissions. As at AWS, it may publish
+ * and subscribe wherever its API accepts keys. */
+static void grant_of_plain(const struct api_listed_key *listed,
+                           struct bytes text,
+                           struct grant *ret)
 {
-    char id[IMPORTED_KEY_ID_BYTES];
+    char id[GRANT_ID_BYTES_MAX + 1];
     struct channel_name all;
 
-    grant_init(ret, AUTH_API_KEY, 0, bytes_text(imported_key_id(text, id)));
+    grant_init(ret,
+               AUTH_API_KEY,
+               0,
+               imported_key_valid(text)
+                   ? bytes_text(imported_key_id(text, id))
+                   : grant_id_of("static", api_number_of(listed), id));
     ret->terms.names[GRANT_CREDENTIAL] = hash_name(text);
     check(channel_name_parse_grant(bytes_text("*"), &all) == 0);
     for (enum right right = 0; right < RIGHT_ERASE; right++) {
@@ -63,8 +71,8 @@ static void grant_of_listed(const struct api *api,
 {
     struct api_key key;
 
-    if (imported_key_valid(text)) {
-        grant_of_imported(text, ret);
+    if (!bytes_starts_with(text, bytes_text(API_KEY_TEXT_PREFIX))) {
+        grant_of_plain(listed, text, ret);
     } else {
         check(api_key_read(text, &key) == 0);
         grant_of_key(ret, &key, NULL);
@@ -205,7 +213,7 @@ INLINE_NEVER void mode_key_from_bearer(struct credentials *shown,
     struct bytes text = credentials_bearer(shown->authorization);
 
     if (bytes_starts_with(text, bytes_text(API_KEY_TEXT_PREFIX)) ||
-        (api != NULL && imported_key_valid(text) &&
+        (api != NULL && (api->has_static_keys || imported_key_valid(text)) &&
          api_find_key(api, text) != NULL)) {
         shown->api_key = text;
     }

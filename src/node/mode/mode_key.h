@@ -15,8 +15,8 @@ bool mode_key_ended(const struct modes *m, const struct grant_terms *terms);
 
 /* Many programs can send a key only as a bearer token (RFC 6750, 2.1), and a
  * stream token presents it so too. Sets `shown->api_key` if the token is a key.
- * An AWS key counts only if `api`, which may be NULL, lists it: otherwise it
- * may be meant for an authorizer. */
+ * An AWS key or a static key counts only if `api`, which may be NULL, lists it:
+ * otherwise it may be meant for an authorizer. */
 void mode_key_from_bearer(struct credentials *shown, const struct api *api);
 
 /* NULL: the terms are not those of a key that an API lists. */
