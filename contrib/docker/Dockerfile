@@ -2,15 +2,10 @@
 # An image of weir, made at the top of its source:
 #
 #     docker build -t weir -f contrib/docker/Dockerfile .
-#     docker run --name weir --read-only -p 8080:8080 -v weir:/var/lib/weir \
-#         -v weir-keys:/etc/weir weir
-#     docker exec weir weir key issue --issuer /etc/weir/issuer \
-#         --publish '*' --subscribe '*' --valid 365d
 #
-# A weir.conf in /etc/weir is taken instead of the one that `start` makes, and
-# that directory may be read-only. With --build-arg JS=yes the image runs
-# handlers in JavaScript, too, and with --build-arg ENGINES=yes it connects to
-# Kafka, NATS and PostgreSQL. Debian 12 would not do for that: its librdkafka
+# doc/start/container.md shows how to run it. With --build-arg JS=yes the image
+# runs handlers in JavaScript, too, and with --build-arg ENGINES=yes it connects
+# to Kafka, NATS and PostgreSQL. Debian 12 would not do for that: its librdkafka
 # cannot log in to Kafka 4 with SCRAM.
 FROM debian:trixie-slim AS build
 ARG JS
@@ -37,8 +32,13 @@ COPY --from=build /build/weir* /usr/bin/
 COPY contrib/docker/start /usr/bin/weir-start
 # Kubernetes can verify runAsNonRoot only for a number.
 USER 990
+# Compose passes an unnamed volume on to a new container only if the image
+# declares it, and /etc/weir may have the only copy of an issuer.
 VOLUME /var/lib/weir /etc/weir
-EXPOSE 8080 7946 7946/udp
-HEALTHCHECK --interval=10s --timeout=5s CMD ["weir-start", "healthy"]
+# Traefik sends clients to the lowest exposed port, and only to a healthy
+# container. Nodes reach each other without EXPOSE.
+EXPOSE 8080
+HEALTHCHECK --interval=1500ms --timeout=3s --retries=20 --start-period=300s \
+    CMD ["weir-start", "healthy"]
 ENTRYPOINT ["weir-start"]
 CMD ["serve"]

@@ -3,10 +3,15 @@
 #
 #     docker compose -f contrib/docker/compose.yaml up --build
 #
-# An API key of them, of which any node will do:
+# This prints an API key for all nodes. With --admin instead of the permissions,
+# it prints a key for the console at http://localhost:8091/console.
 #
 #     docker compose -f contrib/docker/compose.yaml exec a \
-#         weir key issue --issuer /etc/weir/issuer --publish '*' --subscribe '*'
+#         weir-start key issue --publish '*' --subscribe '*'
+x-cluster: &cluster
+  WEIR_JOIN: "a:7946, b:7946, c:7946"
+  WEIR_CONFIG: "admin.listen = 0.0.0.0:8090" # the console
+
 x-node: &node
   image: weir
   read_only: true
@@ -27,20 +32,20 @@ services:
   a:
     <<: *node
     hostname: a
-    environment: {WEIR_JOIN: "b:7946, c:7946", WEIR_URL: "http://localhost:8081"}
-    ports: ["8081:8080"]
+    environment: {<<: *cluster, WEIR_URL: "http://localhost:8081"}
+    ports: ["8081:8080", "127.0.0.1:8091:8090"]
     volumes: ["keys:/etc/weir", "data-a:/var/lib/weir"]
   b:
     <<: *node
     hostname: b
-    environment: {WEIR_JOIN: "a:7946, c:7946", WEIR_URL: "http://localhost:8082"}
-    ports: ["8082:8080"]
+    environment: {<<: *cluster, WEIR_URL: "http://localhost:8082"}
+    ports: ["8082:8080", "127.0.0.1:8092:8090"]
     volumes: ["keys:/etc/weir", "data-b:/var/lib/weir"]
   c:
     <<: *node
     hostname: c
-    environment: {WEIR_JOIN: "a:7946, b:7946", WEIR_URL: "http://localhost:8083"}
-    ports: ["8083:8080"]
+    environment: {<<: *cluster, WEIR_URL: "http://localhost:8083"}
+    ports: ["8083:8080", "127.0.0.1:8093:8090"]
     volumes: ["keys:/etc/weir", "data-c:/var/lib/weir"]
 
 # Compose reads a name of one letter as a Windows drive, on every system.

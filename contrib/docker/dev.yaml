@@ -16,6 +16,7 @@ services:
     # Only this machine reaches them.
     ports: ["127.0.0.1:8080:8080", "127.0.0.1:8443:8443", "127.0.0.1:8090:8090"]
     read_only: true
+    tmpfs: [/tmp] # for the quick start
     volumes: ["data:/var/lib/weir"]
 
 volumes: {data: }
