@@ -112,7 +112,6 @@ libprogram_a_SOURCES = \
 	%D%/cli/key/key_issuer.c \
 	%D%/cli/key/key_revoke.c \
 	%D%/cli/key/key_secret.c \
-	%D%/cli/key/key_secret.h \
 	%D%/cli/key/key_segment.c \
 	%D%/cli/key/key_show.c \
 	%D%/cli/key/key_text.c \
@@ -227,8 +226,6 @@ libprogram_a_SOURCES = \
 	%D%/config/migration/project.h \
 	%D%/config/migration/sam.c \
 	%D%/config/migration/sam.h \
-	%D%/config/settings/config_merge.c \
-	%D%/config/settings/config_merge.h \
 	%D%/config/settings/config_text.c \
 	%D%/config/settings/config_text.h \
 	%D%/config/settings/settings.c \

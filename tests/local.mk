@@ -362,7 +362,6 @@ UNIT_PROGRAM = \
 	%D%/unit/test_bench_report \
 	%D%/unit/test_bench_server \
 	%D%/unit/test_commands \
-	%D%/unit/test_config_merge \
 	%D%/unit/test_config_text \
 	%D%/unit/test_load_aws \
 	%D%/unit/test_config_variable \

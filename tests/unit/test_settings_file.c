@@ -66,6 +66,46 @@ TAP_CASE(settings_file_sets_what_it_says)
     settings_done(&s);
 }
 
+TAP_CASE(an_override_replaces_settings_and_continues_sections)
+{
+    struct settings s;
+
+    tap_equal(
+        parse(&s,
+              "hosts = [a, b]; limits.head_bytes_max = 16K\n"
+              "namespace x { age_max = 1h; replay = 1s }\n"
+              "auth.oidc app { issuer = i; subscribe = [/x/a] }\n"
+              "override { hosts = [c]; shards = 1 }\n"
+              "override {\n"
+              "  shards = 2; namespace x { replay = 2s }; namespace y {}\n"
+              "  auth { oidc app { subscribe = [/x/b] } }\n"
+              "}\n",
+              NULL),
+        0);
+    tap_equal(s.hosts.count, 1);
+    tap_equal(s.api.limits.head_bytes_max, 16384);
+    tap_equal(s.server.shards, 2);
+    tap_equal(s.namespace_count, 2);
+    tap_equal(s.namespaces[0].rules.replay_ms, 2000);
+    tap_equal(s.api.rules->provider_count, 1);
+    tap_equal_text(bytes_text(s.api.rules->providers[0].issuer), "i");
+    tap_equal_text(
+        bytes_text(
+            s.api.rules->providers[0].patterns[RIGHT_SUBSCRIBE].items[0]),
+        "/x/b");
+    settings_done(&s);
+}
+
+TAP_CASE(a_repetition_is_refused_inside_an_override_and_after_it)
+{
+    expect_refused("override {\nshards = 1\nshards = 2 }",
+                   "weir.conf:3: shards: already set on line 2");
+    expect_refused("shards = 1\noverride { }\nshards = 2",
+                   "weir.conf:3: shards: already set on line 1");
+    expect_refused("namespace x {}\noverride { }\nnamespace x {}",
+                   "weir.conf:3: namespace 'x' is defined twice");
+}
+
 TAP_CASE(settings_file_names_file_line_and_setting)
 {
     expect_refused("\n\nlimits {\n  body_bytes_max = 9G\n}\n",

@@ -18,13 +18,14 @@ bool serve_cluster_wanted(const struct settings *s)
 
 static int read_secret(const char *path, uint8_t *ret, struct why *why)
 {
-    int rc = secret_file_read(path, cluster_secret_parse, ret, why);
+    int rc = secret_file_hash(path, cluster_secret_parse, ret, why);
 
     if (rc == RC_MALFORMED) {
         return why_set(why,
                        rc,
                        "'%s' does not contain a cluster secret; create one "
-                       "with 'weir key secret'",
+                       "with 'weir key secret', or use at least 32 random "
+                       "ASCII characters without spaces",
                        path);
     }
     /* A group may be the service's own. */

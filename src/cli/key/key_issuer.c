@@ -5,9 +5,9 @@
 
 #include "proto/peer/cluster_secret.h"
 #include "src/cli/args/options.h"
-#include "src/cli/key/key_secret.h"
 #include "src/io/os/file.h"
 #include "src/io/os/issuer.h"
+#include "src/io/os/secret_file.h"
 
 #include <sodium.h>
 
@@ -34,29 +34,29 @@ const struct command key_issuer_command = {
     .run = run,
 };
 
-static int create(const char *path, const char *from, struct why *why)
+static int derive(const char *path, const char *from, struct why *why)
 {
-    uint8_t secret[CLUSTER_SECRET_BYTES];
-    uint8_t seed[CLUSTER_SECRET_KEY_BYTES];
-    int rc = key_secret_get(from, secret, why);
+    uint8_t keys[2][CLUSTER_SECRET_BYTES]; /* the secret, and the seed */
+    int rc = secret_file_hash(from, cluster_secret_parse, keys[0], why);
 
     if (rc == 0) {
-        cluster_secret_derive(secret, "weir issuer 1", seed);
-        rc = issuer_create(path, seed, why);
+        cluster_secret_derive(keys[0], "weir issuer 1", keys[1]);
+        rc = issuer_create(path, keys[1], why);
     }
-    sodium_memzero(secret, sizeof(secret));
-    sodium_memzero(seed, sizeof(seed));
+    sodium_memzero(keys, sizeof(keys));
     return rc;
 }
 
 static int run(const struct options *o)
 {
+    const char *from = options_value(o, "from");
     struct why why;
     char public_path[FILE_PATH_BYTES_MAX];
     char text[ISSUER_PUBLIC_TEXT_BYTES];
     uint8_t public_key[ISSUER_PUBLIC_BYTES];
 
-    if (create(o->operands[0], options_value(o, "from"), &why) != 0) {
+    if ((from != NULL ? derive(o->operands[0], from, &why)
+                      : issuer_create(o->operands[0], NULL, &why)) != 0) {
         return options_fail(o, &why);
     }
     snprintf(public_path, sizeof(public_path), "%s.pub", o->operands[0]);

@@ -12,8 +12,6 @@
 #include "src/cli/args/say.h"
 #include "src/cli/setup/key_file.h"
 #include "src/config/load/settings_doubts.h"
-#include "src/config/load/settings_file.h"
-#include "src/config/settings/config_merge.h"
 #include "src/io/cluster/cluster_address.h"
 #include "src/io/os/file.h"
 #include "src/io/os/issuer.h"
@@ -49,7 +47,6 @@ static const struct options_entry entries[] = {
     {"url", "URL", "The cluster's public URL, for use with --node.", false},
     {"issuer", "FILE", "Trust this public key, and create no keys.", true},
     {"minimal", NULL, "Write no limits and no namespace.", false},
-    {"settings", "FILE", "Add these settings, which replace others.", true},
 };
 
 const struct command init_command = {
@@ -244,24 +241,6 @@ static void print_cluster(const struct options *o, struct buffer *text)
     }
 }
 
-static int add_settings(const struct options *o,
-                        struct buffer *text,
-                        struct why *why)
-{
-    const char *path;
-    int rc = 0;
-
-    for (size_t i = 0; rc == 0 && (path = options_value_at(o, "settings", i));
-         i++) {
-        CLEANUP(buffer_wipe)
-        struct buffer more = {.cap = SETTINGS_FILE_BYTES_MAX};
-
-        rc = file_read_text(path, &more, why);
-        rc = rc != 0 ? rc : config_merge(text, buffer_view(&more), path, why);
-    }
-    return rc;
-}
-
 static int make_config(const struct options *o,
                        const char *dir,
                        struct why *why)
@@ -311,13 +290,7 @@ static int make_config(const struct options *o,
                       value);
         rc = make_secret(dir, why);
     }
-    rc = rc != 0 ? rc : add_settings(o, &text, why);
-    /* Further settings may contain secrets. */
-    rc = rc != 0 ? rc
-                 : file_create(path,
-                               options_has(o, "settings") ? 0600 : 0644,
-                               buffer_view(&text),
-                               why);
+    rc = rc == 0 ? file_create(path, 0644, buffer_view(&text), why) : rc;
     return rc == 0 || options_has(o, "issuer")
                ? rc
                : why_wrap(why, rc, "only the issuer and keys are set up");
@@ -338,10 +311,7 @@ static int run(const struct options *o)
         const char *fault =
             strcmp(name, "origin") == 0 ? settings_doubts_origin(value) : NULL;
 
-        if (value == NULL || strcmp(name, "settings") == 0) {
-            continue;
-        }
-        if (!text_is_word(bytes_text(value), "-._~:/@[]*")) {
+        if (value != NULL && !text_is_word(bytes_text(value), "-._~:/@[]*")) {
             fault = "expected letters, digits or -._~:/@[]*";
         } else if (strcmp(name, "node") == 0 && strchr(value, ':') != NULL &&
                    !bytes_ends_with(bytes_text(value), bytes_text("]"))) {

@@ -207,17 +207,17 @@ static void assemble_api(struct compile_context *c,
 {
     bool usable = begin_api(c, a, api);
     struct api *served = &a->group->rules.api;
-    size_t fixed = served->id[0] == '\0' && a->group->served
-                       ? c->node->auth->static_key_count
-                       : 0;
+    const struct auth_rules *node = c->node->auth;
+    size_t count = (size_t)(own[RESOURCE_KEY].end - own[RESOURCE_KEY].at);
 
-    served->keys = alloc_raw(
-        ((size_t)(own[RESOURCE_KEY].end - own[RESOURCE_KEY].at) + fixed) *
-        sizeof(*served->keys));
-    for (served->has_static_keys = fixed > 0; served->key_count < fixed;
-         served->key_count++) {
-        served->keys[served->key_count] =
-            c->node->auth->static_keys[served->key_count];
+    if (strcmp(api->name, API_ID_DEFAULT) == 0) {
+        served->key_count = node->static_key_count;
+        served->has_static_keys = served->key_count > 0;
+    }
+    served->keys =
+        alloc_raw((served->key_count + count) * sizeof(*served->keys));
+    for (size_t i = 0; i < served->key_count; i++) {
+        served->keys[i] = node->static_keys[i];
     }
     for (enum resource_kind kind = 0; kind < RESOURCE_KINDS; kind++) {
         for (struct resource *const *r = own[kind].at;

@@ -39,6 +39,7 @@ struct load_place {
     const struct settings_table *table;
     void *target;                 /* what the table's settings fill */
     char section[NAME_BYTES_MAX]; /* "limits." while inside limits */
+    unsigned override_line;       /* of the enclosing `override`; 0: none */
 };
 
 struct load {
@@ -193,7 +194,7 @@ static int take_setting(struct load *l,
         return RC_NOT_FOUND;
     }
     line = &lines[entry - table->entries];
-    if (*line != 0) {
+    if (*line != 0 && *line >= l->at.override_line) {
         return why_set(
             why, RC_EXISTS, "%s: already set on line %u", name, *line);
     }
@@ -227,6 +228,23 @@ static int take_setting(struct load *l,
     return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
 }
 
+/* The namespace or provider that an `override` continues; NULL: it is new. */
+static void *find_titled(struct settings *s,
+                         const struct settings_table *table,
+                         struct bytes title)
+{
+    for (size_t i = 0; i < s->api.rules->provider_count; i++) {
+        struct auth_provider *p = &s->api.rules->providers[i];
+
+        if (table == settings_auth_table(p->mode) &&
+            bytes_equal_text(title, p->name)) {
+            return p;
+        }
+    }
+    return table == &settings_titled_namespace ? settings_namespace(s, title)
+                                               : NULL;
+}
+
 static int open_titled(struct load *l,
                        const struct settings_table *table,
                        const struct config_text_item *item,
@@ -234,7 +252,8 @@ static int open_titled(struct load *l,
 {
     struct settings_namespace *name_space = NULL;
     void **target = &l->at.target;
-    int rc;
+    void *found = NULL;
+    int rc = 0;
 
     if (!item->has_title) {
         return why_set(why,
@@ -244,7 +263,10 @@ static int open_titled(struct load *l,
                        table->of,
                        table->of);
     }
-    if (table == &settings_titled_sink) {
+    if (l->at.override_line > 0 &&
+        (found = find_titled(l->settings, table, item->title)) != NULL) {
+        *target = found;
+    } else if (table == &settings_titled_sink) {
         rc = settings_add_sink(l->settings, item->title, target, why);
     } else if (table == &settings_titled_function) {
         rc = settings_add_function(l->settings, item->title, target, why);
@@ -277,6 +299,10 @@ static int open_section(struct load *l,
     l->outside[l->depth++] = l->at;
     if (rc != 0) {
         return rc;
+    }
+    if (l->depth == 1 && !item->has_title && strcmp(name, "override") == 0) {
+        l->at.override_line = item->line;
+        return 0;
     }
     for (size_t i = 0; settings_titled_all[i] != NULL; i++) {
         if (l->at.table == &settings_table_node &&

@@ -449,7 +449,8 @@ static const struct settings_entry node_entries[] = {
          "HOST:PORT of some cluster nodes to join, or a DNS SRV name that "
          "lists them, such as _weir._udp.example.org."),
     PATH("cluster.secret_file", cluster_secret_file, "",
-         "File with the cluster secret from 'weir key secret'. It must be the "
+         "File with the cluster secret from 'weir key secret', or with a "
+         "random string of at least 32 characters. It must be the "
          "same on all nodes and must not be world-readable."),
     LIST("cluster.urls", cluster_urls, "", 4,
          "Client URLs of this node, which other nodes pass on to clients. "

@@ -77,28 +77,24 @@ int secret_file_hash(const char *path,
     CLEANUP(buffer_wipe) struct buffer saved = {.cap = SECRET_FILE_BYTES_MAX};
     int rc = file_read_text(path, &saved, why);
     struct bytes text = plain_text_trim(buffer_view(&saved));
-    bool good = text.len >= 32;
+    /* weircluster1_ is the longest prefix. */
+    bool good =
+        text.len >= 32 && !(bytes_starts_with(text, bytes_text("weir")) &&
+                            bytes_contain_text(bytes_of(text.data, 13), "1_"));
 
     if (rc != 0 || (parse != NULL && parse(text, ret) == 0)) {
-        return rc;
+        return rc == RC_TOO_LARGE ? RC_MALFORMED : rc;
     }
     for (size_t i = 0; i < text.len; i++) {
         good &= text.data[i] > ' ' && text.data[i] <= '~';
-    }
-    if (bytes_starts_with(text, bytes_text("weir")) &&
-        memmem(text.data, smaller(text.len, 13), "1_", 2) != NULL) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "'%s' has a key that weir has made, but a damaged one "
-                       "or one for another purpose; use a random string",
-                       path);
     }
     crypto_generichash(
         ret, SECRET_FILE_HASH_BYTES, text.data, text.len, NULL, 0);
     return good ? 0
                 : why_set(why,
                           RC_MALFORMED,
-                          "'%s' must have at least 32 random ASCII characters, "
-                          "without spaces or line breaks between them",
+                          "'%s' must have at least 32 random ASCII characters "
+                          "without spaces, which do not begin like a key that "
+                          "weir has made",
                           path);
 }

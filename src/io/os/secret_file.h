@@ -41,7 +41,8 @@ int secret_file_read(const char *path,
 
 /* The BLAKE2b-256 of a random string that a user has chosen, such as the output
  * of `openssl rand -hex 32`. If `parse` is not NULL and accepts the text, its
- * result is taken instead.
+ * result is taken instead. The hash must never change, or nodes with such a
+ * cluster secret could not be upgraded one by one.
  *
  * RC_MALFORMED: the string is too weak, cannot be sent in an HTTP header, or
  * begins like a key that weir has written. The last is a damaged key or the
