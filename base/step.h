@@ -15,7 +15,9 @@
  * timers, its mail and its output never wait for a whole backlog. */
 #define STEP_INPUT_MS 5
 
-/* Likewise for further pages of the log, once a page has had a filter. */
+/* Likewise for the pages of the log, which may have to come from the disk. Once
+ * a page has had a filter, the second limit applies. */
+#define STEP_PAGES_MS 5
 #define STEP_FILTERS_MS 1
 
 /* The timers, resume sessions, presence watches or subscriptions that a shard

@@ -43,6 +43,8 @@ libstorage_a_SOURCES = \
 	%D%/journal/journal_layout.h \
 	%D%/log/log.c \
 	%D%/log/log.h \
+	%D%/log/log_ahead.c \
+	%D%/log/log_ahead.h \
 	%D%/log/log_append.c \
 	%D%/log/log_base.c \
 	%D%/log/log_base.h \

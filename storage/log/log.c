@@ -127,7 +127,7 @@ uint64_t log_reserved(const struct log *log)
 static int stat_events(struct log *log, MDB_cursor *cursor, void *context)
 {
     struct log_stat *stat = context;
-    struct log_walker w = {.log = log, .cursor = cursor};
+    struct log_walker w = {.log = log, .cursor = cursor, .places_only = true};
     int error = log_read_first(&w);
     struct stat file;
     int fd;

@@ -190,7 +190,8 @@ struct log_idle {
 };
 
 struct log {
-    MDB_env *env; /* other threads use it only under map_lock */
+    MDB_env *env;   /* other threads use it only under map_lock */
+    unsigned flags; /* with which it is opened; see log_ahead.h */
     MDB_dbi events;
     MDB_dbi meta;
     struct index *index;

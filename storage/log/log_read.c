@@ -148,7 +148,8 @@ static int advance(struct log_walker *w, MDB_cursor_op op, uint64_t place)
         int error;
 
         w->place = place;
-        error = log_txn_get(w->cursor, op, &w->place, &w->value);
+        error = log_txn_get(
+            w->cursor, op, &w->place, w->places_only ? NULL : &w->value);
         if (error != MDB_NOTFOUND) {
             return error;
         }

@@ -70,7 +70,8 @@ static int replace_table(struct log *log, const char *path, MDB_env **ret_env)
         error = log_directory_allocate_table(path, LOG_TABLE_BYTES, NULL);
     }
     if (error == 0) {
-        error = log_directory_open_env(data, MDB_NOSUBDIR, ret_env);
+        error =
+            log_directory_open_env(data, MDB_NOSUBDIR | log->flags, ret_env);
     }
     if (error == 0) {
         error = open_databases(log, *ret_env);
@@ -121,7 +122,8 @@ static int open_second_env(struct log *log, MDB_env **ret)
     guarded = fcntl(fd, F_OFD_GETLK, &found) == 0 && found.l_type != F_UNLCK &&
               fcntl(fd, F_OFD_SETLK, &in_use) == 0;
     set_table_fd(log, fd);
-    error = guarded ? log_directory_open_env(log->dir, 0, ret) : ENOTSUP;
+    error =
+        guarded ? log_directory_open_env(log->dir, log->flags, ret) : ENOTSUP;
     if (error != 0) {
         mdb_env_close(*ret);
         *ret = NULL;
@@ -139,7 +141,9 @@ static void replace_env(struct log *log, MDB_env *env)
 
     mdb_env_close(log->env);
     log->env = env;
-    error = env != NULL ? 0 : log_directory_open_env(log->dir, 0, &log->env);
+    error = env != NULL
+                ? 0
+                : log_directory_open_env(log->dir, log->flags, &log->env);
     error = error != 0 ? error : open_databases(log, log->env);
     if (error != 0) {
         log_error_why(log, error, "cannot reopen the log", &why);

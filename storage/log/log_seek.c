@@ -264,18 +264,24 @@ void log_seek_low_water(struct log *log,
 
 struct vector_visit {
     struct vector *vector;
-    uint64_t last_place; /* that counts */
+    uint64_t first_place; /* that may count */
+    uint64_t next;        /* the highest place that is yet to be read */
+    size_t open;          /* origins whose marks do not tell their sequence */
 };
 
+/* Backwards, an origin's first record has its sequence. The records may have to
+ * come from the disk, so the read ends as soon as it has met every origin. */
 static bool raise(uint64_t place, const struct record *record, void *context)
 {
     struct vector_visit *r = context;
 
-    if (place > r->last_place) {
-        return false;
+    if (place >= r->first_place &&
+        record->sequence > vector_get(r->vector, record->origin)) {
+        (void)vector_raise(r->vector, record->origin, record->sequence);
+        r->open--;
     }
-    (void)vector_raise(r->vector, record->origin, record->sequence);
-    return place < r->last_place; /* the next record may be a large one */
+    r->next = r->open > 0 ? place - 1 : 0;
+    return r->next >= r->first_place;
 }
 
 /* What the marks of an origin tell of the vector at `place`; returns from where
@@ -297,29 +303,32 @@ static uint64_t raise_by_marks_of(const struct log_origin *o,
     return is_next(o, found + 1, found->sequence) ? place + 1 : found->place;
 }
 
-static uint64_t raise_by_marks(struct log *log,
-                               uint64_t place,
-                               bool with_gone,
-                               struct vector *ret)
+static void raise_by_marks(struct log *log,
+                           bool with_gone,
+                           struct vector_visit *r)
 {
     HOLD(&log->known_lock);
-    uint64_t from = place + 1;
+    const uint64_t place = r->next;
+    struct vector *ret = r->vector;
 
     (void)vector_raise(ret, log->origin, 0);
     for (size_t i = 0; i < log->origin_count; i++) {
         const struct log_origin *o = &log->origins[i];
+        uint64_t from;
 
         (void)vector_raise(ret,
                            o->origin,
                            with_gone
                                ? larger(o->low, log_break_passed(o, place))
                                : log_base_sequence(&o->base, place));
-        from = smaller(from, raise_by_marks_of(o, place, ret));
+        from = raise_by_marks_of(o, place, ret);
+        r->first_place = smaller(r->first_place, from);
+        /* An origin that was set back has higher sequences at lower places. */
+        r->open += o->set_back ? UINT32_MAX : from <= place;
     }
     if (with_gone) {
         log_pruned_floor(&log->pruned, ret);
     }
-    return from;
 }
 
 static int vector_at(struct log *log,
@@ -329,10 +338,14 @@ static int vector_at(struct log *log,
                      struct why *why)
 {
     struct vector vector = {0};
-    struct vector_visit r = {.vector = &vector, .last_place = place};
-    uint64_t from = raise_by_marks(log, place, with_gone, &vector);
-    int rc = from > place ? 0 : log_read_all(log, from, raise, &r, why);
+    struct vector_visit r = {&vector, place + 1, place, 0};
+    int rc = 0;
 
+    raise_by_marks(log, with_gone, &r);
+    while (rc == 0 && (place = r.next) >= larger(r.first_place, 1)) {
+        r.next = 0; /* in case there is no record */
+        rc = log_read_back(log, place, LOG_PAGE_BYTES_MAX, raise, &r, why);
+    }
     if (rc == 0) {
         *ret = vector;
     }

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "storage/log/log.h"
+#include "storage/log/log_ahead.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -115,6 +116,7 @@ int log_split_get(MDB_txn *txn, uint64_t place, MDB_val *ret)
     }
     for (error = get_part(cursor, MDB_SET_RANGE, place, &part); error == 0;
          error = get_part(cursor, MDB_NEXT, place, &part)) {
+        log_ahead_read(cursor, MDB_SET_KEY, part); /* parts may be scattered */
         buffer_append(joined, bytes_of(part.mv_data, part.mv_size));
     }
     mdb_cursor_close(cursor);

@@ -142,6 +142,7 @@ struct log_walker {
     uint64_t place; /* at first, the lowest that is wanted */
     MDB_val value;
     bool in_journal;
+    bool places_only; /* the caller does not read `value` */
 };
 
 int log_read_first(struct log_walker *w);

@@ -5,6 +5,7 @@
 #define STORAGE_LOG_LOG_TXN_H
 
 #include "base/bytes.h"
+#include "storage/log/log_ahead.h"
 #include "storage/log/log_split.h"
 
 #include <lmdb.h>
@@ -41,9 +42,13 @@ static inline int log_txn_get(MDB_cursor *cursor,
         return error;
     }
     memcpy(place, key.mv_data, sizeof(*place));
-    return ret_value != NULL && ret_value->mv_size == 0
-               ? log_split_get(mdb_cursor_txn(cursor), *place, ret_value)
-               : 0;
+    if (ret_value != NULL && ret_value->mv_size == 0) {
+        return log_split_get(mdb_cursor_txn(cursor), *place, ret_value);
+    }
+    if (ret_value != NULL) {
+        log_ahead_read(cursor, op, *ret_value);
+    }
+    return 0;
 }
 
 /* With MDB_RESERVE in `flags`, the bytes are to be written to value->mv_data
@@ -136,6 +141,11 @@ static inline bool log_txn_get_key(MDB_txn *txn,
 
     if (mdb_get(txn, dbi, &key, &value) != 0) {
         return false;
+    }
+    if (value.mv_size > LOG_SPLIT_BYTES) {
+        uintptr_t at = (uintptr_t)value.mv_data;
+
+        log_ahead_ask(txn, at, at + value.mv_size);
     }
     log_split_get_key(txn, dbi, name, &value);
     *ret = bytes_of(value.mv_data, value.mv_size);

@@ -251,8 +251,7 @@ static int open_env(struct log *log, struct why *why)
     int error = log->read_only ? open_table(log) : 0;
 
     if (error == 0) {
-        error = log_directory_open_env(
-            log->dir, log->read_only ? MDB_RDONLY : 0, &log->env);
+        error = log_directory_open_env(log->dir, log->flags, &log->env);
     }
     return error == 0 ? measure(log, why) : open_failed(log, error, why);
 }
@@ -332,6 +331,7 @@ static struct log *new_log(const struct log_options *options)
 
     log->dir = alloc_text(options->dir);
     log->read_only = options->read_only;
+    log->flags = options->read_only ? MDB_RDONLY : MDB_NORDAHEAD;
     log->format.opened = LOG_FORMAT_VERSION;
     log->lock_fd = -1;
     log->readers = (struct log_readers){.on_detach = options->on_detach,

@@ -179,6 +179,7 @@ int log_edit_record(struct log_edit *edit,
     buffer_append(&edit->changes, bytes_of(&c, sizeof(c)));
     buffer_append(&edit->changes, record->channel);
     edit->count++;
+    log_ahead_edit(edit->txn, edit->log->events, place);
     if (action <= LOG_EDIT_RETIRE) {
         note_loss(edit, &c);
     }

@@ -54,7 +54,7 @@ __attribute__((noinline)) static size_t read_pages(struct shard_world *w,
     size_t count = 0;
 
     while (shard_next_page(w->shard, &request)) {
-        log_page_read(log, &request, &w->page);
+        log_page_read(log, LOG_PAGE_LIMITS(LOG_SEEK_SLACK), &request, &w->page);
         (void)shard_page_read(w->shard, w->now, &w->page);
         count++;
     }

@@ -243,7 +243,7 @@ static void read_pages(struct storm *p,
     do {
         const struct log_page_break *b = &page.next_break;
 
-        log_page_read_within(p->log, LOG_PAGE_LIMITS(JUMP_MIN), &q, &page);
+        log_page_read(p->log, LOG_PAGE_LIMITS(JUMP_MIN), &q, &page);
         add_page(p, &page, ret);
         if (b->to.sequence > 0 && page.covered_place >= b->place) {
             ret->gap |= b->is_gap;

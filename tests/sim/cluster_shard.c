@@ -30,7 +30,7 @@
 
 /* Pages are short, so that most replays have several. */
 static const struct log_page_limits page_limits = {
-    .bytes_max = 4096, .places_max = 16, .jump_min = 2};
+    .bytes_max = 4096, .places_max = 16, .jump_min = 2, .late_ns = UINT64_MAX};
 
 static void plan_turn(struct world *w,
                       struct world_node *n,
@@ -303,7 +303,7 @@ static bool read_pages(struct world *w,
     size_t count = 0;
 
     while (count < PAGES_PER_TURN && shard_next_page(shard, &request)) {
-        log_page_read_within(n->disk.log, page_limits, &request, &w->page);
+        log_page_read(n->disk.log, page_limits, &request, &w->page);
         w->watcher.page(w->watcher.context, n->index, &request, &w->page);
         (void)shard_page_read(shard, world_moment(w, n->index), &w->page);
         count++;

@@ -151,8 +151,7 @@ static char *history(const char *query, uint64_t jump_min)
     shard_step(shard, w->now, &in);
     log_page_init(&page);
     for (world.read_count = 0; shard_next_page(shard, &request);) {
-        log_page_read_within(
-            world.log, LOG_PAGE_LIMITS(jump_min), &request, &page);
+        log_page_read(world.log, LOG_PAGE_LIMITS(jump_min), &request, &page);
         world.read_count += page.read_count;
         (void)shard_page_read(shard, w->now, &page);
     }
@@ -507,7 +506,7 @@ static struct tally read_source(const char *first, const char *second)
     log_page_init(&page);
     for (; q.position.place <= PLACES;
          q.position.place = page.covered_place + 1) {
-        log_page_read(world.log, &q, &page);
+        log_page_read(world.log, LOG_PAGE_LIMITS(LOG_SEEK_SLACK), &q, &page);
         add_page(&page, &at, &t);
     }
     log_page_done(&page);

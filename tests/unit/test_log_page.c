@@ -34,7 +34,7 @@
 #define NAMELESS "\"nameless\""
 #define WINDOW_BYTES 1000
 #define PLACES_AT_ONCE 4
-#define TEXT_MAX 8
+#define TEXT_MAX 20
 
 static const char letters[] = {
     [EVENT_RETAINED] = 'a',
@@ -55,6 +55,7 @@ struct reader {
     uint64_t kept;    /* the events in a window of the namespace n; 0: all */
     uint64_t has;     /* the last sequence of ORIGIN that its cursor covers */
     uint64_t known;   /* the same for the removals that it does not need */
+    bool late;        /* the time for its page has passed */
     struct log_page_request request;
     const char *page;
 };
@@ -246,7 +247,9 @@ static void check_bytes(const struct log_page *page,
 
 static void check_page(const struct reader *reader, struct log_page *page)
 {
-    const struct log_page_limits limits = {.bytes_max = LOG_PAGE_BYTES_MAX,
+    const struct log_page_limits limits = {.late_ns =
+                                               reader->late ? 0 : UINT64_MAX,
+                                           .bytes_max = LOG_PAGE_BYTES_MAX,
                                            .places_max = PLACES_AT_ONCE};
     struct log *log = log_of(reader);
     struct log_page_request request = reader->request;
@@ -275,7 +278,7 @@ static void check_page(const struct reader *reader, struct log_page *page)
     request.until = request.until > 0 ? request.until : UINT64_MAX;
     request.count_max = request.count_max > 0 ? request.count_max : UINT64_MAX;
     request.bytes_max = request.bytes_max > 0 ? request.bytes_max : SIZE_MAX;
-    log_page_read_within(log, limits, &request, page);
+    log_page_read(log, limits, &request, page);
     tap_check(!page->failed);
     print(page, text, sizeof(text));
     tap_equal_text(bytes_text(text), reader->page);
@@ -517,6 +520,14 @@ TAP_CASE(a_page_of_values_has_those_at_its_horizon_that_the_reader_lacks)
          .request = {VALUES(3)},
          .page = "a2 o3 to 3"},
         {"a?b", "/n/*", .request = {VALUES(3)}, .page = "a1 !a3 to 3"});
+}
+
+TAP_CASE(a_page_that_is_late_ends_after_a_few_events)
+{
+#define SIXTEEN "a1 a2 a3 a4 a5 a6 a7 a8 a9 a10 a11 a12 a13 a14 a15 a16"
+    CHECK_PAGES(
+        {"aaaaaaaaaaaaaaaaa", "/n/*", .page = SIXTEEN " a17 to 17"},
+        {"aaaaaaaaaaaaaaaaa", "/n/*", .late = true, .page = SIXTEEN " to 16"});
 }
 
 TAP_CASE(an_erasure_hides_an_event_whose_record_is_not_yet_blank)

@@ -90,7 +90,7 @@ static struct bytes respond(struct log *log,
     }
     log_page_init(&page);
     while (shard_next_page(shard, &request)) {
-        log_page_read(log, &request, &page);
+        log_page_read(log, LOG_PAGE_LIMITS(LOG_SEEK_SLACK), &request, &page);
         (void)shard_page_read(shard, w->now, &page);
     }
     log_page_done(&page);
@@ -251,7 +251,7 @@ TAP_CASE(a_reader_passes_a_trimmed_damaged_event_before_dropped_ones)
     q.subscription = s =
         subscription_new(&table, NULL, bytes_of(NULL, 0), &name, 1, 0);
     log_page_init(&page);
-    log_page_read(log, &q, &page);
+    log_page_read(log, LOG_PAGE_LIMITS(LOG_SEEK_SLACK), &q, &page);
     tap_equal(page.covered_place, 4); /* the next page begins with a gap */
     tap_equal(page.count, 1);
     tap_check(log_check_lacks(log, fixture_channel(1001), &at));
@@ -486,8 +486,7 @@ static struct outcome run(struct log *log,
     while (shard_world_turn(w) || any) {
         any = shard_next_page(w->shard, &request);
         if (any) {
-            log_page_read_within(
-                log, LOG_PAGE_LIMITS(jump_min), &request, &w->page);
+            log_page_read(log, LOG_PAGE_LIMITS(jump_min), &request, &w->page);
             got.read_count += w->page.read_count;
             (void)shard_page_read(w->shard, w->now, &w->page);
         }

@@ -16,6 +16,8 @@
 #include "storage/log/log_loss.h"
 #include "storage/upkeep/log_latest.h"
 
+#include <uv.h>
+
 /* A scan tries to jump when it has read so many records of other channels in a
  * row. */
 #define OTHERS_MAX 8
@@ -30,6 +32,10 @@
 /* A page ends once a filter has hidden so much. Parsing costs far more than
  * reading, and the shard's other clients wait meanwhile. */
 #define FILTERED_BYTES_MAX ((size_t)64 << 10)
+
+/* A page looks at the clock once in so many events. Each of them may have had
+ * to wait for the disk. */
+#define CLOCK_EVENTS 16
 
 /* The state of one read. */
 struct log_page_reading {
@@ -59,6 +65,7 @@ struct log_page_reading {
     size_t read_bytes;
     bool paused; /* the read has ended for a try */
     bool exact;  /* back through one channel: the index has each place */
+    bool apart;  /* and the last jump was over other channels' records */
 
     /* Of one channel: the places to be read, and what may be missing there. */
     struct log_page_places places;
@@ -279,7 +286,8 @@ static bool take(struct log_page_reading *r,
     r->others = 0;
     r->count++;
     r->page->bytes += q->event_bytes + record->content.len;
-    r->full = r->count >= q->count_max || r->page->bytes > q->bytes_max;
+    r->full = r->count >= q->count_max || r->page->bytes > q->bytes_max ||
+              (r->count % CLOCK_EVENTS == 0 && uv_hrtime() > r->limits.late_ns);
     return !r->full;
 }
 
@@ -311,13 +319,16 @@ static bool visit(uint64_t place, const struct record *record, void *context)
     return take(r, &found);
 }
 
+/* Between a channel's events that lie apart, no other record is read. */
 static bool visit_back(uint64_t place,
                        const struct record *record,
                        void *context)
 {
-    const struct log_page_reading *r = context;
+    struct log_page_reading *r = context;
+    bool more = place >= r->first_place && visit(place, record, context);
 
-    return place >= r->first_place && visit(place, record, context);
+    r->paused |= more && r->apart;
+    return more && !r->apart;
 }
 
 /* The nearest place at which the subscription may have an event. */
@@ -406,6 +417,7 @@ static int jump(struct log_page_reading *r, uint64_t from)
     size_t read_count = r->page->read_count;
 
     r->others = 0;
+    r->apart = r->exact && distance > 0;
     if (distance < (r->exact ? 1 : jump_min)) {
         r->next_try_count = r->exact ? 0 : read_count + distance + jump_min / 4;
         return 0;
@@ -678,10 +690,10 @@ static int read_until_break(struct log *log,
     return rc;
 }
 
-void log_page_read_within(struct log *log,
-                          struct log_page_limits limits,
-                          const struct log_page_request *request,
-                          struct log_page *page)
+void log_page_read(struct log *log,
+                   struct log_page_limits limits,
+                   const struct log_page_request *request,
+                   struct log_page *page)
 {
     struct log_break b;
     struct why why;
@@ -697,12 +709,4 @@ void log_page_read_within(struct log *log,
     if (page->failed) {
         logger_flood(LOGGER_FLOOD_LOG_READ, 1, "reason=\"%s\"", why.text);
     }
-}
-
-/* A shorter jump would read as many records for its vectors as it saves. */
-void log_page_read(struct log *log,
-                   const struct log_page_request *request,
-                   struct log_page *page)
-{
-    log_page_read_within(log, LOG_PAGE_LIMITS(LOG_SEEK_SLACK), request, page);
 }

@@ -14,15 +14,7 @@
 #include "src/node/replay/log_page.h"
 #include "storage/log/log.h"
 
-/* Fill a page that is initialized or was read before. A scan reads at most
- * twice LOG_PAGE_BYTES_MAX of records. If the log cannot be read, the reason is
- * logged and `page->failed` is set. A corrupt record is no failure: the page
- * reports it in `after_corrupt` or `corrupt`. */
-void log_page_read(struct log *log,
-                   const struct log_page_request *request,
-                   struct log_page *page);
-
-/* Tests lower these limits, so that a short log has many pages and jumps. */
+/* Tests lower the first three, so that a short log has many pages and jumps. */
 struct log_page_limits {
     size_t bytes_max;  /* of the records that a scan reads in one transaction */
     size_t places_max; /* that the index lists for one page */
@@ -30,17 +22,24 @@ struct log_page_limits {
     /* The fewest places that a scan jumps over. With 0, the page skips nothing,
      * not even runs of erased events (log_page_erased.h). */
     uint64_t jump_min;
+
+    /* The page ends soon after this time of uv_hrtime(). */
+    uint64_t late_ns;
 };
 
-/* The limits of log_page_read(), but for the shortest jump. */
+/* A node's limits have LOG_SEEK_SLACK, because a shorter jump could read as
+ * many records for its vectors as it saves. */
 #define LOG_PAGE_LIMITS(jump_min) \
     ((struct log_page_limits){    \
-        LOG_PAGE_BYTES_MAX, LOG_PAGE_PLACES_MAX, jump_min})
+        LOG_PAGE_BYTES_MAX, LOG_PAGE_PLACES_MAX, jump_min, UINT64_MAX})
 
-/* As log_page_read(), with these limits. */
-void log_page_read_within(struct log *log,
-                          struct log_page_limits limits,
-                          const struct log_page_request *request,
-                          struct log_page *page);
+/* Fill a page that is initialized or was read before. A scan reads at most
+ * twice LOG_PAGE_BYTES_MAX of records. If the log cannot be read, the reason is
+ * logged and `page->failed` is set. A corrupt record is no failure: the page
+ * reports it in `after_corrupt` or `corrupt`. */
+void log_page_read(struct log *log,
+                   struct log_page_limits limits,
+                   const struct log_page_request *request,
+                   struct log_page *page);
 
 #endif

@@ -18,7 +18,6 @@
 
 /* What pages of the log may lead to in one turn, reading included. */
 #define PAGES_BYTES_PER_TURN (8 * (size_t)LOG_PAGE_BYTES_MAX)
-#define FILTERS_NS_PER_TURN (STEP_FILTERS_MS * UINT64_C(1000000))
 
 /* A fan-out lets the loop read after each slice of its writes. Short slices let
  * new events join it sooner (walk.h), but lead to more commits, and each join
@@ -95,22 +94,22 @@ static void read_again(const struct shard_turn *turn)
 }
 
 /* A few pages, so that live traffic is not kept waiting; true when there were
- * any to read. What a filter costs depends on the events' members and not only
- * on their bytes, so the clock bounds those pages too. */
+ * any to read. Bytes do not tell what a filter or the disk costs, so the clock
+ * bounds the pages too. */
 static bool read_pages(const struct shard_turn *turn)
 {
+    struct log_page_limits limits = LOG_PAGE_LIMITS(LOG_SEEK_SLACK);
     struct log_page_request request;
-    uint64_t until_ns = 0;
     size_t bytes = 0;
 
     while (bytes < PAGES_BYTES_PER_TURN &&
-           (until_ns == 0 || uv_hrtime() < until_ns) &&
+           (bytes == 0 || uv_hrtime() < limits.late_ns) &&
            shard_next_page(turn->shard, &request)) {
-        if (until_ns == 0 &&
-            subscription_filter(request.subscription) != NULL) {
-            until_ns = uv_hrtime() + FILTERS_NS_PER_TURN;
-        }
-        log_page_read(turn->options->log, &request, turn->page);
+        bool filters = subscription_filter(request.subscription) != NULL;
+        uint64_t ms = filters ? STEP_FILTERS_MS : STEP_PAGES_MS;
+
+        limits.late_ns = smaller(limits.late_ns, uv_hrtime() + ms * 1000000);
+        log_page_read(turn->options->log, limits, &request, turn->page);
         bytes += LOG_PAGE_BYTES_MAX +
                  shard_page_read(turn->shard, turn->now, turn->page);
     }
