@@ -57,6 +57,21 @@ struct map_node *map_find(const struct map *m, struct bytes key)
     return find_hashed(m, key, hash_table(key, m->seed));
 }
 
+void map_prefetch(const struct map *m, const struct bytes *keys)
+{
+    struct map_node **slots[MAP_PREFETCH_COUNT];
+
+    check(m->count > 0);
+    for (size_t i = 0; i < MAP_PREFETCH_COUNT; i++) {
+        __builtin_prefetch(slots[i] = slot_of(m, hash_table(keys[i], m->seed)));
+    }
+    /* An entry usually ends with its key, about two lines of the cache on. */
+    for (size_t i = 0; i < MAP_PREFETCH_COUNT; i++) {
+        __builtin_prefetch(*slots[i]);
+        __builtin_prefetch((void *)((uintptr_t)*slots[i] + 112));
+    }
+}
+
 static void push(struct map *m, struct map_node *node)
 {
     struct map_node **slot = slot_of(m, node->hash);

@@ -35,6 +35,12 @@ void map_done(struct map *m); /* frees the slots; entries are the caller's */
 /* NULL: there is none. */
 struct map_node *map_find(const struct map *m, struct bytes key);
 
+/* Load the slots and entries of so many `keys` into the processor's cache. In a
+ * large map, their lookups then wait for memory together and not in turn. The
+ * map must not be empty. */
+#define MAP_PREFETCH_COUNT 32
+void map_prefetch(const struct map *m, const struct bytes *keys);
+
 /* `key` must not be in the map yet. It is not copied: see above. */
 void map_insert(struct map *m, struct map_node *node, struct bytes key);
 

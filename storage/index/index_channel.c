@@ -13,6 +13,9 @@
 
 #include <stdlib.h>
 
+/* Fewer channels stay in the processor's cache. */
+#define PREFETCH_CHANNELS_MIN 4096
+
 void index_channel_wait(struct index *i)
 {
     atomic_fetch_add(&i->waiting, 1);
@@ -93,6 +96,19 @@ uint64_t index_channel_place(struct index_channel *c, uint32_t position)
 {
     check(position < c->count);
     return c->base + *slot(c, position);
+}
+
+void index_prefetch(struct index *i, const struct bytes *channels)
+{
+    if (i->channels.count < PREFETCH_CHANNELS_MIN) {
+        return;
+    }
+    map_prefetch(&i->channels, channels);
+    for (size_t n = 0; n < MAP_PREFETCH_COUNT; n++) {
+        struct index_channel *c = (void *)map_find(&i->channels, channels[n]);
+
+        __builtin_prefetch(c && c->count > 0 ? slot(c, c->count - 1) : NULL);
+    }
 }
 
 /* The bytes of the records of [from, to), where they are kept. */

@@ -2,18 +2,24 @@
 /* The scan at the start: every record is read once, and what is kept in memory
  * of each event is made anew. */
 #include "base/check.h"
+#include "base/container/map.h"
 #include "base/event/vector.h"
 #include "base/larger.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_erased.h"
 #include "storage/log/log_origin.h"
+#include "storage/log/log_readers.h"
 #include "storage/log/log_seek.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
-/* A sign of life, whichever comes first. */
-#define PROGRESS_RECORDS (UINT64_C(1) << 18)
+/* Progress is reported after so many bytes. A record counts as at least the
+ * minimum, because the index takes time for each one. */
 #define PROGRESS_BYTES (UINT64_C(256) << 20)
+#define PROGRESS_RECORD_BYTES_MIN 1024
+
+/* A smaller log is read too soon to be worth opening again. */
+#define LARGE_BYTES (UINT64_C(32) << 20)
 
 struct scan {
     struct log *log;
@@ -21,10 +27,26 @@ struct scan {
     uint64_t next; /* place */
     uint64_t done;
     uint64_t all;
-    uint64_t bytes;
-    uint64_t told_done;
-    uint64_t told_bytes;
+    uint64_t bytes; /* since the last report */
+
+    /* Records that are yet to be added. They may outlast their transaction,
+     * because nobody writes before the log is open. */
+    size_t count;
+    uint64_t places[MAP_PREFETCH_COUNT];
+    struct bytes channels[MAP_PREFETCH_COUNT];
+    struct record records[MAP_PREFETCH_COUNT];
 };
+
+static void add_records(struct scan *scan)
+{
+    if (scan->count == MAP_PREFETCH_COUNT) {
+        index_prefetch(scan->log->index, scan->channels);
+    }
+    for (size_t n = 0; n < scan->count; n++) {
+        log_table_add(scan->log, scan->places[n], &scan->records[n]);
+    }
+    scan->count = 0;
+}
 
 static bool scan_record(uint64_t place,
                         const struct record *record,
@@ -32,25 +54,27 @@ static bool scan_record(uint64_t place,
 {
     struct scan *scan = context;
 
-    log_table_add(scan->log, place, record);
+    scan->places[scan->count] = place;
+    scan->channels[scan->count] = record->channel;
+    scan->records[scan->count++] = *record;
+    /* A node may write beside a reader, and split records share one buffer. */
+    if (scan->count == MAP_PREFETCH_COUNT || scan->log->read_only ||
+        record->whole.len > LOG_SPLIT_BYTES) {
+        add_records(scan);
+    }
     if (record->blank == EVENT_BLANK_ERASED && !scan->log->read_only) {
         index_window_mark(scan->log->index, INDEX_TO_SKIP, place);
     }
     scan->next = place + 1;
     scan->done++;
-    scan->bytes += record->whole.len;
+    scan->bytes += larger(record->whole.len, PROGRESS_RECORD_BYTES_MIN);
     return true;
 }
 
 static void tell_progress(struct scan *scan)
 {
-    if (scan->done - scan->told_done < PROGRESS_RECORDS &&
-        scan->bytes - scan->told_bytes < PROGRESS_BYTES) {
-        return;
-    }
-    scan->told_done = scan->done;
-    scan->told_bytes = scan->bytes;
-    if (scan->options->on_progress != NULL) {
+    if (scan->bytes >= PROGRESS_BYTES && scan->options->on_progress != NULL) {
+        scan->bytes = 0;
         scan->options->on_progress(
             scan->done, scan->all, scan->options->context);
     }
@@ -100,6 +124,16 @@ static void show_partitions(struct log *log)
     }
 }
 
+/* LMDB takes MDB_NORDAHEAD only when it opens the file. A failure leaves the
+ * log as it was, which costs only speed until the next wipe opens it again. */
+static void reopen_large(struct log *log, unsigned flags)
+{
+    if (log->room.opened_bytes > LARGE_BYTES) {
+        log->flags = flags;
+        (void)log_readers_reopen(log, NULL);
+    }
+}
+
 int log_scan(struct log *log,
              const struct log_options *options,
              struct why *why)
@@ -111,12 +145,14 @@ int log_scan(struct log *log,
     if (error != 0) {
         return log_error_why(log, error, "cannot read the log", why);
     }
+    reopen_large(log, 0);
     do {
         int rc;
 
         done_before = scan.done;
         rc = log_read(
             log, scan.next, LOG_PAGE_BYTES_MAX, scan_record, &scan, why);
+        add_records(&scan);
         log_find_link(log);
         rc = rc != 0 ? rc : log_erased_index(log, scan.next - 1, why);
         if (rc != 0) {
@@ -124,6 +160,7 @@ int log_scan(struct log *log,
         }
         tell_progress(&scan);
     } while (scan.done > done_before);
+    reopen_large(log, MDB_NORDAHEAD);
     raise_to_visible(log);
     show_partitions(log);
     log_origin_settle(log);

@@ -457,6 +457,47 @@ static void on_progress(uint64_t done, uint64_t all, void *context)
     p->all = all;
 }
 
+/* The scan adds records in batches, which a long record ends. With so many
+ * channels, it also looks each batch up in advance. */
+TAP_CASE(log_open_indexes_each_event_of_thousands_of_channels)
+{
+    enum { CHANNEL_COUNT = 80 * FIXTURE_BATCH_MAX };
+    static const char content[5000];
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct event *events[FIXTURE_BATCH_MAX];
+    uint64_t places[3];
+    char name[32];
+
+    for (uint64_t n = 0; n < 2 * CHANNEL_COUNT; n++) {
+        struct event **e = &events[n % FIXTURE_BATCH_MAX];
+
+        snprintf(name, sizeof(name), "/default/%d", (int)(n % CHANNEL_COUNT));
+        *e = event_new(bytes_text(name),
+                       bytes_of(content, n % 101 == 0 ? sizeof(content) : 1));
+        (*e)->origin = FIXTURE_ORIGIN;
+        (*e)->predecessor = n;
+        (*e)->sequence = n + 1;
+        if ((n + 1) % FIXTURE_BATCH_MAX == 0) {
+            tap_equal(log_append(log, events, FIXTURE_BATCH_MAX, NULL), 0);
+            for (size_t i = 0; i < FIXTURE_BATCH_MAX; i++) {
+                event_unref(events[i]);
+            }
+        }
+    }
+    log_close(log);
+
+    log = fixture_open(dir);
+    for (int n = 0; n < CHANNEL_COUNT; n++) {
+        snprintf(name, sizeof(name), "/default/%d", n);
+        tap_equal(index_on_disk(log_index(log), bytes_text(name), 0, places, 3),
+                  2);
+        tap_equal(places[0], n + 1);
+        tap_equal(places[1], n + 1 + CHANNEL_COUNT);
+    }
+    fixture_close(log);
+}
+
 TAP_CASE(log_open_tells_its_progress_now_and_then)
 {
     const char *dir = fixture_dir();
