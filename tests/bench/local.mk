@@ -18,7 +18,7 @@ EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/compare %D%/comparison %D%/distance %D%/engine_ratios %D%/hostile \
 	%D%/fairness %D%/fairness_floods.py %D%/heavy_use %D%/public_node.py \
 	%D%/answers %D%/answers.mjs %D%/crowd %D%/crowd_world.py \
-	%D%/backup_load %D%/delete_ratios \
+	%D%/backup_load %D%/delete_ratios %D%/large_log \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
 	%D%/million %D%/narrowed %D%/syncs %D%/unconfirmed \
 	%D%/shards %D%/shards_locks.c %D%/slow_subscribers
