@@ -66,7 +66,7 @@ void index_add(struct index *i,
                bool of_engine);
 
 /* A hint that index_add() will follow for these MAP_PREFETCH_COUNT channels. */
-void index_prefetch(struct index *i, const struct bytes *channels);
+void index_channel_prefetch(struct index *i, const struct bytes *channels);
 
 /* Forget `place` and what the channel has before it, which the log no longer
  * holds either; `record_bytes` is the size of the record at `place`. A channel

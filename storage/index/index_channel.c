@@ -98,7 +98,7 @@ uint64_t index_channel_place(struct index_channel *c, uint32_t position)
     return c->base + *slot(c, position);
 }
 
-void index_prefetch(struct index *i, const struct bytes *channels)
+void index_channel_prefetch(struct index *i, const struct bytes *channels)
 {
     if (i->channels.count < PREFETCH_CHANNELS_MIN) {
         return;

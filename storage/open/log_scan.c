@@ -40,7 +40,7 @@ struct scan {
 static void add_records(struct scan *scan)
 {
     if (scan->count == MAP_PREFETCH_COUNT) {
-        index_prefetch(scan->log->index, scan->channels);
+        index_channel_prefetch(scan->log->index, scan->channels);
     }
     for (size_t n = 0; n < scan->count; n++) {
         log_table_add(scan->log, scan->places[n], &scan->records[n]);
