@@ -10,7 +10,9 @@
 
 The test runs in a build directory, like those in tests/e2e. WEIR_TEST_OLD names
 a directory with the source and the built program of an earlier release. By
-default that is b/COMMIT, where .ci/run builds the latest release."""
+default that is b/COMMIT, where .ci/run builds the latest release. For Docker,
+WEIR_TEST_IMAGE may name an archive of `make image` to use as weir:new."""
+import functools
 import os
 import pathlib
 import re
@@ -53,16 +55,19 @@ def enter(kind, archive=None):
     engine has the images of `archive`, or else this build as weir:new."""
     if os.environ.get(INSIDE):
         if kind == "docker":
-            run(*LOAD[kind], os.environ["WEIR_TEST_IMAGE"])
+            loaded = run(*LOAD[kind], os.environ["WEIR_TEST_IMAGE"]).stdout
+            run("docker", "tag", loaded.split()[-1], "weir:new")
         return
     if os.geteuid() != 0:
         raise tap.Skip("only root can start a container engine")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    archive = archive or os.environ.get("WEIR_TEST_IMAGE")
     with tempfile.TemporaryDirectory(prefix="weir-image-") as scratch:
         if not archive:
             archive = f"{scratch}/image.tar"
             run(HERE / "image", archive, "new", PROGRAM)
-        sys.exit(_run_inside(kind, str(archive), pathlib.Path(scratch)))
+        sys.exit(_run_inside(kind, os.path.abspath(archive),
+                             pathlib.Path(scratch)))
 
 
 def _run_inside(kind, archive, scratch):
@@ -94,6 +99,7 @@ def old_release():
     raise tap.Skip("no earlier release is built: set WEIR_TEST_OLD")
 
 
+@functools.cache
 def add_old_image():
     """Gives the engine the image weir:old, of old_release()."""
     source, archive = old_release(), directory() / "image.tar"

@@ -35,7 +35,8 @@ function options(...more) {
             '--disable-background-networking',
             '--disable-component-update',
             '--disable-sync',
-            '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
+            '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, ' +
+                'EXCLUDE localhost',
             ...more,
         ],
     };

@@ -21,7 +21,7 @@ const access = JSON.parse(process.env.ACCESS);
 const isSecure = access.url.startsWith('https:');
 const http = require(isSecure ? 'https' : 'http');
 const FEED = '/default/shared/feed';
-const ROOMS = 200;
+const ROOMS = access.rooms;
 const FIRST_TOKEN_S = 15;
 const VANISH_MS = 5500; // after a shorter connection, weir.js backs off
 // Behind a proxy, the phone's earlier connections are still open. A node allows

@@ -48,7 +48,6 @@ KINDS = {
     "the streamed answer": ("answers", 1),
     "the webhook": ("feed", 1),
 }
-ROOMS = 200
 FEED = "/default/shared/feed"
 # After a failed attempt, aws-amplify waits for a minute.
 RETURN_S = 60 + SETTLE_S
@@ -66,6 +65,7 @@ class Access:
     key: str         # the backend's API key
     public_key: str  # an API key that can only read, below /default
     jwt_secret: str
+    rooms: int = 200  # the channels of each tab of aws-amplify
 
 
 @dataclasses.dataclass
@@ -179,7 +179,7 @@ class Users:
     """Starts all users, and returns when their traffic has begun."""
 
     def __init__(self, access, application):
-        self.application = application
+        self.application, self.rooms = application, access.rooms
         application.serve(access)
         self.environment = npm_environment() | {
             "WEIR_API_KEY": access.key, "no_proxy": "*",
@@ -263,7 +263,7 @@ class Users:
         time.sleep(0.5)  # for a report from after the call
         sent = self.sent()
         self.backend.process.stdin.write(b"rooms\n")
-        goals = {flow: sent.get(flow, 0) + (ROOMS if flow == "rooms" else 1)
+        goals = {flow: sent.get(flow, 0) + {"rooms": self.rooms}.get(flow, 1)
                  for flow, _ in KINDS.values()}
         waiting = set(KINDS) - set(self.absences) - set(self.skipped)
         begin, last = time.monotonic(), set()
