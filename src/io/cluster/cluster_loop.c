@@ -61,7 +61,8 @@ struct cluster_loop {
     atomic_bool committed; /* said so already, and not taken yet */
     bool stepping;
     bool status_soon;
-    bool enough; /* nodes in reach, for copies */
+    bool enough;   /* nodes in reach, for copies */
+    bool stopping; /* losing peers is then no reason for a warning */
     bool says_goodbye;
     bool started;
     pthread_t thread;
@@ -191,8 +192,8 @@ static void tell_state(struct cluster_loop *c)
         o->status, c->inlet.hub, o->copies, must_join);
     if (hub_next_state(c->inlet.hub, &state)) {
         metrics_set(o->metrics, copies_in_reach, state.reach);
-        c->enough =
-            cluster_events_tell_reach(state.reach, o->copies, c->enough);
+        c->enough = c->stopping || cluster_events_tell_reach(
+                                       state.reach, o->copies, c->enough);
         metrics_set(o->metrics, cluster_clock_wrong, state.clock_is_wrong);
         if (cluster_clock_tell(&c->clock, c->inlet.hub)) {
             write_status_soon(c);
@@ -330,6 +331,7 @@ static void on_mail(void *context)
             survey_mail_send(mail[i].content, c->inlet.hub, c->options.surveys);
             cluster_loop_wake(c);
         } else if (mail[i].kind == MAIL_HURRY) {
+            c->stopping = true;
             hub_copies_hurry(c->inlet.hub);
             cluster_loop_wake(c);
         } else {
