@@ -29,6 +29,7 @@ enum mail_kind {
     MAIL_ALIVE,   /* to be sent back to the server's */
     MAIL_TASK,    /* struct survey_task, which goes back to the server's */
     MAIL_DRAIN,   /* no more connections, then end; again: end at once */
+    MAIL_DISMISS, /* an isolated node sends its clients away again */
 
     /* For the cluster's. */
     MAIL_COMMITTED, /* the log has grown, or what nodes share changed */

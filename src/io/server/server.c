@@ -284,6 +284,8 @@ static void on_signal(void *context, int number)
         server_supervisor_reloading(&server->supervisor);
         server_control_reload(&server->control);
         server_supervisor_reloaded(&server->supervisor);
+    } else if (number == SIGUSR1) {
+        server_shards_tell(&server->shards, MAIL_DISMISS);
     } else {
         begin_stop(server);
     }
@@ -291,7 +293,7 @@ static void on_signal(void *context, int number)
 
 static void begin_loop(struct server *server)
 {
-    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
+    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1};
 
     check(uv_loop_init(&server->uv) == 0);
     check(mailbox_init(&server->mailbox, &server->uv, on_mail, server) == 0);
@@ -299,7 +301,7 @@ static void begin_loop(struct server *server)
                         &server->uv,
                         &server->mailbox,
                         server->common.server_metrics);
-    signals_watch(&server->signals, &server->uv, numbers, 3, on_signal, server);
+    signals_watch(&server->signals, &server->uv, numbers, 4, on_signal, server);
     server->threads =
         (struct server_threads){.common = &server->common,
                                 .shards = &server->shards,

@@ -118,7 +118,8 @@ struct server_options {
 /* Serve until SIGTERM or SIGINT, then let everybody go, at once with a second
  * one, and return 0. SIGHUP reads settings and certificate again. RC_EXISTS:
  * another node turned out to have our identity. Whatever keeps the node from
- * starting is returned with a sentence, and nothing runs then. */
+ * starting is returned with a sentence, and nothing runs then. For SIGUSR1, see
+ * drain_dismiss(). */
 int server_run(const struct server_options *options, struct why *why);
 
 #endif

@@ -477,6 +477,9 @@ static void take_mail(struct shard_loop *loop, const struct mail *mail)
     case MAIL_DRAIN:
         begin_drain(loop);
         break;
+    case MAIL_DISMISS:
+        step(loop, &(struct shard_input){.kind = SHARD_INPUT_DISMISS});
+        break;
     case MAIL_LISTEN:
         begin_listening(loop, mail->content);
         break;

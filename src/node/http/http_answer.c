@@ -87,10 +87,12 @@ static struct bytes date(struct shard *shard, struct moment now)
 }
 
 /* RFC 9112, 9.3 and 9.6: the last answer says that it is, and one to HTTP/1.0
- * that it is not. */
-static void connection_field(struct client *c, struct buffer *out)
+ * that it is not. After an isolated node's 503, the retry needs a new
+ * connection, for which a TCP balancer can choose another node. */
+static void connection_field(struct client *c, int status, struct buffer *out)
 {
-    if (c->shard->draining || c->peer_done) {
+    if (c->shard->draining || c->peer_done ||
+        (status == 503 && c->shard->isolated)) {
         c->keep_alive = false;
     }
     if (!c->keep_alive) {
@@ -117,7 +119,7 @@ struct buffer *http_answer_begin(struct client *client,
     buffer_text(out, "\r\ncache-control: ");
     buffer_text(out, cache);
     buffer_text(out, "\r\n");
-    connection_field(client, out);
+    connection_field(client, status, out);
     origin_fields(client, out);
     if (status == 200 && http_request_query(client->request).len > 0) {
         http_hints_ignored(client, out);

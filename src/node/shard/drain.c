@@ -105,6 +105,17 @@ static void abort_waiting(struct shard *shard)
     }
 }
 
+static void plan_notices(struct shard *shard,
+                         struct moment now,
+                         bool disconnects)
+{
+    plan(shard, now, ISOLATION_OVER_MS);
+    shard->drain->disconnects = disconnects;
+    shard->drain->end = shard_fitness(shard).fault == FITNESS_LINKS
+                            ? CONNECTION_END_ISOLATED
+                            : CONNECTION_END_UNFIT;
+}
+
 /* The isolation lasts until the node is fit beyond doubt, whatever becomes of
  * its peers, so that one fault moves a client once. */
 void drain_follow_fitness(struct shard *shard, struct moment now)
@@ -123,10 +134,7 @@ void drain_follow_fitness(struct shard *shard, struct moment now)
         return;
     }
     shard->isolated = !shard->isolated;
-    plan(shard, now, ISOLATION_OVER_MS);
-    shard->drain->disconnects = shard->isolated && shard->options.disconnects;
-    shard->drain->end = f.fault == FITNESS_LINKS ? CONNECTION_END_ISOLATED
-                                                 : CONNECTION_END_UNFIT;
+    plan_notices(shard, now, shard->isolated && shard->options.disconnects);
     if (shard->drain->disconnects && f.fault == FITNESS_DISK_STALLED) {
         abort_waiting(shard);
     }
@@ -135,6 +143,21 @@ void drain_follow_fitness(struct shard *shard, struct moment now)
                    shard->isolated ? SHARD_UNFIT : SHARD_FIT,
                    NULL,
                    fitness_reason(f.fault));
+    }
+}
+
+void drain_dismiss(struct shard *shard, struct moment now)
+{
+    if (!shard->isolated || shard->draining) {
+        return;
+    }
+    plan_notices(shard, now, true);
+    for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
+        struct client *c = shard->clients.slots[i];
+
+        if (c != NULL && c->state == CLIENT_HTTP_IDLE) {
+            leave(c, now);
+        }
     }
 }
 

@@ -39,6 +39,11 @@ void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms);
  * of notices. A node that stops ignores its fitness. */
 void drain_follow_fitness(struct shard *shard, struct moment now);
 
+/* For a balancer that has stopped choosing this node, but leaves established
+ * connections alone. If the node is isolated, it closes those of the clients
+ * that cannot move by themselves, and idle HTTP connections. */
+void drain_dismiss(struct shard *shard, struct moment now);
+
 void drain_free(struct drain *drain); /* accepts NULL */
 
 /* Send away or notify those whose time has come. No client may have notes

@@ -296,6 +296,9 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
     case SHARD_INPUT_FITNESS:
         drain_follow_fitness(shard, now);
         break;
+    case SHARD_INPUT_DISMISS:
+        drain_dismiss(shard, now);
+        break;
     case SHARD_INPUT_DRAIN:
         drain_begin(shard, now, in->drain_ms);
         presence_event_review(shard);

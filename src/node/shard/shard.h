@@ -57,6 +57,7 @@ enum shard_input_kind {
                             changes; once, one shard of a node */
     SHARD_INPUT_DRAIN,   /* the node stops: send everybody away; once */
     SHARD_INPUT_FITNESS, /* in a cluster, every DRAIN_LOOK_MS */
+    SHARD_INPUT_DISMISS, /* see drain_dismiss() */
 };
 
 struct shard_input {
