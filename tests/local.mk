@@ -468,7 +468,7 @@ EXTRA_DIST += %D%/analysis/analyze.test %D%/analysis/analyze \
 	%D%/analysis/package-lock.json
 
 # Only .ci/run runs these tests, because they need a container engine.
-EXTRA_DIST += %D%/containers/docker.test
+EXTRA_DIST += %D%/containers/docker.test %D%/containers/kubernetes.test
 EXTRA_DIST += %D%/containers/engine.py %D%/containers/fetch \
 	%D%/containers/image %D%/containers/private.sh \
 	%D%/containers/with-docker %D%/containers/with-kubernetes

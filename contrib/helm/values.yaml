@@ -13,8 +13,9 @@ imagePullSecrets: []
 replicas: 3
 # The number of nodes that store an event before it is acknowledged.
 copies: 2
-# A pod that has lost its peers closes its clients' connections once, so that
-# they reconnect through the Service. With serve, it keeps them.
+# A pod that has lost its peers leaves the Service if another pod is better, and
+# closes its clients' connections. Its probe needs bash in the image, and for
+# TLS openssl. With serve, the pod stays in the Service and keeps its clients.
 whenIsolated: disconnect
 
 # Each node's volume. Kubernetes allows no change of size or className. A size

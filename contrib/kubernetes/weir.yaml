@@ -107,9 +107,70 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: http, scheme: HTTP}
             periodSeconds: 5
-            timeoutSeconds: 5
+            timeoutSeconds: 35 # above the sum of the script's own limits
+            failureThreshold: 2
+            exec: # contrib/helm/ready.sh, which has the comments
+              command:
+                - bash
+                - -c
+                - |
+                  scheme=$1 loopback=$2 port=$3 service=$4 service_port=$5
+                  file=/dev/shm/weir-ready
+                  grace=-12
+                  ask() {
+                      local client=(bash -c 'IFS= read -rd "" text; exec 3<>"/dev/tcp/$0/$1" &&
+                          printf %s "$text" >&3 && read -r text <&3 && echo "$text"' "$1" "$2")
+                      [[ $scheme == http ]] || client=(openssl s_client -quiet -noservername
+                          -no-CAfile -no-CApath -no-CAstore -connect "[$1]:$2")
+                      response=$(printf 'GET %s HTTP/1.0\r\nhost: 127.0.0.1\r\n\r\n' "$3" |
+                          timeout "$4" "${client[@]}" 2>/dev/null)
+                      case $? in
+                      124) status=timeout ;;
+                      127) echo "the probe needs timeout and ${client[0]}" && exit 1 ;;
+                      *) status=${response:9:3} ;;
+                      esac
+                  }
+                  pass() {
+                      echo "$1" >"$file"
+                      exit 0
+                  }
+                  fail() {
+                      count=$((count < 0 ? 1 : count + 1))
+                      echo "$count" >"$file"
+                      ((count % 12 == 4)) && [[ $(</proc/1/comm) == weir ]] && kill -USR1 1
+                      echo "$1"
+                      exit 1
+                  }
+                  leave() {
+                      ((count >= 0)) || pass $((count + 1))
+                      fail "this node cannot publish, and $1"
+                  }
+                  ask "$loopback" "$port" /readyz/publish 10
+                  [[ $status != 200 ]] || pass $((${HOSTNAME##*-} == 0 ? -2 : 0))
+                  [[ $status == 503 ]] || { echo 'the node does not respond' && exit 1; }
+                  count=$grace
+                  [[ ! -s $file ]] || read -r count <"$file"
+                  ask "$loopback" "$port" /readyz 5
+                  [[ $status == 200 ]] || fail 'the node fails /readyz'
+                  variable=${service//-/_}_SERVICE_HOST
+                  variable=${variable^^}
+                  for _ in {1..8}; do # the Service may choose this pod
+                      ask "${!variable:-$service}" "$service_port" /readyz/publish 2
+                      case $status in
+                      200) leave 'another pod can' ;;
+                      timeout) leave 'does not reach the ready pods' ;;
+                      503) ;;
+                      *) pass "$grace" ;;
+                      esac
+                  done
+                  pass $((count < 0 ? count : 0))
+                - ready.sh
+                - http
+                - 127.0.0.1
+                - "8080"
+                - weir
+                - "8080"
           lifecycle:
             preStop: # until the Service sends no more clients here
               exec: {command: [sleep, "5"]}

@@ -70,9 +70,29 @@ spec:
             failureThreshold: 6
           {{- end }}
           readinessProbe:
-            httpGet: {path: /readyz, {{ $probe }}}
             periodSeconds: 5
+            {{- if eq (.Values.whenIsolated | default "serve") "serve" }}
             timeoutSeconds: 5
+            httpGet: {path: /readyz, {{ $probe }}}
+            {{- else }}
+            timeoutSeconds: 35 # above the sum of the script's own limits
+            failureThreshold: 2
+            exec: # contrib/helm/ready.sh, which has the comments
+              command:
+                - bash
+                - -c
+                - |
+                  {{- $script := .Files.Get "ready.sh" }}
+                  {{- regexReplaceAll "(?m)^( *#.*)?\n" $script "" | trim
+                    | nindent 18 }}
+                - ready.sh
+                - {{ $scheme }}
+                - {{ if .Values.ipv6 }}"::1"{{ else }}127.0.0.1{{ end }}
+                - {{ include "weir.port" . | quote }}
+                - {{ $name }}
+                - {{ .Values.service.port | default (include "weir.port" .)
+                  | quote }}
+            {{- end }}
           lifecycle:
             preStop: # until the Service sends no more clients here
               exec: {command: [sleep, "5"]}
