@@ -32,7 +32,7 @@ static _Thread_local struct {
 
 /* A chunk is asked for at most once a second, so readers of the same events
  * share one system call. After that, the kernel may have dropped it again. */
-void log_ahead_ask(MDB_txn *txn, uintptr_t from, uintptr_t until)
+static void ask(MDB_txn *txn, uintptr_t from, uintptr_t until)
 {
     const uint64_t second = (uint64_t)time(NULL) << 48;
     unsigned flags = 0;
@@ -68,9 +68,9 @@ static INLINE_NEVER void enter(MDB_txn *txn, MDB_cursor_op op, MDB_val value)
         size_t reach = smaller(last.run / 2 * PAGE_BYTES, 16 * CHUNK_BYTES);
         uintptr_t from = (back ? at - reach : at) & -CHUNK_BYTES;
 
-        log_ahead_ask(txn, from, (end + !back * reach) | (CHUNK_BYTES - 1));
+        ask(txn, from, (end + !back * reach) | (CHUNK_BYTES - 1));
     } else if (end - at > PAGE_BYTES) {
-        log_ahead_ask(txn, at, end);
+        ask(txn, at, end);
     }
     last.run += end - at > PAGE_BYTES; /* a page of a replay has few of these */
     last.page = at & -PAGE_BYTES;
@@ -100,6 +100,6 @@ void log_ahead_edit(MDB_txn *txn, MDB_dbi events, uint64_t place)
     if (place % 64 == 0 && mdb_get(txn, events, &key, &value) == 0) {
         uintptr_t from = (uintptr_t)value.mv_data & -CHUNK_BYTES;
 
-        log_ahead_ask(txn, from, from + 3 * CHUNK_BYTES);
+        ask(txn, from, from + 3 * CHUNK_BYTES);
     }
 }

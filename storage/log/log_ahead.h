@@ -21,9 +21,6 @@
 #include <lmdb.h>
 #include <stdint.h>
 
-/* Ask for the pages at these addresses of the transaction's map. */
-void log_ahead_ask(MDB_txn *txn, uintptr_t from, uintptr_t until);
-
 /* The cursor has moved by `op` to `value`, which the caller will read. */
 void log_ahead_read(MDB_cursor *cursor, MDB_cursor_op op, MDB_val value);
 

@@ -57,7 +57,7 @@ static int open_databases(const struct log *log, MDB_env *env)
 }
 
 /* The caller closes `*ret_env`, also after an error. */
-static int replace_table(struct log *log, const char *path, MDB_env **ret_env)
+static int replace_table(struct log *log, const char *path, MDB_env **ret)
 {
     AUTO_FREE char *data = log_directory_path(log, "data.mdb");
     AUTO_FREE char *table = log_directory_path(log, LOG_TABLE_NAME);
@@ -70,11 +70,10 @@ static int replace_table(struct log *log, const char *path, MDB_env **ret_env)
         error = log_directory_allocate_table(path, LOG_TABLE_BYTES, NULL);
     }
     if (error == 0) {
-        error =
-            log_directory_open_env(data, MDB_NOSUBDIR | log->flags, ret_env);
+        error = log_directory_open_env(data, MDB_NOSUBDIR | log->flags, ret);
     }
     if (error == 0) {
-        error = open_databases(log, *ret_env);
+        error = open_databases(log, *ret);
     }
     return error == 0 && rename(path, table) != 0 ? errno : error;
 }
@@ -137,13 +136,13 @@ static int open_second_env(struct log *log, MDB_env **ret)
 static void replace_env(struct log *log, MDB_env *env)
 {
     struct why why;
-    int error;
+    int error = 0;
 
     mdb_env_close(log->env);
     log->env = env;
-    error = env != NULL
-                ? 0
-                : log_directory_open_env(log->dir, log->flags, &log->env);
+    if (env == NULL) {
+        error = log_directory_open_env(log->dir, log->flags, &log->env);
+    }
     error = error != 0 ? error : open_databases(log, log->env);
     if (error != 0) {
         log_error_why(log, error, "cannot reopen the log", &why);

@@ -142,11 +142,6 @@ static inline bool log_txn_get_key(MDB_txn *txn,
     if (mdb_get(txn, dbi, &key, &value) != 0) {
         return false;
     }
-    if (value.mv_size > LOG_SPLIT_BYTES) {
-        uintptr_t at = (uintptr_t)value.mv_data;
-
-        log_ahead_ask(txn, at, at + value.mv_size);
-    }
     log_split_get_key(txn, dbi, name, &value);
     *ret = bytes_of(value.mv_data, value.mv_size);
     return true;

@@ -20,6 +20,9 @@
 /* What a new log takes beside its reserve. */
 #define ROOM_BYTES (UINT64_C(1) << 20)
 
+/* Such a file is read too soon to be worth opening twice. */
+#define SMALL_BYTES (8 << 20)
+
 static int make_dir(const struct log *log, struct why *why)
 {
     struct stat found;
@@ -248,8 +251,14 @@ static int measure(struct log *log, struct why *why)
 
 static int open_env(struct log *log, struct why *why)
 {
+    AUTO_FREE char *data = log_directory_path(log, "data.mdb");
     int error = log->read_only ? open_table(log) : 0;
+    struct stat file;
 
+    /* A large log keeps the kernel's read-ahead until log_scan() ends. */
+    if (stat(data, &file) == 0 && file.st_size > SMALL_BYTES) {
+        log->flags &= ~(unsigned)MDB_NORDAHEAD;
+    }
     if (error == 0) {
         error = log_directory_open_env(log->dir, log->flags, &log->env);
     }

@@ -18,9 +18,6 @@
 #define PROGRESS_BYTES (UINT64_C(256) << 20)
 #define PROGRESS_RECORD_BYTES_MIN 1024
 
-/* A smaller log is read too soon to be worth opening again. */
-#define LARGE_BYTES (UINT64_C(32) << 20)
-
 struct scan {
     struct log *log;
     const struct log_options *options;
@@ -124,16 +121,6 @@ static void show_partitions(struct log *log)
     }
 }
 
-/* LMDB takes MDB_NORDAHEAD only when it opens the file. A failure leaves the
- * log as it was, which costs only speed until the next wipe opens it again. */
-static void reopen_large(struct log *log, unsigned flags)
-{
-    if (log->room.opened_bytes > LARGE_BYTES) {
-        log->flags = flags;
-        (void)log_readers_reopen(log, NULL);
-    }
-}
-
 int log_scan(struct log *log,
              const struct log_options *options,
              struct why *why)
@@ -145,7 +132,6 @@ int log_scan(struct log *log,
     if (error != 0) {
         return log_error_why(log, error, "cannot read the log", why);
     }
-    reopen_large(log, 0);
     do {
         int rc;
 
@@ -160,7 +146,12 @@ int log_scan(struct log *log,
         }
         tell_progress(&scan);
     } while (scan.done > done_before);
-    reopen_large(log, MDB_NORDAHEAD);
+    /* LMDB takes this flag only when it opens the file. A failure costs only
+     * speed, until the next wipe opens it again. */
+    if (log->flags == 0) {
+        log->flags = MDB_NORDAHEAD;
+        (void)log_readers_reopen(log, NULL);
+    }
     raise_to_visible(log);
     show_partitions(log);
     log_origin_settle(log);
