@@ -74,6 +74,9 @@ run_privately() {
 mount_directories() {
     local name layers
     mount -t tmpfs run /run
+    # An interruption kills the command, which then cannot remove its files.
+    export TMPDIR=$STATE/tmp
+    mkdir -m 1777 "$TMPDIR"
     for name in etc var opt; do
         layers=$STATE/$name
         mkdir -p "$layers"/{upper,work}
