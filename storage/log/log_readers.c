@@ -56,7 +56,7 @@ static int open_databases(const struct log *log, MDB_env *env)
     return log_txn_end(txn, error);
 }
 
-/* The caller closes `*ret_env`, also after an error. */
+/* The caller closes `*ret`, also after an error. */
 static int replace_table(struct log *log, const char *path, MDB_env **ret)
 {
     AUTO_FREE char *data = log_directory_path(log, "data.mdb");
