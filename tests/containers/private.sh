@@ -56,6 +56,8 @@ run_privately() {
         '--containers fetches on Debian 12, with micromamba'
     STATE=$(mktemp -dt containers.XXXXXX) cgroups=() child=
     trap remove_all EXIT
+    # A signal often comes twice: to the process group, and from the caller.
+    trap 'trap "" HUP INT TERM; exit 1' HUP INT TERM
     chmod 755 "$STATE"
     make_cgroups
     (
