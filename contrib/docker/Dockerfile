@@ -23,8 +23,9 @@ RUN ldd /build/weir* >/build/libraries && \
 
 FROM debian:trixie-slim
 COPY --from=build /build/packages /tmp/packages
+# The readiness probe of the Helm chart uses openssl.
 RUN apt-get update -qq && xargs apt-get install -y -qq \
-        --no-install-recommends ca-certificates </tmp/packages && \
+        --no-install-recommends ca-certificates openssl </tmp/packages && \
     rm -rf /tmp/packages /var/lib/apt/lists/*
 RUN useradd --system --uid 990 --home-dir /var/lib/weir weir && \
     install -d -o weir -g weir -m 700 /var/lib/weir /etc/weir
