@@ -46,7 +46,15 @@ static void print(const struct revocation *r, struct buffer *out)
     buffer_u8(out, '}');
 }
 
-static bool read_request(struct bytes body,
+/* A key without a prefix looks like an ID, but must not be stored as one. */
+static bool is_key(const struct shard *shard, const char *id)
+{
+    return imported_key_valid(bytes_text(id)) ||
+           api_find_key(&shard->options.config->apis->api, bytes_text(id));
+}
+
+static bool read_request(const struct shard *shard,
+                         struct bytes body,
                          struct moment now,
                          struct revocation *ret,
                          bool *ret_undo)
@@ -68,7 +76,7 @@ static bool read_request(struct bytes body,
     if (text == NULL || text[0] == '\0') {
         return false;
     }
-    if (v[ID].len > 0) {
+    if (v[ID].len > 0 && !is_key(shard, text)) {
         revocation_of_id(bytes_text(text), ret);
     } else if (!revocation_of_credential(bytes_text(text), ret)) {
         return false;
@@ -105,8 +113,7 @@ static void recheck_user(struct shard *shard, struct bytes body)
     for (size_t i = 0; i < config->api_count; i++) {
         has_authorizer |= config->apis[i].auth->lambda != NULL;
     }
-    /* At AWS a key is its own ID, which must not be stored. */
-    if (has_authorizer && id != NULL && !imported_key_valid(bytes_text(id))) {
+    if (has_authorizer && id != NULL && !is_key(shard, id)) {
         access_log_put(
             shard,
             &(struct recheck){.every_api = true,
@@ -147,7 +154,7 @@ enum problem auth_api_revoke(struct client *client,
     if (control_api_is_full(client)) {
         return PROBLEM_BUSY;
     }
-    if (!read_request(body, now, &r, &undo)) {
+    if (!read_request(client->shard, body, now, &r, &undo)) {
         return PROBLEM_REVOCATION_MALFORMED;
     }
     if (METRICS_SUM(
