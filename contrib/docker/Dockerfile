@@ -39,7 +39,7 @@ VOLUME /var/lib/weir /etc/weir
 # Traefik sends clients to the lowest exposed port, and only to a healthy
 # container. Nodes reach each other without EXPOSE.
 EXPOSE 8080
-HEALTHCHECK --interval=1500ms --timeout=3s --retries=20 --start-period=300s \
+HEALTHCHECK --interval=1500ms --timeout=2s --retries=14 --start-period=300s \
     CMD ["weir-start", "healthy"]
 ENTRYPOINT ["weir-start"]
 CMD ["serve"]

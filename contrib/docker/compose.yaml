@@ -10,7 +10,9 @@
 #         weir-start key issue --publish '*' --subscribe '*'
 x-cluster: &cluster
   WEIR_JOIN: "a:7946, b:7946, c:7946"
-  WEIR_CONFIG: "admin.listen = 0.0.0.0:8090" # the console
+  # The console. With this variable, the nodes also have the limits for users of
+  # `weir init`, and an isolated node disconnects its clients.
+  WEIR_CONFIG: "admin.listen = 0.0.0.0:8090"
 
 x-node: &node
   image: weir
