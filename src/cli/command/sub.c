@@ -286,7 +286,8 @@ static void on_message(void *context,
     size_t index;
 
     if (bytes_equal_text(msg->id, SUB_CHANNELS_PROBE_ID)) {
-        if (msg->type == SERVER_MSG_SUBSCRIBE_SUCCESS ||
+        if ((msg->type == SERVER_MSG_SUBSCRIBE_SUCCESS &&
+             msg->cursor.data == NULL) ||
             bytes_equal_text(msg->error_type, "MaxSubscriptionsReachedError")) {
             too_old(s);
         }

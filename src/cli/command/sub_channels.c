@@ -13,6 +13,11 @@
 /* A cursor of another server may have what JSON escapes, six bytes for one. */
 #define BEGIN_BYTES_MAX (6 * CURSOR_TEXT_MAX + SUB_FILTER_BYTES_MAX + 256)
 
+/* Releases 0.14 to 0.17 refuse the "until", and those from 0.20 the interval.
+ * The two between them accept both, and add a cursor because of "batch". */
+#define PROBE_MEMBERS \
+    "\"until\":\"probe\",\"intervalMs\":-1,\"batch\":true,\"confirm\":false"
+
 void sub_channels_init(struct sub_channels *c,
                        const char *const *names,
                        size_t count,
@@ -88,7 +93,7 @@ void sub_channels_probe(const struct sub_channels *c,
     client_request_subscribe(who,
                              bytes_text(SUB_CHANNELS_PROBE_ID),
                              bytes_text(c->names[0]),
-                             bytes_text("\"cursor\":true,\"until\":\"probe\""),
+                             bytes_text(PROBE_MEMBERS),
                              out);
 }
 

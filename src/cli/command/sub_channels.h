@@ -41,7 +41,7 @@ void sub_channels_request(const struct sub_channels *c,
                           struct buffer *out);
 
 /* A server that predates the stream options ignores them. Append a subscribe
- * with an invalid one, which only such a server accepts. */
+ * that only such a server accepts without a cursor in its response. */
 #define SUB_CHANNELS_PROBE_ID "probe"
 void sub_channels_probe(const struct sub_channels *c,
                         const struct client_request_identity *who,
