@@ -18,20 +18,34 @@
 /* Linux shortens a request to the device's limit, which may be this low. */
 #define CHUNK_BYTES ((uintptr_t)128 << 10)
 
+/* The longest request, which most devices take as one read. */
+#define READ_BYTES (4 * CHUNK_BYTES)
+
+/* On a cloud volume, one read costs as much as transferring this. */
+#define WORTH_BYTES (10 * PAGE_BYTES)
+
 /* The shortest run that reads ahead, in records. */
 #define RUN_MIN 32
 
-#define ASKED_COUNT 64
+#define SLOTS 256
 
-static _Thread_local struct {
+struct read_run {
     uintptr_t page; /* the address of the one in which the last value began */
     uintptr_t end;  /* of that value */
-    uint64_t run;
-    uint64_t asked[ASKED_COUNT]; /* recent chunks, by their address */
-} last;
+    uint64_t records;
+    size_t slack; /* the bytes that it may skip next */
+    bool back;
+};
+
+static _Thread_local struct read_run last;
+static _Thread_local uint64_t asked[SLOTS]; /* recent chunks, by address */
+
+/* Interrupted runs, by the megabyte of their `page`, and by `back`. */
+static _Thread_local struct read_run paused[SLOTS][2];
 
 /* A chunk is asked for at most once a second, so readers of the same events
- * share one system call. After that, the kernel may have dropped it again. */
+ * share one system call. After that, the kernel may have dropped it again.
+ * Requests overlap, so no chunk is left out if Linux shortens them. */
 static void ask(MDB_txn *txn, uintptr_t from, uintptr_t until)
 {
     const uint64_t second = (uint64_t)time(NULL) << 48;
@@ -39,15 +53,22 @@ static void ask(MDB_txn *txn, uintptr_t from, uintptr_t until)
 
     (void)mdb_env_get_flags(mdb_txn_env(txn), &flags);
     for (; (flags & MDB_NORDAHEAD) != 0 && from < until; from += CHUNK_BYTES) {
-        uint64_t *asked = &last.asked[from / CHUNK_BYTES % ASKED_COUNT];
+        uint64_t *slot = &asked[from / CHUNK_BYTES % SLOTS];
         uintptr_t page = from & -(uintptr_t)getpagesize();
-        size_t len = smaller(until, from + CHUNK_BYTES) - page;
+        size_t len = smaller(until, from + READ_BYTES) - page;
 
-        if (*asked != (second ^ from)) {
+        if (*slot != (second ^ from)) {
             (void)madvise((void *)page, len, MADV_WILLNEED);
         }
-        *asked = second ^ from;
+        *slot = second ^ from;
     }
+}
+
+/* The bytes between the run's last value and another, in either direction. */
+static size_t gap(const struct read_run *run, uintptr_t at, uintptr_t end)
+{
+    return larger(larger(at, run->page), smaller(end, run->end)) -
+           smaller(end, run->end);
 }
 
 static INLINE_NEVER void enter(MDB_txn *txn, MDB_cursor_op op, MDB_val value)
@@ -55,24 +76,45 @@ static INLINE_NEVER void enter(MDB_txn *txn, MDB_cursor_op op, MDB_val value)
     /* A damaged page may name any length. */
     const uintptr_t at = (uintptr_t)value.mv_data;
     const uintptr_t end = at + smaller(value.mv_size, LOG_RECORD_BYTES_MAX);
-    const bool back = last.page - end <= 2 * PAGE_BYTES;
 
     /* A wildcard's scan jumps forward over other channels. */
-    const size_t gap = op == MDB_SET_RANGE ? 4 * CHUNK_BYTES : 2 * PAGE_BYTES;
+    const bool jumps = op == MDB_SET_RANGE && at - last.page <= READ_BYTES;
+    const bool breaks = !jumps && gap(&last, at, end) > last.slack;
+
+    /* Each page of a history that goes backwards is then read forwards. */
+    if (last.slack > WORTH_BYTES && (breaks || (last.back && at > last.page))) {
+        paused[(last.page >> 20) % SLOTS][last.back] = last;
+    }
 
     /* A scan that meets a break in the file's order goes on with less. */
-    if (!back && (at < last.page || at > last.end + gap)) {
-        last.run = op == MDB_NEXT ? smaller(last.run, 2 * RUN_MIN) : 0;
+    if (breaks) {
+        last.records = op == MDB_NEXT ? smaller(last.records, 2 * RUN_MIN) : 0;
+        last.slack = 0;
     }
-    if (last.run >= RUN_MIN) {
-        size_t reach = smaller(last.run / 2 * PAGE_BYTES, 16 * CHUNK_BYTES);
-        uintptr_t from = (back ? at - reach : at) & -CHUNK_BYTES;
 
-        ask(txn, from, (end + !back * reach) | (CHUNK_BYTES - 1));
+    /* Only a further page resumes a run, so repeated reads do not add up. */
+    for (size_t back = 0; back < 2; back++) {
+        struct read_run *run = &paused[(at >> 20) % SLOTS][back];
+
+        if (gap(run, at, end) < run->slack && run->records > last.records &&
+            (back ? at < run->page : at >= run->page + PAGE_BYTES)) {
+            last = *run;
+            run->slack = 0;
+        }
+    }
+    last.slack -= smaller(last.slack, gap(&last, at, end));
+    last.slack = smaller(last.slack + WORTH_BYTES, READ_BYTES);
+    last.back = at < last.page;
+    if (last.records >= RUN_MIN) {
+        size_t reach = smaller(last.records / 2 * PAGE_BYTES, 4 * READ_BYTES);
+        size_t step = reach < 4 * READ_BYTES ? CHUNK_BYTES : READ_BYTES;
+        uintptr_t from = (at - last.back * reach) & -step;
+
+        ask(txn, from, (end + !last.back * reach) | (step - 1));
     } else if (end - at > PAGE_BYTES) {
         ask(txn, at, end);
     }
-    last.run += end - at > PAGE_BYTES; /* a page of a replay has few of these */
+    last.records += end - at > PAGE_BYTES; /* a long value counts twice */
     last.page = at & -PAGE_BYTES;
     last.end = end;
 
@@ -85,7 +127,7 @@ static INLINE_NEVER void enter(MDB_txn *txn, MDB_cursor_op op, MDB_val value)
 
 void log_ahead_read(MDB_cursor *cursor, MDB_cursor_op op, MDB_val value)
 {
-    last.run++;
+    last.records++;
     if ((uintptr_t)value.mv_data - last.page >= PAGE_BYTES) {
         enter(mdb_cursor_txn(cursor), op, value);
     }

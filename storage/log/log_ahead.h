@@ -6,10 +6,11 @@
  * node turns it off (MDB_NORDAHEAD), and asks for what it is about to read:
  *
  *   - all pages of a long value, before the first one is touched
- *   - the pages that follow a *run*: many records in a row that one thread has
- *     read from neighboring pages, or by stepping its cursor. The distance
- *     grows with the run, by half a page for each record. A reader that stops
- *     has therefore wasted about one page for each record at most
+ *   - the pages that follow a *run*: many records that one thread has read by
+ *     stepping its cursor, or with less than ten pages between them on average.
+ *     The distance grows with the run, by half a page for each record, so a
+ *     reader that stops has wasted little. Readers take turns on a thread, so
+ *     a read that continues an interrupted run resumes it
  *   - the pages that a trim, an eviction or a scrub is approaching
  *
  * The requests are hints, which neither wait for the disk nor fail. The kernel
