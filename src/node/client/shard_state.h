@@ -29,6 +29,7 @@ struct shard {
     struct moment now;     /* of the step */
     bool draining;         /* the node stops */
     bool isolated;         /* it cannot show new events: drain.h */
+    bool dismissed;        /* during this isolation: drain_dismiss() */
     uint64_t isolated_ms;  /* when that is due; 0: it is not */
     struct buffer scratch; /* of one message, while it is looked at */
     struct buffer text;    /* of one answer, while it is made */

@@ -87,12 +87,12 @@ static struct bytes date(struct shard *shard, struct moment now)
 }
 
 /* RFC 9112, 9.3 and 9.6: the last answer says that it is, and one to HTTP/1.0
- * that it is not. After an isolated node's 503, the retry needs a new
+ * that it is not. After drain_dismiss(), the retry of a 503 needs a new
  * connection, for which a TCP balancer can choose another node. */
 static void connection_field(struct client *c, int status, struct buffer *out)
 {
     if (c->shard->draining || c->peer_done ||
-        (status == 503 && c->shard->isolated)) {
+        (status == 503 && c->shard->dismissed)) {
         c->keep_alive = false;
     }
     if (!c->keep_alive) {

@@ -134,6 +134,7 @@ void drain_follow_fitness(struct shard *shard, struct moment now)
         return;
     }
     shard->isolated = !shard->isolated;
+    shard->dismissed = false;
     plan_notices(shard, now, shard->isolated && shard->options.disconnects);
     if (shard->drain->disconnects && f.fault == FITNESS_DISK_STALLED) {
         abort_waiting(shard);
@@ -151,6 +152,7 @@ void drain_dismiss(struct shard *shard, struct moment now)
     if (!shard->isolated || shard->draining) {
         return;
     }
+    shard->dismissed = true;
     plan_notices(shard, now, true);
     for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
         struct client *c = shard->clients.slots[i];

@@ -41,7 +41,8 @@ void drain_follow_fitness(struct shard *shard, struct moment now);
 
 /* For a balancer that has stopped choosing this node, but leaves established
  * connections alone. If the node is isolated, it closes those of the clients
- * that cannot move by themselves, and idle HTTP connections. */
+ * that cannot move by themselves, and idle HTTP connections. From then on, it
+ * also closes a connection after a 503. */
 void drain_dismiss(struct shard *shard, struct moment now);
 
 void drain_free(struct drain *drain); /* accepts NULL */
