@@ -11,6 +11,8 @@
 #
 #     200          Another pod can publish, so this one leaves.
 #     No response  The Service has pods that this one cannot reach; it leaves.
+#                  But it stays if the Service did not respond before the fault
+#                  either, as under a NetworkPolicy.
 #     Only 503     No pod is better, so it stays.
 #     A refusal    The Service is empty, so it returns.
 scheme=$1 loopback=$2 port=$3 service=$4 service_port=$5
@@ -19,9 +21,22 @@ scheme=$1 loopback=$2 port=$3 service=$4 service_port=$5
 # grace: that many probes pass although another pod may be better. The file
 # lasts as long as the pod.
 file=/dev/shm/weir-ready
-# A minute. A new pod gets it because a rolling restart waits for each pod, and
-# the first one with a new secret has no peers.
+# A minute, for a pod that returns to an empty Service.
 grace=-12
+# An hour, for a pod that has never been able to publish. A rolling restart
+# waits for each pod, and the first ones with a new secret have too few peers.
+first_grace=-720
+
+# This file counts the Service's timeouts in a row while the pod could publish.
+# A node notices a cut before the count reaches this limit.
+timeouts=$file-timeouts timeouts_max=3
+silent=$((timeouts_max - 1))
+[[ ! -s $timeouts ]] || read -r silent <"$timeouts"
+
+# The kubelet's variable has the address even if this pod cannot reach DNS.
+variable=${service//-/_}_SERVICE_HOST
+variable=${variable^^}
+service=${!variable:-$service}
 
 # ask HOST PORT PATH SECONDS: sets `status` to a number, `timeout` or nothing.
 # No process outlives its parent, because the node reaps no orphans.
@@ -61,27 +76,40 @@ leave() {
     fail "this node cannot publish, and $1"
 }
 
-ask "$loopback" "$port" /readyz/publish 10
+# About once a minute, and again at once after a timeout.
+try_service() {
+    ((RANDOM % 12 == 0 || (silent > 0 && silent < timeouts_max))) || return 0
+    local status
+    ask "$service" "$service_port" /livez 2
+    [[ $status == timeout ]] || silent=-1
+    echo $((silent + 1)) >"$timeouts"
+}
+
+ask "$loopback" "$port" /readyz/publish 5
+[[ $status != 200 ]] || try_service
 # If no pod reaches another, the first waits until the others have left, and
 # then finds only itself. So the Service does not become empty.
 [[ $status != 200 ]] || pass $((${HOSTNAME##*-} == 0 ? -2 : 0))
 [[ $status == 503 ]] || { echo 'the node does not respond' && exit 1; }
 
-count=$grace
+count=$first_grace
 [[ ! -s $file ]] || read -r count <"$file"
 ask "$loopback" "$port" /readyz 5
-[[ $status == 200 ]] || fail 'the node fails /readyz'
+if [[ $status != 200 ]]; then
+    ((count >= grace)) || { echo 'the node fails /readyz' && exit 1; }
+    fail 'the node fails /readyz'
+fi
 
-# The kubelet's variable has the address even if this pod cannot reach DNS.
-variable=${service//-/_}_SERVICE_HOST
-variable=${variable^^}
 for _ in {1..8}; do # the Service may choose this pod
-    ask "${!variable:-$service}" "$service_port" /readyz/publish 2
+    ask "$service" "$service_port" /readyz/publish 2
     case $status in
     200) leave 'another pod can' ;;
-    timeout) leave 'does not reach the ready pods' ;;
+    timeout)
+        ((silent < timeouts_max)) || break
+        leave 'does not reach the ready pods'
+        ;;
     503) ;;
-    *) pass "$grace" ;;
+    *) pass $((count < grace ? count : grace)) ;;
     esac
 done
 pass $((count < 0 ? count : 0))

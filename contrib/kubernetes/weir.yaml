@@ -118,6 +118,13 @@ spec:
                   scheme=$1 loopback=$2 port=$3 service=$4 service_port=$5
                   file=/dev/shm/weir-ready
                   grace=-12
+                  first_grace=-720
+                  timeouts=$file-timeouts timeouts_max=3
+                  silent=$((timeouts_max - 1))
+                  [[ ! -s $timeouts ]] || read -r silent <"$timeouts"
+                  variable=${service//-/_}_SERVICE_HOST
+                  variable=${variable^^}
+                  service=${!variable:-$service}
                   ask() {
                       local client=(bash -c 'IFS= read -rd "" text; exec 3<>"/dev/tcp/$0/$1" &&
                           printf %s "$text" >&3 && read -r text <&3 && echo "$text"' "$1" "$2")
@@ -146,22 +153,34 @@ spec:
                       ((count >= 0)) || pass $((count + 1))
                       fail "this node cannot publish, and $1"
                   }
-                  ask "$loopback" "$port" /readyz/publish 10
+                  try_service() {
+                      ((RANDOM % 12 == 0 || (silent > 0 && silent < timeouts_max))) || return 0
+                      local status
+                      ask "$service" "$service_port" /livez 2
+                      [[ $status == timeout ]] || silent=-1
+                      echo $((silent + 1)) >"$timeouts"
+                  }
+                  ask "$loopback" "$port" /readyz/publish 5
+                  [[ $status != 200 ]] || try_service
                   [[ $status != 200 ]] || pass $((${HOSTNAME##*-} == 0 ? -2 : 0))
                   [[ $status == 503 ]] || { echo 'the node does not respond' && exit 1; }
-                  count=$grace
+                  count=$first_grace
                   [[ ! -s $file ]] || read -r count <"$file"
                   ask "$loopback" "$port" /readyz 5
-                  [[ $status == 200 ]] || fail 'the node fails /readyz'
-                  variable=${service//-/_}_SERVICE_HOST
-                  variable=${variable^^}
+                  if [[ $status != 200 ]]; then
+                      ((count >= grace)) || { echo 'the node fails /readyz' && exit 1; }
+                      fail 'the node fails /readyz'
+                  fi
                   for _ in {1..8}; do # the Service may choose this pod
-                      ask "${!variable:-$service}" "$service_port" /readyz/publish 2
+                      ask "$service" "$service_port" /readyz/publish 2
                       case $status in
                       200) leave 'another pod can' ;;
-                      timeout) leave 'does not reach the ready pods' ;;
+                      timeout)
+                          ((silent < timeouts_max)) || break
+                          leave 'does not reach the ready pods'
+                          ;;
                       503) ;;
-                      *) pass "$grace" ;;
+                      *) pass $((count < grace ? count : grace)) ;;
                       esac
                   done
                   pass $((count < 0 ? count : 0))

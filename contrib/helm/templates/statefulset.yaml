@@ -71,7 +71,10 @@ spec:
           {{- end }}
           readinessProbe:
             periodSeconds: 5
-            {{- if eq (.Values.whenIsolated | default "serve") "serve" }}
+            {{- /* If the others are too few to publish, none is better. */}}
+            {{- $others := sub (int .Values.replicas) 1 }}
+            {{- if or (eq (.Values.whenIsolated | default "serve") "serve")
+              (and (gt $others 0) (lt $others (int .Values.copies))) }}
             timeoutSeconds: 5
             httpGet: {path: /readyz, {{ $probe }}}
             {{- else }}
