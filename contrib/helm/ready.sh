@@ -30,7 +30,7 @@ first_grace=-720
 # This file counts the Service's timeouts in a row while the pod could publish.
 # A node notices a cut before the count reaches this limit.
 timeouts=$file-timeouts timeouts_max=3
-silent=$((timeouts_max - 1))
+silent=0
 [[ ! -s $timeouts ]] || read -r silent <"$timeouts"
 
 # The kubelet's variable has the address even if this pod cannot reach DNS.
@@ -76,9 +76,11 @@ leave() {
     fail "this node cannot publish, and $1"
 }
 
-# About once a minute, and again at once after a timeout.
+# At first, about once a minute, and again at once after a timeout.
 try_service() {
-    ((RANDOM % 12 == 0 || (silent > 0 && silent < timeouts_max))) || return 0
+    [[ ! -s $timeouts ]] ||
+        ((RANDOM % 12 == 0 || (silent > 0 && silent < timeouts_max))) ||
+        return 0
     local status
     ask "$service" "$service_port" /livez 2
     [[ $status == timeout ]] || silent=-1

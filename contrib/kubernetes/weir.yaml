@@ -120,7 +120,7 @@ spec:
                   grace=-12
                   first_grace=-720
                   timeouts=$file-timeouts timeouts_max=3
-                  silent=$((timeouts_max - 1))
+                  silent=0
                   [[ ! -s $timeouts ]] || read -r silent <"$timeouts"
                   variable=${service//-/_}_SERVICE_HOST
                   variable=${variable^^}
@@ -154,7 +154,9 @@ spec:
                       fail "this node cannot publish, and $1"
                   }
                   try_service() {
-                      ((RANDOM % 12 == 0 || (silent > 0 && silent < timeouts_max))) || return 0
+                      [[ ! -s $timeouts ]] ||
+                          ((RANDOM % 12 == 0 || (silent > 0 && silent < timeouts_max))) ||
+                          return 0
                       local status
                       ask "$service" "$service_port" /livez 2
                       [[ $status == timeout ]] || silent=-1
