@@ -313,6 +313,16 @@ SHARD_CASE(a_node_that_was_frozen_gets_time_to_recover)
     tap_check(!w->shard->isolated);
 }
 
+SHARD_CASE(pauses_that_have_ended_move_nobody)
+{
+    metrics_set(&w->metrics, fit_peers, 2);
+    for (size_t i = 0; i < 10; i++) {
+        take_turn(w, 2500);
+        look(w, 5500);
+        tap_check(!w->shard->isolated);
+    }
+}
+
 SHARD_CASE(a_node_whose_turns_are_long_but_rare_is_not_isolated)
 {
     metrics_set(&w->metrics, fit_peers, 2);

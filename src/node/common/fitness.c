@@ -41,7 +41,10 @@ struct fitness fitness_of(struct metrics *const *sets,
     uint64_t setback_ms = METRICS_SUM(sets, count, setback_ms);
     uint64_t series_ms = METRICS_SUM(sets, count, setbacks_since_ms);
     uint64_t cut_off_ms = METRICS_SUM(sets, count, cut_off_since_ms);
-    bool set_back = setback_ms != 0 && now_ms < setback_ms + FITNESS_SETBACK_MS;
+    bool full = METRICS_SUM(sets, count, setback_fault) == FITNESS_DISK_FULL;
+    bool set_back =
+        setback_ms != 0 &&
+        now_ms < setback_ms + (full ? FITNESS_SETBACK_MS : FITNESS_TROUBLE_MS);
     bool cut_off = has_lasted(cut_off_ms, FITNESS_TROUBLE_MS, now_ms);
     struct fitness f = {.fault = cut_off ? FITNESS_LINKS : FITNESS_FIT};
 
