@@ -87,6 +87,9 @@ class Reader(threading.Thread):
             self.problems.append(repr(error)[:120])
 
 
+# Real users have machines of their own. Hundreds of threads in their handshakes
+# would take every core from the servers.
+os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
 http.client.HTTPResponse.begin = read_and_count
 readers = [Reader() for _ in range(COUNT)]
 for reader in readers:

@@ -24,7 +24,7 @@ ALERT_S = 120 + SETTLE_S
 DEAD = "WeirMemberDead"
 # The faults can also cause these alerts, depending on when Prometheus scrapes.
 POSSIBLE_ALERTS = {"WeirNotReady", "WeirCutOff", "WeirLinkMissing",
-                   "WeirTooFewCopies"}
+                   "WeirTooFewCopies", "WeirUnfit"}
 
 
 def run_scenario(site, application):
@@ -63,6 +63,7 @@ def run_scenario(site, application):
         users.await_served(f"the restart of {node.name}")
     for node in site.nodes:
         site.count_refusals(node)
+    site.proxy.say_changes()
     return users
 
 

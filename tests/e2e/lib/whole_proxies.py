@@ -52,12 +52,19 @@ class ProxyHost(Host):
         rule = f"to {self.host} ipproto tcp dport 443 unreachable".split()
         text = self.text if routes else replaced(self.text, *self.no_route)
         network.run("ip", "rule", "add", *rule)
+        self.say_changes()
         self.kill()
         self.spawn(self.program, *self.install(text))
         for name, path in (EVENTS, "/readyz"), (APP, "/event/stream.js"):
             tap.until_equal(lambda: self.status(name, path),
                             "200" if routes else "404", f"{name}'s status")
         network.run("ip", "rule", "del", *rule)
+
+    def say_changes(self):
+        """Prints the times when HAProxy gave a node up, with its reasons."""
+        for line in re.findall(r"Server weir/.* is DOWN.*? \d+ sessions active",
+                               self.errors.text if self.errors else ""):
+            tap.say(line)
 
     def status(self, name, path):
         self.check_alive()

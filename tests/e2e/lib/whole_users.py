@@ -196,11 +196,17 @@ class Users:
         self.await_ready([self.backend])
         self.start_readers(access)
         self.await_ready(self.programs["aws-amplify"])
+        self.start_python("the slow readers")  # after the others' busy start
         self.backend.process.stdin.write(b"start\n")
 
     def javascript(self, role):
         return Program(["node", "--no-warnings", E2E / "clients/whole_users.js",
                         role], self.environment)
+
+    def start_python(self, kind):
+        self.programs[kind] = [Program(
+            [sys.executable, "-B", E2E / "clients/whole_readers.py", kind,
+             str(KINDS[kind][1])], self.environment)]
 
     def start_readers(self, access):
         others = self.javascript("readers")
@@ -208,10 +214,7 @@ class Users:
             "weir.js", "the phone", "the SSE library", "the Yjs editor")}
         self.programs["aws-amplify"] = [
             self.javascript("tab") for _ in range(KINDS["aws-amplify"][1])]
-        for kind in "the Python client", "the slow readers":
-            self.programs[kind] = [Program(
-                [sys.executable, "-B", E2E / "clients/whole_readers.py", kind,
-                 str(KINDS[kind][1])], self.environment)]
+        self.start_python("the Python client")
         self.command = Program(
             [PROGRAM, "sub", "--raw", "--all", access.url, FEED],
             self.environment)
