@@ -1699,7 +1699,8 @@ components:
           description: Each has the columns of `weir status`, with `since_ms`
             for `for`, `lag_ms`, `behind_ms`, `behind_events` for `backlog`,
             and `clock_ms`, and also `inflight_bytes`. `unfit` is true if its
-            pings say that it is, or may soon be, and `disk_failed` if it has
+            pings say that it is, or may soon be, `disk_slow` if they name a slow
+            or hung disk as the cause, and `disk_failed` if it has
             exited because of its disk. `behind_basis` says what
             that node is taken to have. That is what it announces (`link`),
             what it had announced when its link closed (`last_link`), or all

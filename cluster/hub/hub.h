@@ -296,6 +296,7 @@ struct hub_link_stat {
     bool latest;      /* the member has PEER_FEATURE_LATEST */
     bool release;     /* it has PEER_FEATURE_RELEASE */
     bool unfit;       /* see link_peer_fitness() */
+    bool disk_slow;   /* its disk is the cause */
     uint64_t lag_ms;  /* the round trip of the last ping */
     size_t inflight_bytes;
     struct vector have; /* on the member's disk, as it said */
@@ -330,15 +331,22 @@ bool hub_clock_is_wrong(const struct hub *h);
 uint64_t hub_link_ends(const struct hub *h, enum link_end end);
 size_t hub_links_open_count(const struct hub *h);
 
-/* Let the next pings carry this node's `own` fitness. Returns how many peers
- * were heard after the monotonic time `since_ms`, and how many of those are
- * fit. */
+/* Let the next pings carry this node's fitness, and count the linked peers.
+ * Call it a few times a second. */
+struct hub_fitness {
+    enum peer_fitness own;
+    uint64_t silent_ms; /* a peer is heard if it sent something after this */
+    uint64_t lag_ms;    /* with `behind`, for replication_lags() */
+    bool behind;
+};
 struct hub_peers {
+    size_t linked;
+    size_t ahead; /* this node lags behind them */
     size_t heard;
-    size_t fit;
+    size_t fit; /* of those that are heard */
 };
 struct hub_peers hub_links_exchange_fitness(struct hub *h,
-                                            enum peer_fitness own,
-                                            uint64_t since_ms);
+                                            uint64_t now_ms,
+                                            struct hub_fitness f);
 
 #endif

@@ -33,6 +33,7 @@ static void split_urls(const char *urls, struct peer_hello *hello)
 /* Take it out of use; the world still has its socket. */
 static void end_link(struct hub *h, struct moment now, struct hub_link *l)
 {
+    const struct link_settings *settings = &h->options.settings.link;
     struct hub_event event = {.kind = HUB_STRANGER, .node = l->member};
 
     if (event.node == 0) {
@@ -50,6 +51,9 @@ static void end_link(struct hub *h, struct moment now, struct hub_link *l)
         event.kind = HUB_UNLINKED;
         if (link_peer_fitness(l->link) == PEER_DISK_FAILED) {
             (void)vector_set(&h->failed_runs, l->member, l->run);
+        }
+        if (link_delay_ms(l->link, now.mono_ms) > settings->ping_interval_ms) {
+            h->stall_until_ms = now.mono_ms + settings->silence_timeout_ms;
         }
         replication_close(h->replication, now.mono_ms, l->peer);
         l->peer = NULL;
@@ -425,6 +429,7 @@ void hub_link_stat(const struct hub *h,
         ret->latest = !l->drops_values;
         ret->release = l->release;
         ret->unfit = link_peer_fitness(l->link) != PEER_FIT;
+        ret->disk_slow = link_peer_fitness(l->link) == PEER_DISK_SLOW;
         ret->lag_ms = link_lag_ms(l->link);
         ret->inflight_bytes = link_inflight_bytes(l->link);
         vector_copy(&ret->have, replication_peer_have(l->peer));

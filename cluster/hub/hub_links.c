@@ -79,9 +79,23 @@ bool hub_links_with_unsuspected(const struct hub *h)
     return true;
 }
 
+/* A link that replaces a stalled one may stall again at the first large event,
+ * also in the direction of the peer. It is trusted only after a ping that
+ * follows those events has had time to be late. */
+static bool may_stall_again(const struct hub *h,
+                            const struct hub_link *l,
+                            uint64_t now_ms,
+                            uint64_t lag_ms)
+{
+    return l->opened_ms < h->stall_until_ms &&
+           now_ms < l->opened_ms +
+                        h->options.settings.link.ping_interval_ms * 3 / 2 +
+                        lag_ms;
+}
+
 struct hub_peers hub_links_exchange_fitness(struct hub *h,
-                                            enum peer_fitness own,
-                                            uint64_t since_ms)
+                                            uint64_t now_ms,
+                                            struct hub_fitness f)
 {
     struct hub_peers peers = {0};
 
@@ -90,9 +104,14 @@ struct hub_peers hub_links_exchange_fitness(struct hub *h,
         struct hub_link *l = list_entry(node, struct hub_link, node);
 
         if (l->peer != NULL) {
-            bool heard = link_answered_ms(l->link) > since_ms;
+            bool heard = link_heard_ms(l->link) > f.silent_ms;
 
-            link_set_fitness(l->link, own);
+            link_set_fitness(l->link, f.own);
+            peers.linked++;
+            peers.ahead +=
+                replication_lags(
+                    h->replication, l->peer, now_ms, f.lag_ms, f.behind) ||
+                (f.behind && may_stall_again(h, l, now_ms, f.lag_ms));
             peers.heard += heard;
             peers.fit += heard && link_peer_fitness(l->link) == PEER_FIT;
         }

@@ -168,11 +168,16 @@ static void on_pong(struct link *l,
 {
     uint64_t read = pong->nonce ^ BULK_MARK;
 
-    l->answered_ms = now.mono_ms;
     if (read > l->bulk_read && read <= l->bulk_marked) {
         l->bulk_read = read;
     }
+    if (pong->nonce < l->ping_count && l->unanswered_ms != 0) {
+        /* The next ping followed after one interval at most. */
+        l->unanswered_ms = smaller(
+            l->unanswered_ms + l->settings.ping_interval_ms, l->ping_sent_ms);
+    }
     if (l->ping_count != 0 && pong->nonce == l->ping_count) {
+        l->unanswered_ms = 0;
         l->lag_ms = now.mono_ms - l->ping_sent_ms;
         if (l->pong_count++ == 0 || l->lag_ms < l->distance_ms) {
             l->distance_ms = l->lag_ms;
@@ -439,6 +444,7 @@ void link_tick(struct link *l, struct moment now)
     if (link_send(l, &ping) == 0) {
         l->ping_count++;
         l->ping_sent_ms = now.mono_ms;
+        l->unanswered_ms = l->unanswered_ms ? l->unanswered_ms : now.mono_ms;
     }
     l->ping_due_ms = now.mono_ms + l->settings.ping_interval_ms;
 }
@@ -454,9 +460,14 @@ uint32_t link_peer_fitness(const struct link *l)
     return l->peer_fitness;
 }
 
-uint64_t link_answered_ms(const struct link *l)
+uint64_t link_heard_ms(const struct link *l)
 {
-    return larger(l->answered_ms, l->begun_ms);
+    return l->heard_ms;
+}
+
+uint64_t link_delay_ms(const struct link *l, uint64_t now_ms)
+{
+    return l->unanswered_ms != 0 ? now_ms - l->unanswered_ms : 0;
 }
 
 bool link_is_open(const struct link *l)

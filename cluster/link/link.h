@@ -146,9 +146,11 @@ void link_tick(struct link *l, struct moment now);
 void link_set_fitness(struct link *l, enum peer_fitness fitness);
 uint32_t link_peer_fitness(const struct link *l); /* enum peer_fitness */
 
-/* When the peer last responded to a ping, which proves both directions, in
- * mono_ms. Before that, when the link began. */
-uint64_t link_answered_ms(const struct link *l);
+/* When the peer's last chunk arrived, in mono_ms. */
+uint64_t link_heard_ms(const struct link *l);
+
+/* How long the oldest ping without a response has waited; 0: none waits. */
+uint64_t link_delay_ms(const struct link *l, uint64_t now_ms);
 
 /* Whether HELLO of the peer is here, which proves that it has the secret. */
 bool link_is_open(const struct link *l);

@@ -63,7 +63,8 @@ struct replication_peer *replication_open(struct replication *r,
     peer->link = link;
     peer->node = hello->node;
     peer->have = hello->have;
-    peer->had = hello->have;
+    peer->had = peer->awaited = hello->have;
+    peer->awaited_ms = now_ms;
     peer->told = *told;
     peer->blanks = (hello->features & PEER_FEATURE_BLANKS) != 0;
     peer->ends = (hello->features & PEER_FEATURE_ENDS) != 0;
@@ -410,11 +411,33 @@ bool replication_caught_up(const struct replication *r)
 {
     list_each(node, &r->peers)
     {
-        if (!replication_caught_up_with(r, replication_peer_of(node))) {
+        if (!replication_covers(r, &replication_peer_of(node)->had)) {
             return false;
         }
     }
     return !r->stale.active;
+}
+
+/* One vector is awaited at a time, so the lag is known only within bounds. It
+ * is at least the age of that vector, and at most the age of the one before.
+ * A delayed link also delays the peer's HAVE, so its delay counts as lag, and
+ * what it has announced is then not taken as current. */
+bool replication_lags(const struct replication *r,
+                      struct replication_peer *peer,
+                      uint64_t now_ms,
+                      uint64_t lag_ms,
+                      bool presumed)
+{
+    bool delayed = link_delay_ms(peer->link, now_ms) >= lag_ms;
+
+    vector_limit(&peer->awaited, &peer->have); /* it may have withdrawn some */
+    if (!delayed && replication_covers(r, &peer->awaited)) {
+        peer->level_ms = peer->awaited_ms;
+        peer->awaited_ms = now_ms;
+        vector_copy(&peer->awaited, &peer->have);
+    }
+    return delayed ||
+           now_ms >= (presumed ? peer->level_ms : peer->awaited_ms) + lag_ms;
 }
 
 /* It has events of ours that we lack: we were set back to an older log. During

@@ -165,7 +165,7 @@ static bool is_behind(const struct replication *r)
 
         if (r->now_ms >= peer->stale.stale_until_ms &&
             vector_covers(&peer->have, &forgotten) &&
-            !replication_caught_up_with(r, peer)) {
+            !replication_covers(r, &peer->had)) {
             return true;
         }
     }

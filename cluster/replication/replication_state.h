@@ -131,8 +131,11 @@ struct replication_peer {
     struct list entry;
     struct link *link;
     uint64_t node;
-    struct vector have;      /* on its disk */
-    struct vector had;       /* when its link opened */
+    struct vector have;    /* on its disk */
+    struct vector had;     /* when its link opened */
+    struct vector awaited; /* at `awaited_ms`; see replication_lags() */
+    uint64_t awaited_ms;
+    uint64_t level_ms;       /* we have all that it had then; 0: not yet */
     struct vector told;      /* what we announced to it */
     struct vector told_safe; /* and to be safe */
     struct vector unproven;  /* our hidden events that it was ahead of then */
@@ -252,12 +255,12 @@ static inline bool replication_takes_partition(const struct replication *r,
             o->wants_partition(o->context, origin));
 }
 
-/* Whether we have all that we want of what the peer had at first. */
-static inline bool replication_caught_up_with(
-    const struct replication *r, const struct replication_peer *peer)
+/* Whether we have all that we want of `had`, which a peer had. */
+static inline bool replication_covers(const struct replication *r,
+                                      const struct vector *had)
 {
-    for (size_t i = 0; i < peer->had.count; i++) {
-        const struct vector_entry *e = &peer->had.entries[i];
+    for (size_t i = 0; i < had->count; i++) {
+        const struct vector_entry *e = &had->entries[i];
 
         if (e->sequence > vector_get(&r->have, e->origin) &&
             (!event_is_engine(e->sequence) ||

@@ -23,6 +23,17 @@ groups:
             The node is down, is catching up, or fails its readiness check.
             Request /readyz or read the node's log for the reason.
 
+      - alert: WeirUnfit
+        expr: weir_unfit == 1
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} cannot show new events ({{ $labels.cause }})
+          description: >-
+            The node fails /readyz/publish. If the cause is "behind", check its
+            network and its CPU. Run weir status --check for details.
+
       # A peer must confirm it, or the last running node would be blamed.
       - alert: WeirCutOff
         expr: >-

@@ -207,6 +207,7 @@ enum peer_fitness {
     PEER_FIT = 0,
     PEER_UNFIT = 1,       /* it cannot show new events, or soon may not */
     PEER_DISK_FAILED = 2, /* it exits now, because its log has failed */
+    PEER_DISK_SLOW = 3,   /* as PEER_UNFIT, and its disk is slow or hung */
 };
 
 /* What is wrong with the peer. Unknown numbers count as the first. */

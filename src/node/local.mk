@@ -346,6 +346,8 @@ libnode_a_SOURCES = \
 	%D%/monitor/health/health.h \
 	%D%/monitor/health/health_list.c \
 	%D%/monitor/health/health_list.h \
+	%D%/monitor/health/readiness.c \
+	%D%/monitor/health/readiness.h \
 	%D%/monitor/health/stats.c \
 	%D%/monitor/health/stats.h \
 	%D%/monitor/inspect/channel_list.c \

@@ -264,31 +264,54 @@ TAP_CASE(a_hung_disk_ends_only_the_requests_that_it_can_hold)
     tap_check(!survey_stays(true));
 }
 
-static void take_turn(struct shard_world *w, uint64_t ms)
+/* The node is one of three, and two copies are needed. */
+static void fall_behind(struct shard_world *w, uint64_t fit_peers)
 {
-    metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);
-    look(w, ms);
-    fitness_end_turn(&w->metrics, w->now.mono_ms);
+    metrics_set(&w->metrics, copies_needed, 2);
+    metrics_set(&w->metrics, copies_in_reach, 3);
+    metrics_set(&w->metrics, fit_peers, fit_peers);
+    metrics_set(&w->metrics, behind_since_ms, w->now.mono_ms);
 }
 
-SHARD_CASE(a_disk_that_stays_slow_isolates_a_node_once)
+SHARD_CASE(a_node_that_stays_behind_is_isolated_until_it_has_caught_up)
 {
-    metrics_set(&w->metrics, fit_peers, 2);
-    for (size_t i = 0; i < 20; i++) {
-        take_turn(w, 3000);
-        tap_equal(w->shard->isolated, i >= 4);
-    }
-    look(w, FITNESS_SETBACK_MS);
+    fall_behind(w, 2);
+    tap_check(shard_fitness(w->shard).doubtful);
+    look(w, FITNESS_WARNING_MS + DRAIN_GRACE_MS - DRAIN_LOOK_MS);
+    tap_check(!w->shard->isolated);
+    look(w, DRAIN_LOOK_MS);
+    tap_check(w->shard->isolated);
+    metrics_set(&w->metrics, fit_peers, 0);
+    look(w, 60000);
+    tap_check(w->shard->isolated);
+    metrics_set(&w->metrics, behind_since_ms, 0);
+    look(w, DRAIN_LOOK_MS);
     tap_check(!w->shard->isolated);
 }
 
-SHARD_CASE(an_isolation_outlasts_the_turn_that_caused_it)
+SHARD_CASE(nodes_that_lag_together_stay_fit)
 {
-    metrics_set(&w->metrics, fit_peers, 2);
-    take_turn(w, 2 * FITNESS_SETBACK_MS);
-    look(w, 1000);
-    tap_check(w->shard->isolated);
-    take_turn(w, 2 * FITNESS_SETBACK_MS);
+    fall_behind(w, 0);
+    look(w, 60000);
+    tap_equal(shard_fitness(w->shard).fault, FITNESS_FIT);
+    tap_check(!w->shard->isolated);
+}
+
+SHARD_CASE(a_node_whose_copy_the_others_wait_for_keeps_its_clients)
+{
+    fall_behind(w, 1);
+    metrics_set(&w->metrics, copies_in_reach, 2);
+    look(w, 60000);
+    tap_equal(shard_fitness(w->shard).fault, FITNESS_BEHIND);
+    tap_check(!w->shard->isolated);
+}
+
+SHARD_CASE(a_lag_is_blamed_on_the_disk_only_if_its_writes_are_slow)
+{
+    fall_behind(w, 2);
+    look(w, FITNESS_WARNING_MS);
+    tap_check(!shard_fitness(w->shard).disk);
+    metrics_set(&w->metrics, disk_slow, 1);
     tap_equal(shard_fitness(w->shard).fault, FITNESS_DISK_SLOW);
 }
 
@@ -298,7 +321,7 @@ SHARD_CASE(peers_are_warned_before_a_node_is_unfit)
 
     metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);
     tap_check(!shard_fitness(w->shard).doubtful);
-    look(w, FITNESS_SLOW_MS);
+    look(w, FITNESS_TROUBLE_MS - FITNESS_WARNING_MS);
     f = shard_fitness(w->shard);
     tap_check(f.doubtful && f.fault == FITNESS_FIT);
 }
@@ -313,23 +336,15 @@ SHARD_CASE(a_node_that_was_frozen_gets_time_to_recover)
     tap_check(!w->shard->isolated);
 }
 
-SHARD_CASE(pauses_that_have_ended_move_nobody)
+SHARD_CASE(pauses_that_end_within_the_grace_move_nobody)
 {
     metrics_set(&w->metrics, fit_peers, 2);
     for (size_t i = 0; i < 10; i++) {
-        take_turn(w, 2500);
-        look(w, 5500);
-        tap_check(!w->shard->isolated);
-    }
-}
-
-SHARD_CASE(a_node_whose_turns_are_long_but_rare_is_not_isolated)
-{
-    metrics_set(&w->metrics, fit_peers, 2);
-    for (size_t i = 0; i < 10; i++) {
-        take_turn(w, 2 * FITNESS_TROUBLE_MS);
-        tap_check(!w->shard->isolated);
-        look(w, FITNESS_SETBACK_MS);
+        metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);
+        look(w, 2 * FITNESS_TROUBLE_MS);
+        metrics_set(&w->metrics, log_since_ms, 0);
+        look(w, DRAIN_LOOK_MS);
+        tap_equal(shard_fitness(w->shard).fault, FITNESS_FIT);
         tap_check(!w->shard->isolated);
     }
 }

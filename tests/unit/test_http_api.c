@@ -83,16 +83,26 @@ SHARD_CASE(publishers_are_sent_elsewhere_after_a_long_wait_for_the_disk)
     answered(w, GET("/readyz/publish"), 200, "");
 }
 
+SHARD_CASE(a_node_that_is_behind_fails_both_checks_only_beside_a_fit_peer)
+{
+    metrics_set(&w->metrics, behind_since_ms, w->now.mono_ms);
+    w->now.mono_ms += FITNESS_WARNING_MS;
+    answered(w, GET("/readyz/publish"), 200, "");
+    metrics_set(&w->metrics, fit_peers, 1);
+    answered(w, GET("/readyz/publish"), 503, "");
+    answered(w, GET("/readyz"), 503, "");
+}
+
 /* A node that gets no publishes could not find out that it has room again. */
 SHARD_CASE(a_full_disk_fails_the_check_only_while_writes_keep_failing)
 {
-    w->now.mono_ms += FITNESS_SETBACK_MS;
+    w->now.mono_ms += FITNESS_FULL_MS;
     fitness_note_failure(&w->metrics, w->now.mono_ms);
     w->now.mono_ms += FITNESS_TROUBLE_MS;
     answered(w, GET("/readyz/publish"), 200, "");
     fitness_note_failure(&w->metrics, w->now.mono_ms);
     answered(w, GET("/readyz/publish"), 503, "");
-    w->now.mono_ms += FITNESS_SETBACK_MS;
+    w->now.mono_ms += FITNESS_FULL_MS;
     answered(w, GET("/readyz/publish"), 200, "");
     fitness_note_failure(&w->metrics, w->now.mono_ms);
     answered(w, GET("/readyz/publish"), 200, "");

@@ -706,6 +706,31 @@ TAP_CASE(a_peers_clock_is_told_by_its_hello_and_by_its_answers)
     world_done(&w);
 }
 
+TAP_CASE(the_delay_is_the_wait_of_the_oldest_ping_without_a_response)
+{
+    uint64_t interval_ms;
+    struct world w;
+
+    world_init(&w);
+    run(&w, PIECE_WHOLE);
+    link_tick(w.a.link, w.now);
+    run(&w, PIECE_WHOLE);
+    interval_ms = link_deadline_ms(w.a.link) - w.now.mono_ms;
+    w.now.mono_ms += interval_ms;
+    tap_equal(link_delay_ms(w.a.link, w.now.mono_ms), 0);
+    link_tick(w.a.link, w.now);
+    (void)move(&w, &w.a, &w.b, PIECE_WHOLE);
+    w.now.mono_ms += interval_ms;
+    link_tick(w.a.link, w.now);
+    w.now.mono_ms += 7;
+    tap_equal(link_delay_ms(w.a.link, w.now.mono_ms), interval_ms + 7);
+    (void)move(&w, &w.b, &w.a, PIECE_WHOLE);
+    tap_equal(link_delay_ms(w.a.link, w.now.mono_ms), 7);
+    run(&w, PIECE_WHOLE);
+    tap_equal(link_delay_ms(w.a.link, w.now.mono_ms), 0);
+    world_done(&w);
+}
+
 TAP_CASE(a_silent_peer_is_dead)
 {
     struct world w;

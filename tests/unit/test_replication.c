@@ -425,6 +425,53 @@ TAP_CASE(a_node_has_caught_up_when_it_has_what_its_peers_had)
     end(&w);
 }
 
+#define LAG_MS 3000
+
+/* Lets time pass, with as many looks as a node takes. Returns the last one. */
+static bool lags_after(struct world *w, uint64_t ms, bool presumed)
+{
+    struct node *n = &w->nodes[1];
+    bool lags = false;
+
+    for (uint64_t end_ms = w->now_ms + ms; w->now_ms < end_ms;) {
+        pass(w, 250);
+        lags = replication_lags(
+            n->replication, n->cables[0].peer, w->now_ms, LAG_MS, presumed);
+    }
+    return lags;
+}
+
+TAP_CASE(a_node_lags_only_while_a_peer_holds_what_it_lacks)
+{
+    struct world w;
+
+    begin(&w, 2);
+    publish(&w, 0, 10);
+    join(&w, 0, 1);
+    tap_check(!lags_after(&w, 10 * LAG_MS, true));
+    w.nodes[1].refused = origin_of(0);
+    publish(&w, 0, 20);
+    tap_check(!lags_after(&w, LAG_MS, false));
+    tap_check(lags_after(&w, 250, false));
+    w.nodes[1].refused = 0;
+    tap_check(!lags_after(&w, 2 * REPLICATION_RETRY_MS + 500, true));
+    end(&w);
+}
+
+TAP_CASE(a_new_link_does_not_end_a_lag)
+{
+    struct world w;
+
+    begin(&w, 2);
+    w.now_ms += LAG_MS;
+    w.nodes[1].refused = origin_of(0);
+    publish(&w, 0, 10);
+    join(&w, 0, 1);
+    tap_check(lags_after(&w, 250, true));
+    tap_check(!lags_after(&w, 250, false));
+    end(&w);
+}
+
 /* As when another was asked before, and went on for a while. */
 TAP_CASE(what_comes_twice_does_not_hold_up_what_follows)
 {

@@ -69,12 +69,28 @@ static void expect(const char *members, const char *wanted)
     "'sinks':[{'name':'s','state':'" state "','lag_ms':" #ms \
     ",'parked':" #parked "}]"
 
-TAP_CASE(an_unfit_member_that_does_not_respond_has_a_slow_disk)
+TAP_CASE(a_late_report_is_blamed_on_the_disk_only_if_the_pings_say_so)
 {
     expect(SILENT("alive','unfit':true,'address':'",
                   PEER("b", "open", 0),
                   "timeout"),
+           "unhealthy node_unresponsive");
+    expect(SILENT("alive','unfit':true,'disk_slow':true,'address':'",
+                  PEER("b", "open", 0),
+                  "timeout"),
            "unhealthy disk_slow");
+}
+
+TAP_CASE(a_node_that_fails_a_probe_has_one_error)
+{
+#define PROBES(all, publish) \
+    "'readiness':'" all "','publish_readiness':'" publish "'"
+    expect(ONE(PROBES("ok", "ok")), "healthy");
+    expect(ONE(PROBES("behind", "behind")), "unhealthy not_ready");
+    expect(ONE(PROBES("ok", "disk")), "unhealthy not_ready");
+    expect(ONE(PROBES("ok", "copies")), "unhealthy too_few_copies");
+    expect(ONE(PROBES("disk", "disk") ",'disk_stalled':true"),
+           "unhealthy disk_stalled");
 }
 
 TAP_CASE(the_failed_disk_of_a_dead_member_is_named_too)

@@ -94,7 +94,20 @@ static bool is_enough(const struct cluster_loop *c, uint64_t nodes)
            2 * nodes > membership_size(hub_membership(c->inlet.hub));
 }
 
-/* A link can be silent for a while before it closes. That time counts too. */
+static enum peer_fitness fitness_to_tell(const struct cluster_options *o,
+                                         struct fitness own)
+{
+    if (o->log_inbox->failed) {
+        return PEER_DISK_FAILED;
+    }
+    if (own.fault == FITNESS_DISK_STALLED || own.fault == FITNESS_DISK_SLOW) {
+        return PEER_DISK_SLOW;
+    }
+    return own.doubtful ? PEER_UNFIT : PEER_FIT;
+}
+
+/* Notes what fitness.h needs to know of the peers. A link can be silent for a
+ * while before it closes. That time counts too. */
 static void watch_peers(struct cluster_loop *c)
 {
     const struct cluster_options *o = &c->options;
@@ -102,20 +115,37 @@ static void watch_peers(struct cluster_loop *c)
     uint64_t silent_ms = now_ms - smaller(now_ms, FITNESS_TROUBLE_MS);
     struct fitness own =
         fitness_of(o->all_metrics, o->all_metrics_count, now_ms);
-    enum peer_fitness told = own.doubtful ? PEER_UNFIT : PEER_FIT;
+    bool behind = o->metrics->behind_since_ms != 0;
     struct hub_peers peers = hub_links_exchange_fitness(
         c->inlet.hub,
-        o->log_inbox->failed ? PEER_DISK_FAILED : told,
-        silent_ms);
+        now_ms,
+        (struct hub_fitness){.own = fitness_to_tell(o, own),
+                             .silent_ms = silent_ms,
+                             .lag_ms =
+                                 behind ? FITNESS_LEVEL_MS : FITNESS_LAG_MS,
+                             .behind = behind});
+    uint64_t cut_off_ms = o->metrics->cut_off_since_ms;
+    bool cut_off;
 
-    metrics_set(o->metrics, fit_peers, peers.fit);
     if (is_enough(c, o->metrics->copies_in_reach)) {
-        metrics_set(o->metrics,
-                    cut_off_since_ms,
-                    is_enough(c, 1 + peers.heard) ? 0 : silent_ms);
-    } else if (o->metrics->cut_off_since_ms == 0) {
-        metrics_set(o->metrics, cut_off_since_ms, now_ms);
+        cut_off_ms = is_enough(c, 1 + peers.heard) ? 0 : silent_ms;
+    } else if (cut_off_ms == 0) {
+        cut_off_ms = now_ms;
     }
+    /* A node stays behind from the loss of its links until it has caught up. */
+    cut_off = cut_off_ms != 0 && (behind || cut_off_ms <= silent_ms);
+    if (!cut_off && 2 * peers.ahead <= peers.linked) {
+        metrics_set(o->metrics, behind_since_ms, 0);
+    } else if (!behind) {
+        metrics_set(o->metrics, behind_since_ms, cut_off ? silent_ms : now_ms);
+    }
+    metrics_set(o->metrics, fit_peers, peers.fit);
+    /* Losing the links to fit peers does not make an unfit node fit. */
+    metrics_set(o->metrics,
+                cut_off_since_ms,
+                cut_off_ms != 0 && behind
+                    ? smaller(cut_off_ms, o->metrics->behind_since_ms)
+                    : cut_off_ms);
 }
 
 /* What others may ask. */

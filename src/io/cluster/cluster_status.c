@@ -104,6 +104,7 @@ static void write_json(struct buffer *out, const struct line *l)
                       l->link.lag_ms,
                       l->link.inflight_bytes);
         json_edit_flag(out, "unfit", l->link.unfit);
+        json_edit_flag(out, "disk_slow", l->link.disk_slow);
         json_edit_flag(out, "disk_failed", l->link.disk_failed);
     }
     if (l->basis != CLUSTER_BASIS_NONE) {

@@ -8,7 +8,6 @@
 #include "src/io/log/peer_batch.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
-#include "src/node/common/fitness.h"
 #include "src/node/config/rollout.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/index_usage.h"
@@ -305,9 +304,8 @@ void log_turn_begin(struct log_thread *t)
 }
 
 /* A slow write of events raises the score, and a fast one lowers it, so a
- * single pause of the process or the disk is not reported. This only warns. The
- * setbacks of fitness.h, which move clients, are longer and outlast fast
- * writes. */
+ * single pause of the process or the disk is not reported. The score moves no
+ * client: it is the evidence for naming the disk when the node is behind. */
 static void time_write(struct log_thread *t, uint64_t began_ms, bool wrote)
 {
     uint64_t now_ms = clock_now().mono_ms;
@@ -561,5 +559,5 @@ void log_turn_run(struct log_thread *t)
         retire(t);
     }
     scrub(t, t->appends);
-    fitness_end_turn(t->options.metrics, clock_now().mono_ms);
+    metrics_set(t->options.metrics, log_since_ms, 0);
 }

@@ -190,9 +190,9 @@
     X(CLUSTER_UNFIT,                                                           \
       WARN,                                                                    \
       "cluster.unfit",                                                         \
-      "This node cannot show new events, because of its links, its disk or "   \
-      "its clock. It is isolated, and sends its clients away. Run weir "       \
-      "status.")                                                               \
+      "This node cannot show new events, because it is behind its peers, or "  \
+      "because of its links, its disk or its clock. It is isolated, and "      \
+      "sends its clients away. Run weir status.")                              \
     X(CLUSTER_UNLINKED,                                                        \
       INFO,                                                                    \
       "cluster.unlinked",                                                      \

@@ -13,67 +13,10 @@
 #include "src/node/config/namespace_metrics.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/monitor/health/backend_report.h"
+#include "src/node/monitor/health/readiness.h"
 #include "src/node/sink/sink_status.h"
 
 #include <stddef.h>
-
-/* Why clients, or publishers, are better sent elsewhere; status NULL: they may
- * come. */
-struct fault {
-    const char *status;
-    const char *message;
-};
-
-static struct fault find_fault(const struct client *client, bool publishes)
-{
-    const struct shard_options *o = &client->shard->options;
-    struct metrics *const *all = o->all_metrics;
-    size_t count = o->all_metrics_count;
-    enum shard_readiness readiness = o->cluster.readiness(o->cluster.context);
-    struct fitness f = shard_fitness(client->shard);
-
-    if (readiness == SHARD_INCOMPATIBLE) {
-        return (struct fault){"version",
-                              "This node cannot link with its peers, which run "
-                              "an incompatible release: upgrade all nodes"};
-    }
-    if (readiness == SHARD_ALONE) {
-        return (struct fault){"alone",
-                              "This node is configured to join a cluster but "
-                              "has not reached any member yet"};
-    }
-    if (readiness == SHARD_STALE) {
-        return (struct fault){"stale",
-                              "This node may have values that the cluster has "
-                              "removed, and is comparing them with its peers"};
-    }
-    if (METRICS_SUM(all, count, javascript_missing) > 0) {
-        return (struct fault){"javascript",
-                              "A namespace has JavaScript handlers, which this "
-                              "node cannot run: install weir-js"};
-    }
-    if (f.disk && (publishes || f.gives_way)) {
-        return (struct fault){
-            "disk",
-            f.fault == FITNESS_DISK_FULL
-                ? "This node cannot store publishes: its disk is full"
-                : "This node cannot store publishes: its disk has stopped "
-                  "responding, or is too slow"};
-    }
-    if (publishes && f.fault == FITNESS_CLOCK) {
-        return (struct fault){"clock",
-                              "This node refuses publishes: its clock differs "
-                              "from the other nodes"};
-    }
-    if (publishes && (f.fault == FITNESS_LINKS ||
-                      METRICS_SUM(all, count, copies_in_reach) <
-                          METRICS_SUM(all, count, copies_needed))) {
-        return (struct fault){"copies",
-                              "This node refuses publishes: too few nodes are "
-                              "reachable to store the required copies"};
-    }
-    return (struct fault){NULL, NULL};
-}
 
 static void tell(struct buffer *out, enum metrics_told metric, uint64_t value)
 {
@@ -114,9 +57,13 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
     metrics_family(text, METRICS_TOLD_build_info);
     metrics_sample(
         text, METRICS_TOLD_build_info, "version", PACKAGE_VERSION, 1);
-    tell(text, METRICS_TOLD_ready, find_fault(client, false).status == NULL);
+    tell(text,
+         METRICS_TOLD_ready,
+         readiness_of(client->shard, false).message == NULL);
     tell(text, METRICS_TOLD_disk_stalled, f.stalled);
     metrics_family(text, METRICS_TOLD_unfit);
+    metrics_sample(
+        text, METRICS_TOLD_unfit, "cause", "behind", f.fault == FITNESS_BEHIND);
     metrics_sample(
         text, METRICS_TOLD_unfit, "cause", "clock", f.fault == FITNESS_CLOCK);
     metrics_sample(text, METRICS_TOLD_unfit, "cause", "disk", f.disk);
@@ -156,28 +103,27 @@ enum problem http_admin_live(struct client *client, struct moment now)
 
 static enum problem answer(struct client *client,
                            struct moment now,
-                           struct fault fault)
+                           bool publishes)
 {
+    struct readiness r = readiness_of(client->shard, publishes);
     struct buffer *text = &client->shard->text;
 
-    if (fault.status == NULL) {
+    if (r.message == NULL) {
         return http_admin_live(client, now);
     }
     buffer_clear(text);
-    buffer_printf(text,
-                  "{\"status\":\"%s\",\"message\":\"%s\"}\n",
-                  fault.status,
-                  fault.message);
+    buffer_printf(
+        text, "{\"status\":\"%s\",\"message\":\"%s\"}\n", r.status, r.message);
     http_answer(client, now, 503, "application/json", buffer_view(text));
     return PROBLEM_NONE;
 }
 
 enum problem http_admin_ready(struct client *client, struct moment now)
 {
-    return answer(client, now, find_fault(client, false));
+    return answer(client, now, false);
 }
 
 enum problem http_admin_publishes(struct client *client, struct moment now)
 {
-    return answer(client, now, find_fault(client, true));
+    return answer(client, now, true);
 }

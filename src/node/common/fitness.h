@@ -1,20 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The one test of whether a node is fit: can it show new events? It cannot
- * while its disk does not take them, or while it hears too few peers. With a
- * wrong clock it refuses those of its own clients, which counts too.
+/* The one test of whether a node is fit: can it show new events?
+ *
+ * The test measures the result. A node is *behind* while most of its linked
+ * peers have each held an event for FITNESS_LAG_MS that it lacks, whatever the
+ * cause. One peer is not enough, because that peer may be the one that cannot
+ * send. The node has caught up when it needs less than FITNESS_LEVEL_MS for
+ * what they have. A node that was cut off counts as behind until then, and a
+ * new link proves nothing. Being behind is a fault only if a peer is fit, so a
+ * burst that all nodes lag behind leaves them fit.
+ *
+ * Other tests cover what that measure cannot see:
+ * - A node that hears too few peers does not know what they have.
+ * - A disk that is hung or full refuses the node's own publishes, which no peer
+ *   then has. So does a wrong clock.
  *
  * Each thread notes in its metrics since when it has had such trouble, and the
- * reader judges the age, because the thread itself may be blocked. A node that
- * is only busy stays fit, as each of its turns ends and its peers are heard.
+ * reader judges the age, because the thread itself may be blocked.
  *
  * What follows from the result:
- * - /readyz/publish fails at once, so that proxies stop choosing the node.
+ * - The probes, the status and the metrics report it (readiness.h), so proxies
+ *   stop choosing the node.
  * - Pings tell the peers, which then take over the partitions of its sources
  *   (source_rank.h) and do not count on it as a better place for their clients.
  * - If the node should leave, it becomes *isolated* a little later, and sends
- *   its clients away (drain.h).
- * - If a peer is fit, an isolated node hands over its sinks, and a node whose
- *   disk is at fault fails /readyz.
+ *   its clients away (drain.h). If a peer is fit, it also hands over its sinks.
  *
  * All nodes have the same log, so their disks tend to fill or hang together.
  * Then no peer is fit, and clients and sinks stay where they are. */
@@ -23,28 +32,32 @@
 
 #include "src/node/common/metrics.h"
 
-/* Trouble makes a node unfit after this time. It spans two pings of a link. */
+#define FITNESS_LAG_MS 3000
+#define FITNESS_LEVEL_MS 2000
+
+/* Other trouble makes a node unfit after this time. It spans two pings of a
+ * link. */
 #define FITNESS_TROUBLE_MS 4000
+
+/* A node tells its peers this long before it is unfit. */
+#define FITNESS_WARNING_MS 2000
 
 /* A thread that has waited this long for the disk is reported as stalled. */
 #define FITNESS_STALL_MS 10000
 
-/* A turn of the log that takes this long is a *setback*, as is a failed write.
- */
-#define FITNESS_SLOW_MS 2000
-
-/* Setbacks that are less than this apart are one trouble, even if writes
+/* Failed writes that are less than this apart are one trouble, even if writes
  * succeed between them, as they do while a full log deletes its oldest events.
  */
-#define FITNESS_SETBACK_MS 15000
+#define FITNESS_FULL_MS 15000
 
 enum fitness_fault {
     FITNESS_FIT,
     FITNESS_DISK_STALLED,
-    FITNESS_DISK_SLOW,
+    FITNESS_DISK_SLOW, /* it is behind, and its writes are slow */
     FITNESS_DISK_FULL,
     FITNESS_LINKS,
     FITNESS_CLOCK,
+    FITNESS_BEHIND,
 };
 
 struct fitness {
@@ -55,18 +68,17 @@ struct fitness {
     bool gives_way; /* it is unfit, and hears a peer that is fit */
 
     /* Clients may find a better node: it gives way, or is cut off and cannot
-     * know. */
+     * know. A node that is only behind keeps them if the others need its copy
+     * of each event, because clients would wait just as long there. */
     bool leaves;
 
-    /* What the peers are told: it is unfit, or its disk shows the first signs.
-     * If all disks fail together, each node thus knows before it is unfit. */
+    /* What the peers are told: it is unfit, or soon may be. If all nodes have
+     * the same trouble, each thus knows that before it is unfit. */
     bool doubtful;
 };
 
-/* For the log thread, with its own metrics: a write has found no room, and the
- * turn that began at `log_since_ms` has ended. */
+/* For the log thread, with its own metrics: a write has found no room. */
 void fitness_note_failure(struct metrics *metrics, uint64_t now_ms);
-void fitness_end_turn(struct metrics *metrics, uint64_t now_ms);
 
 /* `sets` are the metrics of all threads, and `now_ms` is monotonic. */
 struct fitness fitness_of(struct metrics *const *sets,

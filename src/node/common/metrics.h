@@ -463,9 +463,9 @@ struct metrics {
     atomic_uint_least64_t file_since_ms; /* and any other */
 
     /* For fitness.h. */
-    atomic_uint_least64_t setbacks_since_ms;
-    atomic_uint_least64_t setback_ms;       /* the last one; 0: none yet */
-    atomic_uint_least64_t setback_fault;    /* its enum fitness_fault */
+    atomic_uint_least64_t full_since_ms;    /* the first of the failed writes */
+    atomic_uint_least64_t full_ms;          /* the last one; 0: none yet */
+    atomic_uint_least64_t behind_since_ms;  /* 0: it is not */
     atomic_uint_least64_t cut_off_since_ms; /* 0: it is not */
     atomic_uint_least64_t fit_peers;
 

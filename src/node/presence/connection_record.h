@@ -52,6 +52,7 @@ struct subscription;
     X(STREAM, "stream_ended", "the stream has finished or was abandoned")  \
     X(SHUTDOWN, "shutdown", "the node is shutting down")                   \
     X(ISOLATED, "isolated", "the node reaches too few of its peers")       \
+    X(BEHIND, "isolated", "the node is behind its peers")                  \
     X(UNFIT, "isolated", "the node cannot store events")                   \
     X(OPERATOR, "operator", "an operator closed the connection")           \
     X(UNKNOWN, "unknown", "the connection has ended")

@@ -109,11 +109,13 @@ static void plan_notices(struct shard *shard,
                          struct moment now,
                          bool disconnects)
 {
+    enum fitness_fault fault = shard_fitness(shard).fault;
+
     plan(shard, now, ISOLATION_OVER_MS);
     shard->drain->disconnects = disconnects;
-    shard->drain->end = shard_fitness(shard).fault == FITNESS_LINKS
-                            ? CONNECTION_END_ISOLATED
-                            : CONNECTION_END_UNFIT;
+    shard->drain->end = fault == FITNESS_LINKS    ? CONNECTION_END_ISOLATED
+                        : fault == FITNESS_BEHIND ? CONNECTION_END_BEHIND
+                                                  : CONNECTION_END_UNFIT;
 }
 
 /* The isolation lasts until the node is fit beyond doubt, whatever becomes of

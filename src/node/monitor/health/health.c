@@ -36,9 +36,10 @@ enum field {
     HOST,
     VERSION,
     READINESS,
+    PUBLISH_READINESS,
     DISK_STALLED,
     DISK_FAILED,
-    UNFIT,
+    DISK_SLOW,
     GAUGES,
     PEERS,
     SOURCES,
@@ -54,9 +55,10 @@ static const char *const field_names[] = {"node",
                                           "host",
                                           "version",
                                           "readiness",
+                                          "publish_readiness",
                                           "disk_stalled",
                                           "disk_failed",
-                                          "unfit",
+                                          "disk_slow",
                                           "gauges",
                                           "peers",
                                           "sources",
@@ -263,9 +265,8 @@ static void check_missing(struct health *h,
                 n->name);
         } else if (json_value_is(reason, "disk_stalled")) {
             add_disk(h, n, "disk_stalled", STALLED);
-        } else if (json_value_true(n->is[UNFIT]) &&
+        } else if (json_value_true(n->is[DISK_SLOW]) &&
                    json_value_is(reason, "timeout")) {
-            /* It still pings, and of the faults only a disk delays a report. */
             add_disk(h, n, "disk_slow", "is so slow that it delays the report");
         } else if (!json_value_is(reason, "unlinked")) {
             health_list_add(&h->list,
@@ -312,6 +313,12 @@ static const char *unready_cause(struct bytes status)
     if (json_value_is(status, "directory")) { /* only from 0.19.0 */
         return "its data files were deleted, replaced or made read-only";
     }
+    if (json_value_is(status, "behind")) {
+        return "it is behind its peers; check its network and its CPU";
+    }
+    if (json_value_is(status, "disk")) {
+        return "its disk is slow, hung or was recently full";
+    }
     if (json_value_is(status, "version")) {
         return "its peers run an incompatible release";
     }
@@ -320,14 +327,21 @@ static const char *unready_cause(struct bytes status)
                : "see its /readyz";
 }
 
-/* An older node has no gauges, but the status of its /readyz/publish. */
+/* Older nodes report only `readiness`. The oldest have no gauges, and it is
+ * then the status of their /readyz/publish. The causes that have a code of
+ * their own are listed only under that code. */
 static void check_service(struct health *h, const struct health_node *n)
 {
-    struct bytes status = n->is[READINESS];
+    struct bytes status =
+        n->is[n->is[PUBLISH_READINESS].len > 0 ? PUBLISH_READINESS : READINESS];
     bool clock = json_value_is(status, "clock");
     bool copies = json_value_is(status, "copies");
+    bool disk = json_value_is(status, "disk") &&
+                (json_value_true(n->is[DISK_STALLED]) ||
+                 gauge(n, "log_write_failing") > 0);
 
-    if (status.len > 0 && !json_value_is(status, "ok") && !clock && !copies) {
+    if (status.len > 0 && !json_value_is(status, "ok") && !clock && !copies &&
+        !disk) {
         health_list_add(&h->list,
                         HEALTH_ERROR,
                         "not_ready",

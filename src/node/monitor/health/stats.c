@@ -10,6 +10,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/monitor/health/backend_report.h"
 #include "src/node/monitor/health/health.h"
+#include "src/node/monitor/health/readiness.h"
 #include "src/node/sink/sink_status.h"
 #include "src/node/survey/survey_query.h"
 
@@ -153,22 +154,6 @@ static void write_latencies(const struct shard_options *o, struct buffer *out)
     buffer_u8(out, '}');
 }
 
-/* The status of GET /readyz. */
-static const char *readiness(const struct shard_options *o)
-{
-    enum shard_readiness state = o->cluster.readiness(o->cluster.context);
-
-    if (state == SHARD_STALE) {
-        return "stale";
-    }
-    if (state != SHARD_READY) {
-        return state == SHARD_ALONE ? "alone" : "version";
-    }
-    return sum(o, offsetof(struct metrics, javascript_missing)) > 0
-               ? "javascript"
-               : "ok";
-}
-
 static void write_peers(struct bytes cluster, struct buffer *out)
 {
     static const char *const names[] = {
@@ -291,7 +276,8 @@ static bool step(struct shard *shard, struct survey_part *part)
     read_cluster(shard, &cluster);
     buffer_text(out, "{\"nodes\":[{");
     json_edit_number(out, "time_ms", shard->now.wall_ms);
-    json_edit_text(out, "readiness", readiness(o));
+    json_edit_text(out, "readiness", readiness_of(shard, false).status);
+    json_edit_text(out, "publish_readiness", readiness_of(shard, true).status);
     json_edit_flag(out, "disk_stalled", shard_fitness(shard).stalled);
     write_values(o, "gauges", gauges, out);
     write_values(o, "counters", counters, out);
