@@ -45,7 +45,9 @@ class Reader(threading.Thread):
             self.next += 1
 
     def follow(self, key, channel, pause_s, **begin):
-        for item in weir.Client(ACCESS["url"], key).subscribe(channel, **begin):
+        client = weir.Client(ACCESS["url"], key,
+                             ssl_context=TLS if COUNT > 1 else None)
+        for item in client.subscribe(channel, **begin):
             if isinstance(item, weir.Gap):
                 self.problems.append(repr(item))
             else:
@@ -87,9 +89,9 @@ class Reader(threading.Thread):
             self.problems.append(repr(error)[:120])
 
 
-# Real users have machines of their own. Hundreds of threads in their handshakes
-# would take every core from the servers.
-os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
+# Each thread that waits for the interpreter wakes once in this time. At the
+# default of 5 ms, hundreds of them take the CPU from the servers.
+sys.setswitchinterval(1)
 http.client.HTTPResponse.begin = read_and_count
 readers = [Reader() for _ in range(COUNT)]
 for reader in readers:
