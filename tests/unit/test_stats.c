@@ -74,7 +74,7 @@ TAP_CASE(a_late_report_is_blamed_on_the_disk_only_if_the_pings_say_so)
     expect(SILENT("alive','unfit':true,'address':'",
                   PEER("b", "open", 0),
                   "timeout"),
-           "unhealthy node_unresponsive");
+           "unhealthy not_ready");
     expect(SILENT("alive','unfit':true,'disk_slow':true,'address':'",
                   PEER("b", "open", 0),
                   "timeout"),
@@ -91,6 +91,17 @@ TAP_CASE(a_node_that_fails_a_probe_has_one_error)
     expect(ONE(PROBES("ok", "copies")), "unhealthy too_few_copies");
     expect(ONE(PROBES("disk", "disk") ",'disk_stalled':true"),
            "unhealthy disk_stalled");
+}
+
+TAP_CASE(a_node_that_is_behind_accuses_no_peer_of_lagging)
+{
+    expect(
+        "'nodes':[" NODE("a",
+                         PEER("b", "open", 5000),
+                         ",'readiness':'behind'") "," NODE("b",
+                                                           PEER("a", "open", 0),
+                                                           "") "]",
+        "unhealthy not_ready");
 }
 
 TAP_CASE(the_failed_disk_of_a_dead_member_is_named_too)

@@ -26,6 +26,7 @@
 /* The count is a sample, and connections come and go at the limit. */
 #define DESCRIPTORS_SPARE 8
 
+#define BEHIND "it is behind its peers; check its network and its CPU"
 #define STALLED "has stopped responding, so the node cannot store events"
 
 enum field {
@@ -40,6 +41,7 @@ enum field {
     DISK_STALLED,
     DISK_FAILED,
     DISK_SLOW,
+    UNFIT,
     GAUGES,
     PEERS,
     SOURCES,
@@ -59,6 +61,7 @@ static const char *const field_names[] = {"node",
                                           "disk_stalled",
                                           "disk_failed",
                                           "disk_slow",
+                                          "unfit",
                                           "gauges",
                                           "peers",
                                           "sources",
@@ -144,8 +147,12 @@ static void read_nodes(struct health *h,
     }
 }
 
+/* A node that is behind also gets its peers' announcements late, so its view of
+ * their lag does not count. */
 static void read_peers(struct health *h, struct health_node *n)
 {
+    bool current = !json_value_true(n->is[UNFIT]) &&
+                   !json_value_is(n->is[READINESS], "behind");
     struct bytes peer;
     struct json j;
 
@@ -161,7 +168,8 @@ static void read_peers(struct health *h, struct health_node *n)
             if (bytes_equal(other->is[NODE], id)) {
                 n->links |= UINT64_C(1) << i;
                 n->linked = other->linked = true;
-                other->behind_ms = larger(other->behind_ms, behind_ms);
+                other->behind_ms =
+                    larger(other->behind_ms, current ? behind_ms : 0);
             }
         }
     }
@@ -238,7 +246,21 @@ static void add_disk(struct health *h,
                     state);
 }
 
-/* A missing link is reported as such. */
+static void add_unready(struct health *h,
+                        const struct health_node *n,
+                        const char *cause)
+{
+    health_list_add(&h->list,
+                    HEALTH_ERROR,
+                    "not_ready",
+                    about_node(n),
+                    "Node %s is not ready: %s.",
+                    n->name,
+                    cause);
+}
+
+/* A missing link is reported as such. If a report is late, the node's pings
+ * still tell its fitness. */
 static void check_missing(struct health *h,
                           const struct health_node *n,
                           struct bytes missing)
@@ -268,6 +290,9 @@ static void check_missing(struct health *h,
         } else if (json_value_true(n->is[DISK_SLOW]) &&
                    json_value_is(reason, "timeout")) {
             add_disk(h, n, "disk_slow", "is so slow that it delays the report");
+        } else if (json_value_true(n->is[UNFIT]) &&
+                   json_value_is(reason, "timeout")) {
+            add_unready(h, n, BEHIND);
         } else if (!json_value_is(reason, "unlinked")) {
             health_list_add(&h->list,
                             HEALTH_ERROR,
@@ -314,7 +339,7 @@ static const char *unready_cause(struct bytes status)
         return "its data files were deleted, replaced or made read-only";
     }
     if (json_value_is(status, "behind")) {
-        return "it is behind its peers; check its network and its CPU";
+        return BEHIND;
     }
     if (json_value_is(status, "disk")) {
         return "its disk is slow, hung or was recently full";
@@ -342,13 +367,7 @@ static void check_service(struct health *h, const struct health_node *n)
 
     if (status.len > 0 && !json_value_is(status, "ok") && !clock && !copies &&
         !disk) {
-        health_list_add(&h->list,
-                        HEALTH_ERROR,
-                        "not_ready",
-                        about_node(n),
-                        "Node %s is not ready: %s.",
-                        n->name,
-                        unready_cause(status));
+        add_unready(h, n, unready_cause(status));
     }
     if (clock || gauge(n, "cluster_clock_wrong") > 0) {
         health_list_add(
