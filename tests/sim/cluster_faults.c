@@ -23,12 +23,17 @@ static void tell(struct faults *f, size_t node, const char *format, ...)
 
 static void tell(struct faults *f, size_t node, const char *format, ...)
 {
-    char text[96];
+    char text[96 + FAULTS_NAME_BYTES];
     va_list arguments;
 
     va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
+    if (f->name[0] != '\0') { /* tests/sim/swarm reads the name */
+        size_t len = strlen(text);
+
+        snprintf(text + len, sizeof(text) - len, " [%s]", f->name);
+    }
     f->tell(f->context, node, text);
 }
 
@@ -443,13 +448,55 @@ void faults_done(struct faults *f)
     }
 }
 
+bool faults_are_names(const char *only)
+{
+    while (*only != '\0') {
+        struct bytes name = bytes_of(only, strcspn(only, ":"));
+        size_t kind = 0;
+        size_t digits;
+
+        while (kind <= FAULTS_REPLACE &&
+               !bytes_equal(bytes_text(faults_name(kind)), name)) {
+            kind++;
+        }
+        only += name.len;
+        if (kind > FAULTS_REPLACE || *only++ != ':' || *only == '0') {
+            return false;
+        }
+        digits = strspn(only, "0123456789");
+        only += digits;
+        if (digits == 0 || (*only != '\0' && *only++ != ',')) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Names the next fault of a kind, and returns whether it is to happen. */
+static bool name_next(struct faults *f, size_t kind)
+{
+    const char *at = f->only;
+
+    snprintf(
+        f->name, sizeof(f->name), "%s:%u", faults_name(kind), ++f->drawn[kind]);
+    while (at != NULL && *at != '\0') {
+        size_t len = strcspn(at, ",");
+
+        if (bytes_equal(bytes_text(f->name), bytes_of(at, len))) {
+            return true;
+        }
+        at += len + (at[len] == ',');
+    }
+    return at == NULL;
+}
+
 /* What comes later is the same, whether this happens or not. */
 static void strike(struct faults *f, size_t kind)
 {
     size_t node = (size_t)below(f, f->world->count);
     uint64_t later = splitmix_next(&f->random);
 
-    if ((f->without >> kind & 1) == 0) {
+    if (name_next(f, kind) && (f->without >> kind & 1) == 0) {
         kinds[kind].strike(f, node);
         excuses_look();
     }
@@ -462,7 +509,11 @@ static void replace(struct faults *f)
 
     f->replace_ms = f->world->now_ms + 1 +
                     splitmix_below(&f->replace_random, REPLACE_MS_MAX);
-    strike_replace(f, node);
+    if (name_next(f, FAULTS_REPLACE)) {
+        strike_replace(f, node);
+    } else {
+        (void)splitmix_below(&f->replace_random, 2); /* as it would draw */
+    }
 }
 
 static unsigned weight_of(const struct faults *f, size_t kind)

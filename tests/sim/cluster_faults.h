@@ -4,7 +4,9 @@
  *
  * A seed draws each kind by a chance of its own, so a swarm meets all
  * combinations. A run can be told to have some kinds and to lack others, which
- * does not change the draw of the rest. */
+ * does not change the draw of the rest. It can also be limited to single
+ * faults: "crash:2" names the second crash that the seed draws, whichever other
+ * faults happen. */
 #ifndef TESTS_SIM_CLUSTER_FAULTS_H
 #define TESTS_SIM_CLUSTER_FAULTS_H
 
@@ -39,6 +41,7 @@ enum {
 };
 
 #define FAULTS_BIT(kind) (UINT64_C(1) << FAULTS_##kind)
+#define FAULTS_NAME_BYTES 24
 
 struct faults {
     struct world *world;
@@ -50,6 +53,9 @@ struct faults {
     uint64_t every_ms;   /* at most */
     uint64_t replace_ms; /* when a node is replaced next */
     uint64_t replace_random;
+    const char *only; /* names of faults, with commas; NULL: all happen */
+    unsigned drawn[FAULTS_REPLACE + 1]; /* how many, of each kind */
+    char name[FAULTS_NAME_BYTES];       /* of the latest that was drawn */
     bool has_copy[WORLD_NODES_MAX];
     struct disk copies[WORLD_NODES_MAX];
     void (*tell)(void *context, size_t node, const char *text);
@@ -58,6 +64,9 @@ struct faults {
 
 /* What a kind is called; NULL: there are no more. */
 const char *faults_name(size_t kind);
+
+/* Whether `only` is a list of names of single faults, or empty. */
+bool faults_are_names(const char *only);
 
 /* The kinds that `random` draws, together with those of `with`. */
 uint64_t faults_draw(uint64_t random, uint64_t with);

@@ -443,6 +443,7 @@ struct sim *sim_new(uint64_t seed, const struct sim_options *options)
                 faults_seed,
                 options->with,
                 options->without);
+    sim->faults.only = options->only;
     sim->faults.tell = on_told;
     sim->faults.context = sim;
     if (faults_has(&sim->faults, FAULTS_FILTERS)) {
@@ -455,6 +456,7 @@ struct sim *sim_new(uint64_t seed, const struct sim_options *options)
         distance_set(&sim->world, options->far_ms, options->near_ms);
         sim->publish_permille = options->publish_permille;
     }
+    sim->world.random ^= options->timing;
     return sim;
 }
 

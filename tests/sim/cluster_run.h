@@ -28,6 +28,8 @@ struct sim_options {
     uint64_t rage_ms;
     uint64_t with; /* kinds of cluster_faults.h, a bit each */
     uint64_t without;
+    const char *only; /* single faults, as cluster_faults.h names them */
+    uint64_t timing;  /* other delays for the same faults; 0: the seed's */
     bool trace;
     bool hashed; /* what happens, to compare it with another run */
     const struct scenario *scenario; /* NULL: random faults */

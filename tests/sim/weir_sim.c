@@ -17,6 +17,9 @@
  *
  *     --with KIND[,KIND...]     kinds that every run has; a seed draws the rest
  *     --without KIND[,KIND...]  kinds that no run has; the rest is unchanged
+ *     --only FAULT[,FAULT...]   no faults but these, which the story names, as
+ *                               in crash:2; "none" for none
+ *     --timing N                the same faults with other small delays
  *     --nodes N                 so many nodes, in place of what the seed says
  *     --steps N                 so many simulated milliseconds of faults
  *     --trace                   print what happens, as it happens */
@@ -155,12 +158,18 @@ static void print_kinds(const char *before, uint64_t kinds)
 static void print_command(uint64_t seed, const struct sim_options *o)
 {
     printf("# tests/sim/weir_sim --seed %" PRIu64, seed);
+    if (o->timing > 0) {
+        printf(" --timing %" PRIu64, o->timing);
+    }
     if (o->scenario != NULL) {
         printf(" --scenario %s\n", o->scenario->name);
         return;
     }
     print_kinds(" --with ", o->with);
     print_kinds(" --without ", o->without);
+    if (o->only != NULL) {
+        printf(" --only %s", o->only[0] != '\0' ? o->only : "none");
+    }
     if (o->nodes > 0 || o->rage_ms != SIM_RAGE_MS) {
         printf(" --nodes %zu --steps %" PRIu64, o->nodes, o->rage_ms);
     }
@@ -360,6 +369,7 @@ static int usage(void)
     fputs("usage: weir_sim [--scenario NAME | --profile NAME] "
           "[--seed N | --seeds A-B]\n"
           "                [--with KIND[,KIND...]] [--without KIND[,KIND...]]\n"
+          "                [--only FAULT[,FAULT...]] [--timing N]\n"
           "                [--nodes N] [--steps N] [--trace]\n"
           "       weir_sim --list | --kinds\n",
           stderr);
@@ -422,6 +432,10 @@ static bool parse_option(const char *option,
     if (strcmp(option, "--without") == 0) {
         return parse_kinds(value, &s->options.without);
     }
+    if (strcmp(option, "--only") == 0) {
+        s->options.only = strcmp(value, "none") == 0 ? "" : value;
+        return faults_are_names(s->options.only);
+    }
     if (strcmp(option, "--seed") == 0) {
         s->options.hashed = true;
         s->first = n;
@@ -435,6 +449,8 @@ static bool parse_option(const char *option,
         s->options.nodes = n;
     } else if (strcmp(option, "--steps") == 0) {
         s->options.rage_ms = n;
+    } else if (strcmp(option, "--timing") == 0) {
+        s->options.timing = n;
     } else {
         return find_series(option, value, &named);
     }
@@ -464,6 +480,7 @@ int main(int argc, char **argv)
     bool holds = true;
 
     check(sodium_init() >= 0);
+    setlinebuf(stdout); /* a crash must not take the end of the trace */
     if (argc == 1) {
         holds = report_all();
     } else if (argc == 2 && strcmp(argv[1], "--list") == 0) {
