@@ -445,6 +445,41 @@ SCENARIO(a_reader_gets_null_after_a_node_that_never_got_the_erasure,
     leave_lagging_node(sim, "isolate");
 }
 
+/* A reader leaves node 0, and its value is then erased. Much later it comes to
+ * node 1, where the stamp in its cursor is still in the future. */
+SCENARIO(a_reader_gets_null_after_a_node_whose_clock_is_ahead,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES) | FAULTS_BIT(ERASE))
+{
+    struct sim_client *c = scenario_client(sim, 0, 1);
+    const struct check_event *e;
+    const struct check_event *other;
+    struct sim_map *r;
+
+    world_set_clock(&sim->world, 0, ENDED_KEEP_MS);
+    e = scenario_commit(sim, c, ON_STATE);
+    other = scenario_commit(sim, c, ON_STATE + 2);
+    AWAIT(scenario_holds(sim, 0, other));
+    r = reader_with(sim, e);
+    AWAIT(r->map.entries[ON_STATE + 2].has_value);
+
+    /* The cursor of this `null` has a stamp of node 0. */
+    erase(sim, (struct gone_request){.pattern = world_channels[ON_STATE + 2]});
+    AWAIT(!r->map.entries[ON_STATE + 2].has_value);
+    drop_reader(r);
+    erase(sim,
+          (struct gone_request){.node = 1,
+                                .pattern = world_channels[ON_STATE],
+                                .named = {e->number},
+                                .named_count = 1});
+    AWAIT(is_blank(&sim->world.nodes[1].disk, e));
+    scenario_idle(sim, BEYOND_LAG_MS / 2);
+    scenario_idle(sim, BEYOND_LAG_MS / 2);
+    EXPECT(r->map.entries[ON_STATE].has_value);
+    move_reader(sim, r, 1);
+    EXPECT(!r->map.entries[ON_STATE].has_value);
+}
+
 /* Node 0 runs alone with a damaged value, and has a reader that lacks it. */
 static struct sim_map *reader_beside_damage(struct sim *sim,
                                             const struct check_event **ret)

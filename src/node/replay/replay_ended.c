@@ -176,6 +176,11 @@ void replay_ended_start(const struct subscription *s,
     told_ms = ended != NULL && ended->told_ms > 0 ? ended->told_ms : told_ms;
     told_ms =
         told_ms > 0 ? told_ms : cursor_ms(shard, &start->at, &start->snapshot);
+
+    /* One of the two clocks is wrong, so the reader may lack any `null`. */
+    if (told_ms > shard->now.wall_ms + e->log.lag_ms) {
+        told_ms = 0;
+    }
     latest->told_ms = larger(smaller(told_ms, shard->now.wall_ms), 1);
 }
 

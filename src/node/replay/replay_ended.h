@@ -10,7 +10,10 @@
  * names that process together with its stamp (proto/appsync/cursor.h). Any
  * other process goes by the stamp's time, or without one by the time of the
  * cursor's newest event, and repeats the `null`s since shortly before then. If
- * the log has forgotten one of them, the reader is reset.
+ * the log has forgotten one of them, the reader is reset. A stamp that is more
+ * than ENDED_LAG_MS in the future proves nothing, so its reader gets them all.
+ * A clock that is so far ahead can still hide a `null` from a reader that has
+ * no stamp, or that stays away until its stamp seems recent.
  *
  * A node is *behind* while it may keep a value that its peers have erased. Its
  * cursors then also have the time since when, and other processes go by that.
