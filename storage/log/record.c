@@ -9,7 +9,6 @@
 #include <endian.h>
 
 #define RECORD_VERSION 1
-#define RECORD_CHECKSUM_BYTES 8
 #define RECORD_FLAGS_OFFSET 2
 #define RECORD_FLAG_KEY 1
 #define RECORD_FLAG_GONE 2

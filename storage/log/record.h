@@ -28,6 +28,7 @@
 #define RECORD_NAME_OFFSET 8 /* origin and sequence */
 #define RECORD_NAME_BYTES 16
 #define RECORD_HEAD_BYTES 32
+#define RECORD_CHECKSUM_BYTES 8
 
 /* What is read from a record without copying; views into the record. */
 struct record {

@@ -63,16 +63,20 @@ static bool is_there(const struct repairing *r)
            log_origin_low(r->log, hole->origin) == hole->until;
 }
 
-/* Only the length is left to compare. A peer may still have superseded events
- * between two values, and one of them must not pass for the lost value. */
+/* Without the name and the checksum, only the length is left to compare. A peer
+ * may still have superseded events between two values, and one of them must not
+ * pass for the lost value. */
 static bool is_guess(const struct repairing *r,
                      uint64_t place,
                      MDB_val value,
                      const struct record *record)
 {
+    struct bytes checksum =
+        bytes_from(record->whole, record->whole.len - RECORD_CHECKSUM_BYTES);
     uint64_t value_bytes = 0;
 
     if (place >= r->log->base_end ||
+        bytes_ends_with(bytes_of(value.mv_data, value.mv_size), checksum) ||
         memcmp((const uint8_t *)value.mv_data + RECORD_NAME_OFFSET,
                record->whole.data + RECORD_NAME_OFFSET,
                RECORD_NAME_BYTES) == 0 ||

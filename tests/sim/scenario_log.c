@@ -383,6 +383,34 @@ SCENARIO(the_only_value_of_an_origin_is_repaired_despite_a_damaged_name,
     AWAIT(scenario_holds(sim, 1, e));
 }
 
+/* Node 1 takes the superseded event for the value, and trims past both before
+ * it reaches its peer. The seed chooses the damaged byte, as above. */
+SCENARIO(a_value_with_a_damaged_name_is_repaired_in_the_base,
+         .nodes = 2,
+         .with = FAULTS_BIT(VALUES))
+{
+    struct disk *d = &sim->world.nodes[1].disk;
+    uint64_t offset = RECORD_NAME_OFFSET + sim->seed % RECORD_NAME_BYTES;
+    struct sim_client *c = scenario_client(sim, 0, 0);
+    const struct check_event *e;
+    const struct check_event *last;
+
+    (void)scenario_commit(sim, c, ON_STATE);
+    e = scenario_commit(sim, c, ON_STATE);
+    last = scenario_commit(sim, c, ON_DISK);
+    AWAIT(scenario_holds(sim, 1, last));
+    scenario_fault(sim, "isolate", 1);
+    scenario_fault(sim, "crash", 1);
+    disk_damage(d, &d->records[1], offset << 20);
+    excuse_note(FAULT_DAMAGE, 1u << 1);
+    check_damaged(&sim->check, 1);
+    scenario_fault(sim, "start", 1);
+    scenario_trim(sim, scenario_client(sim, 1, 1), ON_LIVE, 1, last);
+    EXPECT(base_has_damaged(d, e->origin, e->sequence));
+    scenario_fault(sim, "mend", 1);
+    AWAIT(base_intact(d, e->origin, e->sequence) != NULL);
+}
+
 /* In every other seed, node 0 restarts while the value is in its base. */
 SCENARIO(a_full_log_keeps_a_value_that_waits_for_its_copy,
          .nodes = 2,
