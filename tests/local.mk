@@ -159,6 +159,7 @@ UNIT_STORAGE = \
 	%D%/unit/test_log_loss \
 	%D%/unit/test_log_share \
 	%D%/unit/test_log_start \
+	%D%/unit/test_log_step \
 	%D%/unit/test_log_taken \
 	%D%/unit/test_log_visible \
 	%D%/unit/test_log_window \

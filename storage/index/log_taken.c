@@ -1,26 +1,62 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A clock that never goes back, and the marks it leaves in the log. */
+/* A clock that counts the time that passes, and the marks it leaves in the log.
+ */
 #include "storage/index/log_taken.h"
 
 #include "base/event/rank.h"
 #include "base/larger.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+/* A clock that starts so far behind the log is wrong, and will be corrected. */
+#define SLOW_START_MS 60000
+
+/* A forward step first makes up for the time by which the wall clock was behind
+ * the log's. A backward step only takes back earlier moves, because marks that
+ * were saved by a slow clock would be too old at the next start. */
+static void follow_step(struct log_taken *t, int64_t step_ms, uint64_t mono_ms)
+{
+    uint64_t ms = (uint64_t)llabs(step_ms);
+    uint64_t move_ms =
+        step_ms > 0 ? ms - smaller(ms, t->ahead_ms) : -smaller(ms, t->moved_ms);
+
+    for (size_t n = 0; n < t->count; n++) {
+        t->marks[n].ms += t->marks[n].ms > t->sure_ms ? move_ms : 0;
+    }
+    t->clock_ms += move_ms;
+    t->moved_ms += t->sure_ms == 0 ? move_ms : 0;
+    t->sure_ms = 0;
+    t->saved = false;
+    t->stepped = true;
+    t->since_ms = step_ms > (int64_t)t->held_ms ? mono_ms : t->since_ms;
+    t->held_ms += step_ms > 0 ? ms : -smaller(ms, t->held_ms);
+}
 
 /* True: the wall clock was set. That it is read to a millisecond, at another
  * moment than the other, is not. */
 static bool run_clock(struct log_taken *t, struct moment now)
 {
-    uint64_t passed_ms = t->runs ? now.mono_ms - t->mono_ms : 0;
+    uint64_t passed_ms = t->runs ? now.mono_ms - t->now.mono_ms : 0;
+    int64_t step_ms = (int64_t)(now.wall_ms - t->now.wall_ms - passed_ms);
+    uint64_t held_ms = t->held_ms;
     uint64_t ahead_ms;
 
+    if (t->runs && llabs(step_ms) >= LOG_TAKEN_STEP_MS) {
+        follow_step(t, step_ms, now.mono_ms);
+    } else if (!t->runs && t->clock_ms > now.wall_ms + SLOW_START_MS) {
+        t->sure_ms = t->clock_ms = log_taken_last_ms(t);
+        t->since_ms = now.mono_ms;
+    } else if (now.mono_ms - t->since_ms >= LOG_TAKEN_HOLD_MS) {
+        t->held_ms = t->moved_ms = t->sure_ms = 0;
+    }
     t->clock_ms = larger(t->clock_ms + passed_ms, now.wall_ms);
-    t->mono_ms = now.mono_ms;
+    t->now = now;
     t->runs = true;
     ahead_ms = t->clock_ms - now.wall_ms;
     if (larger(ahead_ms, t->ahead_ms) - smaller(ahead_ms, t->ahead_ms) <
         LOG_TAKEN_STEP_MS) {
-        return false;
+        return held_ms != t->held_ms;
     }
     t->ahead_ms = ahead_ms;
     return true;

@@ -2,10 +2,19 @@
 /* When this node took what stands where, by its own clock: an origin that named
  * an event an hour ahead does not make it young.
  *
- * Times are those of a clock that never goes back: the wall clock, and where
- * that is set back, on from where it was. So a mark of time is enough for many
- * places, and a clock that was ahead for a moment holds up nothing. A plain
- * value; a log's is under its known_lock. Only storage/log*.c include this. */
+ * A step of the wall clock changes no age. Where that clock is set back, the
+ * log's clock goes on from where it was. Where it is set forward, the marks
+ * move with it, and they return if the step is taken back.
+ *
+ * The times in sequences cannot move, so expiry adds `held_ms` to them. That
+ * ends after LOG_TAKEN_HOLD_MS or with the process, because a step can be
+ * right: it is all that a virtual machine may see of a pause.
+ *
+ * Only the wall clock knows how long a node was down. If it starts behind the
+ * log, its first step is its correction, which does age the earlier marks.
+ *
+ * A plain value; a log's is under its known_lock. Only storage/log*.c include
+ * this. */
 #ifndef STORAGE_INDEX_LOG_TAKEN_H
 #define STORAGE_INDEX_LOG_TAKEN_H
 
@@ -18,6 +27,9 @@
  * sixteenth of its age. */
 #define LOG_TAKEN_STEP_MS 1000
 #define LOG_TAKEN_AGE_PART 16
+
+/* An operator has so long to correct a clock that has stepped forward. */
+#define LOG_TAKEN_HOLD_MS (UINT64_C(24) * 3600 * 1000)
 
 /* More than those steps are in a hundred years. */
 #define LOG_TAKEN_MARKS_MAX 1024
@@ -33,17 +45,22 @@ struct log_taken_mark {
 struct log_taken {
     struct log_taken_mark marks[LOG_TAKEN_MARKS_MAX]; /* ascending */
     size_t count;
-    uint64_t clock_ms; /* never goes back */
+    uint64_t clock_ms; /* the clock of the marks */
     uint64_t ahead_ms; /* by so much it is ahead of the wall clock, about */
-    uint64_t mono_ms;  /* when it was read */
+    struct moment now; /* when it was read */
+    uint64_t held_ms;  /* forward steps that were not taken back */
+    uint64_t moved_ms; /* how much of them the marks can go back */
+    uint64_t sure_ms;  /* the marks up to this one precede a slow start */
+    uint64_t since_ms; /* when the time for those three began; monotonic */
     bool runs;         /* it was read since the start */
     bool saved;        /* the marks are on disk as they are here */
+    bool stepped;      /* they may have moved since they were saved */
     bool paused;       /* see log_window_pause() */
 };
 
 /* It is `now`, and the log ends at `last_place`: before events come, as they
- * belong to the last mark. True: the wall clock was set, so that what
- * log_taken_ms() says has changed. */
+ * belong to the last mark. True: what log_taken_ms() says has changed, or
+ * `held_ms`. */
 bool log_taken_now(struct log_taken *t, struct moment now, uint64_t last_place);
 
 /* Before when the event at `place` was taken, as the wall clock that is right

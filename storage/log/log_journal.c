@@ -188,7 +188,8 @@ int log_journal_write(struct log *log,
             return MDB_MAP_FULL; /* only a transaction changes the format */
         }
     }
-    if (record_bytes > log->journal.bytes / BATCH_PART ||
+    /* The batch's mark would not fit the saved ones after a clock step. */
+    if (log->taken.stepped || record_bytes > log->journal.bytes / BATCH_PART ||
         !journal_begin(&log->journal,
                        encode_state(log, events, count, node_place, words),
                        count,

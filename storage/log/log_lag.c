@@ -78,7 +78,7 @@ static uint64_t since_ms(struct log *log, const struct log_lag *lag)
 {
     HOLD(&log->known_lock);
 
-    return log_window_since(log, lag->place, lag->event.sequence);
+    return log_window_since(log, lag->place, lag->event.sequence, 0);
 }
 
 static int find_first(struct log *log, struct lag_search *s, struct why *why)

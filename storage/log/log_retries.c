@@ -86,7 +86,7 @@ static uint64_t wall_ms(struct log *log)
 {
     HOLD(&log->known_lock);
 
-    return log->taken.clock_ms - log->taken.ahead_ms;
+    return log->taken.now.wall_ms - log->taken.held_ms;
 }
 
 static void note_lost(struct log *log, int error)

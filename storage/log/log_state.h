@@ -392,16 +392,20 @@ void log_window_init(struct log *log, const struct log_options *options);
 void log_window_done(struct log *log);
 
 /* Since when an event at `place` counts, in Unix time: since it happened, by
- * its origin's clock, or since it was taken here, whichever is earlier. The log
+ * its origin's clock, or since it was taken here, whichever is earlier. The
+ * origin's time counts as `held_ms` later. That is the log's (log_taken.h) for
+ * an age, and 0 for a comparison with another stamp, such as a floor's. The log
  * thread, or under known_lock. */
 uint64_t log_window_since(const struct log *log,
                           uint64_t place,
-                          uint64_t sequence);
+                          uint64_t sequence,
+                          uint64_t held_ms);
 
 /* The place of the first record that counts since `ms` or later, or the place
  * behind the last. RC_IO. */
 int log_window_first_since(struct log *log,
                            uint64_t ms,
+                           uint64_t held_ms,
                            uint64_t *ret,
                            struct why *why);
 
@@ -409,6 +413,7 @@ int log_window_first_since(struct log *log,
 struct log_window_late {
     struct bytes name_space;
     uint64_t ms;                     /* what counts since earlier is old */
+    uint64_t held_ms;                /* see log_window_since() */
     const struct vector *partitions; /* and so is what this covers; or NULL */
     uint64_t place;   /* its events at lower places are known to be old */
     uint64_t next_ms; /* since when the first other one counts; 0: none */

@@ -165,20 +165,27 @@ uint64_t log_window_taken_before(struct log *log, uint64_t ms)
     return smaller(log_taken_before(&log->taken, ms), log->last_place);
 }
 
+uint64_t log_window_wall_ms(const struct log *log)
+{
+    return log->taken.now.wall_ms;
+}
+
 uint64_t log_window_since(const struct log *log,
                           uint64_t place,
-                          uint64_t sequence)
+                          uint64_t sequence,
+                          uint64_t held_ms)
 {
     uint64_t taken_ms = log_taken_ms(&log->taken, place);
 
     return event_is_engine(sequence)
                ? taken_ms
-               : smaller(event_sequence_ms(sequence), taken_ms);
+               : smaller(event_sequence_ms(sequence) + held_ms, taken_ms);
 }
 
 struct aging {
     const struct log *log;
     uint64_t before_ms;
+    uint64_t held_ms;
     uint64_t from;
     uint64_t place; /* the first that is not too old, as far as was read */
     uint64_t next_ms;
@@ -187,7 +194,7 @@ struct aging {
 static bool pass_old(uint64_t place, const struct record *record, void *context)
 {
     struct aging *a = context;
-    uint64_t ms = log_window_since(a->log, place, record->sequence);
+    uint64_t ms = log_window_since(a->log, place, record->sequence, a->held_ms);
 
     a->place = place;
     if (ms >= a->before_ms) {
@@ -207,25 +214,27 @@ static int find_old(struct log *log,
                     struct why *why)
 {
     uint64_t taken = log_window_taken_before(log, before_ms);
+    uint64_t named_ms = larger(before_ms, ret->held_ms + 1) - ret->held_ms;
     struct vector old;
 
     log_seek_vector(log, &old);
     for (size_t i = 0; i < old.count; i++) {
         struct vector_entry *e = &old.entries[i];
 
-        e->sequence = smaller(e->sequence, (before_ms << 16) - 1);
+        e->sequence = smaller(e->sequence, (named_ms << 16) - 1);
     }
-    *ret = (struct aging){.log = log, .before_ms = before_ms, .from = from};
+    *ret = (struct aging){log, before_ms, ret->held_ms, .from = from};
     ret->place = larger(larger(log_seek(log, &old), taken + 1), from);
     return log_read(log, ret->place, LOG_PAGE_BYTES_MAX, pass_old, ret, why);
 }
 
 int log_window_first_since(struct log *log,
                            uint64_t ms,
+                           uint64_t held_ms,
                            uint64_t *ret,
                            struct why *why)
 {
-    struct aging a = {.from = UINT64_MAX};
+    struct aging a = {.held_ms = held_ms, .from = UINT64_MAX};
     int rc = 0;
 
     while (rc == 0 && a.next_ms == 0 && a.place != a.from) {
@@ -246,9 +255,11 @@ static bool pass_late(uint64_t place, const struct record *r, void *context)
     struct late_read *read = context;
     struct log_window_late *late = read->late;
     const struct log_owed *owed = &read->log->expiry.owed;
-    uint64_t ms = log_window_since(read->log, place, r->sequence);
+    uint64_t ms =
+        log_window_since(read->log, place, r->sequence, late->held_ms);
     uint64_t time_ms = event_time_ms(r->sequence, r->time_ms);
-    uint64_t dated_ms = smaller(ms, time_ms);
+    uint64_t dated_ms =
+        event_is_engine(r->sequence) ? smaller(ms, time_ms) : ms;
 
     read->next = place + 1;
     if (r->gone ||
@@ -315,11 +326,12 @@ static int expire(struct log *log,
 {
     uint64_t from = index_expired_before(log->index, s->node.key);
     struct log_window_late late = {
-        .name_space = s->node.key, .ms = before_ms, .place = from};
+        s->node.key, before_ms, log->taken.held_ms, .place = from};
     int rc = 0;
 
     if (before_ms > s->next_ms) {
         if (shared->before_ms != before_ms || shared->from != from) {
+            shared->held_ms = late.held_ms;
             rc = find_old(log, from, before_ms, shared, why);
         }
         late.place = shared->place;
@@ -361,7 +373,8 @@ int log_window_expire(struct log *log, uint64_t now_ms, struct why *why)
 int log_window_expire_all(struct log *log, uint64_t before_ms, struct why *why)
 {
     uint64_t place;
-    int rc = log_window_first_since(log, before_ms, &place, why);
+    int rc =
+        log_window_first_since(log, before_ms, log->taken.held_ms, &place, why);
 
     list_each(node, &log->spaces.order)
     {
@@ -393,12 +406,13 @@ static int change(struct log *log,
                   struct index_change *ret,
                   struct why *why)
 {
-    struct log_window_late late = {.name_space = s->node.key};
+    struct log_window_late late = {s->node.key, .held_ms = log->taken.held_ms};
     int rc = 0;
 
     if (!log->taken.paused && now_ms > w->age_max_ms) {
         late.ms = now_ms - w->age_max_ms;
-        rc = log_window_first_since(log, late.ms, &late.place, why);
+        rc = log_window_first_since(
+            log, late.ms, late.held_ms, &late.place, why);
         rc = rc != 0 ? rc : log_window_pass_late(log, &late, why);
     }
     index_window_mark_aged(log->index, s->node.key, 0, late.place);

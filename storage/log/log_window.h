@@ -29,8 +29,13 @@ struct record;
  * namespaces do not hold them up. */
 
 /* Say what time it is: before each append, so that its events are taken then.
- * Only the log thread, or before it runs. */
+ * Ages follow `now.mono_ms`, whatever steps the wall clock makes
+ * (storage/index/log_taken.h). Only the log thread, or before it runs. */
 void log_window_now(struct log *log, struct moment now);
+
+/* The wall time that the log has last accepted, or 0. Expire and trim by this:
+ * a later reading can include a step that the log has not seen. Same thread. */
+uint64_t log_window_wall_ms(const struct log *log);
 
 /* While `paused`, the time that the functions here are given may be far ahead,
  * so no event ages by it. Append nothing meanwhile. Only the log thread, or

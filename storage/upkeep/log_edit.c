@@ -329,7 +329,8 @@ static void count_evicted(struct log *log,
                           uint64_t older_than_ms)
 {
     const struct record *r = &c->record;
-    uint64_t ms = log_window_since(log, c->place, r->sequence);
+    uint64_t ms =
+        log_window_since(log, c->place, r->sequence, log->taken.held_ms);
 
     if (ms >= older_than_ms && ms < UINT64_MAX && r->channel.len > 0 &&
         !r->blank && !r->gone) {

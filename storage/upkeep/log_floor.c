@@ -80,7 +80,7 @@ static int locate(struct log *log,
     }
     if (late->ms != b->ms) {
         b->ms = late->ms;
-        rc = log_window_first_since(log, b->ms, &b->place, why);
+        rc = log_window_first_since(log, b->ms, 0, &b->place, why);
     }
     partitions.count = 0;
     if (rc == 0 &&

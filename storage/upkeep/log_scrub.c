@@ -50,7 +50,7 @@ static enum event_blank choose(const struct scrub_step *s,
     if (state == EVENT_RETAINED || pass->expired_before_ms == 0) {
         return EVENT_NOT_BLANK;
     }
-    if (log_window_since(s->log, place, record->sequence) >=
+    if (log_window_since(s->log, place, record->sequence, 0) >=
         pass->expired_before_ms) {
         pass->until = pass->ends_at_young ? place : pass->until;
     } else if ((owed_from == 0 || place < owed_from) &&

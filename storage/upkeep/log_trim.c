@@ -68,7 +68,8 @@ static uint64_t head_since(const struct step *step)
         struct record record;
 
         if (log_read_record(value, &record) == 0) {
-            return log_window_since(step->log, place, record.sequence);
+            return log_window_since(
+                step->log, place, record.sequence, step->log->taken.held_ms);
         }
         error = log_txn_get(step->edit->cursor, MDB_NEXT, &place, &value);
     }
@@ -110,7 +111,7 @@ static bool is_spared(const struct step *step,
                       record,
                       index_state(log->index, record->channel, place, 0))
                 : log_evict_spares(log, &step->evict, record)) &&
-           log_window_since(log, place, record->sequence) >=
+           log_window_since(log, place, record->sequence, log->taken.held_ms) >=
                step->older_than_ms;
 }
 

@@ -227,6 +227,26 @@ static void append_with_state(struct log *log)
     }
 }
 
+#define NOON_MS (1000000 * SECOND_MS)
+
+static void append_around_a_step(struct log *log)
+{
+    log_window_now(log, (struct moment){SECOND_MS, NOON_MS});
+    append_batches(log, 2);
+    tap_equal(log_flush_journal(log), 0);
+    log_window_now(log, (struct moment){3 * SECOND_MS, 2 * NOON_MS});
+    append_batches(log, 3);
+}
+
+TAP_CASE(a_crash_right_after_a_clock_step_makes_no_event_old)
+{
+    struct log *log = fixture_open(crashed(append_around_a_step));
+
+    log_window_now(log, (struct moment){SECOND_MS, NOON_MS + 9 * SECOND_MS});
+    tap_equal(log_window_taken_before(log, NOON_MS), 0);
+    fixture_close(log);
+}
+
 TAP_CASE(the_state_of_an_append_survives_a_crash)
 {
     const char *dir = crashed(append_with_state);

@@ -53,6 +53,11 @@ struct moment clock_now(void)
     return world_moment(current->world, current->index);
 }
 
+struct moment clock_since_boot(void)
+{
+    return clock_now();
+}
+
 bool clock_has_jumped(void)
 {
     return false;

@@ -135,6 +135,86 @@ TAP_CASE(a_clock_that_was_behind_makes_nothing_old)
     tap_equal(age(3), 0);
 }
 
+static void step(int64_t ms)
+{
+    now.wall_ms += (uint64_t)ms;
+    pass(0);
+}
+
+static bool is_about(uint64_t place, uint64_t ms)
+{
+    return age(place) <= ms && age(place) + 2 * SECOND >= ms;
+}
+
+static void restart_after(uint64_t ms, int64_t step_ms)
+{
+    const struct log_taken saved = taken;
+
+    now.mono_ms += ms;
+    now.wall_ms += ms + (uint64_t)step_ms;
+    load(&saved);
+    pass(0);
+}
+
+TAP_CASE(no_series_of_steps_changes_an_age)
+{
+    const int64_t steps_ms[] = {
+        2 * DAY, -DAY, 5 * SECOND, -3 * DAY, DAY, 365 * DAY, -364 * DAY};
+
+    begin();
+    for (size_t n = 0; n < sizeof(steps_ms) / sizeof(steps_ms[0]); n++) {
+        (void)take();
+        pass(MINUTE);
+        step(steps_ms[n]);
+        for (uint64_t place = 1; place <= last_place; place++) {
+            tap_check(is_about(place, (last_place - place + 1) * MINUTE));
+        }
+    }
+}
+
+TAP_CASE(a_downtime_counts_after_a_step_that_stays_or_is_taken_back)
+{
+    for (int64_t days = 0; days <= 2; days++) {
+        begin();
+        (void)take();
+        pass(MINUTE);
+        step(2 * DAY);
+        (void)take();
+        pass(MINUTE);
+        step(-days * (int64_t)DAY);
+        restart_after(HOUR, 0);
+        tap_check(is_about(1, HOUR + 2 * MINUTE));
+        tap_check(is_about(2, HOUR + MINUTE));
+    }
+}
+
+TAP_CASE(a_correction_during_a_restart_makes_nothing_old)
+{
+    for (int64_t ms = -2 * (int64_t)DAY; ms <= (int64_t)(2 * DAY);
+         ms += 4 * DAY) {
+        begin();
+        (void)take();
+        pass(MINUTE);
+        step(ms);
+        restart_after(0, -ms);
+        tap_check(age(1) <= MINUTE + SECOND);
+    }
+}
+
+TAP_CASE(the_correction_of_a_slow_start_reveals_the_downtime)
+{
+    begin();
+    (void)take();
+    restart_after(DAY, -100 * (int64_t)DAY);
+    (void)take();
+    pass(MINUTE);
+    step(100 * DAY);
+    tap_check(is_about(1, DAY + MINUTE));
+    tap_check(is_about(2, MINUTE));
+    step(7 * DAY);
+    tap_check(is_about(1, DAY + MINUTE));
+}
+
 TAP_CASE(a_start_makes_nothing_young_and_nothing_old)
 {
     struct log_taken saved;

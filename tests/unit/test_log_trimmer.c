@@ -21,6 +21,7 @@ TAP_CASE(nothing_is_trimmed_for_its_age_before_the_catalog_is_applied)
                             .age_max_ms = 1000,
                             .joining = true};
 
+    log_window_now(t.log, (struct moment){.wall_ms = UINT64_C(1) << 40});
     log_inbox_init(&inbox);
     log_inbox_join(&inbox, registry);
     tap_equal(left_after_a_turn(&t, false), 10);

@@ -5,7 +5,8 @@
  * the log neither ages nor stores events until the peers have told their time.
  * If they contradict the system's clock, the whole process uses their time
  * (clock_guard()) until that clock is corrected or they agree with it. A node
- * that reaches no peer has to trust its own clock.
+ * that reaches no peer has to trust its own clock. Even then, a jump does not
+ * age the log's events (storage/index/log_taken.h).
  *
  * It belongs to the cluster thread. */
 #ifndef IO_CLUSTER_CLUSTER_CLOCK_H

@@ -194,7 +194,7 @@ uint64_t log_scrubber_aged(void *context, uint64_t origin)
 int log_scrubber_share_aged(struct log_scrubber *s, struct why *why)
 {
     const struct config_snapshot *config = s->sinks.config;
-    uint64_t now_ms = clock_now().wall_ms;
+    uint64_t now_ms = log_window_wall_ms(s->options.log);
 
     for (size_t i = 0; config != NULL && i < config->source_count; i++) {
         const struct namespace_rules *n = config->sources[i];
@@ -385,7 +385,7 @@ int log_scrubber_configure(struct log_scrubber *s,
                            struct why *why)
 {
     struct log *log = s->options.log;
-    uint64_t now_ms = clock_now().wall_ms;
+    uint64_t now_ms = log_window_wall_ms(log);
     size_t count;
     AUTO_FREE struct bytes *names =
         apis_shortened(s->sinks.config, config, &count);

@@ -61,8 +61,10 @@ static void tick(struct log_trimmer *t)
             .complete = is_complete(t)});
 }
 
-static uint64_t older_than_ms(struct log_trimmer *t, uint64_t wall_ms)
+static uint64_t older_than_ms(struct log_trimmer *t)
 {
+    uint64_t wall_ms = log_window_wall_ms(t->log);
+
     if (log_trimmer_lacks_catalog(t)) {
         return 0;
     }
@@ -75,7 +77,7 @@ static uint64_t older_than_ms(struct log_trimmer *t, uint64_t wall_ms)
  * or a burst of events. Readers must not get those events meanwhile. */
 static int hide_backlog(struct log_trimmer *t, struct why *why)
 {
-    uint64_t before_ms = t->backlog ? older_than_ms(t, clock_now().wall_ms) : 0;
+    uint64_t before_ms = t->backlog ? older_than_ms(t) : 0;
 
     return before_ms > 0 ? log_window_expire_all(t->log, before_ms, why) : 0;
 }
@@ -98,7 +100,7 @@ int log_trimmer_review(struct log_trimmer *t, struct why *why)
         return log_scrubber_review(t->scrubber, 1, 1, 1, why);
     }
     /* A starting node has expired nothing while its clock was unchecked. */
-    if (log_window_expire(t->log, clock_now().wall_ms, why) != 0 ||
+    if (log_window_expire(t->log, log_window_wall_ms(t->log), why) != 0 ||
         log_scrubber_share_aged(t->scrubber, why) != 0 ||
         hide_backlog(t, why) != 0) {
         return RC_IO;
@@ -191,14 +193,13 @@ int log_trimmer_run(struct log_trimmer *t,
                     bool refusing,
                     struct why *why)
 {
-    uint64_t wall_ms = clock_now().wall_ms;
-    uint64_t before_ms = older_than_ms(t, wall_ms);
+    uint64_t before_ms = older_than_ms(t);
     uint64_t overrun = log_budget_overrun(t->log);
     size_t rounds = 0;
     int count;
 
     log_trimmer_configure(t);
-    if (log_window_expire(t->log, wall_ms, why) != 0 ||
+    if (log_window_expire(t->log, log_window_wall_ms(t->log), why) != 0 ||
         log_latest_expire(t->log, why) != 0) {
         return RC_IO;
     }

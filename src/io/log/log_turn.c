@@ -38,7 +38,7 @@ static void follow_clock(struct log_thread *t)
 {
     bool jumped = !t->clock_is_wrong && clock_has_jumped();
 
-    log_window_pause(t->options.log, t->inbox.clock_unchecked);
+    log_window_pause(t->options.log, t->inbox.clock_unchecked || jumped);
     metrics_set(t->options.metrics, cluster_clock_wrong, jumped);
     commit_clock(t->commit, t->clock_is_wrong || jumped);
 }
@@ -281,11 +281,11 @@ void log_turn_begin(struct log_thread *t)
     struct commit_eager eager;
 
     metrics_set(t->options.metrics, log_since_ms, clock_now().mono_ms);
+    log_window_now(t->options.log, clock_since_boot());
     follow_registry(t, false);
     t->appends = commit_waiting(t->commit);
     t->now = clock_now();
     t->why.text[0] = '\0';
-    log_window_now(t->options.log, t->now);
     if (t->appends && t->work.cluster_changed) {
         commit_advance(t->commit, t->now);
         deliver(t);

@@ -43,6 +43,13 @@ struct moment clock_now(void)
     return now;
 }
 
+struct moment clock_since_boot(void)
+{
+    uint64_t wall_ms = clock_now().wall_ms;
+
+    return (struct moment){read_ms(CLOCK_BOOTTIME), wall_ms};
+}
+
 void clock_guard(struct moment trusted, uint64_t ahead_ms_max, bool is_ahead)
 {
     trusted_offset_ms = offset_of(trusted);

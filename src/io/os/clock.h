@@ -12,7 +12,11 @@
  * time of day, for what people and other nodes see. Any thread. */
 struct moment clock_now(void);
 
-/* The same without clock_guard(), for the comparison with other nodes. */
+/* The same, but `mono_ms` also counts the time for which the machine was
+ * suspended. It is for the ages of events, and no timer uses it. */
+struct moment clock_since_boot(void);
+
+/* clock_now() without clock_guard(), for the comparison with other nodes. */
 struct moment clock_system(void);
 
 /* While the system's clock is more than `ahead_ms_max` ahead of `trusted`,

@@ -270,7 +270,7 @@ static void distrust_clock(const struct server_common *c,
 static int open_catalog(struct server_common *c, struct why *why)
 {
     const struct server_plane *plane = &c->options->plane;
-    struct moment now = clock_now();
+    struct moment now = clock_since_boot();
     struct config_snapshot *previous;
     size_t shortened;
     uint64_t edition = registry_edition(c->shared.registry);

@@ -46,7 +46,7 @@ class AgingMember(Member):
 
 class AgingCluster(Cluster):
     def __init__(self, settings):
-        self.clock, self.day = Clock(cached=True), 0
+        self.clock, self.day = Clock(cached=True, suspends=True), 0
         self.path = directory()
         self.issuer = self.path / "issuer"
         weir("key", "issuer", self.issuer)
