@@ -567,6 +567,19 @@ static bool shares_links(const struct replication *r,
            l->links == links_digest(r);
 }
 
+/* A peer behind a congested link keeps sending while our request is stuck in a
+ * queue, so it is never silent. Once it calls itself unfit, a round gives it no
+ * more time than a peer that is cut off. */
+static bool is_overdue(const struct replication *r,
+                       const struct replication_peer *peer)
+{
+    const struct replication_lease *l = &peer->lease;
+
+    return link_peer_fitness(peer->link) != PEER_FIT && l->asking &&
+           r->now_ms >=
+               l->asks[l->awaited % REPLICATION_ASKS_MAX].ms + SILENT_MS;
+}
+
 /* An acknowledged event is on two nodes, so a round is complete without one
  * peer if all nodes to which it has links have responded. A count of members
  * cannot tell that, as nodes have links before they join and after they leave.
@@ -583,7 +596,7 @@ static void find_rounds(const struct replication *r,
 {
     uint64_t lowest = list_empty(&r->peers) ? 0 : r->round;
     uint64_t second = r->round;
-    const struct replication_lease *slowest = NULL;
+    const struct replication_peer *slowest = NULL;
     size_t heard = 0;
     size_t linked = 0;
 
@@ -600,14 +613,16 @@ static void find_rounds(const struct replication *r,
         if (l->supported) {
             heard++;
             second = smaller(second, larger(lowest, l->round));
-            slowest = l->round < lowest ? l : slowest;
+            slowest = l->round < lowest ? replication_peer_of(entry) : slowest;
             lowest = smaller(lowest, l->round);
         }
     }
     ret->round = ret->round_of_all = lowest;
     if (heard > 1 && heard == linked && slowest != NULL &&
-        shares_links(r, slowest) && slowest->epoch == r->epoch &&
-        vector_covers_nodes(&r->have, &slowest->had)) {
+        ((shares_links(r, &slowest->lease) &&
+          slowest->lease.epoch == r->epoch &&
+          vector_covers_nodes(&r->have, &slowest->lease.had)) ||
+         (members <= linked + 1 && is_overdue(r, slowest)))) {
         ret->round = second;
         ret->round_of_all = members <= linked + 1 ? second : lowest;
     }

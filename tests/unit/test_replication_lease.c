@@ -458,6 +458,37 @@ TAP_CASE(a_peer_that_still_sends_is_not_cut_off)
     end(&w);
 }
 
+/* Node 2 has a new link to node 0, and sends on it, but gets no requests.
+ * Returns whether node 0's round ends after a second and a half. */
+static bool ends_beside_congestion(size_t members, enum peer_fitness fitness)
+{
+    struct link *link;
+    struct world w;
+    bool ends;
+
+    begin_members(&w, members);
+    link = w.nodes[2].cables[0].link;
+    link_set_fitness(link, fitness);
+    link_tick(link, (struct moment){.mono_ms = w.now_ms});
+    run(&w);
+    w.nodes[0].replication->epoch++;
+    tap_check(!ends_without_node_2(&w));
+    for (int i = 0; i < 3; i++) {
+        tick_after(&w, 500);
+        replication_heard(w.nodes[0].cables[2].peer, w.now_ms);
+    }
+    ends = order_of(&w, 0).round == w.nodes[0].request.round;
+    end(&w);
+    return ends;
+}
+
+TAP_CASE(a_round_gives_up_on_an_unfit_peer_if_all_other_members_respond)
+{
+    tap_check(ends_beside_congestion(MEMBERS, PEER_UNFIT));
+    tap_check(!ends_beside_congestion(MEMBERS, PEER_FIT));
+    tap_check(!ends_beside_congestion(MEMBERS + 1, PEER_UNFIT));
+}
+
 TAP_CASE(peers_of_an_earlier_release_are_not_waited_for)
 {
     struct world w;
