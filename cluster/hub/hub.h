@@ -335,15 +335,14 @@ size_t hub_links_open_count(const struct hub *h);
  * Call it a few times a second. */
 struct hub_fitness {
     enum peer_fitness own;
-    uint64_t silent_ms; /* a peer is heard if it sent something after this */
-    uint64_t lag_ms;    /* with `behind`, for replication_lags() */
+    uint64_t lag_ms; /* with `behind`, for replication_lags() */
     bool behind;
 };
 struct hub_peers {
     size_t linked;
     size_t ahead; /* this node lags behind them */
-    size_t heard;
-    size_t fit; /* of those that are heard */
+    size_t heard; /* their links are not stalled */
+    size_t fit;   /* of those that are heard */
 };
 struct hub_peers hub_links_exchange_fitness(struct hub *h,
                                             uint64_t now_ms,

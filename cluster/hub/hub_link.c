@@ -33,7 +33,6 @@ static void split_urls(const char *urls, struct peer_hello *hello)
 /* Take it out of use; the world still has its socket. */
 static void end_link(struct hub *h, struct moment now, struct hub_link *l)
 {
-    const struct link_settings *settings = &h->options.settings.link;
     struct hub_event event = {.kind = HUB_STRANGER, .node = l->member};
 
     if (event.node == 0) {
@@ -52,8 +51,9 @@ static void end_link(struct hub *h, struct moment now, struct hub_link *l)
         if (link_peer_fitness(l->link) == PEER_DISK_FAILED) {
             (void)vector_set(&h->failed_runs, l->member, l->run);
         }
-        if (link_delay_ms(l->link, now.mono_ms) > settings->ping_interval_ms) {
-            h->stall_until_ms = now.mono_ms + settings->silence_timeout_ms;
+        if (link_is_late(l->link, now.mono_ms)) {
+            h->stall_until_ms =
+                now.mono_ms + h->options.settings.link.silence_timeout_ms;
         }
         replication_close(h->replication, now.mono_ms, l->peer);
         l->peer = NULL;

@@ -84,13 +84,12 @@ bool hub_links_with_unsuspected(const struct hub *h)
  * follows those events has had time to be late. */
 static bool may_stall_again(const struct hub *h,
                             const struct hub_link *l,
-                            uint64_t now_ms,
-                            uint64_t lag_ms)
+                            uint64_t now_ms)
 {
+    uint64_t ping_ms = h->options.settings.link.ping_interval_ms;
+
     return l->opened_ms < h->stall_until_ms &&
-           now_ms < l->opened_ms +
-                        h->options.settings.link.ping_interval_ms * 3 / 2 +
-                        lag_ms;
+           now_ms < l->opened_ms + ping_ms * 3 / 2 + LINK_LATE_MS;
 }
 
 struct hub_peers hub_links_exchange_fitness(struct hub *h,
@@ -104,14 +103,14 @@ struct hub_peers hub_links_exchange_fitness(struct hub *h,
         struct hub_link *l = list_entry(node, struct hub_link, node);
 
         if (l->peer != NULL) {
-            bool heard = link_heard_ms(l->link) > f.silent_ms;
+            bool heard = !link_is_stalled(l->link, now_ms);
 
             link_set_fitness(l->link, f.own);
             peers.linked++;
             peers.ahead +=
                 replication_lags(
                     h->replication, l->peer, now_ms, f.lag_ms, f.behind) ||
-                (f.behind && may_stall_again(h, l, now_ms, f.lag_ms));
+                (f.behind && may_stall_again(h, l, now_ms));
             peers.heard += heard;
             peers.fit += heard && link_peer_fitness(l->link) == PEER_FIT;
         }

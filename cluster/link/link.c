@@ -460,14 +460,14 @@ uint32_t link_peer_fitness(const struct link *l)
     return l->peer_fitness;
 }
 
-uint64_t link_heard_ms(const struct link *l)
+bool link_is_late(const struct link *l, uint64_t now_ms)
 {
-    return l->heard_ms;
+    return l->unanswered_ms != 0 && now_ms >= l->unanswered_ms + LINK_LATE_MS;
 }
 
-uint64_t link_delay_ms(const struct link *l, uint64_t now_ms)
+bool link_is_stalled(const struct link *l, uint64_t now_ms)
 {
-    return l->unanswered_ms != 0 ? now_ms - l->unanswered_ms : 0;
+    return link_is_late(l, now_ms) && now_ms >= l->heard_ms + LINK_LATE_MS;
 }
 
 bool link_is_open(const struct link *l)

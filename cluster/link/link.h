@@ -146,11 +146,11 @@ void link_tick(struct link *l, struct moment now);
 void link_set_fitness(struct link *l, enum peer_fitness fitness);
 uint32_t link_peer_fitness(const struct link *l); /* enum peer_fitness */
 
-/* When the peer's last chunk arrived, in mono_ms. */
-uint64_t link_heard_ms(const struct link *l);
-
-/* How long the oldest ping without a response has waited; 0: none waits. */
-uint64_t link_delay_ms(const struct link *l, uint64_t now_ms);
+/* A link is *late* while a ping has waited LINK_LATE_MS for its response. It is
+ * *stalled* if nothing else has arrived in that time either. */
+#define LINK_LATE_MS 2000
+bool link_is_late(const struct link *l, uint64_t now_ms);
+bool link_is_stalled(const struct link *l, uint64_t now_ms);
 
 /* Whether HELLO of the peer is here, which proves that it has the secret. */
 bool link_is_open(const struct link *l);

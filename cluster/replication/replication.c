@@ -420,23 +420,23 @@ bool replication_caught_up(const struct replication *r)
 
 /* One vector is awaited at a time, so the lag is known only within bounds. It
  * is at least the age of that vector, and at most the age of the one before.
- * A delayed link also delays the peer's HAVE, so its delay counts as lag, and
- * what it has announced is then not taken as current. */
+ * A late link also delays the peer's HAVE, so it counts as a lag, and what the
+ * peer has announced is then not taken as current. */
 bool replication_lags(const struct replication *r,
                       struct replication_peer *peer,
                       uint64_t now_ms,
                       uint64_t lag_ms,
                       bool presumed)
 {
-    bool delayed = link_delay_ms(peer->link, now_ms) >= lag_ms;
+    bool late = link_is_late(peer->link, now_ms);
 
     vector_limit(&peer->awaited, &peer->have); /* it may have withdrawn some */
-    if (!delayed && replication_covers(r, &peer->awaited)) {
+    if (!late && replication_covers(r, &peer->awaited)) {
         peer->level_ms = peer->awaited_ms;
         peer->awaited_ms = now_ms;
         vector_copy(&peer->awaited, &peer->have);
     }
-    return delayed ||
+    return late ||
            now_ms >= (presumed ? peer->level_ms : peer->awaited_ms) + lag_ms;
 }
 

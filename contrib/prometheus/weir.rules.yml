@@ -24,15 +24,14 @@ groups:
             Request /readyz or read the node's log for the reason.
 
       - alert: WeirUnfit
-        expr: weir_unfit == 1
+        expr: max without (cause) (weir_unfit) == 1
         for: 15s
         labels: {severity: warning}
         annotations:
-          summary: >-
-            {{ $labels.instance }} cannot show new events ({{ $labels.cause }})
+          summary: '{{ $labels.instance }} cannot show new events'
           description: >-
-            The node fails /readyz/publish. If the cause is "behind", check its
-            network and its CPU. Run weir status --check for details.
+            The node fails /readyz/publish. Run weir status --check for the
+            cause: its network, its CPU, its disk or its clock.
 
       # A peer must confirm it, or the last running node would be blamed.
       - alert: WeirCutOff

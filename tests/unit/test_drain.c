@@ -277,7 +277,7 @@ SHARD_CASE(a_node_that_stays_behind_is_isolated_until_it_has_caught_up)
 {
     fall_behind(w, 2);
     tap_check(shard_fitness(w->shard).doubtful);
-    look(w, FITNESS_WARNING_MS + DRAIN_GRACE_MS - DRAIN_LOOK_MS);
+    look(w, FITNESS_TROUBLE_MS + DRAIN_GRACE_MS - DRAIN_LOOK_MS);
     tap_check(!w->shard->isolated);
     look(w, DRAIN_LOOK_MS);
     tap_check(w->shard->isolated);
@@ -309,7 +309,7 @@ SHARD_CASE(a_node_whose_copy_the_others_wait_for_keeps_its_clients)
 SHARD_CASE(a_lag_is_blamed_on_the_disk_only_if_its_writes_are_slow)
 {
     fall_behind(w, 2);
-    look(w, FITNESS_WARNING_MS);
+    look(w, FITNESS_TROUBLE_MS);
     tap_check(!shard_fitness(w->shard).disk);
     metrics_set(&w->metrics, disk_slow, 1);
     tap_equal(shard_fitness(w->shard).fault, FITNESS_DISK_SLOW);
@@ -321,7 +321,7 @@ SHARD_CASE(peers_are_warned_before_a_node_is_unfit)
 
     metrics_set(&w->metrics, log_since_ms, w->now.mono_ms);
     tap_check(!shard_fitness(w->shard).doubtful);
-    look(w, FITNESS_TROUBLE_MS - FITNESS_WARNING_MS);
+    look(w, FITNESS_WAIT_MS);
     f = shard_fitness(w->shard);
     tap_check(f.doubtful && f.fault == FITNESS_FIT);
 }

@@ -86,7 +86,7 @@ SHARD_CASE(publishers_are_sent_elsewhere_after_a_long_wait_for_the_disk)
 SHARD_CASE(a_node_that_is_behind_fails_both_checks_only_beside_a_fit_peer)
 {
     metrics_set(&w->metrics, behind_since_ms, w->now.mono_ms);
-    w->now.mono_ms += FITNESS_WARNING_MS;
+    w->now.mono_ms += FITNESS_TROUBLE_MS;
     answered(w, GET("/readyz/publish"), 200, "");
     metrics_set(&w->metrics, fit_peers, 1);
     answered(w, GET("/readyz/publish"), 503, "");

@@ -706,28 +706,29 @@ TAP_CASE(a_peers_clock_is_told_by_its_hello_and_by_its_answers)
     world_done(&w);
 }
 
-TAP_CASE(the_delay_is_the_wait_of_the_oldest_ping_without_a_response)
+TAP_CASE(a_link_is_late_by_its_oldest_ping_without_a_response)
 {
-    uint64_t interval_ms;
     struct world w;
 
     world_init(&w);
     run(&w, PIECE_WHOLE);
-    link_tick(w.a.link, w.now);
-    run(&w, PIECE_WHOLE);
-    interval_ms = link_deadline_ms(w.a.link) - w.now.mono_ms;
-    w.now.mono_ms += interval_ms;
-    tap_equal(link_delay_ms(w.a.link, w.now.mono_ms), 0);
+    w.now.mono_ms = link_deadline_ms(w.a.link) + 1;
+    tap_check(!link_is_late(w.a.link, w.now.mono_ms + LINK_LATE_MS));
     link_tick(w.a.link, w.now);
     (void)move(&w, &w.a, &w.b, PIECE_WHOLE);
-    w.now.mono_ms += interval_ms;
+    tap_check(!link_is_late(w.a.link, w.now.mono_ms + LINK_LATE_MS - 1));
+    tap_check(link_is_stalled(w.a.link, w.now.mono_ms + LINK_LATE_MS));
+
+    /* The response to the first ping arrives after the second has left. */
+    w.now.mono_ms = link_deadline_ms(w.a.link);
     link_tick(w.a.link, w.now);
-    w.now.mono_ms += 7;
-    tap_equal(link_delay_ms(w.a.link, w.now.mono_ms), interval_ms + 7);
+    w.now.mono_ms += LINK_LATE_MS - 1;
     (void)move(&w, &w.b, &w.a, PIECE_WHOLE);
-    tap_equal(link_delay_ms(w.a.link, w.now.mono_ms), 7);
+    tap_check(!link_is_late(w.a.link, w.now.mono_ms));
+    tap_check(link_is_late(w.a.link, w.now.mono_ms + 1));
+    tap_check(!link_is_stalled(w.a.link, w.now.mono_ms + 1));
     run(&w, PIECE_WHOLE);
-    tap_equal(link_delay_ms(w.a.link, w.now.mono_ms), 0);
+    tap_check(!link_is_late(w.a.link, w.now.mono_ms + LINK_LATE_MS));
     world_done(&w);
 }
 

@@ -95,13 +95,13 @@ TAP_CASE(a_node_that_fails_a_probe_has_one_error)
 
 TAP_CASE(a_node_that_is_behind_accuses_no_peer_of_lagging)
 {
-    expect(
-        "'nodes':[" NODE("a",
-                         PEER("b", "open", 5000),
-                         ",'readiness':'behind'") "," NODE("b",
-                                                           PEER("a", "open", 0),
-                                                           "") "]",
-        "unhealthy not_ready");
+    expect("'nodes':[" NODE(
+               "a",
+               PEER("b", "open", 5000),
+               ",'publish_readiness':'behind'") "," NODE("b",
+                                                         PEER("a", "open", 0),
+                                                         "") "]",
+           "unhealthy not_ready");
 }
 
 TAP_CASE(the_failed_disk_of_a_dead_member_is_named_too)

@@ -120,7 +120,6 @@ static void watch_peers(struct cluster_loop *c)
         c->inlet.hub,
         now_ms,
         (struct hub_fitness){.own = fitness_to_tell(o, own),
-                             .silent_ms = silent_ms,
                              .lag_ms =
                                  behind ? FITNESS_LEVEL_MS : FITNESS_LAG_MS,
                              .behind = behind});
@@ -137,7 +136,9 @@ static void watch_peers(struct cluster_loop *c)
     if (!cut_off && 2 * peers.ahead <= peers.linked) {
         metrics_set(o->metrics, behind_since_ms, 0);
     } else if (!behind) {
-        metrics_set(o->metrics, behind_since_ms, cut_off ? silent_ms : now_ms);
+        metrics_set(o->metrics,
+                    behind_since_ms,
+                    cut_off ? silent_ms : now_ms - FITNESS_LAG_MS);
     }
     metrics_set(o->metrics, fit_peers, peers.fit);
     /* Losing the links to fit peers does not make an unfit node fit. */

@@ -47,7 +47,7 @@ struct fitness fitness_of(struct metrics *const *sets,
         f.fault = FITNESS_LINKS;
     } else if (SUM(cluster_clock_wrong) > 0) {
         f.fault = FITNESS_CLOCK;
-    } else if (fit_peer && has_lasted(behind_ms, FITNESS_WARNING_MS, now_ms)) {
+    } else if (fit_peer && has_lasted(behind_ms, FITNESS_TROUBLE_MS, now_ms)) {
         f.fault = SUM(disk_slow) > 0 ? FITNESS_DISK_SLOW : FITNESS_BEHIND;
         needed = SUM(copies_in_reach) <= SUM(copies_needed);
     }
@@ -55,9 +55,8 @@ struct fitness fitness_of(struct metrics *const *sets,
     f.disk = f.fault >= FITNESS_DISK_STALLED && f.fault <= FITNESS_DISK_FULL;
     f.gives_way = f.fault != FITNESS_FIT && fit_peer;
     f.leaves = (f.gives_way && !needed) || cut_off;
-    f.doubtful =
-        f.fault != FITNESS_FIT || full || behind_ms != 0 ||
-        has_lasted(turn_ms, FITNESS_TROUBLE_MS - FITNESS_WARNING_MS, now_ms);
+    f.doubtful = f.fault != FITNESS_FIT || full || behind_ms != 0 ||
+                 has_lasted(turn_ms, FITNESS_WAIT_MS, now_ms);
     return f;
 }
 

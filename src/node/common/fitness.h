@@ -2,10 +2,9 @@
 /* The one test of whether a node is fit: can it show new events?
  *
  * The test measures the result. A node is *behind* while most of its linked
- * peers have each held an event for FITNESS_LAG_MS that it lacks, whatever the
+ * peers have each held an event for some seconds that it lacks, whatever the
  * cause. One peer is not enough, because that peer may be the one that cannot
- * send. The node has caught up when it needs less than FITNESS_LEVEL_MS for
- * what they have. A node that was cut off counts as behind until then, and a
+ * send. A node that was cut off counts as behind until it has caught up, and a
  * new link proves nothing. Being behind is a fault only if a peer is fit, so a
  * burst that all nodes lag behind leaves them fit.
  *
@@ -32,15 +31,15 @@
 
 #include "src/node/common/metrics.h"
 
-#define FITNESS_LAG_MS 3000
-#define FITNESS_LEVEL_MS 2000
-
-/* Other trouble makes a node unfit after this time. It spans two pings of a
- * link. */
+/* Trouble makes a node unfit after this time. It spans two pings of a link. */
 #define FITNESS_TROUBLE_MS 4000
 
-/* A node tells its peers this long before it is unfit. */
-#define FITNESS_WARNING_MS 2000
+/* A node tells its peers of a lag or a wait for the disk after these times. */
+#define FITNESS_LAG_MS 3000
+#define FITNESS_WAIT_MS 2000
+
+/* A node that is behind has caught up when its lag is below this. */
+#define FITNESS_LEVEL_MS 2000
 
 /* A thread that has waited this long for the disk is reported as stalled. */
 #define FITNESS_STALL_MS 10000

@@ -162,13 +162,19 @@ static bool may_hold(struct sink *s,
 {
     const struct shard *shard = s->record.shard;
     struct fitness f = shard_fitness(shard);
+    bool is_linked = METRICS_SUM(shard->options.all_metrics,
+                                 shard->options.all_metrics_count,
+                                 copies_in_reach) > 1;
     const struct sink_yield_view view = {
         .now_ms = shard->now.mono_ms,
         .holds = s->holds,
         .vacant = vacant && !s->holds,
         .failing = lease->failure[0] != '\0',
         .unreachable = s->work != NULL && sink_work_unreachable(s->work),
-        .gives_way = f.gives_way && (shard->isolated || !s->holds),
+        /* Over silent links, a node sees no renewal of another's lease. */
+        .gives_way =
+            s->holds ? f.gives_way && shard->isolated
+                     : f.gives_way || (f.fault == FITNESS_LINKS && is_linked),
     };
     bool was_leaving = s->yield.leaving;
     bool may = !shard->options.clustered || sink_yield_wants(&s->yield, &view);

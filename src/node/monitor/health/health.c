@@ -42,6 +42,7 @@ enum field {
     DISK_FAILED,
     DISK_SLOW,
     UNFIT,
+    LINK,
     GAUGES,
     PEERS,
     SOURCES,
@@ -62,6 +63,7 @@ static const char *const field_names[] = {"node",
                                           "disk_failed",
                                           "disk_slow",
                                           "unfit",
+                                          "link",
                                           "gauges",
                                           "peers",
                                           "sources",
@@ -147,12 +149,12 @@ static void read_nodes(struct health *h,
     }
 }
 
-/* A node that is behind also gets its peers' announcements late, so its view of
- * their lag does not count. */
+/* An unfit node may get its peers' announcements late, so its view of their
+ * lag does not count. */
 static void read_peers(struct health *h, struct health_node *n)
 {
-    bool current = !json_value_true(n->is[UNFIT]) &&
-                   !json_value_is(n->is[READINESS], "behind");
+    struct bytes status = n->is[PUBLISH_READINESS];
+    bool current = status.len == 0 || json_value_is(status, "ok");
     struct bytes peer;
     struct json j;
 
@@ -272,6 +274,10 @@ static void check_missing(struct health *h,
     while (n->alive && json_value_item(&j, &entry)) {
         struct bytes reason = json_value_find(entry, "reason");
         struct bytes message = json_value_find(entry, "message");
+        /* The survey may have lost a link that has been replaced since. */
+        bool unlinked = json_value_is(reason, "unlinked");
+        bool late = json_value_is(reason, "timeout") ||
+                    (unlinked && json_value_is(n->is[LINK], "open"));
 
         if (!bytes_equal(json_value_find(entry, "node"), n->is[NODE])) {
             continue;
@@ -287,13 +293,11 @@ static void check_missing(struct health *h,
                 n->name);
         } else if (json_value_is(reason, "disk_stalled")) {
             add_disk(h, n, "disk_stalled", STALLED);
-        } else if (json_value_true(n->is[DISK_SLOW]) &&
-                   json_value_is(reason, "timeout")) {
+        } else if (json_value_true(n->is[DISK_SLOW]) && late) {
             add_disk(h, n, "disk_slow", "is so slow that it delays the report");
-        } else if (json_value_true(n->is[UNFIT]) &&
-                   json_value_is(reason, "timeout")) {
+        } else if (json_value_true(n->is[UNFIT]) && late) {
             add_unready(h, n, BEHIND);
-        } else if (!json_value_is(reason, "unlinked")) {
+        } else if (late || !unlinked) {
             health_list_add(&h->list,
                             HEALTH_ERROR,
                             "node_unresponsive",
