@@ -1436,8 +1436,7 @@ class Client:
 
         With a `filter` such as {"region": ["eu"], "sender": {"not": ["ann"]}},
         only events whose top-level members match arrive, and gaps and the end
-        of a stream. With a node up to 0.19.0, `last` counts all events.
-        `interval_ms` is as for latest()."""
+        of a stream. `interval_ms` is as for latest()."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch, on_isolated)
         opened: list[tuple[contextlib.ExitStack, http.client.HTTPResponse]] = []
@@ -1491,7 +1490,7 @@ class Client:
         Update when the snapshot is complete, and then one for each change. The
         map stays current for as long as you iterate. With `interval_ms`, each
         channel updates at most once in that time, and its last value always
-        arrives. Nodes up to 0.19.0 send every update."""
+        arrives."""
         values, isolation = _Values(), _Isolation(on_isolated)
         while True:
             items = self.subscribe(*channels, all=True, live=True,

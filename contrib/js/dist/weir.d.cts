@@ -178,8 +178,7 @@ export interface Presence<I = Json> {
 
 export interface SubscribeOptions<T = any, M = Meta, I = Json> {
     replay?: Replay;
-    /** Only matching events arrive. Not with `keep = latest`. With a node up to
-     * 0.19.0, the client filters, and `last` counts all events. */
+    /** Only matching events arrive. Not with `keep = latest`. */
     filter?: Filter | undefined;
     /** With `keep = latest`, as for latest(). */
     intervalMs?: number | undefined;
@@ -197,8 +196,7 @@ export interface SubscribeOptions<T = any, M = Meta, I = Json> {
      * this subscription receives. That is the default with `presence` or
      * `onPresence` but no `onEvent`, so pass true to iterate over those. */
     confirm?: boolean;
-    /** With `keep = latest`, the wildcard matches only one segment. Nodes up to
-     * 0.18.0 ignore this. */
+    /** With `keep = latest`, the wildcard matches only one segment. */
     shallow?: boolean;
     /** Identifies this client to the other members of the channel. */
     presence?: {id?: string; info?: I};
@@ -237,7 +235,7 @@ implements AsyncIterable<Item<T, M>> {
 
 export interface LatestOptions<T = any> {
     /** Each channel updates at most once in this time, 0 to 60000. Its last
-     * value always arrives. Nodes up to 0.19.0 send every update. */
+     * value always arrives. */
     intervalMs?: number | undefined;
     /** Called for each update with its channel, and for each complete snapshot
      * with all of its channels and those that have vanished. A channel that
@@ -320,7 +318,7 @@ export interface Erasure {
     channel: string;
     /** Empty if the whole channel was erased. */
     identifiers: string[];
-    /** The identifiers that no node found. Absent before 0.18.0. */
+    /** The identifiers that no node found. An old node omits this field. */
     not_found?: string[];
     /** RFC 3339, with milliseconds. */
     time: string;

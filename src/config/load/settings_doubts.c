@@ -290,8 +290,7 @@ static void doubt_backends(const struct settings *s, doubt_teller *tell)
             warn(tell,
                  "on_subscribe.fail",
                  "open defeats notBefore in namespace \"%s\": a "
-                 "reader gets all earlier events if the handler "
-                 "fails, or if its node runs 0.18.0 or older",
+                 "reader gets all earlier events if the handler fails",
                  name);
         }
         for (size_t k = 0; k < HANDLER_OPERATIONS; k++) {

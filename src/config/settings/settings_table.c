@@ -44,10 +44,10 @@ static const struct settings_entry node_entries[] = {
          "changed and then stayed the same for a few seconds. Such a reload "
          "never deletes a namespace or sink."),
     CHOICE("compatibility", compatibility, "auto", "auto 0.9 0.17",
-           "Release whose defaults apply where they have changed. With auto, "
-           "that is 0.9 for a cluster that was upgraded from 0.9.0 or earlier, "
-           "and 0.17 for any other. If a single node's data does not show its "
-           "release, weir status warns until this is set.", AGAIN),
+           "Chooses the defaults that differ between releases. With auto, a "
+           "cluster keeps the level that it began with. If a single node's "
+           "data does not show that level, weir status warns until this is "
+           "set. The manual's page on upgrading lists the levels.", AGAIN),
 
     LIST("hosts", hosts, "", SETTINGS_LIST_MAX,
          "Host names that clients may use besides IP addresses, such as "
@@ -325,12 +325,12 @@ static const struct settings_entry node_entries[] = {
     BOOL("websocket.late_errors", late_errors, "false",
          "Send connection_error and subscribe_error for what was open also to "
          "clients that use none of weir's extensions. AWS never does, so by "
-         "default their connection closes instead. At compatibility level 0.9, "
-         "the default is true.", AGAIN, OPTIONAL),
+         "default their connection closes instead. That default depends on "
+         "the setting compatibility.", AGAIN, OPTIONAL),
     BOOL("websocket.resume_long_ids", resume_long_ids, "true",
          "Resume a subscription whose id is long and looks random, like one "
-         "whose id is a UUID. At compatibility level 0.9, the default is "
-         "false.", AGAIN, OPTIONAL),
+         "whose id is a UUID. The default depends on the setting "
+         "compatibility.", AGAIN, OPTIONAL),
     DURATION("websocket.subscribe_pause", api.limits.subscribe_pause_ms,
              "100ms", 0, 1000,
              "Time between subscribe_success and the first event, for clients "

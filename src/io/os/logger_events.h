@@ -144,15 +144,15 @@
     X(CLUSTER_OUTDATED,                                                        \
       WARN,                                                                    \
       "cluster.outdated",                                                      \
-      "A linked node runs a release before 0.6.0, so it gets no events from "  \
-      "engines; or one before 0.15.0, which deletes the values of namespaces " \
+      "A linked node runs a release that is too old for a feature in use. It " \
+      "gets no events from engines, or it deletes the values of namespaces "   \
       "with keep = latest. Upgrade that node.")                                \
     X(CLUSTER_STALE,                                                           \
       WARN,                                                                    \
       "cluster.stale",                                                         \
       "A forgotten node or an old backup has joined, and drops the values "    \
-      "that were removed meanwhile. If it runs a release before 0.18, "        \
-      "restart it with an empty data directory.")                              \
+      "that were removed meanwhile. A node of an old release cannot do that, " \
+      "and the line's action says what to do then.")                           \
     X(CLUSTER_REFUSES,                                                         \
       WARN,                                                                    \
       "cluster.refuses",                                                       \
