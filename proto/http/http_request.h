@@ -8,7 +8,10 @@
  * final "chunked", a bare CR or LF, obs-fold, white space before a colon, a
  * control character other than tab, a target or name with bytes outside ASCII,
  * a request without exactly one Host (1.1) or with one that is no host. Values
- * may hold bytes from 0x80 on, which mean nothing here (RFC 9110, 5.5). */
+ * may hold bytes from 0x80 on, which mean nothing here (RFC 9110, 5.5).
+ *
+ * Of `head_bytes_max`, the path may take half. The query of a POST gets 8
+ * times as much in addition. */
 #ifndef PROTO_HTTP_HTTP_REQUEST_H
 #define PROTO_HTTP_HTTP_REQUEST_H
 

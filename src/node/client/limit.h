@@ -1,6 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How much a client may do: each limit has a problem that names its setting,
- * and a metric. All are of one node. */
+ * and a metric. All are of one node.
+ *
+ * doc/reference/limits.md lists the limits. They count like this:
+ *
+ * - A rate allows a burst of one second's worth, or one period's for
+ *   user_limit. One publish that is larger than the burst passes if the full
+ *   burst is available, and later ones then wait for longer. Publishes that
+ *   the node itself has held back, as during a slow onSubscribe, are no
+ *   burst.
+ * - The daily quota counts each event as onPublish leaves it, with its
+ *   channel name, its idempotency key and 40 bytes. A publish to a channel
+ *   without stored events counts 512 bytes more, and the retry of a stored
+ *   event nothing. The allowance refills evenly, so a user can spend twice
+ *   the quota in the first 24 hours. A reload that keeps the setting refills
+ *   nothing.
+ * - The burst of subscribes is one for each permitted connection and each of
+ *   its subscriptions, or a minute's worth if that is more. Each of these
+ *   counts as one: a new WebSocket; each channel of a new event stream; a
+ *   subscribe, unless it repeats an open one with the same credential; and,
+ *   with onSubscribe, a request for history or members and the renewal of a
+ *   subscription. If a connection_init exceeds the limit, the subscriptions
+ *   keep their former credential.
+ * - Behind a trusted proxy, the limits on an address's connections count its
+ *   WebSockets and event streams. limits.address_connections_max allows as
+ *   many history and NDJSON requests besides.
+ * - A user over the rate of history pages is refused a second late.
+ * - Events that are not yet on disk can overshoot a namespace's
+ *   log_bytes_max and channels_max. publish_accept.c describes the value
+ *   quota. */
 #ifndef NODE_CLIENT_LIMIT_H
 #define NODE_CLIENT_LIMIT_H
 

@@ -9,7 +9,11 @@
  * Large responses have a budget of half of limits.unfinished_bytes_max. It is
  * separate from that of input, so that neither kind can starve the other. Here
  * an API key is one user. A user's only response passes even beyond the budget,
- * so that many slow readers cost the others nothing. */
+ * so that many slow readers cost the others nothing.
+ *
+ * A user over that share gets further pages a second late and short, with
+ * "more" or "previous". A presence list, a page of `last` and a page that
+ * would be empty get 429. */
 #ifndef NODE_CLIENT_OWNER_H
 #define NODE_CLIENT_OWNER_H
 
