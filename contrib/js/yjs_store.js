@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The stored form of a Yjs document; doc/reference/yjs.md specifies it.
+// The stored form of a Yjs document. This comment is its specification.
 //
 // A document is a set of *records*. A record is one Yjs update in one or more
 // values, each on a channel that is never used again. A client removes a record
@@ -8,6 +8,44 @@
 //
 // A *draft* is a record that its writer overwrites (yjs_writer.js). Others
 // leave it alone until that writer has replaced it or has long been gone.
+//
+// The document is the union of its complete records, applied in any order. An
+// update has Yjs's V1 encoding. Its part N, from 0, is the value of
+// CHANNEL/y-ID-N, where ID has lower-case letters and digits. The provider
+// ignores other channels, apart from CHANNEL/peers. A value has these fields:
+//
+//     v         the format's version, 1
+//     data      up to 128 KB of the update, in base64; it can be empty
+//     parts     the number of parts; 1 if absent
+//     replaces  in the last part: the IDs of older records whose content is now
+//               in this or another complete record
+//     draft     true in a draft
+//
+// Every writer follows these rules:
+//
+// 1. It writes the parts in order, each after the previous acknowledgement, and
+//    removes them in reverse order.
+// 2. It removes a complete record only after it has read a complete record that
+//    replaces it.
+// 3. A record whose upload took over 30 minutes replaces nothing, and its
+//    writer writes it again under a new ID.
+// 4. It may remove a record that lacks its last part and has not grown for
+//    eight days, by the nodes' clocks.
+// 5. It never removes a value of another version, and never merges one that it
+//    cannot decode.
+//
+// A draft has one part, and its ID ends in -d. After each write, the writer
+// stores a copy under the ID without -d. A provider that does not know drafts
+// reads only the copy. So while one is a member of CHANNEL/peers, writers use
+// no drafts, and repeat existing ones in a record.
+//
+// 1. A writer drops content from a draft only after another draft or record
+//    with that content is acknowledged.
+// 2. It stops overwriting its drafts after a day, or when a write may have been
+//    sent twice. It replaces them with a record then, and when its page is
+//    hidden or it disconnects.
+// 3. Others may replace a draft only if it has not changed for eight days. So a
+//    page that crashes leaves up to 73 KB for that long.
 import * as Y from 'yjs';
 import {WeirError} from './weir.js';
 

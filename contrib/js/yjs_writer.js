@@ -7,6 +7,9 @@
 // draft that can hold it, its own content and that of the smaller ones. Those
 // are free again once that write is acknowledged. A record *seals* the drafts:
 // it replaces them, and the writer never uses their channels again.
+//
+// A writer takes a new channel for about 32 KB of updates. Each visit, or
+// return to a hidden tab, takes up to 13 channels, and a new document about 64.
 import * as Y from 'yjs';
 
 /** @import {Publish, Store} from './yjs_store.js' */

@@ -12,7 +12,17 @@
  * The libraries decode a secret as base64 even without "whsec_", whereas weir
  * has always used such a secret's text as the key. A secret that can be read in
  * both ways therefore gives two signatures, the text's first, unless `single`
- * asks for only that one. */
+ * asks for only that one.
+ *
+ * The text of a secret's file gives these keys. Every form but the first
+ * causes a warning:
+ *
+ * - "whsec_" and standard base64: the decoded bytes.
+ * - "whsec_" and URL-safe or unpadded base64: the decoded bytes too. A
+ *   library needs the same secret in standard base64.
+ * - Base64 or hexadecimal digits without the prefix: both, as above.
+ * - A secret with a byte order mark: the secret with and without the mark.
+ * - Any other text: that text. */
 #ifndef PROTO_BRIDGE_SIGNATURE_H
 #define PROTO_BRIDGE_SIGNATURE_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stores the record of losses in `meta` (doc/internals/log-format.md). Only the
- * log thread changes the table, and so saves it without the lock. The keys are:
+/* Stores the record of losses in `meta` (log_meta.c). Only the log thread
+ * changes the table, and so saves it without the lock. The keys are:
  *
  * - `removed`, in 8-byte numbers: the value of `place`, a hash seed, the number
  *   of slots, and the next slot to reuse. Then for each origin: its ID, its low

@@ -1,6 +1,67 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The log's `meta`: identity, format version and the marks that outlive the
- * events, so that neither a place nor a sequence is ever used twice. */
+ * events, so that neither a place nor a sequence is ever used twice.
+ *
+ * A number has 8 bytes, and a pair is two numbers. The keys are:
+ *
+ * "format": the format number. In formats 5 to 8, "base_format" has the
+ * format that the log would otherwise have.
+ *
+ * "journal": in format 4, the journal's generation, the place of its first
+ * record, its size in bytes, the format without it (2 or 3), and optionally
+ * the last generation that had entries.
+ *
+ * "manifest": the node's ID, and the numbers of writes to data.mdb,
+ * registry, erasures.mdb and resume (storage/manifest.h).
+ *
+ * "origin": the node's ID, written in the transaction that creates the
+ * databases.
+ *
+ * "place": at least the highest trimmed place. "vector": pairs of origin and
+ * highest stored sequence. Each trim writes both.
+ *
+ * "shown": pairs of origin and highest sequence visible at the last write,
+ * including all of the node's own events that need no copies. Later events
+ * that need copies stay hidden until the copies are confirmed. An origin
+ * with hidden events has two pairs, and the first has its highest hidden
+ * sequence. If the key is absent, all events are visible.
+ *
+ * "base_end" and "version": in format 7, the place behind the last value
+ * that trimming has passed, and the highest version ever stored.
+ *
+ * "forgotten": for each origin, the origin, its last forgotten removal, and
+ * the sequence up to which values may have been lost instead. Then,
+ * optionally, 0 and the time in milliseconds by which all deleted values had
+ * expired or were erased.
+ *
+ * "reserved": the highest sequence that `durability = memory` may have
+ * acknowledged.
+ *
+ * "eager": the node's ID if peers may have events that this log lacks, or 0.
+ * With it, "holders" has pairs of such a peer's ID and the LMDB transaction
+ * that wrote the pair. They count only if that is the last transaction,
+ * because an older release does not update them.
+ *
+ * "pruned": pairs of forgotten origin and last sequence, at most 256. Origin
+ * 0 holds the highest sequence of any others.
+ *
+ * "forked" and "breaks": pairs of origin and the last sequence of a break
+ * (log_break.h), for forks and for other causes. A release that ignores
+ * "breaks" hides an origin's events before each break.
+ *
+ * "taken": ascending pairs of place and the time, in ascending Unix
+ * milliseconds, by which the node had stored it. The last pair has the highest
+ * possible place. If the key is absent, all events count as stored at the next
+ * append.
+ *
+ * "removed" and "removed/N": the channels that have lost events, which tells
+ * whether a stream's beginning is missing. "gone", "gone/s/N", "gone/c/N"
+ * and "gone/r/N": the last lost event of each namespace, channel and prefix,
+ * which tells who gets a gap or a reset. log_loss_store.c has their layout.
+ *
+ * "forgotten", "removed" and "gone" need no format number. If a release
+ * deletes events without updating them, those events count as lost for all
+ * channels. */
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"

@@ -218,8 +218,8 @@ int log_meta_save_eager(struct log *log,
 /* Write what log_reserve() is about. */
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence);
 
-/* The value of `shown` (doc/internals/log-format.md) once `events` are
- * appended. Returns the number of little-endian words. */
+/* The value of `shown` (log_meta.c) once `events` are appended. Returns the
+ * number of little-endian words. */
 #define LOG_SHOWN_WORDS_MAX (4 * VECTOR_ORIGINS_MAX)
 size_t log_meta_encode_shown(struct log *log,
                              struct event *const *events,

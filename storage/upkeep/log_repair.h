@@ -16,7 +16,14 @@
  *
  * What is missing at an origin's end is a hole where the log knows that it had
  * it. Else it comes again as what is new comes. Then a damaged record may name
- * an event that stands, whole, further on: it is needed no more. */
+ * an event that stands, whole, further on: it is needed no more.
+ *
+ * A single node takes a damaged last record for its own, and reports a gap.
+ *
+ * Each repair is one transaction, which moves the damaged bytes to the
+ * database `damaged` under their old place. That database keeps the newest 4
+ * MB for inspection until the next wipe. weir never reads it, and backups
+ * omit it. */
 #ifndef STORAGE_UPKEEP_LOG_REPAIR_H
 #define STORAGE_UPKEEP_LOG_REPAIR_H
 

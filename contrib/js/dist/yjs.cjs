@@ -315,7 +315,7 @@ class Ledger {
     }
 }
 
-// The stored form of a Yjs document; doc/reference/yjs.md specifies it.
+// The stored form of a Yjs document. This comment is its specification.
 //
 // A document is a set of *records*. A record is one Yjs update in one or more
 // values, each on a channel that is never used again. A client removes a record
@@ -324,6 +324,44 @@ class Ledger {
 //
 // A *draft* is a record that its writer overwrites (yjs_writer.js). Others
 // leave it alone until that writer has replaced it or has long been gone.
+//
+// The document is the union of its complete records, applied in any order. An
+// update has Yjs's V1 encoding. Its part N, from 0, is the value of
+// CHANNEL/y-ID-N, where ID has lower-case letters and digits. The provider
+// ignores other channels, apart from CHANNEL/peers. A value has these fields:
+//
+//     v         the format's version, 1
+//     data      up to 128 KB of the update, in base64; it can be empty
+//     parts     the number of parts; 1 if absent
+//     replaces  in the last part: the IDs of older records whose content is now
+//               in this or another complete record
+//     draft     true in a draft
+//
+// Every writer follows these rules:
+//
+// 1. It writes the parts in order, each after the previous acknowledgement, and
+//    removes them in reverse order.
+// 2. It removes a complete record only after it has read a complete record that
+//    replaces it.
+// 3. A record whose upload took over 30 minutes replaces nothing, and its
+//    writer writes it again under a new ID.
+// 4. It may remove a record that lacks its last part and has not grown for
+//    eight days, by the nodes' clocks.
+// 5. It never removes a value of another version, and never merges one that it
+//    cannot decode.
+//
+// A draft has one part, and its ID ends in -d. After each write, the writer
+// stores a copy under the ID without -d. A provider that does not know drafts
+// reads only the copy. So while one is a member of CHANNEL/peers, writers use
+// no drafts, and repeat existing ones in a record.
+//
+// 1. A writer drops content from a draft only after another draft or record
+//    with that content is acknowledged.
+// 2. It stops overwriting its drafts after a day, or when a write may have been
+//    sent twice. It replaces them with a record then, and when its page is
+//    hidden or it disconnects.
+// 3. Others may replace a draft only if it has not changed for eight days. So a
+//    page that crashes leaves up to 73 KB for that long.
 
 const VERSION = 1;
 const NAME = /^y-([a-z0-9]+(?:-d)?)-(0|[1-9]\d*)$/;
@@ -703,6 +741,9 @@ class Store {
 // draft that can hold it, its own content and that of the smaller ones. Those
 // are free again once that write is acknowledged. A record *seals* the drafts:
 // it replaces them, and the writer never uses their channels again.
+//
+// A writer takes a new channel for about 32 KB of updates. Each visit, or
+// return to a hidden tab, takes up to 13 channels, and a new document about 64.
 
 const DRAFT_BYTES = [512, 4 << 10, 32 << 10];
 const PLAIN_BATCHES = 6; // so few take no more channels than drafts would

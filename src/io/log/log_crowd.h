@@ -5,7 +5,14 @@
  *     "origins-forgotten"     see log_pruned_write()
  *
  * Each node adds what that value lacks, which repairs concurrent writes. Only
- * the log thread. */
+ * the log thread.
+ *
+ * A vector has room for 512 origins. When that runs short, the oldest events
+ * leave the log early so that their origins can be forgotten after an hour
+ * (log.crowded). Events of a node that was cut off for that long may then
+ * fall below the floor. When the vector is full, a node accepts no events
+ * from further origins (cluster.origins), and a node whose events no peer
+ * accepts rejects every publish. */
 #ifndef IO_LOG_LOG_CROWD_H
 #define IO_LOG_LOG_CROWD_H
 

@@ -7,7 +7,14 @@
  *
  * A node records its downtime at its start, when it may not know both ends: a
  * peer can have later eager events (base/event/order.h), and its clock can be
- * ahead. downtime_correct() supplies them once they are known. */
+ * ahead. downtime_correct() supplies them once they are known.
+ *
+ * A node that has caught up with all members records the downtime of those
+ * that were replaced or forgotten, and after a restore of the whole cluster
+ * also that of dead ones (src/io/cluster/cluster_members). The registry
+ * keeps a node's last 64 downtimes with events between them, for as long as
+ * the log knows that node. A last sequence with all bits set is not known
+ * yet. */
 #ifndef NODE_SCOPE_DOWNTIME_H
 #define NODE_SCOPE_DOWNTIME_H
 

@@ -6,7 +6,11 @@
  *     "origins-used"                 u64 ID of the table for new cursors
  *
  * An ID is a generation above a hash of the rows, so both sides of a partition
- * can write tables. A table is used only once the other nodes can have it. */
+ * can write tables. A table is used only once the other nodes can have it.
+ *
+ * The node with the lowest ID writes a table whenever eight origins have
+ * come or gone. The registry keeps the last 128 tables, and a cursor with an
+ * older one gets UnknownCursorError. */
 #ifndef NODE_SCOPE_ORIGIN_TABLE_H
 #define NODE_SCOPE_ORIGIN_TABLE_H
 
