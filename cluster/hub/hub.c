@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Membership says who is there, links carry what replication has to say. */
+/* Membership says who is there, links carry what replication has to say.
+ *
+ * A starting node without a link is ready after five seconds. They start
+ * again with each datagram from a member, so a node with live peers is not
+ * ready without a link. With one link, it waits five seconds for the others. */
 #include "cluster/hub/hub.h"
 
 #include "base/alloc.h"

@@ -6,7 +6,12 @@
  * The sender puts a stand-in into each hole between the values that trimming
  * has passed. It names the namespaces that may have had events there, and ends
  * at the last deleted event of any of them, so that other readers get no gap.
- * The sender splits the stand-ins of a full log at the same points. */
+ * The sender splits the stand-ins of a full log at the same points.
+ *
+ * A holder of lost eager events that returns after it was forgotten needs
+ * the origin's next event to notice the fork. Until it has stored that, for
+ * at most two seconds, it counts no copies of a peer that is ahead of its
+ * hidden events. */
 #include "cluster/replication/replication_state.h"
 
 #include "base/larger.h"

@@ -46,6 +46,10 @@
 //    hidden or it disconnects.
 // 3. Others may replace a draft only if it has not changed for eight days. So a
 //    page that crashes leaves up to 73 KB for that long.
+//
+// A compaction that does not fit into the value quota can fill it for
+// publishTimeoutMs. Its writer then removes it, and makes only small merges for
+// 30 minutes.
 import * as Y from 'yjs';
 import {WeirError} from './weir.js';
 

@@ -5,7 +5,13 @@
  *     | used | free | reserve |
  *
  * Appends may use the file up to the reserve; trims, which need a few new pages
- * in order to free many, all of it. */
+ * in order to free many, all of it.
+ *
+ * The file may exceed bytes_max up to a limit. Halfway between the two, the
+ * log begins to split long values (log_split.h), so that it can use every
+ * free page. If format 8 would prevent a rollback, a fragmented file grows
+ * beyond the limit instead. A log that opens above a lowered bytes_max has
+ * the limit for its size at that time, and takes events while it is trimmed. */
 #include "base/check.h"
 #include "base/larger.h"
 #include "storage/log/log_budget.h"

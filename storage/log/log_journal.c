@@ -6,7 +6,21 @@
  *     u64  `reserved`
  *     u64  place of the journal's last event of a node, or 0
  *     u64  1 if `shown` follows, 0 if everything is visible
- *     pairs of u64 origin and u64 sequence */
+ *     pairs of u64 origin and u64 sequence
+ *
+ * The file has 1 MB, or a sixteenth of log.bytes_max if that is less. A
+ * batch above a quarter of the file goes straight to LMDB. So does every
+ * batch while data.mdb cannot grow: on a full disk, or when its records
+ * exceed their limit. If the node cannot create the file, each batch goes to
+ * LMDB, with two syncs.
+ *
+ * After a crash, the node reads the entries of the generation that `meta`
+ * names, except a last one that a power cut tore before it was acknowledged.
+ * Any other invalid record counts as damaged. Those behind an entry's
+ * damaged head have no known length and cannot be repaired.
+ *
+ * A journal beside a log of another format than 4 is removed. A node that
+ * stops with too full a disk keeps its journal until the next start. */
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "storage/hold.h"

@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Early deletion is one walk over the log. It takes each retired partition's
- * records oldest first, so a crash leaves what a trim could have left. */
+ * records oldest first, so a crash leaves what a trim could have left.
+ *
+ * A partition's sequence is 2^63 plus the record's number, and before format
+ * 7 only its records may have flag 4. In `meta`, partitions appear in
+ * "vector", but not in "shown" or "pruned". The key "node_place" has the
+ * place of the last event that is not from an engine, and only that counts
+ * as a single node's last record. A partition's damaged last record is read
+ * again from its engine, or is a gap if "vector" already covers it. */
 #include "storage/upkeep/log_partition.h"
 
 #include "base/alloc.h"

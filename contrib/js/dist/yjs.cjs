@@ -362,6 +362,10 @@ class Ledger {
 //    hidden or it disconnects.
 // 3. Others may replace a draft only if it has not changed for eight days. So a
 //    page that crashes leaves up to 73 KB for that long.
+//
+// A compaction that does not fit into the value quota can fill it for
+// publishTimeoutMs. Its writer then removes it, and makes only small merges for
+// 30 minutes.
 
 const VERSION = 1;
 const NAME = /^y-([a-z0-9]+(?:-d)?)-(0|[1-9]\d*)$/;

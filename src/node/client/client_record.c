@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rings of pointers, allocated on first use. */
+/* Rings of pointers, allocated on first use.
+ *
+ * Equal refusals within a minute are one record, and util.unauthorized() has
+ * the reason "unauthorized". A publish over the HTTP size limit is not
+ * recorded, nor one that an engine partly accepted. */
 #include "src/node/client/client_record.h"
 
 #include "base/alloc.h"

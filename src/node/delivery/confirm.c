@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A client has state here only while a ping awaits its pong. */
+/* A client has state here only while a ping awaits its pong.
+ *
+ * A stopping shard stores its table in the registry, under the keys
+ * "confirmed/NODE/SHARD/N". Each has up to 15,000 events: origin and
+ * sequence, 8 bytes each. */
 #include "src/node/delivery/confirm.h"
 
 #include "base/alloc.h"
