@@ -26,6 +26,7 @@
 /* The count is a sample, and connections come and go at the limit. */
 #define DESCRIPTORS_SPARE 8
 
+#define NOT_READY "Node %s is not ready: %s."
 #define BEHIND "it is behind its peers; check its network and its CPU"
 #define STALLED "has stopped responding, so the node cannot store events"
 
@@ -72,6 +73,7 @@ static const char *const field_names[] = {"node",
                                           NULL};
 
 struct health_node {
+    struct health_list *list; /* of the whole cluster */
     struct bytes is[FIELDS];
     char name[128]; /* for messages */
     bool alive;
@@ -97,10 +99,15 @@ static uint64_t gauge(const struct health_node *n, const char *name)
     return json_value_number_at(n->is[GAUGES], name);
 }
 
-static struct health_about about_node(const struct health_node *n)
-{
-    return (struct health_about){.node = n->is[NODE]};
-}
+/* List a problem of one node. The other arguments are those of printf(). */
+#define ADD(n, severity, code, ...)                               \
+    health_list_add((n)->list,                                    \
+                    severity,                                     \
+                    code,                                         \
+                    (struct health_about){.node = (n)->is[NODE]}, \
+                    __VA_ARGS__)
+#define ADD_ERROR(n, ...) ADD(n, HEALTH_ERROR, __VA_ARGS__)
+#define ADD_WARNING(n, ...) ADD(n, HEALTH_WARNING, __VA_ARGS__)
 
 /* A survey can learn of an orderly stop before the membership does. */
 static bool is_stopping(const struct health_node *n, struct bytes missing)
@@ -131,6 +138,7 @@ static void read_nodes(struct health *h,
         struct health_node *n = &h->nodes[h->node_count++];
         struct bytes place;
 
+        n->list = &h->list;
         (void)json_value_pick(json, field_names, n->is);
         if (json_value_is(n->is[STATE], "alive") && is_stopping(n, missing)) {
             n->is[STATE] = bytes_text("\"left\"");
@@ -182,90 +190,56 @@ static void check_state(struct health *h, const struct health_node *n)
     uint64_t seconds = json_value_number(n->is[SINCE]) / 1000;
 
     if (json_value_is(n->is[STATE], "dead")) {
-        health_list_add(&h->list,
-                        HEALTH_ERROR,
-                        "node_dead",
-                        about_node(n),
-                        "Node %s has been dead for %" PRIu64
-                        " s: it has exited, is frozen or is cut off. Start it, "
-                        "or remove it with 'weir cluster forget'.",
-                        n->name,
-                        seconds);
+        ADD_ERROR(n,
+                  "node_dead",
+                  "Node %s has been dead for %" PRIu64
+                  " s: it has exited, is frozen or is cut off. Start it, "
+                  "or remove it with 'weir cluster forget'.",
+                  n->name,
+                  seconds);
     } else if (json_value_is(n->is[STATE], "suspect") && !n->responded) {
-        health_list_add(&h->list,
-                        HEALTH_ERROR,
-                        "node_suspect",
-                        about_node(n),
-                        "Node %s does not respond to probes.",
-                        n->name);
+        ADD_ERROR(
+            n, "node_suspect", "Node %s does not respond to probes.", n->name);
     } else if (json_value_is(n->is[STATE], "left")) {
-        health_list_add(
-            &h->list,
-            HEALTH_WARNING,
+        ADD_WARNING(
+            n,
             "node_left",
-            about_node(n),
             "Node %s was stopped %" PRIu64
             " s ago. Start it, or remove it with 'weir cluster forget'.",
             n->name,
             seconds);
     } else if (n->alive && !n->linked && h->member_count > 2) {
         /* Of two nodes without a link, neither is the likelier cause. */
-        health_list_add(&h->list,
-                        HEALTH_ERROR,
-                        "node_unlinked",
-                        about_node(n),
-                        "Node %s has no link to any other node. Check the "
-                        "network between them, and that all of them run.",
-                        n->name);
+        ADD_ERROR(n,
+                  "node_unlinked",
+                  "Node %s has no link to any other node. Check the "
+                  "network between them, and that all of them run.",
+                  n->name);
     }
 }
 
 static void check_lag(struct health *h, const struct health_node *n)
 {
     if (!n->sick && n->alive && n->behind_ms > h->behind_ms_max) {
-        health_list_add(&h->list,
-                        HEALTH_ERROR,
-                        "node_behind",
-                        about_node(n),
-                        "Node %s lacks an event that is %.1f s old.",
-                        n->name,
-                        (double)n->behind_ms / 1000);
+        ADD_ERROR(n,
+                  "node_behind",
+                  "Node %s lacks an event that is %.1f s old.",
+                  n->name,
+                  (double)n->behind_ms / 1000);
     }
 }
 
 /* `state` continues "The disk of node N". */
-static void add_disk(struct health *h,
-                     const struct health_node *n,
+static void add_disk(const struct health_node *n,
                      const char *code,
                      const char *state)
 {
-    health_list_add(&h->list,
-                    HEALTH_ERROR,
-                    code,
-                    about_node(n),
-                    "The disk of node %s %s.",
-                    n->name,
-                    state);
-}
-
-static void add_unready(struct health *h,
-                        const struct health_node *n,
-                        const char *cause)
-{
-    health_list_add(&h->list,
-                    HEALTH_ERROR,
-                    "not_ready",
-                    about_node(n),
-                    "Node %s is not ready: %s.",
-                    n->name,
-                    cause);
+    ADD_ERROR(n, code, "The disk of node %s %s.", n->name, state);
 }
 
 /* A missing link is reported as such. If a report is late, the node's pings
  * still tell its fitness. */
-static void check_missing(struct health *h,
-                          const struct health_node *n,
-                          struct bytes missing)
+static void check_missing(const struct health_node *n, struct bytes missing)
 {
     struct bytes entry;
     struct json j;
@@ -283,28 +257,24 @@ static void check_missing(struct health *h,
             continue;
         }
         if (json_value_is(reason, "unsupported")) {
-            health_list_add(
-                &h->list,
-                HEALTH_WARNING,
+            ADD_WARNING(
+                n,
                 "node_outdated",
-                about_node(n),
                 "Node %s runs an older release, so only its links and its "
                 "lag were checked.",
                 n->name);
         } else if (json_value_is(reason, "disk_stalled")) {
-            add_disk(h, n, "disk_stalled", STALLED);
+            add_disk(n, "disk_stalled", STALLED);
         } else if (json_value_true(n->is[DISK_SLOW]) && late) {
-            add_disk(h, n, "disk_slow", "is so slow that it delays the report");
+            add_disk(n, "disk_slow", "is so slow that it delays the report");
         } else if (json_value_true(n->is[UNFIT]) && late) {
-            add_unready(h, n, BEHIND);
+            ADD_ERROR(n, "not_ready", NOT_READY, n->name, BEHIND);
         } else if (late || !unlinked) {
-            health_list_add(&h->list,
-                            HEALTH_ERROR,
-                            "node_unresponsive",
-                            about_node(n),
-                            "Node %s did not report its state: %.*s.",
-                            n->name,
-                            HEALTH_NAME(message));
+            ADD_ERROR(n,
+                      "node_unresponsive",
+                      "Node %s did not report its state: %.*s.",
+                      n->name,
+                      HEALTH_NAME(message));
         }
     }
 }
@@ -359,7 +329,7 @@ static const char *unready_cause(struct bytes status)
 /* Older nodes report only `readiness`. The oldest have no gauges, and it is
  * then the status of their /readyz/publish. The causes that have a code of
  * their own are listed only under that code. */
-static void check_service(struct health *h, const struct health_node *n)
+static void check_service(const struct health_node *n)
 {
     struct bytes status =
         n->is[n->is[PUBLISH_READINESS].len > 0 ? PUBLISH_READINESS : READINESS];
@@ -371,77 +341,64 @@ static void check_service(struct health *h, const struct health_node *n)
 
     if (status.len > 0 && !json_value_is(status, "ok") && !clock && !copies &&
         !disk) {
-        add_unready(h, n, unready_cause(status));
+        ADD_ERROR(n, "not_ready", NOT_READY, n->name, unready_cause(status));
     }
     if (clock || gauge(n, "cluster_clock_wrong") > 0) {
-        health_list_add(
-            &h->list,
-            HEALTH_ERROR,
-            "clock_wrong",
-            about_node(n),
-            "Node %s refuses publishes: its clock differs from the other "
-            "nodes.",
-            n->name);
+        ADD_ERROR(n,
+                  "clock_wrong",
+                  "Node %s refuses publishes: its clock differs from the other "
+                  "nodes.",
+                  n->name);
     }
     if (copies || gauge(n, "copies_in_reach") < gauge(n, "copies_needed")) {
-        health_list_add(
-            &h->list,
-            HEALTH_ERROR,
-            "too_few_copies",
-            about_node(n),
-            "Node %s refuses publishes: it reaches too few nodes for the "
-            "required copies.",
-            n->name);
+        ADD_ERROR(n,
+                  "too_few_copies",
+                  "Node %s refuses publishes: it reaches too few nodes for the "
+                  "required copies.",
+                  n->name);
     }
 }
 
-static void check_disk(struct health *h, const struct health_node *n)
+static void check_disk(const struct health_node *n)
 {
     uint64_t size = gauge(n, "disk_size_bytes");
     uint64_t left = gauge(n, "disk_free_bytes");
     uint64_t corrupt = gauge(n, "log_corrupt_records");
 
     if (json_value_true(n->is[DISK_FAILED])) {
-        add_disk(h,
-                 n,
+        add_disk(n,
                  "disk_failed",
                  "has failed or lost its data files, so the node has exited. "
                  "See log.failed in its log");
     } else if (json_value_true(n->is[DISK_STALLED])) {
-        add_disk(h, n, "disk_stalled", STALLED);
+        add_disk(n, "disk_stalled", STALLED);
     } else if (gauge(n, "log_write_failing") > 0 &&
                !json_value_is(n->is[READINESS], "directory")) {
-        add_disk(h, n, "disk_full", "is full or failing, and refuses events");
+        add_disk(n, "disk_full", "is full or failing, and refuses events");
     } else if (size > 0 && left < DISK_FULL_BYTES) {
-        add_disk(h, n, "disk_full", "is full");
+        add_disk(n, "disk_full", "is full");
     } else if (gauge(n, "disk_slow") > 0) {
-        health_list_add(&h->list,
-                        HEALTH_WARNING,
-                        "disk_slow",
-                        about_node(n),
-                        "The disk of node %s is slow: its writes take more "
-                        "than half a second.",
-                        n->name);
+        ADD_WARNING(n,
+                    "disk_slow",
+                    "The disk of node %s is slow: its writes take more "
+                    "than half a second.",
+                    n->name);
     }
     if (corrupt > 0) {
-        health_list_add(&h->list,
-                        HEALTH_WARNING,
-                        "log_corrupt",
-                        about_node(n),
-                        "The log of node %s has corrupt records (%" PRIu64
-                        "). List them with 'weir log --check'.",
-                        n->name,
-                        corrupt);
+        ADD_WARNING(n,
+                    "log_corrupt",
+                    "The log of node %s has corrupt records (%" PRIu64
+                    "). List them with 'weir log --check'.",
+                    n->name,
+                    corrupt);
     }
     if (gauge(n, "log_forks") > 0) {
-        health_list_add(&h->list,
-                        HEALTH_WARNING,
-                        "forked",
-                        about_node(n),
-                        "Node %s reports a gap for events that their origin "
-                        "lost and continued without. See cluster.forked in its "
-                        "log.",
-                        n->name);
+        ADD_WARNING(n,
+                    "forked",
+                    "Node %s reports a gap for events that their origin "
+                    "lost and continued without. See cluster.forked in its "
+                    "log.",
+                    n->name);
     }
 }
 
@@ -769,39 +726,31 @@ static void check_resources(struct health *h, const struct health_node *n)
     uint64_t waiting = gauge(n, "rechecks_failing");
     uint64_t files_max = gauge(n, "process_max_fds");
 
-    check_disk(h, n);
+    check_disk(n);
     if (waiting > 0) {
-        health_list_add(
-            &h->list,
-            HEALTH_WARNING,
-            "recheck_failing",
-            about_node(n),
-            "Node %s has readers that wait for a recheck (%" PRIu64
-            "), because onSubscribe or the authorizer is unavailable.",
-            n->name,
-            waiting);
+        ADD_WARNING(n,
+                    "recheck_failing",
+                    "Node %s has readers that wait for a recheck (%" PRIu64
+                    "), because onSubscribe or the authorizer is unavailable.",
+                    n->name,
+                    waiting);
     }
     if (unprotected > 0) {
-        health_list_add(
-            &h->list,
-            HEALTH_WARNING,
-            "resume_unprotected",
-            about_node(n),
-            "Node %s has subscriptions that cannot be resumed (%" PRIu64
-            "). See resume.refused in its log for the limit.",
-            n->name,
-            unprotected);
+        ADD_WARNING(n,
+                    "resume_unprotected",
+                    "Node %s has subscriptions that cannot be resumed (%" PRIu64
+                    "). See resume.refused in its log for the limit.",
+                    n->name,
+                    unprotected);
     }
     check_capacity(h, n, h->list.counts[HEALTH_ERROR] > errors);
     if (files_max > 0 &&
         gauge(n, "process_open_fds") + DESCRIPTORS_SPARE > files_max) {
-        health_list_add(&h->list,
-                        HEALTH_ERROR,
-                        "descriptors_exhausted",
-                        about_node(n),
-                        "Node %s is out of file descriptors, and cannot accept "
-                        "or open connections.",
-                        n->name);
+        ADD_ERROR(n,
+                  "descriptors_exhausted",
+                  "Node %s is out of file descriptors, and cannot accept "
+                  "or open connections.",
+                  n->name);
     }
 }
 
@@ -811,8 +760,8 @@ static void check_node(struct health *h, size_t index, struct bytes missing)
     size_t errors = h->list.counts[HEALTH_ERROR];
 
     check_state(h, n);
-    check_missing(h, n, missing);
-    check_service(h, n);
+    check_missing(n, missing);
+    check_service(n);
     check_resources(h, n);
     n->sick = h->list.counts[HEALTH_ERROR] > errors;
     check_lag(h, n);
@@ -863,24 +812,20 @@ static void check_shared(struct health *h)
         faulty = gauge(n, "catalog_faults") > 0 ? n : faulty;
     }
     if (different != NULL) {
-        health_list_add(&h->list,
-                        HEALTH_WARNING,
-                        "versions_differ",
-                        about_node(different),
-                        "Node %s runs version %.*s, and node %s runs %.*s.",
-                        different->name,
-                        HEALTH_NAME(different->is[VERSION]),
-                        first->name,
-                        HEALTH_NAME(first->is[VERSION]));
+        ADD_WARNING(different,
+                    "versions_differ",
+                    "Node %s runs version %.*s, and node %s runs %.*s.",
+                    different->name,
+                    HEALTH_NAME(different->is[VERSION]),
+                    first->name,
+                    HEALTH_NAME(first->is[VERSION]));
     }
     if (faulty != NULL) {
-        health_list_add(&h->list,
-                        HEALTH_WARNING,
-                        "catalog_fault",
-                        about_node(faulty),
-                        "Node %s cannot use some configured resources. See "
-                        "catalog.fault in its log.",
-                        faulty->name);
+        ADD_WARNING(faulty,
+                    "catalog_fault",
+                    "Node %s cannot use some configured resources. See "
+                    "catalog.fault in its log.",
+                    faulty->name);
     }
 }
 
