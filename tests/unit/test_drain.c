@@ -268,7 +268,7 @@ TAP_CASE(a_hung_disk_ends_only_the_requests_that_it_can_hold)
 static void fall_behind(struct shard_world *w, uint64_t fit_peers)
 {
     metrics_set(&w->metrics, copies_needed, 2);
-    metrics_set(&w->metrics, copies_in_reach, 3);
+    metrics_set(&w->metrics, cluster_links_open, 2);
     metrics_set(&w->metrics, fit_peers, fit_peers);
     metrics_set(&w->metrics, behind_since_ms, w->now.mono_ms);
 }
@@ -300,7 +300,7 @@ SHARD_CASE(nodes_that_lag_together_stay_fit)
 SHARD_CASE(a_node_whose_copy_the_others_wait_for_keeps_its_clients)
 {
     fall_behind(w, 1);
-    metrics_set(&w->metrics, copies_in_reach, 2);
+    metrics_set(&w->metrics, cluster_links_open, 1);
     look(w, 60000);
     tap_equal(shard_fitness(w->shard).fault, FITNESS_BEHIND);
     tap_check(!w->shard->isolated);

@@ -100,10 +100,10 @@ static enum peer_fitness fitness_to_tell(const struct cluster_options *o,
     if (o->log_inbox->failed) {
         return PEER_DISK_FAILED;
     }
-    if (own.fault == FITNESS_DISK_STALLED || own.fault == FITNESS_DISK_SLOW) {
-        return PEER_DISK_SLOW;
+    if (!own.doubtful) {
+        return PEER_FIT;
     }
-    return own.doubtful ? PEER_UNFIT : PEER_FIT;
+    return own.slow ? PEER_DISK_SLOW : PEER_UNFIT;
 }
 
 /* Notes what fitness.h needs to know of the peers. A link can be silent for a

@@ -25,6 +25,7 @@ struct fitness fitness_of(struct metrics *const *sets,
     uint64_t behind_ms = SUM(behind_since_ms);
     bool full = full_ms != 0 && now_ms < full_ms + FITNESS_FULL_MS;
     bool fit_peer = SUM(fit_peers) > 0;
+    bool waits = has_lasted(turn_ms, FITNESS_WAIT_MS, now_ms);
     bool needed = false;
     bool cut_off =
         has_lasted(SUM(cut_off_since_ms), FITNESS_TROUBLE_MS, now_ms);
@@ -49,14 +50,14 @@ struct fitness fitness_of(struct metrics *const *sets,
         f.fault = FITNESS_CLOCK;
     } else if (fit_peer && has_lasted(behind_ms, FITNESS_TROUBLE_MS, now_ms)) {
         f.fault = SUM(disk_slow) > 0 ? FITNESS_DISK_SLOW : FITNESS_BEHIND;
-        needed = SUM(copies_in_reach) <= SUM(copies_needed);
+        needed = SUM(cluster_links_open) < SUM(copies_needed);
     }
+    f.slow = waits || f.blocked || SUM(disk_slow) > 0;
 #undef SUM
     f.disk = f.fault >= FITNESS_DISK_STALLED && f.fault <= FITNESS_DISK_FULL;
     f.gives_way = f.fault != FITNESS_FIT && fit_peer;
     f.leaves = (f.gives_way && !needed) || cut_off;
-    f.doubtful = f.fault != FITNESS_FIT || full || behind_ms != 0 ||
-                 has_lasted(turn_ms, FITNESS_WAIT_MS, now_ms);
+    f.doubtful = f.fault != FITNESS_FIT || full || behind_ms != 0 || waits;
     return f;
 }
 

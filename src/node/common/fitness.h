@@ -62,6 +62,7 @@ enum fitness_fault {
 struct fitness {
     enum fitness_fault fault;
     bool disk;      /* the fault is one of the disk */
+    bool slow;      /* its writes are slow, or a thread waits long for one */
     bool stalled;   /* a thread has waited FITNESS_STALL_MS for it */
     bool blocked;   /* one other than the log's has, so surveys cannot run */
     bool gives_way; /* it is unfit, and hears a peer that is fit */

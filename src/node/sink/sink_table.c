@@ -164,7 +164,7 @@ static bool may_hold(struct sink *s,
     struct fitness f = shard_fitness(shard);
     bool is_linked = METRICS_SUM(shard->options.all_metrics,
                                  shard->options.all_metrics_count,
-                                 copies_in_reach) > 1;
+                                 cluster_links_open) > 0;
     const struct sink_yield_view view = {
         .now_ms = shard->now.mono_ms,
         .holds = s->holds,
