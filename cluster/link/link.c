@@ -171,11 +171,6 @@ static void on_pong(struct link *l,
     if (read > l->bulk_read && read <= l->bulk_marked) {
         l->bulk_read = read;
     }
-    if (pong->nonce < l->ping_count && l->unanswered_ms != 0) {
-        /* The next ping followed after one interval at most. */
-        l->unanswered_ms = smaller(
-            l->unanswered_ms + l->settings.ping_interval_ms, l->ping_sent_ms);
-    }
     if (l->ping_count != 0 && pong->nonce == l->ping_count) {
         l->unanswered_ms = 0;
         l->lag_ms = now.mono_ms - l->ping_sent_ms;

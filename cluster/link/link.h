@@ -146,8 +146,9 @@ void link_tick(struct link *l, struct moment now);
 void link_set_fitness(struct link *l, enum peer_fitness fitness);
 uint32_t link_peer_fitness(const struct link *l); /* enum peer_fitness */
 
-/* A link is *late* while a ping has waited LINK_LATE_MS for its response. It is
- * *stalled* if nothing else has arrived in that time either. */
+/* A link is *late* from when a ping has waited LINK_LATE_MS until the newest
+ * ping gets its response. It is *stalled* if nothing has arrived for that long
+ * either. */
 #define LINK_LATE_MS 2000
 bool link_is_late(const struct link *l, uint64_t now_ms);
 bool link_is_stalled(const struct link *l, uint64_t now_ms);

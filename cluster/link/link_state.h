@@ -35,7 +35,7 @@ struct link {
 
     uint64_t begun_ms;
     uint64_t heard_ms;
-    uint64_t unanswered_ms; /* when the oldest open ping left; 0: none */
+    uint64_t unanswered_ms; /* since when a ping has been open; 0: none */
     uint64_t ping_due_ms;
     uint64_t ping_sent_ms;
     uint64_t ping_count;

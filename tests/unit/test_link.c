@@ -706,7 +706,7 @@ TAP_CASE(a_peers_clock_is_told_by_its_hello_and_by_its_answers)
     world_done(&w);
 }
 
-TAP_CASE(a_link_is_late_by_its_oldest_ping_without_a_response)
+TAP_CASE(a_link_is_late_until_its_newest_ping_gets_a_response)
 {
     struct world w;
 
@@ -724,9 +724,8 @@ TAP_CASE(a_link_is_late_by_its_oldest_ping_without_a_response)
     link_tick(w.a.link, w.now);
     w.now.mono_ms += LINK_LATE_MS - 1;
     (void)move(&w, &w.b, &w.a, PIECE_WHOLE);
-    tap_check(!link_is_late(w.a.link, w.now.mono_ms));
-    tap_check(link_is_late(w.a.link, w.now.mono_ms + 1));
-    tap_check(!link_is_stalled(w.a.link, w.now.mono_ms + 1));
+    tap_check(link_is_late(w.a.link, w.now.mono_ms));
+    tap_check(!link_is_stalled(w.a.link, w.now.mono_ms));
     run(&w, PIECE_WHOLE);
     tap_check(!link_is_late(w.a.link, w.now.mono_ms + LINK_LATE_MS));
     world_done(&w);
