@@ -4,6 +4,7 @@ deployment of whole_site.py, through steady traffic and each ordinary fault.
 
 The scenario runs once, and each case then checks one of its results."""
 import contextlib
+import fcntl
 import time
 import types
 
@@ -27,11 +28,19 @@ POSSIBLE_ALERTS = {"WeirNotReady", "WeirCutOff", "WeirLinkMissing",
                    "WeirTooFewCopies", "WeirUnfit"}
 
 
+@contextlib.contextmanager
+def turn_to_start():
+    """Two cores cannot start the users of several proxies' tests at once."""
+    with open(__file__) as shared:
+        fcntl.flock(shared, fcntl.LOCK_EX)
+        yield
+
+
 def run_scenario(site, application):
     """All users are on the node that is killed, and on the one that is cut off.
     Returns the users."""
     first, second, _ = site.nodes
-    with site.only_to(first):
+    with turn_to_start(), site.only_to(first):
         site.proxy.restart(routes=True)  # it has connections to the others
         users = Users(Access(
             site.url, site.app_url, str(site.proxy.authority.file),
