@@ -1698,7 +1698,8 @@ components:
           items: {type: object}
           description: Each has the columns of `weir status`, with `since_ms`
             for `for`, `lag_ms`, `behind_ms`, `behind_events` for `backlog`,
-            and `clock_ms`, and also `inflight_bytes`. `unfit` is true if its
+            and `clock_ms`, and also `inflight_bytes`. `late` is true while a
+            ping has waited two seconds for it. `unfit` is true if its
             pings say that it is, or may soon be, `disk_slow` if they name a slow
             or hung disk as the cause, and `disk_failed` if it has
             exited because of its disk. `behind_basis` says what

@@ -295,6 +295,7 @@ struct hub_link_stat {
     bool open;        /* else the rest is zero */
     bool latest;      /* the member has PEER_FEATURE_LATEST */
     bool release;     /* it has PEER_FEATURE_RELEASE */
+    bool late;        /* see link_is_late() */
     bool unfit;       /* see link_peer_fitness() */
     bool disk_slow;   /* its disk is the cause */
     uint64_t lag_ms;  /* the round trip of the last ping */

@@ -428,6 +428,7 @@ void hub_link_stat(const struct hub *h,
         ret->open = true;
         ret->latest = !l->drops_values;
         ret->release = l->release;
+        ret->late = link_is_late(l->link, h->now_ms);
         ret->unfit = link_peer_fitness(l->link) != PEER_FIT;
         ret->disk_slow = link_peer_fitness(l->link) == PEER_DISK_SLOW;
         ret->lag_ms = link_lag_ms(l->link);

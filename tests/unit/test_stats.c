@@ -93,15 +93,17 @@ TAP_CASE(a_node_that_fails_a_probe_has_one_error)
            "unhealthy disk_stalled");
 }
 
-TAP_CASE(a_node_that_is_behind_accuses_no_peer_of_lagging)
+TAP_CASE(a_lag_over_a_late_link_does_not_count_against_a_fit_node)
 {
-    expect("'nodes':[" NODE(
-               "a",
-               PEER("b", "open", 5000),
-               ",'publish_readiness':'behind'") "," NODE("b",
-                                                         PEER("a", "open", 0),
-                                                         "") "]",
-           "unhealthy not_ready");
+#define ACCUSED(late, more)                                             \
+    "'nodes':[" NODE(                                                   \
+        "a",                                                            \
+        "{'node':'b','link':'open','behind_ms':5000,'late':" #late "}", \
+        "") "," NODE("b", PEER("a", "open", 0), more) "]"
+    expect(ACCUSED(true, ",'publish_readiness':'ok'"), "healthy");
+    expect(ACCUSED(false, ",'publish_readiness':'ok'"),
+           "unhealthy node_behind");
+    expect(ACCUSED(true, ""), "unhealthy node_behind");
 }
 
 TAP_CASE(the_failed_disk_of_a_dead_member_is_named_too)

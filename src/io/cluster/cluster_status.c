@@ -103,6 +103,7 @@ static void write_json(struct buffer *out, const struct line *l)
                       l->link.open ? "open" : "none",
                       l->link.lag_ms,
                       l->link.inflight_bytes);
+        json_edit_flag(out, "late", l->link.late);
         json_edit_flag(out, "unfit", l->link.unfit);
         json_edit_flag(out, "disk_slow", l->link.disk_slow);
         json_edit_flag(out, "disk_failed", l->link.disk_failed);

@@ -157,12 +157,10 @@ static void read_nodes(struct health *h,
     }
 }
 
-/* An unfit node may get its peers' announcements late, so its view of their
- * lag does not count. */
+/* A late link also delays what the peer announces, so its lag then seems to
+ * grow. That does not count against a peer that reports its own fitness. */
 static void read_peers(struct health *h, struct health_node *n)
 {
-    struct bytes status = n->is[PUBLISH_READINESS];
-    bool current = status.len == 0 || json_value_is(status, "ok");
     struct bytes peer;
     struct json j;
 
@@ -170,6 +168,7 @@ static void read_peers(struct health *h, struct health_node *n)
     while (json_value_item(&j, &peer)) {
         struct bytes id = json_value_find(peer, "node");
         uint64_t behind_ms = json_value_number_at(peer, "behind_ms");
+        bool late = json_value_true(json_value_find(peer, "late"));
         bool open = json_value_is(json_value_find(peer, "link"), "open");
 
         for (size_t i = 0; open && i < h->node_count; i++) {
@@ -178,8 +177,9 @@ static void read_peers(struct health *h, struct health_node *n)
             if (bytes_equal(other->is[NODE], id)) {
                 n->links |= UINT64_C(1) << i;
                 n->linked = other->linked = true;
-                other->behind_ms =
-                    larger(other->behind_ms, current ? behind_ms : 0);
+                if (!late || other->is[PUBLISH_READINESS].len == 0) {
+                    other->behind_ms = larger(other->behind_ms, behind_ms);
+                }
             }
         }
     }

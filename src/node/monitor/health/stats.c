@@ -157,7 +157,7 @@ static void write_latencies(const struct shard_options *o, struct buffer *out)
 static void write_peers(struct bytes cluster, struct buffer *out)
 {
     static const char *const names[] = {
-        "node", "link", "lag_ms", "behind_ms", "behind_events", NULL};
+        "node", "link", "late", "lag_ms", "behind_ms", "behind_events", NULL};
     struct bytes member;
     struct json j;
 
