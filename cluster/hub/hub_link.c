@@ -151,6 +151,7 @@ struct hub_link *hub_link_begin(struct hub *h,
                        &settings->link,
                        &hello,
                        now);
+    link_set_fitness(l->link, h->fitness); /* later pings may get stuck */
     sodium_memzero(ephemeral, sizeof(ephemeral));
     buffer_init(&l->registry_held, REGISTRY_HELD_BYTES_MAX);
     h->link_count++;

@@ -98,6 +98,7 @@ struct hub_peers hub_links_exchange_fitness(struct hub *h,
 {
     struct hub_peers peers = {0};
 
+    h->fitness = f.own;
     list_each(node, &h->links)
     {
         struct hub_link *l = list_entry(node, struct hub_link, node);

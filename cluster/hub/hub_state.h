@@ -122,12 +122,12 @@ struct hub {
     struct seal_counters seal;
     uint64_t ends[HUB_LINK_ENDS_MAX];
     uint64_t random;
-    uint64_t waits_from_ms; /* for the others, until it is ready */
-    uint64_t
-        stall_until_ms; /* a link that opens before replaces a stalled one */
-    uint64_t no_link_due_ms; /* for HUB_NO_LINK; 0: no member was heard */
-    uint64_t now_ms;         /* of the last step */
-    struct hub_state state;  /* that was told last */
+    uint64_t waits_from_ms;    /* for the others, until it is ready */
+    uint64_t stall_until_ms;   /* a link that opens earlier may stall too */
+    enum peer_fitness fitness; /* what our pings say */
+    uint64_t no_link_due_ms;   /* for HUB_NO_LINK; 0: no member was heard */
+    uint64_t now_ms;           /* of the last step */
+    struct hub_state state;    /* that was told last */
     bool state_told;
     struct order_state order; /* likewise */
     bool order_told;
