@@ -5,7 +5,8 @@
 //
 // Each line of output is [SECONDS, USER, WHAT, EVENT, DETAIL], with the time of
 // the monotonic clock. A publisher reports "sent", and then "acknowledged" or
-// "failed". A reader reports "ready", "received" and "broken".
+// "failed". A reader reports "ready", "received" and "broken", and "moved"
+// when the connection that has its subscription ends.
 'use strict';
 
 const https = require('https');
@@ -18,16 +19,44 @@ const agent = new https.Agent({keepAlive: true});
 const CHANNELS = '/default/*';
 const REOPEN_MS = 3000;
 
-globalThis.WebSocket = WebSocket;
-
 function report(user, what, event = null, detail = '') {
     console.log(JSON.stringify([Number(process.hrtime.bigint()) / 1e9, user,
         what, event, String(detail).slice(0, 200)]));
 }
 
+// A WebSocket class that reports the user's moves. A connection that never had
+// a subscription, such as a refused one, does not count.
+function watchedSocket(user) {
+    return class extends WebSocket {
+        #subscribed = false;
+
+        constructor(...parameters) {
+            super(...parameters);
+            this.on('message', (data) => {
+                this.#subscribed ||= this.readyState === WebSocket.OPEN &&
+                    data.includes('"subscribe_success"');
+            });
+            this.on('close', () => this.#end());
+        }
+
+        // The event "close" waits for the node, which may not respond.
+        close(...parameters) {
+            this.#end();
+            super.close(...parameters);
+        }
+
+        #end() {
+            if (this.#subscribed) {
+                report(user, 'moved');
+            }
+            this.#subscribed = false;
+        }
+    };
+}
+
 // weir.js connects to the nodes themselves, and prefers the first.
-function connect(Weir, apiKey) {
-    return new Weir({urls: nodes, urlOrder: 'listed', apiKey, WebSocket,
+function connect(Weir, apiKey, Socket = WebSocket) {
+    return new Weir({urls: nodes, urlOrder: 'listed', apiKey, WebSocket: Socket,
         rejectFailed: true, onIsolated() {}, onRetry() {}});
 }
 
@@ -41,6 +70,7 @@ async function readWithWeir(user, client, channel) {
 }
 
 async function readWithAmplify(user) {
+    globalThis.WebSocket = watchedSocket(user);
     load('aws-amplify').Amplify.configure({API: {Events: {
         endpoint: `${proxy}/event`, region: 'us-east-1',
         defaultAuthMode: 'apiKey', apiKey: key}}});
@@ -60,8 +90,12 @@ function readStream(user, after = '') {
     const source = new EventSource(`${proxy}/event/stream?channel=${CHANNELS}` +
         `&token=${readKey}${after && `&after=${after}`}`);
     let cursor = after;
+    let open = false;
 
-    source.onopen = () => report(user, 'ready');
+    source.onopen = () => {
+        open = true;
+        report(user, 'ready');
+    };
     source.onmessage = ({data, lastEventId}) => {
         cursor = lastEventId;
         report(user, 'received', JSON.parse(data).event);
@@ -69,6 +103,10 @@ function readStream(user, after = '') {
     source.addEventListener('gap',
         ({data}) => report(user, 'broken', null, `gap: ${data}`));
     source.onerror = () => {
+        if (open) {
+            report(user, 'moved');
+        }
+        open = false;
         if (source.readyState === EventSource.CLOSED) {
             source.onerror = null;
             setTimeout(() => readStream(user, cursor), REOPEN_MS);
@@ -135,11 +173,12 @@ function startPublishers(Weir, client) {
 
 async function main() {
     const {Weir} = await import('../../../contrib/js/weir.js');
-    const client = connect(Weir, key);
+    const client = connect(Weir, key, watchedSocket('source'));
     let timers = null;
 
     readWithWeir('source', client, '/orders/*');
-    readWithWeir('listener', connect(Weir, key), CHANNELS);
+    readWithWeir('listener', connect(Weir, key, watchedSocket('listener')),
+        CHANNELS);
     readWithAmplify('amplify');
     readStream('stream');
     readline.createInterface(process.stdin).on('line', () => {

@@ -2,6 +2,7 @@
 """The faults of the drill. Each is a generator that takes the World, begins the
 fault, yields, and repairs it as an operator would. A fault that needs nodes
 with a preloaded library has the attribute `prepare`."""
+import concurrent.futures
 import contextlib
 import resource
 import shutil
@@ -9,16 +10,23 @@ import signal
 import threading
 import time
 
-from lib import gate, network, tap
+from lib import drill_wires, gate, network, tap
 from lib.clock import Clock
 from lib.drill_world import LOGIN, SWITCH, VOLUME_MB
 from lib.node import directory, weir
 from lib.slow_relay import SlowRelay
+from lib.timeouts import SCALE
 
 DAY_S = 86400
 RESTART_S = 5
 SLOW_SYNC_S = 0.7
 SLOW_ENGINE_S = 3
+PAUSE_S = 2.5  # well below the time after which a node sends its clients away
+PARTITION_S = 15  # well above it
+HEAD_START_S = 8
+NARROW_BYTES_PER_S = 50_000
+LARGE_BYTES = 200_000
+BACKLOG_S = 240 * SCALE  # of the narrow link: four times a fault's duration
 
 
 def prepared_by(prepare):
@@ -46,6 +54,31 @@ def relayed_engine(world):
     for node in world.cluster:
         node.namespaces = node.namespaces.replace(
             f"{SWITCH}:{port}", f"{SWITCH}:{world.relay.port}")
+
+
+@contextlib.contextmanager
+def repeating(action, rest_s):
+    """Calls `action` in a thread, with a rest before each call. An exception in
+    that thread fails the row."""
+    over = threading.Event()
+
+    def repeat():
+        while not over.wait(rest_s):
+            action()
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        future = pool.submit(repeat)
+        try:
+            yield
+        finally:
+            over.set()
+        future.result()
+
+
+def publish_large(world):
+    """Each healthy node gets an event, so both links to the victim fill."""
+    for node in world.others:
+        node.post("/bulk/large", "x" * LARGE_BYTES)
 
 
 def restart_exited(node):
@@ -98,6 +131,18 @@ def wrong_clock(world):
     world.victim.clock.set(0)
 
 
+def cpu_quota(world):
+    """The node runs for an eighth of the time. Signals stand in for a cgroup,
+    which a killed test would leave behind."""
+    def throttle():
+        world.victim.signal(signal.SIGSTOP)
+        time.sleep(0.7)
+        world.victim.signal(signal.SIGCONT)
+
+    with repeating(throttle, 0.1):
+        yield
+
+
 def expired_certificate(world):
     """The node loads a certificate of one day in its last seconds."""
     left_s = 3
@@ -108,6 +153,37 @@ def expired_certificate(world):
     yield
     world.install_certificate(world.victim)
     world.victim.reload()
+
+
+# Its links
+
+def congested_link(world):
+    """The cluster's traffic is eight times what the victim can receive."""
+    with (drill_wires.narrowed(world.victim, world.others, NARROW_BYTES_PER_S),
+          repeating(lambda: publish_large(world), 1)):
+        publish_large(world)
+        yield
+
+
+def mtu_black_hole(world):
+    """A new link works until it has to carry a large event."""
+    with (drill_wires.without_large_packets(world.victim, world.others),
+          repeating(lambda: publish_large(world), 2)):
+        publish_large(world)
+        yield
+
+
+def long_catch_up(world):
+    """The victim returns from a partition over a narrow link. It has missed
+    more than that link carries until the repair."""
+    network.part([world.victim], world.others)
+    end = time.monotonic() + PARTITION_S
+    for _ in range(round(BACKLOG_S * NARROW_BYTES_PER_S / LARGE_BYTES / 2)):
+        publish_large(world)
+    time.sleep(max(0, end - time.monotonic()))
+    with drill_wires.narrowed(world.victim, world.others, NARROW_BYTES_PER_S):
+        network.heal()
+        yield
 
 
 # Its disk
@@ -123,6 +199,20 @@ def syncs_are(state):
     return fault
 
 
+def pausing(node, rest_s):
+    def pause():
+        (node.faults / "hung").touch()
+        time.sleep(PAUSE_S)
+        (node.faults / "hung").unlink()
+    return repeating(pause, rest_s)
+
+
+@prepared_by(faulty_volumes)
+def pausing_disk(world):
+    with pausing(world.victim, 5):
+        yield
+
+
 def full_disk(world):
     """The volume shrinks first, so that the filler needs little memory. Large
     events then use up the room that the node's files still have."""
@@ -132,15 +222,9 @@ def full_disk(world):
     with contextlib.suppress(OSError):
         (volume / "filler").write_bytes(bytes(4 << 20))
     tap.equal(shutil.disk_usage(volume).free, 0, "the free space")
-    over = threading.Event()
-
-    def publish():
-        while not over.wait(1):
-            world.others[0].post("/burst/large", "x" * 200_000)
-
-    threading.Thread(target=publish, daemon=True).start()
-    yield
-    over.set()
+    with repeating(
+            lambda: world.others[0].post("/burst/large", "x" * LARGE_BYTES), 1):
+        yield
     network.run("mount", "-o", f"remount,size={VOLUME_MB}m", str(volume))
 
 
@@ -150,6 +234,39 @@ def removed_directory(world):
     yield
     restart_exited(world.victim)
     world.others[0].command("cluster forget", identity)
+
+
+# All nodes
+
+@prepared_by(faulty_volumes)
+def pausing_disks(world):
+    """The periods differ, so the pauses overlap in changing ways."""
+    with (pausing(world.victim, 5), pausing(world.others[0], 8),
+          pausing(world.others[1], 21)):
+        yield
+
+
+@prepared_by(faulty_volumes)
+def shared_slowdown(world):
+    """One disk recovers before the others."""
+    for node in world.cluster:
+        (node.faults / "slow").touch()
+    yield
+    world.all_alike_until = time.monotonic()
+    (world.others[0].faults / "slow").unlink()
+    time.sleep(HEAD_START_S)
+    for node in world.victim, world.others[1]:
+        (node.faults / "slow").unlink()
+
+
+@prepared_by(own_clocks)
+def clock_step(world):
+    """A time server is ahead by twice the retention, and is then corrected."""
+    for node in world.cluster:
+        node.clock.set(2 * DAY_S)
+    yield
+    for node in world.cluster:
+        node.clock.set(0)
 
 
 # Backends

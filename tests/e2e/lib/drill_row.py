@@ -17,7 +17,7 @@ import threading
 import time
 
 from lib import tap
-from lib.drill_users import PUBLISHERS, USERS
+from lib.drill_users import PUBLISHERS, READERS, USERS
 from lib.drill_world import World
 from lib.node import PROGRAM
 from lib.prometheus import instance
@@ -32,6 +32,10 @@ PRIORITY = -10
 # These are true of a node in the moment of its return, so one poll may show
 # them, but not two in a row.
 RETURNING = {"node_behind", "node_unlinked", "link_missing"}
+# A node that is down or unready for two minutes raises WeirNotReady. A fault
+# lasts that long only on a slow machine.
+NOT_READY_S = 120
+LEAVING_S = 3 * SCALE  # a move that began during a fault may end after it
 IN_FLIGHT_S = 1  # a disturbance also hits the publishes of this time before it
 
 
@@ -46,6 +50,9 @@ class Row:
     backend: str = ""   # the name of what is at fault; without it, the victim
     needs: str = ""     # the users whom no node can serve during the fault
     backoff_s: int = 0  # after the repair, they may wait so much longer
+    moves: int = 0      # how often a client may be moved
+    watch_s: int = 0    # late moves are looked for this long after the repair
+    everywhere: bool = False  # the fault hits all nodes, so any may be named
 
 
 class Delays(threading.Thread):
@@ -99,14 +106,15 @@ class Alarms(threading.Thread):
             return self.problems()
         if done.stdout:
             return json.loads(done.stdout)["problems"]
-        return [{"code": "no status", "message": done.stderr}]
+        return [{"code": "no_status", "message": done.stderr}]
 
     def blames(self, report):
         """Whether a problem or an alert names a part that is healthy."""
         world, backend = self.world, self.row.backend
         if backend:
             return "node" in report or backend not in report.values()
-        if not self.expected:
+        if self.row.everywhere or not inspect.isgeneratorfunction(
+                self.row.fault):
             return False
         if "node" in report:
             named = {report["node"], report.get("peer", report["node"])}
@@ -114,14 +122,21 @@ class Alarms(threading.Thread):
         victim = instance(world.victim)
         return report.get("instance", victim) != victim
 
+    def is_true(self, name):
+        if name in self.allowed:
+            return True
+        if name == "WeirNotReady" and self.expected and self.row.moves:
+            began = min(self.world.disturbed, default=math.inf)
+            return time.monotonic() >= began + NOT_READY_S
+        return (name in RETURNING and self.world.has_returned
+                and name not in self.polls[-1][1])
+
     def poll(self):
         names = set()
         for report in self.problems() + self.world.prometheus.firing():
             name = report.get("code") or report["alertname"]
             names |= {name, f"{name}:{report.get('severity')}"}
-            passes = (name in RETURNING and self.world.has_returned
-                      and name not in self.polls[-1][1])
-            if not (name in self.allowed or passes) or self.blames(report):
+            if not self.is_true(name) or self.blames(report):
                 self.wrong.setdefault(name, (time.monotonic(), report))
         self.polls.append((time.monotonic(), names))
 
@@ -181,6 +196,15 @@ class Drill:
         self.alarms = Alarms(self.world, row)
         tap.until(lambda: self.alarms.polls, "the first poll")
         self.began = self.repaired = time.monotonic()
+        self.ended = math.inf  # when the repair was complete
+
+    @contextlib.contextmanager
+    def going_on(self):
+        """A failed assertion fails the row after its figures are printed."""
+        try:
+            yield
+        except AssertionError as error:
+            self.complaints.append(str(error))
 
     def inject(self):
         if not inspect.isgeneratorfunction(self.row.fault):
@@ -196,7 +220,10 @@ class Drill:
         self.repaired = time.monotonic()
         self.world.disturbed.append(self.repaired)
         self.world.has_returned = not self.row.backend
-        next(steps, None)
+        with self.going_on():
+            next(steps, None)
+        self.ended = time.monotonic()
+        time.sleep(self.row.watch_s)
 
     def check_alarms(self, cleared):
         for kind, names in (("status", self.row.problems.split()),
@@ -207,7 +234,8 @@ class Drill:
         shown = self.alarms.shown_at(self.repaired)
         if lacking := self.alarms.expected - shown:
             self.complaints.append(
-                f"after {NAMED_S:.0f} s, {sorted(lacking)} is not shown")
+                f"after {NAMED_S:.0f} s, {sorted(lacking)} is not among "
+                f"{sorted(shown)}")
         if self.alarms.expected:
             self.figures.append(f"cleared {cleared - self.repaired:.0f} s")
         if cleared == math.inf:
@@ -233,14 +261,39 @@ class Drill:
                     f"{begin - self.began:.0f} s on; {len(errors)} failures "
                     f"{errors[-1:]}")
         needs = self.row.needs.split()
-        kept = set(USERS) - set(needs)
-        self.figures.insert(0, f"served {max(map(waits.get, kept)):.1f} s")
+        if kept := set(USERS) - set(needs):
+            self.figures.append(f"served {max(map(waits.get, kept)):.1f} s")
         if needs:
-            self.figures.append(f"{' and '.join(needs)} served "
-                                f"{max(map(waits.get, needs)):.1f} s after the "
-                                "repair")
+            self.figures.append(
+                f"{' and '.join(needs) if kept else 'all'} served "
+                f"{max(map(waits.get, needs)):.1f} s after the repair")
         tap.say(", ".join(f"{user} {wait_s:.1f}"
                           for user, wait_s in waits.items()))
+
+    def measure_readers(self):
+        """The figures by which releases are compared. They excuse no wait."""
+        users = self.world.users.update()
+        moves = max(map(len, users.moves.values()), default=0)
+        wait_s = max(attempt.end - attempt.begin for reader in READERS
+                     for attempt in users.attempts(reader))
+        self.figures += [f"moves {moves}", f"event {wait_s:.1f} s"]
+
+    def check_moves(self):
+        """A client may move only while another node is better."""
+        for user, times in self.world.users.moves.items():
+            when = ", ".join(f"{at - self.began:.0f} s" for at in times)
+            about = f"{user} was moved at {when}"
+            last = self.ended + LEAVING_S
+            last += self.delays.within(self.ended, LEAVING_S)
+            if len(times) > self.row.moves:
+                self.complaints.append(
+                    f"{about}, but the limit is {self.row.moves} moves")
+            elif times[0] < self.world.all_alike_until:
+                self.complaints.append(f"{about}, when no node was better")
+            elif times[-1] > last:
+                self.complaints.append(
+                    f"{about}, but the fault ended at "
+                    f"{self.ended - self.began:.0f} s")
 
     def check_nothing_lost(self):
         users = self.world.users
@@ -255,23 +308,20 @@ class Drill:
                 def lacking():
                     return (users.acknowledged_in(namespace)
                             - set(node.history(f"/{namespace}/*")))
-                try:
-                    tap.until_equal(lacking, set(), f"what {node.host} lacks")
-                except AssertionError as error:
-                    self.complaints.append(str(error))
-                    return
+                tap.until_equal(lacking, set(), f"what {node.host} lacks")
 
     def run(self):
         self.inject()
         cleared = self.alarms.await_quiet()
-        try:
+        with self.going_on():
             self.world.users.await_served()
-        except AssertionError as error:
-            self.complaints.append(str(error))
-        self.check_nothing_lost()
+        with self.going_on():
+            self.check_nothing_lost()
         self.alarms.end()
-        self.check_alarms(cleared)
+        self.measure_readers()
+        self.check_moves()
         self.check_served()
+        self.check_alarms(cleared)
         tap.say(f"{self.row.name}: {', '.join(self.figures)}")
         if self.complaints:
             tap.say(f"the victim is {self.world.victim.host}")

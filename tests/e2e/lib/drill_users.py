@@ -51,6 +51,7 @@ class Users:
         """`delivered` has the time at which the sink got each event."""
         self.publishes = {user: {} for user in PUBLISHERS}
         self.received = collections.defaultdict(dict, sink=delivered)
+        self.moves = collections.defaultdict(list)  # each reader's times
         self.ready, self.broken, self.parsed = set(), [], 0
         self.process = subprocess.Popen(
             ["node", "--no-warnings", E2E / "clients/drill_users.js",
@@ -81,6 +82,8 @@ class Users:
                 self.ready.add(user)
             elif what == "broken":
                 self.broken.append(f"{user}: {detail}")
+            elif what == "moved":
+                self.moves[user].append(at)
             elif what == "received":
                 self.received[user].setdefault(event, at)
             elif what == "sent":

@@ -21,6 +21,7 @@ from lib.prometheus import Prometheus
 
 SWITCH = "10.77.1.1"  # where the nodes reach this process
 VOLUME_MB = 4096
+LOGIN_S = 7 * 86400  # a token outlasts every wrong clock
 LOGIN = {"user": "weir", "pass": "right"}
 SETTINGS = """shards = 1
 tls {{ listen = {node.host}:8443
@@ -33,6 +34,7 @@ auth {{ {modes}
 {engine}
 namespace "default" {{ }}
 namespace "burst" {{ age_max = 30s }}
+namespace "bulk" {{ }}
 namespace "handled" {{ on_publish.url = "{handler.url}" }}
 namespace "orders" {{
     source {{ engine = main; topic = orders; publish = true; partitions = 1 }}
@@ -70,6 +72,7 @@ class World:
         self.authority = Authority()
         self.delivered = {}  # when the webhook got each event
         self.disturbed = []  # the times from which a publish may fail briefly
+        self.all_alike_until = 0  # before this time, no node was better
         self.has_returned = False  # a node is back after a fault or a stop
         self.restarting = None  # a node that the operator does not ask
         self.start_backends()
@@ -147,7 +150,7 @@ class World:
              "nodes": [f"https://{node.host}:{node.tls_port}"
                        for node in (self.victim, *self.others)],
              "key": first.key(), "readKey": first.issue("--subscribe", "*"),
-             "jwt": jwt(iss="company")},
+             "jwt": jwt(iss="company", exp=int(time.time()) + LOGIN_S)},
             file_of((first.path / "dev/ca.pem").read_text() +
                     self.authority.file.read_text()),
             self.delivered)
