@@ -2,6 +2,8 @@
 /* Who is linked: what the files that make and end links ask alike. */
 #include "cluster/hub/hub_state.h"
 
+#define BACKLOG_BYTES (32 * 1024)
+
 struct hub_link *hub_links_find(const struct hub *h, uint64_t node)
 {
     list_each(entry, &h->links)
@@ -92,6 +94,19 @@ static bool may_stall_again(const struct hub *h,
            now_ms < l->opened_ms + ping_ms * 3 / 2 + LINK_LATE_MS;
 }
 
+/* A late link does not show in which direction it is congested. If this node
+ * has a backlog on it, that is the likely cause. Its clients then suffer only
+ * if their events need copies. */
+static bool hides_events(const struct hub *h,
+                         const struct hub_link *l,
+                         uint64_t now_ms,
+                         bool behind)
+{
+    return link_is_late(l->link, now_ms) &&
+           (behind || h->options.settings.copies > 1 ||
+            link_inflight_bytes(l->link) < BACKLOG_BYTES);
+}
+
 struct hub_peers hub_links_exchange_fitness(struct hub *h,
                                             uint64_t now_ms,
                                             struct hub_fitness f)
@@ -109,8 +124,12 @@ struct hub_peers hub_links_exchange_fitness(struct hub *h,
             link_set_fitness(l->link, f.own);
             peers.linked++;
             peers.ahead +=
-                replication_lags(
-                    h->replication, l->peer, now_ms, f.lag_ms, f.behind) ||
+                replication_lags(h->replication,
+                                 l->peer,
+                                 now_ms,
+                                 f.lag_ms,
+                                 f.behind,
+                                 hides_events(h, l, now_ms, f.behind)) ||
                 (f.behind && may_stall_again(h, l, now_ms));
             peers.heard += heard;
             peers.fit += heard && link_peer_fitness(l->link) == PEER_FIT;

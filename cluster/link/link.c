@@ -264,6 +264,7 @@ int link_feed(struct link *l,
 {
     int rc = l->end == LINK_OPEN ? 0 : RC_CLOSED;
 
+    l->fed_ms = now.mono_ms;
     if (rc == 0 && !l->sealed) {
         rc = feed_handshake(l, &in);
     }
@@ -462,7 +463,7 @@ bool link_is_late(const struct link *l, uint64_t now_ms)
 
 bool link_is_stalled(const struct link *l, uint64_t now_ms)
 {
-    return link_is_late(l, now_ms) && now_ms >= l->heard_ms + LINK_LATE_MS;
+    return link_is_late(l, now_ms) && now_ms >= l->fed_ms + LINK_LATE_MS;
 }
 
 bool link_is_open(const struct link *l)

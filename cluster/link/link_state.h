@@ -35,6 +35,7 @@ struct link {
 
     uint64_t begun_ms;
     uint64_t heard_ms;
+    uint64_t fed_ms; /* the last bytes; a thin link needs seconds for a chunk */
     uint64_t unanswered_ms; /* since when a ping has been open; 0: none */
     uint64_t ping_due_ms;
     uint64_t ping_sent_ms;

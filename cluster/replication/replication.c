@@ -419,17 +419,14 @@ bool replication_caught_up(const struct replication *r)
 }
 
 /* One vector is awaited at a time, so the lag is known only within bounds. It
- * is at least the age of that vector, and at most the age of the one before.
- * A late link also delays the peer's HAVE, so it counts as a lag, and what the
- * peer has announced is then not taken as current. */
+ * is at least the age of that vector, and at most the age of the one before. */
 bool replication_lags(const struct replication *r,
                       struct replication_peer *peer,
                       uint64_t now_ms,
                       uint64_t lag_ms,
-                      bool presumed)
+                      bool presumed,
+                      bool late)
 {
-    bool late = link_is_late(peer->link, now_ms);
-
     vector_limit(&peer->awaited, &peer->have); /* it may have withdrawn some */
     if (!late && replication_covers(r, &peer->awaited)) {
         peer->level_ms = peer->awaited_ms;

@@ -289,12 +289,14 @@ bool replication_caught_up(const struct replication *r);
 
 /* Whether the peer has held an event for `lag_ms` that we want and lack. With
  * `presumed`, that is true until it is disproved, and otherwise false until it
- * is proved. Call it several times in `lag_ms`. */
+ * is proved. `late`: what the peer announces is delayed, which counts as a lag.
+ * Call it several times in `lag_ms`. */
 bool replication_lags(const struct replication *r,
                       struct replication_peer *peer,
                       uint64_t now_ms,
                       uint64_t lag_ms,
-                      bool presumed);
+                      bool presumed,
+                      bool late);
 
 /* How many peers can have our next event on disk: all whose link is open, but
  * those who have events that we lack of an origin that we use, which we must

@@ -2,6 +2,7 @@
 /* What each request is answered, when, and in what order. */
 #include "base/texts.h"
 #include "src/node/client/client.h"
+#include "src/node/client/shard_state.h"
 #include "src/node/common/fitness.h"
 #include "src/node/shard/receive.h"
 #include "tests/lib/http_world.h"
@@ -83,13 +84,15 @@ SHARD_CASE(publishers_are_sent_elsewhere_after_a_long_wait_for_the_disk)
     answered(w, GET("/readyz/publish"), 200, "");
 }
 
-SHARD_CASE(a_node_that_is_behind_fails_both_checks_only_beside_a_fit_peer)
+SHARD_CASE(a_node_that_is_behind_fails_the_checks_only_beside_a_fit_peer)
 {
     metrics_set(&w->metrics, behind_since_ms, w->now.mono_ms);
     w->now.mono_ms += FITNESS_TROUBLE_MS;
     answered(w, GET("/readyz/publish"), 200, "");
     metrics_set(&w->metrics, fit_peers, 1);
     answered(w, GET("/readyz/publish"), 503, "");
+    answered(w, GET("/readyz"), 200, "");
+    w->shard->isolated = true;
     answered(w, GET("/readyz"), 503, "");
 }
 

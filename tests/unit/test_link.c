@@ -708,6 +708,7 @@ TAP_CASE(a_peers_clock_is_told_by_its_hello_and_by_its_answers)
 
 TAP_CASE(a_link_is_late_until_its_newest_ping_gets_a_response)
 {
+    struct bytes part;
     struct world w;
 
     world_init(&w);
@@ -718,6 +719,13 @@ TAP_CASE(a_link_is_late_until_its_newest_ping_gets_a_response)
     (void)move(&w, &w.a, &w.b, PIECE_WHOLE);
     tap_check(!link_is_late(w.a.link, w.now.mono_ms + LINK_LATE_MS - 1));
     tap_check(link_is_stalled(w.a.link, w.now.mono_ms + LINK_LATE_MS));
+
+    /* Any bytes end a stall, even if they complete no chunk. */
+    w.now.mono_ms += 1;
+    part = bytes_of(link_output(w.b.link).data, 1);
+    tap_equal(link_feed(w.a.link, w.now, part, NULL, NULL), 0);
+    link_output_sent(w.b.link, part.len);
+    tap_check(!link_is_stalled(w.a.link, w.now.mono_ms + LINK_LATE_MS - 1));
 
     /* The response to the first ping arrives after the second has left. */
     w.now.mono_ms = link_deadline_ms(w.a.link);

@@ -435,8 +435,12 @@ static bool lags_after(struct world *w, uint64_t ms, bool presumed)
 
     for (uint64_t end_ms = w->now_ms + ms; w->now_ms < end_ms;) {
         pass(w, 250);
-        lags = replication_lags(
-            n->replication, n->cables[0].peer, w->now_ms, LAG_MS, presumed);
+        lags = replication_lags(n->replication,
+                                n->cables[0].peer,
+                                w->now_ms,
+                                LAG_MS,
+                                presumed,
+                                false);
     }
     return lags;
 }

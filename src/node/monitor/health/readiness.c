@@ -44,7 +44,7 @@ struct readiness readiness_of(const struct shard *shard, bool publishes)
                 : "This node cannot store publishes: its disk has stopped "
                   "responding, or is too slow"};
     }
-    if (f.fault == FITNESS_BEHIND) {
+    if (f.fault == FITNESS_BEHIND && (publishes || shard->isolated)) {
         return (struct readiness){
             "behind",
             "This node cannot show new events: it is behind its peers"};

@@ -4,7 +4,9 @@
  *
  * An unfit node (fitness.h) always fails the check for publishers. It fails the
  * one for all clients only if its disk or its lag is the cause and a peer is
- * fit, because the last node alive must keep serving readers. */
+ * fit, because the last node alive must keep serving readers. For a lag, it
+ * must also be isolated: if all links are congested, each node takes its peers
+ * for fit until their pings arrive. */
 #ifndef NODE_MONITOR_HEALTH_READINESS_H
 #define NODE_MONITOR_HEALTH_READINESS_H
 
