@@ -157,8 +157,7 @@ enum problem auth_api_revoke(struct client *client,
     if (!read_request(client->shard, body, now, &r, &undo)) {
         return PROBLEM_REVOCATION_MALFORMED;
     }
-    if (METRICS_SUM(
-            o->all_metrics, o->all_metrics_count, cluster_clock_wrong) == 0) {
+    if (SHARD_METRIC(client->shard, cluster_clock_wrong) == 0) {
         revocation_sweep(table, o->registry, now.wall_ms);
     }
     if (undo && !revocation_undo(o->registry, now.wall_ms, r.name)) {

@@ -593,8 +593,7 @@ enum problem erasure_api_erase(struct client *client, struct moment now)
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    if (METRICS_SUM(o->all_metrics, o->all_metrics_count, cluster_clock_wrong) >
-        0) {
+    if (SHARD_METRIC(client->shard, cluster_clock_wrong) > 0) {
         return PROBLEM_CLOCK;
     }
     text_time(now.wall_ms, time);

@@ -161,6 +161,12 @@ static inline void shard_tell(const struct shard *shard,
     shard_options_tell(&shard->options, news, name, reason);
 }
 
+/* A metric of the whole node. */
+#define SHARD_METRIC(shard, name)                   \
+    METRICS_SUM((shard)->options.all_metrics,       \
+                (shard)->options.all_metrics_count, \
+                name)
+
 static inline struct fitness shard_fitness(const struct shard *shard)
 {
     const struct shard_options *o = &shard->options;

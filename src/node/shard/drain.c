@@ -83,11 +83,9 @@ void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms)
  * disk holds only while it writes a file. */
 static bool may_hang(const struct client *c)
 {
-    const struct shard_options *o = &c->shard->options;
-
     return c->request == NULL ||
            http_request_method(c->request) != HTTP_REQUEST_GET ||
-           METRICS_SUM(o->all_metrics, o->all_metrics_count, file_since_ms) > 0;
+           SHARD_METRIC(c->shard, file_since_ms) > 0;
 }
 
 /* A response that waits for a hung disk may never come, and leave() would wait

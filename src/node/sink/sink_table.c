@@ -162,9 +162,7 @@ static bool may_hold(struct sink *s,
 {
     const struct shard *shard = s->record.shard;
     struct fitness f = shard_fitness(shard);
-    bool is_linked = METRICS_SUM(shard->options.all_metrics,
-                                 shard->options.all_metrics_count,
-                                 cluster_links_open) > 0;
+    bool is_linked = SHARD_METRIC(shard, cluster_links_open) > 0;
     const struct sink_yield_view view = {
         .now_ms = shard->now.mono_ms,
         .holds = s->holds,
@@ -195,15 +193,12 @@ static bool may_hold(struct sink *s,
 static bool has_quorum(const struct sink *s, bool takes_over)
 {
     const struct shard *shard = s->record.shard;
-    const struct shard_options *o = &shard->options;
-    unsigned copies = o->clustered && s->config->error == NULL
+    unsigned copies = shard->options.clustered && s->config->error == NULL
                           ? sink_start_copies(shard, &s->config->options)
                           : 1;
 
     return copies == 1 ||
-           (METRICS_SUM(o->all_metrics,
-                        o->all_metrics_count,
-                        copies_in_reach) >= copies &&
+           (SHARD_METRIC(shard, copies_in_reach) >= copies &&
             (!takes_over || shard->sinks->heard_ms >=
                                 s->lease_ms + SINK_TABLE_LEASE_MS - RENEW_MS));
 }
@@ -355,9 +350,7 @@ static void tend(struct sinks *table, struct sink *s)
 
 static void watch_peers(struct shard *shard)
 {
-    const struct shard_options *o = &shard->options;
-    uint64_t datagrams =
-        METRICS_SUM(o->all_metrics, o->all_metrics_count, cluster_datagrams);
+    uint64_t datagrams = SHARD_METRIC(shard, cluster_datagrams);
 
     if (datagrams != shard->sinks->datagrams) {
         shard->sinks->datagrams = datagrams;

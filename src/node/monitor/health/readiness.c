@@ -7,8 +7,6 @@
 struct readiness readiness_of(const struct shard *shard, bool publishes)
 {
     const struct shard_options *o = &shard->options;
-    struct metrics *const *all = o->all_metrics;
-    size_t count = o->all_metrics_count;
     enum shard_readiness readiness = o->cluster.readiness(o->cluster.context);
     struct fitness f = shard_fitness(shard);
 
@@ -30,7 +28,7 @@ struct readiness readiness_of(const struct shard *shard, bool publishes)
             "This node may have values that the cluster has "
             "removed, and is comparing them with its peers"};
     }
-    if (METRICS_SUM(all, count, javascript_missing) > 0) {
+    if (SHARD_METRIC(shard, javascript_missing) > 0) {
         return (struct readiness){
             "javascript",
             "A namespace has JavaScript handlers, which this "
@@ -55,9 +53,9 @@ struct readiness readiness_of(const struct shard *shard, bool publishes)
             "This node refuses publishes: its clock differs "
             "from the other nodes"};
     }
-    if (publishes && (f.fault == FITNESS_LINKS ||
-                      METRICS_SUM(all, count, copies_in_reach) <
-                          METRICS_SUM(all, count, copies_needed))) {
+    if (publishes &&
+        (f.fault == FITNESS_LINKS || SHARD_METRIC(shard, copies_in_reach) <
+                                         SHARD_METRIC(shard, copies_needed))) {
         return (struct readiness){
             "copies",
             "This node refuses publishes: too few nodes are "
