@@ -6,6 +6,7 @@
 #define OUTAGE_MS 2000
 #define BAN_MS 2000
 #define SET_BACK_MS 20000
+#define AHEAD_MS 60000
 
 static struct sim_ban *ban_from(struct sim *sim,
                                 const struct sim_client *c,
@@ -78,20 +79,27 @@ SCENARIO(a_node_applies_a_recheck_after_a_partition,
     EXPECT(sim->access.denials > 0);
 }
 
-static void ban_and_readmit(struct sim *sim, size_t client, int64_t jump_ms)
+static size_t channel_of(const struct sim_resume_client *r)
 {
-    struct sim_client *publisher = scenario_client(sim, 0, 0);
-    struct sim_resume_client *r = &sim->resume.list[client];
-    struct sim_resume_client *other = &sim->resume.list[3]; /* may be a tab */
     size_t channel = 0;
-    struct sim_ban *ban;
-    uint64_t during;
-    uint64_t after;
 
     while (world_rules_of(world_channels[channel]) !=
            world_rules_of(r->pattern)) {
         channel++;
     }
+    return channel;
+}
+
+static void ban_and_readmit(struct sim *sim, size_t client, int64_t jump_ms)
+{
+    struct sim_client *publisher = scenario_client(sim, 0, 0);
+    struct sim_resume_client *r = &sim->resume.list[client];
+    struct sim_resume_client *other = &sim->resume.list[3]; /* may be a tab */
+    size_t channel = channel_of(r);
+    struct sim_ban *ban;
+    uint64_t during;
+    uint64_t after;
+
     /* A tab that leaves in its first subscribe makes both another user. */
     AWAIT(r->subscribed && other->subscribed);
     sim_client_disconnect(&other->client, false); /* so that its record ends */
@@ -133,6 +141,69 @@ SCENARIO(a_ban_covers_another_tab_after_the_clock_is_set_back,
          .with = FAULTS_BIT(RECHECK))
 {
     ban_and_readmit(sim, 2, -SET_BACK_MS);
+}
+
+/* The client draws its node, so it leaves any other before it subscribes. */
+static void connect_once(struct sim *sim, struct sim_client *c, size_t node)
+{
+    c->held = false;
+    AWAIT(c->state != SIM_CLIENT_AWAY);
+    while (c->node != node) {
+        sim_client_disconnect(c, false);
+        AWAIT(c->state != SIM_CLIENT_AWAY);
+    }
+    c->held = true;
+}
+
+static struct sim_ban *deny_at(struct sim *sim,
+                               struct sim_resume_client *r,
+                               size_t node)
+{
+    size_t denials = sim->access.denials;
+    struct sim_ban *ban =
+        sim_access_ban(&sim->access, &r->client, channel_of(r), node);
+
+    AWAIT(sim->access.open == NULL);
+    connect_once(sim, &r->client, node);
+    AWAIT(sim->access.denials > denials);
+    scenario_idle(sim, CHANCE_MS);
+    return ban;
+}
+
+/* Node 2 dates the user's record ahead. Node 0 knows that, and node 1 does not.
+ */
+SCENARIO(a_second_denial_does_not_weaken_the_first,
+         .nodes = 3,
+         .with = FAULTS_BIT(RECHECK))
+{
+    struct sim_client *publisher = scenario_client(sim, 0, 0);
+    struct sim_resume_client *r = &sim->resume.list[SIM_RESUME_BY_ID];
+    struct sim_ban *bans[2];
+    uint64_t during;
+    uint64_t after;
+
+    AWAIT(r->subscribed && r->news.copies == sim->world.count);
+    keep_resuming_clients_away(sim);
+    scenario_fault(sim, "isolate", 1);
+    AWAIT(world_links(&sim->world, 1) == 0);
+    sim->world.nodes[2].wall_offset_ms += AHEAD_MS;
+    connect_once(sim, &r->client, 2);
+    AWAIT(r->subscribed);
+    sim_client_disconnect(&r->client, false);
+    scenario_idle(sim, BAN_MS);
+    bans[0] = deny_at(sim, r, 0);
+    bans[1] = deny_at(sim, r, 1);
+    scenario_fault(sim, "mend", 1);
+    AWAIT(world_links(&sim->world, 1) == 2);
+    during = scenario_commit(sim, publisher, channel_of(r))->number;
+    scenario_idle(sim, BAN_MS);
+    sim_access_admit(&sim->access, bans[0]);
+    sim_access_admit(&sim->access, bans[1]);
+    connect_once(sim, &r->client, 0);
+    AWAIT(r->subscribed);
+    after = scenario_commit(sim, publisher, channel_of(r))->number;
+    AWAIT(r->seen[after] != 0);
+    EXPECT(r->seen[during] == 0);
 }
 
 SCENARIO(a_member_gets_nothing_from_before_it_joined,

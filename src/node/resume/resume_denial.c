@@ -2,6 +2,7 @@
 /* resume_claim reads the barriers. */
 #include "src/node/resume/resume_denial.h"
 
+#include "base/event/event.h"
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/delivery/subscription.h"
@@ -29,21 +30,30 @@ static uint64_t barrier_ms(const struct shard *shard, uint64_t principal)
     return smaller(larger(now_ms, claimed_ms + 1), now_ms + AHEAD_MS_MAX);
 }
 
+/* The higher claim wins where two nodes' barriers meet, and that must be the
+ * later barrier. So its claim follows from its time, and not from the shard's
+ * other claims. It is 1 ms earlier, or each denial would advance barrier_ms().
+ */
 static void put(struct shard *shard,
                 struct resume_key key,
                 uint64_t window_ms,
                 enum resume_record_state state)
 {
     static const struct vector nowhere;
+    struct resume_record old;
     struct resume_record record = {.key = key,
+                                   .owner = shard->resumes->owner,
                                    .written_ms = shard->now.wall_ms,
                                    .window_ms = window_ms,
                                    .state = state};
 
     if (state == RESUME_RECORD_ENDED) {
+        (void)resume_record_get(shard->options.resumes, 0, key, &old, NULL);
         record.written_ms = barrier_ms(shard, key.principal);
+        record.claim = event_sequence_next(old.claim, record.written_ms - 1);
+    } else {
+        resume_entry_claim(shard, &record, 0);
     }
-    resume_entry_claim(shard, &record, 0);
     resume_record_put(shard->options.resumes, &record, &nowhere);
 }
 
