@@ -95,16 +95,15 @@ static bool may_stall_again(const struct hub *h,
 }
 
 /* A late link does not show in which direction it is congested. If this node
- * has a backlog on it, that is the likely cause. Its clients then suffer only
- * if their events need copies. */
-static bool hides_events(const struct hub *h,
-                         const struct hub_link *l,
-                         uint64_t now_ms,
-                         bool behind)
+ * has a backlog on it, the peer lacks events too, and may have said so in a
+ * ping that is still on its way. The peer is then better only for publishers
+ * whose events need copies. */
+static bool is_backlogged(const struct hub *h,
+                          const struct link *link,
+                          uint64_t now_ms)
 {
-    return link_is_late(l->link, now_ms) &&
-           (behind || h->options.settings.copies > 1 ||
-            link_inflight_bytes(l->link) < BACKLOG_BYTES);
+    return h->options.settings.copies == 1 && link_is_late(link, now_ms) &&
+           link_inflight_bytes(link) >= BACKLOG_BYTES;
 }
 
 struct hub_peers hub_links_exchange_fitness(struct hub *h,
@@ -120,19 +119,21 @@ struct hub_peers hub_links_exchange_fitness(struct hub *h,
 
         if (l->peer != NULL) {
             bool heard = !link_is_stalled(l->link, now_ms);
+            bool backlog = is_backlogged(h, l->link, now_ms);
+            bool late = !backlog && link_is_late(l->link, now_ms);
 
             link_set_fitness(l->link, f.own);
             peers.linked++;
-            peers.ahead +=
-                replication_lags(h->replication,
-                                 l->peer,
-                                 now_ms,
-                                 f.lag_ms,
-                                 f.behind,
-                                 hides_events(h, l, now_ms, f.behind)) ||
-                (f.behind && may_stall_again(h, l, now_ms));
+            peers.ahead += replication_lags(h->replication,
+                                            l->peer,
+                                            now_ms,
+                                            f.lag_ms,
+                                            f.behind,
+                                            late) ||
+                           (f.behind && may_stall_again(h, l, now_ms));
             peers.heard += heard;
-            peers.fit += heard && link_peer_fitness(l->link) == PEER_FIT;
+            peers.fit +=
+                heard && !backlog && link_peer_fitness(l->link) == PEER_FIT;
         }
     }
     return peers;
