@@ -395,6 +395,9 @@ int log_scrubber_configure(struct log_scrubber *s,
     AUTO_FREE struct log_window *all = config_snapshot_windows(config, &total);
     int rc = log_scrubber_follow(s, why);
 
+    /* The log of a backup has no running clock. */
+    now_ms = now_ms != 0 ? now_ms : clock_now().wall_ms;
+
     /* A trim applies log.age_max only by this node's times of arrival. That
      * setting is this node's own, so it stays out of the snapshot's windows,
      * which floors carry to all nodes. */
