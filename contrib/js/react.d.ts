@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Types of react.js. Each hook accepts a client that is null or undefined, as
 // on a server or before a login, and then does nothing.
-import type {Explicit, Filter, Gap, Json, Meta, Presence, State, Weir,
-    WeirError} from './weir.js';
+import type {Explicit, Filter, Gap, HistoryPage, Json, Meta, Presence, State,
+    ValuesPage, Weir, WeirError} from './weir.js';
 
 export type Client = Weir | null | undefined;
 
@@ -21,6 +21,13 @@ export interface FeedOptions<T = any, I = Json> {
     /** Lists only matching events. It may be a new object in each render. When
      * its content changes, the list loads again. */
     filter?: Filter | undefined;
+    /** A page that history() returned for this channel and filter, such as on
+     * a server. The first render lists it, and the hook subscribes after it
+     * without a request. Once the hook has a client, it ignores later pages.
+     * If the client, channel, `filter`, `last` or `max` changes, it starts from
+     * the page only if that has changed too, and otherwise loads the events.
+     * The render throws a TypeError for anything but a page of the channel. */
+    initial?: HistoryPage<T> | null | undefined;
     /** Watches the channel's members, and identifies this client to them. */
     presence?: Member<I> | undefined;
     /** Called once for each event after the stored ones, whereas a render can
@@ -76,7 +83,11 @@ export interface Values<T = any> {
     readonly state: State;
 }
 
-export interface ValuesOptions {
+export interface ValuesOptions<T = any> {
+    /** As for useSubscription(): a page of history(), or toJSON() of latest().
+     * The hook receives only what has changed since. If the page has `more`,
+     * `loading` is true until the other values have arrived. */
+    initial?: ValuesPage<T> | null | undefined;
     /** The server updates each channel at most once in this time, 0 to 60000.
      * The values stay while a change of it takes effect. */
     intervalMs?: number | undefined;
@@ -84,7 +95,7 @@ export interface ValuesOptions {
 
 /** The values of a channel or wildcard in a namespace with `keep = latest`. */
 export function useLatest<T = any>(weir: Client,
-    channel: string | null | undefined, options?: ValuesOptions): Values<T>;
+    channel: string | null | undefined, options?: ValuesOptions<T>): Values<T>;
 
 export interface Stream<T = any> {
     /** All events so far, oldest first. */

@@ -8,6 +8,7 @@ import {useCallback, useEffect, useMemo, useSyncExternalStore} from 'react';
 
 /** @import {BatchMeta, Subscription, Weir, WeirError} from './weir.js' */
 /** @import {Filter, HistoryOptions, State, StateListener} from './weir.js' */
+/** @import {HistoryPage, ValuesPage} from './weir.js' */
 /** @import {Client, Feed, Member, Stream, Values} from './react.js' */
 /** @typedef {Omit<Feed<any, any>, 'state' | 'loadOlder'>} Snapshot */
 /** @typedef {{onError(e: WeirError): void, onState: StateListener}} Handlers */
@@ -137,6 +138,15 @@ class Store {
         this.shown = initial;
     }
 
+    /**
+     * Changes the state of the first render, which is also that of a server.
+     * @param {Partial<S>} change
+     */
+    seed(change) {
+        this.initial = {...this.initial, ...change};
+        this.shown = this.snapshot = this.initial;
+    }
+
     /** @param {() => void} listener */
     watch = (listener) => {
         this.#listeners.add(listener);
@@ -210,14 +220,19 @@ class FeedStore extends Store {
      * @param {number} last
      * @param {number} max
      * @param {Filter} [filter]
+     * @param {HistoryPage} [page] It takes the place of the first request.
      */
-    constructor(channel, last, max, filter) {
+    constructor(channel, last, max, filter, page) {
         super({events: [], loading: channel !== null, live: false,
             hasOlder: false, error: null, gap: null, presence: null});
         this.channel = channel ?? '';
         this.last = last;
         this.max = max;
         this.filter = filter;
+        if (page !== undefined) {
+            checkPage(page, this.channel, 'useSubscription');
+            this.seed(this.#begin(page));
+        }
     }
 
     /**
@@ -333,10 +348,18 @@ class FeedStore extends Store {
         if (weir.state === 'waiting') {
             weir.wake(); // a node has just responded
         }
+        this.update(this.#begin(page));
+    }
+
+    /**
+     * Moves to the end of a page, and returns the change that lists it.
+     * @param {HistoryPage} page
+     */
+    #begin(page) {
         this.#cursor = page.next;
         this.#previous = page.previous ?? null;
-        this.update(this.#list(eventsOf(page),
-            {gap: page.gap ?? this.snapshot.gap, loading: false}));
+        return this.#list(eventsOf(page),
+            {gap: page.gap ?? this.snapshot.gap, loading: false});
     }
 
     /**
@@ -451,7 +474,10 @@ class FeedStore extends Store {
             closed: ({cursor}) => {
                 catchUp.stop();
                 this.#subscription = null;
-                this.#cursor = this.max > 0 ? cursor ?? this.#cursor : null;
+                // One that never began, as in StrictMode, leaves the position.
+                if (cursor !== null) {
+                    this.#cursor = this.max > 0 ? cursor : null;
+                }
                 this.update({live: false});
             },
         });
@@ -459,7 +485,50 @@ class FeedStore extends Store {
 }
 
 /**
- * @param {import('./weir.js').HistoryPage} page
+ * Throws unless the option `initial` of a hook is a page of the channel.
+ * @param {any} page
+ * @param {string} channel
+ * @param {'useSubscription' | 'useLatest'} hook
+ */
+function checkPage(page, channel, hook) {
+    const values = hook === 'useLatest';
+    /** @param {string} name */
+    const path = (name) => `/${name}/`.replace(/\/+/g, '/');
+    const wanted = path(channel);
+    /** @param {string} problem */
+    const wrong = (problem) =>
+        new TypeError(`weir: the option "initial" of ${hook}() ${problem}`);
+
+    if (typeof page.then === 'function') {
+        throw wrong('is a promise: await it first');
+    }
+    if (typeof page === 'string') {
+        throw wrong('is a string: pass a page, parsed if it is JSON');
+    }
+    if (!Array.isArray(page.events) ||
+        typeof page.next !== 'string' && !(values && page.next === null)) {
+        throw wrong('needs "events" and "next": pass the whole result of ' +
+            `history()${values ? ', or toJSON() of a ready latest()' : ''}`);
+    }
+    for (const item of page.events) {
+        const missing = ['channel', 'event', ...values ? []
+            : ['cursor', 'time']].find((name) => item?.[name] === undefined);
+
+        if (missing) {
+            throw wrong(`has an item without "${missing}": pass the items ` +
+                'of history() unchanged');
+        }
+        if (wanted.endsWith('/*/')
+            ? !path(item.channel).startsWith(wanted.slice(0, -2))
+            : path(item.channel) !== wanted) {
+            throw wrong(`has an event of ${item.channel}, but the hook ` +
+                `reads ${channel}`);
+        }
+    }
+}
+
+/**
+ * @param {HistoryPage} page
  * @returns {Feed['events']}
  */
 function eventsOf(page) {
@@ -560,16 +629,34 @@ class StreamStore extends Store {
 class LatestStore extends Store {
     /** @type {ReadonlyMap<string, unknown> | null} It has unshown changes. */
     #changed = null;
+    /** @type {ValuesPage | undefined} Until a subscription has caught up. */
+    #page;
 
     /**
      * @param {string | null} channel
      * @param {Filter} [filter] latest() refuses it, which becomes the `error`.
+     * @param {ValuesPage} [page] It takes the place of the first snapshot.
      */
-    constructor(channel, filter) {
+    constructor(channel, filter, page) {
         super({values: new Map(), loading: channel !== null, live: false,
             error: null, gap: null});
         this.channel = channel ?? '';
         this.filter = filter;
+        this.#page = page;
+        if (page !== undefined) {
+            const values = new Map();
+
+            checkPage(page, this.channel, 'useLatest');
+            for (const {channel: name, event, end} of page.events) {
+                if (end || event === null) {
+                    values.delete(name);
+                } else {
+                    values.set(name, event);
+                }
+            }
+            this.seed(
+                {values, loading: page.more === true, gap: page.gap ?? null});
+        }
     }
 
     /** @param {Partial<Values>} change */
@@ -605,8 +692,10 @@ class LatestStore extends Store {
         return keep(signal, {
             open: (handlers) => weir.latest(this.channel, {
                 intervalMs,
+                initial: this.#page,
                 ...this.filter && {filter: this.filter},
                 onChange: (values) => {
+                    this.#page = undefined;
                     this.#changed = values;
                     this.batch({loading: false});
                 },
@@ -659,6 +748,40 @@ function useFilter(filter) {
     return useMemo(() => filter, [key]);
 }
 
+/**
+ * Returns a store that lasts as long as the client and the query. It starts
+ * from `initial`, unless that page was rendered with another client or query:
+ * a page does not say for which user, channel or filter it was read. A later
+ * page does not replace a store that has a client, which is already current.
+ * @template S
+ * @template {ValuesPage} P
+ * @param {Client} weir
+ * @param {[channel: string | null, ...options: unknown[]]} query
+ * @param {P | null | undefined} initial
+ * @param {(page?: P) => S} create
+ */
+function useStore(weir, query, initial, create) {
+    const idle = query[0] === null;
+    const page = initial ?? undefined;
+    const first = page?.events?.[0];
+    // It tells pages apart, although each render may bring a new object.
+    const key = page && JSON.stringify(
+        [page.next, page.events?.length, first?.channel, first?.cursor]);
+    // The last committed render that had a page and a channel.
+    const used = useMemo(() => ({key: '', weir, query, stale: false}), []);
+    const stale = key === used.key && (used.stale ||
+        weir !== (used.weir ?? weir) ||
+        query.some((it, n) => !Object.is(it, used.query[n])));
+
+    useEffect(() => {
+        if (key && (!idle || stale)) {
+            Object.assign(used, {key, weir, query, stale});
+        }
+    });
+    return useMemo(() => create(idle || stale ? undefined : page),
+        [weir, ...query, weir ? null : key]);
+}
+
 /** @type {typeof import('./react.js').useConnectionState} */
 export function useConnectionState(weir) {
     return useClient(weir, ({state}) => state, 'closed');
@@ -670,8 +793,8 @@ export function useSubscription(weir, channel = null, options = {}) {
     const last = wanted === Infinity ? PAGE_EVENTS_MAX : wanted;
     const filter = useFilter(options.filter);
     // Another client may be another user, so it starts with an empty list.
-    const store = useMemo(() => new FeedStore(channel, last, max, filter),
-        [weir, channel, last, max, filter]);
+    const store = useStore(weir, [channel, last, max, filter], options.initial,
+        (page) => new FeedStore(channel, last, max, filter, page));
     const member = presence && JSON.stringify(presence);
     const watches = Boolean(presence);
     const state = useConnectionState(weir);
@@ -729,8 +852,8 @@ function useFollow(weir, channel, store, intervalMs) {
 /** @type {typeof import('./react.js').useLatest} */
 export function useLatest(weir, channel = null, options = {}) {
     const filter = useFilter(/** @type {{filter?: Filter}} */ (options).filter);
-    const store = useMemo(() => new LatestStore(channel, filter),
-        [weir, channel, filter]);
+    const store = useStore(weir, [channel, filter], options.initial,
+        (page) => new LatestStore(channel, filter, page));
     const state = useConnectionState(weir);
     const snapshot = useSnapshot(store);
     const closed = useFollow(weir, channel, store, options.intervalMs);

@@ -232,7 +232,19 @@ implements AsyncIterable<Item<T, M>> {
     [Symbol.asyncIterator](): AsyncIterator<Item<T, M>>;
 }
 
+/** Values and their position. A HistoryPage is one. */
+export interface ValuesPage<T = any> {
+    events: {channel: string; event: T; cursor?: string; end?: true}[];
+    /** Null if no position fits the values, so a whole snapshot must follow. */
+    next: string | null;
+    more?: boolean;
+    gap?: Gap;
+}
+
 export interface LatestOptions<T = any> {
+    /** Values of this channel or wildcard that were read earlier. The first
+     * snapshot then consists of these and of what has changed since. */
+    initial?: ValuesPage<T> | null | undefined;
     /** Each channel updates at most once in this time, 0 to 60000. Its last
      * value always arrives. */
     intervalMs?: number | undefined;
@@ -258,6 +270,9 @@ export interface Latest<T = any> {
     readonly ready: Promise<void>;
     readonly closed: boolean;
     unsubscribe(): void;
+    /** The values as plain data, for the option `initial`. Await `ready` first:
+     * until then, the result has no `next`. */
+    toJSON(): ValuesPage<T>;
 }
 
 export interface HistoryOptions {

@@ -98,6 +98,11 @@ class Store {
         this.shown = initial;
     }
 
+    seed(change) {
+        this.initial = {...this.initial, ...change};
+        this.shown = this.snapshot = this.initial;
+    }
+
     watch = (listener) => {
         this.#listeners.add(listener);
         return () => this.#listeners.delete(listener);
@@ -145,13 +150,17 @@ class FeedStore extends Store {
     #lagMs = 0; // of the last live event, which includes the clocks' difference
     onEvent;
 
-    constructor(channel, last, max, filter) {
+    constructor(channel, last, max, filter, page) {
         super({events: [], loading: channel !== null, live: false,
             hasOlder: false, error: null, gap: null, presence: null});
         this.channel = channel ?? '';
         this.last = last;
         this.max = max;
         this.filter = filter;
+        if (page !== undefined) {
+            checkPage(page, this.channel, 'useSubscription');
+            this.seed(this.#begin(page));
+        }
     }
 
     async #page(weir, {last, before, ...options}) {
@@ -239,10 +248,14 @@ class FeedStore extends Store {
         if (weir.state === 'waiting') {
             weir.wake(); // a node has just responded
         }
+        this.update(this.#begin(page));
+    }
+
+    #begin(page) {
         this.#cursor = page.next;
         this.#previous = page.previous ?? null;
-        this.update(this.#list(eventsOf(page),
-            {gap: page.gap ?? this.snapshot.gap, loading: false}));
+        return this.#list(eventsOf(page),
+            {gap: page.gap ?? this.snapshot.gap, loading: false});
     }
 
     #watchCatchUp() {
@@ -336,10 +349,48 @@ class FeedStore extends Store {
             closed: ({cursor}) => {
                 catchUp.stop();
                 this.#subscription = null;
-                this.#cursor = this.max > 0 ? cursor ?? this.#cursor : null;
+                // One that never began, as in StrictMode, leaves the position.
+                if (cursor !== null) {
+                    this.#cursor = this.max > 0 ? cursor : null;
+                }
                 this.update({live: false});
             },
         });
+    }
+}
+
+function checkPage(page, channel, hook) {
+    const values = hook === 'useLatest';
+    const path = (name) => `/${name}/`.replace(/\/+/g, '/');
+    const wanted = path(channel);
+    const wrong = (problem) =>
+        new TypeError(`weir: the option "initial" of ${hook}() ${problem}`);
+
+    if (typeof page.then === 'function') {
+        throw wrong('is a promise: await it first');
+    }
+    if (typeof page === 'string') {
+        throw wrong('is a string: pass a page, parsed if it is JSON');
+    }
+    if (!Array.isArray(page.events) ||
+        typeof page.next !== 'string' && !(values && page.next === null)) {
+        throw wrong('needs "events" and "next": pass the whole result of ' +
+            `history()${values ? ', or toJSON() of a ready latest()' : ''}`);
+    }
+    for (const item of page.events) {
+        const missing = ['channel', 'event', ...values ? []
+            : ['cursor', 'time']].find((name) => item?.[name] === undefined);
+
+        if (missing) {
+            throw wrong(`has an item without "${missing}": pass the items ` +
+                'of history() unchanged');
+        }
+        if (wanted.endsWith('/*/')
+            ? !path(item.channel).startsWith(wanted.slice(0, -2))
+            : path(item.channel) !== wanted) {
+            throw wrong(`has an event of ${item.channel}, but the hook ` +
+                `reads ${channel}`);
+        }
     }
 }
 
@@ -413,12 +464,28 @@ class StreamStore extends Store {
 
 class LatestStore extends Store {
     #changed = null;
+    #page;
 
-    constructor(channel, filter) {
+    constructor(channel, filter, page) {
         super({values: new Map(), loading: channel !== null, live: false,
             error: null, gap: null});
         this.channel = channel ?? '';
         this.filter = filter;
+        this.#page = page;
+        if (page !== undefined) {
+            const values = new Map();
+
+            checkPage(page, this.channel, 'useLatest');
+            for (const {channel: name, event, end} of page.events) {
+                if (end || event === null) {
+                    values.delete(name);
+                } else {
+                    values.set(name, event);
+                }
+            }
+            this.seed(
+                {values, loading: page.more === true, gap: page.gap ?? null});
+        }
     }
 
     update(change) {
@@ -440,8 +507,10 @@ class LatestStore extends Store {
         return keep(signal, {
             open: (handlers) => weir.latest(this.channel, {
                 intervalMs,
+                initial: this.#page,
                 ...this.filter && {filter: this.filter},
                 onChange: (values) => {
+                    this.#page = undefined;
                     this.#changed = values;
                     this.batch({loading: false});
                 },
@@ -479,6 +548,28 @@ function useFilter(filter) {
     return react.useMemo(() => filter, [key]);
 }
 
+function useStore(weir, query, initial, create) {
+    const idle = query[0] === null;
+    const page = initial ?? undefined;
+    const first = page?.events?.[0];
+    // It tells pages apart, although each render may bring a new object.
+    const key = page && JSON.stringify(
+        [page.next, page.events?.length, first?.channel, first?.cursor]);
+    // The last committed render that had a page and a channel.
+    const used = react.useMemo(() => ({key: '', weir, query, stale: false}), []);
+    const stale = key === used.key && (used.stale ||
+        weir !== (used.weir ?? weir) ||
+        query.some((it, n) => !Object.is(it, used.query[n])));
+
+    react.useEffect(() => {
+        if (key && (!idle || stale)) {
+            Object.assign(used, {key, weir, query, stale});
+        }
+    });
+    return react.useMemo(() => create(idle || stale ? undefined : page),
+        [weir, ...query, weir ? null : key]);
+}
+
 function useConnectionState(weir) {
     return useClient(weir, ({state}) => state, 'closed');
 }
@@ -488,8 +579,8 @@ function useSubscription(weir, channel = null, options = {}) {
     const last = wanted === Infinity ? PAGE_EVENTS_MAX : wanted;
     const filter = useFilter(options.filter);
     // Another client may be another user, so it starts with an empty list.
-    const store = react.useMemo(() => new FeedStore(channel, last, max, filter),
-        [weir, channel, last, max, filter]);
+    const store = useStore(weir, [channel, last, max, filter], options.initial,
+        (page) => new FeedStore(channel, last, max, filter, page));
     const member = presence && JSON.stringify(presence);
     const watches = Boolean(presence);
     const state = useConnectionState(weir);
@@ -538,8 +629,8 @@ function useFollow(weir, channel, store, intervalMs) {
 
 function useLatest(weir, channel = null, options = {}) {
     const filter = useFilter(/** @type {{filter?: Filter}} */ (options).filter);
-    const store = react.useMemo(() => new LatestStore(channel, filter),
-        [weir, channel, filter]);
+    const store = useStore(weir, [channel, filter], options.initial,
+        (page) => new LatestStore(channel, filter, page));
     const state = useConnectionState(weir);
     const snapshot = useSnapshot(store);
     const closed = useFollow(weir, channel, store, options.intervalMs);

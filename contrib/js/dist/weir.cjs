@@ -1030,9 +1030,10 @@ class Flow {
 class LatestFlow extends Flow {
     values = new Map();
     #snapshot = new Map();
+    #filled = false; // `values` has had a complete snapshot
 
-    constructor(client, channel,
-        {filter, intervalMs, onChange, onLive, onGap, onError, onState}) {
+    constructor(client, channel, {filter, initial, intervalMs, onChange, onLive,
+        onGap, onError, onState}) {
         super(client, channel, {replay: REPLAY_ALL, intervalMs, onGap, onError,
             onState, onChange: onChange || (() => {}),
             onLive: onLive || (() => {})});
@@ -1040,6 +1041,35 @@ class LatestFlow extends Flow {
             throw new TypeError('weir: latest() takes no filter: the map ' +
                 'would keep values that no longer match');
         }
+        if (initial !== undefined && initial !== null) {
+            this.#continueFrom(initial);
+        }
+    }
+
+    #continueFrom({events, next}) {
+        if (!Array.isArray(events) ||
+            typeof next !== 'string' && next !== null) {
+            throw new TypeError('weir: the option "initial" of latest() ' +
+                'needs "events" and "next": pass the whole result of ' +
+                'history(), or toJSON() of a ready latest()');
+        }
+        this.cursor = next;
+        for (const {channel, event, end} of next === null ? [] : events) {
+            if (end || event === null) {
+                this.#snapshot?.delete(channel);
+            } else {
+                this.#snapshot?.set(channel, event);
+            }
+        }
+    }
+
+    // While a snapshot arrives, the cursor belongs to it, and not to `values`.
+    page() {
+        return {
+            events:
+                [...this.values].map(([channel, event]) => ({channel, event})),
+            ...this.#filled && {next: this.#snapshot ? null : this.cursor},
+        };
     }
 
     accepted() {} // `ready` waits for the snapshot
@@ -1073,6 +1103,7 @@ class LatestFlow extends Flow {
                 [...values.keys()].filter((channel) => !snapshot.has(channel));
 
             this.#snapshot = null;
+            this.#filled = true;
             vanished.forEach((channel) => values.delete(channel));
             snapshot.forEach((value, channel) => values.set(channel, value));
             this.resolve();
@@ -2524,7 +2555,9 @@ class Subscriber {
             NAMESPACE_CHANGED.test(error.message)) {
             flow.restart(error);
         }
-        if (!CURSOR_ERRORS.includes(error.errorType) || !flow.began) {
+        // A map that starts from a page has a cursor before it has begun.
+        if (!CURSOR_ERRORS.includes(error.errorType) ||
+            !flow.began && flow.cursor === null) {
             this.#subscribeFailed(flow, error);
             return;
         }
@@ -2848,6 +2881,7 @@ class Weir {
                 return flow.ended;
             },
             unsubscribe: () => flow.client.#endFlow(flow, null),
+            toJSON: () => /** @type {api.ValuesPage} */ (flow.page()),
         };
     }
 

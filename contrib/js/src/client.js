@@ -257,6 +257,7 @@ export class Weir {
                 return flow.ended;
             },
             unsubscribe: () => flow.client.#endFlow(flow, null),
+            toJSON: () => /** @type {api.ValuesPage} */ (flow.page()),
         };
     }
 

@@ -354,14 +354,15 @@ export class LatestFlow extends Flow {
     values = new Map();
     /** @type {Map<string, unknown> | null} */
     #snapshot = new Map();
+    #filled = false; // `values` has had a complete snapshot
 
     /**
      * @param {Weir} client
      * @param {string} channel
      * @param {api.LatestOptions & {filter?: unknown}} options
      */
-    constructor(client, channel,
-        {filter, intervalMs, onChange, onLive, onGap, onError, onState}) {
+    constructor(client, channel, {filter, initial, intervalMs, onChange, onLive,
+        onGap, onError, onState}) {
         super(client, channel, {replay: REPLAY_ALL, intervalMs, onGap, onError,
             onState, onChange: onChange || (() => {}),
             onLive: onLive || (() => {})});
@@ -369,6 +370,36 @@ export class LatestFlow extends Flow {
             throw new TypeError('weir: latest() takes no filter: the map ' +
                 'would keep values that no longer match');
         }
+        if (initial !== undefined && initial !== null) {
+            this.#continueFrom(initial);
+        }
+    }
+
+    /** @param {api.ValuesPage} page */
+    #continueFrom({events, next}) {
+        if (!Array.isArray(events) ||
+            typeof next !== 'string' && next !== null) {
+            throw new TypeError('weir: the option "initial" of latest() ' +
+                'needs "events" and "next": pass the whole result of ' +
+                'history(), or toJSON() of a ready latest()');
+        }
+        this.cursor = next;
+        for (const {channel, event, end} of next === null ? [] : events) {
+            if (end || event === null) {
+                this.#snapshot?.delete(channel);
+            } else {
+                this.#snapshot?.set(channel, event);
+            }
+        }
+    }
+
+    // While a snapshot arrives, the cursor belongs to it, and not to `values`.
+    page() {
+        return {
+            events:
+                [...this.values].map(([channel, event]) => ({channel, event})),
+            ...this.#filled && {next: this.#snapshot ? null : this.cursor},
+        };
     }
 
     accepted() {} // `ready` waits for the snapshot
@@ -404,6 +435,7 @@ export class LatestFlow extends Flow {
                 [...values.keys()].filter((channel) => !snapshot.has(channel));
 
             this.#snapshot = null;
+            this.#filled = true;
             vanished.forEach((channel) => values.delete(channel));
             snapshot.forEach((value, channel) => values.set(channel, value));
             this.resolve();

@@ -334,7 +334,9 @@ export class Subscriber {
             NAMESPACE_CHANGED.test(error.message)) {
             flow.restart(error);
         }
-        if (!CURSOR_ERRORS.includes(error.errorType) || !flow.began) {
+        // A map that starts from a page has a cursor before it has begun.
+        if (!CURSOR_ERRORS.includes(error.errorType) ||
+            !flow.began && flow.cursor === null) {
             this.#subscribeFailed(flow, error);
             return;
         }

@@ -72,6 +72,15 @@ export function mistakes(): void {
     useStream(weir, null).status === 'done';
     useSubscription(weir, '/a/b', {filter: {a: [1, null], b: {not: ['c']}}});
     useLatest(weir, '/a/*', {intervalMs: 500});
+    useSubscription(weir, '/a/b', {initial: page}).events[0]?.event.text;
+    useLatest(weir, '/a/*', {initial: page}).values.get('/a/b')?.text;
+    useLatest(weir, '/a/*', {initial: weir.latest('/a/*').toJSON()});
+    // @ts-expect-error The page gives the events their type.
+    useSubscription(weir, '/a/b', {initial: page}).events[0]?.event.txt;
+    // @ts-expect-error It takes the whole page.
+    useSubscription(weir, '/a/b', {initial: page.events});
+    // @ts-expect-error The page must be awaited.
+    useLatest(weir, '/a/*', {initial: weir.history('/a/*')});
     // @ts-expect-error A condition is a list.
     weir.history('/a/b', {filter: {region: 'eu'}});
     // @ts-expect-error Values have no filter.
