@@ -316,7 +316,11 @@ static struct archive_position span_start(uint64_t span)
     return (struct archive_position){span << ARCHIVE_SPAN_BITS, 0};
 }
 
-/* Append the items from `*at` up to a span. False: the page is full. */
+/* Append the items from `*at` up to a span. False: the page is full.
+ *
+ * The caller continues from `*at`, so a wrong position would make it skip items
+ * or repeat them forever. A damaged entry therefore gives no position, and an
+ * intact one that is out of order is an error. */
 static bool copy_until(struct archive_reader *r,
                        struct archive_position *at,
                        uint64_t span,
@@ -326,6 +330,13 @@ static bool copy_until(struct archive_reader *r,
 
     for (bool more = seek_item(r, *at); more;
          more = move(r, ARCHIVE_ITEMS, MDB_NEXT)) {
+        const struct archive_pair last = archive_key(*at);
+
+        if (!take_item(r, &item)) {
+            continue;
+        }
+        r->error =
+            memcmp(r->key.mv_data, &last, sizeof(last)) < 0 ? MDB_CORRUPTED : 0;
         *at = position_of_key(r->key);
         if (at->time_ms >> ARCHIVE_SPAN_BITS >= span) {
             break;
@@ -333,9 +344,7 @@ static bool copy_until(struct archive_reader *r,
         if (items->len >= PAGE_BYTES) {
             return false;
         }
-        if (take_item(r, &item)) {
-            buffer_blob(items, item);
-        }
+        buffer_blob(items, item);
     }
     *at = span_start(span);
     return true;
