@@ -5,6 +5,7 @@ import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Scanner;
@@ -14,6 +15,26 @@ final class Driver {
     String call, channel, key, cursor, secret, user, body;
     JsonElement event;
     Map<String, String> headers;
+    int accepts;
+
+    void take(ArrayList<Object> seen, Object value) throws SQLException {
+        if (seen.size() == accepts) {
+            throw new SQLException("full");
+        }
+        seen.add(value);
+    }
+
+    Object readItems() throws InterruptedException {
+        var seen = new ArrayList<Object>();
+        var reader = new Weir.Reader(channel, cursor);
+        try {
+            reader.read(item -> take(seen, item), reason -> take(seen, "gap: " + reason));
+        } catch (SQLException | IOException error) {
+            seen.add("error: " + error.getMessage());
+        }
+        seen.add(reader.cursor);
+        return seen;
+    }
 
     Object run() throws Exception {
         return switch (call) {
@@ -27,6 +48,7 @@ final class Driver {
                     reason -> seen.add("gap: " + reason)));
                 yield seen;
             }
+            case "items" -> readItems();
             case "token" -> Weir.token(secret, user);
             case "segment" -> Weir.segment(user);
             case "verify" -> Weir.verify(secret, headers::get, body.getBytes(UTF_8));

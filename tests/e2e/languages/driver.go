@@ -5,6 +5,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"net/http"
 	"os"
 
@@ -14,7 +15,33 @@ import (
 type request struct {
 	Call, Channel, Key, Cursor, Secret, User, Body string
 	Event                                          any
+	Accepts                                        int
 	Headers                                        map[string]string
+}
+
+func readItems(r request) []any {
+	var seen []any
+	take := func(value any) error {
+		if len(seen) == r.Accepts {
+			return errors.New("full")
+		}
+		seen = append(seen, value)
+		return nil
+	}
+	reader := weir.Reader{Channel: r.Channel, Cursor: r.Cursor}
+	err := reader.Read(func(item weir.Item) error {
+		fields := map[string]any{"channel": item.Channel, "event": item.Event,
+			"time":       item.Time.Format("2006-01-02T15:04:05.000Z"),
+			"identifier": item.Identifier, "cursor": item.Cursor}
+		if item.End {
+			fields["end"] = true
+		}
+		return take(fields)
+	}, func(reason string) error { return take("gap: " + reason) })
+	if err != nil {
+		seen = append(seen, "error: "+err.Error())
+	}
+	return append(seen, reader.Cursor)
 }
 
 func run(r request) (any, error) {
@@ -27,6 +54,8 @@ func run(r request) (any, error) {
 			func(event json.RawMessage) { seen = append(seen, event) },
 			func(reason string) { seen = append(seen, "gap: "+reason) })
 		return append(seen, cursor), err
+	case "items":
+		return readItems(r), nil
 	case "token":
 		return weir.Token(r.Secret, r.User), nil
 	case "segment":

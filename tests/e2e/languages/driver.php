@@ -13,12 +13,27 @@ function read_page(object $r): array
     return [...$seen, $cursor];
 }
 
+function read_items(object $r): array
+{
+    $seen = new ArrayObject();
+    $take = fn ($value) => count($seen) === $r->accepts
+        ? throw new RuntimeException('full') : $seen->append($value);
+    $reader = new Weir\Reader($r->channel, $r->cursor);
+    try {
+        $reader->read($take, fn ($reason) => $take("gap: $reason"));
+    } catch (RuntimeException $error) {
+        $seen->append('error: ' . $error->getMessage());
+    }
+    return [...$seen, $reader->cursor];
+}
+
 while ($line = fgets(STDIN)) {
     $r = json_decode($line);
     try {
         $result = match ($r->call) {
             'publish' => Weir\publish($r->channel, $r->event, $r->key),
             'read' => read_page($r),
+            'items' => read_items($r),
             'token' => Weir\token($r->secret, $r->user),
             'segment' => Weir\segment($r->user),
             'verify' => Weir\verify($r->secret, (array) $r->headers, $r->body),
