@@ -330,13 +330,12 @@ static bool copy_until(struct archive_reader *r,
 
     for (bool more = seek_item(r, *at); more;
          more = move(r, ARCHIVE_ITEMS, MDB_NEXT)) {
-        const struct archive_pair last = archive_key(*at);
+        const struct archive_pair at_key = archive_key(*at);
 
         if (!take_item(r, &item)) {
             continue;
         }
-        r->error =
-            memcmp(r->key.mv_data, &last, sizeof(last)) < 0 ? MDB_CORRUPTED : 0;
+        r->error = memcmp(r->key.mv_data, &at_key, 16) < 0 ? MDB_CORRUPTED : 0;
         *at = position_of_key(r->key);
         if (at->time_ms >> ARCHIVE_SPAN_BITS >= span) {
             break;
