@@ -208,7 +208,9 @@ channels:
           allOf: [$ref: '#/components/schemas/Operation']
           properties:
             type: {const: subscribe_success}
-            filter: {const: true, description: The node applies the filter.}
+            filter:
+              type: boolean
+              description: Whether the node applies the filter, if one was sent.
             intervalMs:
               type: integer
               description: The interval that applies, if one was asked for.

@@ -279,6 +279,11 @@ paths:
           in: query
           description: Send newer cursors on quiet channels.
           schema: {type: boolean}
+        - name: cursors
+          in: query
+          description: Whether a cursor without an event is a `weir/cursor`
+            message. By default, it is for a browser.
+          schema: {type: boolean}
         - name: failover
           in: query
           description: An isolated node sends `isolation` messages instead of
@@ -312,7 +317,7 @@ paths:
             |---|---|
             | None | `Event`, without `cursor` |
             | None, or as `name` says | The event alone, with `raw` |
-            | `weir/cursor` | Empty; gives an `EventSource` a cursor |
+            | `weir/cursor` | Empty; gives a cursor, see `cursors` |
             | `gap` | `Gap` |
             | `presence` | `Presence` |
             | `events` | `Batch`, with `batch` |

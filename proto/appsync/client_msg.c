@@ -225,7 +225,7 @@ static bool is_foreign(struct msg_reading *r,
         return value->type != JSON_NUMBER;
     }
     if (member == MEMBER_FILTER) {
-        return value->type != JSON_OBJECT_BEGIN;
+        return value->type == JSON_NULL;
     }
     return member == MEMBER_UNTIL
                ? value->type != JSON_STRING || !json_equal_text(*value, "end")
@@ -249,7 +249,8 @@ static void take_value(struct msg_reading *r,
         break;
     case MEMBER_FILTER:
         (void)json_skip(r->json, m->value);
-        r->msg->stream.filter = json_since(r->json, m->mark);
+        (void)replay_request_take_filter(json_since(r->json, m->mark),
+                                         &r->msg->stream);
         break;
     case MEMBER_INTERVAL:
         replay_request_take_interval(m->value.raw, &r->msg->stream);

@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
 #include "proto/appsync/query.h"
-#include "proto/json/json_value.h"
 
 static const struct {
     const char *name;
@@ -130,6 +129,21 @@ void replay_request_take_interval(struct bytes number,
     }
 }
 
+bool replay_request_take_filter(struct bytes value, struct stream_options *ret)
+{
+    bool meant = bytes_contain_text(value, "{") ||
+                 bytes_contain_text(value, "%7B") ||
+                 bytes_contain_text(value, "%7b") ||
+                 bytes_contain_text(value, "[object ");
+
+    if (meant) {
+        /* Two objects in a row are no JSON, so a second one is refused. */
+        ret->filter = ret->filter.len == 0 ? value : bytes_text("{}{}");
+    }
+    ret->filter_ignored |= !meant;
+    return meant;
+}
+
 bool replay_request_take_stream(struct bytes name,
                                 struct bytes value,
                                 struct stream_options *ret,
@@ -149,9 +163,7 @@ bool replay_request_take_stream(struct bytes name,
         good = bytes_equal_text(value, "end");
         ret->until_end |= good;
     } else if (bytes_equal_text(name, "filter") &&
-               json_value_type(value) == JSON_OBJECT_BEGIN) {
-        /* Two objects in a row are no JSON, so a second one is refused. */
-        ret->filter = ret->filter.len == 0 ? value : bytes_text("{}{}");
+               replay_request_take_filter(value, ret)) {
         good = true;
     } else {
         return false;

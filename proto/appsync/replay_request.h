@@ -38,6 +38,7 @@ struct stream_options {
     bool observes;  /* "confirm":false: its pongs confirm nothing to sinks */
     bool shallow;   /* a wildcard of values stands for one segment */
     bool paced;     /* it has sent intervalMs */
+    bool filter_ignored;  /* see replay_request_take_filter() */
     uint64_t interval_ms; /* that number; UINT64_MAX: it is not a whole one */
     struct bytes filter;  /* filter.h; not yet checked. len 0: none */
 };
@@ -62,9 +63,15 @@ bool replay_request_take(struct bytes name,
 void replay_request_take_interval(struct bytes number,
                                   struct stream_options *ret);
 
-/* As replay_request_take(), for live, until, batch and filter. Only a filter
- * that begins with a brace is ours, because applications have used that name.
- */
+/* Take the value of `filter`, and return whether it is meant for weir.
+ *
+ * Applications have used that name for their own purposes, so a value without a
+ * JSON object is only reported as ignored. An object in any disguise is taken,
+ * and then refused: in a string or a list, URL-encoded twice, or printed by
+ * JavaScript as "[object Object]". */
+bool replay_request_take_filter(struct bytes value, struct stream_options *ret);
+
+/* As replay_request_take(), for live, until, batch and filter. */
 bool replay_request_take_stream(struct bytes name,
                                 struct bytes value,
                                 struct stream_options *ret,

@@ -193,8 +193,8 @@ struct client {
     bool has_waiters : 1;   /* see ping.h */
     bool extended : 1;      /* has used one of weir's extensions: ws_end.h */
     bool failover : 1;      /* leaves an isolated node by itself: drain.h */
-    bool event_source : 1;  /* its stream's reader is an EventSource */
-    bool duplex : 1;        /* see protocol_duplex */
+    uint8_t cursor_messages : 2; /* enum cursor_messages (stream_request.h) */
+    bool duplex : 1;             /* see protocol_duplex */
     bool listed : 1; /* an accepted WebSocket or stream, with `opened_ms` */
     uint8_t delays;  /* of its current publish (pace.h) */
     uint16_t publishes_in_flight;

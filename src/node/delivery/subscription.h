@@ -81,7 +81,8 @@ struct subscription {
     uint64_t after_place;      /* has seen, or need not see, all up to here */
     uint64_t trace;            /* reader_trace.h */
     uint8_t begin_at;          /* words from `links` to subscription_begin() */
-    uint8_t suspended : 7;     /* a set of enum suspend_reason */
+    uint8_t suspended : 6;     /* a set of enum suspend_reason */
+    bool filter_ignored : 1;   /* its confirmation says so (replay_request.h) */
     bool restricted : 1;       /* one of its links has a not_before_ms */
     uint8_t link_count : 6;
     bool decided : 1;    /* the application has allowed it (access.h) */

@@ -229,7 +229,7 @@ static void set_suspended(struct subscription *s, unsigned reasons)
                 subscriptions_suspended,
                 !(s->suspended & SUSPEND_RECHECK) -
                     !(reasons & SUSPEND_RECHECK));
-    s->suspended = reasons & 127;
+    s->suspended = reasons & 63;
     s->takes_live = takes_live(s);
     if (s->replay != NULL) {
         replay_note_wait(s->replay);

@@ -34,6 +34,7 @@
 #include "src/node/replay/replay.h"
 #include "src/node/replay/replay_cursor.h"
 #include "src/node/replay/replay_find.h"
+#include "src/node/replay/replay_state.h"
 #include "src/node/stream/stream_end.h"
 #include "src/node/stream/stream_start.h"
 
@@ -96,15 +97,6 @@ static enum problem admit(struct client *c,
     return problem;
 }
 
-/* Browsers and the libraries that imitate them send both fields. Other readers
- * may take any message for an event, so they get none for a cursor. */
-static bool is_event_source(const struct http_request *r)
-{
-    return bytes_equal_text(http_request_field(r, "accept"), STREAM_TYPE) &&
-           bytes_contain_text(http_request_field(r, "cache-control"),
-                              "no-cache");
-}
-
 /* Python's requests holds a body without chunks back until 512 bytes have come,
  * but a program that reads the socket itself may not know chunks. So only a
  * request that shows an HTTP library gets them. An EventSource needs none. */
@@ -115,7 +107,8 @@ static bool takes_chunks(const struct client *c)
 
     return !c->head_only && !http_request_1_0(c->request) &&
            (bytes_starts_with(agent, bytes_text("python-")) ||
-            (!c->event_source && bytes_contain_text(codings, "gzip")));
+            (!stream_request_is_event_source(c) &&
+             bytes_contain_text(codings, "gzip")));
 }
 
 /* A page cannot read its cookie, but must renew it in time (stream.js). */
@@ -133,10 +126,10 @@ static void print_lifetime(struct buffer *out,
     }
 }
 
-/* `grant` is NULL for a stream that ends at once. */
+/* The request has no grant if the stream ends at once. */
 static void answer_head(struct client *c,
                         struct moment now,
-                        const struct grant *grant)
+                        const struct stream_request *request)
 {
     struct buffer *out;
 
@@ -145,10 +138,15 @@ static void answer_head(struct client *c,
     http_reply_field(
         out, "content-type", bytes_text(STREAM_TYPE "; charset=utf-8"));
     http_reply_field(out, "x-accel-buffering", bytes_text("no"));
-    if (grant != NULL && c->by_cookie) {
-        print_lifetime(out, now, grant);
+    if (request->grant != NULL && c->by_cookie) {
+        print_lifetime(out, now, request->grant);
     }
-    c->event_source = is_event_source(c->request);
+    if (request->options.filter_ignored) {
+        http_reply_field(out, "weir-ignored", bytes_text("filter"));
+    }
+    if (request->interval_ignored) {
+        http_reply_field(out, "weir-ignored", bytes_text("intervalMs"));
+    }
     c->chunked = takes_chunks(c);
     if (c->chunked) {
         http_reply_field(out, "transfer-encoding", bytes_text("chunked"));
@@ -165,8 +163,39 @@ static void answer_head(struct client *c,
 
 static void progress(struct subscription *s, const struct cursor *cursor)
 {
-    answer_stream_begin(
-        delivery_output(s->client), cursor, s->client->event_source);
+    answer_stream_begin(delivery_output(s->client),
+                        cursor,
+                        s->client->cursor_messages == CURSOR_MESSAGES_ALWAYS);
+}
+
+/* Ends CURSOR_MESSAGES_ONCE, when it is known whether a stored event came. */
+static void settle_cursor(struct subscription *s,
+                          const struct vector *at,
+                          const struct vector *snapshot,
+                          bool has_events)
+{
+    struct client *c = s->client;
+    struct cursor cursor;
+
+    if (c->cursor_messages != CURSOR_MESSAGES_ONCE) {
+        return;
+    }
+    c->cursor_messages = CURSOR_MESSAGES_NEVER;
+    if (!has_events) {
+        answer_stream_begin(
+            delivery_output(c), replay_cursor(s, at, snapshot, &cursor), true);
+    }
+}
+
+static bool page_end(struct subscription *s,
+                     struct moment now,
+                     const struct vector *at,
+                     bool present)
+{
+    const struct replay_page *page = &s->client->shard->replays->page;
+
+    settle_cursor(s, at, &page->snapshot, page->count > 0);
+    return stream_end_page(s, now, at, present);
 }
 
 static void begun(struct subscription *s,
@@ -242,7 +271,7 @@ static void dropped(struct subscription *s)
 
 #define FORMAT                                                             \
     .live = true, .cursors = true, .begun = begun, .caught_up = caught_up, \
-    .finish = finish, .gap = gap, .page_end = stream_end_page, .end = end, \
+    .finish = finish, .gap = gap, .page_end = page_end, .end = end,        \
     .presence = presence, .progress = progress, .dropped = dropped
 
 static const struct format formats[] = {
@@ -373,6 +402,7 @@ static void begin(struct client *c,
     client_wait_stop(c);
     shard_keepalive(c, now, KEEPALIVE_MS);
     c->failover = request->failover;
+    c->cursor_messages = request->cursor_messages;
     if (c->shard->isolated) {
         isolation(c);
     }
@@ -385,6 +415,9 @@ static void begin(struct client *c,
     if (request->begin.kind != REPLAY_NONE || start->tells_live ||
         s->until_end || s->latest) {
         replay_begin(s, start);
+    }
+    if (s->replay == NULL) {
+        settle_cursor(s, &start->at, &start->snapshot, false);
     }
 }
 
@@ -408,7 +441,7 @@ static enum problem answer(struct client *c,
         return problem;
     }
     shard_count(c->shard, http_requests, 1);
-    answer_head(c, now, request->grant);
+    answer_head(c, now, request);
     if (c->head_only) {
         client_leave(c, now);
     } else {
@@ -434,7 +467,7 @@ bool event_stream_retry(struct client *client,
         return false;
     }
     shard_count(client->shard, http_requests, 1);
-    answer_head(client, now, NULL);
+    answer_head(client, now, &request);
     client_leave(client, now);
     return true;
 }

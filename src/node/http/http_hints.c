@@ -14,7 +14,8 @@ static const char *const routes[][2] = {
      "channel after last seconds since all complete until=end avoid=isolated "
      "filter intervalMs "
      "token presence name lasteventid last-event-id evs_last_event_id" FLAG(
-         "raw") FLAG("live") FLAG("batch") FLAG("progress") FLAG("failover")},
+         "raw") FLAG("live") FLAG("batch") FLAG("progress") FLAG("failover")
+         FLAG("cursors")},
     {"/event/presence /cluster/urls", "channel"},
     {"/event/can", "channel operation"},
     {"/event/token /event/recheck /sinks /revocations /session /metrics "

@@ -68,6 +68,11 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     if (bytes_equal_text(name, "intervalMs") &&
         json_value_type(value) == JSON_NUMBER) {
         replay_request_take_interval(value, &request->options);
+    } else if (bytes_equal_text(name, "intervalMs")) {
+        request->interval_ignored = true;
+    }
+    if (bytes_equal_text(name, "cursors")) {
+        request->cursors = value;
     }
     if (bytes_equal_text(name, "failover")) {
         request->failover = query_is_true(value);
@@ -166,6 +171,50 @@ static enum problem read_last_event_id(struct client *c,
     return problem;
 }
 
+bool stream_request_is_event_source(const struct client *client)
+{
+    const struct http_request *r = client->request;
+
+    return bytes_equal_text(http_request_field(r, "accept"),
+                            "text/event-stream") &&
+           bytes_contain_text(http_request_field(r, "cache-control"),
+                              "no-cache");
+}
+
+/* Firefox and WebKit ignore an id without data, so a browser gets messages.
+ * The loops of many libraries take any message for an event, so they get none.
+ *
+ * But some libraries ignore that id too: npm's eventsource 3 and 4 and
+ * eventsource-client, which use fetch(), and LaunchDarkly's for Node and
+ * Python. They get a message only if a reconnect would otherwise start at a
+ * later place and lose events. tests/e2e/sse_libraries.test runs them. */
+static enum cursor_messages choose_cursor_messages(
+    const struct client *c, const struct stream_request *request)
+{
+    struct bytes agent = http_request_field(c->request, "user-agent");
+    bool ignores_ids =
+        http_request_field(c->request, "sec-fetch-mode").len > 0 ||
+        agent.len == 0 ||
+        bytes_starts_with(agent, bytes_text("python-urllib3/"));
+    enum replay_kind kind = request->begin.kind;
+
+    if (query_is_true(request->cursors)) {
+        return CURSOR_MESSAGES_ALWAYS;
+    }
+    if (query_is_false(request->cursors) ||
+        !stream_request_is_event_source(c)) {
+        return CURSOR_MESSAGES_NEVER;
+    }
+    if (bytes_starts_with(agent, bytes_text("Mozilla/")) ||
+        (ignores_ids && request->options.progress)) {
+        return CURSOR_MESSAGES_ALWAYS;
+    }
+    return ignores_ids && (kind == REPLAY_NONE || kind == REPLAY_LAST ||
+                           kind == REPLAY_SECONDS)
+               ? CURSOR_MESSAGES_ONCE
+               : CURSOR_MESSAGES_NEVER;
+}
+
 _Static_assert(offsetof(struct stream_request, begin.after) +
                        sizeof(struct cursor) ==
                    sizeof(struct stream_request),
@@ -179,6 +228,9 @@ enum problem stream_request_read(struct client *client,
     memset(request, 0, offsetof(struct stream_request, begin.after));
     request->client = client;
     problem = read_query(client, request);
-    return problem != PROBLEM_NONE ? problem
-                                   : read_last_event_id(client, request);
+    if (problem == PROBLEM_NONE) {
+        problem = read_last_event_id(client, request);
+    }
+    request->cursor_messages = choose_cursor_messages(client, request);
+    return problem;
 }

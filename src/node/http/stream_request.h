@@ -17,6 +17,14 @@ enum stream_format {
     STREAM_RAW_BY_CHANNEL,
 };
 
+/* When a cursor without an event is a message of its own. Otherwise it is a
+ * line with an id, which some readers ignore. */
+enum cursor_messages {
+    CURSOR_MESSAGES_NEVER,
+    CURSOR_MESSAGES_ALWAYS,
+    CURSOR_MESSAGES_ONCE, /* at the start, unless a stored event comes first */
+};
+
 /* What a request asks for. */
 struct stream_request {
     const struct client *client;
@@ -29,14 +37,21 @@ struct stream_request {
     char name[STREAM_NAME_BYTES_MAX + 1]; /* of its messages; may be empty */
     bool raw;
     bool failover;
-    bool ended;         /* its Last-Event-ID is that of an `end` message */
-    struct bytes token; /* in the shard's text, as the next */
+    bool interval_ignored; /* its intervalMs is no number */
+    enum cursor_messages cursor_messages;
+    struct bytes cursors; /* the parameter that overrides the choice of those */
+    bool ended;           /* its Last-Event-ID is that of an `end` message */
+    struct bytes token;   /* in the shard's text, as the next */
     struct bytes last_event_id;
     struct bytes channel; /* the last one, as it was sent */
     struct bytes presence;
     struct bytes sent_name;
     struct replay_request begin; /* last, because its cursor is not cleared */
 };
+
+/* Whether the request has the two headers that every EventSource sends. Many
+ * libraries send them too. */
+bool stream_request_is_event_source(const struct client *client);
 
 /* Set `request` from the client's HTTP request, except for its grants. */
 enum problem stream_request_read(struct client *client,

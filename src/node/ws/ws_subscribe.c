@@ -133,6 +133,7 @@ static enum problem begin(struct client *c,
     s->more_rights =
         authorize_more(&msg->replay, msg->presence) & CHANNEL_RIGHTS;
     s->observes = msg->stream.observes;
+    s->filter_ignored = msg->stream.filter_ignored;
     s->progress = msg->stream.progress && !plain;
     if (msg->stream.shallow && s->latest && pattern->wildcard && !plain) {
         subscription_make_shallow(s);
