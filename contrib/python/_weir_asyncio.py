@@ -21,11 +21,11 @@ except ModuleNotFoundError as missing:
                       "weir-client with the extra [asyncio]") from missing
 
 from weir import (_CONNECTIONS_MAX, _GATHER_S, _PROBE_S, _SILENCE_S, _TICK_S,
-                  _TIMEOUT_S, Event, Gap, Presence, Update, _Call, _Calls,
-                  _checked, _Conditions, _Group, _hang_up, _is_silence, _Item,
-                  _Listener, _Nodes, _Proxies, _Publishes, _Reopen, _Replace,
-                  _Request, _Subscription, _timeout, _Tries, _Values, _Watch,
-                  _wrap)
+                  _TIMEOUT_S, Event, Gap, Presence, Refused, Update, _Call,
+                  _Calls, _checked, _Conditions, _Group, _hang_up, _is_silence,
+                  _Isolation, _Item, _Listener, _Nodes, _Proxies, _Publishes,
+                  _Reopen, _Replace, _Request, _Subscription, _timeout,
+                  _Tries, _Values, _Watch, _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -132,8 +132,8 @@ class AsyncClient:
 
         With until="end", it stops at the end of the channel's stream, or raises
         Abandoned. A Gap comes first if the stream's beginning has expired.
-        `live` adds a Live item when the replay is over, and when the one after
-        a "reset" or "cursor" gap is. `batch` yields Batch instead of Event.
+        `live` adds a Live item when the replay is over, and when the snapshot
+        after a reset is. `batch` yields Batch items instead of Event items.
         `presence` has the "id" and "info" that other members see. With a
         Presence, the info can change. `on_isolated` gets True when the node has
         lost its peers, so that events may be delayed, and False when it has
@@ -145,14 +145,13 @@ class AsyncClient:
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch, on_isolated)
 
-        async def connect() -> tuple[_Request, aiohttp.ClientResponse]:
+        async def connect() -> aiohttp.ClientResponse:
             request = subscription.open(subscription.next_key or
                                         await self._current_key(subscription))
             response = await session.stream(request, subscription)
             stream.close()  # the previous one
             stream.enter_context(session.reading(response))
-            subscription.opened()
-            return request, response
+            return response
 
         with contextlib.ExitStack() as stream:
             response = None
@@ -160,14 +159,13 @@ class AsyncClient:
                 session = self._open()
                 try:
                     if response is None:
-                        request, response = await connect()
+                        response = await connect()
                     else:
                         with subscription.replacing():
-                            request, response = await connect()
+                            response = await connect()
                     while not subscription.finished:
                         was = subscription.isolated  # a change restarts _renew
-                        with _task(self._renew(subscription,
-                                               request)) as renewal:
+                        with _task(self._renew(subscription)) as renewal:
                             while (not subscription.finished and
                                    subscription.isolated == was):
                                 if not session.is_own():
@@ -186,20 +184,14 @@ class AsyncClient:
                         response = None
                 await self._open().sleep(pause_s)
 
-    async def _renew(self, subscription: _Subscription,
-                     request: _Request) -> None:
-        """Runs beside a stream, until it raises _Replace or finds the node
-        dead. It polls a member's info, which another thread may set, and the
-        time for a search."""
+    async def _renew(self, subscription: _Subscription) -> None:
+        """Runs beside a stream, until it raises _Replace. It polls a member's
+        info, which another thread may set, and the time for a search."""
         polls = subscription.member or subscription.isolated
         tick_s = _TICK_S if polls else math.inf
-        idle = subscription.idle
         while (pause_s := min(subscription.renew_at - time.monotonic(),
-                              idle.until_probe_s(), tick_s)) < math.inf:
+                              tick_s)) < math.inf:
             await self._open().sleep(pause_s)
-            if idle.until_probe_s() <= 0:
-                with idle.probing(), _standard_errors():
-                    await self._open().probe(request)
             if time.monotonic() >= subscription.renew_at:
                 with subscription.renewing():
                     subscription.next_key = await self._current_key(
@@ -214,15 +206,19 @@ class AsyncClient:
         map stays current for as long as you iterate. With `interval_ms`, each
         channel updates at most once in that time, and its last value always
         arrives."""
-        values = _Values()
-        items = self.subscribe(*channels, all=True, live=True,
-                               interval_ms=interval_ms, on_isolated=on_isolated)
-        try:
-            async for item in items:
-                if update := values.apply(item):
-                    yield update
-        finally:
-            await items.aclose()
+        values, isolation = _Values(), _Isolation(on_isolated)
+        while True:
+            items = self.subscribe(*channels, all=True, live=True,
+                                   interval_ms=interval_ms,
+                                   on_isolated=isolation)
+            try:
+                async for item in items:
+                    if update := values.apply(item):
+                        yield update
+            except Refused as error:
+                values.failed(error)
+            finally:
+                await items.aclose()
 
     async def _run(self, call: _Call[_T]) -> _T:
         session = self._open()

@@ -62,7 +62,6 @@ _SILENCE_S = 35  # the server sends a comment every 15 seconds
 _TICK_S = 0.5  # between the checks of a request that waits
 _PROBE_AFTER_S = 3
 _PROBE_S = 5  # for the response to a probe
-_IDLE_S = 7  # of silence on a stream, before a probe of its node
 _STALE_S = 9  # of silence on a read's connection to a node that is alive
 _RENEW_S = 30  # before a token expires
 _INFO_S = 1  # between the streams that report a member's new info
@@ -84,9 +83,6 @@ _INTERVAL_MS_MAX = 60000
 _KEY_TRIES = 8  # then a key function that never worked may have a bug
 _EXPIRIES_MAX = 4  # likewise, if it only returns expired tokens
 _EXPIRED = "UnauthorizedException: Token has expired."
-_CURSOR_ERRORS = ("UnknownCursorError", "InvalidCursorError")
-_REJECTIONS_MIN = 4  # of a cursor, before a subscription starts again
-_REJECTED_S = 2  # between them, for a node that is behind
 _REFUSALS = (401, 403, 413, 414, 431)  # a proxy would repeat them
 _RESULT_LISTS = {"POST": "failed", "GET": "events"}  # in a result of /event
 _USER_AGENT = "weir-client-python"
@@ -204,8 +200,7 @@ class Live:
 class Gap:
     """Events that are no longer available. `missed` is None if unknown. The
     reason "erased" needs no reload, which would report the gap again. After
-    "reset", forget all values: a new snapshot follows. After "cursor", all
-    retained events follow, because no node knows the subscription's cursor."""
+    "reset", forget all values: a new snapshot follows."""
     reason: str
     missed: Optional[int]
     cursor: str
@@ -734,17 +729,10 @@ class _Watch:
             raise TimeoutError("timed out: the connection loses all packets")
         if now - self._moved >= self._stale_s:
             raise TimeoutError("timed out: the connection is silent")
-        return self.until_probe_s() <= 0
-
-    def moved(self) -> None:
-        self._moved = time.monotonic()
-
-    def until_probe_s(self) -> float:
-        """Raises if the node is dead."""
         due = max(self._moved, self._health.heard) + self._patience_s
         if self._health.silent >= due:
             raise TimeoutError("timed out: the node does not respond to probes")
-        return max(due, self._health.probing) - time.monotonic()
+        return now >= max(due, self._health.probing)
 
     @contextlib.contextmanager
     def probing(self) -> Iterator[None]:
@@ -1094,7 +1082,7 @@ class _Replace(_Reopen):
 
 
 class _Isolation:
-    """Reports each change."""
+    """Reports each change. The subscriptions of one latest() share it."""
 
     def __init__(self, listener: Optional[_Listener]) -> None:
         self._listener, self._isolated = listener, False
@@ -1117,7 +1105,8 @@ class _Subscription(_Tries):
                  begin: dict[str, object], until: Optional[str], live: bool,
                  batch: bool, on_isolated: Optional[_Listener] = None) -> None:
         super().__init__(nodes, float("inf"))
-        self._report = _Isolation(on_isolated)
+        self._report = (on_isolated if isinstance(on_isolated, _Isolation)
+                        else _Isolation(on_isolated))
         self.isolated = False  # the node of this stream
         self._searching = False  # the next stream must be on a better node
         self._searches, self._search_at = 0, math.inf
@@ -1137,10 +1126,6 @@ class _Subscription(_Tries):
         self.next_key: Optional[str] = None
         self.finished = False
         self._unparsed = b""
-        self._resumes = False  # its cursor is from a node, not from the caller
-        self._rejections = 0  # of that cursor
-        self._owes_gap = False
-        self.idle = _Watch(_Health(), math.inf, math.inf)  # of this stream
 
     def open(self, key: str) -> _Request:
         self._key_limit, self.next_key, self._unparsed = self._limit, None, b""
@@ -1160,13 +1145,6 @@ class _Subscription(_Tries):
         if is_new:
             self._plan_renewal()
         return request
-
-    def opened(self) -> None:
-        """Only a client with another URL probes the node of a quiet stream. A
-        single URL may be a load balancer, which would probe any node."""
-        if len(self._nodes.urls) > 1:
-            self.idle = _Watch(self._nodes.health[self._url().netloc], _IDLE_S,
-                               math.inf)
 
     def check_stream(self) -> None:
         """New info needs a new stream, and so does leaving an isolated node.
@@ -1250,30 +1228,13 @@ class _Subscription(_Tries):
     def failed(self, error: Exception) -> float:
         if not isinstance(error, _Replace):
             self._searching = False  # without a stream, any node will do
-        if (isinstance(error, Refused) and error.kind in _CURSOR_ERRORS and
-                self._resumes):
-            return self._rejected(error)
         return 0 if isinstance(error, _Reopen) else super().failed(error)
-
-    def _rejected(self, error: Refused) -> float:
-        """This node may only be behind, so it asks each URL before it gives up
-        the cursor."""
-        self._rejections += 1
-        if self._rejections < max(_REJECTIONS_MIN, len(self._nodes.urls)):
-            error._outage = True
-            super().failed(error)
-            return _REJECTED_S
-        _log.warning("starting again after %s", error)
-        self._begin, self._live = {"all": True}, self._wants_live
-        self._resumes, self._owes_gap = False, True
-        return 0
 
     def feed(self, chunk: bytes) -> Iterator[_Item]:
         """Yields the items that the chunk completes, until it sets `finished`.
         Raises if the server ends the response before that."""
         if not chunk:
             raise ConnectionError("the server has closed the stream")
-        self.idle.moved()
         if self._info_at == math.inf:
             self._info_at = time.monotonic() + _INFO_S
         *messages, self._unparsed = (self._unparsed + chunk).split(b"\n\n")
@@ -1283,11 +1244,7 @@ class _Subscription(_Tries):
             self.served()
             if "id" in fields:
                 self._begin = {"after": fields["id"]}
-                self._resumes, self._rejections = True, 0
                 self._report(self.isolated)
-                if self._owes_gap:  # a stream's first id marks its start
-                    self._owes_gap = False
-                    yield Gap("cursor", None, fields["id"])
             if "data" in fields:
                 yield from self._items(fields)
             if self.finished:
@@ -1350,7 +1307,7 @@ class _Values:
     def apply(self, item: _Item) -> Optional[Update]:
         values = self._values if self._snapshot is None else self._snapshot
         changed = []
-        if isinstance(item, Gap) and item.reason in ("reset", "cursor"):
+        if isinstance(item, Gap) and item.reason == "reset":
             self._snapshot, self._gap = {}, None
         elif isinstance(item, Gap):
             self._gap = item
@@ -1370,6 +1327,13 @@ class _Values:
             return None
         gap, self._gap = self._gap, None
         return Update(self._view, changed, gap)
+
+    def failed(self, error: Refused) -> None:
+        """Prepares for a new subscription, or raises a final error."""
+        if error.kind not in ("UnknownCursorError", "InvalidCursorError"):
+            raise error
+        _log.warning("loading the latest values again after %s", error)
+        self._snapshot, self._gap = {}, None
 
 
 # The synchronous client.
@@ -1463,8 +1427,8 @@ class Client:
 
         With until="end", it stops at the end of the channel's stream, or raises
         Abandoned. A Gap comes first if the stream's beginning has expired.
-        `live` adds a Live item when the replay is over, and when the one after
-        a "reset" or "cursor" gap is. `batch` yields Batch instead of Event.
+        `live` adds a Live item when the replay is over, and when the snapshot
+        after a reset is. `batch` yields Batch items instead of Event items.
         `presence` has the "id" and "info" that other members see. With a
         Presence, the info can change. `on_isolated` gets True when the node has
         lost its peers, so that events may be delayed, and False when it has
@@ -1487,14 +1451,8 @@ class Client:
                                             _SILENCE_S)
                 stream.callback(_end, response, os.getpid())
                 request.check_stream_type(response.getheader("content-type"))
-                wire.tick = lambda _: tick(request)
-                subscription.opened()
+                wire.tick = lambda _: renew()
                 opened.append((stream.pop_all(), response))
-
-        def tick(request: _Request) -> None:
-            renew()
-            if subscription.idle.until_probe_s() <= 0:
-                self._probe(request, subscription.idle)
 
         def renew() -> None:
             """An interrupted read cannot continue, so this raises _Replace only
@@ -1533,10 +1491,16 @@ class Client:
         map stays current for as long as you iterate. With `interval_ms`, each
         channel updates at most once in that time, and its last value always
         arrives."""
-        items = self.subscribe(*channels, all=True, live=True,
-                               interval_ms=interval_ms, on_isolated=on_isolated)
-        with contextlib.closing(items):
-            yield from filter(None, map(_Values().apply, items))
+        values, isolation = _Values(), _Isolation(on_isolated)
+        while True:
+            items = self.subscribe(*channels, all=True, live=True,
+                                   interval_ms=interval_ms,
+                                   on_isolated=isolation)
+            try:
+                with contextlib.closing(items):
+                    yield from filter(None, map(values.apply, items))
+            except Refused as error:
+                values.failed(error)
 
     def _run(self, call: _Call[_T]) -> _T:
         tries = _Tries(self._nodes, call.tries, call.wait_s)
@@ -1633,20 +1597,17 @@ class Client:
                 self._ssl_context = context
             return self._ssl_context
 
-    def _probe(self, request: _Request, watch: _Watch) -> None:
-        with watch.probing(), \
-                contextlib.closing(self._connect(request)) as probe:
-            probe.timeout = _PROBE_S
-            target, headers = self._proxies.head(request.probe())
-            probe.request("GET", target, None, headers)
-            probe.getresponse().close()
-
     def _send(self, connection: http.client.HTTPConnection, request: _Request,
               tries: _Tries, timeout_s: Optional[float]
               ) -> "tuple[http.client.HTTPResponse, _Wire]":
         def tick(left_s: float) -> None:
             if watch.wants_probe(sock) and left_s > _PROBE_S:
-                self._probe(request, watch)
+                with watch.probing(), \
+                        contextlib.closing(self._connect(request)) as probe:
+                    probe.timeout = _PROBE_S
+                    target, headers = self._proxies.head(request.probe())
+                    probe.request("GET", target, None, headers)
+                    probe.getresponse().close()
 
         timeout_s = timeout_s or math.inf
         watch = tries.watch(request)
