@@ -141,12 +141,10 @@ static void answer_head(struct client *c,
     if (request->grant != NULL && c->by_cookie) {
         print_lifetime(out, now, request->grant);
     }
-    if (request->options.filter_ignored) {
-        http_reply_field(out, "weir-ignored", bytes_text("filter"));
+    if (request->ignored.len > 0) {
+        http_reply_field(out, "weir-ignored", request->ignored);
     }
-    if (request->interval_ignored) {
-        http_reply_field(out, "weir-ignored", bytes_text("intervalMs"));
-    }
+    c->cursor_messages = stream_request_cursor_messages(request) & 3;
     c->chunked = takes_chunks(c);
     if (c->chunked) {
         http_reply_field(out, "transfer-encoding", bytes_text("chunked"));
@@ -163,19 +161,16 @@ static void answer_head(struct client *c,
 
 static void progress(struct subscription *s, const struct cursor *cursor)
 {
-    answer_stream_begin(delivery_output(s->client),
-                        cursor,
-                        s->client->cursor_messages == CURSOR_MESSAGES_ALWAYS);
+    bool message = s->client->cursor_messages == CURSOR_MESSAGES_ALWAYS;
+
+    answer_stream_begin(delivery_output(s->client), cursor, message);
 }
 
 /* Ends CURSOR_MESSAGES_ONCE, when it is known whether a stored event came. */
-static void settle_cursor(struct subscription *s,
-                          const struct vector *at,
-                          const struct vector *snapshot,
-                          bool has_events)
+static void settle_cursor(struct subscription *s, bool has_events)
 {
     struct client *c = s->client;
-    struct cursor cursor;
+    struct cursor at;
 
     if (c->cursor_messages != CURSOR_MESSAGES_ONCE) {
         return;
@@ -183,7 +178,7 @@ static void settle_cursor(struct subscription *s,
     c->cursor_messages = CURSOR_MESSAGES_NEVER;
     if (!has_events) {
         answer_stream_begin(
-            delivery_output(c), replay_cursor(s, at, snapshot, &cursor), true);
+            delivery_output(c), replay_cursor_now(s, &at), true);
     }
 }
 
@@ -192,9 +187,7 @@ static bool page_end(struct subscription *s,
                      const struct vector *at,
                      bool present)
 {
-    const struct replay_page *page = &s->client->shard->replays->page;
-
-    settle_cursor(s, at, &page->snapshot, page->count > 0);
+    settle_cursor(s, s->client->shard->replays->page.count > 0);
     return stream_end_page(s, now, at, present);
 }
 
@@ -402,7 +395,6 @@ static void begin(struct client *c,
     client_wait_stop(c);
     shard_keepalive(c, now, KEEPALIVE_MS);
     c->failover = request->failover;
-    c->cursor_messages = request->cursor_messages;
     if (c->shard->isolated) {
         isolation(c);
     }
@@ -417,7 +409,7 @@ static void begin(struct client *c,
         replay_begin(s, start);
     }
     if (s->replay == NULL) {
-        settle_cursor(s, &start->at, &start->snapshot, false);
+        settle_cursor(s, false);
     }
 }
 

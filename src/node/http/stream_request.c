@@ -68,8 +68,10 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     if (bytes_equal_text(name, "intervalMs") &&
         json_value_type(value) == JSON_NUMBER) {
         replay_request_take_interval(value, &request->options);
-    } else if (bytes_equal_text(name, "intervalMs")) {
-        request->interval_ignored = true;
+    } else if (bytes_equal_text(name, "filter") ||
+               (bytes_equal_text(name, "intervalMs") &&
+                !request->options.filter_ignored)) {
+        request->ignored = name;
     }
     if (bytes_equal_text(name, "cursors")) {
         request->cursors = value;
@@ -188,31 +190,30 @@ bool stream_request_is_event_source(const struct client *client)
  * eventsource-client, which use fetch(), and LaunchDarkly's for Node and
  * Python. They get a message only if a reconnect would otherwise start at a
  * later place and lose events. tests/e2e/sse_libraries.test runs them. */
-static enum cursor_messages choose_cursor_messages(
-    const struct client *c, const struct stream_request *request)
+enum cursor_messages stream_request_cursor_messages(
+    const struct stream_request *request)
 {
-    struct bytes agent = http_request_field(c->request, "user-agent");
-    bool ignores_ids =
-        http_request_field(c->request, "sec-fetch-mode").len > 0 ||
-        agent.len == 0 ||
-        bytes_starts_with(agent, bytes_text("python-urllib3/"));
+    const struct http_request *r = request->client->request;
+    struct bytes agent = http_request_field(r, "user-agent");
+    bool browser = bytes_starts_with(agent, bytes_text("Mozilla/"));
+    bool ignores_ids = stream_request_is_event_source(request->client) &&
+                       (browser || agent.len == 0 ||
+                        http_request_field(r, "sec-fetch-mode").len > 0 ||
+                        bytes_contain_text(agent, "python-urllib3/"));
     enum replay_kind kind = request->begin.kind;
 
     if (query_is_true(request->cursors)) {
         return CURSOR_MESSAGES_ALWAYS;
     }
-    if (query_is_false(request->cursors) ||
-        !stream_request_is_event_source(c)) {
+    if (query_is_false(request->cursors) || !ignores_ids) {
         return CURSOR_MESSAGES_NEVER;
     }
-    if (bytes_starts_with(agent, bytes_text("Mozilla/")) ||
-        (ignores_ids && request->options.progress)) {
+    if (browser || request->options.progress) {
         return CURSOR_MESSAGES_ALWAYS;
     }
-    return ignores_ids && (kind == REPLAY_NONE || kind == REPLAY_LAST ||
-                           kind == REPLAY_SECONDS)
-               ? CURSOR_MESSAGES_ONCE
-               : CURSOR_MESSAGES_NEVER;
+    return kind == REPLAY_AFTER || kind == REPLAY_SINCE || kind == REPLAY_ALL
+               ? CURSOR_MESSAGES_NEVER
+               : CURSOR_MESSAGES_ONCE;
 }
 
 _Static_assert(offsetof(struct stream_request, begin.after) +
@@ -228,9 +229,6 @@ enum problem stream_request_read(struct client *client,
     memset(request, 0, offsetof(struct stream_request, begin.after));
     request->client = client;
     problem = read_query(client, request);
-    if (problem == PROBLEM_NONE) {
-        problem = read_last_event_id(client, request);
-    }
-    request->cursor_messages = choose_cursor_messages(client, request);
-    return problem;
+    return problem != PROBLEM_NONE ? problem
+                                   : read_last_event_id(client, request);
 }

@@ -37,9 +37,8 @@ struct stream_request {
     char name[STREAM_NAME_BYTES_MAX + 1]; /* of its messages; may be empty */
     bool raw;
     bool failover;
-    bool interval_ignored; /* its intervalMs is no number */
-    enum cursor_messages cursor_messages;
-    struct bytes cursors; /* the parameter that overrides the choice of those */
+    struct bytes ignored; /* filter or intervalMs, if its value is not weir's */
+    struct bytes cursors; /* overrides the choice of enum cursor_messages */
     bool ended;           /* its Last-Event-ID is that of an `end` message */
     struct bytes token;   /* in the shard's text, as the next */
     struct bytes last_event_id;
@@ -52,6 +51,9 @@ struct stream_request {
 /* Whether the request has the two headers that every EventSource sends. Many
  * libraries send them too. */
 bool stream_request_is_event_source(const struct client *client);
+
+enum cursor_messages stream_request_cursor_messages(
+    const struct stream_request *request);
 
 /* Set `request` from the client's HTTP request, except for its grants. */
 enum problem stream_request_read(struct client *client,
