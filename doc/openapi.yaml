@@ -1296,7 +1296,7 @@ components:
         x-amzn-errortype: {required: true, schema: {type: string}}
         Retry-After: {schema: {type: integer}}
         Weir-Hint:
-          description: Why a channel's name or namespace was refused.
+          description: Why a channel, its namespace or a permission was refused.
           schema: {type: string}
         WWW-Authenticate:
           description: With 401, `ApiKey realm="weir", field="x-api-key"`. A
@@ -1641,6 +1641,11 @@ components:
         - $ref: '#/components/schemas/Survey'
       type: object
       properties:
+        readers:
+          type: integer
+          format: int64
+          description: The matched readers on the nodes in `responded`. Absent
+            if one of those cannot count them.
         warning:
           type: string
           description: The recheck is stored on too few nodes.

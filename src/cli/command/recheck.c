@@ -8,6 +8,8 @@
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/inspect/fetch.h"
 
+#include <inttypes.h>
+
 #define REQUEST_MS 30000 /* a frozen peer delays each of two steps */
 
 static const struct options_entry entries[] = {
@@ -28,6 +30,11 @@ static void print(const struct options *o, struct bytes response)
         printf("The recheck is in effect on %zu node%s.\n",
                count,
                count == 1 ? "" : "s");
+        if (json_value_find(response, "readers").len > 0) {
+            printf("Readers matched there: %" PRIu64
+                   " (of those that onSubscribe or an authorizer admitted).\n",
+                   json_value_number_at(response, "readers"));
+        }
     }
     (void)fflush(stdout);
     json_value_items(&j, json_value_find(response, "missing"));

@@ -30,6 +30,7 @@ struct access {
     struct access_question *question; /* NULL: no part is void */
     uint64_t principal;               /* resume_denial_principal() */
     size_t row;
+    uint64_t counted; /* the number of the last recheck that counted it */
 
     /* See access.h. It is due at MOMENT_NEVER if the handler has allowed the
      * current credential, and leaves the heap when its time has passed. */
@@ -50,6 +51,15 @@ struct access_recent {
     uint64_t until_ms;
 };
 
+#define ACCESS_COUNTS_MAX 256
+
+/* The readers that one recheck has matched. They are counted as it is applied,
+ * because denied ones may have left when its survey arrives. */
+struct access_count {
+    uint64_t recheck; /* its hash; 0: none, or it stands for missed ones */
+    uint64_t readers;
+};
+
 struct access_table {
     struct map accesses;
     struct map contexts;
@@ -61,6 +71,9 @@ struct access_table {
     /* The recheck that access_continue() applies, and its pattern's text. */
     struct access_scope scope;
     struct channel_name pattern;
+
+    struct access_count counts[ACCESS_COUNTS_MAX]; /* a ring, by `number` */
+    uint64_t number;                               /* of the last recheck */
 
     struct access_recent *recent[ACCESS_RECENT_MAX]; /* a ring of rechecks */
     size_t recent_count;

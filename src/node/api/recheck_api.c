@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The question has the entry's "key" and "version". It repeats the recheck as
- * "api", "user" and "channel" for a node that the entry has not reached yet. */
+ * "api", "user" and "channel" for a node that the entry has not reached yet.
+ *
+ * A part has "readers", unless its shard cannot count them or runs an older
+ * release. A sum would then be too low, so the result has none either. */
 #include "src/node/api/recheck_api.h"
 
 #include "base/cleanup.h"
@@ -26,24 +29,39 @@ static struct bytes word_at(struct bytes question, const char *name)
     return json_value_inside(json_value_find(question, name));
 }
 
+static void print_count(const uint64_t *readers, struct buffer *out)
+{
+    buffer_u8(out, '{');
+    if (readers != NULL) {
+        json_edit_number(out, "readers", *readers);
+    }
+    buffer_u8(out, '}');
+}
+
 static bool step(struct shard *shard, struct survey_part *part)
 {
     struct bytes q = part->question;
     AUTO_FREE char *key = json_value_string(json_value_find(q, "key"));
     AUTO_FREE char *user = json_value_string(json_value_find(q, "user"));
     struct bytes pattern = word_at(q, "channel");
+    const struct recheck recheck = {
+        .api = word_at(q, "api"),
+        .user = bytes_text(user != NULL ? user : ""),
+        .pattern = recheck_log_is_pattern(pattern) ? pattern : bytes_text("")};
+    bool *applied = part->state;
     uint64_t version;
 
-    pattern.len = recheck_log_is_pattern(pattern) ? pattern.len : 0;
-    if (key == NULL || !text_hex_u64(word_at(q, "version"), &version) ||
-        registry_get(shard->options.registry, key, NULL) != version) {
-        access_recheck(
-            shard,
-            &(struct recheck){.api = word_at(q, "api"),
-                              .user = bytes_text(user != NULL ? user : ""),
-                              .pattern = pattern});
+    if (!*applied &&
+        (key == NULL || !text_hex_u64(word_at(q, "version"), &version) ||
+         registry_get(shard->options.registry, key, NULL) != version)) {
+        access_recheck(shard, &recheck);
     }
+    *applied = true;
     access_log_follow(shard);
+    if (shard_is_reviewing(shard)) {
+        return false; /* the count is not complete */
+    }
+    print_count(access_matched(shard, &recheck), &part->out);
     return true;
 }
 
@@ -52,14 +70,20 @@ static void merge(struct bytes question,
                   size_t count,
                   struct buffer *out)
 {
+    uint64_t total = 0;
+    bool known = true;
+
     (void)question;
-    (void)parts;
-    (void)count;
-    buffer_text(out, "{}");
+    for (size_t i = 0; i < count; i++) {
+        known &= json_value_find(parts[i], "readers").len > 0;
+        total += json_value_number_at(parts[i], "readers");
+    }
+    print_count(known ? &total : NULL, out);
 }
 
 const struct survey_topic recheck_api_topic = {
     .name = "recheck",
+    .state_bytes = sizeof(bool),
     .step = step,
     .merge = merge,
 };
