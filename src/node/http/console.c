@@ -69,6 +69,11 @@ static bool find(const struct client *c,
                                            : "{\"development\":false}");
         return true;
     }
+    /* The page that confirms trust in the certificate is true only with TLS.
+     * This is no redirect, because a load balancer's probe may need a 200. */
+    if (bytes_equal_text(path, "/") && !c->secure) {
+        path = bytes_text(PAGE);
+    }
     return console_find(
         is_page(path) ? bytes_text(PAGE) : path, ret_content_type, ret_body);
 }

@@ -3,8 +3,9 @@
  * hold no key, and need none.
  *
  * A production node serves them only on admin.listen, and the page may connect
- * to nothing else. A development node serves them on every port, with a page at
- * / for browsers that have just accepted its certificate. */
+ * to nothing else. A development node serves them on every port. At / it has
+ * the console, or with TLS a page for browsers that have just accepted its
+ * certificate. */
 #ifndef NODE_HTTP_CONSOLE_H
 #define NODE_HTTP_CONSOLE_H
 
