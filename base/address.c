@@ -44,7 +44,8 @@ int address_parse(struct bytes text, struct address *ret, struct why *why)
     struct bytes port;
     uint64_t number;
 
-    if (text.len == 0 || !split(text, &host, &port)) {
+    if (text.len == 0 || bytes_contain_text(text, "/") ||
+        !split(text, &host, &port)) {
         return why_set(why,
                        RC_MALFORMED,
                        "expected HOST:PORT, such as 127.0.0.1:8080, "

@@ -488,8 +488,7 @@ enum problem client_msg_parse_publish(struct bytes body,
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    return has(&r, MEMBER_CHANNEL) ? judge_events(&r)
-                                   : PROBLEM_MESSAGE_MALFORMED;
+    return has(&r, MEMBER_CHANNEL) ? judge_events(&r) : PROBLEM_CHANNEL_MISSING;
 }
 
 enum problem client_msg_event_problem(struct bytes event)

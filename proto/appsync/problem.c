@@ -19,6 +19,8 @@ struct problem_row {
     {                                        \
         status, name, name, message, message \
     }
+#define BAD(message) ALIKE(400, "BadRequestException", message)
+#define UNAVAILABLE(message) ALIKE(503, "ServiceUnavailable", message)
 #define LACKS(name) "The credential lacks the " name " permission"
 #define APART(status, http, ws, message_http, message_ws) \
     {                                                     \
@@ -38,65 +40,43 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_NAMESPACE_UNKNOWN] = ALIKE(401, "UnauthorizedException", ""),
     [PROBLEM_FORBIDDEN] = ALIKE(403, "UnauthorizedException", ""),
     [PROBLEM_MESSAGE_NOT_JSON] =
-        ALIKE(400,
-              "BadRequestException",
-              "The message is not valid JSON: send one JSON object in UTF-8, "
-              "without a byte order mark"),
-    [PROBLEM_MESSAGE_MALFORMED] = ALIKE(
-        400,
-        "BadRequestException",
-        "Invalid message: type, id and channel must be strings, events an "
-        "array and authorization an object of strings, each given once"),
+        BAD("The message is not valid JSON: send one JSON object in UTF-8, "
+            "without a byte order mark"),
+    [PROBLEM_MESSAGE_MALFORMED] =
+        BAD("Invalid message: type, id and channel must be strings, events an "
+            "array and authorization an object of strings, each given once"),
     [PROBLEM_ID_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "The id must be 1 to 128 letters, digits, '-', '_' or '+'"),
+        BAD("The id must be 1 to 128 letters, digits, '-', '_' or '+'"),
     [PROBLEM_TYPE_UNKNOWN] =
         ALIKE(400,
               "UnsupportedOperation",
               "Operation not supported through the realtime channel"),
-    [PROBLEM_CHANNEL_MALFORMED] =
-        ALIKE(400, "BadRequestException", "Invalid Channel Format"),
-    [PROBLEM_EVENTS_NONE] =
-        ALIKE(400,
-              "BadRequestException",
-              "The events array must contain 1 to 5 events"),
+    [PROBLEM_CHANNEL_MALFORMED] = BAD("Invalid Channel Format"),
+    [PROBLEM_EVENTS_NONE] = BAD("The events array must contain 1 to 5 events"),
     [PROBLEM_EVENTS_TOO_MANY] = APART(400,
                                       "BadRequestException",
                                       "InvalidInputError",
                                       "Input exceeded 5 event limit",
                                       "input exceeded 5 event limit"),
     [PROBLEM_EVENT_NOT_STRING] =
-        ALIKE(400,
-              "BadRequestException",
-              "Each event must be a string that contains JSON: stringify it"),
+        BAD("Each event must be a string that contains JSON: stringify it"),
     [PROBLEM_EVENT_NOT_JSON] =
-        ALIKE(400,
-              "BadRequestException",
-              "The text of each event must be valid JSON: stringify it"),
+        BAD("The text of each event must be valid JSON: stringify it"),
     [PROBLEM_EVENT_TOO_LARGE] = ALIKE(400,
                                       "EventTooLargeException",
                                       "Transformed event is larger than 240KB"),
     [PROBLEM_EVENT_TOO_DEEP] =
-        ALIKE(400,
-              "BadRequestException",
-              "An event is nested too deeply: the limit is 128 levels"),
+        BAD("An event is nested too deeply: the limit is 128 levels"),
     [PROBLEM_LINE_ENCODING] =
-        ALIKE(400,
-              "BadRequestException",
-              "The line is UTF-16 or UTF-32: send NDJSON in UTF-8"),
+        BAD("The line is UTF-16 or UTF-32: send NDJSON in UTF-8"),
     [PROBLEM_END_MISPLACED] =
-        ALIKE(400,
-              "BadRequestException",
-              "end can be in the query once, and only with channel and the "
-              "content type application/x-ndjson: otherwise put it in the body "
-              "of a publish"),
+        BAD("end can be in the query once, and only with channel and the "
+            "content type application/x-ndjson: otherwise put it in the body "
+            "of a publish"),
     [PROBLEM_KEYS_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "Idempotency keys must be 1 to 64 visible ASCII characters: send "
-              "one per event in idempotencyKeys, or one Idempotency-Key "
-              "header, not both"),
+        BAD("Idempotency keys must be 1 to 64 visible ASCII characters: send "
+            "one per event in idempotencyKeys, or one Idempotency-Key "
+            "header, not both"),
     [PROBLEM_BODY_TOO_LARGE] = ALIKE(
         413,
         "BadRequestException",
@@ -105,9 +85,7 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(415,
               "BadRequestException",
               "Content-Encoding is not supported: send the body uncompressed"),
-    [PROBLEM_BINARY] = ALIKE(400,
-                             "BadRequestException",
-                             "Binary messages are not supported: send text"),
+    [PROBLEM_BINARY] = BAD("Binary messages are not supported: send text"),
     [PROBLEM_SUBSCRIPTION_EXISTS] =
         ALIKE(400,
               "DuplicatedOperationError",
@@ -120,21 +98,15 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "MaxSubscriptionsReachedError",
               "The connection has reached its subscription limit: unsubscribe "
               "from a channel first"),
-    [PROBLEM_REPLAY_MALFORMED] = ALIKE(
-        400,
-        "BadRequestException",
-        "A replay request needs exactly one of after (a cursor), last (0 "
-        "to 1000000), seconds, since (2026-01-31T12:00:00Z), all (true) or "
-        "complete (true), and must not include cursor"),
+    [PROBLEM_REPLAY_MALFORMED] =
+        BAD("A replay request needs exactly one of after (a cursor), last (0 "
+            "to 1000000), seconds, since (2026-01-31T12:00:00Z), all (true) or "
+            "complete (true), and must not include cursor"),
     [PROBLEM_SINCE_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "since must be an RFC 3339 time from 1970 on, such as "
-              "2026-01-31T12:00:00Z or 2026-01-31T13:00:00+01:00"),
+        BAD("since must be an RFC 3339 time from 1970 on, such as "
+            "2026-01-31T12:00:00Z or 2026-01-31T13:00:00+01:00"),
     [PROBLEM_RESUME_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "weir-resume must be a random value of 16 to 128 characters"),
+        BAD("weir-resume must be a random value of 16 to 128 characters"),
     [PROBLEM_CURSOR_MALFORMED] =
         ALIKE(400,
               "InvalidCursorError",
@@ -144,11 +116,9 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "UnknownCursorError",
               "The cursor is from another cluster, or from before this cluster "
               "lost its data: start again without it"),
-    [PROBLEM_CURSOR_UNDECIDED] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "This node does not know the cursor, and reaches none of its "
-              "peers: try again, or ask another node"),
+    [PROBLEM_CURSOR_UNDECIDED] = UNAVAILABLE(
+        "This node does not know the cursor, and reaches none of its "
+        "peers: try again, or ask another node"),
     [PROBLEM_CURSOR_SOURCE] =
         ALIKE(400,
               "UnknownCursorError",
@@ -160,62 +130,39 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "source.take of this cell no longer lists a partition of the "
               "channel: connect to a cell that takes it"),
     [PROBLEM_SOURCE_CHANGED] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "The source of the namespace has changed: subscribe again"),
-    [PROBLEM_KEEP_CHANGED] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "The namespace's keep setting has changed: subscribe again"),
-    [PROBLEM_KEEP_MIXED] = ALIKE(
-        400,
-        "BadRequestException",
-        "Channels of a namespace with keep = latest cannot share a stream "
-        "with channels of other namespaces: open a stream for each kind"),
+        UNAVAILABLE("The source of the namespace has changed: subscribe again"),
+    [PROBLEM_KEEP_CHANGED] = UNAVAILABLE(
+        "The namespace's keep setting has changed: subscribe again"),
+    [PROBLEM_KEEP_MIXED] =
+        BAD("Channels of a namespace with keep = latest cannot share a stream "
+            "with channels of other namespaces: open a stream for each kind"),
     [PROBLEM_KEEP_BEFORE] =
-        ALIKE(400,
-              "BadRequestException",
-              "before does not apply to a namespace with keep = latest, which "
-              "has no earlier events: read its values forwards"),
-    [PROBLEM_END_MALFORMED] =
-        ALIKE(400, "BadRequestException", "The stream has not ended"),
+        BAD("before does not apply to a namespace with keep = latest, which "
+            "has no earlier events: read its values forwards"),
+    [PROBLEM_END_MALFORMED] = BAD("The stream has not ended"),
     [PROBLEM_STREAM_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "batch must be true or false, and until must be end"),
+        BAD("batch must be true or false, and until must be end"),
     [PROBLEM_RAW_STREAM] =
-        ALIKE(400,
-              "BadRequestException",
-              "raw excludes batch, and name must have 1 to 64 letters, digits "
-              "or characters of _-.: and must not be end, error, events, gap, "
-              "isolation, live, open or presence"),
+        BAD("raw excludes batch, and name must have 1 to 64 letters, digits "
+            "or characters of _-.: and must not be end, error, events, gap, "
+            "isolation, live, open or presence"),
     [PROBLEM_UNTIL_WILDCARD] =
-        ALIKE(400,
-              "BadRequestException",
-              "until=end needs exactly one channel, without a wildcard"),
-    [PROBLEM_READER_MALFORMED] =
-        ALIKE(400, "BadRequestException", "filter or intervalMs is not valid"),
+        BAD("until=end needs exactly one channel, without a wildcard"),
+    [PROBLEM_READER_MALFORMED] = BAD("filter or intervalMs is not valid"),
     [PROBLEM_BEFORE_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "before can be given once, and not with after, last, seconds, "
-              "since, all, until or wait: limit sets the size of its page"),
-    [PROBLEM_BEFORE_BEHIND] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "This node does not have all events before the cursor yet: try "
-              "again, or ask another node"),
+        BAD("before can be given once, and not with after, last, seconds, "
+            "since, all, until or wait: limit sets the size of its page"),
+    [PROBLEM_BEFORE_BEHIND] = UNAVAILABLE(
+        "This node does not have all events before the cursor yet: try "
+        "again, or ask another node"),
     [PROBLEM_QUERY_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "The query needs channel, and accepts limit (1 to 1000), wait (0 "
-              "to 60), until, batch, filter (a JSON object) and one of after, "
-              "before, last, seconds, since and all, each at most once"),
+        BAD("The query needs channel, and accepts limit (1 to 1000), wait (0 "
+            "to 60), until, batch, filter (a JSON object) and one of after, "
+            "before, last, seconds, since and all, each at most once. To "
+            "publish, use POST"),
     [PROBLEM_TOKEN_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "The body of a token request must be empty or {\"seconds\":N}, "
-              "with N from 1 to 3600"),
+        BAD("The body of a token request must be empty or {\"seconds\":N}, "
+            "with N from 1 to 3600"),
     [PROBLEM_SUBPROTOCOL] =
         ALIKE(400,
               "SubProtocolNotSupportedError",
@@ -234,25 +181,19 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "This method is not allowed for this path: see the Allow header"),
     [PROBLEM_BUSY] =
         ALIKE(429, "LimitExceededError", "The server is busy: try again later"),
-    [PROBLEM_NODE_FULL] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "This node has reached limits.connections_max: try again later"),
+    [PROBLEM_NODE_FULL] = UNAVAILABLE(
+        "This node has reached limits.connections_max: try again later"),
     [PROBLEM_CONNECTION_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "The body must be a JSON object with either id, the UUID of a "
-              "connection, or user (1 to 255 bytes) and optionally api, the ID "
-              "of an API"),
+        BAD("The body must be a JSON object with either id, the UUID of a "
+            "connection, or user (1 to 255 bytes) and optionally api, the ID "
+            "of an API"),
     [PROBLEM_CONNECTION_UNKNOWN] =
         ALIKE(404,
               "NotFoundException",
               "No node has an open connection with this ID"),
-    [PROBLEM_CONNECTION_UNREACHED] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "The connection was not found, but it may be on a node that did "
-              "not respond"),
+    [PROBLEM_CONNECTION_UNREACHED] = UNAVAILABLE(
+        "The connection was not found, but it may be on a node that did "
+        "not respond"),
     [PROBLEM_MEMBER_UNKNOWN] =
         ALIKE(404,
               "NotFoundException",
@@ -265,85 +206,63 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_STORAGE] = ALIKE(500,
                               "InternalFailure",
                               "The event could not be stored: try again later"),
-    [PROBLEM_STORAGE_SENT] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "This node's disk write failed: the event may or may not be "
-              "published later"),
+    [PROBLEM_STORAGE_SENT] = UNAVAILABLE(
+        "This node's disk write failed: the event may or may not be "
+        "published later"),
     [PROBLEM_STORAGE_READ] = ALIKE(
         500, "InternalFailure", "The log cannot be read: try again later"),
-    [PROBLEM_DISK_STALLED] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "This node's disk has stopped responding: ask another node"),
-    [PROBLEM_QUORUM] = ALIKE(503,
-                             "ServiceUnavailable",
-                             "Too few cluster nodes are reachable: nothing was "
-                             "published, try again later"),
-    [PROBLEM_QUORUM_TIMEOUT] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "Too few cluster nodes confirmed in time: the event may or may "
-              "not be published later"),
-    [PROBLEM_BEHIND] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "This node could not catch up with the cluster in time: nothing "
-              "was published, retry or publish at another node"),
-    [PROBLEM_CLOCK] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "This node's clock differs from the other nodes: nothing was "
-              "published, correct the clock or publish to another node"),
+    [PROBLEM_DISK_STALLED] = UNAVAILABLE(
+        "This node's disk has stopped responding: ask another node"),
+    [PROBLEM_QUORUM] =
+        UNAVAILABLE("Too few cluster nodes are reachable: nothing was "
+                    "published, try again later"),
+    [PROBLEM_QUORUM_TIMEOUT] = UNAVAILABLE(
+        "Too few cluster nodes confirmed in time: the event may or may "
+        "not be published later"),
+    [PROBLEM_BEHIND] = UNAVAILABLE(
+        "This node could not catch up with the cluster in time: nothing "
+        "was published, retry or publish at another node"),
+    [PROBLEM_CLOCK] = UNAVAILABLE(
+        "This node's clock differs from the other nodes: nothing was "
+        "published, correct the clock or publish to another node"),
     [PROBLEM_CHAIN_BROKEN] = ALIKE(
         503, "ChainBrokenError", "Another publish was refused: resend this"),
     [PROBLEM_READ_ONLY] =
-        ALIKE(400,
-              "BadRequestException",
-              "This namespace only reads its events from an engine: write to "
-              "the engine's topic, or set source.publish = true"),
+        BAD("This namespace only reads its events from an engine: write to "
+            "the engine's topic, or set source.publish = true"),
     [PROBLEM_EVENTS_BEYOND] =
-        ALIKE(400,
-              "BadRequestException",
-              "The publish has more events than limits.publish_events_max "
-              "allows: send fewer"),
-    [PROBLEM_RAW_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "A raw publish takes up to 1000 channels and a UTF-8 body: JSON, "
-              "or text with a text/* content type and no other charset. Its "
-              "query needs raw=true, and channel=NAME for each channel"),
+        BAD("The publish has more events than limits.publish_events_max "
+            "allows: send fewer"),
+    [PROBLEM_RAW_MALFORMED] = BAD("A raw publish needs channel=NAME in its "
+                                  "query, for each of 1 to 1000 channels"),
+    [PROBLEM_RAW_NOT_JSON] =
+        BAD("The body is not valid JSON: send one value, with double quotes "
+            "around names and strings. Plain text needs raw=true and a text/* "
+            "content type"),
+    [PROBLEM_RAW_ENCODING] =
+        BAD("The body is not UTF-8: convert it, and name no other charset"),
+    [PROBLEM_CHANNEL_MISSING] =
+        BAD("The publish has no channel: put channel=NAME in the query, or "
+            "send an object with channel (a string) and events"),
     [PROBLEM_CLOUDEVENT] =
-        ALIKE(400,
-              "BadRequestException",
-              "A CloudEvent is a JSON object with specversion 1.0, id, source "
-              "and type; a batch is an array of at most 1000"),
+        BAD("A CloudEvent is a JSON object with specversion 1.0, id, source "
+            "and type; a batch is an array of at most 1000"),
     [PROBLEM_CLOUDEVENT_CHANNEL] =
-        ALIKE(400,
-              "BadRequestException",
-              "A CloudEvent needs a channel: set it in the query, or in the "
-              "channel or subject attribute"),
+        BAD("A CloudEvent needs a channel: set it in the query, or in the "
+            "channel or subject attribute"),
     [PROBLEM_CLOUDEVENT_UTF8] =
-        ALIKE(400,
-              "BadRequestException",
-              "The attributes of a CloudEvent must be valid UTF-8, also after "
-              "percent-decoding"),
+        BAD("The attributes of a CloudEvent must be valid UTF-8, also after "
+            "percent-decoding"),
     [PROBLEM_CLOUDEVENT_HEADER] =
-        ALIKE(400,
-              "BadRequestException",
-              "A ce- header must name an attribute, not data, and have one "
-              "value"),
+        BAD("A ce- header must name an attribute, not data, and have one "
+            "value"),
     [PROBLEM_CLOUDEVENT_DATA] =
-        ALIKE(400,
-              "BadRequestException",
-              "A CloudEvent has either data or valid data_base64, its content "
-              "type is a string, and a JSON content type needs valid JSON"),
+        BAD("A CloudEvent has either data or valid data_base64, its content "
+            "type is a string, and a JSON content type needs valid JSON"),
     [PROBLEM_HANDLER_FAILED] =
         ALIKE(502, "HandlerExecutionError", "Unable to process request"),
     [PROBLEM_HANDLER_OUTAGE] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "The onSubscribe handler is unavailable: try again later"),
+        UNAVAILABLE("The onSubscribe handler is unavailable: try again later"),
     [PROBLEM_HANDLER_REFUSED] =
         ALIKE(403, "HandlerExecutionError", "Unable to process request"),
     [PROBLEM_HANDLER_DENIED] =
@@ -352,20 +271,14 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "Unauthorized",
               "You are not authorized to make this call.",
               "You are not authorized to make this call."),
-    [PROBLEM_PRESENCE_OFF] = ALIKE(400,
-                                   "BadRequestException",
-                                   "Presence is disabled for this namespace: "
-                                   "set presence = true to enable it"),
+    [PROBLEM_PRESENCE_OFF] = BAD("Presence is disabled for this namespace: "
+                                 "set presence = true to enable it"),
     [PROBLEM_PRESENCE_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "Presence needs a single channel, without a wildcard, and must "
-              "be true or an object with id (1 to 128 bytes), info (JSON, at "
-              "most 1024 bytes and 32 levels) and watch (true or false)"),
+        BAD("Presence needs a single channel, without a wildcard, and must "
+            "be true or an object with id (1 to 128 bytes), info (JSON, at "
+            "most 1024 bytes and 32 levels) and watch (true or false)"),
     [PROBLEM_SINK_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "Invalid sink request: check the action and its parameters"),
+        BAD("Invalid sink request: check the action and its parameters"),
     [PROBLEM_SINK_UNKNOWN] =
         ALIKE(404, "NotFoundException", "There is no sink with this name"),
     [PROBLEM_SINK_CONFLICT] = ALIKE(409,
@@ -381,10 +294,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_ACCESS_DENIED] = APART(
         403, "Forbidden", "AccessDeniedException", "Forbidden", "Forbidden"),
     [PROBLEM_SIGNATURE] =
-        ALIKE(400,
-              "BadRequestException",
-              "The signature does not match: check the access key, and sign "
-              "POST /event with the body {} for the service appsync"),
+        BAD("The signature does not match: check the access key, and sign "
+            "POST /event with the body {} for the service appsync"),
     [PROBLEM_TEMPORARY_KEY] =
         ALIKE(401,
               "UnauthorizedException",
@@ -417,26 +328,19 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(421,
               "BadRequestException",
               "This host name is not served here: see the hosts setting"),
-    [PROBLEM_AUTHORIZER] = ALIKE(503,
-                                 "ServiceUnavailable",
-                                 "The authorizer or identity provider is not "
-                                 "responding: try again later"),
+    [PROBLEM_AUTHORIZER] =
+        UNAVAILABLE("The authorizer or identity provider is not "
+                    "responding: try again later"),
     [PROBLEM_PENDING] =
-        ALIKE(503,
-              "ServiceUnavailable",
-              "The credential is being checked: try again later"),
-    [PROBLEM_REVOCATION_MALFORMED] = ALIKE(
-        400,
-        "BadRequestException",
+        UNAVAILABLE("The credential is being checked: try again later"),
+    [PROBLEM_REVOCATION_MALFORMED] = BAD(
         "A revocation needs either credential (the complete credential) or id "
         "(all that have it), "
         "and may have until (a future time, in Unix seconds or RFC 3339) or "
         "undo (true or false)"),
     [PROBLEM_REVOCATION_UNKNOWN] =
         ALIKE(404, "NotFoundException", "This credential or id is not revoked"),
-    [PROBLEM_ERASURE_MALFORMED] = ALIKE(
-        400,
-        "BadRequestException",
+    [PROBLEM_ERASURE_MALFORMED] = BAD(
         "An erasure takes one channel, up to 100 identifiers of events, and no "
         "other parameter; its status takes the channel and its id"),
     [PROBLEM_ERASURES_TOO_MANY] =
@@ -451,32 +355,24 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_ERASURE_UNKNOWN] = ALIKE(
         404, "NotFoundException", "The channel has no erasure with this id"),
     [PROBLEM_QUESTION_MALFORMED] =
-        ALIKE(400,
-              "BadRequestException",
-              "The query needs an operation: connect, monitor or admin, or "
-              "publish, subscribe, history, presence, erase or recheck with a "
-              "channel"),
+        BAD("The query needs an operation: connect, monitor or admin, or "
+            "publish, subscribe, history, presence, erase or recheck with a "
+            "channel"),
     [PROBLEM_API_UNKNOWN] =
         ALIKE(404, "NotFoundException", "There is no API with this id"),
     [PROBLEM_API_MISMATCH] =
-        ALIKE(400,
-              "BadRequestException",
-              "The host in the authorization object belongs to another API "
-              "than this connection"),
+        BAD("The host in the authorization object belongs to another API "
+            "than this connection"),
     [PROBLEM_API_AMBIGUOUS] =
-        ALIKE(400,
-              "BadRequestException",
-              "This request fits several APIs: start its path with /apis/ID or "
-              "/apis/default, or give each API a host name with admin.dns"),
+        BAD("This request fits several APIs: start its path with /apis/ID or "
+            "/apis/default, or give each API a host name with admin.dns"),
     [PROBLEM_HOST_REPLACED] =
         ALIKE(421,
               "BadRequestException",
               "A proxy replaced the Host header, which selects the API: "
               "configure the proxy to pass it on"),
     [PROBLEM_CHANNEL_TOO_LONG] =
-        ALIKE(400,
-              "BadRequestException",
-              "Channel names in this API are limited to 228 characters"),
+        BAD("Channel names in this API are limited to 228 characters"),
     [PROBLEM_CONTROL_ELSEWHERE] =
         ALIKE(404,
               "NotFoundException",

@@ -103,6 +103,9 @@ enum problem {
     PROBLEM_CHAIN_BROKEN,   /* it would overtake a refused one: not taken */
     PROBLEM_EVENTS_BEYOND,  /* more than a setting above five allows */
     PROBLEM_RAW_MALFORMED,
+    PROBLEM_RAW_NOT_JSON,
+    PROBLEM_RAW_ENCODING,
+    PROBLEM_CHANNEL_MISSING, /* in the body of an HTTP publish */
     PROBLEM_CLOUDEVENT,
     PROBLEM_CLOUDEVENT_CHANNEL,
     PROBLEM_CLOUDEVENT_UTF8,

@@ -144,6 +144,9 @@ static int parse(struct bytes rest, struct url *ret, struct why *why)
                        RC_MALFORMED,
                        "it must begin with http://, https://, ws:// or wss://");
     }
+    if (bytes_contain_text(rest, ",http") || bytes_contain_text(rest, ",ws")) {
+        return why_set(why, RC_MALFORMED, "give one URL here, not a list");
+    }
     slash = rest.len == 0 ? NULL : memchr(rest.data, '/', rest.len);
     authority =
         slash == NULL ? rest : bytes_of(rest.data, (size_t)(slash - rest.data));

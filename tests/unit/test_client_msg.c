@@ -442,9 +442,9 @@ TAP_CASE(client_msg_body_has_the_members_channel_and_events_only)
     tap_equal(parse_body("{\"events\":[\"1\"],\"channel\":\"/a\","
                          "\"channel\":\"/a\"}"),
               PROBLEM_MESSAGE_MALFORMED);
-    tap_equal(parse_body("{\"events\":[\"1\"]}"), PROBLEM_MESSAGE_MALFORMED);
+    tap_equal(parse_body("{\"events\":[\"1\"]}"), PROBLEM_CHANNEL_MISSING);
     tap_equal(parse_body("{\"events\":[\"1\"],\"channel\":1}"),
-              PROBLEM_MESSAGE_MALFORMED);
+              PROBLEM_CHANNEL_MISSING);
     tap_equal(parse_body("{\"events\":"), PROBLEM_MESSAGE_NOT_JSON);
     tap_equal(parse_body(""), PROBLEM_MESSAGE_NOT_JSON);
     tap_equal(msg.type, CLIENT_MSG_PUBLISH);

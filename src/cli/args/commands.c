@@ -49,7 +49,11 @@ static int complain_of(const struct command *const *all,
         }
     }
     meant_question(&m, "", question);
-    return options_complain(group, "unknown command '%s'%s", typed, question);
+    return options_complain(group,
+                            "unknown command '%s'%s",
+                            typed,
+                            typed[0] == '-' ? "; options follow the command"
+                                            : question);
 }
 
 static int longest_word(const struct command *const *all,
@@ -108,24 +112,38 @@ int commands_run(const struct command *const *all, int argc, char **argv)
     const struct command *c = all[0];
     const struct command *below;
     struct options options;
+    bool help = false;
     int status;
 
-    while (argc > 1 && (below = find(all, c, argv[1])) != NULL) {
-        c = below;
-        argc--;
-        argv++;
+    /* "help" may stand before any word of a command's name. Once the command
+     * can run, it is an operand. */
+    for (; argc > 1; argc--, argv++) {
+        if ((below = find(all, c, argv[1])) != NULL) {
+            c = below;
+        } else if (c->run == NULL && is_help(argv[1])) {
+            help = true;
+        } else {
+            break;
+        }
+    }
+    if (c->run != NULL && help) {
+        options_print_help(c);
+        return 0;
     }
     if (c->run != NULL) {
         return options_parse(c, argc, argv, &options, &status)
                    ? c->run(&options)
                    : status;
     }
+    if (help) {
+        print_list(all, c);
+        if (argc > 1 && argv[1][0] != '-') {
+            (void)complain_of(all, c, argv[1]);
+        }
+        return 0;
+    }
     if (argc < 2) {
         return options_complain(c, "missing command");
-    }
-    if (is_help(argv[1])) {
-        print_list(all, c);
-        return 0;
     }
     if (is_version(argv[1])) {
         options_print_version(stdout);

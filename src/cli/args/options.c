@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/input/meant.h"
 #include "config.h"
+#include "proto/appsync/channel_error.h"
 #include "src/cli/args/environment.h"
 #include "src/cli/args/say.h"
 
@@ -114,8 +115,7 @@ static void print_environment(const struct command *command)
     }
 }
 
-/* What --help says of a command: how it is used, what it does, its options. */
-static void print_help(const struct command *command)
+void options_print_help(const struct command *command)
 {
     printf("Usage: %s [OPTION]...%s%s\n",
            command->name,
@@ -210,6 +210,13 @@ static int complain_of(const struct options *o, struct bytes typed)
                             question);
 }
 
+static int complain_of_value(const struct options *o,
+                             const struct options_entry *e)
+{
+    return options_complain(
+        o->command, "option '--%s' needs a value: %s", e->name, e->argument);
+}
+
 /* Take the option at argv[*at] and, when it needs one, its value behind it;
  * leaves `at` on the last word that was taken. */
 static int take_option(struct options *o, int argc, char **argv, int *at)
@@ -234,10 +241,7 @@ static int take_option(struct options *o, int argc, char **argv, int *at)
     }
     if (entry->argument != NULL && value == NULL) {
         if (*at + 1 == argc) {
-            return options_complain(o->command,
-                                    "option '--%s' needs a value: %s",
-                                    entry->name,
-                                    entry->argument);
+            return complain_of_value(o, entry);
         }
         value = argv[++*at];
     }
@@ -279,6 +283,23 @@ static bool is_url(const struct options *o, const char *operand)
     return strchr(operand, ':') != NULL;
 }
 
+/* An operand with a colon but no scheme, where a channel may stand too. A host
+ * has no slash, but "user:1" could be meant as either. */
+static int complain_of_colon(const struct command *command, const char *word)
+{
+    char room[CHANNEL_ERROR_BYTES_MAX];
+
+    if (word[strcspn(word, "/:")] == '/') {
+        return options_complain(
+            command, "%s", channel_error(bytes_text(word), room));
+    }
+    return options_complain(
+        command,
+        "'%s' is not a valid server URL, which begins with http:// or "
+        "https://, nor a channel, which has no colon",
+        word);
+}
+
 static int take_url(struct options *o, char **argv)
 {
     const struct command *command = o->command;
@@ -288,6 +309,9 @@ static int take_url(struct options *o, char **argv)
 
     o->url = options_value(o, "url");
     if (o->operand_count >= place && is_url(o, *at)) {
+        if (strstr(command->operands, "CHANNEL") && !strstr(*at, "://")) {
+            return complain_of_colon(command, *at);
+        }
         if (o->url != NULL) {
             return options_complain(command, "the URL is given twice");
         }
@@ -326,6 +350,12 @@ static int count_operands(const struct options *o)
             command, "too few arguments, expected: %s", command->operands);
     }
     if (o->operand_count > command->operands_max) {
+        /* An option without its value has taken the next option instead. */
+        for (size_t i = 0; i < o->given_count; i++) {
+            if (o->given[i].value && !strncmp(o->given[i].value, "--", 2)) {
+                return complain_of_value(o, o->given[i].entry);
+            }
+        }
         return options_complain(command,
                                 "unexpected argument '%s'",
                                 o->operands[command->operands_max]);
@@ -347,7 +377,7 @@ bool options_parse(const struct command *command,
         return false;
     }
     if (options_has(ret, "help")) {
-        print_help(command);
+        options_print_help(command);
         return false;
     }
     if (options_has(ret, "version")) {

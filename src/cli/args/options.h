@@ -66,6 +66,9 @@ int options_add(struct options *o, const char *name, const char *value);
 /* "weir 1.2.3" */
 void options_print_version(FILE *out);
 
+/* Print a command's usage, summary and options, as --help does. */
+void options_print_help(const struct command *command);
+
 /* Write "weir key: SENTENCE" and where help is to standard error; returns
  * OPTIONS_EXIT_USAGE. */
 int options_complain(const struct command *command, const char *format, ...)

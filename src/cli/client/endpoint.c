@@ -64,6 +64,11 @@ static int key_from_file(struct endpoint *e, const char *path, struct why *why)
     char origin[WHY_BYTES_MAX / 2];
     int rc = file_read_text(path, &text, why);
 
+    /* The usual message would print the key as the file's name. */
+    if (rc != 0 &&
+        bytes_starts_with(bytes_text(path), bytes_text(API_KEY_TEXT_PREFIX))) {
+        return why_set(why, rc, "--key-file takes a file: give a key to --key");
+    }
     if (rc != 0) {
         return why_wrap(why, rc, "cannot read the key file");
     }

@@ -182,6 +182,13 @@ static int ask(const char *who,
                  "%.*s",
                  (int)failure.len,
                  failure.len > 0 ? (const char *)failure.data : "");
+        /* This message is AWS's, and has no reason. */
+        if (bytes_ends_with(buffer_view(&failure), bytes_text("this call."))) {
+            bool operates = strncmp(path, "/event", strlen("/event")) != 0;
+
+            (void)endpoint_ask_explain(
+                endpoint, operates ? RIGHT_MONITOR : RIGHT_CONNECT, NULL);
+        }
         buffer_clear(ret);
         return 1;
     }

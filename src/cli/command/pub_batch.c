@@ -8,6 +8,7 @@
 #include "proto/json/json.h"
 #include "src/cli/args/say.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -94,9 +95,20 @@ static const char *fault_of(struct bytes event)
     if (!text_utf8_valid(event)) {
         return "is not UTF-8 text";
     }
-    return json_too_deep(event)
-               ? "is nested more than 128 levels deep"
-               : "is not JSON; a string needs its own quotes: '\"hello\"'";
+    if (json_too_deep(event)) {
+        return "is nested more than 128 levels deep";
+    }
+    if (event.len > 0 && strchr("{['", event.data[0]) != NULL) {
+        return "is not JSON; write it whole, in one argument or line, with "
+               "double quotes around names and strings: '{\"text\":\"hello\"}'";
+    }
+    if ((event.len > 1 && event.data[0] == '/' && isalnum(event.data[1])) ||
+        bytes_contain_text(event, "://")) {
+        return "is not JSON, but like a channel or URL; the order is "
+               "[http://HOST:PORT] CHANNEL EVENT, and a string needs its own "
+               "quotes";
+    }
+    return "is not JSON; a string needs its own quotes: '\"hello\"'";
 }
 
 /* The server would refuse the whole request, in words for programs. */

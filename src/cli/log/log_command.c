@@ -42,7 +42,7 @@ static int run(const struct options *o);
 
 const struct command log_command = {
     .name = "weir log",
-    .brief = "Inspect, verify, back up or restore the event log.",
+    .brief = "Inspect, check, back up or restore the event log.",
     .operands = "DIR [CHANNEL]",
     .operands_min = 1,
     .operands_max = 2,
@@ -235,8 +235,9 @@ static int check_together(const struct options *o)
     }
     if (!events && (o->operand_count == 2 || options_has(o, "last") ||
                     options_has(o, "content"))) {
-        return options_complain(
-            o->command, "CHANNEL, --last and --content require --events");
+        return options_complain(o->command,
+                                "CHANNEL, --last and --content require "
+                                "--events; to verify a log, use --check DIR");
     }
     return 0;
 }

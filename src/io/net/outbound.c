@@ -142,6 +142,15 @@ static void on_writable(struct stream *s)
     flush(outbound_of(s));
 }
 
+/* Explains the two messages of OpenSSL that a wrong URL or CA causes. */
+static const char *tls_cause(const char *reason)
+{
+    if (strcmp(reason, "wrong version number") == 0) {
+        return " (this port does not use TLS)";
+    }
+    return strstr(reason, "local issuer") ? " (its CA is not trusted)" : "";
+}
+
 static void on_ended(struct stream *s, int rc)
 {
     struct outbound *o = outbound_of(s);
@@ -157,10 +166,11 @@ static void on_ended(struct stream *s, int rc)
     } else if (rc == RC_MALFORMED) {
         o->rc = why_set(&o->why,
                         RC_IO,
-                        "TLS with %s:%u failed: %s",
+                        "TLS with %s:%u failed: %s%s",
                         o->target.host,
                         (unsigned)o->target.port,
-                        tls_reason(s->tls));
+                        tls_reason(s->tls),
+                        tls_cause(tls_reason(s->tls)));
     } else {
         explain(o, "lost the connection to", uv_strerror(-s->error));
     }

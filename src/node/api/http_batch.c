@@ -120,7 +120,7 @@ static void raw_fail(struct client *c, size_t index, enum problem problem)
 {
     struct batch_errand *e = errand_of(c);
     struct answer_outcome *o = &e->outcomes[index];
-    const char *hint = http_answer_hint(problem);
+    const char *hint = http_answer_hint(c, problem);
 
     o->problem = problem;
     splitmix_uuid(&c->shard->publishes->random, o->identifier);
@@ -428,12 +428,14 @@ enum problem http_batch_raw(struct client *c, struct moment now)
     }
     text &= raw;
     problem = client_msg_event_problem(raw_event(c, text));
-    if (count == 0 || count > HTTP_BATCH_MAX ||
-        problem == PROBLEM_EVENT_NOT_JSON ||
-        !(text && !http_head_has_default_charset(type)
-              ? http_head_reads_as_utf8(type, body)
-              : text_utf8_valid(body))) {
+    if (count == 0 || count > HTTP_BATCH_MAX) {
         problem = PROBLEM_RAW_MALFORMED;
+    } else if (!(text && !http_head_has_default_charset(type)
+                     ? http_head_reads_as_utf8(type, body)
+                     : text_utf8_valid(body))) {
+        problem = PROBLEM_RAW_ENCODING;
+    } else if (problem == PROBLEM_EVENT_NOT_JSON) {
+        problem = PROBLEM_RAW_NOT_JSON;
     }
     if (problem != PROBLEM_NONE) {
         return publish_refusal_malformed(c, problem);

@@ -28,6 +28,7 @@
 #include "src/node/mode/modes.h"
 #include "src/node/mode/unrecognized.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -422,6 +423,11 @@ static enum problem tell_refused(const struct client *c,
     struct shard_refusal refusal = {.address = &c->address, .reason = r.reason};
 
     shard_count_api(c, api_refusals, 1);
+    if (r.problem == PROBLEM_FORBIDDEN) {
+        c->shard->forbidden_client = c->id;
+        (void)snprintf(
+            c->shard->forbidden_reason, GRANT_REASON_BYTES_MAX, "%s", r.reason);
+    }
     if (!r.rejected && r.channel != NULL) {
         refusal.channel = channel_name_view(r.channel);
     }
@@ -593,6 +599,13 @@ enum problem authorize_refuse(struct client *client,
         client,
         (struct client_refusal){
             right, problem, .reason = reason, .rejected = true});
+}
+
+const char *authorize_denial(const struct client *client)
+{
+    return client->shard->forbidden_client == client->id
+               ? client->shard->forbidden_reason
+               : "no permission for this channel";
 }
 
 enum problem authorize(struct client *client,

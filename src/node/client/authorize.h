@@ -52,6 +52,10 @@ enum problem authorize_refuse(struct client *client,
                               enum problem problem,
                               const char *reason);
 
+/* Why the client has just got PROBLEM_FORBIDDEN. It may be told: only a valid
+ * credential gets that problem, and /event/can gives it the same reason. */
+const char *authorize_denial(const struct client *client);
+
 /* Whether the body of a request is worth reading. It has to be authorized all
  * the same when it is whole. */
 enum problem authorize_head(struct client *client,

@@ -48,6 +48,11 @@ struct shard {
 
     struct recheck_log recheck_log;
     struct refusals refusals;
+
+    /* The last PROBLEM_FORBIDDEN, for authorize_denial(). */
+    uint64_t forbidden_client;
+    char forbidden_reason[GRANT_REASON_BYTES_MAX];
+
     struct lease_table leases;
     struct modes modes;
     uint64_t told_paid_ns; /* arrival.c */

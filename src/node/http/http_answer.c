@@ -10,6 +10,7 @@
 #include "proto/http/http_request.h"
 #include "proto/json/json_edit.h"
 #include "src/node/client/arrival.h"
+#include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/shard_options.h"
@@ -224,14 +225,33 @@ static struct bytes challenge(const struct client *c, enum problem problem)
                : bytes_text(BEARER ", " CHALLENGE);
 }
 
-const char *http_answer_hint(enum problem problem)
+const char *http_answer_hint(const struct client *c, enum problem problem)
 {
+    if (problem == PROBLEM_FORBIDDEN) {
+        return authorize_denial(c);
+    }
+    /* Other methods may have a cookie or a stream token instead. */
+    if (problem == PROBLEM_UNAUTHORIZED &&
+        http_request_method(c->request) == HTTP_REQUEST_POST &&
+        http_request_field(c->request, "x-api-key").len == 0 &&
+        http_request_field(c->request, "authorization").len == 0) {
+        return "The x-api-key header is missing or empty";
+    }
+    if (problem == PROBLEM_CHANNEL_MALFORMED) {
+        return "The channel is invalid: use 1 to 5 segments of 1 to 50 "
+               "letters, digits or inner '-', so no ':', '_' or '.'. Only a "
+               "reader may end it with /*";
+    }
     return problem == PROBLEM_NAMESPACE_UNKNOWN
                ? "The channel's first segment is not a declared namespace"
-           : problem == PROBLEM_CHANNEL_MALFORMED
-               ? "A channel has 1 to 5 segments of 1 to 50 letters, digits or "
-                 "inner '-'"
                : "";
+}
+
+/* AWS's clients send only this request, and get AWS's body for it. */
+static bool is_appsync(const struct client *c)
+{
+    return http_request_query(c->request).len == 0 &&
+           bytes_equal_text(client_path(c), "/event");
 }
 
 /* aws-amplify shows "Unknown error" unless the body has a top-level message.
@@ -261,12 +281,25 @@ void http_answer_problem(struct client *client,
     const char *message = words != NULL && words->message[0] != '\0'
                               ? words->message
                               : problem_message_http(problem);
-    const char *hint = http_answer_hint(problem);
+    const char *hint = http_answer_hint(client, problem);
     int status = problem_status(problem);
+    struct problem_words own = {0};
     struct buffer *out =
         http_answer_begin(client, now, status, HTTP_ANSWER_CACHE_NOT);
 
     buffer_clear(text);
+    /* On weir's own routes, the body has the reason too. */
+    if ((problem == PROBLEM_FORBIDDEN || problem == PROBLEM_UNAUTHORIZED) &&
+        hint[0] != '\0' && (words == NULL || words->message[0] == '\0') &&
+        !is_appsync(client)) {
+        (void)snprintf(own.message,
+                       sizeof(own.message),
+                       "%.100s%s%s",
+                       message,
+                       message[0] ? " " : "",
+                       hint);
+        words = &own;
+    }
     if (client->controls) {
         answer_control_error(text, message);
         name = problem_name_ws(problem); /* AccessDeniedException */
@@ -274,7 +307,7 @@ void http_answer_problem(struct client *client,
         answer_http_error(text, problem, words);
         add_message(client,
                     message[0] != '\0' ? message
-                    : hint[0] != '\0'
+                    : hint[0] != '\0' && status != 403
                         ? hint
                         : problem_message_http(PROBLEM_UNAUTHORIZED));
     }

@@ -97,6 +97,6 @@ void http_answer_later(struct client *client);
 void http_answer_done(struct client *c, struct moment now);
 
 /* What AWS's message for the problem leaves out; "": nothing. */
-const char *http_answer_hint(enum problem problem);
+const char *http_answer_hint(const struct client *c, enum problem problem);
 
 #endif
