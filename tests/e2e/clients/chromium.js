@@ -159,6 +159,9 @@ async function leadsOn(page, node) {
     await page.getByRole('heading', {name: 'go back to your app'}).waitFor();
     await page.getByRole('link', {name: 'Open the console'}).click();
     await page.getByLabel('API key').waitFor();
+    // Without TLS, the first page is the console itself.
+    await page.goto(node.url);
+    await page.getByLabel('API key').waitFor();
     assert.deepStrictEqual(complaints, []);
 }
 
